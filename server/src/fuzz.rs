@@ -157,7 +157,7 @@ fn join(arguments: &Arguments, seed: u64, start: Instant) -> Result<Option<Joine
         ..Machine::default()
     };
     let listener = Box::new(|event: &SyncEvent| match event {
-        SyncEvent::Trouble(words) | SyncEvent::Reached(words) => output::note(&format!("warning: --join {words}")),
+        SyncEvent::Warning(words) | SyncEvent::Reached(words) => output::note(&format!("warning: --join {words}")),
         SyncEvent::Arrived => {}
     });
     let account = arguments.max_cost.map(|limit| Account::new(machine.id.clone(), limit.price, start));

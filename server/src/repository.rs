@@ -115,9 +115,10 @@ impl<'a> Repository<'a> {
             .output()
             .context("git cannot be started; install it")?;
         if !output.status.success() {
-            let said = String::from_utf8_lossy(&output.stderr);
-            let said = said.lines().next_back().map_or("there is no commit", |line| line.trim_start_matches("fatal: "));
-            bail!("{}: {said}", folder.display());
+            let stderr = String::from_utf8_lossy(&output.stderr);
+            let stderr =
+                stderr.lines().next_back().map_or("there is no commit", |line| line.trim_start_matches("fatal: "));
+            bail!("{}: {stderr}", folder.display());
         }
         Ok(output.stdout)
     }

@@ -28,7 +28,7 @@ pub struct Entry {
     /// Whether it reached code that no earlier run reached.
     pub covers_more: bool,
     /// The result of lookahead, once computed.
-    pub(crate) told: Mutex<Option<LookaheadResult>>,
+    pub(crate) lookahead: Mutex<Option<LookaheadResult>>,
     /// The memory charge of the entry itself, without its state.
     pub(crate) charge: MemoryCharge,
 }
@@ -53,7 +53,7 @@ impl Entry {
         let PathInfo { path, edges, length, covers_more, missed } = taken;
         let own = size_of::<Self>() + missed.capacity() * size_of::<(Objective, U256)>();
         let charge = meter.charge(own as u64 + memory::of_transaction(&transaction));
-        Self { state, transaction, path, edges, length, missed, covers_more, told: Mutex::default(), charge }
+        Self { state, transaction, path, edges, length, missed, covers_more, lookahead: Mutex::default(), charge }
     }
 }
 

@@ -73,7 +73,7 @@ impl ReplayQueue {
         }
         let mut parts = self.lock();
         let next = parts.left.pop_front();
-        self.note_left(&parts);
+        self.record_remaining(&parts);
         next
     }
 
@@ -85,14 +85,14 @@ impl ReplayQueue {
         findings.into_iter().take(room).rev().for_each(|sequence| parts.left.push_front(sequence));
         let room = MAX_ADDED.saturating_sub(parts.left.len());
         parts.left.extend(entries.into_iter().take(room));
-        self.note_left(&parts);
+        self.record_remaining(&parts);
     }
 
     /// Puts back a sequence that was not replayed to its end, as the next one.
     pub(crate) fn put_back(&self, sequence: Sequence) {
         let mut parts = self.lock();
         parts.left.push_front(sequence);
-        self.note_left(&parts);
+        self.record_remaining(&parts);
     }
 
     /// Whether no sequence is left. The count alone is enough, without the lock: it changes only under the lock, and a
@@ -113,7 +113,7 @@ impl ReplayQueue {
 
     /// Records the state that a prefix leads to, while sequences are left that can start from it; after that, only the
     /// corpus keeps states.
-    pub(crate) fn note(&self, way: PrefixHash, state: &Arc<State>) {
+    pub(crate) fn record(&self, way: PrefixHash, state: &Arc<State>) {
         let mut parts = self.lock();
         if parts.left.is_empty() {
             parts.states = HashMap::default();
@@ -122,7 +122,7 @@ impl ReplayQueue {
         }
     }
 
-    fn note_left(&self, parts: &Parts) {
+    fn record_remaining(&self, parts: &Parts) {
         self.left.store(parts.left.len(), Ordering::Relaxed);
     }
 
@@ -157,12 +157,12 @@ impl PrefixHash {
         let CallId { target, function } = *call;
         let called = u64::from(target.0) << 16 | u64::from(function.0);
         let BlockWords { prevrandao, base_fee, coinbase } = env.block;
-        let said = [prevrandao.is_some(), base_fee.is_some(), coinbase.is_some()].map(u8::from);
+        let is_set = [prevrandao.is_some(), base_fee.is_some(), coinbase.is_some()].map(u8::from);
         let numbers = [self.0, called, env.seconds, env.blocks, base_fee.unwrap_or_default()].map(u64::to_le_bytes);
         let (prevrandao, coinbase) = (prevrandao.unwrap_or_default(), coinbase.unwrap_or_default());
         let words = [sender.as_slice(), value.as_le_slice(), prevrandao.as_le_slice(), coinbase.as_slice()].concat();
         let words = at.map_or(words.clone(), |at| [&words, at.as_slice()].concat());
-        let hash = Self::hash(&[&said, numbers.as_flattened(), &words], arguments);
+        let hash = Self::hash(&[&is_set, numbers.as_flattened(), &words], arguments);
         let Some(reaction) = reaction else { return hash };
         let (deed, call) = match &reaction.deed {
             Deed::Refuse => (0_u8, None),

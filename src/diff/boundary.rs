@@ -5,7 +5,7 @@ use alloy_primitives::{U256, U512};
 
 /// Secant steps before bisection takes over. Heuristic: one solves a linear condition, the others absorb rounding.
 const SECANT_STEPS: usize = 4;
-/// Bisection steps, at most.
+/// The maximum number of bisection steps.
 const BISECTIONS: usize = 128;
 
 /// Calls `run` with values that approach the boundary of a branch, which was observed with the value `start`. `run` returns the

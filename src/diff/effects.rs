@@ -191,9 +191,9 @@ impl Comparison<'_> {
                 }
                 _ if outcome.status == Status::Success => vec!["succeeds".to_owned()],
                 _ => {
-                    let told =
+                    let description =
                         outcome.told_in_words(|_| signatures.iter().find_map(|it| it.error(&outcome.output, names)));
-                    let reason = told.strip_prefix("revert").unwrap_or(&told).trim();
+                    let reason = description.strip_prefix("revert").unwrap_or(&description).trim();
                     vec![format!("reverts with {}", if reason.is_empty() { "no reason" } else { reason })]
                 }
             };

@@ -23,7 +23,7 @@ use std::{
     sync::Arc,
 };
 
-/// Setups whose states are kept.
+/// The maximum number of setups with cached states.
 const MAX_SETUPS: usize = 8;
 /// A call that uses more gas may have run out of it on one side only.
 const MAX_GAS: u64 = 9_000_000;
@@ -98,7 +98,7 @@ impl<'a> Lockstep<'a> {
         this
     }
 
-    /// Records the hashes that give the slots of mappings their names, which a comparison by name always needs.
+    /// Records hash preimages, which name mapping slots. Comparing storage by name always needs them.
     pub(super) fn name_slots(&mut self, on: bool) {
         self.executors.iter_mut().for_each(|executor| executor.set_detailed(on || !self.is_aligned));
     }
@@ -181,7 +181,7 @@ impl<'a> Lockstep<'a> {
         steps
     }
 
-    /// A sequence without the calls that the baseline cannot make, so that those behind them are compared.
+    /// A sequence without the calls that the baseline cannot make, so that later calls are compared.
     pub(super) fn comparable<'s>(&self, sequence: &'s Sequence) -> Cow<'s, Sequence> {
         let mut sequence = Cow::Borrowed(sequence);
         if sequence.transactions.iter().any(|it| self.has_unshared_selector(it)) {
@@ -260,7 +260,7 @@ impl<'a> Lockstep<'a> {
             kinds.retain(|kind| *kind <= ChangeKind::NowReverts && !is_test || steady.contains(kind));
             self.tally.depend_on_gas.extend(edits.iter().filter(|_| kinds.len() < all));
         }
-        // The control: the current build, with an unused byte behind its code.
+        // The control: the current build, with an unused byte appended to its code.
         let pad = |state: Snapshot, at| state.with_code(at, [&state.code(at)[..], &[0]].concat().into());
         let control = self.effects(1, &self.replaced(&new.before, &old.before).fold(new.before.clone(), pad), call);
         let same = |part: fn(&Effects, &Effects) -> bool| part(&control, new);

@@ -15,8 +15,8 @@ use alloy_primitives::{Address, address};
 use std::sync::Arc;
 
 /// An account that no sequence has given anything.
-const STRANGER: Address = address!("0x00000000000000000000000000000000a77ac4e2");
-/// Accounts that are tried as the privileged one, at most.
+const UNPRIVILEGED_ACCOUNT: Address = address!("0x00000000000000000000000000000000a77ac4e2");
+/// The maximum number of accounts that are tried as the privileged one.
 const MAX_CANDIDATES: usize = 16;
 
 /// Whether the baseline allows this call only to a privileged account, and the current build allows it to anyone.
@@ -48,8 +48,8 @@ pub(super) fn opens_access(
                     || Transfer::all(&it.sides[0].outcome.logs).any(|paid| paid.from == account))
         })
     };
-    succeeds(1, STRANGER)
-        && !users().chain([STRANGER]).any(|user| succeeds(0, user))
+    succeeds(1, UNPRIVILEGED_ACCOUNT)
+        && !users().chain([UNPRIVILEGED_ACCOUNT]).any(|user| succeeds(0, user))
         && privileged.take(MAX_CANDIDATES).any(|account| !has_paid(account) && succeeds(0, account))
 }
 

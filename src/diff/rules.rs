@@ -5,7 +5,7 @@ use super::{
     lockstep::{Lockstep, Prefixes, Step},
 };
 use crate::{
-    experiment::{Balances, Books, Movement, Rule},
+    experiment::{AccountingLayout, Balances, Movement, Rule},
     harness::{Harness, HarnessKind},
     input::Sequence,
 };
@@ -21,8 +21,8 @@ pub(super) fn broken(lockstep: &mut Lockstep<'_>, steps: &[Arc<Step>], others: &
     let replaced =
         builds.baseline.contracts.get(&harness.contract).filter(|_| harness.kind() == HarnessKind::Contract)?;
     let account = harness.calls.main().address;
-    let old = Books::of(&builds.baseline.build, replaced.old_id, account)?;
-    let new = Books::of(&builds.build, harness.contract, account)?;
+    let old = AccountingLayout::of(&builds.baseline.build, replaced.old_id, account)?;
+    let new = AccountingLayout::of(&builds.build, harness.contract, account)?;
     let (before, after) = (values(harness, &old, steps, 0)?, values(harness, &new, steps, 1)?.pop()?);
     let mut rules = Vec::from_iter(before.iter().flat_map(Movement::rules).filter(|rule| new.has(rule)));
     rules.retain(|rule| !rule.holds(&after) && before.iter().all(|it| rule.holds(it)));
@@ -38,12 +38,12 @@ pub(super) fn broken(lockstep: &mut Lockstep<'_>, steps: &[Arc<Step>], others: &
 }
 
 /// The values after each step on one side; `None` if the last step wrote a slot of an unknown variable.
-fn values(harness: &Harness, books: &Books, steps: &[Arc<Step>], side: usize) -> Option<Vec<Movement>> {
+fn values(harness: &Harness, accounting: &AccountingLayout, steps: &[Arc<Step>], side: usize) -> Option<Vec<Movement>> {
     let (mut balances, mut total, mut is_known) = (Balances::default(), Movement::default(), false);
     let values = Vec::from_iter(steps.iter().map(|step| {
         let Effects { before, after, outcome, preimages, .. } = &step.sides[side];
         let ledger = balances.ledger(harness, before, after, &outcome.logs);
-        let (movement, is_complete) = books.movement(harness, [before, after], preimages, &ledger);
+        let (movement, is_complete) = accounting.movement(harness, [before, after], preimages, &ledger);
         is_known = is_complete;
         total.merge(&movement);
         total.clone()

@@ -107,8 +107,8 @@ impl DiffSearch {
     }
 
     /// Takes what the fuzzers added to the corpus.
-    pub(crate) fn receive(&mut self, news: Vec<Shared>) {
-        for shared in news {
+    pub(crate) fn receive(&mut self, new_entries: Vec<Shared>) {
+        for shared in new_entries {
             match shared {
                 Shared::Entry(entry) => self.entries.push_back(Arc::downgrade(&entry)),
                 Shared::State(state) => keep(&mut self.starts, state.sequence(), &mut self.rng),
@@ -182,7 +182,7 @@ impl DiffSearch {
     }
 
     /// Keeps a sequence whose last call comes at least as close as any to the other outcome of a changed condition.
-    fn note_conditions(&mut self, step: &Step, sequence: impl Fn() -> Sequence) {
+    fn record_conditions(&mut self, step: &Step, sequence: impl Fn() -> Sequence) {
         for (condition, branch) in self.diff.builds.changed_conditions(&step.branches) {
             let (taken, distance) = (branch.taken, branch.left.abs_diff(branch.right).bit_len());
             let approach = || Some(Approach { taken, distance, sequence: sequence() });
@@ -219,7 +219,7 @@ impl DiffSearch {
                 keep(&mut self.pool, prefix(), &mut self.rng);
             }
             if at >= setup {
-                self.note_conditions(step, prefix);
+                self.record_conditions(step, prefix);
             }
             let Some(group) = Group::of(&self.harness, sequence, at, step) else { continue };
             let may_open = group.kind == ChangeKind::NowSucceeds && group.function.is_some();

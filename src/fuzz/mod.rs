@@ -30,7 +30,7 @@ pub use crate::compat::fuzz::*;
 pub use crate::corpus::Share;
 pub use campaign::Campaign;
 pub use campaign::branch_survey::{BranchSurvey, BranchSurveys, add_branches};
-pub use campaign::idle_ignores::IdleIgnore;
+pub use campaign::unused_suppressions::IdleIgnore;
 pub use coverage::never_succeeded::NeverSucceeded;
 pub use coverage::survey::{
     AlwaysReverted, BlockState, ContractSurvey, FileSurvey, FunctionSurvey, ProgramSurvey, Survey,

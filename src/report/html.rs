@@ -34,7 +34,7 @@ enum Verdict {
 impl Report {
     /// The report as an HTML page.
     pub fn to_html(&self) -> String {
-        let (verdict, said) = verdict(self);
+        let (verdict, headline) = verdict(self);
         let class = match verdict {
             Verdict::Good => "good",
             Verdict::Unsure => "unsure",
@@ -48,11 +48,11 @@ impl Report {
                     meta name="viewport" content="width=device-width, initial-scale=1";
                     meta name="color-scheme" content="light dark";
                     meta http-equiv="Content-Security-Policy" content=(POLICY);
-                    title { "Bellwether: " (said) }
+                    title { "Bellwether: " (headline) }
                     style { (PreEscaped(STYLE)) }
                 }
                 body {
-                    header { p.name { "Bellwether" } h1 class=(class) { (said) } (facts(self)) }
+                    header { p.name { "Bellwether" } h1 class=(class) { (headline) } (facts(self)) }
                     main { (findings(self)) (contracts(self)) (problems(self)) (sources(self)) }
                 }
             }
@@ -69,20 +69,20 @@ fn verdict(report: &Report) -> (Verdict, String) {
     if report.nothing_ran() {
         return (Verdict::Bad, "Nothing was fuzzed".to_owned());
     }
-    let mut said = match new {
+    let mut headline = match new {
         0 if report.only_new => "No new finding".to_owned(),
         0 => "No finding".to_owned(),
         new => counted(new, if report.only_new { "new finding" } else { "finding" }),
     };
     if not_fuzzed > 0 {
-        let _ = write!(said, ", {} not fuzzed", counted(not_fuzzed, "contract"));
+        let _ = write!(headline, ", {} not fuzzed", counted(not_fuzzed, "contract"));
     }
     for (is_so, words) in [
         (not_compiled, ", not everything compiles"),
         (report.has_internal_errors(), ", an internal error"),
         (report.interrupted, ", interrupted"),
     ] {
-        said.push_str(if is_so { words } else { "" });
+        headline.push_str(if is_so { words } else { "" });
     }
     let is_whole = not_fuzzed == 0 && !not_compiled && !report.has_internal_errors() && !report.interrupted;
     let verdict = match (report.findings.iter().any(ReportedFinding::counts), is_whole && new == 0) {
@@ -90,7 +90,7 @@ fn verdict(report: &Report) -> (Verdict, String) {
         (false, true) => Verdict::Good,
         (false, false) => Verdict::Unsure,
     };
-    (verdict, said)
+    (verdict, headline)
 }
 
 /// The run's statistics and the navigation links.
@@ -120,22 +120,22 @@ mod tests {
     #[test]
     fn only_a_complete_run_without_findings_is_good() {
         let mut report = sample::report();
-        let said = |report: &Report| {
-            let (verdict, said) = verdict(report);
-            (matches!(verdict, Verdict::Good), said)
+        let summarise = |report: &Report| {
+            let (verdict, headline) = verdict(report);
+            (matches!(verdict, Verdict::Good), headline)
         };
         assert_eq!(
-            said(&report),
+            summarise(&report),
             (
                 false,
                 "No finding, 1 contract not fuzzed, not everything compiles, an internal error, interrupted".to_owned()
             )
         );
         report.contracts.pop();
-        assert_eq!(said(&report), (false, "Nothing was fuzzed".to_owned()));
+        assert_eq!(summarise(&report), (false, "Nothing was fuzzed".to_owned()));
         let fuzzed = sample::report().contracts.pop().unwrap();
         let report = Report { contracts: vec![fuzzed], ..Report::new(1, 1) };
-        assert_eq!(said(&report), (true, "No finding".to_owned()));
+        assert_eq!(summarise(&report), (true, "No finding".to_owned()));
     }
 
     #[test]

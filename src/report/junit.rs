@@ -46,24 +46,25 @@ fn of_contract(report: &Report, contract: &ContractResult) -> TestSuite {
 
 fn of_finding(reported: &ReportedFinding, finding: &Finding) -> TestCase {
     let place = path(&reported.project, &finding.file);
-    let told = told(&place, finding);
+    let description = description(&place, finding);
     let name = format!("{}: {} ({})", finding.violation.oracle, finding.what, finding.id);
     let case = match (&finding.ignored, reported.known) {
         (Some(ignored), _) => skipped(&name, format!("ignored: {}", ignored.reason)),
         (None, Some(known)) => skipped(&name, format!("known, {}: {}", known.words(), finding.message)),
         (None, None) if finding.is_serious() => {
             let mut status = TestCaseStatus::non_success(NonSuccessKind::Failure);
-            status.set_type(finding.violation.oracle).set_message(&finding.message).set_description(told);
+            status.set_type(finding.violation.oracle).set_message(&finding.message).set_description(description);
             TestCase::new(name, status)
         }
-        (None, None) => passed(&name, told),
+        (None, None) => passed(&name, description),
     };
     located(case, &place, finding.lines.line)
 }
 
 /// A finding with the calls that prove it.
-fn told(place: &str, finding: &Finding) -> String {
-    let compared = finding.comparison.told().map(|told| format!("{}\n", told.replace('`', ""))).unwrap_or_default();
+fn description(place: &str, finding: &Finding) -> String {
+    let compared =
+        finding.comparison.told().map(|operands| format!("{}\n", operands.replace('`', ""))).unwrap_or_default();
     let lines = finding.lines;
     format!(
         "{}[{}]: {}\n{place}:{}:{}\n{compared}{}{}\n",

@@ -260,7 +260,7 @@ impl Report {
         let mistakes = mistakes.filter(|(source, _)| is_own(&source.path));
         self.errors.extend(mistakes.map(|(source, mistake)| Problem::of_ignore(name, &source.name, mistake)));
         let idle = campaign.idle_ignores().into_iter().filter(|idle| is_own(&idle.path));
-        self.errors.extend(idle.map(|idle| Problem::of_idle_ignore(name, project, &idle)));
+        self.errors.extend(idle.map(|idle| Problem::of_unused_suppression(name, project, &idle)));
     }
 
     /// The findings of a contract, including groups in which it has a copy.

@@ -82,7 +82,7 @@ impl Problem {
     }
 
     /// The problem of an unused suppression.
-    pub(super) fn of_idle_ignore(name: &str, project: &Project, idle: &IdleIgnore) -> Self {
+    pub(super) fn of_unused_suppression(name: &str, project: &Project, idle: &IdleIgnore) -> Self {
         Self {
             kind: ProblemKind::Note,
             project: name.to_owned(),
@@ -96,17 +96,17 @@ impl Problem {
     pub(super) fn of_event(project: &str, event: &Event) -> Option<Self> {
         match event {
             Event::Undeployable { harness, why, .. } => {
-                let said = format!("cannot be fuzzed: {why}");
-                Some(Self::of_contract(project, &harness.build, harness.contract, ProblemKind::NotFuzzed, &said))
+                let detail = format!("cannot be fuzzed: {why}");
+                Some(Self::of_contract(project, &harness.build, harness.contract, ProblemKind::NotFuzzed, &detail))
             }
             Event::Worldless { build, contract, why, .. } => {
-                let said = format!("cannot be fuzzed: {why}");
-                Some(Self::of_contract(project, build, *contract, ProblemKind::NotFuzzed, &said))
+                let detail = format!("cannot be fuzzed: {why}");
+                Some(Self::of_contract(project, build, *contract, ProblemKind::NotFuzzed, &detail))
             }
             Event::Oversized { harness, .. } if harness.build.is_wrapper(harness.contract) => None,
             Event::Oversized { harness, what, .. } => {
-                let said = format!("is fuzzed, but cannot be deployed on a chain: {what}");
-                Some(Self::of_contract(project, &harness.build, harness.contract, ProblemKind::Note, &said))
+                let detail = format!("is fuzzed, but cannot be deployed on a chain: {what}");
+                Some(Self::of_contract(project, &harness.build, harness.contract, ProblemKind::Note, &detail))
             }
             Event::Panicked { contract, report, .. } => Some(Self {
                 kind: ProblemKind::Internal,
@@ -120,7 +120,7 @@ impl Problem {
     }
 
     /// A problem of a contract, placed at the contract's first line.
-    fn of_contract(project: &str, build: &Build, contract: ContractId, kind: ProblemKind, said: &str) -> Self {
+    fn of_contract(project: &str, build: &Build, contract: ContractId, kind: ProblemKind, detail: &str) -> Self {
         let (source, span) = build.shown_at(contract);
         let (contract, source) = (build.contract(contract), build.source(source));
         Self {
@@ -128,7 +128,7 @@ impl Problem {
             project: project.to_owned(),
             file: source.name.clone(),
             line: source.lines.line(span.start),
-            message: format!("{} {said}", contract.name),
+            message: format!("{} {detail}", contract.name),
         }
     }
 }

@@ -47,8 +47,8 @@ impl Report {
         for of in fuzzed.iter().chain(&not) {
             contract(&mut text, paint, self, of);
         }
-        for said in self.errors.iter().filter(|problem| problem.kind != ProblemKind::NotFuzzed) {
-            problem(&mut text, paint, said);
+        for error in self.errors.iter().filter(|problem| problem.kind != ProblemKind::NotFuzzed) {
+            problem(&mut text, paint, error);
         }
         for note in &self.notes {
             let _ = writeln!(text, "{}: {note}", paint.on(Paint::NOTE, "note"));
@@ -77,9 +77,9 @@ fn aside(text: &mut String, paint: Paint, report: &Report) {
         Some(("ignored", reported, reason))
     });
     let lines: Vec<_> = known.chain(ignored).collect();
-    for (what, ReportedFinding { project, finding, .. }, said) in &lines {
+    for (what, ReportedFinding { project, finding, .. }, detail) in &lines {
         let head = paint.on(Paint::DIM, &format!("{what}[{}]", finding.violation.oracle));
-        let _ = writeln!(text, "{head}: {project}/{}:{}: {said}", finding.file, finding.lines.line);
+        let _ = writeln!(text, "{head}: {project}/{}:{}: {detail}", finding.file, finding.lines.line);
     }
     if !lines.is_empty() {
         text.push('\n');
@@ -262,13 +262,13 @@ note: vault: 2 contracts
 
     #[test]
     fn unfuzzed_count_is_grammatical() {
-        for (count, all, said) in [
+        for (count, all, expected) in [
             (1, 1, "the only contract was not fuzzed"),
             (3, 3, "none of 3 contracts was fuzzed"),
             (1, 3, "1 of 3 contracts was not fuzzed"),
             (2, 3, "2 of 3 contracts were not fuzzed"),
         ] {
-            assert_eq!(super::not_fuzzed(count, all), said);
+            assert_eq!(super::not_fuzzed(count, all), expected);
         }
     }
 }

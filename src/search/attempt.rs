@@ -31,7 +31,7 @@ const SAMPLED_STATES: usize = 48;
 pub(crate) fn attempt(runner: &mut impl Runner, candidate: Candidate) -> Reached {
     let Candidate { objective, entry, attempt, state: reactivated_in } = candidate;
     // The first attempt has a small budget.
-    let search = runner.lend().search;
+    let search = runner.parts().search;
     let tuning = search.tuning.clone();
     let most = (tuning.first_attempt_budget << attempt.min(8)).min(tuning.attempt_budget);
     search.budget = WorkBudget::transactions(most);
@@ -48,7 +48,7 @@ pub(crate) fn attempt(runner: &mut impl Runner, candidate: Candidate) -> Reached
         prefix_failed: false,
     };
     let reached = if starts_elsewhere { search.reach(&entry.transaction) } else { search.go(&entry.transaction) };
-    let Search { queue, budget, .. } = runner.lend().search;
+    let Search { queue, budget, .. } = runner.parts().search;
     match reached {
         Reached::No { stuck: true } => queue.penalise(objective),
         Reached::No { stuck: false } if budget.is_spent() && queue.is_near_target() => queue.requeue(objective),
@@ -84,7 +84,7 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
         let asks = self.attempt > 0 || self.keeps();
         // An objective that prediction failed on many times is soon tried with cheap mutations only.
         let predicts =
-            switches.prediction && (self.attempt < self.tuning.predicting_attempts || self.runner.lend().rng.random());
+            switches.prediction && (self.attempt < self.tuning.predicting_attempts || self.runner.parts().rng.random());
         let mut stuck = asks && (predicts || !switches.prediction);
         let mut closer = None;
         for round in 0..self.tuning.attempt_rounds {
@@ -99,7 +99,7 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
             let reads = slots_read(self.runner.observation(), self.tuning.looked_slots);
             if round == 0 {
                 let objective = self.objective;
-                self.search().queue.note_reads(objective, &reads);
+                self.search().queue.record_reads(objective, &reads);
             }
 
             if switches.input_to_state {
@@ -162,7 +162,7 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
             // Small numbers occur everywhere by chance.
             for (variable, _) in words.iter().filter(|(_, word)| *word == from && from > U256::from(255)).take(2) {
                 let mut changed = assignment.clone();
-                if variable.set_word(&mut changed, self.runner.lend().generator, to) {
+                if variable.set_word(&mut changed, self.runner.parts().generator, to) {
                     assignments.push(changed);
                 }
             }
@@ -177,7 +177,7 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
         let calls = self.calls();
         let function = calls.function(assignment.transaction.call);
         let mut words = assignment.transaction.words(&calls);
-        words.shuffle(self.runner.lend().rng);
+        words.shuffle(self.runner.parts().rng);
         let mut left = self.tuning.repeated_words;
         for (at, (field, word)) in words.iter().enumerate() {
             let shape = field.shape(function);
@@ -187,7 +187,7 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
                     return Ok(());
                 }
                 let mut changed = assignment.clone();
-                if self.runner.lend().generator.set_word(&mut changed.transaction, field, *other) {
+                if self.runner.parts().generator.set_word(&mut changed.transaction, field, *other) {
                     left -= 1;
                     self.run(&changed)?;
                 }
@@ -202,10 +202,10 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
     fn move_elsewhere(&mut self, transaction: &Transaction) -> Result<(), Reached> {
         self.run(&Assignment::new(transaction, &self.state))?;
         let mut slots = slots_read(self.runner.observation(), self.tuning.looked_slots);
-        slots.shuffle(self.runner.lend().rng);
+        slots.shuffle(self.runner.parts().rng);
         // Scanning every state for every slot would cost more than the attempt. Only the extremes need a full scan.
         let count = self.runner.states().len();
-        let end = self.runner.lend().rng.random_range(count.min(SAMPLED_STATES)..=count);
+        let end = self.runner.parts().rng.random_range(count.min(SAMPLED_STATES)..=count);
         let states = if self.attempt <= 4 { 0..count } else { end.saturating_sub(SAMPLED_STATES)..end };
         let choices =
             slots.into_iter().map(|slot| self.other_words(slot, states.clone())).filter(|words| !words.is_empty());
@@ -214,7 +214,7 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
             let choice = match self.attempt {
                 ..=2 => words.iter().max_by_key(|(word, _)| *word),
                 3..=4 => words.iter().min_by_key(|(word, _)| *word),
-                _ => words.choose(self.runner.lend().rng),
+                _ => words.choose(self.runner.parts().rng),
             };
             let Some((_, state)) = choice else { break };
             self.state = state.clone();

@@ -103,7 +103,7 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
             } else {
                 unsigned(word)
             };
-            if !column.variable.set(&mut moved, self.runner.lend().generator, number) {
+            if !column.variable.set(&mut moved, self.runner.parts().generator, number) {
                 return None;
             }
         }

@@ -2,7 +2,7 @@
 
 use super::{
     objective_search::ObjectiveSearch,
-    runner::{Lent, Runner},
+    runner::{Runner, RunnerParts},
     writers::Writer,
 };
 use crate::{evm::Preimage, input::Transaction};
@@ -38,7 +38,7 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
         let entry_of = |key: U256| keccak256([&key.to_be_bytes::<32>()[..], mapping].concat()).into();
 
         let (calls, mut writers) = (self.calls(), Vec::<Writer>::new());
-        let Lent { search, generator, .. } = self.runner.lend();
+        let RunnerParts { search, generator, .. } = self.runner.parts();
         for (written, writer) in search.writers.examples(account) {
             let is_known = writers.iter().chain(known).any(|it| it.transaction.call == writer.transaction.call);
             if writers.len() == MAX_WRITERS || is_known {

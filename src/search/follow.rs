@@ -1,4 +1,4 @@
-//! Following the finite differences: the words that they predict are run, first all words at once, then one word by the
+//! Runs the inputs that finite differences predict: first with all variables changed at once, then with one, by the
 //! secant method (HARVEY §IV-B).
 
 use super::{
@@ -6,7 +6,7 @@ use super::{
     model::{problem, system},
     objective_search::{ObjectiveSearch, Reached},
     probe::{Delta, FiniteDifference, Seen},
-    runner::{Lent, Runner},
+    runner::{Runner, RunnerParts},
     variable::Assignment,
 };
 use crate::solve::{Integer, Relation, centered, curve, secant, signed, unsigned, word};
@@ -16,7 +16,7 @@ use crate::solve::{Integer, Relation, centered, curve, secant, signed, unsigned,
 struct Best(Option<(Integer, Assignment)>);
 
 impl Best {
-    fn note(&mut self, constraint: &PathConstraint, difference: Integer, assignment: &Assignment) {
+    fn record(&mut self, constraint: &PathConstraint, difference: Integer, assignment: &Assignment) {
         let distance = (constraint.relation.nearest(difference) - difference).abs();
         if distance < self.0.as_ref().map_or_else(|| constraint.required_change().abs(), |(known, _)| *known) {
             self.0 = Some((distance, assignment.clone()));
@@ -32,7 +32,7 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
         assignment: &Assignment,
         constraint: &PathConstraint,
         columns: &[FiniteDifference],
-        bends: bool,
+        is_nonlinear: bool,
     ) -> Result<Option<Assignment>, Reached> {
         let mut best = Best::default();
         let mut firsts: Vec<(usize, Seen)> = Vec::new();
@@ -53,14 +53,14 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
                     }
                 };
                 if let Some(difference) = difference {
-                    best.note(constraint, difference, &moved);
+                    best.record(constraint, difference, &moved);
                 }
                 firsts.extend(single.map(|at| (at, Seen { steps: steps[at], difference })));
             }
         }
         if constraint.relation == Relation::Zero {
             self.flip_bits(assignment, constraint, columns)?;
-            if bends {
+            if is_nonlinear {
                 self.fit_polynomial(assignment, constraint, columns)?;
             }
         }
@@ -91,7 +91,7 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
         let problem = problem(constraint, columns);
         let mut alternatives: Vec<Vec<Integer>> = Vec::new();
         for _ in 0..self.tuning.solutions {
-            let Lent { rng, search, .. } = self.runner.lend();
+            let RunnerParts { rng, search, .. } = self.runner.parts();
             if let Some(steps) = problem.solve(rng, &mut search.budget)
                 && !alternatives.contains(&steps)
             {
@@ -111,7 +111,7 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
         }
         let wraps = system(constraint, columns);
         for _ in 0..self.tuning.solutions {
-            let Lent { rng, search, .. } = self.runner.lend();
+            let RunnerParts { rng, search, .. } = self.runner.parts();
             let solved = wraps.as_ref().and_then(|system| system.solve(rng, &mut search.budget));
             let Some(numbers) = solved else { break };
             let steps = columns.iter().zip(&numbers).map(|(column, number)| unsigned(*number) - column.now).collect();
@@ -149,13 +149,13 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
             tried.push(x);
             let mut moved = assignment.clone();
             let Some(number) = column.now.checked_add(x) else { break };
-            if !column.variable.set(&mut moved, self.runner.lend().generator, number) {
+            if !column.variable.set(&mut moved, self.runner.parts().generator, number) {
                 break;
             }
             self.run(&moved)?;
             seen = self.difference(constraint);
             if let Some(y) = seen {
-                best.note(constraint, y, &moved);
+                best.record(constraint, y, &moved);
             }
         }
         Ok(())
@@ -191,7 +191,7 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
             let on = column.span.holds(step + step + step);
             let third = if on { now + step + step } else { now - step };
             let Some(third) = self.difference_at(assignment, constraint, column, third)? else { continue };
-            // On a line, the secant method has already tried this.
+            // If the function is linear, the secant method has already tried this.
             if centered(if on { third - next } else { here - third }) == column.at_goal.way {
                 continue;
             }
@@ -218,7 +218,7 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
         number: Integer,
     ) -> Result<Option<Integer>, Reached> {
         let mut moved = assignment.clone();
-        if !column.variable.set(&mut moved, self.runner.lend().generator, number) {
+        if !column.variable.set(&mut moved, self.runner.parts().generator, number) {
             return Ok(None);
         }
         self.run(&moved)?;
@@ -239,7 +239,7 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
     ) -> Option<Assignment> {
         let mut moved = assignment.clone();
         for (column, steps) in columns.iter().zip(steps).filter(|(_, steps)| !steps.is_zero()) {
-            if !column.variable.set(&mut moved, self.runner.lend().generator, column.now.checked_add(*steps)?) {
+            if !column.variable.set(&mut moved, self.runner.parts().generator, column.now.checked_add(*steps)?) {
                 return None;
             }
         }

@@ -29,7 +29,7 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
             let (from, to) = (U256::from_be_slice(from), U256::from_be_slice(to));
             let fields = words.iter().filter(|(_, word)| *word == from && from != to).map(|(field, _)| field);
             for field in fields {
-                any |= self.runner.lend().generator.set_word(&mut changed.transaction, field, to);
+                any |= self.runner.parts().generator.set_word(&mut changed.transaction, field, to);
             }
         }
         any.then_some(changed)

@@ -44,5 +44,5 @@ pub(crate) use attempt::attempt;
 pub(crate) use knowledge::{PackedSlots, Search, Switches};
 pub(crate) use objective_search::Reached;
 pub(crate) use queue::TargetDistance;
-pub(crate) use runner::{KeepState, Lent, Runner};
+pub(crate) use runner::{KeepState, Runner, RunnerParts};
 pub(crate) use trace::Trace;

@@ -49,12 +49,12 @@ impl Reached {
 impl<R: Runner> ObjectiveSearch<'_, R> {
     /// The state of the search.
     pub(super) fn search(&mut self) -> &mut Search {
-        self.runner.lend().search
+        self.runner.parts().search
     }
 
     /// The call table of the world.
     pub(super) fn calls(&mut self) -> Arc<CallTable> {
-        self.runner.lend().generator.calls.clone()
+        self.runner.parts().generator.calls.clone()
     }
 
     /// Runs an assignment as an ordinary input, and returns the state after it if it was kept.

@@ -103,7 +103,7 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
         let mut variables: Vec<Variable> =
             assignment.words(&self.calls()).into_iter().map(|(variable, _)| variable).collect();
         while variables.len() > self.tuning.probed_words {
-            let at = self.runner.lend().rng.random_range(0..variables.len());
+            let at = self.runner.parts().rng.random_range(0..variables.len());
             variables.swap_remove(at);
         }
         self.probe_each(assignment, constraint, variables.into_iter())
@@ -213,7 +213,7 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
         let mut bound = None;
         for step in self.steps(&variable, now) {
             let mut moved = assignment.clone();
-            if !variable.set(&mut moved, self.runner.lend().generator, now + step) {
+            if !variable.set(&mut moved, self.runner.parts().generator, now + step) {
                 continue;
             }
             if matches!(variable, Variable::Storage { .. }) {
@@ -259,7 +259,7 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
     /// away.
     fn steps(&mut self, variable: &Variable, now: Integer) -> Vec<Integer> {
         if let Variable::Field(Field::Sender) | Variable::Earlier { field: Field::Sender, .. } = variable {
-            let senders = self.runner.lend().generator.senders.iter();
+            let senders = self.runner.parts().generator.senders.iter();
             let numbers = senders.map(|sender| unsigned(sender.into_word().into()));
             let mut others: Vec<Integer> = numbers.filter(|number| *number != now).map(|number| number - now).collect();
             others.truncate(1);
@@ -268,7 +268,7 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
         let size: Integer = if self.attempt < self.tuning.unit_probes {
             Integer::ONE
         } else {
-            Integer::ONE << self.runner.lend().rng.random_range(0..80_usize)
+            Integer::ONE << self.runner.parts().rng.random_range(0..80_usize)
         };
         vec![size, -size]
     }

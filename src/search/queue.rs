@@ -134,7 +134,7 @@ impl ObjectiveQueue {
         written: impl Fn(Objective) -> bool,
         distance: impl Fn(Objective) -> TargetDistance,
     ) -> bool {
-        let mut came_to_target = false;
+        let mut reached_target = false;
         for (objective, cost) in entry.missed.iter().filter(|(objective, _)| objective.is_open(coverage)) {
             let at = *self.at.entry(*objective).or_insert_with(|| {
                 let rank = if written(*objective) { 0 } else { self.tuning.generated_code_rank };
@@ -144,7 +144,7 @@ impl ObjectiveQueue {
                     rank
                 };
                 let distance = distance(*objective);
-                came_to_target |= rank == 0 && distance == TargetDistance::Zero;
+                reached_target |= rank == 0 && distance == TargetDistance::Zero;
                 self.open.push(Queued {
                     objective: *objective,
                     attempts: 0,
@@ -162,7 +162,7 @@ impl ObjectiveQueue {
             self.earliest = self.earliest.min(self.open[at].wait.due);
             self.is_near_target |= self.open[at].is_near_target(&self.tuning);
         }
-        came_to_target
+        reached_target
     }
 
     /// Updates the distance of each objective after the targets have changed.
@@ -261,7 +261,7 @@ impl ObjectiveQueue {
     }
 
     /// Records the slots that an attempt at an objective read.
-    pub(crate) fn note_reads(&mut self, objective: Objective, reads: &[(Address, U256)]) {
+    pub(crate) fn record_reads(&mut self, objective: Objective, reads: &[(Address, U256)]) {
         if let Some(at) = self.at.get(&objective) {
             self.open[*at].reads = reads.to_vec();
         }
@@ -398,7 +398,7 @@ mod tests {
     fn only_untried_objectives_near_a_target_are_urgent() {
         let (coverage, meter) = (coverage(), MemoryAccount::new());
         let root = sample::root(&meter);
-        for (distance, came, is_near) in [
+        for (distance, reaches_target, is_near) in [
             (TargetDistance::Unguided, false, false),
             (TargetDistance::Zero, true, true),
             (TargetDistance::Blocks(SearchParameters::default().near_target), false, true),
@@ -407,7 +407,7 @@ mod tests {
         ] {
             let mut missed = ObjectiveQueue::new(Arc::default());
             let entry = sample::entry(&root, false, vec![(objective(1), U256::ONE)], &meter);
-            assert_eq!(missed.add(&entry, &coverage, |_| true, |_| distance), came, "{distance:?}");
+            assert_eq!(missed.add(&entry, &coverage, |_| true, |_| distance), reaches_target, "{distance:?}");
             assert_eq!(missed.is_near_target(), is_near, "{distance:?}");
             assert!(!missed.add(&entry, &coverage, |_| true, |_| distance), "it is not the first any more");
             assert!(missed.pick(&coverage, 0, |_| true, &mut ChaCha8Rng::seed_from_u64(1)).is_some());
@@ -469,12 +469,12 @@ mod tests {
             assert!(pick(&mut missed).unwrap().state.is_none());
         }
         let slot = |number: u64| (Address::ZERO, U256::from(number));
-        missed.note_reads(objective(1), &[slot(7), slot(8)]);
-        missed.note_reads(objective(2), &[slot(9)]);
+        missed.record_reads(objective(1), &[slot(7), slot(8)]);
+        missed.record_reads(objective(2), &[slot(9)]);
         let state = sample::after(&root, 1, &meter);
         missed.reactivate(&state, &[slot(8), slot(10)]);
-        let stirred = pick(&mut missed).unwrap();
-        assert!(stirred.objective == objective(1) && Arc::ptr_eq(&stirred.state.unwrap(), &state));
+        let reactivated = pick(&mut missed).unwrap();
+        assert!(reactivated.objective == objective(1) && Arc::ptr_eq(&reactivated.state.unwrap(), &state));
         assert!(pick(&mut missed).is_none(), "once, and the other not at all");
         missed.reactivate(&state, &[slot(9)]);
         drop(state);

@@ -23,8 +23,8 @@ pub(crate) enum KeepState {
 
 /// Runs transactions for the search.
 pub(crate) trait Runner {
-    /// The parts that the search shares with its runner, lent together.
-    fn lend(&mut self) -> Lent<'_>;
+    /// The parts that the search shares with its runner, borrowed together.
+    fn parts(&mut self) -> RunnerParts<'_>;
 
     /// The observation of the last run.
     fn observation(&self) -> &Observation;
@@ -68,7 +68,7 @@ pub(crate) trait Runner {
 }
 
 /// The parts that a [`Runner`] lends to the search.
-pub(crate) struct Lent<'a> {
+pub(crate) struct RunnerParts<'a> {
     /// The source of all random choices.
     pub(crate) rng: &'a mut ChaCha8Rng,
     /// Sets words of transactions, and knows the call table.

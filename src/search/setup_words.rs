@@ -82,7 +82,7 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
             list.extend(variables.map(|field| Variable::Setup { at, field }));
         }
         if first.len() + others.len() > self.tuning.probed_setup_words {
-            others.shuffle(self.runner.lend().rng);
+            others.shuffle(self.runner.parts().rng);
         }
         first.append(&mut others);
         first.truncate(self.tuning.probed_setup_words);

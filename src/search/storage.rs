@@ -6,7 +6,7 @@ use super::{
     model::problem,
     objective_search::{ObjectiveSearch, Reached},
     probe::FiniteDifference,
-    runner::{Lent, Runner},
+    runner::{Runner, RunnerParts},
     variable::{Assignment, Variable},
 };
 use alloy_primitives::{Address, U256};
@@ -34,7 +34,7 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
         columns.extend_from_slice(fields);
         let problem = problem(constraint, &columns);
         for _ in 0..self.tuning.solutions {
-            let Lent { rng, search, .. } = self.runner.lend();
+            let RunnerParts { rng, search, .. } = self.runner.parts();
             let Some(steps) = problem.solve(rng, &mut search.budget) else { continue };
             let Some(wanted) = self.moved(assignment, &columns, &steps) else { continue };
             self.peek(&wanted)?;

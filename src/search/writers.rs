@@ -75,7 +75,7 @@ impl Writers {
     }
 
     /// Records the slots that a transaction changed.
-    pub(crate) fn note<G: Rng + ?Sized>(
+    pub(crate) fn record<G: Rng + ?Sized>(
         &mut self,
         rng: &mut G,
         state: &Arc<State>,

@@ -168,7 +168,7 @@ impl<'a> Walk<'a> {
         self.member(&mut Frame { member, values: values.collect() });
     }
 
-    fn note(&mut self, frame: &Frame<'a>, at: pt::Loc, claim: Option<Claim>) {
+    fn record(&mut self, frame: &Frame<'a>, at: pt::Loc, claim: Option<Claim>) {
         let (pt::Loc::File(_, start, end), Some(claim)) = (at, claim) else { return };
         let (source, span) = frame.member.range;
         let [start, end] = [start, end].map(|it| span.start + (it - WRAPPER.len()) as u32);
@@ -182,7 +182,7 @@ impl<'a> Walk<'a> {
                 let holds = frame.value(condition);
                 let fails = holds.as_ref().map(negated);
                 if reverts(then) {
-                    self.note(frame, whole(condition), fails.map(Claim::Requires));
+                    self.record(frame, whole(condition), fails.map(Claim::Requires));
                     return otherwise.iter().for_each(|it| self.statement(frame, it));
                 }
                 let before = frame.clone();
@@ -246,7 +246,7 @@ impl<'a> Walk<'a> {
                     }
                     _ => Some(Claim::Calls),
                 };
-                self.note(frame, at, claim);
+                self.record(frame, at, claim);
                 return self.follow(frame, expression);
             }
             _ => return,
@@ -261,9 +261,9 @@ impl<'a> Walk<'a> {
                     (name, _) => name,
                 });
                 names.for_each(|name| frame.bind(name, None));
-                self.note(frame, at, Some(Claim::Calls));
+                self.record(frame, at, Some(Claim::Calls));
             }
-            _ => self.note(frame, at, frame.value(target).map(|target| Claim::Writes(target, operator, value))),
+            _ => self.record(frame, at, frame.value(target).map(|target| Claim::Writes(target, operator, value))),
         }
     }
 }

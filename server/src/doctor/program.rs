@@ -30,9 +30,9 @@ impl Programs {
         let folder = std::env::temp_dir();
         let mut command = command(name, &folder, self.untrusted.as_deref())?;
         command.arg("--version").stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::null());
-        let said = command.spawn().map_err(|error| error.to_string()).and_then(output_of);
-        Some(said.and_then(|said| {
-            let line = said.lines().find(|line| line.contains(|letter: char| letter.is_ascii_digit()));
+        let printed = command.spawn().map_err(|error| error.to_string()).and_then(output_of);
+        Some(printed.and_then(|printed| {
+            let line = printed.lines().find(|line| line.contains(|letter: char| letter.is_ascii_digit()));
             line.map(|line| line.trim().to_owned()).ok_or_else(|| "it printed no version".to_owned())
         }))
     }
@@ -47,11 +47,11 @@ fn output_of(mut child: Child) -> Result<String, String> {
         let result = output.read_to_end(&mut bytes).map(|_| String::from_utf8_lossy(&bytes).into_owned());
         let _ = send.send(result.map_err(|error| error.to_string()));
     });
-    let said = receive.recv_timeout(TIMEOUT).unwrap_or_else(|_| Err("it gave no answer".to_owned()));
+    let printed = receive.recv_timeout(TIMEOUT).unwrap_or_else(|_| Err("it gave no answer".to_owned()));
     // The child may have exited already.
     let _ = child.kill();
     let _ = child.wait();
-    said
+    printed
 }
 
 /// Parses the first version number in a text: 0.11.2 in `NVIM v0.11.2`.

@@ -93,7 +93,7 @@ mod tests {
         let mut bill = Bill::default();
         (0..5000_u64).for_each(|machine| bill.enter(&format!("{machine:012x}"), machine as f64));
         let read = Bill::read(bill.to_text().as_bytes()).unwrap();
-        let dearest: u64 = (5000 - MAX_MACHINES as u64..5000).sum();
-        assert_eq!((read.0.len(), read.amount()), (MAX_MACHINES, dearest as f64));
+        let highest_total: u64 = (5000 - MAX_MACHINES as u64..5000).sum();
+        assert_eq!((read.0.len(), read.amount()), (MAX_MACHINES, highest_total as f64));
     }
 }

@@ -163,14 +163,14 @@ impl SetMarker {
 impl Machine {
     /// Serializes the status as JSON, within the size limit.
     pub(super) fn to_text(&self) -> String {
-        let mut said = self.clone();
+        let mut truncated = self.clone();
         loop {
-            let text = serde_json::to_string(&said).unwrap_or_default();
-            if text.len() <= MAX_BYTES || (said.contracts.is_empty() && said.findings.is_empty()) {
+            let text = serde_json::to_string(&truncated).unwrap_or_default();
+            if text.len() <= MAX_BYTES || (truncated.contracts.is_empty() && truncated.findings.is_empty()) {
                 return text;
             }
-            said.contracts.truncate(said.contracts.len() / 2);
-            said.findings.truncate(said.findings.len() / 2);
+            truncated.contracts.truncate(truncated.contracts.len() / 2);
+            truncated.findings.truncate(truncated.findings.len() / 2);
         }
     }
 
@@ -226,8 +226,8 @@ mod tests {
     fn docs_list_all_status_fields() {
         let mut machine = Machine { contracts: vec![MachineContract::default()], ..Machine::default() };
         machine.growth.add(GrowthPoint { seconds: 0, covered: 0, findings: 0 });
-        let said = serde_json::to_value(machine).unwrap();
-        assert_eq!(documented("Each fuzzing machine also sends"), fields(&said));
+        let serialized = serde_json::to_value(machine).unwrap();
+        assert_eq!(documented("Each fuzzing machine also sends"), fields(&serialized));
     }
 
     #[test]

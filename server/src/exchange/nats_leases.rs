@@ -164,16 +164,16 @@ impl NatsLeases {
 
     /// The shared bill, if any machine has a cost limit.
     pub(super) async fn bill(&self) -> Result<Option<Bill>, String> {
-        let said = self.bucket.get(BILL).await.map_err(|error| error.to_string())?;
-        Ok(said.and_then(|said| Bill::read(&said)))
+        let stored = self.bucket.get(BILL).await.map_err(|error| error.to_string())?;
+        Ok(stored.and_then(|stored| Bill::read(&stored)))
     }
 
     /// The number and status of each live machine.
     pub(super) async fn statuses(&self) -> Result<Vec<(u32, Machine)>, String> {
         let mut machines = Vec::new();
         for number in self.living().await?.numbers {
-            let said = self.bucket.get(number.to_string()).await.map_err(|error| error.to_string())?;
-            machines.extend(said.and_then(|said| Machine::read(&said)).map(|machine| (number, machine)));
+            let stored = self.bucket.get(number.to_string()).await.map_err(|error| error.to_string())?;
+            machines.extend(stored.and_then(|stored| Machine::read(&stored)).map(|machine| (number, machine)));
         }
         Ok(machines)
     }

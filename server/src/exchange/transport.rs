@@ -29,7 +29,7 @@ const BATCH: usize = 256;
 #[derive(Debug)]
 pub(crate) enum SyncEvent {
     /// The store is unreachable, or some of its records are unusable.
-    Trouble(String),
+    Warning(String),
     /// The connection was established or restored.
     Reached(String),
     /// Records from other machines arrived.
@@ -135,7 +135,7 @@ impl Transport {
             Ok(Err(why)) => why,
             Err(_) => "no answer".to_owned(),
         };
-        (self.listener)(&SyncEvent::Trouble(format!("{}: {why}; the latest results were not shared", self.address)));
+        (self.listener)(&SyncEvent::Warning(format!("{}: {why}; the latest results were not shared", self.address)));
     }
 
     /// Runs one round: sends, then renews the lease and polls if they are due.
@@ -189,7 +189,7 @@ impl Transport {
         }
         self.report_rejected();
         if let Some(StoreError { what, remedy }) = link.take_format_warning() {
-            (self.listener)(&SyncEvent::Trouble(format!("{}: {what}; {remedy}", self.address)));
+            (self.listener)(&SyncEvent::Warning(format!("{}: {what}; {remedy}", self.address)));
         }
         Ok(())
     }
@@ -198,7 +198,7 @@ impl Transport {
     fn report_rejected(&self) {
         if let Some(refused) = self.mailbox.take_refusal() {
             let words = format!("{}: {refused}; skipping this record and others like it", self.address);
-            (self.listener)(&SyncEvent::Trouble(words));
+            (self.listener)(&SyncEvent::Warning(words));
         }
     }
 
@@ -232,7 +232,7 @@ impl Transport {
         match carried {
             Err(why) if !self.alone => {
                 let words = format!("{}: {why}; fuzzing continues alone, and joins again when it can", self.address);
-                (self.listener)(&SyncEvent::Trouble(words));
+                (self.listener)(&SyncEvent::Warning(words));
             }
             Ok(()) if self.alone => (self.listener)(&SyncEvent::Reached(format!("{}: joined again", self.address))),
             _ => {}

@@ -63,15 +63,15 @@ pub(super) fn files(project: &FuzzedProject) -> BTreeSet<PathBuf> {
     let mut files: BTreeSet<PathBuf> = results.findings().map(|finding| finding.path.clone()).collect();
     if let Some(compiled) = &results.compiled {
         // Messages about no particular file go to the log.
-        let placed = compiled.build.diagnostics.iter().filter(|said| said.file != compiled.project.root);
-        files.extend(placed.map(|said| said.file.clone()));
+        let placed = compiled.build.diagnostics.iter().filter(|diagnostic| diagnostic.file != compiled.project.root);
+        files.extend(placed.map(|diagnostic| diagnostic.file.clone()));
         files.extend(
             compiled.build.annotation_errors().iter().map(|((id, _), _)| compiled.build.source(*id).path.clone()),
         );
         files.extend(compiled.project.warnings.iter().filter_map(|warning| warning.file.clone()));
     }
     files.extend(results.behaviour.iter().flat_map(|it| &it.1.edits).map(|it| it.edit.source.path.clone()));
-    files.extend(results.idle_ignores().map(|idle| idle.path.clone()));
+    files.extend(results.unused_suppressions().map(|idle| idle.path.clone()));
     files.extend(results.remarks().map(|(remark, _)| remark.path.clone()));
     files.extend(results.not_fuzzed().map(|contract| contract.source().path.clone()));
     files.extend(project.shown_targets().into_iter().flat_map(|targets| targets.files().cloned()));
@@ -84,20 +84,21 @@ pub(super) struct ByFile<'a> {
     results: &'a Results,
     targets: Option<&'a TargetLines>,
     findings: HashMap<&'a Path, Vec<Pattern<'a>>>,
-    said: HashMap<&'a Path, Vec<&'a compile::Diagnostic>>,
+    compiler_diagnostics: HashMap<&'a Path, Vec<&'a compile::Diagnostic>>,
 }
 
 impl<'a> ByFile<'a> {
     pub(super) fn of(project: &'a FuzzedProject) -> Self {
         let results = project.results();
-        let (mut findings, mut said) = (HashMap::<&Path, Vec<Pattern<'_>>>::new(), HashMap::<&Path, Vec<_>>::new());
+        let (mut findings, mut compiler_diagnostics) =
+            (HashMap::<&Path, Vec<Pattern<'_>>>::new(), HashMap::<&Path, Vec<_>>::new());
         for pattern in results.patterns() {
             findings.entry(&pattern.finding.path).or_default().push(pattern);
         }
         for diagnostic in results.compiled.iter().flat_map(|compiled| &compiled.build.diagnostics) {
-            said.entry(&diagnostic.file).or_default().push(diagnostic);
+            compiler_diagnostics.entry(&diagnostic.file).or_default().push(diagnostic);
         }
-        Self { results, targets: project.shown_targets(), findings, said }
+        Self { results, targets: project.shown_targets(), findings, compiler_diagnostics }
     }
 }
 
@@ -114,8 +115,13 @@ impl DiagnosticsContext<'_> {
         let left_out = results.not_fuzzed().filter(|contract| contract.source().path == path);
         diagnostics.extend(left_out.filter_map(|contract| self.of_left_out(results, contract)));
         if let Some(compiled) = &results.compiled {
-            let said = by_file.said.get(path).into_iter().flatten().filter(|said| is_wanted(compiled, said));
-            diagnostics.extend(said.filter_map(|said| self.of_compiler(compiled, said)));
+            let from_compiler = by_file
+                .compiler_diagnostics
+                .get(path)
+                .into_iter()
+                .flatten()
+                .filter(|diagnostic| is_wanted(compiled, diagnostic));
+            diagnostics.extend(from_compiler.filter_map(|diagnostic| self.of_compiler(compiled, diagnostic)));
             diagnostics.extend(self.of_invalid_annotations(compiled, path));
             let warnings = compiled.project.warnings.iter().filter(|warning| warning.file.as_deref() == Some(path));
             let severity = DiagnosticSeverity::WARNING;
@@ -124,7 +130,7 @@ impl DiagnosticsContext<'_> {
                     self.on_line(compiled, path, warning.line, severity, warning.message.clone())
                 }),
             );
-            let idle = results.idle_ignores().filter(|idle| idle.path == path);
+            let idle = results.unused_suppressions().filter(|idle| idle.path == path);
             let hint = |idle: &IdleIgnore| {
                 self.on_line(compiled, path, Some(idle.line as usize), DiagnosticSeverity::HINT, idle.to_string())
             };
@@ -303,16 +309,16 @@ impl DiagnosticsContext<'_> {
         Some(Location::new(self.documents.uri(&source.path)?, range))
     }
 
-    fn of_compiler(self, compiled: &Compiled, said: &compile::Diagnostic) -> Option<Diagnostic> {
-        let text = match compiled.build.source_at(&said.file) {
+    fn of_compiler(self, compiled: &Compiled, diagnostic: &compile::Diagnostic) -> Option<Diagnostic> {
+        let text = match compiled.build.source_at(&diagnostic.file) {
             Some(source) => &compiled.build.source(source).text,
-            None => compiled.texts.get(&said.file).map_or("", String::as_str),
+            None => compiled.texts.get(&diagnostic.file).map_or("", String::as_str),
         };
-        let range = match said.span {
-            Some(span) => self.documents.locate(&said.file, text, span, None)?.unedited()?,
+        let range = match diagnostic.span {
+            Some(span) => self.documents.locate(&diagnostic.file, text, span, None)?.unedited()?,
             None => Range::default(),
         };
-        let severity = match said.severity {
+        let severity = match diagnostic.severity {
             Severity::Error => DiagnosticSeverity::ERROR,
             Severity::Warning => DiagnosticSeverity::WARNING,
             Severity::Info => DiagnosticSeverity::INFORMATION,
@@ -320,9 +326,9 @@ impl DiagnosticsContext<'_> {
         Some(Diagnostic {
             range,
             severity: Some(severity),
-            code: said.code.clone().map(NumberOrString::String),
+            code: diagnostic.code.clone().map(NumberOrString::String),
             source: Some(SOLC.to_owned()),
-            message: said.message.clone(),
+            message: diagnostic.message.clone(),
             ..Diagnostic::default()
         })
     }
@@ -338,12 +344,12 @@ fn severity_of(level: Level) -> DiagnosticSeverity {
 }
 
 /// Whether the settings ask for this diagnostic. Errors are shown wherever they are; warnings in dependencies are not.
-fn is_wanted(compiled: &Compiled, said: &compile::Diagnostic) -> bool {
+fn is_wanted(compiled: &Compiled, diagnostic: &compile::Diagnostic) -> bool {
     match compiled.project.config.compiler_diagnostics.unwrap_or(CompilerDiagnostics::Errors) {
         CompilerDiagnostics::Off => false,
-        CompilerDiagnostics::Errors => said.severity == Severity::Error,
+        CompilerDiagnostics::Errors => diagnostic.severity == Severity::Error,
         CompilerDiagnostics::All => {
-            said.severity == Severity::Error || compiled.project.role(&said.file) != FileRole::Dependency
+            diagnostic.severity == Severity::Error || compiled.project.role(&diagnostic.file) != FileRole::Dependency
         }
     }
 }

@@ -48,7 +48,7 @@ pub(super) enum ServerEvent {
     /// Other machines shared something.
     Received,
     /// A user-facing message: the shared store is unreachable, or some of its records are unusable.
-    ExchangeTrouble(String),
+    ExchangeWarning(String),
     /// Something happened to a project.
     Project { project: ProjectId, event: ProjectEvent },
 

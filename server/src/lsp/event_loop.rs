@@ -126,17 +126,17 @@ mod tests {
             assert!(answer.blocking_recv().unwrap().is_ok());
         }
         end(&events, thread);
-        let said: Vec<Outgoing> = std::iter::from_fn(|| deliveries.next_waiting()).collect();
+        let sent: Vec<Outgoing> = std::iter::from_fn(|| deliveries.next_waiting()).collect();
         assert!(
-            matches!(&said[..], [Outgoing::Show(MessageType::ERROR, words)] if words.contains("goes on")),
-            "{said:?}"
+            matches!(&sent[..], [Outgoing::Show(MessageType::ERROR, words)] if words.contains("goes on")),
+            "{sent:?}"
         );
     }
 
     /// The newest view, once it reflects this many client messages.
-    fn see(views: &Views, said: u64) -> Option<Arc<View>> {
+    fn see(views: &Views, messages_sent: u64) -> Option<Arc<View>> {
         let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
-        runtime.block_on(views.clone().with(said))
+        runtime.block_on(views.clone().with(messages_sent))
     }
 
     #[test]

@@ -57,12 +57,12 @@ impl EditorExchange {
         }
         drop(self.dismiss());
         let written = config.exchange.clone()?;
-        let (follower, complaint) = match self.follow(&written, shares) {
+        let (follower, warning) = match self.follow(&written, shares) {
             Ok(follower) => (Some(follower), None),
             Err(why) => (None, Some(format!("`exchange`: {why}"))),
         };
         self.following = Some(Following { written, shares, follower });
-        complaint
+        warning
     }
 
     fn follow(&self, written: &str, shares: bool) -> Result<Follower, String> {
@@ -73,7 +73,7 @@ impl EditorExchange {
         let events = self.events.clone();
         let listener = Box::new(move |sync_event: &SyncEvent| {
             let event = match sync_event {
-                SyncEvent::Trouble(words) => ServerEvent::ExchangeTrouble(words.clone()),
+                SyncEvent::Warning(words) => ServerEvent::ExchangeWarning(words.clone()),
                 SyncEvent::Reached(words) => return tracing::info!("exchange: {words}"),
                 SyncEvent::Arrived => ServerEvent::Received,
             };

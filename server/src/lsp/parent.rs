@@ -107,12 +107,12 @@ mod tests {
     #[test]
     fn process_exit_is_detected_and_unknown_pids_are_ignored() {
         let mut process = Command::new("cat").stdin(Stdio::piped()).spawn().unwrap();
-        let (ended, mut told) = tokio::sync::oneshot::channel();
+        let (ended, mut on_end) = tokio::sync::oneshot::channel();
         watch(process.id(), ended);
-        assert!(told.try_recv().is_err());
+        assert!(on_end.try_recv().is_err());
         process.kill().unwrap();
         process.wait().unwrap();
-        told.blocking_recv().unwrap();
+        on_end.blocking_recv().unwrap();
         assert!(WatchedProcess::find(process.id()).is_none(), "it is gone already");
         assert!(WatchedProcess::find(u32::MAX).is_none());
     }

@@ -53,14 +53,15 @@ mod linux {
     pub(super) fn supplied_by_battery(supplies: &Path) -> bool {
         let supplies: Vec<PathBuf> =
             std::fs::read_dir(supplies).into_iter().flatten().filter_map(|entry| Some(entry.ok()?.path())).collect();
-        let says = |supply: &Path, what: &str, value: &str| {
+        let has_value = |supply: &Path, what: &str, value: &str| {
             std::fs::read_to_string(supply.join(what)).is_ok_and(|text| text.trim() == value)
         };
-        let is_battery = |supply: &Path| says(supply, "type", "Battery");
+        let is_battery = |supply: &Path| has_value(supply, "type", "Battery");
         // A mouse has a battery, too.
-        let empties = |supply: &Path| says(supply, "status", "Discharging") && !says(supply, "scope", "Device");
+        let empties =
+            |supply: &Path| has_value(supply, "status", "Discharging") && !has_value(supply, "scope", "Device");
         supplies.iter().any(|supply| is_battery(supply) && empties(supply))
-            && !supplies.iter().any(|supply| !is_battery(supply) && says(supply, "online", "1"))
+            && !supplies.iter().any(|supply| !is_battery(supply) && has_value(supply, "online", "1"))
     }
 }
 

@@ -292,14 +292,14 @@ impl Projects {
     /// The next time at which something is due.
     pub(super) fn due(&self) -> Option<Instant> {
         let projects = self.iter().flat_map(|project| {
-            let measured = project.measured_again_at().filter(|_| !self.rests(project));
+            let measured = project.measured_again_at().filter(|_| !self.is_project_paused(project));
             [project.spent_at(), measured, project.ordered_at()]
         });
         projects.chain([self.power.due()]).flatten().min()
     }
 
     /// Whether a project that could be fuzzed is paused.
-    fn rests(&self, project: &FuzzedProject) -> bool {
+    fn is_project_paused(&self, project: &FuzzedProject) -> bool {
         self.paused || self.on_battery && project.pauses_on_battery()
     }
 
@@ -316,7 +316,7 @@ impl Projects {
 
     fn state(&self) -> ServerState {
         let any = |is: fn(&FuzzedProject) -> bool| self.iter().any(is);
-        let is_fuzzed = |project: &&FuzzedProject| project.is_active() && !self.rests(project);
+        let is_fuzzed = |project: &&FuzzedProject| project.is_active() && !self.is_project_paused(project);
         let has_begun = |project: &FuzzedProject| {
             project.throughput().is_some_and(|throughput| throughput.contracts + throughput.not_fuzzed > 0)
         };
@@ -342,8 +342,8 @@ impl Projects {
         let state = self.state();
         let throughputs: Vec<Throughput> = self.iter().filter_map(FuzzedProject::throughput).collect();
         let rate = throughputs.iter().map(|throughput| throughput.per_second).sum();
-        let troubles = self.iter().flat_map(|project| project.results().troubles());
-        let mut messages: Vec<String> = self.iter().filter_map(FuzzedProject::compiling).chain(troubles).collect();
+        let problems = self.iter().flat_map(|project| project.results().problems());
+        let mut messages: Vec<String> = self.iter().filter_map(FuzzedProject::compiling).chain(problems).collect();
         messages.extend(bellwether::fork::usage().iter().map(ToString::to_string));
         if self.on_battery {
             messages.insert(0, "on battery".to_owned());

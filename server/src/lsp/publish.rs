@@ -113,8 +113,8 @@ impl Published {
     }
 
     /// The number of published diagnostics that satisfy the predicate.
-    fn count(&self, is_meant: impl Fn(&Diagnostic) -> bool) -> usize {
-        self.files.values().flat_map(|(_, diagnostics)| diagnostics).filter(|diagnostic| is_meant(diagnostic)).count()
+    fn count(&self, predicate: impl Fn(&Diagnostic) -> bool) -> usize {
+        self.files.values().flat_map(|(_, diagnostics)| diagnostics).filter(|diagnostic| predicate(diagnostic)).count()
     }
 }
 
@@ -139,12 +139,12 @@ mod tests {
         let send = |(uri, shown): &(&str, &[(u32, &str)])| {
             let diagnostics = shown.iter().map(|(line, message)| diagnostic(*line, message)).collect();
             let params = published.update(Path::new("/p/A.sol"), uri.parse().unwrap(), Some(1), diagnostics);
-            let told = |params: &PublishDiagnosticsParams| {
+            let describe = |params: &PublishDiagnosticsParams| {
                 let words: Vec<_> =
                     params.diagnostics.iter().map(|it| format!("{} {}", it.range.start.line, it.message)).collect();
                 format!("{}: {}", params.uri.as_str(), words.join(", "))
             };
-            params.iter().map(told).collect()
+            params.iter().map(describe).collect()
         };
         steps.iter().map(send).collect()
     }

@@ -56,7 +56,7 @@ const TESTING: &str = "Compiling and running the generated test";
 pub(super) struct Server {
     events: Sender<ServerEvent>,
     /// The number of the client's messages that were sent to the state.
-    said: AtomicU64,
+    messages_sent: AtomicU64,
     views: Views,
     outbox: Outbox,
     panics: PanicReporter,
@@ -73,7 +73,14 @@ impl Server {
         panics: PanicReporter,
         parent_ended: oneshot::Sender<()>,
     ) -> Self {
-        Self { events, said: AtomicU64::new(0), views, outbox, panics, parent_ended: Mutex::new(Some(parent_ended)) }
+        Self {
+            events,
+            messages_sent: AtomicU64::new(0),
+            views,
+            outbox,
+            panics,
+            parent_ended: Mutex::new(Some(parent_ended)),
+        }
     }
 
     /// Answers the message that the wire put in the place of an unreadable one.
@@ -135,7 +142,7 @@ impl Server {
     /// Sends a message of the client to the state.
     fn forward(&self, message: ClientMessage) {
         // Counted first: a reader may wait for one message too many, but never for one too few.
-        self.said.fetch_add(1, Ordering::SeqCst);
+        self.messages_sent.fetch_add(1, Ordering::SeqCst);
         self.send(ServerEvent::Client(message));
     }
 
@@ -153,8 +160,8 @@ impl Server {
 
     /// Answers from a view that reflects all earlier client messages. A panic is reported and becomes an error.
     async fn read<T: Send + 'static>(&self, answer: impl FnOnce(&View) -> T + Send + 'static) -> Result<T> {
-        let said = self.said.load(Ordering::SeqCst);
-        let view = self.views.clone().with(said).await.ok_or_else(Error::internal_error)?;
+        let messages_sent = self.messages_sent.load(Ordering::SeqCst);
+        let view = self.views.clone().with(messages_sent).await.ok_or_else(Error::internal_error)?;
         let answered = tokio::task::spawn_blocking(move || answer(&view)).await;
         answered.map_err(|failure| {
             if let Ok(panic) = failure.try_into_panic() {
@@ -331,7 +338,7 @@ mod tests {
             assert_eq!(answer, Err(Error::internal_error()));
         }
         assert_eq!(server.read(|view| view.messages_handled).await, Ok(0), "the next one is answered");
-        let said: Vec<Outgoing> = std::iter::from_fn(|| deliveries.next_waiting()).collect();
-        assert!(matches!(&said[..], [Outgoing::Show(_, words)] if words.contains("goes on")), "{said:?}");
+        let sent: Vec<Outgoing> = std::iter::from_fn(|| deliveries.next_waiting()).collect();
+        assert!(matches!(&sent[..], [Outgoing::Show(_, words)] if words.contains("goes on")), "{sent:?}");
     }
 }

@@ -129,7 +129,7 @@ impl GlobalState {
             ServerEvent::Discovered { folder, roots } => self.discovered(&folder, roots),
             ServerEvent::Fetched => self.projects.rebuild_waiting(),
             ServerEvent::Received => self.projects.receive(),
-            ServerEvent::ExchangeTrouble(words) => {
+            ServerEvent::ExchangeWarning(words) => {
                 self.show(MessageType::WARNING, format!("Bellwether: `bellwether.exchange`: {words}"));
             }
             ServerEvent::Project { project, event } => self.handle_project_event(project, event),
@@ -261,9 +261,9 @@ impl GlobalState {
     }
 
     /// Applies settings. If a push does not mention us, they are requested.
-    fn configure(&mut self, told: &Value, pushed: bool) {
+    fn configure(&mut self, options: &Value, pushed: bool) {
         let mut settings = self.projects.settings().clone();
-        match settings.update(told) {
+        match settings.update(options) {
             Some(settings_warnings) => {
                 let changes = settings != *self.projects.settings();
                 let of_exchange = self.projects.set_settings(settings);
@@ -282,8 +282,8 @@ impl GlobalState {
     }
 
     fn show_settings_warnings(&self) {
-        for complaint in &self.settings_warnings {
-            self.show(MessageType::WARNING, format!("Bellwether settings: {complaint}"));
+        for warning in &self.settings_warnings {
+            self.show(MessageType::WARNING, format!("Bellwether settings: {warning}"));
         }
     }
 

@@ -69,7 +69,8 @@ fn message(test: &Test, finding: Option<&Finding>, cause: Option<&String>) -> Op
         TestStatus::Failed { message, .. } => {
             let ending = finding.and_then(|finding| finding.summary().steps.last()).map(|last| last.ending.clone());
             let cause = cause.map(|functions| format!("Likely cause: {functions}"));
-            let compared = finding.and_then(|finding| finding.comparison.told()).map(|told| told.replace('`', ""));
+            let compared =
+                finding.and_then(|finding| finding.comparison.told()).map(|operands| operands.replace('`', ""));
             let is_plain = ending.is_some() && message.ends_with(&format!(": {}()", test.verdict.name()));
             let lines = ending.into_iter().chain(compared).chain(cause).chain((!is_plain).then(|| message.clone()));
             Some(Vec::from_iter(lines).join("\n"))

@@ -45,7 +45,7 @@ impl Views {
     }
 
     /// The newest view, once it reflects this number of messages; `None` if it never will.
-    pub(super) async fn with(mut self, said: u64) -> Option<Arc<View>> {
-        self.0.wait_for(|view| view.messages_handled >= said).await.ok().map(|view| view.clone())
+    pub(super) async fn with(mut self, messages_sent: u64) -> Option<Arc<View>> {
+        self.0.wait_for(|view| view.messages_handled >= messages_sent).await.ok().map(|view| view.clone())
     }
 }

@@ -44,10 +44,10 @@ impl Workspace {
             Some(folders) => folders.iter().filter_map(|folder| path_of(&folder.uri)).collect(),
             None => root().into_iter().collect(),
         };
-        let says = |options: &Value| {
+        let has_settings = |options: &Value| {
             !options.is_null() && options.as_object().is_none_or(|object| object.keys().any(|key| key != "trusted"))
         };
-        let has_options = params.initialization_options.as_ref().is_some_and(says);
+        let has_options = params.initialization_options.as_ref().is_some_and(has_settings);
         Self { folders, has_options, ..Self::default() }
     }
 

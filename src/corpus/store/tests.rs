@@ -45,17 +45,17 @@ fn drawn(interface: &CallTable, seed: u64) -> Sequence {
 
 /// A corpus store whose warnings are recorded.
 fn open(folder: &Path) -> (CorpusStore, Arc<Mutex<Vec<String>>>) {
-    let said = Arc::<Mutex<Vec<String>>>::default();
-    let noted = said.clone();
-    let warn = move |words: &str| noted.lock().unwrap().push(words.to_owned());
-    (CorpusStore::in_folder(folder, ".", Box::new(warn)).unwrap(), said)
+    let warnings = Arc::<Mutex<Vec<String>>>::default();
+    let recorded = warnings.clone();
+    let warn = move |words: &str| recorded.lock().unwrap().push(words.to_owned());
+    (CorpusStore::in_folder(folder, ".", Box::new(warn)).unwrap(), warnings)
 }
 
 /// The sequences in a corpus store that gives no warning.
 fn sequences(folder: &Path) -> Vec<Sequence> {
-    let (archive, said) = open(folder);
+    let (archive, warnings) = open(folder);
     let kept = archive.load(&key(), &interface());
-    assert_eq!(*said.lock().unwrap(), [] as [&str; 0]);
+    assert_eq!(*warnings.lock().unwrap(), [] as [&str; 0]);
     kept.sequences
 }
 
@@ -158,14 +158,14 @@ fn entries_adapt_to_a_changed_interface_and_stay_on_disk() {
     let before = names(&corpus(folder.path()));
     let calls = |sequences: &[Sequence]| sequences.iter().map(|s| s.transactions.len()).sum::<usize>();
     let with = |members: &[&str]| {
-        let (archive, said) = open(folder.path());
+        let (archive, warnings) = open(folder.path());
         let sequences = archive.load(&key(), &CallTable::sample(members)).sequences;
         if !members[0].starts_with("constructor") {
             // All sequences were adapted, and stay in case their interface returns.
             archive.settle(&key());
         }
         drop(archive);
-        assert_eq!(*said.lock().unwrap(), [] as [&str; 0]);
+        assert_eq!(*warnings.lock().unwrap(), [] as [&str; 0]);
         sequences
     };
     let without = |gone: &str| MEMBERS.into_iter().filter(|member| !member.contains(gone)).collect::<Vec<_>>();
@@ -211,17 +211,17 @@ fn damaged_files_are_skipped_with_one_warning() {
     std::os::unix::fs::symlink("/dev/zero", place.join("77777777777777777777777777777777.json")).unwrap();
     let before = names(&place);
 
-    let (archive, said) = open(folder.path());
+    let (archive, warnings) = open(folder.path());
     assert_eq!(texts(&archive.load(&key(), &interface()).sequences), texts(&kept));
     archive.settle(&key());
     archive.flush();
-    let said = said.lock().unwrap().clone();
-    assert_eq!(said.len(), 1, "{said:?}");
+    let warnings = warnings.lock().unwrap().clone();
+    assert_eq!(warnings.len(), 1, "{warnings:?}");
     let place = place.parent().unwrap().display();
     let start = format!(
         "{place} has 7 files that are damaged or not written by Bellwether, and left alone; the first: corpus/00000000000000000000000000000000.json: "
     );
-    assert!(said[0].starts_with(&start), "{said:?}");
+    assert!(warnings[0].starts_with(&start), "{warnings:?}");
     let left = names(&corpus(folder.path()));
     assert_eq!(before.difference(&left).collect::<BTreeSet<_>>(), whole.iter().collect(), "those that were settled");
 }
@@ -248,7 +248,7 @@ fn unwritable_folder_warns_once() {
     // There is a file where the folder should be: nobody can write there, not even root.
     let place = folder.path().join("file").join("archive");
     assert!(CorpusStore::check_folder(&place).is_err());
-    let (archive, said) = open(&place);
+    let (archive, warnings) = open(&place);
     let interface = interface();
     assert_eq!(archive.load(&key(), &interface).sequences, []);
     for seed in 0..10 {
@@ -258,9 +258,12 @@ fn unwritable_folder_warns_once() {
     archive.settle(&key());
     archive.clear();
     archive.flush();
-    let said = said.lock().unwrap().clone();
-    assert_eq!(said.len(), 1, "{said:?}");
-    assert!(said[0].contains("cannot be written") && said[0].contains("are kept in memory only"), "{said:?}");
+    let warnings = warnings.lock().unwrap().clone();
+    assert_eq!(warnings.len(), 1, "{warnings:?}");
+    assert!(
+        warnings[0].contains("cannot be written") && warnings[0].contains("are kept in memory only"),
+        "{warnings:?}"
+    );
 }
 
 #[test]
@@ -271,7 +274,7 @@ fn concurrent_stores_lose_nothing() {
         // Both save some of the same sequences, and read while the other one writes and deletes.
         let half = |seeds: std::ops::Range<u64>, gone: std::ops::Range<u64>| {
             scope.spawn(move || {
-                let (archive, said) = open(path);
+                let (archive, warnings) = open(path);
                 let interface = interface();
                 for seed in gone.clone() {
                     archive.keep(&key(), &interface, &drawn(&interface, seed));
@@ -284,7 +287,7 @@ fn concurrent_stores_lose_nothing() {
                     archive.load(&key(), &interface);
                 }
                 drop(archive);
-                assert_eq!(*said.lock().unwrap(), [] as [&str; 0]);
+                assert_eq!(*warnings.lock().unwrap(), [] as [&str; 0]);
                 seeds.map(|seed| drawn(&interface, seed)).collect::<Vec<_>>()
             })
         };

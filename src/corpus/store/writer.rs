@@ -32,7 +32,7 @@ struct Waiting {
     /// The thread is writing.
     busy: bool,
     /// Whether the thread should write without waiting for more requests.
-    hurried: bool,
+    flush_requested: bool,
     ended: bool,
 }
 
@@ -48,14 +48,14 @@ impl WriteQueue {
             waiting = self.changed.wait(waiting).unwrap_or_else(PoisonError::into_inner);
         }
         let end = Instant::now() + BATCH;
-        while !waiting.hurried && !waiting.ended {
+        while !waiting.flush_requested && !waiting.ended {
             let left = end.saturating_duration_since(Instant::now());
             if left.is_zero() {
                 break;
             }
             waiting = self.changed.wait_timeout(waiting, left).unwrap_or_else(PoisonError::into_inner).0;
         }
-        waiting.hurried = false;
+        waiting.flush_requested = false;
         waiting.busy = !waiting.orders.is_empty();
         waiting.busy.then(|| std::mem::take(&mut waiting.orders))
     }
@@ -98,7 +98,7 @@ impl Writer {
 
     pub(super) fn hurry(&self) {
         let mut waiting = self.queue.waiting();
-        waiting.hurried = !waiting.orders.is_empty();
+        waiting.flush_requested = !waiting.orders.is_empty();
         drop(waiting);
         self.queue.changed.notify_all();
     }
@@ -106,7 +106,7 @@ impl Writer {
     pub(super) fn flush(&self) {
         let mut waiting = self.queue.waiting();
         while waiting.busy || !waiting.orders.is_empty() {
-            waiting.hurried = true;
+            waiting.flush_requested = true;
             self.queue.changed.notify_all();
             waiting = self.queue.changed.wait(waiting).unwrap_or_else(PoisonError::into_inner);
         }

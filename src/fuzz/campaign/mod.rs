@@ -3,7 +3,6 @@
 mod baseline;
 mod behaviour;
 pub(super) mod branch_survey;
-pub(super) mod idle_ignores;
 mod model;
 mod oversize;
 mod planning;
@@ -11,6 +10,7 @@ mod reach;
 mod rebase;
 mod seed_sources;
 mod suite_choice;
+pub(super) mod unused_suppressions;
 mod upgrades;
 
 pub use model::Campaign;

@@ -44,7 +44,7 @@ use std::{
 /// Why a contract has no world if planning was interrupted.
 const NOT_PLANNED: &str = "the run ended while its world was being deployed; allow more `--seconds`";
 
-/// Sequences that one rebase runs ahead of the fuzzers, at most. Heuristic: each runs a whole setup.
+/// The maximum number of sequences that one rebase runs ahead of the fuzzers. Heuristic: each runs a whole setup.
 const MAX_PROBES: usize = 48;
 
 /// A contract of the new build.

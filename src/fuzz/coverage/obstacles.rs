@@ -6,7 +6,7 @@ use crate::{
     code::{Block, BlockId, Exit, Program, ProgramId},
     compile::{Decider, NodeKind, SourceRange, Span},
     evm::{Branch, Edge},
-    finding::{Compared, told_call},
+    finding::{Compared, format_call},
     fuzz::session::Session,
     harness::Action,
 };
@@ -38,7 +38,7 @@ pub(crate) enum Never {
     /// The expression failed each time.
     Succeeded,
     /// The edge was never taken, and its condition is unknown.
-    WentThere,
+    Taken,
 }
 
 /// A call that came close to flipping a branch.
@@ -82,7 +82,7 @@ impl Session {
             let behind = program.block(guard.behind);
             let result = decision.leads_to(&program.ranges_in(behind, source), program.fails(behind));
             return match (result, decision.decider) {
-                (None, _) => Never::WentThere,
+                (None, _) => Never::Taken,
                 (Some(result), Decider::Call) => Never::Ended(decision.condition, result),
                 (Some(result), _) => Never::Was(decision.condition, result),
             };
@@ -92,7 +92,7 @@ impl Session {
             matches!(kind, Arithmetic | Call | Conversion | Division | Index | Pop)
         };
         let is_checked = ast.nodes.iter().any(|node| node.span == span && checks(node.kind));
-        if is_checked { Never::Succeeded } else { Never::WentThere }
+        if is_checked { Never::Succeeded } else { Never::Taken }
     }
 
     /// The call of the corpus that came closest to an edge, on which a condition has this value.
@@ -101,11 +101,11 @@ impl Session {
         let call = self.harness.call(Action::Call(&entry.transaction), entry.state.snapshot.moment());
         let mut executor = self.harness.executor();
         executor.run(&entry.state.snapshot, &call);
-        let went_by = |branch: &&Branch| Edge::of(branch) == edge.other();
-        let branches = executor.observation().branches.iter().filter(went_by);
+        let takes_other_edge = |branch: &&Branch| Edge::of(branch) == edge.other();
+        let branches = executor.observation().branches.iter().filter(takes_other_edge);
         let branch = branches.min_by_key(|branch| branch.cost())?;
         Some(ClosestCall {
-            call: told_call(&self.harness, &entry.transaction),
+            call: format_call(&self.harness, &entry.transaction),
             compared: Compared::of_branch(&self.harness, condition, branch, !value),
         })
     }

@@ -257,8 +257,8 @@ pub(crate) fn dictionary(session: &Session) -> Dictionary {
         let own = [Stage::Creation, Stage::Runtime].map(|stage| programs.get(programs.id(contract, stage)));
         let constants = || own.iter().flat_map(|program| program.constants());
         let arithmetic = programs.arithmetic(build).of_program(programs.id(contract, Stage::Runtime));
-        let telling = arithmetic.map(|arithmetic| arithmetic.telling_words(constants())).unwrap_or_default();
-        words.extend(constants().copied().chain(telling));
+        let boundary_words = arithmetic.map(|arithmetic| arithmetic.telling_words(constants())).unwrap_or_default();
+        words.extend(constants().copied().chain(boundary_words));
         strings.extend(&build.source(build.contract(contract).source).ast.strings);
     }
     let mut dictionary = Dictionary::from_words(words);

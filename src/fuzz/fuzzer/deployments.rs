@@ -73,7 +73,7 @@ impl Context {
                 break;
             }
             if attempt == PATIENT_DEPLOYMENTS && self.roots.is_empty() {
-                // Perhaps one of the addresses has to be a contract, such as an implementation that a stand-in answers.
+                // Perhaps one of the addresses has to be a contract, such as an implementation that a stub returns.
                 self.know_instances();
             }
             // Where the others cannot be deployed, the main instance may work without them.

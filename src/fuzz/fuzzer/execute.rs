@@ -47,7 +47,7 @@ impl Context {
     fn missed_objectives(&self, executor: &Executor, outcome: &Outcome) -> Vec<(Objective, U256)> {
         let session = &self.session;
         let mut missed: Vec<(Objective, U256)> = Vec::new();
-        let mut note = |goal: Objective, cost: U256| match missed.iter_mut().find(|(known, _)| *known == goal) {
+        let mut record_miss = |goal: Objective, cost: U256| match missed.iter_mut().find(|(known, _)| *known == goal) {
             Some((_, known)) => *known = cost.min(*known),
             None => missed.push((goal, cost)),
         };
@@ -63,7 +63,7 @@ impl Context {
                 continue;
             }
             if goal.is_open(&session.coverage) {
-                note(goal, branch.cost());
+                record_miss(goal, branch.cost());
             }
             // The same edge in this context may be open even if the edge itself is not.
             if let Some(turn) = turn
@@ -71,13 +71,13 @@ impl Context {
                 && turn.is_open(&session.coverage)
             {
                 turns += 1;
-                note(turn, branch.cost());
+                record_miss(turn, branch.cost());
             }
         }
         for WriteGoal { program, pc, distance } in self.oracles.goals(executor, outcome) {
             let goal = Objective::ArbitraryWrite { program, pc };
             if goal.is_open(&session.coverage) {
-                note(goal, distance);
+                record_miss(goal, distance);
             }
         }
         missed
@@ -250,12 +250,12 @@ impl Context {
         if outcome.status == Status::Success {
             let sender = transaction.sender;
             let balances = || [state.snapshot.balance(sender), executor.balance_after(sender)];
-            self.withdrawals.note(&transaction, executor.observation(), new_path, &harness.calls, balances);
+            self.withdrawals.record(&transaction, executor.observation(), new_path, &harness.calls, balances);
         }
         let is_change = |it: &SlotWrite| it.value != state.snapshot.slot(it.address, it.slot);
         let has_written = stores && executor.observation().writes.iter().any(is_change);
         if has_written {
-            session.keep_books(state, &transaction, new_path);
+            session.sample_accounting(state, &transaction, new_path);
         }
         let mut keys = Keys::default();
         if covers_more {
@@ -323,7 +323,7 @@ impl Context {
         let is_new = !new_words.is_empty()
             || (new_path
                 && state.snapshot.differs_at(&snapshot, writes.iter().map(|write| (write.address, write.slot))));
-        self.search.writers.note(&mut self.rng, state, &transaction, &snapshot, writes);
+        self.search.writers.record(&mut self.rng, state, &transaction, &snapshot, writes);
         if is_new && session.techniques.dictionary {
             self.learn_words(writes);
         }

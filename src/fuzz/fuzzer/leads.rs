@@ -28,7 +28,7 @@ impl Context {
         let Some(actor) = asked.or_else(|| observation.failures.iter().find_map(called)) else { return };
         // A test's author chooses its senders, so no attacker acts there.
         let is_free = !self.session.harness.calls.has_handlers() && transaction.reaction.is_none();
-        self.callback_candidates.note(transaction.call, new_path, |times| {
+        self.callback_candidates.record(transaction.call, new_path, |times| {
             is_free.then(|| {
                 let (state, transaction) = (state.clone(), transaction.clone());
                 CallbackCandidate { state, transaction, actor, wants_code: asked.is_some(), times }
@@ -47,7 +47,7 @@ impl Context {
         let Some(unpaid) = unpaid else { return };
         // A test's author chooses its senders, so no depositor is added there.
         let is_free = self.session.harness.calls.rules().bare.is_none() && state.depth + 1 < self.max_depth;
-        self.unpaid.note(transaction.call, new_path, |_| {
+        self.unpaid.record(transaction.call, new_path, |_| {
             is_free.then(|| UnpaidCall { state: state.clone(), transaction: transaction.clone(), unpaid })
         });
     }

@@ -5,7 +5,7 @@ use crate::input::{CallId, Field, Generator, Transaction};
 use rand::{Rng, RngExt};
 use std::collections::BTreeMap;
 
-/// Mutations that are drawn for one call at most. Heuristic.
+/// The maximum number of mutations drawn for one call. Heuristic.
 const DRAWS: usize = 6;
 /// The most fields that are tracked. Heuristic.
 const MAX_FIELDS: usize = 4096;
@@ -29,7 +29,7 @@ impl Mutations {
         generator.mutate_transaction(rng, call)
     }
 
-    /// Counts how a mutant ended.
+    /// Records whether a mutated call succeeded.
     pub(super) fn count(&mut self, call: CallId, field: Field, has_succeeded: bool) {
         if self.0.len() >= MAX_FIELDS {
             self.0.clear();

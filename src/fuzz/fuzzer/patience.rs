@@ -4,9 +4,9 @@
 use crate::{fork::reads::OnMiss, input::CallId};
 use alloy_primitives::map::HashMap;
 
-/// The inputs of a function that wait for any state. Heuristic.
+/// How many inputs of a function wait for any missing fork state. Heuristic.
 const FIRST_INPUTS: u32 = 4;
-/// The further ones that wait for state which an earlier input needed too. Heuristic.
+/// How many more wait, but only for state that an earlier input needed too. Heuristic.
 const MAX_WAITS: u32 = 16;
 
 /// The number of waits that each function has used.

@@ -48,7 +48,7 @@ impl Context {
             self.invariants.learn(transaction.call, executor, &harness.programs);
         }
         let ended = (outcome, executor.observation());
-        if self.records.note(transaction.call, kind, ended, || state.sequence_with(transaction)) {
+        if self.records.record(transaction.call, kind, ended, || state.sequence_with(transaction)) {
             self.keep_state(state);
         }
     }
@@ -71,7 +71,7 @@ impl Context {
     pub(super) fn check_properties(&mut self, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
         while let Some(unchecked) = self.invariants.next(self.cost.total) {
             let mut affected: Vec<CallId> = self.affected(&unchecked.changes).collect();
-            affected.retain(|call| !self.invariants.is_resting(*call, &self.session, &mut self.rng));
+            affected.retain(|call| !self.invariants.is_skipped(*call, &self.session, &mut self.rng));
             if budget.left() < affected.len() as u64 {
                 return self.invariants.unchecked.push(unchecked);
             }

@@ -15,7 +15,7 @@ use std::{collections::BTreeMap, ops::ControlFlow, sync::Arc};
 
 /// The senders of a fuzzer, beyond which those of tests are not added. Heuristic.
 const MAX_SENDERS: usize = 16;
-/// The steps of a setup, at most. Heuristic.
+/// The maximum number of steps of a setup. Heuristic.
 const MAX_STEPS: usize = 128;
 /// Mutations that are tried of a test's call whose branches the fuzzer has not taken by itself. Heuristic.
 const MAX_VARIANTS: usize = 6;

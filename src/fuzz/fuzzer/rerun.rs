@@ -19,7 +19,7 @@ impl<T> Default for Rerun<T> {
 impl<T> Rerun<T> {
     /// Offers a call of a function. `call` gets the number of such calls so far, this one included, and returns `None`
     /// if it cannot be rerun.
-    pub(super) fn note(&mut self, function: CallId, new_path: bool, call: impl FnOnce(u64) -> Option<T>) {
+    pub(super) fn record(&mut self, function: CallId, new_path: bool, call: impl FnOnce(u64) -> Option<T>) {
         let times = self.times.entry(function).or_default();
         *times += 1;
         if self.next.is_none() && (new_path || is_due(*times)) {
@@ -49,11 +49,11 @@ mod tests {
     /// The numbers of the calls that are run again, of this many calls of one function.
     fn rerun(calls: u64, is_new: impl Fn(u64) -> bool) -> Vec<u64> {
         let mut rerun = Rerun::default();
-        let noted = (1..=calls).filter_map(|call| {
-            rerun.note(function(0), is_new(call), Some);
+        let recorded = (1..=calls).filter_map(|call| {
+            rerun.record(function(0), is_new(call), Some);
             rerun.take()
         });
-        noted.collect()
+        recorded.collect()
     }
 
     #[test]
@@ -69,11 +69,11 @@ mod tests {
     #[test]
     fn counts_are_per_function_and_at_most_one_call_waits() {
         let mut rerun = Rerun::default();
-        rerun.note(function(0), false, |times| Some(("first", times)));
-        rerun.note(function(1), true, |times| Some(("second", times)));
+        rerun.record(function(0), false, |times| Some(("first", times)));
+        rerun.record(function(1), true, |times| Some(("second", times)));
         assert_eq!(rerun.take(), Some(("first", 1)));
         assert_eq!(rerun.take(), None);
-        rerun.note(function(1), false, |times| Some(("second", times)));
+        rerun.record(function(1), false, |times| Some(("second", times)));
         assert_eq!(rerun.take(), Some(("second", 2)));
     }
 }

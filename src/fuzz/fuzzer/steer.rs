@@ -98,13 +98,13 @@ impl Context {
         executor.run(&entry.state.snapshot, &call);
         executor.set_detailed(false);
         let observation = executor.observation();
-        let mut told = entry.told.lock().unwrap_or_else(PoisonError::into_inner);
-        let ahead = match told.as_ref().filter(|told| told.version == version) {
-            Some(told) => told.ahead.clone(),
+        let mut cached = entry.lookahead.lock().unwrap_or_else(PoisonError::into_inner);
+        let ahead = match cached.as_ref().filter(|cached| cached.version == version) {
+            Some(cached) => cached.ahead.clone(),
             None => {
                 let ahead = Arc::new(session.look_ahead(|lookahead| lookahead.analyze(observation)));
                 let charge = charge(&session, &ahead);
-                *told = Some(LookaheadResult { version, ahead: ahead.clone(), _charge: charge });
+                *cached = Some(LookaheadResult { version, ahead: ahead.clone(), _charge: charge });
                 ahead
             }
         };

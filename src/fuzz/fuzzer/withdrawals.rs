@@ -73,7 +73,7 @@ pub(super) struct Withdrawals {
 impl Withdrawals {
     /// Records a successful call. `balances` returns the sender's balance before and after it. Each function keeps the
     /// withdrawal with the fewest argument words, which is the most likely to work in other states.
-    pub(super) fn note(
+    pub(super) fn record(
         &mut self,
         transaction: &Transaction,
         observation: &Observation,

@@ -42,9 +42,9 @@ impl Differ {
 
     /// Works for one turn. Returns the transactions and the gas that it took.
     pub(crate) fn run(&mut self, stop: &dyn Fn() -> bool) -> (u64, u64) {
-        let news;
-        (news, self.cursor) = self.session.shared.poll(usize::MAX, self.cursor);
-        self.search.receive(news);
+        let new_entries;
+        (new_entries, self.cursor) = self.session.shared.poll(usize::MAX, self.cursor);
+        self.search.receive(new_entries);
         let spent = self.search.run(&|| stop() || self.wanted.strong_count() == 0);
         // A call that now reverts may fail a new assertion.
         self.session.probe(&std::mem::take(&mut self.search.found));
@@ -65,7 +65,7 @@ impl Differ {
     pub(super) fn is_done(&self, until_quiet: bool) -> bool {
         let session = &self.session;
         let is_last = || session.is_over() || until_quiet && session.is_quiet();
-        let has_news = || self.search.has_backlog() || !session.shared.poll(usize::MAX, self.cursor).0.is_empty();
-        self.wanted.strong_count() == 0 || self.staleness() >= QUIET_TURNS && is_last() && !has_news()
+        let has_new_work = || self.search.has_backlog() || !session.shared.poll(usize::MAX, self.cursor).0.is_empty();
+        self.wanted.strong_count() == 0 || self.staleness() >= QUIET_TURNS && is_last() && !has_new_work()
     }
 }

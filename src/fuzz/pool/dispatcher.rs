@@ -206,7 +206,7 @@ impl Dispatcher {
     /// Makes the waiting fuzzers of a campaign drop entries and states that their sessions evicted: a paused campaign would
     /// hold that memory until it resumes.
     fn follow_evictions(&self, id: MemberId) {
-        let Some((membership, tasks)) = self.lock().members.get_mut(&id).map(Member::lend) else { return };
+        let Some((membership, tasks)) = self.lock().members.get_mut(&id).map(Member::take_tasks) else { return };
         for mut task in tasks {
             task.follow_evictions();
             self.give_back(&membership, vec![task], None);
@@ -216,8 +216,8 @@ impl Dispatcher {
 
 impl Member {
     /// All waiting tasks; each has to be given back.
-    fn lend(&mut self) -> (Arc<Membership>, Vec<Task>) {
-        (self.membership.clone(), self.waiting.lend())
+    fn take_tasks(&mut self) -> (Arc<Membership>, Vec<Task>) {
+        (self.membership.clone(), self.waiting.take_tasks())
     }
 }
 

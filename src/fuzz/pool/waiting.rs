@@ -79,7 +79,7 @@ impl Waiting {
     }
 
     /// Takes out all tasks and counts them as running.
-    pub(super) fn lend(&mut self) -> Vec<Task> {
+    pub(super) fn take_tasks(&mut self) -> Vec<Task> {
         let tasks: Vec<Task> = self.tasks.drain().collect();
         self.running += tasks.len();
         tasks

@@ -104,18 +104,18 @@ mod tests {
                     naive.push((0, false));
                     continue;
                 }
-                let thing = &mut naive[at as usize];
+                let item = &mut naive[at as usize];
                 match what {
                     0 => {
-                        thing.1 = !thing.1;
-                        rarity.set_present(at, thing.1);
+                        item.1 = !item.1;
+                        rarity.set_present(at, item.1);
                     }
-                    1 if !thing.1 => {
-                        thing.0 = 0;
+                    1 if !item.1 => {
+                        item.0 = 0;
                         rarity.renew(at);
                     }
                     times => for _ in 0..times * times {
-                        thing.0 += 1;
+                        item.0 += 1;
                         rarity.count(at);
                     },
                 }

@@ -2,7 +2,7 @@
 //! functions but one preserve.
 
 use crate::{
-    experiment::{Books, Movement, Rule},
+    experiment::{AccountingLayout, Movement, Rule},
     harness::{Harness, HarnessKind},
     input::{CallId, Sequence},
 };
@@ -17,7 +17,7 @@ const MAX_SAMPLES: u32 = 32;
 #[derive(Debug, Default)]
 pub(crate) struct Bookkeeping {
     /// Computed on first use.
-    books: Option<Option<Arc<Books>>>,
+    accounting: Option<Option<Arc<AccountingLayout>>>,
     /// By function, and by whether the path was new.
     samples: BTreeMap<(CallId, bool), u32>,
     /// By function and shape.
@@ -39,15 +39,15 @@ impl Example {
 
 impl Bookkeeping {
     /// The contract's quantities, if this call should be sampled.
-    pub(super) fn sample(&mut self, harness: &Harness, key: (CallId, bool)) -> Option<Arc<Books>> {
+    pub(super) fn sample(&mut self, harness: &Harness, key: (CallId, bool)) -> Option<Arc<AccountingLayout>> {
         let find = || {
             (harness.kind() == HarnessKind::Contract && !harness.build.is_wrapper(harness.contract)).then_some(())?;
-            Books::of(&harness.build, harness.contract, harness.calls.main().address).map(Arc::new)
+            AccountingLayout::of(&harness.build, harness.contract, harness.calls.main().address).map(Arc::new)
         };
-        let books = self.books.get_or_insert_with(find).clone();
+        let accounting = self.accounting.get_or_insert_with(find).clone();
         let count = self.samples.entry(key).or_default();
         *count = count.saturating_add(1);
-        books.filter(|_| *count <= MAX_SAMPLES)
+        accounting.filter(|_| *count <= MAX_SAMPLES)
     }
 
     /// The functions that change both sides of each rule alike.

@@ -86,7 +86,7 @@ impl CallRecords {
     }
 
     /// Records a call's outcome. Returns whether it is an optimization property that reached a new maximum.
-    pub(crate) fn note(
+    pub(crate) fn record(
         &mut self,
         call: CallId,
         kind: Option<PropertyKind>,
@@ -198,7 +198,7 @@ impl CallRecords {
 
 /// The revert reason, without quotes.
 fn reason(outcome: &Outcome) -> String {
-    let told = outcome.told(|_| None);
-    let text = told.strip_prefix("revert \"").and_then(|text| text.strip_suffix('"'));
-    text.map_or(told.clone(), str::to_owned)
+    let description = outcome.told(|_| None);
+    let text = description.strip_prefix("revert \"").and_then(|text| text.strip_suffix('"'));
+    text.map_or(description.clone(), str::to_owned)
 }

@@ -116,7 +116,7 @@ impl Session {
         let described = described.map_err(|why| if is_changed { Unproven::NotClaimed } else { why });
         let described = described.and_then(|finding| self.without_mock_helpers(oracles, finding, &products));
         self.shared.count_trial_runs(oracles.take_trial_runs());
-        Ok(self.weigh_support(described?, &products).under(&config))
+        Ok(self.triage_support(described?, &products).under(&config))
     }
 
     /// The finding without its calls to mocks' helpers. If it needs a helper that seizes tokens, it stays unproven, so
@@ -148,7 +148,7 @@ impl Session {
             Ok(other) if helpers(&other).1.is_empty() => Ok(other),
             _ if seizes => Err(Unproven::NotClaimed),
             _ => {
-                let call = finding::told_call(&self.harness, &sequence.transactions[*first]);
+                let call = finding::format_call(&self.harness, &sequence.transactions[*first]);
                 Ok(finding.needing_helper(&call))
             }
         }
@@ -160,7 +160,7 @@ impl Session {
     ///
     /// User-written checks keep their level, except for functions that exist only to fail and a mock's assertions about
     /// how it is called.
-    fn weigh_support(&self, finding: Finding, products: &Products) -> Finding {
+    fn triage_support(&self, finding: Finding, products: &Products) -> Finding {
         let build = &self.harness.build;
         let place = finding.violation.place;
         let names = place.names(build);
@@ -176,7 +176,7 @@ impl Session {
         if is_stated || finding.level >= Level::Information {
             return finding;
         }
-        if !has_products(build, products) {
+        if !has_production_contract(build, products) {
             return finding;
         }
         if let Some(support) = products.support(names.file, names.contract).map(str::to_owned) {
@@ -343,7 +343,7 @@ impl Session {
 }
 
 /// Whether the project has a deployable production contract.
-fn has_products(build: &Build, products: &Products) -> bool {
+fn has_production_contract(build: &Build, products: &Products) -> bool {
     let is_own = |id| {
         let contract = build.contract(id);
         contract.is_deployable() && !build.source(contract.source).foreign

@@ -9,7 +9,7 @@ use crate::{
 use alloy_primitives::U256;
 use std::{collections::BTreeSet, ops::Range};
 
-/// Scaled sequences after one edit, at most. Heuristic.
+/// The maximum number of scaled sequences after one edit. Heuristic.
 const MAX_SEQUENCES: usize = 24;
 /// Constants of no more bits may be jump targets.
 const SMALL_BITS: usize = 16;

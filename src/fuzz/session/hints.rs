@@ -15,17 +15,17 @@ const MAX_DROPS: usize = 12;
 
 impl Session {
     /// Samples a call that changed storage, unless its function has enough samples.
-    pub(crate) fn keep_books(&self, state: &State, transaction: &Transaction, is_new_path: bool) -> Option<()> {
+    pub(crate) fn sample_accounting(&self, state: &State, transaction: &Transaction, is_new_path: bool) -> Option<()> {
         let harness = &*self.harness;
         let is_plain = transaction.call.target == InstanceId::MAIN && transaction.reaction.is_none();
         (is_plain && !self.is_support()).then_some(())?;
-        let books = self.shared.bookkeeping().sample(harness, (transaction.call, is_new_path))?;
+        let accounting = self.shared.bookkeeping().sample(harness, (transaction.call, is_new_path))?;
 
         let (mut executor, mut balances) = (harness.executor(), Balances::default());
         executor.set_detailed(true);
         let mut read = |step: &Step<'_>| {
             let ledger = balances.ledger(harness, step.before, step.after, &step.outcome.logs);
-            books.movement(harness, [step.before, step.after], &step.executor.observation().preimages, &ledger)
+            accounting.movement(harness, [step.before, step.after], &step.executor.observation().preimages, &ledger)
         };
         let (action, before) = (Action::Call(transaction), &state.snapshot);
         let outcome = &executor.run(before, &harness.call(action, before.moment()));

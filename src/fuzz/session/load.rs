@@ -92,11 +92,11 @@ impl Session {
         Some(Finding { shrunk: old.saved.shrunk, ..now })
     }
 
-    /// Deletes loaded files that were not saved again, once all were replayed. Not if the contract was never deployed
-    /// (`stood`), since then the replay shows nothing.
-    pub(crate) fn prune_unconfirmed(&self, stood: bool) {
+    /// Deletes loaded files that were not saved again, once all were replayed. Not if the contract was never deployed,
+    /// since then the replay shows nothing.
+    pub(crate) fn prune_unconfirmed(&self, was_deployed: bool) {
         if let Some(part) = &self.part
-            && stood
+            && was_deployed
             && part.prunes.swap(false, Ordering::SeqCst)
         {
             part.archive.settle(&part.key);

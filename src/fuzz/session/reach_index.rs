@@ -16,7 +16,7 @@ use std::{
     sync::Arc,
 };
 
-/// Sequences that are run first, at most. Heuristic.
+/// The maximum number of sequences that are run first. Heuristic.
 const MAX_NEAR: usize = 8;
 /// How far from an edit a line counts as next to it. Heuristic: a blank line, a comment and a brace may lie between.
 const NEAR: u32 = 6;

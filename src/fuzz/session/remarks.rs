@@ -33,7 +33,7 @@ impl Session {
         let records = self.shared.call_records.lock().unwrap_or_else(PoisonError::into_inner).clone();
         let rules = harness.calls.rules();
         let mut remarks: Vec<Remark> = Vec::new();
-        let mut say = |call: CallId, message: String| {
+        let mut add_remark = |call: CallId, message: String| {
             if let Some((source, span)) = harness.definition(call) {
                 let source = harness.build.source(source);
                 let line = source.lines.line(span.start);
@@ -44,7 +44,7 @@ impl Session {
             if let Some(mistake) = PropertyKind::mistake(function).filter(|_| {
                 !harness.is_in_assertion_mode() && harness.calls.property(CallId::main(function.id)).is_none()
             }) {
-                say(CallId::main(function.id), format!("`{}` is never called: {mistake}", function.name));
+                add_remark(CallId::main(function.id), format!("`{}` is never called: {mistake}", function.name));
             }
         }
         let is_test = harness.kind() == HarnessKind::Test;
@@ -52,7 +52,7 @@ impl Session {
             let function = harness.calls.function(property.call);
             if property.kind.holds_without_revert() && !function.outputs.is_empty() {
                 let name = &function.name;
-                say(
+                add_remark(
                     property.call,
                     format!(
                         "the value that `{name}` returns is not checked, only whether it reverts: assert the value"
@@ -64,7 +64,7 @@ impl Session {
             let name = called(harness, *call);
             let kind = harness.calls.property(*call);
             if let Some((best, sequence)) = &record.best {
-                say(
+                add_remark(
                     *call,
                     format!("the largest value of `{name}` so far is {best}: {}", tell(harness, sequence).calls(", ")),
                 );
@@ -72,36 +72,36 @@ impl Session {
                 && record.calls >= MANY_CALLS
                 && record.given_up == record.calls
             {
-                say(*call, format!("`{name}` was never run to its end: `vm.assume` rejected each of its calls"));
+                add_remark(*call, format!("`{name}` was never run to its end: `vm.assume` rejected each of its calls"));
             } else if let Some(why) = &record.unsupported
                 && kind.is_some()
                 && record.succeeded == 0
             {
-                say(*call, format!("`{name}` cannot be run: {why}"));
+                add_remark(*call, format!("`{name}` cannot be run: {why}"));
             } else if call.target == InstanceId::MAIN
                 && harness.kind() == HarnessKind::Contract
                 && TOKEN_GETTERS.contains(&harness.calls.function(*call).signature.as_str())
                 && let Some(reverted) = record.always_reverted(MANY_CALLS)
             {
-                let told = self.describe_outcome(reverted);
-                say(
+                let revert_reason = self.describe_outcome(reverted);
+                add_remark(
                     *call,
                     format!(
-                        "every call of `{name}` ended with {told}, so the token checks that read it did not run; set up its dependencies under `[world]`"
+                        "every call of `{name}` ended with {revert_reason}, so the token checks that read it did not run; set up its dependencies under `[world]`"
                     ),
                 );
             } else if kind.is_none()
                 && (is_test || !rules.properties.is_empty())
                 && let Some(reverted) = record.always_reverted(MANY_CALLS)
             {
-                let told = self.describe_outcome(reverted);
-                say(*call, format!("every call of `{name}` reverted, the first one with {told}"));
+                let revert_reason = self.describe_outcome(reverted);
+                add_remark(*call, format!("every call of `{name}` reverted, the first one with {revert_reason}"));
             }
         }
         if is_test && harness.calls.state_changing().is_empty() {
             for property in rules.properties.iter().filter(|property| property.kind == PropertyKind::Invariant) {
                 let name = &harness.calls.function(property.call).name;
-                say(
+                add_remark(
                     property.call,
                     format!("`{name}` was checked right after `setUp()` only: there is no contract to call"),
                 );

@@ -243,8 +243,10 @@ impl Results<'_> {
         } else if !record.violations.is_empty() {
             Some("it failed, but a replay did not confirm the failure".to_owned())
         } else if let Some((_, outcome)) = reverted.filter(|_| calls.is_symbolic_test(test)) {
-            let told = session.describe_outcome(outcome);
-            Some(format!("every input reverted, the furthest with {told}; allow more `--executions` or `--seconds`"))
+            let description = session.describe_outcome(outcome);
+            Some(format!(
+                "every input reverted, the furthest with {description}; allow more `--executions` or `--seconds`"
+            ))
         } else if let Some((_, outcome)) = reverted {
             Some(format!("every call ended with {}", session.describe_outcome(outcome)))
         } else {

@@ -57,8 +57,8 @@ impl<'a> Worlds<'a> {
 
     /// Why the contract is no longer fuzzed in any of them, if so.
     pub(crate) fn given_up(&self) -> Option<String> {
-        let whys: Option<Vec<String>> = self.0.iter().map(|session| session.given_up()).collect();
-        whys?.into_iter().next()
+        let reasons: Option<Vec<String>> = self.0.iter().map(|session| session.given_up()).collect();
+        reasons?.into_iter().next()
     }
 
     /// Whether a block is proved unreachable in every world.

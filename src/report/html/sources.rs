@@ -31,10 +31,10 @@ pub(super) fn has_sources(report: &Report) -> bool {
 
 /// Renders the sources section.
 pub(super) fn sources(report: &Report) -> Markup {
-    let sum = |things: &str, counts: fn(&FileCoverage) -> (usize, usize)| {
+    let sum = |unit: &str, counts: fn(&FileCoverage) -> (usize, usize)| {
         let all = report.coverage.iter().map(counts);
         let (reached, all) = all.fold((0, 0), |sum, it| (sum.0 + it.0, sum.1 + it.1));
-        bar(reached, all, things)
+        bar(reached, all, unit)
     };
     let mut open = 0;
     let files = report.coverage.iter().map(|file| {
@@ -66,8 +66,9 @@ pub(super) fn sources(report: &Report) -> Markup {
 /// The findings in a file, by line.
 fn findings_in<'a>(report: &'a Report, file: &FileCoverage) -> BTreeMap<u32, Vec<&'a Arc<Finding>>> {
     let mut found: BTreeMap<u32, Vec<&Arc<Finding>>> = BTreeMap::new();
-    let told = report.findings.iter().chain(&report.ignored).filter(|reported| reported.project == file.project);
-    for ReportedFinding { finding, copies, .. } in told {
+    let all_findings =
+        report.findings.iter().chain(&report.ignored).filter(|reported| reported.project == file.project);
+    for ReportedFinding { finding, copies, .. } in all_findings {
         for it in std::iter::once(finding).chain(copies).filter(|it| it.file == file.file) {
             found.entry(it.lines.line).or_default().push(it);
         }

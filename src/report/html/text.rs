@@ -9,14 +9,14 @@ pub(super) fn visible(page: &str) -> String {
         match letter {
             '\r' => {}
             '\n' | '\t' => shown.push(letter),
-            _ if is_deceiving(letter) => shown.push_str(&format!("\u{27e8}U+{:04X}\u{27e9}", u32::from(letter))),
+            _ if is_deceptive(letter) => shown.push_str(&format!("\u{27e8}U+{:04X}\u{27e9}", u32::from(letter))),
             _ => shown.push(letter),
         }
     }
     shown
 }
 
-fn is_deceiving(letter: char) -> bool {
+fn is_deceptive(letter: char) -> bool {
     let turns =
         matches!(letter, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}' | '\u{200e}' | '\u{200f}' | '\u{61c}');
     let hides = matches!(letter, '\u{200b}'..='\u{200d}' | '\u{2060}' | '\u{feff}');

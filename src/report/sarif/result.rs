@@ -52,13 +52,15 @@ fn result(report: &Report, reported: &ReportedFinding) -> Value {
 
 /// The plain message: the failure and its calls, the compared values and the explanation.
 fn message(finding: &Finding) -> String {
-    let compared = finding.comparison.told().map(|told| format!("{}. ", told.replace('`', ""))).unwrap_or_default();
+    let compared =
+        finding.comparison.told().map(|operands| format!("{}. ", operands.replace('`', ""))).unwrap_or_default();
     format!("{}. {compared}{}", finding.message, finding.because)
 }
 
 /// The Markdown message, which also lists each call's state changes.
 fn markdown(finding: &Finding) -> String {
-    let compared = finding.comparison.told().map(|told| format!("{}.\n\n", escape_markdown(&told))).unwrap_or_default();
+    let compared =
+        finding.comparison.told().map(|operands| format!("{}.\n\n", escape_markdown(&operands))).unwrap_or_default();
     format!(
         "{}\n\n{compared}{}\n{}",
         escape_markdown(&finding.what),
@@ -85,9 +87,9 @@ fn code_flow(project: &str, finding: &Finding) -> Value {
 
 fn flow_location(project: &str, finding: &Finding, index: usize, step: &Step, outer: SourceRange) -> Value {
     let wait = if step.wait.is_empty() { String::new() } else { format!("after {}, ", step.wait) };
-    let told = format!("{}. {wait}{}: {} \u{2192} {}", index + 1, step.sender, step.call, step.ending);
+    let step_text = format!("{}. {wait}{}: {} \u{2192} {}", index + 1, step.sender, step.call, step.ending);
     let mut location = json!({
-        "location": of_range(project, finding, finding.harness.build.shown_range(step.definition.unwrap_or(outer)), &told),
+        "location": of_range(project, finding, finding.harness.build.shown_range(step.definition.unwrap_or(outer)), &step_text),
         "executionOrder": index + 1,
         "importance": if step.is_setup { "unimportant" } else { "important" },
     });

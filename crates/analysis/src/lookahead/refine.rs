@@ -27,7 +27,7 @@ impl AbstractState {
             return false;
         }
         let known = words.known(value);
-        self.note(words, word, known);
+        self.record_fact(words, word, known);
         let Expression::Made(byte, inputs) = words.node(word) else { return true };
         let (holds, fails) = (value == U256::ONE, value.is_zero());
         match (byte, inputs) {
@@ -68,7 +68,7 @@ impl AbstractState {
                 Some(_) => {}
                 None => {
                     let zero = words.known(U256::ZERO);
-                    self.note(words, is_zero, zero);
+                    self.record_fact(words, is_zero, zero);
                 }
             },
             None => return true,

@@ -113,7 +113,7 @@ impl AbstractState {
     }
 
     /// Records that `word` equals `known`. At the limit an old comparison is evicted, which is sound.
-    pub(super) fn note(&mut self, words: &Words, word: Word, known: Word) {
+    pub(super) fn record_fact(&mut self, words: &Words, word: Word, known: Word) {
         if self.facts.len() >= MAX_FACTS {
             match self.facts.iter().position(|(old, _)| words.is_flag(*old)) {
                 Some(at) => {

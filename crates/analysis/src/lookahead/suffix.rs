@@ -81,7 +81,7 @@ pub(super) struct ForwardAnalysis<'a> {
     index: HashMap<StateKey, u32>,
     contexts: HashMap<u32, u32>,
     queue: BTreeSet<(u32, u32)>,
-    /// The blocks and ways out that were reached.
+    /// The blocks and exits that were reached.
     pub(super) reach: Reach,
     /// The number of states that were visited.
     pub(super) visits: u32,

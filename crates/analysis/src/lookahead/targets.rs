@@ -1,4 +1,4 @@
-//! [`TargetBlocks`] is the set of blocks that fuzzing is to reach, and the ways out of each program that may lead to one of
+//! [`TargetBlocks`] is the set of blocks that fuzzing is to reach, and the exits of each program that may lead to one of
 //! them.
 
 use super::reach::{Beyond, Reach};
@@ -26,7 +26,7 @@ impl TargetBlocks {
         self.blocks.iter().map(|(program, blocks)| (*program, blocks))
     }
 
-    /// The goal in a program: the targets in it, and ways out of it that lead to any.
+    /// The goal in a program: its target blocks, and its exits that may lead to a target.
     pub(super) fn goal(&self, programs: &Programs, program: ProgramId, calls: CallsToTarget) -> Reach {
         let count = programs.get(program).blocks.len();
         let mut goal = self.blocks.get(&program).cloned().unwrap_or_else(|| Reach::nothing(count));

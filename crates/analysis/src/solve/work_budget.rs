@@ -1,7 +1,7 @@
 //! A [`WorkBudget`] bounds what one attempt may cost: the transactions it runs, and the arithmetic that chooses them. Both are
-//! counted in steps and never in time, so that the same seed always does the same.
+//! counted in steps and never in time, so that a seed gives reproducible results.
 
-/// Steps that a small call costs, about. A step is roughly one 256-bit product.
+/// The approximate cost of a small call, in steps. A step is roughly one 256-bit product.
 const STEPS_PER_TRANSACTION: u64 = 256;
 
 /// The steps that are left.

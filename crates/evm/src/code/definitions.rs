@@ -20,13 +20,13 @@ impl Definitions {
             let Ast { nodes, enums, .. } = &*source.ast;
             found.enums.extend(enums.iter().map(|definition| (definition.name.clone(), definition.members)));
             for node in nodes {
-                found.note(node, id);
+                found.record(node, id);
             }
         }
         found
     }
 
-    fn note(&mut self, node: &Node, source: SourceId) {
+    fn record(&mut self, node: &Node, source: SourceId) {
         if let Some(selector) = node.selector {
             self.by_selector.entry(selector).or_default().push((source, node.span));
         } else if node.kind == NodeKind::Function {

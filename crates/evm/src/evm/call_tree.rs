@@ -137,7 +137,7 @@ impl CallTree {
         self.keeps_events = keeps_events;
     }
 
-    fn note(&mut self, call: usize, event: CallEvent) {
+    fn record(&mut self, call: usize, event: CallEvent) {
         if self.keeps_events {
             self.events.push((call, event));
         }
@@ -165,7 +165,7 @@ impl CallTree {
         let (index, parent) = (self.nodes.len(), call.parent);
         self.nodes.push(call);
         if let Some(parent) = parent {
-            self.note(parent, CallEvent::Call(index));
+            self.record(parent, CallEvent::Call(index));
         }
         Some(index)
     }
@@ -183,7 +183,7 @@ impl CallTree {
         if self.accesses < MAX_ACCESSES {
             self.accesses += 1;
             self.nodes[index].storage.push(access);
-            self.note(index, CallEvent::Storage(self.nodes[index].storage.len() - 1));
+            self.record(index, CallEvent::Storage(self.nodes[index].storage.len() - 1));
         }
     }
 
@@ -193,7 +193,7 @@ impl CallTree {
             self.logs += 1;
             self.bytes += bytes;
             self.nodes[index].logs.push(log.clone());
-            self.note(index, CallEvent::Log(self.nodes[index].logs.len() - 1));
+            self.record(index, CallEvent::Log(self.nodes[index].logs.len() - 1));
         }
     }
 }

@@ -69,7 +69,7 @@ impl Outcome {
             _ => None,
         });
         let (gets, gives) = moves.fold((U256::ZERO, U256::ZERO), |(gets, gives), (from, to, amount)| {
-            let of = |whose: Address, sum: U256| if whose == account { sum.saturating_add(amount) } else { sum };
+            let of = |holder: Address, sum: U256| if holder == account { sum.saturating_add(amount) } else { sum };
             (of(to, gets), of(from, gives))
         });
         gets > gives
@@ -83,11 +83,11 @@ impl Outcome {
 
     /// Like [`told`](Self::told), with the meaning of a panic code appended.
     pub fn told_in_words(&self, error: impl FnOnce([u8; 4]) -> Option<String>) -> String {
-        let told = self.told(error);
-        let code = told.strip_prefix("panic 0x").and_then(|code| u64::from_str_radix(code, 16).ok());
+        let description = self.told(error);
+        let code = description.strip_prefix("panic 0x").and_then(|code| u64::from_str_radix(code, 16).ok());
         match code.and_then(panic::words) {
-            Some(words) => format!("{told}: {words}"),
-            None => told,
+            Some(words) => format!("{description}: {words}"),
+            None => description,
         }
     }
 
@@ -139,26 +139,28 @@ mod tests {
 
     #[test]
     fn revert_reasons_are_shown_as_utf8_or_hex() {
-        for (reason, told) in [(&b"early"[..], "revert \"early\""), (&[0x92, 0x2c, 0x1e, 0x6f], "revert 0x922c1e6f")] {
+        for (reason, expected) in
+            [(&b"early"[..], "revert \"early\""), (&[0x92, 0x2c, 0x1e, 0x6f], "revert 0x922c1e6f")]
+        {
             let mut output = vec![0x08, 0xc3, 0x79, 0xa0];
             output.extend(U256::from(32).to_be_bytes::<32>());
             output.extend(U256::from(reason.len()).to_be_bytes::<32>());
             output.extend(reason);
             output.resize(4 + 96, 0);
-            assert_eq!(Outcome::failed(Status::Revert, output.into(), 0).told(|_| None), told);
+            assert_eq!(Outcome::failed(Status::Revert, output.into(), 0).told(|_| None), expected);
         }
     }
 
     #[test]
     fn known_panic_codes_are_described() {
-        for (code, told) in [
+        for (code, expected) in [
             (0x01, "panic 0x01: assertion failed"),
             (0x11, "panic 0x11: arithmetic overflow"),
             (0x32, "panic 0x32: index out of bounds"),
             (0x99, "panic 0x99"),
         ] {
             let output = [[0x4e, 0x48, 0x7b, 0x71].as_slice(), &U256::from(code).to_be_bytes::<32>()].concat();
-            assert_eq!(Outcome::failed(Status::Revert, output.into(), 0).told_in_words(|_| None), told);
+            assert_eq!(Outcome::failed(Status::Revert, output.into(), 0).told_in_words(|_| None), expected);
         }
         assert_eq!(Outcome::failed(Status::Revert, Bytes::new(), 0).told_in_words(|_| None), "revert");
     }

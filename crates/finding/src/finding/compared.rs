@@ -37,13 +37,13 @@ impl Comparison {
     pub fn told(&self) -> Option<String> {
         let Self { values, operator } = self;
         let shorts: Vec<String> = values.iter().map(|side| short(&side.value)).collect();
-        let told =
+        let operands =
             values.iter().zip(&shorts).filter(|(side, short)| ![*short, &side.value].contains(&&side.expression));
-        let told: Vec<String> = told.map(|(side, short)| format!("`{}` is {short}", side.expression)).collect();
+        let operands: Vec<String> = operands.map(|(side, short)| format!("`{}` is {short}", side.expression)).collect();
         match (operator, &shorts[..]) {
-            (Some(operator), [left, right]) if told.is_empty() => Some(format!("`{left} {operator} {right}`")),
-            (Some(operator), [left, right]) => Some(format!("`{left} {operator} {right}`: {}", told.join(", "))),
-            _ => (!told.is_empty()).then(|| told.join(", ")),
+            (Some(operator), [left, right]) if operands.is_empty() => Some(format!("`{left} {operator} {right}`")),
+            (Some(operator), [left, right]) => Some(format!("`{left} {operator} {right}`: {}", operands.join(", "))),
+            _ => (!operands.is_empty()).then(|| operands.join(", ")),
         }
     }
 }
@@ -207,7 +207,7 @@ mod tests {
             expression: expression.to_owned(),
             value: value.to_owned(),
         };
-        let told = |sides: &[(&str, &str)], operator| {
+        let describe = |sides: &[(&str, &str)], operator| {
             Comparison { values: sides.iter().copied().map(side).collect(), operator }.told()
         };
         for (sides, operator, expected) in [
@@ -221,7 +221,7 @@ mod tests {
             (vec![("a()", "1"), ("b()", "2")], None, Some("`a()` is 1, `b()` is 2")),
             (vec![], None, None),
         ] {
-            assert_eq!(told(&sides, operator).as_deref(), expected, "{sides:?}");
+            assert_eq!(describe(&sides, operator).as_deref(), expected, "{sides:?}");
         }
     }
 
@@ -243,7 +243,7 @@ mod tests {
     fn operands_are_assigned_only_if_their_order_is_certain() {
         let word = |word: i64| ComparedWord { word: I256::try_from(word).unwrap().into_raw(), signed: word < 0 };
         let of = |(left, operator, right)| BinaryComparison { left, operator, right };
-        let told = |sides, [one, other]: [i64; 2], optimized: bool| {
+        let describe = |sides, [one, other]: [i64; 2], optimized: bool| {
             let words = [word(one), word(other)].map(|it| ComparedWord { signed: one < 0 || other < 0, ..it });
             match orders(of(sides), words, false, || optimized)[..] {
                 [sides] => Some(sides.map(|it| I256::from_raw(it.word).as_i64())),
@@ -262,7 +262,7 @@ mod tests {
             (("0x05", "==", "b"), [3, 5], true, Some([5, 3])),
             (("a", "==", "7"), [3, 5], true, None),
         ] {
-            assert_eq!(told(sides, words, optimized), expected, "{sides:?} {words:?}");
+            assert_eq!(describe(sides, words, optimized), expected, "{sides:?} {words:?}");
         }
         let plain = |word: u64| ComparedWord { word: U256::from(word), signed: false };
         let held = orders(of(("a", "<=", "b")), [plain(100), plain(97)], true, || true);

@@ -46,7 +46,7 @@ pub fn distinct<'a>(findings: impl IntoIterator<Item = &'a Arc<Finding>>) -> Vec
     all.retain(|finding| !known.iter().any(|other| explains(other, finding)));
     all.sort_by_key(|&finding| (&finding.file, finding.span));
     let precise: Vec<&Arc<Finding>> = all.iter().copied().filter(|finding| !is_vague(finding)).collect();
-    let tells_more = |vague: &Finding| {
+    let is_superseded = |vague: &Finding| {
         precise.iter().any(|finding| {
             (&finding.file, finding.violation.oracle) == (&vague.file, vague.violation.oracle)
                 && finding.harness.contract != vague.harness.contract
@@ -54,7 +54,7 @@ pub fn distinct<'a>(findings: impl IntoIterator<Item = &'a Arc<Finding>>) -> Vec
                 && (finding.violation.cause == vague.violation.cause || vague.violation.cause == Cause::Invalid(None))
         })
     };
-    all.into_iter().filter(|finding| !(is_vague(finding) && tells_more(finding))).collect()
+    all.into_iter().filter(|finding| !(is_vague(finding) && is_superseded(finding))).collect()
 }
 
 /// Whether a finding makes a minor one redundant: it lists its place as related, or reports the same weakness there.

@@ -4,7 +4,7 @@ use super::{
     compared::{Comparison, side},
     divergence, overflow, overwritten,
     slots::{Slots, number},
-    story::{self, ending, told_call},
+    story::{self, ending, format_call},
 };
 use crate::{
     evm::{Outcome, Status},
@@ -58,7 +58,7 @@ fn describe_grounds(harness: &Harness, grounds: &Grounds, comparison: &Compariso
         Grounds::Overwrites(overwriting) => overwritten::because(harness, overwriting),
         Grounds::InSetup => "It fails during setup, so the contract cannot be deployed this way.".to_owned(),
         Grounds::OtherArguments(other) => {
-            format!("The check only rejects invalid arguments: `{}` passes.", told_call(harness, other))
+            format!("The check only rejects invalid arguments: `{}` passes.", format_call(harness, other))
         }
         Grounds::FromTheStart => {
             "The same call also fails right after setup, so no earlier call caused the failure."
@@ -71,7 +71,7 @@ fn describe_grounds(harness: &Harness, grounds: &Grounds, comparison: &Compariso
         ),
         Grounds::OutOfOrder(found) => out_of_order(harness, found),
         Grounds::Taken { share, only_first, .. } => {
-let who = if *only_first { "The first unprivileged account to call" } else { "Any unprivileged account" };
+let attacker = if *only_first { "The first unprivileged account to call" } else { "Any unprivileged account" };
 let why = match share {
 Share::Chosen => "chooses the amount",
 Share::BeyondStake => "chooses its profit, without risk or delay",
@@ -80,21 +80,21 @@ Share::OfAnother => "takes what belongs to another account",
 Share::EachTime => "is paid again each time it repeats the call",
 Share::EachRound => "profits again each time it repeats its calls",
 };
-format!("{who} can do this, and {why}.")
+format!("{attacker} can do this, and {why}.")
 }
 Grounds::Tricked { taken, tricked } => {
-            let who = who(harness, *tricked);
+            let victim = account_name(harness, *tricked);
             format!(
-                "If {who} calls an attacker's contract, that contract can make this call and receive {}. With \
+                "If {victim} calls an attacker's contract, that contract can make this call and receive {}. With \
                  another `tx.origin` it receives nothing. Check `msg.sender` instead.",
                 amount(*taken)
             )
         }
         Grounds::Copied { taken, author } => {
-            let who = who(harness, *author);
+            let author_name = account_name(harness, *author);
             format!(
-                "Only the hash of the argument was public until {who} sent it. An attacker who front-runs the \
-                 call receives {}, and {who} then receives nothing.",
+                "Only the hash of the argument was public until {author_name} sent it. An attacker who front-runs the \
+                 call receives {}, and {author_name} then receives nothing.",
                 amount(*taken)
             )
         }
@@ -120,8 +120,9 @@ fn out_of_order(harness: &Harness, found: &OutOfOrder) -> String {
             let id = harness.calls.at(*account);
             let layout = id.and_then(|id| harness.calls.instance(id).layout.as_deref());
             let name = |address: Address| story::name(harness, address);
-            let told = Slots { layout, preimages, name: &name }.describe(*slot, *in_turn, *left).into_iter().next();
-            let (variable, in_turn, left) = told.unwrap_or_else(|| {
+            let described =
+                Slots { layout, preimages, name: &name }.describe(*slot, *in_turn, *left).into_iter().next();
+            let (variable, in_turn, left) = described.unwrap_or_else(|| {
                 let [in_turn, left] = [in_turn, left].map(|word| short(&number(*word)));
                 (format!("slot {slot:#x}"), in_turn, left)
             });
@@ -162,7 +163,7 @@ fn broken(harness: &Harness, expected: Expected, ended: &Outcome) -> String {
 }
 
 /// An actor's name, or else the address.
-fn who(harness: &Harness, account: Address) -> String {
+fn account_name(harness: &Harness, account: Address) -> String {
     match World::account(account, &harness.calls) {
         Account::Actor(actor) => actor.name.to_owned(),
         _ => account.to_string(),
@@ -172,7 +173,7 @@ fn who(harness: &Harness, account: Address) -> String {
 /// Describes a payout that depends on the block.
 fn describe_block_dependence(harness: &Harness, mover: Mover, moved: &Moved) -> String {
     let Moved { by, who, is_paid, token, .. } = *moved;
-    let who = self::who(harness, who);
+    let who = account_name(harness, who);
     let (count, plural) = (by.unsigned_abs(), if by.unsigned_abs() == 1 { "" } else { "s" });
     let when = if by < 0 { "earlier" } else { "later" };
     let (block, chosen) = match mover {

@@ -239,9 +239,9 @@ fn read(written: &str) -> Result<(Vec<&'static str>, String), String> {
             if !oracles.is_empty() && !written.contains(':') {
                 break;
             }
-            let meant = suggestion(name, OracleMeta::ids());
+            let did_you_mean = suggestion(name, OracleMeta::ids());
             let all = || format!("; the oracles are {}", OracleMeta::ids().collect::<Vec<_>>().join(", "));
-            let hint = if meant.is_empty() { all() } else { meant };
+            let hint = if did_you_mean.is_empty() { all() } else { did_you_mean };
             return Err(format!("there is no oracle `{name}` to ignore{hint}"));
         };
         oracles.push(id);

@@ -38,7 +38,7 @@ pub(super) fn line_values(harness: &Harness, sequence: &Sequence) -> Vec<LineVal
     let (mut created, mut preimages, mut lines) = (CreatedNames::default(), Vec::new(), Lines::default());
     harness.run(&mut executor, sequence, |step| {
         preimages.extend(step.executor.observation().preimages.iter().cloned());
-        created.note(harness, step.after);
+        created.record(harness, step.after);
         if step.left == 0 {
             let written = written(harness, step.executor, step.before, &preimages, &created);
             // Interleave writes and branches: each write records how many branches preceded it.
@@ -108,34 +108,34 @@ enum Subject {
 impl Lines {
     fn add_branch(&mut self, harness: &Harness, decided: &Decided<'_>) {
         let Decided { source, decision, holds, compared } = decided;
-        let told = match compared {
+        let label = match compared {
             Some(Compared::Sides([left, right], operator)) => {
                 format!("{} {operator} {}", short(&left.value), short(&right.value))
             }
             _ => holds.to_string(),
         };
         let line = harness.build.source(*source).lines.line(decision.condition.start);
-        self.add((*source, line), Subject::Condition(decision.condition), told);
+        self.add((*source, line), Subject::Condition(decision.condition), label);
     }
 
     fn add_write(&mut self, write: Written) {
         for (name, before, after) in write.changes {
-            let told = format!("{name}: {before} → {after}");
-            self.add((write.source, write.line), Subject::Variable(name), told);
+            let label = format!("{name}: {before} → {after}");
+            self.add((write.source, write.line), Subject::Variable(name), label);
         }
     }
 
-    fn add(&mut self, line: (SourceId, u32), subject: Subject, told: String) {
+    fn add(&mut self, line: (SourceId, u32), subject: Subject, label: String) {
         let values = self.0.entry(line).or_default();
         values.retain(|(known, _)| *known != subject);
-        values.push((subject, told));
+        values.push((subject, label));
     }
 
     fn into_values(self) -> Vec<LineValues> {
-        let told = self.0.into_iter().map(|((source, line), values)| {
+        let lines = self.0.into_iter().map(|((source, line), values)| {
             let skipped = values.len().saturating_sub(MAX_VALUES);
-            LineValues { source, line, values: values.into_iter().skip(skipped).map(|(_, told)| told).collect() }
+            LineValues { source, line, values: values.into_iter().skip(skipped).map(|(_, label)| label).collect() }
         });
-        told.collect()
+        lines.collect()
     }
 }

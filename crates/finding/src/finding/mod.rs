@@ -68,7 +68,7 @@ pub use regression::{
 pub use saved::{FindingError, Saved};
 pub use shrink::{Shrinker, shrink};
 pub use story::{Change, Step, Story, tell, told_setup_calls};
-pub use story::{ending, told_call};
+pub use story::{ending, format_call};
 pub use trace::trace;
 pub use turning_point::TurningPoint;
 pub use upgrade::not_compared;

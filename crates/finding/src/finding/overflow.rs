@@ -67,7 +67,7 @@ mod tests {
     use super::*;
     use alloy_primitives::U256;
 
-    fn told(kind: OperationKind, bits: u16, left: U256, right: U256) -> String {
+    fn explanation(kind: OperationKind, bits: u16, left: U256, right: U256) -> String {
         let ty = IntegerType { bits, signed: false };
         let from = if kind == OperationKind::Narrow { IntegerType { bits: 256, signed: false } } else { ty };
         computed(&Wrap { kind, ty, from, operands: [left, right] })
@@ -79,12 +79,15 @@ mod tests {
         let word = U256::from::<u64>;
         let half = word(1) << 255;
         for (text, expected) in [
-            (told(Multiply, 256, word(2), half), "2 * 2^255 is 2^256, which wraps to 0 in uint256."),
-            (told(Subtract, 256, word(0), word(1)), "0 - 1 is -1, which wraps to 2^256 − 1 in uint256."),
-            (told(Add, 256, U256::MAX, word(6)), "(2^256 − 1) + 6 is 2^256 + 5, which wraps to 5 in uint256."),
-            (told(Add, 8, word(200), word(100)), "200 + 100 is 300, which wraps to 44 in uint8."),
-            (told(Power, 256, word(10), word(400)), "10 ** 400 is more than 2^511, which wraps to 0 in uint256."),
-            (told(Narrow, 8, word(300), word(0)), "300 does not fit into uint8, and 44 is left of it."),
+            (explanation(Multiply, 256, word(2), half), "2 * 2^255 is 2^256, which wraps to 0 in uint256."),
+            (explanation(Subtract, 256, word(0), word(1)), "0 - 1 is -1, which wraps to 2^256 − 1 in uint256."),
+            (explanation(Add, 256, U256::MAX, word(6)), "(2^256 − 1) + 6 is 2^256 + 5, which wraps to 5 in uint256."),
+            (explanation(Add, 8, word(200), word(100)), "200 + 100 is 300, which wraps to 44 in uint8."),
+            (
+                explanation(Power, 256, word(10), word(400)),
+                "10 ** 400 is more than 2^511, which wraps to 0 in uint256.",
+            ),
+            (explanation(Narrow, 8, word(300), word(0)), "300 does not fit into uint8, and 44 is left of it."),
         ] {
             assert_eq!(text, expected);
         }

@@ -36,12 +36,12 @@ pub(super) fn because(harness: &Harness, overwriting: &Overwriting) -> String {
     // Naming a mapping's key needs the compiler's storage layout.
     let id = harness.calls.at(write.account);
     let layout = id.and_then(|id| harness.calls.instance(id).layout.as_deref()).filter(|_| !write.is_transient);
-    let is_named = |told: &(String, String, String)| {
-        told.0.strip_prefix(variable).is_some_and(|rest| rest.is_empty() || rest.starts_with(['[', '.']))
+    let is_named = |change: &(String, String, String)| {
+        change.0.strip_prefix(variable).is_some_and(|rest| rest.is_empty() || rest.starts_with(['[', '.']))
     };
-    let told = Slots { layout, preimages, name: &name }.describe(write.slot, *before, *after);
-    let told = told.into_iter().find(|told| is_named(told) && !is_constant);
-    let (variable, before, after) = told.unwrap_or_else(|| {
+    let change = Slots { layout, preimages, name: &name }.describe(write.slot, *before, *after);
+    let change = change.into_iter().find(|change| is_named(change) && !is_constant);
+    let (variable, before, after) = change.unwrap_or_else(|| {
         let [before, after] = [before, after].map(|word| value(part, *word, &name));
         (part.name.clone(), before, after)
     });

@@ -21,7 +21,7 @@ impl<'a> Pattern<'a> {
         let all = || std::iter::once(&self.finding).chain(&self.copies).copied();
         let mut files: Vec<Self> = Vec::new();
         for finding in all() {
-            if files.iter().all(|told| told.finding.path != finding.path) {
+            if files.iter().all(|listed| listed.finding.path != finding.path) {
                 files.push(Self { finding, copies: all().filter(|other| other.id != finding.id).collect() });
             }
         }

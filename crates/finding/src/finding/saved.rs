@@ -77,8 +77,8 @@ impl Finding {
     pub fn to_json(&self, project: &str) -> Value {
         let compiled = self.harness.compiled();
         let mut sequence = self.sequence.to_json(&self.harness.calls);
-        for (step, told) in sequence.as_array_mut().into_iter().flatten().zip(&self.story.steps) {
-            step["result"] = json!(told.result);
+        for (step, story_step) in sequence.as_array_mut().into_iter().flatten().zip(&self.story.steps) {
+            step["result"] = json!(story_step.result);
         }
         let mut finding = json!({
             "id": self.id,
@@ -220,9 +220,9 @@ impl Saved {
             violation.oracle == self.oracle && build.source(violation.place.source).name == file
         };
         let line = |violation: &Violation| build.source(violation.place.source).lines.line(violation.place.span.start);
-        let says_other = |violation: &Violation| !self.message.starts_with(violation.cause.describe());
+        let has_other_cause = |violation: &Violation| !self.message.starts_with(violation.cause.describe());
         let mut alike: Vec<Violation> = violations.iter().filter(alike).copied().collect();
-        alike.sort_by_key(|violation| (line(violation).abs_diff(saved_line), says_other(violation)));
+        alike.sort_by_key(|violation| (line(violation).abs_diff(saved_line), has_other_cause(violation)));
         alike
     }
 

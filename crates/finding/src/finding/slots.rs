@@ -39,9 +39,9 @@ impl Slots<'_> {
             }
         }
         if changes.is_empty() {
-            let whose = if slot == sentinel_near(slot) { " (any other would do)" } else { "" };
+            let remark = if slot == sentinel_near(slot) { " (any other would do)" } else { "" };
             let [before, after] = [before, after].map(|word| short(&number(word)));
-            changes.push((format!("slot {slot:#x}{whose}"), before, after));
+            changes.push((format!("slot {slot:#x}{remark}"), before, after));
         }
         changes
     }

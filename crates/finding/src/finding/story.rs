@@ -67,8 +67,8 @@ pub struct Story {
 impl Step {
     /// The changes that it made, a line each: `total: 0 → 1`, `before the revert, total: 1 → 0`.
     pub fn told_changes(&self) -> impl Iterator<Item = String> {
-        let told = |Change { name, before, after }: &Change| format!("{}{name}: {before} → {after}", self.until());
-        self.changes.iter().map(told)
+        let describe = |Change { name, before, after }: &Change| format!("{}{name}: {before} → {after}", self.until());
+        self.changes.iter().map(describe)
     }
 
     /// The prefix for a change that was rolled back.
@@ -131,18 +131,18 @@ pub fn told_setup_calls(harness: &Harness) -> Vec<String> {
         SetupStep::Call(call) if harness.calls.function(call.call).kind != FunctionKind::Answer => Some(call),
         _ => None,
     });
-    let told = |transaction: &Transaction| {
-        let told = call(harness, transaction, &name);
+    let describe = |transaction: &Transaction| {
+        let call_text = call(harness, transaction, &name);
         match transaction.sender == World::owner() {
-            true => told,
-            false => format!("{}: {told}", sender(&name, transaction.sender)),
+            true => call_text,
+            false => format!("{}: {call_text}", sender(&name, transaction.sender)),
         }
     };
-    calls.map(told).collect()
+    calls.map(describe).collect()
 }
 
 /// Formats a call as in a counterexample.
-pub fn told_call(harness: &Harness, transaction: &Transaction) -> String {
+pub fn format_call(harness: &Harness, transaction: &Transaction) -> String {
     call(harness, transaction, &|address| name(harness, address))
 }
 
@@ -165,7 +165,7 @@ pub(super) fn describe_steps(
     let name = |address: Address| created.borrow().account(harness, address);
     harness.run(executor, sequence, |step| {
         preimages.extend(step.executor.observation().preimages.iter().cloned());
-        created.borrow_mut().note(harness, step.after);
+        created.borrow_mut().record(harness, step.after);
         let (slots, changes) = changes(harness, &preimages, step, &created.borrow(), &name).into_iter().unzip();
         each(step, slots, &name);
         story.steps.push(Step {
@@ -256,7 +256,7 @@ pub(super) struct CreatedNames {
 
 impl CreatedNames {
     /// Names the contracts that a state lists and that have no name yet.
-    pub(super) fn note(&mut self, harness: &Harness, state: &Snapshot) {
+    pub(super) fn record(&mut self, harness: &Harness, state: &Snapshot) {
         let mut new: Vec<Address> = state.created().filter(|at| !self.created.contains_key(at)).collect();
         new.retain(|at| harness.calls.at(*at).is_none());
         new.reverse();
@@ -333,11 +333,11 @@ pub(super) fn step_ending(harness: &Harness, step: &harness::Step<'_>) -> String
 
 /// Formats a call with its callback.
 pub(super) fn call(harness: &Harness, call: &Transaction, name: &dyn Fn(Address) -> Option<String>) -> String {
-    let told = plain_call(harness, call, name);
-    let Some(reaction) = &call.reaction else { return told };
-    let who = sender(name, reaction.account);
+    let call_text = plain_call(harness, call, name);
+    let Some(reaction) = &call.reaction else { return call_text };
+    let reentrant_sender = sender(name, reaction.account);
     // The attacker's contract may be the transaction's target, in which case the calldata is irrelevant.
-    let told = if call.at == Some(reaction.account) { format!("a call of {who}") } else { told };
+    let call_text = if call.at == Some(reaction.account) { format!("a call of {reentrant_sender}") } else { call_text };
     let deed = match &reaction.deed {
         Deed::Refuse => "reverts".to_owned(),
         Deed::BurnGas => "uses up all gas".to_owned(),
@@ -352,7 +352,7 @@ pub(super) fn call(harness: &Harness, call: &Transaction, name: &dyn Fn(Address)
         }
     };
     let answer = reaction.answer.map(|word| format!(" and returns {}", short(&number(word)))).unwrap_or_default();
-    format!("{told} ({who} {deed}{answer})")
+    format!("{call_text} ({reentrant_sender} {deed}{answer})")
 }
 
 /// Formats a call, naming any target but the main instance: `token.mint(alice, 5)`. Setting a stub's return value reads
@@ -365,12 +365,12 @@ fn plain_call(harness: &Harness, call: &Transaction, name: &dyn Fn(Address) -> O
         let answers: Vec<String> = answers.map(|(value, input)| brief(value, &input.ty, name)).collect();
         return format!("{}.{}() returns {}", instance.name, function.name, answers.join(", "));
     }
-    let told = called_through(harness, call, name).unwrap_or_else(|| display_call(call, &harness.calls, name));
+    let call_text = called_through(harness, call, name).unwrap_or_else(|| display_call(call, &harness.calls, name));
     match call.call.target {
-        InstanceId::MAIN => told,
+        InstanceId::MAIN => call_text,
         _ => {
             let at = call.at.and_then(name);
-            format!("{}.{told}", at.as_ref().unwrap_or(&instance.name))
+            format!("{}.{call_text}", at.as_ref().unwrap_or(&instance.name))
         }
     }
 }

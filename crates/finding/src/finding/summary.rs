@@ -14,7 +14,7 @@ use alloy_dyn_abi::DynSolType;
 use alloy_primitives::{Log, keccak256};
 use std::cmp::Reverse;
 
-/// Changes that are shown for one call, at most.
+/// The maximum number of changes that are shown for one call.
 const MAX_CHANGES: usize = 5;
 /// Identical calls in a row are shown once from this count on.
 const MIN_REPEATS: usize = 3;

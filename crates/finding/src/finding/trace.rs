@@ -58,16 +58,16 @@ pub fn trace(harness: &Harness, sequence: &Sequence) -> String {
     let (mut text, mut number) = (String::new(), 0);
     harness.run(&mut executor, sequence, |step| {
         preimages.extend(step.executor.observation().preimages.iter().cloned());
-        created.note(harness, step.after);
+        created.record(harness, step.after);
         let name = |address: Address| account(harness, &created, address);
         number += 1;
         let observation = step.executor.observation();
         let formatter =
             TraceFormatter { harness, signatures: &signatures, created: &created, preimages: &preimages, names: &name };
-        let told = formatter.told(&observation.calls, step.before);
+        let trace_lines = formatter.call_lines(&observation.calls, step.before);
         let _ = writeln!(text, "{number}. {}", headline(harness, step, &name));
-        let more = told.len().saturating_sub(MAX_LINES);
-        told.iter().take(MAX_LINES).for_each(|line| {
+        let more = trace_lines.len().saturating_sub(MAX_LINES);
+        trace_lines.iter().take(MAX_LINES).for_each(|line| {
             let _ = writeln!(text, "   {line}");
         });
         if more > 0 {
@@ -172,7 +172,7 @@ impl StorageJournal<'_> {
 
 impl TraceFormatter<'_> {
     /// One line for each event of the transaction, indented by call depth.
-    fn told(&self, calls: &CallTree, before: &Snapshot) -> Vec<String> {
+    fn call_lines(&self, calls: &CallTree, before: &Snapshot) -> Vec<String> {
         let mut lines = Vec::new();
         if !calls.nodes().is_empty() {
             let mut words = StorageJournal { before, now: BTreeMap::new(), changed: Vec::new() };
@@ -206,14 +206,14 @@ impl TraceFormatter<'_> {
                 }
                 CallEvent::Storage(access) => {
                     let access = node.storage[access];
-                    let told = match access.stored {
+                    let access_lines = match access.stored {
                         Some(word) => self.written(node, access.slot, words.set(node.target, access.slot, word), word),
                         None if read.insert(access.slot) => {
                             self.read(node, access.slot, words.get(node.target, access.slot))
                         }
                         None => Vec::new(),
                     };
-                    lines.extend(told.into_iter().map(|told| format!("{indent}{told}")));
+                    lines.extend(access_lines.into_iter().map(|entry| format!("{indent}{entry}")));
                 }
                 CallEvent::Log(log) => {
                     lines.push(format!("{indent}emits {}", self.signatures.log(&node.logs[log].data, self.names)));

@@ -68,7 +68,7 @@ impl RemoteBlock {
         block
     }
 
-    /// Reads from an account, if it exists. Like the other reads, it [records](reads::note) missing state and returns a
+    /// Reads from an account, if it exists. Like the other reads, it [records](reads::record_miss) missing state and returns a
     /// placeholder.
     pub fn account<T>(self: &Arc<Self>, address: Address, read: impl Fn(&AccountInfo) -> T) -> Option<T> {
         self.read(Item::Account(address), || Some(self.accounts.get(&address)?.as_ref().map(&read)))
@@ -88,7 +88,7 @@ impl RemoteBlock {
 
     fn read<T: Default>(self: &Arc<Self>, item: Item, cached: impl Fn() -> Option<T>) -> T {
         cached().unwrap_or_else(|| {
-            self.fetch(item).unwrap_or_else(reads::note);
+            self.fetch(item).unwrap_or_else(reads::record_miss);
             cached().unwrap_or_default()
         })
     }

@@ -13,7 +13,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// The requests in flight, at most.
+/// The maximum number of requests in flight.
 const MAX_THREADS: usize = 4;
 /// A thread without work ends after this time.
 const IDLE: Duration = Duration::from_secs(10);

@@ -117,7 +117,7 @@ pub fn isolated<T>(task: impl FnOnce() -> T) -> T {
 }
 
 /// Records a failed read. Only the first in a transaction counts, since later ones may result from its placeholder.
-pub fn note(missing: Missing) {
+pub fn record_miss(missing: Missing) {
     if is_void() {
         return;
     }
@@ -155,15 +155,15 @@ mod tests {
     fn the_first_miss_voids_its_transaction_and_no_other() {
         let down = Missing::because("down");
         let both = all_ran(|| {
-            assert_eq!(transaction(|| [down.clone(), Missing::Deferred].map(note)), Err(down.clone()));
-            assert_eq!(transaction(|| isolated(|| transaction(|| note(Missing::Deferred)).is_err())), Ok(true));
+            assert_eq!(transaction(|| [down.clone(), Missing::Deferred].map(record_miss)), Err(down.clone()));
+            assert_eq!(transaction(|| isolated(|| transaction(|| record_miss(Missing::Deferred)).is_err())), Ok(true));
         });
         assert_eq!(both, Err(down));
     }
 
     #[test]
     fn a_miss_between_transactions_voids_none() {
-        assert_eq!(all_ran(|| note(Missing::Deferred)), Ok(()));
-        assert_eq!(with_last_miss(|| note(Missing::Deferred)).1, Some(Missing::Deferred));
+        assert_eq!(all_ran(|| record_miss(Missing::Deferred)), Ok(()));
+        assert_eq!(with_last_miss(|| record_miss(Missing::Deferred)).1, Some(Missing::Deferred));
     }
 }

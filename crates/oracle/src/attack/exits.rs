@@ -1,7 +1,7 @@
 //! Closes an account's position: finds the call that pays it most, from the numbers that its own calls left in storage.
 
 use super::{
-    books,
+    account_storage,
     calls::{addressed, amount_fields, moves, with_word},
     effects::{is_entry, received},
     lab::Lab,
@@ -76,7 +76,7 @@ impl<'r> Position<'r> {
         amounts.extend(raised.flat_map(|it| halves(run.end().slot(it.0, it.1))));
         // Another account's call may have credited it.
         let address = lab.harness.calls.instance(contract).address;
-        amounts.extend(books::keys(account, &run.preimages).map(|slot| run.end().slot(address, slot)));
+        amounts.extend(account_storage::keys(account, &run.preimages).map(|slot| run.end().slot(address, slot)));
         let mut distinct = BTreeSet::from([U256::ONE]);
         for amount in amounts.into_iter().filter(|it| !it.is_zero()) {
             distinct.extend((distinct.len() < MAX_AMOUNTS).then_some(amount));

@@ -1,7 +1,7 @@
 //! A [`Lab`] runs the experiments on one call sequence.
 
 use super::{
-    books,
+    account_storage,
     effects::{is_of_token, is_user, payer},
     roles::{Roles, numbers},
 };
@@ -189,7 +189,9 @@ impl<'a> Lab<'a> {
         let (paid, Some(payer)) = (ledger.taken(asset, &[call.sender]), payer(ledger, asset)) else { return false };
         let Some(run) = self.runner.run(&record.scenario()) else { return false };
         let own = Vec::from_iter(
-            books::changes(call.sender, &record.before, &run).into_iter().filter(|it| Some(it.0) != asset.token()),
+            account_storage::changes(call.sender, &record.before, &run)
+                .into_iter()
+                .filter(|it| Some(it.0) != asset.token()),
         );
         if !own.is_empty() || paid.is_zero() || !numbers(&self.harness.calls, call).is_empty() {
             return own.iter().any(|(_, old, new)| new < old);

@@ -1,8 +1,8 @@
 //! Operators that turn an ordinary call sequence into attacks. They choose functions and amounts by the observed `Roles`, never by
 //! name or position. They only propose: a [judge](crate::judge) decides.
 
+pub(crate) mod account_storage;
 pub(crate) mod arguments;
-pub(crate) mod books;
 pub mod callbacks;
 pub mod calls;
 pub mod effects;

@@ -1,7 +1,7 @@
 //! The operators that keep the function of a sequence's last call: they change who sends it, or insert calls before it.
 
 use super::{
-    books,
+    account_storage,
     calls::{addressed, call_of, donation, leaves, moves, own, sent_by, sized, then, variants},
     effects::{is_user, received, spent},
     exits::Position,
@@ -132,11 +132,11 @@ impl Ordinary {
     }
 
     /// If the last call is a withdrawal: others close their positions first, in several orders. The attacker copies the sender's calls,
-    /// early, late, or after the deployer has paid in a reward.
+    /// early, late, or after the deployer has deposited a reward.
     pub(crate) fn bank_runs(&self, lab: &mut Lab<'_>) -> Option<Vec<Scenario>> {
         let (table, victim) = (&lab.harness.calls, self.last().sender);
-        let (asset, due) =
-            received(lab.runner.ledger(self.run.last()), victim).filter(|_| books::is_debited(victim, &self.run))?;
+        let (asset, due) = received(lab.runner.ledger(self.run.last()), victim)
+            .filter(|_| account_storage::is_debited(victim, &self.run))?;
         let copy = |of: &Scenario| {
             Vec::from_iter(of.calls.iter().filter(|it| it.sender == victim).map(|it| sent_by(table, it, self.attacker)))
         };

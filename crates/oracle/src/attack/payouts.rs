@@ -1,7 +1,7 @@
 //! The operators on a sequence that pays the attacker: they add victims, put them first, and give both sides other amounts.
 
 use super::{
-    Lab, books,
+    Lab, account_storage,
     calls::{is_named, sent_by},
     gain::{Gain, Payout},
     numbers,
@@ -120,7 +120,8 @@ impl Attack {
             record.before.changes(&record.after).into_iter().any(|(contract, slot, old, new)| {
                 Some(contract) != self.payout.asset.token()
                     && run.records[self.first.max(at + 1)].before.slot(contract, slot) != old
-                    && (books::is_keyed_by(sender, slot, &alone.preimages) || books::holds(new, sender))
+                    && (account_storage::is_keyed_by(sender, slot, &alone.preimages)
+                        || account_storage::holds(new, sender))
             })
         });
         deposits

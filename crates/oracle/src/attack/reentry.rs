@@ -1,7 +1,7 @@
 //! Inserts callbacks into the last call, and prepares the deposits that they need.
 
 use super::{
-    books,
+    account_storage,
     callbacks::OpenCall,
     calls::{sent_by, then},
     lab::Lab,
@@ -41,8 +41,8 @@ pub(crate) fn callbacks(
     let Some(run) = lab.runner.run(scenario) else { return Vec::new() };
     let (harness, actor, before) = (lab.harness, callee.account, &run.last().before);
     let contracts: Vec<_> = harness.calls.instances().iter().map(|it| it.address).chain(before.created()).collect();
-    let words =
-        books::keys(actor, &run.preimages).flat_map(|slot| contracts.iter().map(move |it| before.slot(*it, slot)));
+    let words = account_storage::keys(actor, &run.preimages)
+        .flat_map(|slot| contracts.iter().map(move |it| before.slot(*it, slot)));
     let held: BTreeSet<U256> = words.filter(|word| (1..=MAX_HELD.1).contains(&word.bit_len())).collect();
     let held = &Vec::from_iter(held.into_iter().take(MAX_HELD.0));
     let paid_in = scenario.calls.iter().map(|call| call.value).max().unwrap_or_default();

@@ -1,4 +1,4 @@
-//! [`Books`] measure how a call changes a contract's variables, the sums of its mappings and its assets. A [`Rule`]
+//! An [`AccountingLayout`] measures how a call changes a contract's variables, the sums of its mappings and its assets. A [`Rule`]
 //! relates two of these quantities. It needs no instrumentation, only the call's hash preimages.
 
 use super::ledger::{Amount, Asset, Ledger};
@@ -115,12 +115,12 @@ impl Cell {
 
 /// The quantities of one contract at one address.
 #[derive(Debug)]
-pub struct Books {
+pub struct AccountingLayout {
     account: Address,
     cells: Vec<Cell>,
 }
 
-impl Books {
+impl AccountingLayout {
     /// `None` if it stores no unsigned number, or the compiler gives no layout.
     pub fn of(build: &Build, contract: ContractId, account: Address) -> Option<Self> {
         let layout = Layout::of(build, contract)?;

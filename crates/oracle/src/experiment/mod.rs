@@ -14,7 +14,7 @@ mod runner;
 mod stub;
 
 pub use self::{
-    accounting::{Books, Movement, Rule},
+    accounting::{AccountingLayout, Movement, Rule},
     balances::Balances,
     intervention::map_accounts,
     law::{Law, Term},

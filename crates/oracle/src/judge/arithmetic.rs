@@ -92,12 +92,12 @@ fn always_holds(harness: &Harness, place: Place) -> bool {
 /// Whether the first branch that the runs take differently is an overflow check: it compares the result with an operand.
 fn is_tested(wrapped: &Run, exact: &Run, wrap: &Wrap) -> bool {
     let pairs = wrapped.branches.iter().zip(&exact.branches);
-    let mut parted =
+    let mut diverging =
         pairs.filter(|(one, other)| (one.program, one.pc, one.taken) != (other.program, other.pc, other.taken));
     // A truncation has one operand.
     let computed_from = if wrap.kind == OperationKind::Narrow { &wrap.operands[..1] } else { &wrap.operands[..] };
     let tests = |left: U256, right: U256| left == wrap.word() && computed_from.contains(&right);
-    parted.next().is_some_and(|(branch, _)| tests(branch.left, branch.right) || tests(branch.right, branch.left))
+    diverging.next().is_some_and(|(branch, _)| tests(branch.left, branch.right) || tests(branch.right, branch.left))
 }
 
 /// Whether an operand is a hash, which is as random after an overflow.

@@ -3,7 +3,7 @@
 use crate::{
     attack::{
         Lab, Sighting,
-        books::has_part,
+        account_storage::has_part,
         calls::is_named,
         senders::{ROLES, Role, recast},
     },
@@ -40,7 +40,7 @@ pub struct Strangers {
 /// Other accounts that are tried as the recipient or callee. Heuristic.
 const MAX_TARGETS: usize = 4;
 /// An unused address without code.
-const NOBODY: Address = address!("0xb16b00b59d2f4e71c3085a66e7129c407df32895");
+const UNUSED_ADDRESS: Address = address!("0xb16b00b59d2f4e71c3085a66e7129c407df32895");
 
 /// Replays the sequence with each unprivileged user as the attacker.
 pub(crate) fn unprivileged(lab: &mut Lab<'_>, violation: &Violation) -> Strangers {
@@ -49,11 +49,11 @@ pub(crate) fn unprivileged(lab: &mut Lab<'_>, violation: &Violation) -> Stranger
 
 /// The same for a privileged operation. The runs that decide become the proof.
 pub(crate) fn unprivileged_operation(lab: &mut Lab<'_>, violation: &Violation) -> Strangers {
-    let Some((strangers, proof)) = strongest(lab, &lab.sequence.transactions, &ROLES[..4], violation) else {
+    let Some((unprivileged_attack, proof)) = strongest(lab, &lab.sequence.transactions, &ROLES[..4], violation) else {
         return Strangers::default();
     };
     lab.prove(proof);
-    strangers
+    unprivileged_attack
 }
 
 /// The same where the attack may need another user's calls.
@@ -63,7 +63,7 @@ pub(crate) fn unprivileged_with_victims(lab: &mut Lab<'_>, violation: &Violation
 
 /// The strongest attack that works for every user, in one of these roles.
 pub(super) fn in_roles(lab: &mut Lab<'_>, calls: &[Transaction], roles: &[Role], violation: &Violation) -> Strangers {
-    strongest(lab, calls, roles, violation).map(|(strangers, _)| strangers).unwrap_or_default()
+    strongest(lab, calls, roles, violation).map(|(unprivileged_attack, _)| unprivileged_attack).unwrap_or_default()
 }
 
 /// An attack that works for every user, and how its operation changes with the sender or an argument.
@@ -117,7 +117,7 @@ fn needs_grant(lab: &mut Lab<'_>, attack: &Scenario, user: Address, violation: &
     let mentions = |call: &Transaction| call.sender != user && has_part(&call.calldata(table), &user[..]);
     let Some(run) = attack.calls.iter().any(mentions).then(|| lab.runner.run(attack)).flatten() else { return false };
     let grants = attack.select(|at, call| call.sender != user && !lab.moves_assets(&run.records[at]));
-    let ungranted = lab.vary(attack, &[Intervention::Impersonate(grants, user, NOBODY)]);
+    let ungranted = lab.vary(attack, &[Intervention::Impersonate(grants, user, UNUSED_ADDRESS)]);
     // An address inside `bytes` is not replaced.
     let encoded = ungranted.select(|at, call| mentions(call) && !lab.moves_assets(&run.records[at]));
     !lab.shows(&ungranted, &[Intervention::Drop(encoded)], violation)
@@ -133,7 +133,7 @@ fn redirected(
 ) -> Option<FailureKind> {
     let table = &lab.harness.calls;
     let is_listed = |other| attack.calls.iter().any(|call| call.sender != user && call.names(other, table));
-    let others = [NOBODY, STRANGERS_CONTRACT].into_iter().chain(table.instances().iter().map(|it| it.address));
+    let others = [UNUSED_ADDRESS, STRANGERS_CONTRACT].into_iter().chain(table.instances().iter().map(|it| it.address));
     others.filter(|other| *other != current && !is_listed(*other)).take(MAX_TARGETS).find_map(|other| {
         let mut changed = lab.vary(attack, &[Intervention::Impersonate(Select::SentBy(user), current, other)]);
         changed.calls.iter_mut().zip(&attack.calls).for_each(|(call, original)| call.sender = original.sender);

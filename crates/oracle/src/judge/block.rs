@@ -1,7 +1,7 @@
 //! Shifts a call to other blocks that a proposer or the sender can choose.
 
 use crate::{
-    attack::{Lab, Sighting, books::has_part},
+    attack::{Lab, Sighting, account_storage::has_part},
     code::{BlockId, Program},
     compile::SourceRange,
     evm::{Call, Executor, FailureKind, Moment, Preimage, Status, block_hash},

@@ -3,7 +3,7 @@
 use crate::{
     attack::{
         Lab, Sighting, UNIT,
-        books::{has_part, is_keyed_by},
+        account_storage::{has_part, is_keyed_by},
         calls::{call_of, sent_by},
         senders::bystanders,
     },
@@ -116,7 +116,7 @@ pub(crate) fn names_own_contract(lab: &Lab<'_>) -> bool {
     call.words(table).iter().any(is_own)
 }
 
-/// Whether an instance is a stand-in, or a mock of the project.
+/// Whether an instance is a stub, or a mock of the project.
 pub(super) fn is_mock(lab: &Lab<'_>, id: InstanceId) -> bool {
     let build = &lab.harness.build;
     lab.harness.calls.instance(id).origin == Origin::StandIn
@@ -225,7 +225,7 @@ pub(super) fn is_division(violation: &Violation) -> bool {
     matches!(violation.cause, Cause::Panic(0x12) | Cause::Invalid(Some(NodeKind::Division)))
 }
 
-/// Whether a call reaches a stand-in or an account without code, either of which may be a token that the ledger cannot read.
+/// Whether a call reaches a stub or an account without code, either of which may be a token that the ledger cannot read.
 pub(super) fn has_unseen_payment(lab: &mut Lab<'_>, record: &Record) -> bool {
     let table = &lab.harness.calls;
     let is_made_up = |it: Address| {

@@ -102,7 +102,7 @@ pub(crate) fn divides_by_argument(lab: &Lab<'_>, violation: &Violation) -> Optio
     Some(arguments.any(|(parameter, value)| parameter.name == divisor && *value == parameter.ty.zero()))
 }
 
-/// Whether the check fails on a word that a stand-in or an attacker's contract has just returned.
+/// Whether the check fails on a word that a stub or an attacker's contract has just returned.
 pub(crate) fn has_made_up_operand(lab: &mut Lab<'_>) -> Option<bool> {
     let (table, last) = (&lab.harness.calls, lab.last_call()?);
     let run = lab.runner.run(&last)?;

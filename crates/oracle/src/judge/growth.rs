@@ -18,7 +18,7 @@ use alloy_primitives::U256;
 const TRANSACTION_GAS: u64 = 1 << 24;
 /// The gas of one more cold storage read.
 const MIN_GROWTH: u64 = 2_100;
-/// Earlier calls that are repeated, at most. Heuristic.
+/// The maximum number of earlier calls that are repeated. Heuristic.
 const MAX_TRIED: usize = 3;
 
 /// The exploit in which each repetition of a free call adds as much gas to the last one.

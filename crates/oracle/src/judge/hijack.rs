@@ -1,7 +1,7 @@
 //! Attacks that take a payout meant for a victim's own call: `tx.origin` phishing and front-running.
 
 use crate::{
-    attack::{Lab, Sighting, books::has_part, senders::bystanders},
+    attack::{Lab, Sighting, account_storage::has_part, senders::bystanders},
     evm::FailureKind,
     experiment::{
         Asset,
@@ -48,8 +48,8 @@ pub(crate) fn phishing(lab: &mut Lab<'_>, violation: &Violation) -> Option<Trick
     inner.put_in_place(lab.sighting(&scenario, violation)?.failure.kind.decisive()?, attacker, &lab.harness.calls);
     let [attack, control] = [last.sender, third].map(|sender| {
         let reaction = Some(Box::new(Reaction::new(attacker, Deed::Call(Box::new(inner.clone())))));
-        let lure = Transaction { sender, env: last.env, at: Some(attacker), reaction, ..inner.clone() };
-        lab.vary(&scenario, &[Replace(scenario.last(), vec![lure])])
+        let phishing_call = Transaction { sender, env: last.env, at: Some(attacker), reaction, ..inner.clone() };
+        lab.vary(&scenario, &[Replace(scenario.last(), vec![phishing_call])])
     });
     let (_, taken) = paid(lab, &attack, attacker, violation)?;
     paid(lab, &control, attacker, violation).is_none().then_some(Trick {

@@ -3,7 +3,7 @@
 use super::{interference::Interference, privilege::asks_mock_authority};
 use crate::{
     attack::{
-        Lab, books,
+        Lab, account_storage,
         calls::{by_outsider, moves, sent_by, sized, variants},
         effects::{callee, has_effect, is_plain, is_user, panics, received, spent},
         exits::{Position, waits},
@@ -48,7 +48,7 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Witness> {
 /// The victim asks for no more than its own deposit, gets less, and no function pays it the rest.
 fn lost_deposit(lab: &mut Lab<'_>, found: &Interference) -> Option<(Law, &'static str, String)> {
     let Interference { attacker, victim, ref run, ref honest, .. } = *found;
-    let (asset, lost) = found.shortfall(lab).filter(|_| books::is_debited(victim, honest))?;
+    let (asset, lost) = found.shortfall(lab).filter(|_| account_storage::is_debited(victim, honest))?;
     let (_, due) = received(lab.runner.ledger(honest.last()), victim).filter(|it| it.0 == asset)?;
     let is_principal =
         lab.ledger_of(honest, victim).entries().all(|it| it.1 != victim || it.0 == asset && it.2.is_negative());
@@ -123,9 +123,9 @@ pub(crate) fn broken_total(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) ->
         let is_exit = spent(due, victim).map_or(received(due, victim).is_some(), |it| it.0.token() == Some(contract));
         let mut differences = honest.last().before.changes(&run.last().before).into_iter();
         (is_exit
-            && books::is_debited(victim, &honest)
+            && account_storage::is_debited(victim, &honest)
             && taken.entries().all(|it| it.1 != victim && (it.1 != contract || it.2.is_positive()))
-            && differences.all(|it| books::times_keyed(victim, it.1, &honest.preimages) == 0))
+            && differences.all(|it| account_storage::times_keyed(victim, it.1, &honest.preimages) == 0))
         .then_some((attacker, fault))
     })?;
     let retries = variants(table, call).chain([sized(lab, call, U256::ONE), call.clone()]);
@@ -152,7 +152,7 @@ fn donation(lab: &mut Lab<'_>, scenario: &Scenario, found: &Interference) -> Opt
     // A call that writes other storage makes a deposit or a bid.
     let is_gift = found.attack().all(|it| {
         asset.token().is_none_or(|token| token == callee(&lab.harness.calls, &it.transaction))
-            && !books::is_booked(it, asset)
+            && !account_storage::is_booked(it, asset)
             && lab.runner.ledger(it).entries().any(|(_, to, change)| change.is_positive() && it.after.has_code(to))
     });
     let loss = format!(

@@ -4,7 +4,7 @@ use super::privilege::asks_mock_authority;
 use crate::{
     attack::{
         Lab,
-        books::{self, has_part},
+        account_storage::{self, has_part},
         calls::{self, donation, is_named},
         effects::{callee, is_customer, is_entry, is_of_token, is_plain, received, spent},
         exits::Position,
@@ -44,8 +44,8 @@ fn open_to_all(lab: &mut Lab<'_>, scenario: Scenario, holds: impl Fn(&mut Lab<'_
     let shows = |lab: &mut Lab<'_>, it: &Scenario| lab.success(it, &[]).is_some_and(|run| holds(lab, &run));
     (shows(lab, &by_outsider(lab, &scenario)) && shows(lab, &scenario)).then_some(())?;
     let scenario = scenario.minimized(|it| shows(lab, it));
-    let is_stranger = !is_named(&lab.harness.calls, &scenario, scenario.calls.last()?.sender);
-    (is_stranger && shows(lab, &by_outsider(lab, &scenario))).then_some(scenario)
+    let is_unprivileged = !is_named(&lab.harness.calls, &scenario, scenario.calls.last()?.sender);
+    (is_unprivileged && shows(lab, &by_outsider(lab, &scenario))).then_some(scenario)
 }
 
 /// The attacker takes a deposit's credit or the funds behind it, and the depositor can no longer withdraw it.
@@ -58,17 +58,19 @@ fn claim(lab: &mut Lab<'_>, run: &Run, deposit: &Record) -> Option<Witness> {
         deposit.before.changes(&deposit.after).into_iter().filter(|it| is_entry(it.1) && Some(it.0) != asset.token());
     let credits = Some(Vec::from_iter(credits)).filter(|it| !it.is_empty())?;
     let debited = credits.iter().filter(|it| run.end().slot(it.0, it.1) < run.last().before.slot(it.0, it.1));
-    let debited =
-        debited.max_by_key(|it| books::is_keyed_by(victim, it.1, &run.preimages)).filter(|_| call.names(victim, table));
+    let debited = debited
+        .max_by_key(|it| account_storage::is_keyed_by(victim, it.1, &run.preimages))
+        .filter(|_| call.names(victim, table));
     let takes = |lab: &mut Lab<'_>, run: &Run| {
         let (last, ledger) = (run.last(), lab.runner.ledger(run.last()));
         let attacker = last.transaction.sender;
-        let is_booked =
-            books::changes(attacker, &last.before, run).iter().any(|it| Some(it.0) != asset.token() && it.2 > it.1);
+        let is_booked = account_storage::changes(attacker, &last.before, run)
+            .iter()
+            .any(|it| Some(it.0) != asset.token() && it.2 > it.1);
         let paid = ledger.taken(asset, &[attacker]);
         let is_taken = match debited {
             Some(it) => last.after.slot(it.0, it.1) < last.before.slot(it.0, it.1) && (is_booked || !paid.is_zero()),
-            // A loan is booked, and the caller does not choose the size of a reward.
+            // A loan is recorded in storage, and the caller does not choose the size of a reward.
             None => !is_booked && paid > U256::ONE && numbers(table, call).iter().any(|it| it.1 == paid),
         };
         is_taken
@@ -102,13 +104,13 @@ fn claim(lab: &mut Lab<'_>, run: &Run, deposit: &Record) -> Option<Witness> {
 /// The last call takes tokens from an account that the attacker chooses, by its address or by the id of its token.
 fn tokens(lab: &mut Lab<'_>, run: &Run) -> Option<Witness> {
     let (table, call) = (&lab.harness.calls, &run.last().transaction);
-    let is_person = |it: Address| {
+    let is_named_account = |it: Address| {
         is_customer(lab.harness, it) && (it == lab.harness.test_address() || lab.harness.world.people.contains(&it))
     };
     let is_foreign = |it: &Transfer| {
         let is_chosen =
             call.names(it.from, table) || it.asset == Asset::Erc721(table.main().address) && !is_deployer(it.from);
-        it.from != call.sender && (is_actor(it.from) || is_person(it.from)) && is_chosen && !it.amount.is_zero()
+        it.from != call.sender && (is_actor(it.from) || is_named_account(it.from)) && is_chosen && !it.amount.is_zero()
     };
     let Transfer { from: victim, asset, .. } = Transfer::all(&run.last().outcome.logs).find(is_foreign)?;
     // An account that answers a callback takes part.
@@ -147,12 +149,12 @@ fn tokens(lab: &mut Lab<'_>, run: &Run) -> Option<Witness> {
 pub(crate) fn forced_loan(lab: &mut Lab<'_>, scenario: &Scenario, last: &Run) -> Option<Witness> {
     let (table, call) = (&lab.harness.calls, &last.last().transaction);
     let transfers = Vec::from_iter(Transfer::all(&last.last().outcome.logs));
-    let (borrower, asset, fee) = transfers.iter().enumerate().find_map(|(at, lent)| {
+    let (borrower, asset, fee) = transfers.iter().enumerate().find_map(|(at, outgoing)| {
         let repaid = transfers[at..]
             .iter()
-            .find(|it| it.from == lent.to && it.asset == lent.asset && it.amount > lent.amount)?;
-        (lent.to != callee(table, call) && call.names(lent.to, table))
-            .then(|| (lent.to, lent.asset, repaid.amount - lent.amount))
+            .find(|it| it.from == outgoing.to && it.asset == outgoing.asset && it.amount > outgoing.amount)?;
+        (outgoing.to != callee(table, call) && call.names(outgoing.to, table))
+            .then(|| (outgoing.to, outgoing.asset, repaid.amount - outgoing.amount))
     })?;
     if !is_actor(borrower) {
         return drained(lab, scenario.clone(), borrower);
@@ -201,7 +203,7 @@ pub(crate) fn forced_approval(lab: &mut Lab<'_>, scenario: &Scenario, last: &Run
     let (token, spender) = (approval.target, Address::from_slice(approval.input.get(16..36)?));
     // A plain forwarder holds no funds, and knows no token.
     let is_managed = has_part(&scenario.start.code(contract), &token[..])
-        || scenario.start.words(contract).any(|word| books::holds(word, token));
+        || scenario.start.words(contract).any(|word| account_storage::holds(word, token));
     if !is_managed
         || !has_part(call.calldata(table).get(4..)?, &APPROVE)
         || !is_actor(spender)

@@ -18,7 +18,7 @@ use alloy_primitives::U256;
 pub(crate) fn needs_attackers_answers(lab: &mut Lab<'_>, violation: &Violation) -> Option<&'static str> {
     let scenario = lab.has_reaction().then(|| lab.minimal(violation))??;
     let run = lab.runner.run(&scenario)?;
-    if has_lying_token(lab, &run) {
+    if uses_attacker_token(lab, &run) {
         return Some("it needs a token of the attacker that misreports its balances");
     }
     // A payment to an account does not make it a dependency.
@@ -40,7 +40,7 @@ pub(crate) fn needs_attackers_answers(lab: &mut Lab<'_>, violation: &Violation) 
 }
 
 /// Whether a call reads a balance or pulls tokens from an attacker's contract.
-fn has_lying_token(lab: &mut Lab<'_>, run: &Run) -> bool {
+fn uses_attacker_token(lab: &mut Lab<'_>, run: &Run) -> bool {
     run.records.iter().any(|record| {
         // In a test's world, the test contract and its accounts answer too.
         let answering = record.transaction.reaction.as_ref().map(|it| it.account);

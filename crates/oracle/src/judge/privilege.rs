@@ -4,7 +4,7 @@ use super::caveats::is_mock;
 use crate::{
     attack::{
         Lab,
-        books::{self, holds},
+        account_storage::{self, holds},
         calls::sent_by,
         effects::{has_effect, is_user, received},
     },
@@ -200,9 +200,11 @@ fn has_power(lab: &mut Lab<'_>, run: &Run) -> bool {
     let sets = last.before.changes(&last.after).into_iter().any(|(_, slot, old, new)| {
         let is_parameter = slot.bit_len() <= 16 && is_argument(new) && new.abs_diff(old) > U256::ONE;
         is_parameter
-            || sender != World::owner() && new < old && books::is_keyed_by(World::owner(), slot, &run.preimages)
+            || sender != World::owner()
+                && new < old
+                && account_storage::is_keyed_by(World::owner(), slot, &run.preimages)
     });
-    sets && !books::is_debited(sender, run)
+    sets && !account_storage::is_debited(sender, run)
         || destroys(lab, run)
         || received(&lab.ledger_of(run, sender), sender).is_some()
 }
@@ -211,7 +213,7 @@ fn destroys(lab: &Lab<'_>, run: &Run) -> bool {
     !run.end().has_code(lab.harness.calls.main().address)
 }
 
-/// Whether a call asks a stand-in anything or delegates to one, or asks one of the project's mocks about its sender. Either may allow everything.
+/// Whether a call calls or delegatecalls a stub, or queries one of the project's mocks about its sender. Either may allow everything.
 pub(super) fn asks_mock_authority(lab: &mut Lab<'_>, record: &Record) -> bool {
     let (harness, sender) = (lab.harness, record.transaction.sender);
     let Some(run) = lab.runner.run(&record.scenario()) else { return false };
@@ -222,7 +224,7 @@ pub(super) fn asks_mock_authority(lab: &mut Lab<'_>, record: &Record) -> bool {
         }
         let Some(id) = harness.calls.at(node.target).filter(|id| *id != InstanceId::MAIN) else { return false };
         !harness.calls.instance(id).interface.is_token()
-            && (is_stand_in(id) || is_mock(lab, id) && books::has_part(&node.input, &sender[..]))
+            && (is_stand_in(id) || is_mock(lab, id) && account_storage::has_part(&node.input, &sender[..]))
     })
 }
 

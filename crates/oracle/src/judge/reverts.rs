@@ -3,8 +3,8 @@
 use crate::{
     attack::{
         Lab,
+        account_storage::has_part,
         arguments::{others, others_together},
-        books::has_part,
     },
     code::Stage,
     compile::NodeKind,

@@ -5,7 +5,7 @@ use super::privilege::asks_mock_authority;
 use crate::{
     attack::{
         Lab,
-        books::{has_part, is_keyed_by},
+        account_storage::{has_part, is_keyed_by},
         calls::with_word,
         effects::{callee, has_effect},
         signatures::{forgeries, invalid},
@@ -21,7 +21,7 @@ use crate::{
 };
 use alloy_primitives::{Address, B256, U256};
 
-/// Arguments that are changed under one signature, at most. Heuristic.
+/// The maximum number of arguments that are changed under one signature. Heuristic.
 const MAX_ARGUMENTS: usize = 12;
 /// The length of a digest, `v`, `r` and `s`. Other calls reach the precompile when address 1 is passed as a token or a recipient.
 const ECRECOVER_INPUT: usize = 128;
@@ -73,7 +73,7 @@ impl SignedRun {
     }
 }
 
-/// An earlier call of the same function had the approval of the last one.
+/// Signature replay: the last call reuses the approval of an earlier call of the same function.
 pub(crate) fn twice(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Witness> {
     let second = SignedRun::of(lab, scenario)?;
     let (last, earlier) = second.run.records.split_last()?;
@@ -95,11 +95,11 @@ pub(crate) fn twice(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Witness> {
     })
 }
 
-/// With the same approval, another argument gives away something else, or moves a deadline.
+/// An unsigned argument: changing it under the same approval changes the payout or grant, or moves a deadline.
 pub(crate) fn uncovered(lab: &mut Lab<'_>, scenario: &Scenario, first: &SignedRun) -> Option<Witness> {
     let (table, call) = (&lab.harness.calls, scenario.calls.last()?);
     let (function, payout) = (table.function(call.call), first.payout(lab)?);
-    // The account that the signature names may choose for itself.
+    // The account that the signature names may choose the unsigned arguments.
     let rival = users().find(|user| *user != call.sender && !call.names(*user, table))?;
     let mut rerun = |changed| {
         let other = SignedRun::of(lab, &lab.vary(scenario, &[Replace(scenario.last(), vec![changed])]))?;
@@ -150,7 +150,7 @@ pub(crate) fn unbound(lab: &mut Lab<'_>, scenario: &Scenario, signed: &SignedRun
     )
 }
 
-/// An invalid signature passes as that of the zero address.
+/// An invalid signature is accepted as signed by the zero address.
 pub(crate) fn zero_signer(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Witness> {
     let (table, signer) = (&lab.harness.calls, SIGNERS[0].address);
     let mut invalid = invalid(table, scenario.calls.last()?);

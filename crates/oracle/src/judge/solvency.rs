@@ -2,7 +2,7 @@
 
 use crate::{
     attack::{
-        Lab, books,
+        Lab, account_storage,
         effects::{dust, is_of_token, is_plain, payer, received, spent},
     },
     experiment::{Intervention, Law, Override, Scenario, Select},
@@ -21,7 +21,7 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Witness> {
         Vec::from_iter(paid.filter(|(sender, it)| *sender != victim && received(it, *sender).is_some()).map(|it| it.0));
     let first = *others.first()?;
     let alone = Vec::from_iter(others.iter().map(|it| Intervention::Drop(Select::SentBy(*it))));
-    let alone = lab.success(scenario, &alone).filter(|it| books::is_debited(victim, it))?;
+    let alone = lab.success(scenario, &alone).filter(|it| account_storage::is_debited(victim, it))?;
     let ledger = lab.runner.ledger(alone.last());
     let (asset, due) = received(ledger, victim)?;
     let contract = payer(ledger, asset)?;

@@ -8,7 +8,7 @@ use super::{
 use crate::{
     attack::{
         Lab, UNIT,
-        books::{entry_of, has_part, holds, is_keyed_by},
+        account_storage::{entry_of, has_part, holds, is_keyed_by},
         calls::{by_outsider, moves, sent_by, variants, with_word},
         effects::{has_effect, is_entry, is_plain},
         numbers,

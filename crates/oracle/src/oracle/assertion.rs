@@ -59,7 +59,7 @@ impl Oracle for Assertion {
     }
 
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
-        isolation::weigh(trial, violation, None);
+        isolation::triage(trial, violation, None);
         let is_strict = trial.harness.is_in_assertion_mode();
         if violation.cause == Cause::Guard && !is_strict {
             // It validates its input, as the compiler's own checks do since 0.8.

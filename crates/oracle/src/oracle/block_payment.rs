@@ -46,13 +46,13 @@ impl BlockPayment {
 
     pub(super) fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
         if violation.cause == DRAWN {
-            return self.weigh_draw(trial);
+            return self.triage_draw(trial);
         }
         let (moved, attack) = block::payout(trial, self.mover, violation)?;
         Some(Weight::at_most(Level::Warning, Grounds::Moved { mover: self.mover, moved }).shown_by(attack))
     }
 
-    fn weigh_draw(&self, trial: &mut Trial<'_>) -> Option<Weight> {
+    fn triage_draw(&self, trial: &mut Trial<'_>) -> Option<Weight> {
         trial.replay_last_step()?;
         let (sources, is_entropy) = block::sources(trial, self.mover);
         // Remainders of interest and rewards also rise and fall with time.

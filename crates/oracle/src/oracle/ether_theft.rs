@@ -56,8 +56,8 @@ impl Oracle for EtherTheft {
         if execution.harness.is_some_and(Harness::reads_origin) {
             let contract = execution.call.scripted.as_ref().map(|scripted| scripted.account);
             let is_called = |of: Address| matches!(execution.call.target, CallTarget::Account(at, _) if at == of);
-            let is_meant = |to: Address| contract.is_none_or(|contract| to == contract && is_called(contract));
-            let is_sought = |kind| matches!(kind, FailureKind::CallOut { to, pays: true, .. } if is_meant(to));
+            let is_recipient = |to: Address| contract.is_none_or(|contract| to == contract && is_called(contract));
+            let is_sought = |kind| matches!(kind, FailureKind::CallOut { to, pays: true, .. } if is_recipient(to));
             call_sites::report(execution, violations, is_sought, PHISHING);
         }
         if execution.call.scripted.is_some() {

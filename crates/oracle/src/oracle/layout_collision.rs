@@ -71,7 +71,7 @@ impl Oracle for LayoutCollision {
         let variable = proxies
             .filter(declares)
             .find_map(|layout| layout.fields.iter().find(|field| field.declaration == Some(own)).cloned())?;
-        let is_meant = |id: ContractId| {
+        let is_intended = |id: ContractId| {
             let is_other =
                 !build.is_wrapper(id) && build.contract(id).is_deployable() && !is_proxy(build, programs, id);
             is_other && of(id).is_some_and(|layout| layout.fields.iter().any(|field| field.is_same(&variable)))
@@ -79,7 +79,7 @@ impl Oracle for LayoutCollision {
         let because = "Code run by DELEGATECALL stores a different variable in the same slot, so each overwrites \
                        the other. Move the proxy's variables to ERC-1967 slots, or declare them first in both \
                        contracts.";
-        (!build.contract_ids().any(is_meant)).then(|| Weight::always(because))
+        (!build.contract_ids().any(is_intended)).then(|| Weight::always(because))
     }
 
     fn evidence(&self, violation: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {

@@ -61,7 +61,7 @@ impl Oracle for PropertyHolds {
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
         let (kind, ended) = checks::last_outcome(trial, violation)?;
         let compared = stated::stated_comparison(trial, &ended);
-        isolation::weigh(trial, violation, Some(&ended.status));
+        isolation::triage(trial, violation, Some(&ended.status));
         let weight = Weight::at_most(Level::Error, Grounds::Broken { expected: expected(kind), ended, compared });
         Some(weight.needing_callback(flatten::needs_callback(trial, violation)))
     }
@@ -165,14 +165,14 @@ pub(super) fn fails(
     (call, kind): (CallId, PropertyKind),
 ) -> bool {
     let Outcome { status, output, .. } = execution.outcome;
-    let says_nothing = execution.outcome.is_given_up() || execution.observation().lacks_cheatcode();
+    let is_inconclusive = execution.outcome.is_given_up() || execution.observation().lacks_cheatcode();
     match (status, kind) {
         (Status::Refused, _) | (_, PropertyKind::Maximised) => false,
         (Status::Revert | Status::Halt(_), kind) if kind.is_of_failure() => false,
         (Status::Success, kind) if kind.is_of_failure() => !execution.has_failed(),
         (Status::Revert | Status::Halt(_), _) => {
             let symbolic = execution.harness.filter(|harness| harness.calls.is_symbolic_test(call));
-            !says_nothing && symbolic.is_none_or(|harness| reverts_by_assertion(harness, execution, violations))
+            !is_inconclusive && symbolic.is_none_or(|harness| reverts_by_assertion(harness, execution, violations))
         }
         (Status::Success, PropertyKind::IsTrue) => output.iter().all(|byte| *byte == 0),
         // Older assertion libraries set a failure flag instead of reverting.

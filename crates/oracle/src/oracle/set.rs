@@ -174,17 +174,17 @@ impl OracleSet {
         let is_test = harness.is_some_and(|harness| harness.kind() == HarnessKind::Test);
         let mut violations = Violations::new(&mut self.places);
         // The oracles that read a placeholder for missing state of a fork.
-        let mut misled = Vec::new();
+        let mut voided_oracles = Vec::new();
         for (oracle, ..) in self.oracles.iter().filter(is_asked) {
             if oracle.meta().id != PROPERTY && is_property && !is_test {
                 continue;
             }
             violations.ask(oracle.meta().id);
             let ((), missing) = reads::with_last_miss(|| oracle.after_transaction(&execution, &mut violations));
-            misled.extend(missing.map(|_| oracle.meta().id));
+            voided_oracles.extend(missing.map(|_| oracle.meta().id));
         }
         let mut found = violations.finish();
-        found.retain(|(_, violation)| !misled.contains(&violation.oracle));
+        found.retain(|(_, violation)| !voided_oracles.contains(&violation.oracle));
         found
     }
 
@@ -239,7 +239,7 @@ impl OracleSet {
         self.exhausted += u64::from(is_exhausted);
         self.trial_runs += runs;
         self.runs += runs;
-        weight.map(|weight| witness.weighing(weight))
+        weight.map(|weight| witness.with_triage(weight))
     }
 
     /// Records a call that led to a new state, for triage to reuse as a callback.

@@ -240,13 +240,13 @@ impl<'a> BuildCode<'a> {
         match self.written(claims, place, write)? {
             WriteTarget::Raw(raw) => self.raw_slot_collision(owners, raw, self.written_slot(place)),
             WriteTarget::Members(writes) => {
-                let is_meant =
+                let is_intended =
                     |owner: &&SlotOwner| writes.iter().any(|write| owner.is_member(&write.structure, &write.member));
-                let meant: Vec<SlotOwner> = owners.iter().filter(is_meant).cloned().collect();
-                match meant.first() {
+                let intended: Vec<SlotOwner> = owners.iter().filter(is_intended).cloned().collect();
+                match intended.first() {
                     Some(first) => {
                         let written = first.declaration;
-                        let rival = owners.into_iter().find(|owner| is_rival(owner, &meant))?;
+                        let rival = owners.into_iter().find(|owner| is_rival(owner, &intended))?;
                         Some(Collision { rival, written })
                     }
                     None if write.by_hand => self.manual_hash_collision(claims, owners, write, place),
@@ -375,16 +375,16 @@ impl<'a> BuildCode<'a> {
 }
 
 /// Whether `owner` is an unrelated variable that overlaps the struct members which a write targets.
-fn is_rival(owner: &SlotOwner, meant: &[SlotOwner]) -> bool {
-    let is_apart = |meant: &SlotOwner| {
-        let is_related = match (&owner.kind, &meant.kind) {
+fn is_rival(owner: &SlotOwner, intended: &[SlotOwner]) -> bool {
+    let is_apart = |intended: &SlotOwner| {
+        let is_related = match (&owner.kind, &intended.kind) {
             (OwnerKind::Constant(one, is_stored), OwnerKind::Member(other)) => !is_stored || one.is_related_to(other),
             _ => false,
         };
-        !is_related && owner.declaration != meant.declaration && !owner.part.is_alike(&meant.part)
+        !is_related && owner.declaration != intended.declaration && !owner.part.is_alike(&intended.part)
     };
     // The optimizer merges writes to packed members into one SSTORE, which changes the neighbours too.
-    meant.iter().any(|meant| !(meant.part.mask & owner.part.mask).is_zero()) && meant.iter().all(is_apart)
+    intended.iter().any(|intended| !(intended.part.mask & owner.part.mask).is_zero()) && intended.iter().all(is_apart)
 }
 
 /// Whether a constant is named after a variable, as `OWNER_SLOT` is after `_owner`.

@@ -50,15 +50,15 @@ pub(super) fn stated_comparison(trial: &mut Trial<'_>, ended: &Outcome) -> Optio
         traced: TracedFrames::of(trial.harness, observation),
         file: property.0,
     };
-    let told = |(range, values)| StatedComparison { range, sides: StatedSides::Told(values), holds: false };
+    let from_values = |(range, values)| StatedComparison { range, sides: StatedSides::Told(values), holds: false };
     if let Some(values) = message_values(&ended.told(|_| None)).filter(|_| ended.status == Status::Revert) {
-        return run.reverting_assertion(property).map(|range| told((range, values)));
+        return run.reverting_assertion(property).map(|range| from_values((range, values)));
     }
     let logs: Vec<&Log> = ended.logs.iter().filter(|log| log.address == *account).collect();
     // The property's own comparisons come before those of the helpers in its file.
     let file = Span::new(0, run.build().source(run.file).text.len() as u32);
     let compared = || [property.1, file].into_iter().find_map(|place| run.compared(place));
-    run.logging_assertion(&logs).map(told).or_else(compared)
+    run.logging_assertion(&logs).map(from_values).or_else(compared)
 }
 
 /// The detailed run of a failing property.
@@ -307,8 +307,8 @@ fn logged_value(logs: &[&Log], label: &str) -> Option<String> {
 }
 
 /// The two values at the end of the message of an assertion: `assertion failed: 2 != 1`.
-fn message_values(told: &str) -> Option<[String; 2]> {
-    let text = told.strip_prefix("revert \"")?.strip_suffix('"')?;
+fn message_values(description: &str) -> Option<[String; 2]> {
+    let text = description.strip_prefix("revert \"")?.strip_suffix('"')?;
     let (at, relation) = RELATIONS.iter().filter_map(|relation| Some((text.rfind(relation)?, *relation))).max()?;
     let (before, right) = (&text[..at], &text[at + relation.len()..]);
     let left = before.rsplit_once(": ").map_or(before, |(_, left)| left);
@@ -322,7 +322,7 @@ mod tests {
 
     #[test]
     fn parses_both_values_from_an_assertion_message() {
-        for (told, values) in [
+        for (description, values) in [
             ("revert \"assertion failed: 2 != 1\"", Some(["2", "1"])),
             ("revert \"shares: do not add up: -2 >= 1\"", Some(["-2", "1"])),
             ("revert \"assertion failed: [1, 2] != []\"", Some(["[1, 2]", "[]"])),
@@ -331,7 +331,7 @@ mod tests {
             ("revert Failed", None),
             ("panic 0x01", None),
         ] {
-            assert_eq!(message_values(told), values.map(|sides| sides.map(str::to_owned)), "{told}");
+            assert_eq!(message_values(description), values.map(|sides| sides.map(str::to_owned)), "{description}");
         }
     }
 }

@@ -52,7 +52,7 @@ impl Witness {
     }
 
     /// Merges an oracle's triage result into the witness.
-    pub(super) fn weighing(self, Weight { most, grounds, takes_call_back, attack }: Weight) -> Self {
+    pub(super) fn with_triage(self, Weight { most, grounds, takes_call_back, attack }: Weight) -> Self {
         Self { level: most, values: grounds, needs_callback: takes_call_back, sequence: attack, ..self }
     }
 }

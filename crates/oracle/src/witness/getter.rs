@@ -24,7 +24,7 @@ impl Getter {
     ) -> Vec<Self> {
         let (build, programs) = (&replay.harness.build, &replay.harness.programs);
         let definitions: &Definitions = programs.definitions(build);
-        let tells = |selector: [u8; 4]| {
+        let reads_variable = |selector: [u8; 4]| {
             let texts = definitions.with_selector(selector).iter();
             let mut texts = texts.map(|(source, span)| span.text(&build.source(*source).text));
             let other = written.filter(|written| *written != name);
@@ -42,7 +42,7 @@ impl Getter {
             let selector = function.selector().0;
             let only_reads = matches!(function.state_mutability, StateMutability::View | StateMutability::Pure);
             match function.inputs.len() {
-                _ if !only_reads || !tells(selector) => {}
+                _ if !only_reads || !reads_variable(selector) => {}
                 0 => candidates.push(Self { instance, selector, key: None }),
                 1 => candidates.extend(keys().map(|key| Self { instance, selector, key: Some(key) })),
                 _ => {}

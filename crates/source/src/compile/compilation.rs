@@ -130,7 +130,7 @@ impl Compilation<'_> {
     }
 
     /// Records the restrictions and the inline configuration that a file cannot follow.
-    pub(super) fn note_ignored_settings(&mut self, unit: &PendingFile) {
+    pub(super) fn record_ignored_settings(&mut self, unit: &PendingFile) {
         let mut notes = Vec::new();
         if unit.lacks_profile {
             notes.push("no profile meets its `compilation_restrictions`, so the main settings are used; add one to `additional_compiler_profiles`".to_owned());
@@ -144,7 +144,7 @@ impl Compilation<'_> {
     }
 
     /// Records how the compilation of a file differs from what is configured.
-    pub(super) fn note(&mut self, unit: &PendingFile, solc: &Version) {
+    pub(super) fn record_fallback(&mut self, unit: &PendingFile, solc: &Version) {
         if unit.how == CodeGeneration::Fast {
             self.fast.insert(unit.id);
         }

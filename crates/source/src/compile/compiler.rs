@@ -186,7 +186,7 @@ impl Compiler {
         let units = units(project, graph, [whole, graph.deployed_dependencies(project)].concat(), &|| {
             self.toolchain.published()
         });
-        units.iter().for_each(|unit| compilation.note_ignored_settings(unit));
+        units.iter().for_each(|unit| compilation.record_ignored_settings(unit));
         (compilation, units)
     }
 
@@ -310,7 +310,7 @@ impl Compiler {
                             compilation.reasons.does_not_compile(id, errors);
                         }
                     },
-                    None if outcome.has_code(unit.id) => compilation.note(&unit, solc.version()),
+                    None if outcome.has_code(unit.id) => compilation.record_fallback(&unit, solc.version()),
                     None if outcome.uncached.contains_key(&unit.id) => {}
                     None => drop(compilation.failed.insert(graph.closures.name(unit.id).to_owned())),
                 }

@@ -231,8 +231,8 @@ impl Npm {
             RunError::Hung => format!("npm did not end within {} s", self.limits.fetch.as_secs_f32()),
         })?;
         if !output.status.success() {
-            let said = String::from_utf8_lossy(&output.stderr);
-            return Err(said.lines().next_back().unwrap_or("npm failed without a message").trim().to_owned());
+            let stderr = String::from_utf8_lossy(&output.stderr);
+            return Err(stderr.lines().next_back().unwrap_or("npm failed without a message").trim().to_owned());
         }
         let staged = staging.keep();
         if std::fs::rename(&staged, self.folder.join(version.to_string())).is_err() {
@@ -282,7 +282,7 @@ mod tests {
 
     #[test]
     fn a_download_starts_once_and_notifies_even_on_panic() {
-        let (done, heard) = mpsc::channel();
+        let (done, finished) = mpsc::channel();
         let done = Mutex::new(done);
         let listener = Box::new(move || done.lock().unwrap().send(()).unwrap());
         let fetches = Fetches::new(Duration::ZERO, Some(listener));
@@ -291,10 +291,10 @@ mod tests {
         let second = fetches.order(wanted(1), || panic!("it is under way"));
         assert_eq!((first, second), (Fetch::Running, Fetch::Running));
         go.send(()).unwrap();
-        heard.recv().unwrap();
+        finished.recv().unwrap();
         assert_eq!(fetches.order(wanted(1), || Err(Vec::new())), Fetch::Running, "no longer under way");
-        heard.recv().unwrap();
+        finished.recv().unwrap();
         assert_eq!(fetches.order(wanted(1), || Ok(())), Fetch::Running, "a failure of long ago is forgotten");
-        heard.recv().unwrap();
+        finished.recv().unwrap();
     }
 }

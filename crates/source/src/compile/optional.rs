@@ -11,7 +11,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// Optional files of each kind, at most. Heuristic: each takes solc's time.
+/// The maximum number of optional files of each kind. Heuristic: each takes solc's time.
 const MAX_FILES: usize = 4;
 
 /// The project's contracts and tests with their imports, by name.

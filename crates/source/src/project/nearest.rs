@@ -14,7 +14,7 @@ pub(super) fn nearest<'a>(name: &str, known: impl IntoIterator<Item = &'a str>) 
 
 /// `; did you mean …?`, or nothing: the end of a warning.
 pub fn suggestion<'a>(name: &str, known: impl IntoIterator<Item = &'a str>) -> String {
-    nearest(name, known).map(|meant| format!("; did you mean `{meant}`?")).unwrap_or_default()
+    nearest(name, known).map(|closest| format!("; did you mean `{closest}`?")).unwrap_or_default()
 }
 
 #[cfg(test)]
@@ -24,7 +24,7 @@ mod tests {
     #[test]
     fn typos_match_the_nearest_name() {
         let known = ["workers", "memory", "run", "budget.seconds", "pauseOnBattery"];
-        for (typed, meant) in [
+        for (typed, expected) in [
             ("worker", Some("workers")),
             ("wrokers", Some("workers")),
             ("memroy", Some("memory")),
@@ -34,7 +34,7 @@ mod tests {
             ("threads", None),
             ("", None),
         ] {
-            assert_eq!(nearest(typed, known), meant, "{typed}");
+            assert_eq!(nearest(typed, known), expected, "{typed}");
         }
     }
 }

@@ -146,9 +146,9 @@ impl<'a> Reader<'a> {
 
     /// The message for an unknown oracle, with a suggestion or the known names. `place` is appended to the name.
     fn no_oracle(&self, oracle: &str, place: &str) -> String {
-        let meant = suggestion(oracle, self.settings.oracles());
+        let did_you_mean = suggestion(oracle, self.settings.oracles());
         let names = || self.settings.oracles().map(|name| format!("`{name}`")).collect::<Vec<_>>().join(", ");
-        let hint = if meant.is_empty() { format!("; this version has {}", names()) } else { meant };
+        let hint = if did_you_mean.is_empty() { format!("; this version has {}", names()) } else { did_you_mean };
         format!("there is no oracle `{oracle}`{place}{hint}")
     }
 

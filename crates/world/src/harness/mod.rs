@@ -214,8 +214,8 @@ impl Harness {
 
     /// The configured senders, or else all actors.
     pub fn senders(&self) -> Vec<Address> {
-        let said = &self.calls.rules().senders;
-        if said.is_empty() { World::senders() } else { said.clone() }
+        let configured = &self.calls.rules().senders;
+        if configured.is_empty() { World::senders() } else { configured.clone() }
     }
 
     /// The senders that shrinking prefers: all but the crowd of an invariant run.

@@ -17,7 +17,7 @@ use std::{
     sync::{Arc, OnceLock},
 };
 
-/// The kinds of contracts that can be called after a test has created them, at most. Heuristic.
+/// The maximum number of kinds of contracts that can be called after a test has created them. Heuristic.
 const MAX_KINDS: usize = 12;
 
 impl Harness {

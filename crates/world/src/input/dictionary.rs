@@ -29,7 +29,7 @@ pub struct Dictionary {
     bytes: Vec<Vec<u8>>,
     addresses: Vec<Address>,
     /// The one address among them that is outside the world. Deployments never use it.
-    stranger: Option<Address>,
+    attacker_contract: Option<Address>,
 }
 
 impl Dictionary {
@@ -49,8 +49,8 @@ impl Dictionary {
         if self.learned.len() < room {
             self.learned.push(word);
         } else {
-            let forgotten = std::mem::replace(&mut self.learned[self.oldest], word);
-            self.known.remove(&forgotten);
+            let evicted = std::mem::replace(&mut self.learned[self.oldest], word);
+            self.known.remove(&evicted);
             self.oldest = (self.oldest + 1) % room;
         }
         true
@@ -99,15 +99,16 @@ impl Dictionary {
     /// Adds the address of an account outside the world.
     pub fn insert_stranger(&mut self, address: Address) {
         self.insert_address(address);
-        self.stranger = Some(address);
+        self.attacker_contract = Some(address);
     }
 
     /// An address. With `strict`, as for deployments, never the outside account, which would make the world useless.
     pub fn choose_address<R: Rng + ?Sized>(&self, rng: &mut R, strict: bool) -> Option<Address> {
-        match self.stranger.filter(|_| strict) {
+        match self.attacker_contract.filter(|_| strict) {
             None => self.addresses.choose(rng).copied(),
-            Some(stranger) => {
-                let known: Vec<Address> = self.addresses.iter().copied().filter(|known| *known != stranger).collect();
+            Some(attacker_contract) => {
+                let known: Vec<Address> =
+                    self.addresses.iter().copied().filter(|known| *known != attacker_contract).collect();
                 known.choose(rng).copied()
             }
         }

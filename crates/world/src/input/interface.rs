@@ -199,15 +199,16 @@ impl Interface {
         member: &dyn Fn(&str) -> Option<String>,
     ) -> Self {
         for at in 0..=self.functions.len() {
-            let told = self.functions.get(at).unwrap_or(&self.constructor);
+            let declared = self.functions.get(at).unwrap_or(&self.constructor);
             let is_constructor = at == self.functions.len();
-            let types: Vec<Type> = told
+            let types: Vec<Type> = declared
                 .inputs
                 .iter()
                 .enumerate()
                 .map(|(index, input)| {
                     input.ty.with_addresses(&|of, ty| {
-                        let name = (*ty == Type::Address).then(|| of.map_or_else(|| parameter(told, index), member));
+                        let name =
+                            (*ty == Type::Address).then(|| of.map_or_else(|| parameter(declared, index), member));
                         name.flatten().map(|name| Type::Contract { name, is_declared: is_constructor })
                     })
                 })
@@ -223,11 +224,11 @@ impl Interface {
     /// Gives addresses the contract type that the callback returns. It receives the name of the parameter or struct
     /// member, and its current type.
     #[must_use]
-    pub fn with_types_of_parameters(mut self, told: &dyn Fn(&str, &Type) -> Option<String>) -> Self {
+    pub fn with_types_of_parameters(mut self, contract_of: &dyn Fn(&str, &Type) -> Option<String>) -> Self {
         for function in self.functions.iter_mut().chain([&mut self.constructor]) {
             for Parameter { name, ty } in &mut function.inputs {
                 *ty = ty.with_addresses(&|member, ty| {
-                    told(member.unwrap_or(name), ty).map(|name| Type::Contract { name, is_declared: true })
+                    contract_of(member.unwrap_or(name), ty).map(|name| Type::Contract { name, is_declared: true })
                 });
             }
         }

@@ -60,9 +60,9 @@ mod tests {
     const CAROL: Address = Address::repeat_byte(3);
 
     /// Swaps among these senders in "alice pays bob, bob pays carol", and returns each sender and recipient.
-    fn paid(people: &[Address]) -> (bool, Vec<(Address, U256)>) {
+    fn paid(accounts: &[Address]) -> (bool, Vec<(Address, U256)>) {
         let calls = CallTable::sample(&["function pay(address to)"]);
-        let generator = Generator::new(Arc::new(calls), people.to_vec(), people.to_vec());
+        let generator = Generator::new(Arc::new(calls), accounts.to_vec(), accounts.to_vec());
         let mut rng = ChaCha8Rng::seed_from_u64(1);
         let call = generator.calls.calls()[0];
         let mut transactions = [(ALICE, BOB), (BOB, CAROL)].map(|(sender, to)| {

@@ -255,12 +255,12 @@ impl Transaction {
     }
 
     /// Replaces the account `of` with another, as the sender and in the arguments.
-    pub fn put_in_place(&mut self, of: Address, person: Address, calls: &CallTable) {
+    pub fn put_in_place(&mut self, of: Address, replacement: Address, calls: &CallTable) {
         if self.sender == of {
-            self.sender = person;
+            self.sender = replacement;
         }
-        let [of, person]: [U256; 2] = [of, person].map(|account| account.into_word().into());
-        self.replace_arguments(calls, |word| (word == of).then_some(person));
+        let [of, replacement]: [U256; 2] = [of, replacement].map(|account| account.into_word().into());
+        self.replace_arguments(calls, |word| (word == of).then_some(replacement));
     }
 
     /// Replaces each argument word for which `other` returns a value. Returns whether any was replaced.

@@ -36,7 +36,7 @@ pub const ACTORS: [Actor; 4] = [
 pub const STRANGERS_CONTRACT: Address = address!("0x5712a49e72c0d8be41f6093bd52e7c18a0b3f9d4");
 
 /// Its code: `STOP`.
-pub(super) const CODE_OF_STRANGERS_CONTRACT: [u8; 1] = [0];
+pub(super) const ATTACKER_CONTRACT_CODE: [u8; 1] = [0];
 
 /// Whether this is an account that deploys: the actor, the first signer, a test contract, or the deployer of Echidna and Medusa.
 pub fn is_deployer(account: Address) -> bool {

@@ -103,8 +103,8 @@ impl CandidateCache {
             let found = tried.result.clone()?;
             return Ok(found.settled(&dependencies, world, build));
         }
-        let mut founds = similar.iter().filter_map(|tried| tried.result.as_ref().ok());
-        let holds = founds.find(|found| found.still_holds(&inputs, &world, build, programs)).cloned();
+        let mut earlier_results = similar.iter().filter_map(|tried| tried.result.as_ref().ok());
+        let holds = earlier_results.find(|found| found.still_holds(&inputs, &world, build, programs)).cloned();
         if let Some(found) = holds {
             self.now.push(Arc::new(CachedCandidate { inputs, result: Ok(found.clone()) }));
             return Ok(found.settled(&dependencies, world, build));

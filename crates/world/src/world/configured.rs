@@ -49,8 +49,8 @@ pub(super) fn check(build: &Build, main: ContractId, config: &WorldConfig) -> Re
     for (name, written) in config.contracts() {
         let error = |problem: String| Err(WorldError::configured(config, written, problem));
         let Some(ty) = parameter(&interface, name) else {
-            let meant = suggestion(name, parameter_names(&interface).iter().map(String::as_str));
-            return error(format!("no function of {} has a parameter `{name}`{meant}", contract.name));
+            let did_you_mean = suggestion(name, parameter_names(&interface).iter().map(String::as_str));
+            return error(format!("no function of {} has a parameter `{name}`{did_you_mean}", contract.name));
         };
         let Some(leaf) = address_of(&ty.ty) else {
             return error(format!("`{name}` of {} is not a contract, but of type `{}`", contract.name, ty.ty));
@@ -62,8 +62,8 @@ pub(super) fn check(build: &Build, main: ContractId, config: &WorldConfig) -> Re
             }
         } else if !deployable.contains(&written.text.as_str()) {
             let problem = "the build has no contract of this name that can be deployed";
-            let meant = suggestion(&written.text, deployable.iter().copied());
-            return error(format!("`{}` for `{name}`: {problem}{meant}", written.text));
+            let did_you_mean = suggestion(&written.text, deployable.iter().copied());
+            return error(format!("`{}` for `{name}`: {problem}{did_you_mean}", written.text));
         }
     }
     Ok(())

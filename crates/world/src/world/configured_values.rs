@@ -20,9 +20,9 @@ pub(crate) fn fixed_arguments(config: &WorldConfig, table: &CallTable) -> Result
     for (name, written) in config.constructor() {
         let error = |problem: String| WorldError::configured(config, written, problem);
         let Some(at) = inputs.iter().position(|input| input.name == name) else {
-            let meant = suggestion(name, inputs.iter().map(|input| input.name.as_str()));
+            let did_you_mean = suggestion(name, inputs.iter().map(|input| input.name.as_str()));
             return Err(error(format!(
-                "the constructor that deploys {} has no parameter `{name}`{meant}",
+                "the constructor that deploys {} has no parameter `{name}`{did_you_mean}",
                 main.contract
             )));
         };

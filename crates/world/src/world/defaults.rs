@@ -131,7 +131,8 @@ mod tests {
 
     #[test]
     fn default_numbers_follow_parameter_names() {
-        let told = |name: &str| number(name, 256).map_or_else(|| "an amount".to_owned(), |number| number.to_string());
+        let default_of =
+            |name: &str| number(name, 256).map_or_else(|| "an amount".to_owned(), |number| number.to_string());
         for (name, plain) in [
             ("_startDate", "1700000000"),
             ("startTime", "1700000000"),
@@ -157,7 +158,7 @@ mod tests {
             ("startingBalance", "an amount"),
             ("", "an amount"),
         ] {
-            assert_eq!(told(name), plain, "{name}");
+            assert_eq!(default_of(name), plain, "{name}");
         }
         assert_eq!(number("start", 16), None, "no room for a moment");
     }

@@ -304,8 +304,8 @@ impl Dependencies {
         self.blueprints[0] = Blueprint::Delegator { contract: main, implementation };
         let own = self.interfaces[0].as_ref().clone();
         let named = parameter_of_implementation(&own.constructor);
-        let told = |name: &str, _: &Type| (Some(name) == named.as_deref()).then(|| IMPLEMENTATION.to_owned());
-        let own = own.with_types_of_parameters(&told);
+        let contract_of = |name: &str, _: &Type| (Some(name) == named.as_deref()).then(|| IMPLEMENTATION.to_owned());
+        let own = own.with_types_of_parameters(&contract_of);
         self.interfaces[0] = Arc::new(match choice.build.contract(main).abi.fallback {
             Some(_) => own.with_functions_of(&self.interfaces[usize::from(implementation.0)]),
             None => own,

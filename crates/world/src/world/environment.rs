@@ -2,7 +2,7 @@
 //! environment, and the linked libraries. It is the same for every session of a build.
 
 use super::{
-    actors::{ACTORS, Actor, CODE_OF_STRANGERS_CONTRACT, INITIAL_BALANCE, STRANGERS_CONTRACT},
+    actors::{ACTORS, ATTACKER_CONTRACT_CODE, Actor, INITIAL_BALANCE, STRANGERS_CONTRACT},
     blueprint::Blueprint,
 };
 use crate::{
@@ -185,8 +185,8 @@ impl World {
     }
 
     /// Adds the named EOAs that a test contract stores.
-    pub(super) fn with_accounts(mut self, people: impl Iterator<Item = (Address, String)>) -> Self {
-        for (address, name) in people {
+    pub(super) fn with_accounts(mut self, accounts: impl Iterator<Item = (Address, String)>) -> Self {
+        for (address, name) in accounts {
             self.people.push(address);
             self.names.insert(address, name);
         }
@@ -219,7 +219,7 @@ impl World {
         }
         genesis =
             genesis.with_balance(LIBRARY_DEPLOYER, INITIAL_BALANCE).with_balance(SIGNERS[0].address, INITIAL_BALANCE);
-        genesis = genesis.with_code(STRANGERS_CONTRACT, CODE_OF_STRANGERS_CONTRACT.into());
+        genesis = genesis.with_code(STRANGERS_CONTRACT, ATTACKER_CONTRACT_CODE.into());
         let mut linker = Linker { build, programs, addresses: BTreeMap::new() };
         for contract in blueprints.iter().flat_map(Blueprint::code) {
             linker.link(contract, &mut genesis, &mut BTreeSet::new())?;

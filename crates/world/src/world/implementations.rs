@@ -36,7 +36,7 @@ pub(super) fn implementations(build: &Build, programs: &Programs, main: Contract
     if plain.is_empty() { closest(build, main, all) } else { plain }
 }
 
-/// The namesakes of a proxy among these contracts, or else the only one in its source.
+/// The contracts whose names match the proxy's, or else the only one in its source.
 fn closest(build: &Build, proxy: ContractId, all: Vec<ContractId>) -> Vec<ContractId> {
     let contract = build.contract(proxy);
     let is_namesake = |id: &&ContractId| are_namesakes(&contract.name, &build.contract(**id).name);

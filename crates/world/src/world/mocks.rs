@@ -93,14 +93,14 @@ impl Mock {
                     overloads.any(|it| it.signature() == wanted.signature() && it.outputs.len() >= wanted.outputs.len())
                 })
         };
-        let is_meant = |mock: &Self| match mock {
+        let is_candidate = |mock: &Self| match mock {
             Self::Erc20 | Self::Usdc => !is_nft,
             // Many vaults also have `deposit()` and `withdraw(uint256)`.
             Self::Weth => names::WRAPPED_ETHER.is_in(name),
             Self::Erc721 | Self::Erc1155 | Self::PriceFeed => true,
             Self::FeeToken | Self::CallbackToken | Self::EtherForcer => false,
         };
-        Self::ALL.into_iter().filter(is_meant).find(fits)
+        Self::ALL.into_iter().filter(is_candidate).find(fits)
     }
 
     /// A type needs one of these functions to count as the mock's standard.

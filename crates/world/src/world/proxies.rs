@@ -62,7 +62,7 @@ impl Draft<'_> {
         let main = table.main();
         let keeps_nothing = || self.world.genesis.changes(state).iter().all(|(of, ..)| *of != main.address);
         let knows_itself = || state.code(main.address).windows(20).any(|bytes| bytes == main.address.as_slice());
-        let may_tell = match self.dependencies.blueprints[0] {
+        let may_need_proxy = match self.dependencies.blueprints[0] {
             Blueprint::Proxy { .. } => true,
             Blueprint::Contract(_) => knows_itself() && keeps_nothing(),
             Blueprint::StandIn(_) | Blueprint::Delegator { .. } | Blueprint::Created(_) | Blueprint::SetUp(_) => false,
@@ -72,7 +72,7 @@ impl Draft<'_> {
             let call = self.plain_call(CallId { target: InstanceId::MAIN, function: function.id });
             self.act(Action::Call(&call), state).0.status != Status::Success
         };
-        let refused: Vec<&Function> = functions.filter(|_| may_tell).filter(refuses).collect();
+        let refused: Vec<&Function> = functions.filter(|_| may_need_proxy).filter(refuses).collect();
         refused.into_iter().filter_map(|function| function.selector).collect()
     }
 

@@ -90,8 +90,8 @@ async fn one_of_two_gets_the_number_of_a_dead_machine(store: Arc<dyn ObjectStore
 
     let again = dead.heartbeat(&machine("dead"), None).await.unwrap();
     assert!(![a.number, b.number].contains(&again.number), "{again:?} {a:?} {b:?}");
-    let said = dead.statuses().await.unwrap();
-    let mut lives: Vec<&str> = said.iter().map(|(_, machine)| machine.id.as_str()).collect();
+    let statuses = dead.statuses().await.unwrap();
+    let mut lives: Vec<&str> = statuses.iter().map(|(_, machine)| machine.id.as_str()).collect();
     lives.sort_unstable();
     assert_eq!(lives, ["a", "b", "dead"]);
 }

@@ -60,9 +60,9 @@ enum LogEntry {
 impl Log {
     /// Waits until the queue is written, for at most `patience`, since the client may not be reading.
     pub(crate) fn flush(&self, patience: Duration) {
-        let (written, told) = sync_channel(1);
+        let (written, flushed) = sync_channel(1);
         if self.lines.try_send(LogEntry::Flush(written)).is_ok() {
-            let _: Result<(), RecvTimeoutError> = told.recv_timeout(patience);
+            let _: Result<(), RecvTimeoutError> = flushed.recv_timeout(patience);
         }
     }
 }

@@ -190,9 +190,9 @@ mod tests {
     #[test]
     fn messages_are_delivered_in_order() {
         let (outbox, deliveries) = Outbox::new();
-        let said = [diagnostics(1, 1), log(1), diagnostics(1, 2), log(2), Outgoing::PullConfiguration];
-        said.iter().for_each(|outgoing| outbox.send(outgoing.clone()));
-        assert_eq!(all(&deliveries), said);
+        let sent = [diagnostics(1, 1), log(1), diagnostics(1, 2), log(2), Outgoing::PullConfiguration];
+        sent.iter().for_each(|outgoing| outbox.send(outgoing.clone()));
+        assert_eq!(all(&deliveries), sent);
     }
 
     #[test]

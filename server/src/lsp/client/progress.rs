@@ -101,7 +101,7 @@ mod tests {
     use super::*;
 
     /// The messages for work of this many milliseconds and this answer of the client.
-    fn said(supported: bool, milliseconds: u64, allowed: bool) -> Vec<&'static str> {
+    fn sent_messages(supported: bool, milliseconds: u64, allowed: bool) -> Vec<&'static str> {
         let (outbox, outgoing) = Outbox::new();
         let mut progress = WorkProgress::new(supported);
         let start = Instant::now();
@@ -123,10 +123,10 @@ mod tests {
 
     #[test]
     fn only_long_work_is_shown_and_only_if_supported() {
-        assert_eq!(said(true, 1_000, true), ["create", "begin", "end"]);
-        assert_eq!(said(true, 100, true), [""; 0]);
-        assert_eq!(said(true, 1_000, false), ["create"]);
-        assert_eq!(said(false, 1_000, true), [""; 0]);
+        assert_eq!(sent_messages(true, 1_000, true), ["create", "begin", "end"]);
+        assert_eq!(sent_messages(true, 100, true), [""; 0]);
+        assert_eq!(sent_messages(true, 1_000, false), ["create"]);
+        assert_eq!(sent_messages(false, 1_000, true), [""; 0]);
     }
 
     #[test]

@@ -29,12 +29,12 @@ impl ClientSettings {
     /// Parses `initializationOptions`. Also returns warnings about invalid values.
     pub(crate) fn from_options(options: Option<Value>) -> (Self, Vec<String>) {
         let mut options = options.unwrap_or_default();
-        let mut told = |key: &str| options.as_object_mut().and_then(|options| options.shift_remove(key));
+        let mut take_option = |key: &str| options.as_object_mut().and_then(|options| options.shift_remove(key));
         // Any value other than `true` means untrusted.
-        let trusted = told("trusted").filter(|told| !told.is_null()).map(|told| told == Value::Bool(true));
-        let diagnostics_in_hover = told("diagnosticsInHover") == Some(Value::Bool(true));
-        let finding_commands = told("findingCommands") == Some(Value::Bool(true));
-        let live_tests = told("liveTests") == Some(Value::Bool(true));
+        let trusted = take_option("trusted").filter(|value| !value.is_null()).map(|value| value == Value::Bool(true));
+        let diagnostics_in_hover = take_option("diagnosticsInHover") == Some(Value::Bool(true));
+        let finding_commands = take_option("findingCommands") == Some(Value::Bool(true));
+        let live_tests = take_option("liveTests") == Some(Value::Bool(true));
         let (user, warnings) = UserSettings::from_json(&options);
         (
             Self { user, trusted, diagnostics_in_hover, finding_commands, live_tests, watches_files: false },
@@ -86,8 +86,8 @@ mod tests {
             (json!({ "diagnosticsInHover": 1, "findingCommands": "yes" }), (false, false)),
         ] {
             let (settings, warnings) = ClientSettings::from_options(Some(options.clone()));
-            let told = (settings.diagnostics_in_hover, settings.finding_commands);
-            assert_eq!((told, warnings), (shown, vec![]), "{options}");
+            let actual = (settings.diagnostics_in_hover, settings.finding_commands);
+            assert_eq!((actual, warnings), (shown, vec![]), "{options}");
         }
     }
 
@@ -111,8 +111,8 @@ mod tests {
             (json!({ "bellwether": null }), None),
         ] {
             let mut settings = ClientSettings::from_options(Some(json!({ "workers": 2, "trusted": true }))).0;
-            let told = settings.update(&pushed).map(|_| settings.user.config.clone());
-            assert_eq!(told, after, "{pushed}");
+            let actual = settings.update(&pushed).map(|_| settings.user.config.clone());
+            assert_eq!(actual, after, "{pushed}");
             assert_eq!(settings.trusted, Some(true), "what was said of trust stays");
         }
     }

@@ -4,7 +4,7 @@
 
 use std::time::{Duration, Instant};
 
-/// The reason of a build that gives work to the background, or picks up its results.
+/// The reason for a build that starts background compilation or collects its results.
 pub(super) const BACKGROUND: &str = "background";
 
 /// The debounce period of a pending build. Heuristic.
@@ -106,7 +106,7 @@ impl BuildQueue {
 mod tests {
     use super::*;
 
-    /// When builds begin, in milliseconds, if one is asked for at each of these times and each takes `build`.
+    /// The start times of builds, in milliseconds, if one is requested at each of these times and each takes `build`.
     fn begun(asked: impl IntoIterator<Item = u64>, build: u64) -> Vec<u64> {
         let (start, mut queue, mut begun, mut ends) = (Instant::now(), BuildQueue::default(), Vec::new(), None);
         let asked: Vec<u64> = asked.into_iter().collect();

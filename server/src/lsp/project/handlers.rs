@@ -192,7 +192,7 @@ impl FuzzedProject {
             campaign.remarks().into_iter().map(|remark| (remark, Level::Information)).chain(hints)
         }));
         let are_others = self.results_mut().set_remarks(remarks);
-        self.results_mut().set_idle_ignores(idle) || are_others
+        self.results_mut().set_unused_suppressions(idle) || are_others
     }
 
     /// Requests a build if a finding needs a via-IR build that was not ordered yet.

@@ -39,7 +39,7 @@ pub(crate) struct Results {
     /// The contracts that are fuzzed, with their worlds.
     fuzzed: Arc<[Arc<Harness>]>,
     /// Suppressions that were unused at the last coverage plateau.
-    idle_ignores: Arc<[IdleIgnore]>,
+    unused_suppressions: Arc<[IdleIgnore]>,
     /// Notes and hints about contracts.
     remarks: Arc<[(Remark, Level)]>,
     /// The last measurement.
@@ -131,7 +131,7 @@ impl Results {
         self.behaviour = None;
         self.findings.clear();
         self.fuzzed = Arc::default();
-        self.idle_ignores = Arc::default();
+        self.unused_suppressions = Arc::default();
         self.remarks = Arc::default();
         self.measured = Arc::default();
         self.last_good.clear();
@@ -143,14 +143,14 @@ impl Results {
         self.behaviour = None;
         self.not_fuzzed.clear();
         self.confirmed.clear();
-        self.idle_ignores = Arc::default();
+        self.unused_suppressions = Arc::default();
         self.remarks = Arc::default();
     }
 
     /// Sets the unused suppressions. Returns whether they changed.
-    pub(crate) fn set_idle_ignores(&mut self, idle: Vec<IdleIgnore>) -> bool {
-        let changed = *self.idle_ignores != *idle;
-        self.idle_ignores = idle.into();
+    pub(crate) fn set_unused_suppressions(&mut self, idle: Vec<IdleIgnore>) -> bool {
+        let changed = *self.unused_suppressions != *idle;
+        self.unused_suppressions = idle.into();
         changed
     }
 
@@ -205,10 +205,10 @@ impl Results {
     }
 
     /// The unused suppressions in the project's own files.
-    pub(crate) fn idle_ignores(&self) -> impl Iterator<Item = &IdleIgnore> {
+    pub(crate) fn unused_suppressions(&self) -> impl Iterator<Item = &IdleIgnore> {
         let project = self.compiled.as_ref().map(|compiled| &compiled.project);
         let is_own = move |path: &Path| project.is_some_and(|it| it.role(path) != FileRole::Dependency);
-        self.idle_ignores.iter().filter(move |idle| is_own(&idle.path))
+        self.unused_suppressions.iter().filter(move |idle| is_own(&idle.path))
     }
 
     /// Sets the findings of the new build: these, those that were confirmed on it meanwhile, and no others.
@@ -307,8 +307,10 @@ impl Results {
 
     /// The messages about compilers that did not respond in the last build.
     pub(crate) fn unanswered(&self) -> impl Iterator<Item = &str> {
-        let said = self.compiled.iter().flat_map(|compiled| &compiled.build.diagnostics);
-        said.filter(|said| said.code.as_deref() == Some(compile::NO_ANSWER)).map(|said| said.message.as_str())
+        let diagnostics = self.compiled.iter().flat_map(|compiled| &compiled.build.diagnostics);
+        diagnostics
+            .filter(|diagnostic| diagnostic.code.as_deref() == Some(compile::NO_ANSWER))
+            .map(|diagnostic| diagnostic.message.as_str())
     }
 
     /// Whether compilers that the last build lacked are being fetched.
@@ -329,35 +331,36 @@ impl Results {
 
     /// Whether nothing of the project can be fuzzed.
     pub(crate) fn is_broken(&self) -> bool {
-        let gave_nothing = |build: &Build| build.contracts.is_empty() && build.has_errors();
-        self.failure.is_some() || self.compiled.as_ref().is_some_and(|compiled| gave_nothing(&compiled.build))
+        let has_only_errors = |build: &Build| build.contracts.is_empty() && build.has_errors();
+        self.failure.is_some() || self.compiled.as_ref().is_some_and(|compiled| has_only_errors(&compiled.build))
     }
 
     /// The problems that keep the project, or a part of it, from being fuzzed.
-    pub(crate) fn troubles(&self) -> Vec<String> {
-        let mut troubles = Vec::new();
+    pub(crate) fn problems(&self) -> Vec<String> {
+        let mut problems = Vec::new();
         match self.failure.as_deref() {
-            Some(BuildFailure::Project(error)) => troubles.push(error.to_string()),
-            Some(BuildFailure::Panic(_)) => troubles.push("internal error: see the log".to_owned()),
+            Some(BuildFailure::Project(error)) => problems.push(error.to_string()),
+            Some(BuildFailure::Panic(_)) => problems.push("internal error: see the log".to_owned()),
             Some(BuildFailure::Superseded) | None => {}
         }
         if let Some(compiled) = &self.compiled {
-            let without_file = compiled.build.diagnostics.iter().filter(|said| said.file == compiled.project.root);
-            troubles.extend(without_file.map(|said| said.message.clone()));
+            let without_file =
+                compiled.build.diagnostics.iter().filter(|diagnostic| diagnostic.file == compiled.project.root);
+            problems.extend(without_file.map(|diagnostic| diagnostic.message.clone()));
             let pending = &compiled.build.pending;
-            troubles.extend(pending.keys().map(|version| format!("solc {version} is being fetched")));
+            problems.extend(pending.keys().map(|version| format!("solc {version} is being fetched")));
             let waiting = compiled.build.later.len() + pending.values().map(BTreeSet::len).sum::<usize>();
             match compiled.build.failed.len().saturating_sub(waiting) {
                 0 => {}
-                1 => troubles.push("1 file does not compile".to_owned()),
-                several => troubles.push(format!("{several} files do not compile")),
+                1 => problems.push("1 file does not compile".to_owned()),
+                several => problems.push(format!("{several} files do not compile")),
             }
         }
         match self.not_fuzzed.len() {
             0 => {}
-            1 => troubles.extend(self.not_fuzzed.values().map(NotFuzzed::to_string)),
-            several => troubles.push(format!("{several} contracts are not fuzzed: see the notes on their names")),
+            1 => problems.extend(self.not_fuzzed.values().map(NotFuzzed::to_string)),
+            several => problems.push(format!("{several} contracts are not fuzzed: see the notes on their names")),
         }
-        troubles
+        problems
     }
 }

@@ -144,8 +144,8 @@ mod tests {
     }
 
     fn unreached(targets: &TargetLines, path: &str) -> Vec<(String, &'static str)> {
-        let told = |unreached: UnreachedLine<'_>| (unreached.span.text(unreached.text).to_owned(), unreached.words);
-        targets.unreached_in(Path::new(path)).map(told).collect()
+        let describe = |unreached: UnreachedLine<'_>| (unreached.span.text(unreached.text).to_owned(), unreached.words);
+        targets.unreached_in(Path::new(path)).map(describe).collect()
     }
 
     #[test]

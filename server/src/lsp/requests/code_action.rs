@@ -38,7 +38,7 @@ pub(crate) fn code_actions(
     {
         return suggestions;
     }
-    let meant = |finding: &Finding| {
+    let is_requested = |finding: &Finding| {
         context
             .diagnostics
             .iter()
@@ -52,7 +52,7 @@ pub(crate) fn code_actions(
             let here = results.locate(finding, &view.documents).is_some_and(|TrackedRange { range: at, .. }| {
                 at.start.line <= range.end.line && range.start.line <= at.end.line
             });
-            if here || meant(finding) {
+            if here || is_requested(finding) {
                 let diagnostics = shown(view, results, finding);
                 actions.extend(generate_test(view, finding, &compiled.project, &diagnostics));
                 actions.extend(ignore_finding(view, results, finding, &diagnostics));

@@ -8,7 +8,7 @@ use tower_lsp_server::ls_types::{InlayHint, InlayHintLabel, Position, Range};
 
 /// The hints on these lines of a file. A line that was edited has none until the next build.
 pub(crate) fn inlay_hints(view: &View, path: &Path, range: Range) -> Vec<InlayHint> {
-    let mut told: BTreeMap<Position, Vec<String>> = BTreeMap::new();
+    let mut by_position: BTreeMap<Position, Vec<String>> = BTreeMap::new();
     for results in &view.projects {
         let shows_all = results.shows_all_values();
         for finding in results.findings() {
@@ -23,13 +23,13 @@ pub(crate) fn inlay_hints(view: &View, path: &Path, range: Range) -> Vec<InlayHi
             for (line, values) in values_in(finding, path, shows_all) {
                 let end = source.code_on(line).and_then(|code| Some(tracker.locate(code)?.unedited()?.end));
                 if let Some(end) = end.filter(|end| (range.start.line..=range.end.line).contains(&end.line)) {
-                    let known = told.entry(end).or_default();
+                    let known = by_position.entry(end).or_default();
                     known.extend(values.into_iter().filter(|value| !known.contains(value)).collect::<Vec<_>>());
                 }
             }
         }
     }
-    told.into_iter().map(|(at, values)| hint(at, &values)).collect()
+    by_position.into_iter().map(|(at, values)| hint(at, &values)).collect()
 }
 
 /// The lines of a file with the values that a finding had there.
@@ -39,10 +39,10 @@ fn values_in(finding: &Finding, path: &Path, shows_all: bool) -> Vec<(u32, Vec<S
     let check = finding.failing_check().map(|(source, span)| (build.source(source), span));
     let check = check.filter(|(source, _)| source.path == path).map(|(source, span)| source.lines.line(span.end));
     let own = (finding.path == path).then(|| check.unwrap_or(finding.lines.end_line));
-    let of_own = finding.comparison.told().filter(|_| own.is_some()).map(|told| vec![told.replace('`', "")]);
-    if let (false, Some(line), Some(told)) = (shows_all, own, &of_own) {
+    let of_own = finding.comparison.told().filter(|_| own.is_some()).map(|compared| vec![compared.replace('`', "")]);
+    if let (false, Some(line), Some(compared)) = (shows_all, own, &of_own) {
         // The compared values suffice, so skip the replay for line values.
-        return vec![(line, told.clone())];
+        return vec![(line, compared.clone())];
     }
     let here = finding.line_values().iter().filter(|it| build.source(it.source).path == path);
     let mut found: BTreeMap<u32, Vec<String>> =

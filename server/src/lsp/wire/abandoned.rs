@@ -5,7 +5,7 @@
 pub(in crate::lsp) async fn abandoned() {
     #[cfg(unix)]
     {
-        let (ended, told) = tokio::sync::oneshot::channel::<()>();
+        let (ended, on_end) = tokio::sync::oneshot::channel::<()>();
         let watching = move || {
             if wait_for_hangup() {
                 // The receiver is gone once the server has shut down.
@@ -13,7 +13,7 @@ pub(in crate::lsp) async fn abandoned() {
             }
         };
         match std::thread::Builder::new().name("input".to_owned()).spawn(watching) {
-            Ok(_) if told.await.is_ok() => return,
+            Ok(_) if on_end.await.is_ok() => return,
             Ok(_) => {}
             Err(error) => tracing::warn!("cannot start the thread that watches standard input: {error}"),
         }

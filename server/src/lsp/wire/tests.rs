@@ -129,7 +129,9 @@ async fn the_codec_sees_a_shutdown_without_parameters() {
 
 #[tokio::test(flavor = "current_thread")]
 async fn end_of_input_is_detected_while_the_codec_is_stalled() {
-    for (end, says_shutdown) in [(frame(SHUTDOWN) + &frame(EXIT), true), (frame(EXIT), false), (String::new(), false)] {
+    for (end, expects_shutdown) in
+        [(frame(SHUTDOWN) + &frame(EXIT), true), (frame(EXIT), false), (String::new(), false)]
+    {
         let (reader, feeder) = backlog();
         let shut_down = AtomicBool::new(false);
         let input = frame(&request(1)).repeat(20_000) + &end;
@@ -141,7 +143,7 @@ async fn end_of_input_is_detected_while_the_codec_is_stalled() {
             read = reader.read(input.as_bytes(), &shut_down, std::future::pending()) => read.unwrap(),
             _ = &mut feeding => unreachable!("nobody reads"),
         }
-        assert_eq!(shut_down.into_inner(), says_shutdown);
+        assert_eq!(shut_down.into_inner(), expects_shutdown);
     }
 }
 

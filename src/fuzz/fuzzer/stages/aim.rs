@@ -14,7 +14,7 @@ use rand::{RngExt, seq::IndexedRandom};
 
 /// The stage gets half of this many first transactions, and an eighth of the rest: a correct assertion stays a target. Heuristic.
 const EARLY: u64 = 40_000;
-/// The transactions that a step counts as at least, so that the queue is not scanned in vain again and again.
+/// The minimum cost of a step, in transactions, which limits unproductive scans of the queue.
 const LEAST: u64 = 8;
 /// The last reads of a call whose writers are tried. Heuristic.
 const MAX_READS: usize = 16;

@@ -11,7 +11,7 @@ use rand::RngExt;
 
 /// States that are considered as the head. Heuristic.
 const HEADS: usize = 8;
-/// Calls of the tail before its last one, at most. Heuristic.
+/// The maximum number of calls of the tail before its last one. Heuristic.
 const MAX_TAIL: usize = 4;
 /// Reads that are compared at most. Heuristic.
 const MAX_READS: usize = 32;

@@ -10,7 +10,7 @@ use crate::{
 };
 use std::sync::Arc;
 
-/// Earlier calls whose numbers are inputs, at most. Heuristic.
+/// The maximum number of earlier calls whose numbers are inputs. Heuristic.
 const EARLIER_CALLS: usize = 3;
 /// Nodes that the solver evaluates at the first attempt. Later ones get more. Heuristic.
 const WORK: usize = 16_000;

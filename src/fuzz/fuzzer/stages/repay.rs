@@ -41,8 +41,8 @@ pub(super) fn repay(
 
     // The callback's arguments hold the debt, or only the fee on top of an amount in the outer call.
     let requested = largest(callback.input.get(4..)?.chunks_exact(32).map(U256::from_be_slice));
-    let lent = largest(unpaid.words(&table).into_iter().map(|(_, word)| word));
-    BTreeSet::from([requested, requested + lent]).into_iter().find_map(|amount| {
+    let loan = largest(unpaid.words(&table).into_iter().map(|(_, word)| word));
+    BTreeSet::from([requested, requested + loan]).into_iter().find_map(|amount| {
         let arguments = vec![Value::Address(creditor), Value::Uint(amount, 256)];
         let pay = |call: &CallId| Transaction {
             arguments: arguments.clone(),

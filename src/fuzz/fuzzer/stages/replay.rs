@@ -58,7 +58,7 @@ fn replay(cx: &mut Context, executor: &mut Executor, sequence: Sequence, budget:
     let Some(mut state) = rerun.state(prefix).or_else(|| deploy_again(cx, executor, &sequence.setup, budget)) else {
         return;
     };
-    rerun.note(prefix, &state);
+    rerun.record(prefix, &state);
     cx.know_instances();
     let is_planned = session.harness.test_steps(&state.setup).is_empty();
     if is_planned && cx.roots.len() < cx.tuning.roots && !cx.roots.iter().any(|root| root.setup == state.setup) {
@@ -77,7 +77,7 @@ fn replay(cx: &mut Context, executor: &mut Executor, sequence: Sequence, budget:
         if let Some(next) = cx.execute(executor, &state, transaction.clone(), KeepState::Yes, budget).next {
             state = next;
         }
-        rerun.note(prefix, &state);
+        rerun.record(prefix, &state);
     }
 }
 

@@ -8,7 +8,7 @@ use crate::{
     fuzz::fuzzer::{budget::TransactionBudget, context::Context, cost::gas_of, share::SearchShare},
     harness::Action,
     input::{Setup, Transaction},
-    search::{self, KeepState, Lent, Reached, Runner},
+    search::{self, KeepState, Reached, Runner, RunnerParts},
     tuning::SearchParameters,
 };
 use std::sync::Arc;
@@ -78,9 +78,9 @@ struct Running<'a, 'b> {
 }
 
 impl Runner for Running<'_, '_> {
-    fn lend(&mut self) -> Lent<'_> {
+    fn parts(&mut self) -> RunnerParts<'_> {
         let Context { rng, generator, search, .. } = &mut *self.cx;
-        Lent { rng, generator, search }
+        RunnerParts { rng, generator, search }
     }
 
     fn observation(&self) -> &Observation {

@@ -25,7 +25,7 @@ pub(super) struct Unblock {
     /// The functions that had not succeeded at their last turn, the next one first.
     blocked: VecDeque<CallId>,
     /// Steps since one of them succeeded.
-    in_vain: usize,
+    failed_steps: usize,
 }
 
 impl Unblock {
@@ -34,13 +34,13 @@ impl Unblock {
         let calls = &cx.session.harness.calls;
         let is_wanted = |call: &CallId| call.target == InstanceId::MAIN && calls.property(*call).is_none();
         let blocked = calls.calls().iter().copied().filter(is_wanted).filter(|_| !calls.has_handlers());
-        Self { blocked: blocked.collect(), in_vain: 0 }
+        Self { blocked: blocked.collect(), failed_steps: 0 }
     }
 }
 
 impl Stage for Unblock {
     fn weight(&self, _: &Context) -> u32 {
-        let halvings = self.in_vain.checked_div(PATIENCE * self.blocked.len());
+        let halvings = self.failed_steps.checked_div(PATIENCE * self.blocked.len());
         halvings.map_or(0, |halvings| WEIGHT >> halvings.min(3))
     }
 
@@ -48,7 +48,7 @@ impl Stage for Unblock {
         self.blocked.retain(|call| !cx.successes.has(*call));
         let Some(&function) = self.blocked.front() else { return };
         self.blocked.rotate_left(1);
-        self.in_vain += 1;
+        self.failed_steps += 1;
 
         let furthest = cx.successes.furthest(function);
         let mut state = cx.pick_state();
@@ -82,7 +82,7 @@ impl Stage for Unblock {
                 continue;
             }
             if cx.execute(executor, &state, call, KeepState::IfNewPath, budget).succeeded {
-                self.in_vain = 0;
+                self.failed_steps = 0;
                 return;
             }
         }

@@ -66,7 +66,7 @@ impl Alignment {
         new: &ProgramFingerprint,
         has_same_source: impl Fn(u32, u32) -> bool,
     ) -> Vec<bool> {
-        let [meant, means] = [old, new].map(meanings);
+        let [old_meanings, new_meanings] = [old, new].map(meanings);
         let leads_elsewhere = |block: usize, partner: u32| {
             let (form, partner) = (&new.blocks[block], &old.blocks[partner as usize]);
             let exact = form.content == partner.content;
@@ -76,7 +76,7 @@ impl Alignment {
             });
             pairs.into_iter().any(|(to, was)| {
                 let (target, before) = (&new.blocks[to.block as usize], &old.blocks[was.block as usize]);
-                let same = means[to.block as usize] == meant[was.block as usize];
+                let same = new_meanings[to.block as usize] == old_meanings[was.block as usize];
                 match self.old[to.block as usize] {
                     // Generated functions are not edited: one that does something else is another function.
                     _ if to.role == ReferenceKind::Call && target.owner.is_none() => !same,

@@ -156,24 +156,24 @@ impl<'a> Functions<'a> {
 pub fn words(text: &str) -> String {
     let mut words = String::with_capacity(text.len());
     let mut rest = text;
-    let mut parted = false;
+    let mut after_separator = false;
     while let Some(first) = rest.chars().next() {
         let length = if rest.starts_with("//") {
-            parted = true;
+            after_separator = true;
             rest.find('\n').unwrap_or(rest.len())
         } else if rest.starts_with("/*") {
-            parted = true;
+            after_separator = true;
             rest.find("*/").map_or(rest.len(), |end| end + 2)
         } else if first.is_whitespace() {
-            parted = true;
+            after_separator = true;
             first.len_utf8()
         } else {
             let length = if matches!(first, '"' | '\'') { literal(rest, first) } else { first.len_utf8() };
             let joins = |c: char| c.is_alphanumeric() || matches!(c, '_' | '$' | '"' | '\'');
-            if parted && joins(first) && words.ends_with(joins) {
+            if after_separator && joins(first) && words.ends_with(joins) {
                 words.push(' ');
             }
-            parted = false;
+            after_separator = false;
             words.push_str(&rest[..length]);
             length
         };

@@ -20,13 +20,13 @@ impl Layout {
     /// The layout of a contract. `None` if the compiler gave none, or something in it is not understood.
     pub fn of(build: &Build, contract: ContractId) -> Option<Self> {
         let compiled = build.contract(contract);
-        let said = compiled.storage.as_ref()?;
+        let solc_layout = compiled.storage.as_ref()?;
         let lineage = Lineage::of(build, compiled.source, &compiled.name);
         let mut reader = Reader::of(build, &lineage.sources);
         let mut declared: Vec<(SourceId, &VariableDeclaration)> = lineage.variables().collect();
         let mut layout = Self::default();
-        for storage in &said.storage {
-            let of_type = said.types.get(&storage.storage_type)?;
+        for storage in &solc_layout.storage {
+            let of_type = solc_layout.types.get(&storage.storage_type)?;
             let ty = reader.definitions.read(&of_type.label)?;
             let begin = (U512::from(storage.slot.parse::<U256>().ok()?) << 5) + U512::from(storage.offset as u64);
             let bytes = reader.bytes(&ty, 0)?;

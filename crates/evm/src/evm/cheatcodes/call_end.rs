@@ -87,8 +87,8 @@ pub(in crate::evm) fn close(machine: &mut Machine, ending: Ending, result: &mut 
             state_diff::leave(machine, diff, ending.target, ending.depth, result);
         }
     }
-    let stood = cheats.deployments.pop_if(|deployment| deployment.depth == ending.depth);
-    match stood.map(|deployment| deployment.replaces) {
+    let finished = cheats.deployments.pop_if(|deployment| deployment.depth == ending.depth);
+    match finished.map(|deployment| deployment.replaces) {
         Some(Replaces::Cheatcode { memory, origin }) => {
             machine.tx.caller = origin;
             match_expected_create(machine, &mut cheats, ending, result);

@@ -28,7 +28,7 @@ pub(in crate::evm) enum CheatError {
 /// Voids the transaction, so that no `try` hides it.
 impl From<Missing> for CheatError {
     fn from(missing: Missing) -> Self {
-        reads::note(missing);
+        reads::record_miss(missing);
         Self::OutOfGas
     }
 }

@@ -135,7 +135,7 @@ impl ExpectedRevert {
             return None;
         }
         let (actual, by) = (message(output), self.reverted_by.unwrap_or_default());
-        let told = readable(actual);
+        let actual_text = readable(actual);
         let AcceptedRevert { reason, reverter, .. } = &self.revert;
         let is_it = reason.as_ref().is_none_or(|reason| actual == reason.as_ref())
             && reverter.is_none_or(|reverter| self.reverted_by == Some(reverter));
@@ -147,10 +147,12 @@ impl ExpectedRevert {
             }
             (Some(reason), None) if is_it => format!("expected 0 reverts with reason: {reason}, but got one"),
             (None, Some(from)) if is_it => format!("expected 0 reverts from address: {from}, but got one"),
-            (Some(_), None) => format!("call reverted with '{told}' when it was expected not to revert"),
-            (None, Some(from)) => format!("call reverted with '{told}' from {by}, but expected 0 reverts from {from}"),
+            (Some(_), None) => format!("call reverted with '{actual_text}' when it was expected not to revert"),
+            (None, Some(from)) => {
+                format!("call reverted with '{actual_text}' from {by}, but expected 0 reverts from {from}")
+            }
             (Some(reason), Some(from)) => format!(
-                "call reverted with '{told}' from {by}, but expected 0 reverts with reason '{reason}' from {from}"
+                "call reverted with '{actual_text}' from {by}, but expected 0 reverts with reason '{reason}' from {from}"
             ),
         })
     }

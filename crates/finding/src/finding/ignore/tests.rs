@@ -53,7 +53,7 @@ fn comments_of_every_form_are_read() {
 
 #[test]
 fn malformed_comments_are_reported_with_a_fix() {
-    for (text, told) in [
+    for (text, expected) in [
         (
             "// bellwether-ignore assertion\nx",
             "1: this `bellwether-ignore` has no reason, so it ignores nothing: write `// bellwether-ignore assertion: why this is intended`",
@@ -79,7 +79,7 @@ fn malformed_comments_are_reported_with_a_fix() {
             "2: no code follows this `bellwether-ignore`: put it before the code that it is about",
         ),
     ] {
-        assert_eq!(comments(text), [told], "{text:?}");
+        assert_eq!(comments(text), [expected], "{text:?}");
     }
 }
 

@@ -212,8 +212,8 @@ impl Plan {
         let calls = transactions.iter().zip(steps).zip(expects);
         let mut calls: Vec<Call> = calls.map(|((call, step), expect)| writer.call(call, step, expect)).collect();
         let question = question(&writer, evidence)?;
-        if let (Evidence::Tells(_), Some(last), Some((whom, _))) = (evidence, calls.last_mut(), &question) {
-            read_during_callback(last, whom);
+        if let (Evidence::Tells(_), Some(last), Some((callee, _))) = (evidence, calls.last_mut(), &question) {
+            read_during_callback(last, callee);
         }
         let answers = |call: CallId| harness.calls.function(call).kind == FunctionKind::Answer;
         let reads_origin = replay.programs.iter().any(|id| harness.programs.get(*id).has_opcode(opcode::ORIGIN));
@@ -436,16 +436,16 @@ fn asked(writer: &Writer<'_>, getter: Getter) -> Option<(String, Data)> {
     });
     let signature = solidity_string(&function.signature());
     let data = Data::Encoded("abi.encodeWithSignature", std::iter::once(signature).chain(key).collect());
-    let whom = writer.name(writer.harness.calls.instance(getter.instance).address)?;
-    Some((whom, data))
+    let callee = writer.name(writer.harness.calls.instance(getter.instance).address)?;
+    Some((callee, data))
 }
 
 /// For read-only reentrancy, makes the callback call the getter through the test, which stores the result.
-fn read_during_callback(open: &mut Call, whom: &str) {
+fn read_during_callback(open: &mut Call, callee: &str) {
     let Some(CallbackAction::CallBack(call_back)) = open.reaction.as_mut().map(|reaction| &mut reaction.does) else {
         return;
     };
-    let arguments = vec![solidity_string("askMeanwhile(address,bytes)"), whom.to_owned(), QUESTION.to_owned()];
+    let arguments = vec![solidity_string("askMeanwhile(address,bytes)"), callee.to_owned(), QUESTION.to_owned()];
     call_back.target = "address(this)".to_owned();
     call_back.data = Data::Encoded("abi.encodeWithSignature", arguments);
 }

@@ -88,7 +88,7 @@ pub fn verify_pin(
     match compile_and_run(calls, project, compiler, &[file], name)? {
         Ending::Passed if is_current => Ok(Verified::Green),
         Ending::Passed => Err(VerifyError::NotPinned("passes too".to_owned())),
-        Ending::Failed(outcome) if !is_current && says(&outcome, PIN_MESSAGE) => Ok(Verified::Red),
+        Ending::Failed(outcome) if !is_current && has_message(&outcome, PIN_MESSAGE) => Ok(Verified::Red),
         Ending::Failed(outcome) => Err(VerifyError::NotPinned(format!("fails ({})", ending(calls.0, &outcome)))),
         Ending::NotRun(why) => Ok(Verified::NotRun(why)),
     }
@@ -194,7 +194,7 @@ fn run(
     Ok(Ending::Passed)
 }
 
-fn says(outcome: &Outcome, message: &str) -> bool {
+fn has_message(outcome: &Outcome, message: &str) -> bool {
     String::from_utf8_lossy(&outcome.output).contains(message)
 }
 
@@ -208,7 +208,7 @@ fn is_the_finding(finding: &Finding, outcome: &Outcome) -> bool {
             && expected.status == outcome.status
             && expected.output.get(..36) == outcome.output.get(..36)
     };
-    says(outcome, &message(finding))
+    has_message(outcome, &message(finding))
         || Replayed::of(&finding.harness, None, &inheriting::sequence(finding)).is_some_and(ends_alike)
 }
 

@@ -54,15 +54,16 @@ pub(super) fn findings<H: Borrow<Harness>>(
     discovery: Discovery,
 ) -> Vec<Finding> {
     let Some([old, new]) = layouts else { return Vec::new() };
-    let told = LayoutComparison { old, new, after, since, discovery };
-    let changes = told.old.changes_to(&told.new);
+    let comparison = LayoutComparison { old, new, after, since, discovery };
+    let changes = comparison.old.changes_to(&comparison.new);
     if changes.is_empty() {
         return Vec::new();
     }
     let before = before();
     let mut upgrade = Upgrade::of(before.as_ref().map(Borrow::borrow), after);
-    let changes = changes.into_iter().filter(|change| !upgrade.as_mut().is_some_and(|it| told.is_harmless(change, it)));
-    grouped(changes.collect()).iter().map(|group| told.finding(group, upgrade.as_mut())).collect()
+    let changes =
+        changes.into_iter().filter(|change| !upgrade.as_mut().is_some_and(|it| comparison.is_harmless(change, it)));
+    grouped(changes.collect()).iter().map(|group| comparison.finding(group, upgrade.as_mut())).collect()
 }
 
 /// Groups each change with the moves that follow it: an inserted variable shifts all later ones.
@@ -194,9 +195,9 @@ impl LayoutComparison<'_> {
         let since = self.since;
         let mut text = match &claim.proof {
             Some(proof) if claim.is_other_variable => {
-                format!("Run on what {since} stored, {}: the two runs differ in nothing else.", proof.told)
+                format!("Run on what {since} stored, {}: the two runs differ in nothing else.", proof.description)
             }
-            Some(proof) => format!("Run on what {since} stored, {}.", proof.told),
+            Some(proof) => format!("Run on what {since} stored, {}.", proof.description),
             None => format!(
                 "The layout of {since} differs; no function was found that returns the stored word, so nothing was run to prove it."
             ),

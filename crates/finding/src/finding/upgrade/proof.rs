@@ -42,7 +42,7 @@ pub(super) struct Proof {
     /// How a regression test detects it, if one can.
     pub(super) read: Option<StoredRead>,
     /// A clause that describes the runs.
-    pub(super) told: String,
+    pub(super) description: String,
 }
 
 /// A variable's slot and bit mask, and the length slots of the arrays that must be non-empty to reach it.
@@ -85,7 +85,7 @@ impl<'a> Upgrade<'a> {
             let part = self.after.part(&call, &clash.after);
             let [one, other] = words.map(|value| part.of(&self.after.call_with(&call, &word, value)));
             let own = self.before.same(&call, self.after.harness);
-            let is_news = match &own {
+            let is_new_difference = match &own {
                 _ if !self.has_old_code => true,
                 Some(own) => {
                     let part = self.before.part(own, &clash.after);
@@ -94,10 +94,10 @@ impl<'a> Upgrade<'a> {
                 }
                 None => is_getter,
             };
-            if one != other && is_news {
-                let told = format!(
+            if one != other && is_new_difference {
+                let description = format!(
                     "{} {} while `{}` holds {}, and {} while it holds {}",
-                    self.after.told_call(&call),
+                    self.after.format_call(&call),
                     self.after.describe_result(&one),
                     clash.before.name,
                     shown(words[0], &clash.before),
@@ -105,7 +105,7 @@ impl<'a> Upgrade<'a> {
                     shown(words[1], &clash.before),
                 );
                 let read = if part.is_whole() { self.read_of_two(&call, &word, &clash.before) } else { None };
-                return Some(Proof { call, read, told });
+                return Some(Proof { call, read, description });
             }
         }
         None
@@ -125,9 +125,9 @@ impl<'a> Upgrade<'a> {
             let was = own_part.of(&self.before.call_with(&own, &word, value));
             let is = part.of(&self.after.call_with(&call, &word, value));
             if was.status == Status::Success && was.output != is.output {
-                let told = format!(
+                let description = format!(
                     "{} {} where it {} before the upgrade",
-                    self.after.told_call(&call),
+                    self.after.format_call(&call),
                     self.after.describe_result(&is),
                     self.before.describe_result(&was).replacen("returns", "returned", 1),
                 );
@@ -140,7 +140,7 @@ impl<'a> Upgrade<'a> {
                     word: (self.fresh.slot(self.after.main(), word.slot) & !word.mask) | (value & word.mask),
                     compared: Compared::Output(output),
                 });
-                return Some(Proof { call, read, told });
+                return Some(Proof { call, read, description });
             }
         }
         None
@@ -210,11 +210,11 @@ impl<'a> Running<'a> {
             for value in values {
                 results.push(Part(None).of(&self.call_with(&call, &word, value)));
                 if !((self.executor.slot_after(self.main(), word.slot) ^ value) & word.mask).is_zero() {
-                    return Some(format!("{} overwrites `{}`", self.told_call(&call), variable.name));
+                    return Some(format!("{} overwrites `{}`", self.format_call(&call), variable.name));
                 }
             }
             if read.is_none() && results.iter().any(|result| *result != results[0]) {
-                read = Some(format!("{} depends on `{}`", self.told_call(&call), variable.name));
+                read = Some(format!("{} depends on `{}`", self.format_call(&call), variable.name));
             }
         }
         read
@@ -271,8 +271,8 @@ impl<'a> Running<'a> {
         Some(plain_call(function, call.arguments.clone()))
     }
 
-    fn told_call(&self, call: &Transaction) -> String {
-        format!("`{}`", crate::finding::story::told_call(self.harness, call))
+    fn format_call(&self, call: &Transaction) -> String {
+        format!("`{}`", crate::finding::story::format_call(self.harness, call))
     }
 
     /// The result of a call as a verb phrase: `returns 5`, `fails`.

@@ -2,7 +2,7 @@
 
 use crate::{
     attack::{
-        Lab, books,
+        Lab, account_storage,
         calls::{sent_by, variants, with_entries},
         effects::{credited, is_customer, is_entry, is_plain, is_user, payer, payout, spent},
         numbers,
@@ -31,8 +31,8 @@ pub(crate) fn endless_claim(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Wi
         payout(ledger, call.sender).filter(|_| !ledger.has_loss(&[call.sender]) && call.value.is_zero())?;
     let contract = payer(ledger, asset).filter(|it| *it == table.main().address && Some(*it) != asset.token())?;
     let funds = Intervention::Override(0, Override::Fund(asset, contract, due.saturating_mul(U256::from(4))));
-    let is_allotted =
-        due > U256::ONE && books::keys(recipient, &run.preimages).any(|slot| run.end().slot(contract, slot) == due);
+    let is_allotted = due > U256::ONE
+        && account_storage::keys(recipient, &run.preimages).any(|slot| run.end().slot(contract, slot) == due);
     // A total that follows the payouts does not stop the next one, while the recipient's entry stands.
     let is_total = |(_, slot, old, new): (Address, U256, U256, U256)| {
         let follows = |shift: usize| [old.wrapping_sub(new), new.wrapping_sub(old)].contains(&(due << shift));
@@ -74,7 +74,7 @@ pub(crate) fn endless_claim(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Wi
     })
 }
 
-/// The last call has one entry twice. It pays more than two calls with that entry do, and books nothing more for it.
+/// The last call has one entry twice. It pays more than two calls with that entry do, and records nothing more for it.
 pub(crate) fn doubled_claim(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Witness> {
     let call = scenario.calls.last().filter(|it| is_user(it.sender) && is_plain(&lab.harness.calls, it))?;
     let is_uniform =
@@ -88,7 +88,9 @@ pub(crate) fn doubled_claim(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Wi
     let run = lab.success(scenario, &[]).filter(|_| !again)?;
     let booked = |it: &Run| {
         Vec::from_iter(
-            books::changes(attacker, &it.last().before, it).into_iter().filter(|it| Some(it.0) != asset.token()),
+            account_storage::changes(attacker, &it.last().before, it)
+                .into_iter()
+                .filter(|it| Some(it.0) != asset.token()),
         )
     };
     let (_, paid) = credited(lab.runner.ledger(run.last()), attacker)
@@ -121,12 +123,13 @@ pub(crate) fn handed_over(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Witn
         credited(ledger, sender).is_some_and(|it| it.0 == asset && it.1 > due >> 1) && !ledger.has_loss(&[sender])
     };
     // The holder gives up an entry and pays nothing. An owner that awards a prize gives up none.
-    let passed = lab.runner.run(&run.records[at - 1].scenario()).filter(|it| books::is_debited(holder, it))?;
+    let passed =
+        lab.runner.run(&run.records[at - 1].scenario()).filter(|it| account_storage::is_debited(holder, it))?;
     let is_free = !lab.runner.ledger(passed.last()).change(asset, holder).is_negative();
     let is_chosen = numbers(table, second)
         .iter()
         .chain(&numbers(table, handover))
-        .any(|it| it.1 == due && books::is_debited(heir, &run));
+        .any(|it| it.1 == due && account_storage::is_debited(heir, &run));
     (is_free && !is_chosen && paid(lab, run.clone()) && !has_unseen_payment(lab, run.last())).then_some(())?;
     let mut onward = [handover.clone(), second.clone()];
     let next = |it: Address| {

@@ -2,7 +2,7 @@
 
 use crate::{
     attack::{
-        Lab, books,
+        Lab, account_storage,
         calls::by_outsider,
         effects::{is_entry, received, spent},
         exits::{Position, waits},
@@ -60,7 +60,7 @@ fn own_claim(lab: &mut Lab<'_>, run: &Run, account: Address, contract: InstanceI
     let own = exits.into_iter().filter(|exit| {
         let copy = lab.after(run, &by_outsider(&lab.harness.calls, &exit.call));
         copy.is_none_or(|it| received(lab.runner.ledger(it.last()), OUTSIDER).is_none())
-            || lab.after(run, &exit.call).is_some_and(|it| books::is_debited(account, &it))
+            || lab.after(run, &exit.call).is_some_and(|it| account_storage::is_debited(account, &it))
     });
     own.map(|it| it.paid).max()
 }

@@ -3,7 +3,7 @@
 use super::control::Cause;
 use crate::{
     attack::{
-        Lab, books,
+        Lab, account_storage,
         effects::{credited, is_of_token, is_plain, is_user, received, spent},
         gain::{Gain, gain},
         numbers,
@@ -19,7 +19,8 @@ const VIRTUAL_SHARES: &str = "Add virtual shares, or count deposits instead of r
 /// A front-runner that takes less than one part in this many of a deposit only collects a fee. Heuristic.
 const VICTIM_SHARE: u64 = 10;
 
-/// The attacker takes a part of a deposit that has no slippage limit, which an earlier depositor does not without the attacker's other calls.
+/// A sandwich: the attacker captures part of a deposit that has no slippage limit. Depositing first, without the
+/// attacker's other calls, does not yield that gain.
 pub(super) fn sandwich(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, found: &Gain) -> Option<Cause> {
     let (table, enter) = (&lab.harness.calls, &scenario.calls[from]);
     let [at] = Vec::from_iter((from..scenario.last()).filter(|at| scenario.calls[*at].sender != enter.sender))[..]
@@ -28,8 +29,8 @@ pub(super) fn sandwich(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, foun
     };
     let deposit = Some(&found.run.records[at]).filter(|it| it.transaction.call == enter.call)?;
     let (asset, deposited) = spent(lab.runner.ledger(deposit), deposit.transaction.sender)?;
-    // A payment that the contract does not book buys no shares.
-    books::is_booked(deposit, asset).then_some(())?;
+    // A payment that the contract does not credit buys no shares.
+    account_storage::is_booked(deposit, asset).then_some(())?;
     let is_large = |it: &Gain| it.asset == asset && it.amount > deposited / U256::from(VICTIM_SHARE);
     let others = Vec::from_iter((from + 1..at).filter(|it| scenario.calls[*it].call != enter.call));
     let mut needs = |calls| !gain(lab, &lab.vary(scenario, &[Drop(Select::At(calls))])).is_some_and(|it| is_large(&it));
@@ -74,7 +75,7 @@ pub(crate) fn dilution(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Witness
     .then(|| Witness::new(scenario.clone(), law, INFLATION, loss, VIRTUAL_SHARES).blaming(from))
 }
 
-/// Whether a deposit has a second number, which may limit its slippage. One that repeats its ether does not.
+/// Whether a deposit has a second number that may be a slippage limit. A copy of `msg.value` does not count.
 fn has_limit(table: &CallTable, deposit: &Transaction) -> bool {
     let numbers = numbers(table, deposit);
     numbers.len() > 1 || !deposit.value.is_zero() && numbers.iter().any(|it| it.1 != deposit.value)

@@ -13,7 +13,7 @@ use self::control::{Cause, is_riskless};
 use super::caveats::has_unseen_payment;
 use crate::{
     attack::{
-        Lab, books,
+        Lab, account_storage,
         calls::{then, with_word},
         effects::{callee, dust, is_of_token, is_plain, is_user, payer, received, spent},
         exits::ids,
@@ -134,8 +134,10 @@ fn round_trip(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, found: &Gain)
         .all(|it| it.sender == attacker && (it.call.target == opening.target || is_of_token(table, it.call)));
     // A donation buys nothing, so a payout that raises an entry of the attacker is a loan.
     let is_book = |contract: Address| Some(contract) != found.asset.token();
-    let is_loan = !books::is_booked(enter, found.asset)
-        && books::changes(attacker, &found.run.last().before, &found.run).iter().any(|it| is_book(it.0) && it.2 > it.1);
+    let is_loan = !account_storage::is_booked(enter, found.asset)
+        && account_storage::changes(attacker, &found.run.last().before, &found.run)
+            .iter()
+            .any(|it| is_book(it.0) && it.2 > it.1);
     if !(change.is_negative() || is_free)
         || is_loan
         || !is_alone

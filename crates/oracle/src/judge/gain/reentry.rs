@@ -2,7 +2,7 @@
 
 use crate::{
     attack::{
-        Lab, books,
+        Lab, account_storage,
         effects::is_of_token,
         exits::is_claim,
         flatten::{self, against_all},
@@ -79,7 +79,8 @@ fn gains_ether(lab: &mut Lab<'_>, attack: Scenario, violation: &Violation) -> Op
         let is_rounding =
             gain.saturating_mul(U256::from(ROUNDING)) < lab.runner.ledger(run.last()).taken(Asset::Ether, &attackers);
         if is_rounding
-            || attackers.iter().any(|it| books::is_debited(*it, &run)) && flatten::expects_callback(lab, &attack)
+            || attackers.iter().any(|it| account_storage::is_debited(*it, &run))
+                && flatten::expects_callback(lab, &attack)
         {
             return None;
         }
@@ -111,9 +112,9 @@ fn is_ahead(lab: &mut Lab<'_>, attack: &Scenario, violation: &Violation) -> Opti
         Experiment { scenario: attack, interventions: &interventions, observables, relation: Relation::Equal };
     let of_token = token_entries(lab, attack, &run, actor);
     let is_credit = |account, slot| {
-        books::is_keyed_by(actor, slot, &run.preimages)
+        account_storage::is_keyed_by(actor, slot, &run.preimages)
             && of_token.as_ref().is_none_or(|entries| {
-                !entries.contains(&(account, slot)) && books::times_keyed(actor, slot, &run.preimages) < 2
+                !entries.contains(&(account, slot)) && account_storage::times_keyed(actor, slot, &run.preimages) < 2
             })
     };
     let owns = |word: U256| Address::from_word(word.into()) == actor;
@@ -128,7 +129,7 @@ fn is_ahead(lab: &mut Lab<'_>, attack: &Scenario, violation: &Violation) -> Opti
     // Minting at a token stands for buying it.
     let buys = attack.calls[open].call_back().is_some_and(|it| is_of_token(&lab.harness.calls, it.call))
         && Transfer::all(&run.last().outcome.logs).any(|it| it.from.is_zero() && it.to != actor);
-    let pays = buys || lab.runner.ledger(run.last()).has_loss(&[actor]) || books::is_debited(actor, &run);
+    let pays = buys || lab.runner.ledger(run.last()).has_loss(&[actor]) || account_storage::is_debited(actor, &run);
     if pays && flatten::expects_callback(lab, attack) {
         return None;
     }

@@ -2,7 +2,7 @@
 
 use crate::{
     attack::{
-        Lab, books,
+        Lab, account_storage,
         calls::{is_named, sized},
         effects::{dust, is_plain, is_user, payer, received, spent},
         exits::Position,
@@ -28,7 +28,7 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Witness> {
     let ledger = lab.runner.ledger(run.last());
     let (asset, paid) = received(ledger, attacker).filter(|_| !ledger.has_loss(&[attacker]))?;
     let is_free = numbers(table, call).iter().any(|it| it.1 == paid)
-        && books::changes(attacker, &scenario.start, &run).iter().all(|it| Some(it.0) == asset.token())
+        && account_storage::changes(attacker, &scenario.start, &run).iter().all(|it| Some(it.0) == asset.token())
         && !has_unseen_payment(lab, run.last());
     let contract = payer(ledger, asset).filter(|_| is_free)?;
     run.records.iter().find(|deposit| {
@@ -38,7 +38,7 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Witness> {
                 |exit| {
                     exit.call.call == call.call
                         && exit.paid > dust(paid)
-                        && lab.after(&run, &exit.call).is_some_and(|it| books::is_debited(holder, &it))
+                        && lab.after(&run, &exit.call).is_some_and(|it| account_storage::is_debited(holder, &it))
                         && lab.after(&run, &sized(lab, call, exit.paid)).is_none()
                 },
             )

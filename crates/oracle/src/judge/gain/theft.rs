@@ -4,7 +4,7 @@
 use super::{control::is_riskless, depositors::shortfalls};
 use crate::{
     attack::{
-        Lab, books,
+        Lab, account_storage,
         effects::{callee, is_paid_for},
         gain::{Gain, Payout},
         payouts::{Attack, RICHER},
@@ -54,12 +54,12 @@ pub(crate) fn theft(lab: &mut Lab<'_>, violation: &Violation) -> Option<Theft> {
     });
     let mut tried = Vec::new();
     [Role::Swapped, Role::LastCall, Role::Callers, Role::Everyone].into_iter().find_map(|role| {
-        let strangers = attacker::in_roles(lab, &minimal.calls, &[role], violation);
-        if strangers.power != StrangerPower::Choose || tried.contains(&strangers.attack) {
+        let unprivileged_attack = attacker::in_roles(lab, &minimal.calls, &[role], violation);
+        if unprivileged_attack.power != StrangerPower::Choose || tried.contains(&unprivileged_attack.attack) {
             return None;
         }
-        tried.push(strangers.attack.clone());
-        Attack::new(lab, lab.scenario_of(strangers.attack)?, violation)?.judge(lab, violation)
+        tried.push(unprivileged_attack.attack.clone());
+        Attack::new(lab, lab.scenario_of(unprivileged_attack.attack)?, violation)?.judge(lab, violation)
     })
 }
 
@@ -174,8 +174,9 @@ impl Attack {
     /// in tokens, or skims tokens that were transferred straight to the payer.
     fn is_accounted_for(&self, lab: &mut Lab<'_>) -> bool {
         let (run, Payout { asset, payer, attacker }) = (&self.gain.run, self.payout);
-        let spends = books::changes(attacker, &self.scenario.start, run).iter().any(|(_, old, new)| new < old);
-        let mut booked = books::changes(attacker, &run.last().before, run).into_iter();
+        let spends =
+            account_storage::changes(attacker, &self.scenario.start, run).iter().any(|(_, old, new)| new < old);
+        let mut booked = account_storage::changes(attacker, &run.last().before, run).into_iter();
         let borrows =
             asset.token().is_some_and(|token| booked.any(|(contract, old, new)| contract != token && new > old));
         let skims = run.end().has_code(payer)
@@ -228,7 +229,7 @@ impl Attack {
     fn debits_another(&self) -> bool {
         let Gain { run, amount: gain, has_stake, .. } = &self.gain;
         let idle = ACTORS.iter().filter(|actor| self.scenario.calls.iter().all(|call| call.sender != actor.address));
-        let mut changes = idle.flat_map(|actor| books::changes(actor.address, &run.last().before, run));
+        let mut changes = idle.flat_map(|actor| account_storage::changes(actor.address, &run.last().before, run));
         !has_stake
             && changes.any(|(_, old, new)| (*gain..=gain.saturating_add(*gain)).contains(&old.saturating_sub(new)))
     }

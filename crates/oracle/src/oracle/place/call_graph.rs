@@ -50,7 +50,7 @@ impl CallGraph {
             for node in ast.nodes.iter().filter(|node| matches!(node.kind, NodeKind::Function | NodeKind::Modifier)) {
                 let owner = contracts.iter().find(|contract| contract.span.contains(node.span));
                 let rank = owner.and_then(|owner| bases.iter().position(|base| *base == owner.name));
-                // A base that is imported under an alias is known by its code.
+                // A base that is imported under an alias is recognised by its instructions in the source map.
                 if rank.is_some() || owner.is_none_or(|owner| is_library(&owner.name) || has_code(owner.span)) {
                     let (range, contract) = ((source, node.span), owner.map(|owner| owner.span));
                     let function =
@@ -74,7 +74,7 @@ impl CallGraph {
         functions.filter(|it| it.selector == Some(selector) && it.rank.is_some()).map(|it| it.range).collect()
     }
 
-    /// The functions that a call may enter: the one that it refers to, and its namesakes in other contracts.
+    /// The functions that a call may enter: the one that it refers to, and those with the same name in other contracts.
     pub(super) fn callees(&self, call: &Node) -> Vec<SourceRange> {
         let named = self.by_name.get(&call.name).map_or(&[][..], Vec::as_slice);
         let exact = named.iter().find(|it| it.declaration == call.declaration);

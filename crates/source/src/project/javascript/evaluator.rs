@@ -16,7 +16,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// Syntax nodes evaluated and properties copied, at most. Calls and loops end at half of it, so that the plain code after an
+/// The maximum number of syntax nodes evaluated and properties copied. Calls and loops end at half of it, so that the plain code after an
 /// endless one is still read. Heuristic.
 const MAX_STEPS: usize = 400_000;
 /// The deepest recursion of the evaluator. Heuristic.

@@ -69,7 +69,7 @@ pub(crate) fn plan(
     let mut world = world(build, programs, &all.blueprints, &listed, &table, config)?;
     let state =
         set_up(&mut world.executor(programs), &world, &table, &setup, build, programs).map_err(|(error, _)| error)?;
-    let people = all.add_made(&state);
+    let accounts = all.add_made(&state);
     // Without `allContracts` they are not called, but they are still arguments.
     all.add_created_later(0);
     world.creations.resize(all.blueprints.len(), Default::default());
@@ -88,8 +88,8 @@ pub(crate) fn plan(
         ..TestRules::default()
     };
     let calls = rules::apply(all.calls(), config, is_target, tests)?;
-    let people = people.into_iter().filter(|(address, _)| !config.senders().contains(address));
-    Ok(Plan { world: world.with_accounts(people), calls, setup, configured_calls: 0, blueprints: all.blueprints })
+    let accounts = accounts.into_iter().filter(|(address, _)| !config.senders().contains(address));
+    Ok(Plan { world: world.with_accounts(accounts), calls, setup, configured_calls: 0, blueprints: all.blueprints })
 }
 
 fn fork(build: &Build, config: &CryticConfig) -> Option<ForkTarget> {
@@ -112,7 +112,7 @@ fn adopt(mut plan: Plan, config: &CryticConfig) -> Result<Plan, WorldError> {
     Ok(Plan { calls, ..plan })
 }
 
-/// Where the accounts of an inferred world are in this one.
+/// Maps the accounts of an inferred world to their configured addresses.
 fn moved(config: &CryticConfig, main: Address) -> BTreeMap<Address, Address> {
     let users = users().zip(config.senders().iter().copied().cycle());
     users.chain([(World::owner(), config.deployer()), (World::address(InstanceId::MAIN), main)]).collect()
@@ -164,7 +164,7 @@ fn setup(listed: &[Listed], table: &CallTable, config: &CryticConfig) -> Result<
         let given = config.arguments.get(name).unwrap_or(&serde_json::Value::Null);
         let arguments = arguments::read(given, &constructor.inputs, table.instances())
             .map_err(|problem| mistake(config, format!("in the constructor arguments of {name}, {problem}")))?;
-        // A file that serves several harnesses funds those that take ether.
+        // A configuration shared by several harnesses funds only the payable ones.
         let value = if constructor.is_payable() { *value } else { U256::ZERO };
         deployments.push((*address, arguments, value));
     }

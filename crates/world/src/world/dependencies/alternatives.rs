@@ -144,8 +144,8 @@ impl Alternatives {
             return;
         }
         let is_mock = options[0][0].mock().is_some();
-        let is_makeshift = |id: &InstanceId| all.blueprint(*id).contract().is_none_or(|it| it == choice.configured.0);
-        let is_needed = is_mock && replaced.iter().all(is_makeshift);
+        let is_placeholder = |id: &InstanceId| all.blueprint(*id).contract().is_none_or(|it| it == choice.configured.0);
+        let is_needed = is_mock && replaced.iter().all(is_placeholder);
         let mut own_types = counted(&all.interfaces[0].constructor)
             .into_keys()
             .filter(|name| !types.contains(name) && name != ANY_CONTRACT);

@@ -16,7 +16,7 @@ use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 use std::{collections::BTreeSet, sync::Arc};
 
-/// The runs of one test contract's tests, at most. Heuristic: they are repeated after each save.
+/// The maximum number of runs of one test contract's tests. Heuristic: they are repeated after each save.
 const MAX_RUNS: usize = 16;
 
 impl SetUpWorld<'_> {
@@ -41,8 +41,8 @@ impl SetUpWorld<'_> {
         let mut all =
             Instances::new(Choice { build, programs, refused: &refused, asked: None, configured: (contract, &config) });
         (all.instances, all.blueprints) = (self.calls.instances().to_vec(), self.blueprints.to_vec());
-        let people = all.add_made(&state).into_iter().filter(|(address, _)| !self.world.people.contains(address));
-        let mut world = self.world.clone().with_accounts(people);
+        let accounts = all.add_made(&state).into_iter().filter(|(address, _)| !self.world.people.contains(address));
+        let mut world = self.world.clone().with_accounts(accounts);
         world.creations.resize(all.instances.len(), Bytes::new());
         world.implementations = implementations(self.world, programs, &state);
         let setup = Setup::new([self.setup.steps(), &[SetupStep::Call(test)]].concat())?;

@@ -70,8 +70,8 @@ impl<'a> Instances<'a> {
             let is_word = address.into_word()[12..30].iter().all(|byte| *byte == 0);
             !is_word && !state.has_code(*address) && *address != DEFAULT_SENDER
         };
-        let people = names.into_iter().filter(|(address, _)| is_eoa(address));
-        people.map(|(address, (name, _))| (address, format!("{}.{name}", self.instances[0].contract))).collect()
+        let accounts = names.into_iter().filter(|(address, _)| is_eoa(address));
+        accounts.map(|(address, (name, _))| (address, format!("{}.{name}", self.instances[0].contract))).collect()
     }
 
     /// Makes an address callable by the functions of all the named artifacts, and by no others.

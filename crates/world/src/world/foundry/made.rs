@@ -138,7 +138,7 @@ fn rules(calls: &CallTable, blueprints: &[Blueprint], world: &World, programs: &
         .collect();
     let allowed = calls.calls().iter().copied().filter(|call: &CallId| is_called[usize::from(call.target.0)]);
     let known = World::senders();
-    let people = world.people.iter().copied().filter(|it| !known.contains(it));
-    let senders: Vec<Address> = known.iter().copied().chain([TEST_ADDRESS]).chain(people).collect();
+    let accounts = world.people.iter().copied().filter(|it| !known.contains(it));
+    let senders: Vec<Address> = known.iter().copied().chain([TEST_ADDRESS]).chain(accounts).collect();
     CallRules { allowed: Some(allowed.collect::<BTreeSet<_>>()), senders, ..CallRules::default() }
 }

@@ -89,10 +89,11 @@ pub(in crate::world) fn plan(
     };
 
     let inputs = Inputs { executor: &mut executor, state: &state, interface: &test.interface }.read(&mut properties);
-    let mut people = all.add_made(&state);
+    let mut accounts = all.add_made(&state);
     if is_script {
-        let deployers = state.deployers().filter(|it| people.iter().all(|(known, _)| known != it)).collect::<Vec<_>>();
-        people.extend(deployers.into_iter().map(|address| (address, format!("{}.deployer", test.contract))));
+        let deployers =
+            state.deployers().filter(|it| accounts.iter().all(|(known, _)| known != it)).collect::<Vec<_>>();
+        accounts.extend(deployers.into_iter().map(|address| (address, format!("{}.deployer", test.contract))));
     }
     let targets = Targets::ask(&mut executor, &state);
     for (address, names) in targets.interfaces.iter().filter(|(other, _)| **other != address) {
@@ -102,7 +103,7 @@ pub(in crate::world) fn plan(
         all.add_created_later(1);
     }
     let (calls, Instances { instances, blueprints, .. }) = (all.calls(), all);
-    let (senders, sender_tiers) = senders(&targets, &people.iter().map(|(address, _)| *address).collect::<Vec<_>>());
+    let (senders, sender_tiers) = senders(&targets, &accounts.iter().map(|(address, _)| *address).collect::<Vec<_>>());
     let rules = CallRules { senders, ..rules(&instances, &blueprints, &targets, build, (properties, config)) };
     let fails_in_setup = state.has_failed();
     chain.resets_failure_flag = !fails_in_setup && rules.properties.iter().any(|it| it.kind.holds_in_all_states());
@@ -111,7 +112,7 @@ pub(in crate::world) fn plan(
     let calls = calls.with_test_rules(TestRules { sender_tiers, fixtures, symbolic, fails_in_setup, ..inputs });
     let implementations = super::proxied::implementations(&world, programs, &state);
     let mut world = World::of_tests_on(&chain, build, programs, &blueprints, config)?
-        .with_accounts(people.into_iter())
+        .with_accounts(accounts.into_iter())
         .with_names(crowd());
     world.implementations = implementations;
     Ok(Plan { world, calls, setup, configured_calls: 1, blueprints })
@@ -142,7 +143,7 @@ fn properties(interface: &Interface, symbolic: &BTreeSet<FunctionId>) -> Vec<Pro
         let kind = match symbolic.contains(&function.id) {
             true if function.inputs.is_empty() => PropertyKind::UnitTest,
             true => PropertyKind::FuzzTest,
-            // A helper.
+            // A `check_` or `prove_` function that is not a symbolic test is a helper.
             false if ["check_", "prove_"].iter().any(|prefix| function.name.starts_with(prefix)) => return None,
             false => PropertyKind::of_test(function)?,
         };

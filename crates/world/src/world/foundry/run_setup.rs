@@ -45,8 +45,8 @@ pub(in crate::world) fn set_up(
 /// Describes how a setup failed.
 fn describe_failure(outcome: &Outcome, build: &Build) -> String {
     match outcome.told(|selector| build.error_name(selector).map(str::to_owned)) {
-        told if told == "revert" && outcome.output.is_empty() => "revert without a reason".to_owned(),
-        told => told,
+        description if description == "revert" && outcome.output.is_empty() => "revert without a reason".to_owned(),
+        description => description,
     }
 }
 

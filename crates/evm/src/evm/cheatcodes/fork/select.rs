@@ -21,7 +21,7 @@ use crate::{
 use alloy_primitives::{Address, B256, U256};
 use std::sync::Arc;
 
-/// The forks of one state, at most. A handler may create one in each call.
+/// The maximum number of forks of one state. A handler may create one in each call.
 const MAX_FORKS: usize = 256;
 
 #[rustfmt::skip]

@@ -134,14 +134,14 @@ impl Test {
     }
 
     /// Makes the last call once more in another block, where the same account has to be paid.
-    fn check_moved(&self, moment: Moment, who: &str, in_tokens: bool, body: &mut Lines) {
+    fn check_moved(&self, moment: Moment, recipient: &str, in_tokens: bool, body: &mut Lines) {
         let Some(call) = self.calls.last() else { return };
         let balance = |result: &str, body: &mut Lines| match in_tokens {
             true => {
                 self.ask(result, body);
                 format!("abi.decode({result}, (uint256))")
             }
-            false => format!("{who}.balance"),
+            false => format!("{recipient}.balance"),
         };
         let here = balance("afterwards", body);
         body.line(&format!("bool isPaid = {here} > balance;"));
@@ -245,9 +245,9 @@ impl Test {
     /// Calls the getter, and assigns its return data to `result`.
     fn ask(&self, result: &str, body: &mut Lines) {
         let variable = Data::Variable(QUESTION);
-        if let Some((whom, question)) = &self.question {
+        if let Some((callee, question)) = &self.question {
             let question = if matches!(self.evidence, Evidence::Tells(_)) { &variable } else { question };
-            body.low_level_call(&format!("(, bytes memory {result}) ="), &format!("{whom}.staticcall"), question);
+            body.low_level_call(&format!("(, bytes memory {result}) ="), &format!("{callee}.staticcall"), question);
         }
     }
 }
