@@ -1,4 +1,5 @@
-//! Moves one number of a sequence to the boundary of a condition, where `<` and `<=` disagree, and to both of its sides.
+//! Moves one number in a sequence to a condition's boundary, where `<` and `<=` disagree, and to the values on either
+//! side.
 
 use crate::evm::Branch;
 use alloy_primitives::{U256, U512};
@@ -34,7 +35,7 @@ pub(super) fn approach(start: U256, branch: Branch, mut run: impl FnMut(U256) ->
     if is_found {
         return;
     }
-    // Rounding can hold the operands still just short of the boundary.
+    // Rounding can stall the secant steps just short of the boundary, so bisect.
     let mut far = far.unwrap_or(if near > start { near.saturating_add(near) } else { near >> 1 });
     for _ in 0..BISECTIONS {
         let middle = near.min(far) + (near.abs_diff(far) >> 1);

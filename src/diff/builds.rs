@@ -31,9 +31,9 @@ pub(super) struct Condition {
 /// The edits in one program.
 #[derive(Debug)]
 struct EditedCode {
-    /// For each block, the edits whose code it has, with the line.
+    /// For each basic block, the edits and source lines that it contains code from.
     blocks: Vec<Vec<(EditId, u32)>>,
-    /// The edits that can affect all of it.
+    /// The edits that can affect the whole program.
     global: Vec<EditId>,
 }
 
@@ -85,7 +85,8 @@ impl BuildPair {
         self.code.values().flat_map(|code| code.blocks.iter().flatten().copied()).collect()
     }
 
-    /// The edits that a call on the current build depends on, those that it entered first. Adds its lines to `reached`.
+    /// The edits that a call on the current build depends on: executed edits first, then global ones. Adds the executed
+    /// lines to `reached`.
     pub(super) fn touched(&self, observation: &Observation, reached: &mut BTreeSet<(EditId, u32)>) -> Vec<EditId> {
         let (mut entered, mut global) = (Vec::new(), BTreeSet::new());
         for visits in observation.blocks.chunk_by(|one, next| one.program == next.program) {
@@ -106,7 +107,7 @@ impl BuildPair {
         entered.into_iter().chain(global).collect()
     }
 
-    /// The branches of both sides, the baseline's first, that are changed conditions.
+    /// The branches on changed conditions, from the baseline and then from the current build.
     pub(super) fn changed_conditions<'a>(
         &'a self,
         branches: &'a [Vec<Branch>; 2],

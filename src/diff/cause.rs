@@ -6,7 +6,7 @@ use crate::{
     finding::{Signatures, account_name},
 };
 
-/// What each build does in the first call of a test that differs, the baseline first: `vault.quote(5) returns 10`.
+/// Describes a test's first differing call on each build, baseline first: `vault.quote(5) returns 10`.
 pub(super) fn differing_call(lockstep: &mut Lockstep<'_>, step: &Step) -> Option<[String; 2]> {
     let [old, new] = lockstep.inner_calls(step);
     let harness = lockstep.harness;

@@ -21,7 +21,7 @@ pub enum Version {
     After,
 }
 
-/// What differs, the most serious first.
+/// The kind of difference, most serious first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum ChangeKind {
@@ -46,7 +46,7 @@ pub enum ChangeKind {
 }
 
 impl ChangeKind {
-    /// Its name in reports.
+    /// The kind's name in reports.
     pub fn name(self) -> &'static str {
         match self {
             Self::AccessOpened => "access-opened",
@@ -66,13 +66,13 @@ impl ChangeKind {
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct Change {
-    /// Identifies it within a report.
+    /// Identifies the change within a report.
     pub id: String,
-    /// What differs.
+    /// The kind of difference.
     pub kind: ChangeKind,
     /// A warning or a hint.
     pub level: Level,
-    /// The reason of the ignore that lowers it to a hint, if any.
+    /// The reason given by the suppression that lowers the change to a hint, if any.
     pub ignored: Option<String>,
     /// The first edited function that the call runs.
     pub edit: Edit,
@@ -82,45 +82,46 @@ pub struct Change {
     pub function: String,
     /// The difference in one line, with code in backticks.
     pub message: String,
-    /// What the baseline does, one observable a line.
+    /// The baseline's behaviour, one observable per line.
     pub before: Vec<String>,
-    /// What the current build does.
+    /// The current build's behaviour, one observable per line.
     pub after: Vec<String>,
     /// The calls, as they run on the current build.
     pub story: Story,
     /// The same calls as data.
     pub sequence: Sequence,
-    /// Their world.
+    /// The world in which the calls run.
     pub harness: Arc<Harness>,
     pub(super) edits: Vec<EditId>,
-    /// Whether it shows in a test or in `setUp()`. A direct call replaces it.
+    /// Whether the change was seen in a test or in `setUp()`. An example with a direct call supersedes it.
     pub(super) is_indirect: bool,
     pub(super) assertions: [Vec<Assertion>; 2],
 }
 
 impl Change {
-    /// What both builds do, and the calls, as indented lines.
+    /// The behaviour of both builds and the call sequence, as indented lines.
     pub fn details(&self) -> String {
         let [before, after] = [&self.before, &self.after].map(|lines| lines.join("\n          "));
         let ignored = self.ignored.as_ref().map(|reason| format!("  ignored: {reason}\n")).unwrap_or_default();
         format!("  before: {before}\n  after:  {after}\n{}{ignored}", self.story.to_text())
     }
 
-    /// The same as a Markdown code block.
+    /// The details as a Markdown code block.
     pub fn details_as_markdown(&self) -> String {
         format!("```text\n{}```\n", self.details().replace('`', "'"))
     }
 
-    /// The file that its tests go in.
+    /// The path of the test file for this change.
     pub fn test_path(&self, project: &Project) -> PathBuf {
         test_path(&self.harness, project)
     }
 
-    /// A Foundry test that passes on this version and fails on the other. `existing` is the text of the file, if there is one.
+    /// A Foundry test that passes on this version and fails on the other. `existing` is the text of the test file, if
+    /// it exists.
     ///
     /// # Errors
     ///
-    /// If no test can tell the two apart, or the file cannot take one.
+    /// If no test can distinguish the two versions, or the test cannot be added to the file.
     pub fn pin(
         &self,
         version: Version,
@@ -143,11 +144,13 @@ impl Change {
         Err(RegressionError::NotVisible { why })
     }
 
-    /// Compiles a test from [`Change::pin`] and runs it on the current code, in Bellwether's EVM. Writes nothing into the project.
+    /// Compiles a test from [`Change::pin`] and runs it on the current code, in Bellwether's EVM. Writes nothing into
+    /// the project.
     ///
     /// # Errors
     ///
-    /// If it does not compile, pins the new behaviour and fails, or pins the old one and does not fail at its own check.
+    /// If the test does not compile, if it pins the new behaviour and fails, or if it pins the old behaviour and does
+    /// not fail at its own check.
     pub fn verify(
         &self,
         version: Version,

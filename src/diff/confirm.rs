@@ -16,7 +16,7 @@ use crate::{
 };
 use std::sync::Arc;
 
-/// What changes are grouped by.
+/// The key by which changes are grouped.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Group {
     pub(super) edit: EditId,
@@ -35,7 +35,7 @@ impl Group {
         Some(Self { edit, kind, function: (!is_test).then(|| callee(harness, action).1) })
     }
 
-    /// The group of a gain: that of the first call that differs.
+    /// The group of an asset gain, derived from the first call that differs.
     pub(super) fn of_gain(harness: &Harness, sequence: &Sequence, steps: &[Arc<Step>]) -> Option<(Self, usize)> {
         let mut calls = steps.iter().enumerate().skip(sequence.setup.steps().len());
         let (first, at) = calls.find_map(|(at, step)| Some((Self::of(harness, sequence, at, step)?, at)))?;
@@ -84,7 +84,8 @@ fn callee(harness: &Harness, action: Action<'_>) -> (InstanceId, String) {
     }
 }
 
-/// The change, if a replay shows it. With `others`, which show what else the baseline does, it names a rule that it breaks.
+/// Replays a sequence and returns the change if it reproduces. Given `others`, which sample more baseline behaviour,
+/// the message also names an accounting rule that the change breaks.
 pub(super) fn confirm(
     lockstep: &mut Lockstep<'_>,
     group: &Group,
@@ -137,7 +138,7 @@ pub(super) fn confirm(
     })
 }
 
-/// What follows the function's name in a message, given the first line of each side.
+/// The part of a message after the function's name, given the first line of each side.
 fn message(kind: ChangeKind, before: &str, after: &str) -> String {
     let [before, after] = [before, after].map(|line| {
         let object = ["reverts with ", "returns ", "emits "].iter().find_map(|verb| line.strip_prefix(verb));

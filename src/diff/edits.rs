@@ -15,22 +15,22 @@ use std::{
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct Edit {
-    /// Its file in the current build.
+    /// The edited file in the current build.
     pub source: Arc<Source>,
-    /// The contract that declares it; empty at file level.
+    /// The enclosing contract; empty at file level.
     pub contract: String,
     /// The name of the function; empty for other declarations.
     pub function: String,
-    /// The code on its first line.
+    /// The code on the definition's first line.
     pub head: Span,
-    /// The code on its first changed line, or on the line that follows a deletion.
+    /// The code on the first changed line, or on the line that follows a deletion.
     pub changed: Span,
     pub(super) place: SourceRange,
-    /// The changed lines, from 1.
+    /// The changed lines, 1-based.
     pub(super) lines: Vec<u32>,
     /// The lines of the baseline that were changed or removed.
     pub(super) removed: Vec<u32>,
-    /// Its definition in the baseline.
+    /// The definition in the baseline.
     pub(super) before: Option<SourceRange>,
 }
 
@@ -44,12 +44,12 @@ impl Edit {
         }
     }
 
-    /// Its first changed line, from 1.
+    /// The first changed line, 1-based.
     pub fn line(&self) -> u32 {
         self.source.lines.line(self.changed.start)
     }
 
-    /// Whether it can change calls that run none of its own code, as a constant or a constructor can.
+    /// Whether the edit can affect calls that run none of its code, as an edited constant or constructor can.
     pub(super) fn is_global(&self) -> bool {
         matches!(self.function.as_str(), "" | "constructor")
     }
@@ -83,15 +83,15 @@ impl Edits {
     }
 }
 
-/// Whether the project's own contracts have code of an edit in a dependency.
+/// Whether an edit in a dependency is compiled into the project's own contracts.
 fn is_used(build: &Build, Edit { place: (source, span), .. }: &Edit) -> bool {
     let own = build.contracts.iter().filter(|it| !build.source(it.source).foreign && !build.source(it.source).is_test);
     let mut elements = own.flat_map(|contract| contract.runtime.map.iter().chain(&contract.creation.map));
     elements.any(|element| element.source == Some(*source) && span.contains(element.span))
 }
 
-/// The files that a baseline must hold, besides the `edited` ones, for a comparison with `build`: those whose contracts may
-/// have edited code in them.
+/// The files whose contracts may contain edited code. A baseline needs them, besides the `edited` files, for a
+/// comparison with `build`.
 pub fn files_with_edited_code(build: &Build, edited: &BTreeSet<SourceId>) -> BTreeSet<SourceId> {
     let dependents: Vec<Vec<bool>> = edited.iter().map(|id| build.dependents_of(*id)).collect();
     let is_affected = |contract: &&Arc<Contract>| {
@@ -101,7 +101,7 @@ pub fn files_with_edited_code(build: &Build, edited: &BTreeSet<SourceId>) -> BTr
     build.contracts.iter().filter(is_affected).map(|contract| contract.source).collect()
 }
 
-/// What to fuzz for a comparison: the contracts that import an edit, as `FILE:NAME`, and the changed lines.
+/// The fuzzing targets for a comparison: the contracts that import an edit, as `FILE:NAME`, and the changed lines.
 pub fn focus_on_edits(before: &Build, after: &Build) -> (Vec<String>, Vec<(PathBuf, usize)>) {
     let edits = Edits::between(before, after).list;
     let dependents: Vec<Vec<bool>> = edits.iter().map(|edit| after.dependents_of(edit.place.0)).collect();
@@ -180,7 +180,8 @@ fn in_file((old_id, old): (SourceId, &Source), (id, source): (SourceId, &Arc<Sou
     edits
 }
 
-/// The name that a contract of the old file has in the new one: another if it is the only one to go, and one came.
+/// The current name of a contract in the old file. If exactly one contract was removed and one added, that counts as a
+/// rename.
 fn current_name<'a>(name: &'a str, old: &'a Source, new: &'a Source) -> &'a str {
     let [old, new] = [old, new].map(|source| BTreeSet::from_iter(scopes(source).map(|(name, _)| name)));
     match (&Vec::from_iter(&old - &new)[..], &Vec::from_iter(&new - &old)[..]) {
@@ -189,7 +190,7 @@ fn current_name<'a>(name: &'a str, old: &'a Source, new: &'a Source) -> &'a str 
     }
 }
 
-/// The contracts of a file, and the file itself without a name.
+/// The contracts of a file, followed by the file scope with an empty name.
 fn scopes(source: &Source) -> impl Iterator<Item = (&str, Span)> {
     let contracts = source.ast.nodes.iter().filter(|node| node.kind == NodeKind::Contract);
     contracts.map(|node| (node.name.as_str(), node.span)).chain([("", Span::new(0, source.text.len() as u32))])

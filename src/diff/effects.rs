@@ -1,4 +1,4 @@
-//! The observables of one call on both builds: which of them differ, in words, and as assertions of a test.
+//! Compares the observables of one call on both builds, and renders the differences as text and as test assertions.
 
 use super::{builds::BuildPair, change::ChangeKind, storage::LayoutPair};
 use crate::{
@@ -39,12 +39,12 @@ impl Effects {
     }
 }
 
-/// A state variable that ends with two values.
+/// A state variable whose final value differs between the builds.
 struct Stored {
     address: Address,
     name: String,
     values: [String; 2],
-    /// Its slot, unless it moved.
+    /// The variable's slot; `None` if the storage layout changed.
     slot: Option<U256>,
 }
 
@@ -67,7 +67,8 @@ impl Comparison<'_> {
             (false, false) => vec![(ChangeKind::RevertReason, has_other_output)],
             (true, true) => {
                 let (stores, emits) = (!self.stored().is_empty(), old.outcome.logs != new.outcome.logs);
-                // Reading token balances takes calls, so it needs a reason. A lost `Transfer` event alone moves nothing.
+                // Reading token balances costs calls, so do it only if storage or ether differs. A missing `Transfer`
+                // event alone moves nothing.
                 let ledgers = (stores || !self.paid().is_empty()).then(|| self.ledgers());
                 vec![
                     (ChangeKind::Assets, ledgers.is_some_and(|[old, new]| old != new)),
@@ -98,7 +99,7 @@ impl Comparison<'_> {
         outcome.created.is_some() || deployed.chain(creations).any(|hash| outcome.output[..] == hash[..])
     }
 
-    /// The contract whose variables an account holds: behind a proxy, that of the code that writes.
+    /// The contract that declares an account's variables. For a proxy, this is the implementation that writes them.
     fn contract_at(&self, address: Address) -> Option<ContractId> {
         let Harness { programs, build, calls, .. } = self.harness;
         let writers = self.sides[1].writes.iter().filter(|write| write.address == address).filter_map(|write| write.at);
@@ -157,7 +158,7 @@ impl Comparison<'_> {
         names.map(|name| Stored { address, name: name.clone(), values: values(name), slot: None }).collect()
     }
 
-    /// What each side does, for one kind of observable.
+    /// Describes each build's behaviour, for one kind of observable.
     pub(super) fn describe(&self, kind: ChangeKind) -> [Vec<String>; 2] {
         let names = &|address| account_name(self.harness, address);
         let signatures = [&self.builds.baseline.build, &self.builds.build].map(|build| Signatures::of(build));
@@ -216,7 +217,7 @@ impl Comparison<'_> {
         described
     }
 
-    /// For each side, what a test checks to tell it from the other.
+    /// For each build, the assertions that distinguish it from the other.
     pub(super) fn assertions(&self, kinds: &[ChangeKind]) -> [Vec<Assertion>; 2] {
         self.sides.map(|side| {
             let has_output = !side.succeeded() || kinds.contains(&ChangeKind::ReturnData);
@@ -241,8 +242,8 @@ impl Comparison<'_> {
     }
 }
 
-/// The new value of each compared variable that a call changed, exactly and in words. `None` if a changed slot has no name: it
-/// may have one on the other side.
+/// The new value of each compared variable that a call changed, raw and formatted. `None` if a changed slot has no
+/// name, since the other build may name it.
 fn changed(
     side: &Effects,
     address: Address,
@@ -259,7 +260,7 @@ fn changed(
     Some(changed)
 }
 
-/// A value in words, without rounding: two values may differ by one wei.
+/// Formats a value without rounding: two values may differ by one wei.
 fn exact((word, text): &(U256, String)) -> String {
     if text.starts_with('≈') { word.to_string() } else { text.clone() }
 }

@@ -33,10 +33,10 @@ const MAX_GAS: u64 = 9_000_000;
 pub(super) struct Step {
     pub(super) call: Call,
     pub(super) sides: [Effects; 2],
-    /// The edits that it ran.
+    /// The edits that the call ran.
     pub(super) edits: Vec<EditId>,
     pub(super) kinds: Vec<ChangeKind>,
-    /// The branches in the source, if it ran an edit.
+    /// The source-level branches, if the call ran an edit.
     pub(super) branches: [Vec<Branch>; 2],
     /// Identifies the edges taken on both sides.
     pub(super) path: u64,
@@ -49,7 +49,7 @@ pub(super) struct Step {
 pub(super) struct Prefixes {
     /// Whether the baseline continues from the current build's state after a difference. Then one edit does not hide the next.
     realigns: bool,
-    /// The latest first.
+    /// The cached setups with their steps, most recently used first.
     setups: Vec<(Setup, Vec<Arc<Step>>)>,
     calls: Vec<(Transaction, Arc<Step>)>,
 }
@@ -60,7 +60,7 @@ impl Prefixes {
     }
 }
 
-/// What was compared.
+/// Statistics on the compared calls.
 #[derive(Debug, Default)]
 pub(super) struct Tally {
     /// Calls that ran each edit.
@@ -273,7 +273,7 @@ impl<'a> Lockstep<'a> {
         });
     }
 
-    /// What differs if `gasleft()` is the same on both sides.
+    /// The differences that remain if `gasleft()` is equal on both sides.
     fn kinds_with_steady_gas(&mut self, call: &Call, real: [&Effects; 2]) -> Vec<ChangeKind> {
         self.executors.iter_mut().for_each(|executor| executor.set_steady_gas(true));
         let sides = catch(|| [0, 1].map(|side| self.effects(side, &real[side].before, call)));

@@ -2,7 +2,7 @@
 
 use crate::input::{Transaction, Value};
 
-/// A larger number is no realistic amount, price or time. Heuristic.
+/// The maximum bit length of a realistic amount, price or time. Heuristic.
 const MAX_BITS: usize = 112;
 
 /// Whether the transactions have no callback and no huge number.

@@ -1,4 +1,4 @@
-//! A [`Diff`] collects what the searches in all worlds find. A [`DiffReport`] is its state at one moment.
+//! A [`Diff`] collects the search results of all worlds. A [`DiffReport`] is a snapshot of those results.
 
 use super::{
     builds::{BuildPair, Condition, EditId},
@@ -19,7 +19,7 @@ use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
-/// Groups of one kind for one edit, at most: a library function may have hundreds of callers.
+/// The maximum number of groups per edit and kind: a library function may have hundreds of callers.
 const MAX_GROUPS: usize = 6;
 
 /// The result of a behaviour diff so far.
@@ -30,7 +30,7 @@ pub struct DiffReport {
     pub changes: Vec<Arc<Change>>,
     /// Every edit.
     pub edits: Vec<EditReport>,
-    /// What is left out of the comparison.
+    /// Notes on the code and calls that were left out of the comparison.
     pub not_compared: Vec<String>,
 }
 
@@ -40,15 +40,15 @@ pub struct DiffReport {
 pub struct EditReport {
     /// The edit.
     pub edit: Edit,
-    /// The changes whose call runs it.
+    /// The changes whose call runs the edit.
     pub changes: Vec<Arc<Change>>,
-    /// Sequences that ran it on both builds.
+    /// The number of sequences that ran the edit on both builds.
     pub sequences: u64,
-    /// Changed lines that no sequence reached, from 1.
+    /// The changed lines that no sequence reached, 1-based.
     pub unreached: Vec<u32>,
     /// The result in one line, with code in backticks.
     pub summary: String,
-    /// Whether it has a change, or the calls were enough to show one.
+    /// Whether a change was found, or the calls covered the edit well enough to reveal one.
     pub is_conclusive: bool,
 }
 
@@ -102,7 +102,7 @@ impl Diff {
         (0..self.builds.edits.len()).any(|edit| changes.values().all(|change| !change.edits.contains(&edit)))
     }
 
-    /// Whether a group needs an example, or has a less ordinary one than this.
+    /// Whether a group needs an example, or its current example is less realistic than `transactions`.
     pub(super) fn wants(&self, group: &Group, transactions: &[Transaction]) -> bool {
         let changes = &self.found().changes;
         let mut of_edit = changes.keys().filter(|known| known.edit == group.edit);
@@ -160,7 +160,8 @@ impl Diff {
         let (edit, sequences) = (self.builds.edits[id].clone(), tally.calls.get(&id).copied().unwrap_or(0));
         let changes: Vec<_> = changes.iter().filter(|change| change.edits.contains(&id)).cloned().collect();
         let has_code = self.lines.iter().any(|(of, _)| *of == id);
-        // The optimizer leaves some lines without code of their own. Such a line goes with the last one that has some.
+        // The optimizer leaves some lines without code. Such a line counts as part of the nearest earlier line with
+        // code.
         let with_code = |line: u32| self.lines.range((id, 0)..=(id, line)).next_back();
         let is_open =
             |line: &u32| with_code(*line).map_or(sequences == 0 || !has_code, |it| !tally.reached.contains(it));

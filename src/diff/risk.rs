@@ -14,7 +14,7 @@ use crate::{
 use alloy_primitives::{Address, address};
 use std::sync::Arc;
 
-/// An account that no sequence has given anything.
+/// An account that receives no role or asset in any sequence.
 const UNPRIVILEGED_ACCOUNT: Address = address!("0x00000000000000000000000000000000a77ac4e2");
 /// The maximum number of accounts that are tried as the privileged one.
 const MAX_CANDIDATES: usize = 16;
@@ -40,7 +40,7 @@ pub(super) fn opens_access(
     };
     let instances = harness.calls.instances().iter().map(|instance| instance.address);
     let privileged = [World::owner(), TEST_ADDRESS].into_iter().chain(harness.world.people.clone()).chain(instances);
-    // What an account may do after a deposit is no privilege.
+    // A permission that an account gains by depositing is not a privilege.
     let has_paid = |account: Address| {
         earlier.iter().any(|it| {
             it.call.sender == account
@@ -53,7 +53,8 @@ pub(super) fn opens_access(
         && privileged.take(MAX_CANDIDATES).any(|account| !has_paid(account) && succeeds(0, account))
 }
 
-/// Whether the sender of the last call is a user whom no constructor or privileged call of the contract names.
+/// Whether the last sender is a user whose address is not passed to a constructor or to a privileged call of the
+/// contract.
 pub(super) fn ends_unprivileged(harness: &Harness, sequence: &Sequence) -> bool {
     let is_user = |account| users().any(|user| user == account);
     let Some(last) = sequence.transactions.last().filter(|last| is_user(last.sender)) else { return false };
@@ -66,8 +67,8 @@ pub(super) fn ends_unprivileged(harness: &Harness, sequence: &Sequence) -> bool 
             .any(|(sender, words)| sender == last.sender || words.chunks(32).any(|it| it.ends_with(&last.sender[..])))
 }
 
-/// The ledgers of these calls, if the last one's sender ends with more of an asset than on the baseline and with less of none.
-/// Keeping what a reverted deposit would have cost is no gain.
+/// Both builds' ledgers for these calls, if the last sender ends with more of one asset than on the baseline and no
+/// less of any other. Funds kept because a deposit reverted are not a gain.
 pub(super) fn gain(harness: &Harness, calls: &[Arc<Step>]) -> Option<[Ledger; 2]> {
     let (first, last) = (calls.first()?, calls.last()?);
     let is_own =

@@ -14,8 +14,8 @@ use std::sync::Arc;
 /// The most other sequences that try to refute a rule on the baseline. Heuristic.
 const MAX_REFUTERS: usize = 64;
 
-/// A rule that holds on the baseline in these steps and in the other sequences, and not after these steps on the current build.
-/// The steps have their hashes recorded.
+/// An accounting rule that holds on the baseline throughout `steps` and `others`, but is false after `steps` on the
+/// current build. The steps must have recorded hash preimages.
 pub(super) fn broken(lockstep: &mut Lockstep<'_>, steps: &[Arc<Step>], others: &[Sequence]) -> Option<Rule> {
     let (builds, harness) = (lockstep.builds, &**lockstep.harness);
     let replaced =

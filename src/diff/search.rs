@@ -27,17 +27,17 @@ use std::{
 };
 
 // These limits are heuristics.
-/// Sequences that are kept for mutation.
+/// The maximum number of sequences kept for mutation.
 const MAX_POOL: usize = 128;
 /// The length beyond which no call is added.
 const MAX_CALLS: usize = 24;
 /// Mutations of one sequence in a row. They share its prefix.
 const BURST: usize = 6;
-/// Replays of a group that may fail before it is given up.
+/// The maximum number of confirmation replays per group.
 const MAX_ATTEMPTS: u32 = 8;
 /// A longer setup is not shrunk, since each attempt deploys it twice.
 const SHORT_SETUP: usize = 6;
-/// Transactions and gas of one turn.
+/// The budget of one turn, in transactions and gas.
 const TURN: (u64, u64) = (256, 40_000_000);
 /// Turns are this many times longer while an edit has no change yet and the search makes progress.
 const EAGER: u64 = 4;
@@ -59,15 +59,15 @@ pub(crate) struct DiffSearch {
     /// Sequences and corpus entries that are still to be compared.
     seeds: VecDeque<Sequence>,
     entries: VecDeque<Weak<Entry>>,
-    /// Sequences whose last call runs an edit, each on another path.
+    /// Sequences whose last call runs an edit, each on a distinct path.
     pool: Vec<Sequence>,
     paths: HashSet<u64>,
-    /// For each changed condition, the sequence that came closest to its other outcome; `None` once it has had both.
+    /// For each changed condition, the sequence that came closest to flipping it; `None` once both outcomes were seen.
     closest: BTreeMap<Condition, Option<Approach>>,
     /// Sequences that lead to states of the corpus.
     starts: Vec<Sequence>,
     realigned: Prefixes,
-    /// Each build keeps its own state, as gains need.
+    /// Prefixes in which each build keeps its own state, which is needed to measure gains.
     separate: Prefixes,
     attempts: BTreeMap<Group, u32>,
     shrinking: VecDeque<(Group, Shrinker)>,
@@ -106,7 +106,7 @@ impl DiffSearch {
         }
     }
 
-    /// Takes what the fuzzers added to the corpus.
+    /// Receives the fuzzers' new corpus entries and states.
     pub(crate) fn receive(&mut self, new_entries: Vec<Shared>) {
         for shared in new_entries {
             match shared {
@@ -116,7 +116,7 @@ impl DiffSearch {
         }
     }
 
-    /// Whether something waits to be compared or shrunk.
+    /// Whether any sequence is waiting to be compared or shrunk.
     pub(crate) fn has_backlog(&self) -> bool {
         !(self.seeds.is_empty() && self.entries.is_empty() && self.shrinking.is_empty())
     }
@@ -174,7 +174,7 @@ impl DiffSearch {
         }
     }
 
-    /// A sequence of the pool, or every other time one that is closest to an outcome that no call had yet.
+    /// A random sequence from the pool or, half of the time, the sequence closest to flipping some condition.
     fn next_to_mutate(&mut self) -> Option<Sequence> {
         let open = Vec::from_iter(self.closest.values().flatten().map(|it| &it.sequence));
         let closest = open.choose(&mut self.rng).copied().filter(|_| self.rng.random());
@@ -190,14 +190,15 @@ impl DiffSearch {
             match known {
                 Some(best) if best.taken != taken => *known = None,
                 Some(best) if distance < best.distance => (*known, self.stale_turns) = (approach(), 0),
-                // Equal distances say nothing, as for a flag. Other states may be closer.
+                // An equal distance gives no guidance, as with a boolean flag. Switch occasionally, since another state
+                // may be closer.
                 Some(best) if distance == best.distance && self.rng.random_ratio(1, 8) => *known = approach(),
                 _ => {}
             }
         }
     }
 
-    /// Compares a sequence of the backlog. If that is interrupted, the sequence is the last seed.
+    /// Compares a sequence from the backlog, and requeues it as the last seed if interrupted.
     fn compare_or_keep(&mut self, lockstep: &mut Lockstep<'_>, sequence: Sequence) {
         if let Err(interrupted) = catch(|| self.compare(lockstep, &sequence)) {
             self.seeds.push_back(sequence);
@@ -273,7 +274,7 @@ impl DiffSearch {
                 let steps = lockstep.run(candidate, prefixes);
                 group.shown_by(lockstep, candidate, &steps).is_some()
             };
-            // The last call must differ by itself, and also after the earlier calls' own differences.
+            // The last call must differ both from equal states and from the states that each build reaches on its own.
             let is_gain = group.kind == ChangeKind::AssetGain;
             catch(|| shows(&mut self.separate) && (is_gain || shows(&mut self.realigned))).ok()
         });
@@ -284,7 +285,8 @@ impl DiffSearch {
         is_done
     }
 
-    /// Sequences that show what else the contract does: this one followed by a small call of each function, and those of the corpus.
+    /// Sequences that sample the contract's other behaviour: `sequence` followed by a small call of each function, then
+    /// the corpus sequences.
     fn others(&self, sequence: &Sequence) -> Vec<Sequence> {
         let (rng, calls) = (&mut self.rng.clone(), &self.harness.calls);
         let own = calls.state_changing().iter().filter(|call| call.target == InstanceId::MAIN);

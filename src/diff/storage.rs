@@ -11,11 +11,11 @@ const MAX_DEPTH: usize = 6;
 /// How the storage of two versions of a contract is compared.
 #[derive(Debug)]
 pub(super) enum LayoutPair {
-    /// Slot by slot: nothing moved, though names may have changed.
+    /// Compared slot by slot: no variable moved, though names may have changed.
     Same,
-    /// By name, as `variable.member`. The second set has those that only one version declares.
+    /// Compared by name, as `variable.member`. Holds the shared names, and the names that only one version declares.
     ByName(BTreeSet<String>, BTreeSet<String>),
-    /// Not at all: the variables changed, and solc is too old to give a layout.
+    /// Not compared: the variables changed, and solc is too old to give a layout.
     Unknown,
 }
 
@@ -48,7 +48,7 @@ impl LayoutPair {
         }
     }
 
-    /// What is not compared, in words.
+    /// A note on the storage that is not compared.
     pub(super) fn note(&self) -> Option<String> {
         match self {
             Self::ByName(_, only) if !only.is_empty() => {

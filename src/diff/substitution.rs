@@ -39,7 +39,7 @@ pub(super) struct Substitution {
     pub(super) contracts: BTreeMap<ContractId, Replaced>,
     /// Contracts that cannot be compared at all, and why.
     pub(super) refused: BTreeMap<ContractId, String>,
-    /// What else is left out of the comparison.
+    /// Notes on the functions and variables that are left out of the comparison.
     pub(super) notes: Vec<String>,
 }
 
@@ -50,7 +50,8 @@ impl Substitution {
         let (mut contracts, mut refused, mut notes) = (BTreeMap::new(), BTreeMap::new(), Vec::new());
         for (id, new) in after.contract_ids().zip(&after.contracts) {
             let is_own = !after.source(new.source).foreign;
-            // A factory keeps its current code, so that the addresses that it predicts hold. What it creates is replaced.
+            // A factory keeps its current code, so that its predicted addresses stay valid. The contracts that it
+            // creates are replaced.
             let is_affected =
                 || has_code_of(new, &edited) || is_own && programs.embedded(programs.id(id, Stage::Runtime)).is_empty();
             if new.creation.code.is_empty() || !dependents.iter().any(|of| of[new.source.0 as usize]) || !is_affected()

@@ -24,10 +24,10 @@ use rand::{
 };
 use std::{ops::Range, sync::Arc};
 
-/// The kept states among which a late attempt chooses its start. Heuristic.
+/// The number of kept states sampled as starting points in later attempts. Heuristic.
 const SAMPLED_STATES: usize = 48;
 
-/// Makes one attempt at an objective, and raises its rank in the queue if the attempt failed.
+/// Makes one attempt at an objective, and lowers its priority in the queue if the attempt is stuck.
 pub(crate) fn attempt(runner: &mut impl Runner, candidate: Candidate) -> Reached {
     let Candidate { objective, entry, attempt, state: reactivated_in } = candidate;
     // The first attempt has a small budget.
@@ -58,8 +58,7 @@ pub(crate) fn attempt(runner: &mut impl Runner, candidate: Candidate) -> Reached
 }
 
 impl<R: Runner> ObjectiveSearch<'_, R> {
-    /// Starts with this transaction; every second later attempt starts from another state than the one where the entry was
-    /// found.
+    /// Searches from `transaction`. Every second retry starts from a different state than the corpus entry's.
     fn go(&mut self, transaction: &Transaction) -> Reached {
         if self.attempt > 1
             && self.attempt.is_multiple_of(2)
@@ -70,8 +69,8 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
         self.reach(transaction)
     }
 
-    /// Searches for a transaction like this one that reaches the objective, from the current state or from one that can be
-    /// reached.
+    /// Searches for a variant of `transaction` that reaches the objective, from the current state or another reachable
+    /// state.
     pub(super) fn reach(&mut self, transaction: &Transaction) -> Reached {
         self.try_rounds(transaction).unwrap_or_else(|reached| reached)
     }
@@ -82,7 +81,7 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
         let mut assignment = Assignment::new(transaction, &self.state);
         // Words of the transaction are searched first, for every objective; other states only in later attempts.
         let asks = self.attempt > 0 || self.keeps();
-        // An objective that prediction failed on many times is soon tried with cheap mutations only.
+        // After many failed predictions, some attempts use only cheap mutations.
         let predicts =
             switches.prediction && (self.attempt < self.tuning.predicting_attempts || self.runner.parts().rng.random());
         let mut stuck = asks && (predicts || !switches.prediction);
@@ -123,7 +122,7 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
                 assignment = better;
                 continue;
             }
-            // A difference that cannot be moved on this path may move on another one.
+            // If no variable affects the operand difference on this path, try another path.
             if !moved && let Some(alternative) = self.alternative.take() {
                 assignment = alternative;
                 continue;
@@ -226,7 +225,8 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
         Ok(())
     }
 
-    /// The other words that a slot holds in these kept states, each with the latest such state, which is the deepest one.
+    /// The other values that a slot holds in these kept states, each with the latest, and so deepest, state that has
+    /// it.
     fn other_words(&self, (address, slot): (Address, U256), states: Range<usize>) -> Vec<(U256, Arc<State>)> {
         let mut seen = HashSet::<U256>::from_iter([self.state.snapshot.slot(address, slot)]);
         let states = self.runner.states()[states].iter().rev().filter(|state| state.depth < self.runner.max_depth());
@@ -246,7 +246,7 @@ fn slots_read(observation: &Observation, most: usize) -> Vec<(Address, U256)> {
     slots
 }
 
-/// Whether the objective's slot is closer to the objective's word than it was.
+/// Whether the objective's slot is closer to the wanted value in `after` than in `before`.
 fn is_closer(objective: Objective, before: &State, after: &State) -> bool {
     let Objective::StorageValue { address, slot, word } = objective else { return false };
     let distance = |state: &State| state.snapshot.slot(address, slot).abs_diff(word);

@@ -1,5 +1,5 @@
-//! A [`PathConstraint`] is the distance of one run from an [`Objective`]: a difference between two operands, the value it
-//! has to take, and the branches before it that have to stay as they are.
+//! A [`PathConstraint`] describes how one run missed an [`Objective`]: the difference between two operands, its
+//! required value, and the earlier branches whose outcomes must not change.
 
 use crate::{
     code::ProgramId,
@@ -80,7 +80,7 @@ impl PathConstraint {
             Objective::ArbitraryWrite { program, pc } => {
                 let write =
                     writes_at(observation, program, pc).min_by_key(|write| distance_from_sentinel(write.slot))?;
-                // If the slot is right, only the word can be wrong.
+                // If the slot is already the sentinel, only the written value can be wrong.
                 let (relation, operands) = if distance_from_sentinel(write.slot).is_zero() {
                     (Relation::NonZero, Operands::equal(write.value, U256::ZERO))
                 } else {
@@ -98,7 +98,7 @@ impl PathConstraint {
         })
     }
 
-    /// The index of the branch, the relation that takes the side, and the operands.
+    /// The branch's index, the relation needed to take the edge `side`, and the operands.
     fn deciding(branches: &[Branch], index: usize, side: Edge) -> (usize, Relation, Operands) {
         let branch = &branches[index];
         (index, Relation::of(branch.operator, side.taken != branch.negated), Operands::of(branch))
@@ -149,8 +149,8 @@ impl PathConstraint {
 }
 
 impl Objective {
-    /// Whether the run reached the objective. A storage value has to be the last word written; a run that fails writes
-    /// nothing in the end.
+    /// Whether the run reached the objective. For a storage value, only the last write counts, and a reverted run has
+    /// no writes.
     pub(super) fn is_reached(self, observation: &Observation) -> bool {
         match self {
             Self::Edge(side) => observation.branches.iter().any(|branch| Edge::of(branch) == side),
@@ -163,7 +163,7 @@ impl Objective {
     }
 }
 
-/// Each branch by its index, with the last edge in the source before it and its own edge.
+/// Each branch as its index, the last source-level edge before it, and its own edge.
 fn turns(branches: &[Branch]) -> impl Iterator<Item = (usize, Edge, Edge)> {
     let sides = branches.iter().enumerate().scan(None, |before, (index, branch)| {
         let side = Edge::of(branch);
@@ -230,7 +230,7 @@ mod tests {
             &SearchParameters::default(),
         )
         .unwrap();
-        // 41 itself would have taken the side: both neighbours are equally close, and the first one comes earlier.
+        // 41 itself would take the edge. 40 and 42 are equally close, and 40 comes first.
         assert_eq!((constraint.prefix.len(), constraint.operands.left), (40, U256::from(40)));
         let far = observation((0..5_000).map(|turn| branch(7, false, 9_000 - turn, 41)).collect(), vec![]);
         assert!(
@@ -247,7 +247,7 @@ mod tests {
 
     #[test]
     fn shared_check_is_targeted_in_each_context() {
-        // The branch is not in the source; it is reached with 1 after 3, and after 4 with 90 and then with 50.
+        // A compiler-generated branch, reached with operand 1 after pc 3, and with 90 and then 50 after pc 4.
         let shared = |left| branch(107, false, left, 0);
         let branches =
             [branch(3, true, 1, 1), shared(1), branch(4, false, 1, 2), shared(90), branch(4, false, 1, 2), shared(50)];
@@ -324,7 +324,7 @@ mod tests {
             )
             .is_none()
         );
-        // The slot is right, but the word written is the one that it already holds.
+        // The slot is the sentinel, but writing zero leaves it unchanged.
         let nothing =
             PathConstraint::new(objective, &wrote(SENTINEL_SLOT, 0), 0, &SearchParameters::default()).unwrap();
         assert_eq!((nothing.relation, nothing.required_change()), (Relation::NonZero, Integer::ONE));

@@ -1,5 +1,5 @@
-//! Eliminating coupled variables. Where a branch before the objective holds only while several words keep their sum, none
-//! of them can be moved alone. Moved together, so that the sum is unchanged, they show their effect on later branches.
+//! Eliminates coupled variables. If a branch before the objective fixes the sum of several input words, changing one
+//! word alone leaves the path. Changing them together, with a constant sum, reveals their effect on later branches.
 
 use super::{
     constraint::PathConstraint,
@@ -11,9 +11,9 @@ use super::{
 use crate::solve::{Integer, inverse, mask, signed, unsigned, word};
 use alloy_primitives::U256;
 
-/// Variables that are moved together, and the branch at which a run with all of them diverges.
+/// Variables that are stepped together, and the branch at which the resulting run diverges.
 struct Group {
-    /// The first of them, with everything known about its effect.
+    /// The group's first variable, with its measured effects.
     column: FiniteDifference,
     row: usize,
     /// The step of each coupled variable, modulo 2^256.
@@ -21,7 +21,7 @@ struct Group {
 }
 
 impl Group {
-    /// The factor by which the difference at the row moves.
+    /// The change of the operand difference at the diverging branch, modulo 2^`bits`.
     fn factor(&self, bits: usize) -> U256 {
         let moved = self.column.moves.iter().find(|(row, _)| *row == self.row);
         moved.map_or(U256::ZERO, |(_, moved)| moved.left.wrapping_sub(moved.right) & mask(bits))
@@ -29,9 +29,9 @@ impl Group {
 }
 
 impl<R: Runner> ObjectiveSearch<'_, R> {
-    /// Finite differences of coupled variables: at each branch that couples several, one of them compensates for each of
-    /// the others. The effect of that one further on is taken to be zero. This loses nothing, because it cannot be moved
-    /// without the others.
+    /// Finite differences of coupled variables. At each branch that couples several variables, a pivot variable
+    /// compensates for each of the others. The pivot's effect on later branches is taken to be zero, which loses
+    /// nothing, because it cannot change alone.
     pub(super) fn eliminate_coupling(
         &mut self,
         assignment: &Assignment,
@@ -50,7 +50,8 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
         while let Some(row) = groups.iter().map(|group| group.row).min() {
             let (mut here, later): (Vec<Group>, Vec<Group>) = groups.into_iter().partition(|group| group.row == row);
             groups = later;
-            // A variable that compensates for the others by whole steps, the fewer the better.
+            // Choose a pivot that can compensate for the other variables in whole steps, preferring a small
+            // coefficient.
             let size = |group: &Group| {
                 let factor = group.factor(bits);
                 (factor.trailing_zeros(), factor.min(factor.wrapping_neg() & mask(bits)))
@@ -111,13 +112,13 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
     }
 }
 
-/// The number of bits of a variable that matter.
+/// The bit width of a variable's range.
 fn width(column: &FiniteDifference) -> usize {
     (column.span.highest - column.span.lowest).unsigned_abs().bit_len()
 }
 
-/// The number of times that `by` goes into `number`, modulo 2^`bits`: a small whole number where there is one. A remainder
-/// is ignored where `by` has more factors of two than `number`.
+/// Divides `number` by `by` modulo 2^`bits`, preferring a small integer quotient. The remainder is ignored if `by` has
+/// more factors of two than `number`.
 fn quotient(number: U256, by: U256, bits: usize) -> U256 {
     if by.is_zero() {
         return U256::ZERO;
@@ -136,7 +137,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_quotient_is_small_where_it_can_be_and_exact_where_numbers_wrap() {
+    fn quotient_is_exact_modulo_the_bit_width() {
         let max = mask(64);
         for (number, by, bits, expected) in [
             (U256::from(14), U256::from(7), 64, Some(U256::from(2))),

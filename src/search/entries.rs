@@ -1,4 +1,5 @@
-//! Writers of a mapping entry: a call that wrote another entry of the same mapping is given the wanted key.
+//! Finds writers of a mapping entry, by putting the wanted key into a call that wrote another entry of the same
+//! mapping.
 
 use super::{
     objective_search::ObjectiveSearch,
@@ -10,7 +11,7 @@ use alloy_primitives::{Address, U256, keccak256};
 
 /// The most slots of a struct in a mapping. Heuristic.
 const MAX_MEMBERS: u64 = 16;
-/// Functions that are tried for one entry. Heuristic.
+/// The maximum number of functions to try for one entry. Heuristic.
 const MAX_WRITERS: usize = 2;
 
 impl<R: Runner> ObjectiveSearch<'_, R> {

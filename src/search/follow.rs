@@ -25,8 +25,8 @@ impl Best {
 }
 
 impl<R: Runner> ObjectiveSearch<'_, R> {
-    /// Runs the predictions of the finite differences. Returns an assignment that is closer than the one they were measured
-    /// at.
+    /// Runs the inputs that the finite differences predict. Returns the best one if it is closer to the objective than
+    /// `assignment`.
     pub(super) fn follow(
         &mut self,
         assignment: &Assignment,
@@ -99,7 +99,7 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
             }
         }
         if alternatives.is_empty() {
-            // If the model has no solution that keeps every branch, a single word may still have one.
+            // If no solution preserves every branch, try changing a single word.
             let moving = columns.iter().enumerate().filter(|(_, column)| !column.at_goal.way.is_zero());
             for (at, column) in moving.take(self.tuning.solutions) {
                 for x in alone(constraint, column) {
@@ -122,7 +122,7 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
         alternatives
     }
 
-    /// The secant method on one word, starting at its first prediction; after a run that diverged, the next step is half way back.
+    /// Runs the secant method on one word, starting at its first prediction. If a run diverges, the step is halved.
     fn secant_refine(
         &mut self,
         assignment: &Assignment,

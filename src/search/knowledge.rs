@@ -11,10 +11,10 @@ use std::{
     sync::Arc,
 };
 
-/// The parts of the search that are switched on; see the switches of the fuzzer's techniques.
+/// The enabled search techniques, taken from the fuzzer's technique switches.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Switches {
-    /// Predicting words from the movement of differences.
+    /// Predicting inputs from changes in the operand differences.
     pub(crate) prediction: bool,
     /// Trying whether a transaction would go further on another state (HARVEY's aggressive mode).
     pub(crate) aggressive: bool,
@@ -24,7 +24,7 @@ pub(crate) struct Switches {
     pub(crate) input_to_state: bool,
 }
 
-/// The parts of a slot that hold variables of their own, as shift and width in bits, by the account that owns the slot.
+/// The packed variables of each slot as `(shift, bits)`, by account and slot.
 pub(crate) type PackedSlots = HashMap<(Address, U256), Vec<(usize, usize)>>;
 
 /// The state of the search between two attempts.
@@ -36,9 +36,9 @@ pub(crate) struct Search {
     pub(crate) approach: Approach,
     /// The transactions that changed each slot.
     pub(crate) writers: Writers,
-    /// Functions that needed another state, with the number of times.
+    /// How often each function needed a different state to reach an objective.
     pub(crate) demanding: BTreeMap<CallId, u32>,
-    /// Slots in which such functions need another word.
+    /// The slots in which those functions need a different value.
     pub(crate) requested: BTreeSet<(Address, U256)>,
     pub(super) preimages: Preimages,
     packed: PackedSlots,
@@ -70,13 +70,13 @@ impl Search {
         }
     }
 
-    /// Sets where the variables are in their slots, which another build may have changed.
+    /// Updates the packed slot layouts, which a new build may have changed.
     pub(crate) fn set_packed(&mut self, packed: PackedSlots) {
         self.packed = packed;
     }
 
-    /// Drops everything that refers to an entry or state outside `kept`, by addresses; and all knowledge that can be
-    /// learned again, if the memory bound was lowered so far that it does not fit.
+    /// Drops references to entries and states whose pointers are not in `kept`. If memory use exceeds a lowered limit,
+    /// also clears the writers and preimages, which can be learned again.
     pub(crate) fn retain(&mut self, kept: &HashSet<usize>, memory: &MemoryAccount) {
         self.queue.retain(kept);
         if memory.is_overcharged() {
@@ -85,7 +85,7 @@ impl Search {
         }
     }
 
-    /// Ends the current attempt, because something better to try has come up.
+    /// Ends the current attempt, to make way for more promising work.
     pub(crate) fn break_off(&mut self) {
         self.budget = WorkBudget::default();
     }

@@ -11,7 +11,7 @@ use crate::{
 use alloy_primitives::U256;
 use std::collections::BTreeMap;
 
-/// Every difference that moved, with the relation that it has to satisfy.
+/// The linear model over the integers: one constraint for each operand difference that changed.
 pub(super) fn problem(constraint: &PathConstraint, columns: &[FiniteDifference]) -> Problem {
     let nothing = || vec![Integer::ZERO; columns.len()];
     let mut spans = Vec::with_capacity(columns.len());
@@ -48,8 +48,8 @@ pub(super) fn problem(constraint: &PathConstraint, columns: &[FiniteDifference])
     Problem { spans, constraints }
 }
 
-/// The same in arithmetic that wraps as the EVM's does, or at the variables' own width where every observation fits it.
-/// Only for words from 0 up, moved by whole steps.
+/// Like `problem`, but modulo 2^256, or modulo the variables' own width if every observed operand fits it. Supports
+/// only unsigned variables and whole steps.
 pub(super) fn system(constraint: &PathConstraint, columns: &[FiniteDifference]) -> Option<System> {
     let mut numbers = Vec::with_capacity(columns.len());
     let mut highest = Vec::with_capacity(columns.len());

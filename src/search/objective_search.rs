@@ -17,27 +17,27 @@ use std::sync::Arc;
 pub(super) struct ObjectiveSearch<'a, R: Runner> {
     pub(super) runner: &'a mut R,
     pub(super) tuning: Arc<SearchParameters>,
-    /// The state that it starts from.
+    /// The attempt's starting state.
     pub(super) state: Arc<State>,
     pub(super) objective: Objective,
     /// The number of earlier attempts at the objective.
     pub(super) attempt: u32,
-    /// The number of further levels at which it may search for other states.
+    /// The remaining recursion depth for searching other states.
     pub(super) storage_depth: u32,
-    /// An assignment that gets to the objective's decision on another path.
+    /// An assignment that reaches the objective's branch on another path.
     pub(super) alternative: Option<Assignment>,
-    /// Whether the last run ended in an earlier transaction than the one searched, which says nothing about the objective.
+    /// Whether the last run stopped before the searched transaction, and so says nothing about the objective.
     pub(super) prefix_failed: bool,
 }
 
 /// The result of an attempt.
 #[derive(Debug)]
 pub(crate) enum Reached {
-    /// The objective was reached; the state after it, if it was kept.
+    /// The objective was reached. Holds the resulting state, if that was kept.
     Yes(Option<Arc<State>>),
-    /// The objective was not reached, but this state is closer to it than the one before.
+    /// The objective was not reached, but this state is closer than the starting state.
     Closer(Arc<State>),
-    /// No progress; `stuck` if no word of transaction or state moved the difference.
+    /// No progress; `stuck` if no input or storage word affected the operand difference.
     No { stuck: bool },
 }
 
@@ -81,7 +81,7 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
         ended
     }
 
-    /// The setup of an assignment, if it is another one than that of the search.
+    /// The assignment's setup, if it differs from the starting state's.
     fn other_setup(&self, assignment: &Assignment) -> Option<Setup> {
         let setup = (!assignment.setup.is_empty()).then(|| self.state.setup.with_words_of(&assignment.setup));
         setup.filter(|setup| *setup != *self.state.setup)

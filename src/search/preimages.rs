@@ -19,7 +19,7 @@ impl Preimages {
         Self { by_hash: HashMap::default(), memory }
     }
 
-    /// Forgets all of them.
+    /// Drops all preimages.
     pub(super) fn clear(&mut self) {
         self.memory.refund_fixed(self.by_hash.values().map(|preimage| bytes(preimage)).sum());
         self.by_hash = HashMap::default();
@@ -40,7 +40,7 @@ impl Preimages {
     }
 }
 
-/// The bytes that a hash and its preimage take.
+/// The memory used by a hash and its preimage, in bytes.
 fn bytes(preimage: &[u8]) -> u64 {
     (size_of::<(U256, Vec<u8>)>() + preimage.len()) as u64
 }

@@ -14,25 +14,25 @@ use crate::{
 use alloy_primitives::{Address, U256};
 use rand::RngExt;
 
-/// The difference between a run and the one it is compared with, after one variable was moved.
+/// The change in branch operands between the base run and a run with one variable stepped.
 #[derive(Debug, Clone)]
 pub(super) struct FiniteDifference {
     pub(super) variable: Variable,
-    /// The current number of the variable.
+    /// The variable's current value.
     pub(super) now: Integer,
-    /// The range in which it can move from there.
+    /// The allowed offsets from the current value.
     pub(super) span: StepRange,
-    /// The distance by which it was moved.
+    /// The step that the probe applied.
     pub(super) step: Integer,
-    /// The movement of branches before the objective; branches that stayed as they were are left out.
+    /// The operand changes at the branches before the objective, by branch index. Unchanged branches are omitted.
     pub(super) moves: Vec<(usize, Delta)>,
-    /// The movement at the objective.
+    /// The operand change at the objective.
     pub(super) at_goal: Delta,
-    /// A run that its prediction has already led to.
+    /// The result of this variable's prediction, if that has already run.
     pub(super) predicted: Option<Seen>,
 }
 
-/// A run in which a variable alone was moved.
+/// A run in which only one variable was changed.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Seen {
     pub(super) steps: Integer,
@@ -40,22 +40,22 @@ pub(super) struct Seen {
     pub(super) difference: Option<Integer>,
 }
 
-/// A variable that diverges from the path to the objective when it is moved alone, and its effect up to there.
+/// A variable whose change alone makes the run leave the path to the objective, with its effect up to that branch.
 #[derive(Debug, Clone)]
 pub(super) struct CoupledVariable {
     pub(super) column: FiniteDifference,
-    /// The branch at which it diverges.
+    /// The index of the branch at which the run diverges.
     pub(super) row: usize,
 }
 
-/// The result of moving several variables, each alone.
+/// The result of probing several variables one at a time.
 #[derive(Debug, Default)]
 pub(super) struct Probed {
     pub(super) columns: Vec<FiniteDifference>,
     pub(super) bound: Vec<CoupledVariable>,
 }
 
-/// The movement of two operands, and of the difference between them.
+/// The change of two operands, and of their difference.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Delta {
     pub(super) left: U256,
@@ -67,7 +67,7 @@ impl Delta {
     pub(super) fn between(was: Operands, is: Operands) -> Self {
         let (before, after) = (was.difference(), is.difference());
         let way = after.value - before.value;
-        // The shorter direction, where numbers count modulo 2^256.
+        // Modulo 2^256, take the shorter direction.
         let way = if before.modular { centered(way) } else { way };
         Self { left: is.left.wrapping_sub(was.left), right: is.right.wrapping_sub(was.right), way }
     }
@@ -109,9 +109,8 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
         self.probe_each(assignment, constraint, variables.into_iter())
     }
 
-    /// Moves words of earlier transactions, the latest first, if they changed a part of the state that moves the
-    /// objective's operands: a slot, or the balance. The earlier transactions are added to the assignment, since the finite
-    /// differences refer to them.
+    /// Probes the words of earlier transactions, latest first, that changed a slot or balance on which the objective's
+    /// operands depend. Adds those transactions to the assignment, since the finite differences refer to them.
     pub(super) fn probe_earlier(
         &mut self,
         assignment: &Assignment,
@@ -157,7 +156,7 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
         Ok((assignment, probed.columns))
     }
 
-    /// Whether the account's balance moves the objective's operands.
+    /// Whether the account's balance affects the objective's operands.
     fn depends_on_balance(
         &mut self,
         assignment: &Assignment,
@@ -170,7 +169,7 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
         Ok(self.evaluate(constraint).is_none_or(|operands| !Delta::between(constraint.operands, operands).is_none()))
     }
 
-    /// Moves each variable in the slots that were read by a step, without leaving a trace (HARVEY §V, aggressive mode).
+    /// Probes each variable in the slots that were read, on a scratch state (HARVEY §V, aggressive mode).
     pub(super) fn probe_storage(
         &mut self,
         assignment: &Assignment,
@@ -248,15 +247,15 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
         Ok(())
     }
 
-    /// The movement of the first `count` branches in the last run.
+    /// The operand changes at the first `count` branches of the last run.
     pub(super) fn moves(&self, constraint: &PathConstraint, count: usize) -> Vec<(usize, Delta)> {
         let pairs = constraint.prefix[..count].iter().zip(&self.runner.observation().branches);
         let moves = pairs.map(|(was, is)| Delta::between(Operands::of(was), Operands::of(is)));
         moves.enumerate().filter(|(_, moved)| !moved.is_none()).collect()
     }
 
-    /// The steps by which a variable is moved: one at first, later others as well, since some effects appear only farther
-    /// away.
+    /// The probe steps for a variable: ±1 in early attempts, then random powers of two, since some effects need a
+    /// larger change.
     fn steps(&mut self, variable: &Variable, now: Integer) -> Vec<Integer> {
         if let Variable::Field(Field::Sender) | Variable::Earlier { field: Field::Sender, .. } = variable {
             let senders = self.runner.parts().generator.senders.iter();

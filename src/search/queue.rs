@@ -1,6 +1,6 @@
-//! [`ObjectiveQueue`] holds the objectives that no run has reached although one came close: edges whose branch was
-//! executed, and SSTOREs that cannot write anywhere yet. For each it keeps the entries that came closest (sFuzz §3.2,
-//! "just-missed branches"). It chooses the objective for the next attempt; the attempt itself is made elsewhere.
+//! [`ObjectiveQueue`] holds the objectives that runs have narrowly missed: uncovered edges of executed branches, and
+//! SSTOREs not yet shown to write arbitrary slots. For each objective it keeps the closest corpus entries (sFuzz §3.2,
+//! "just-missed branches"). The queue only schedules attempts, and does not run them.
 
 use crate::{
     corpus::{Coverage, Entry, Objective, State},
@@ -20,7 +20,7 @@ pub(crate) enum TargetDistance {
     Unguided,
     /// Reaching the objective enters a target at once.
     Zero,
-    /// This many blocks of the control-flow graph lie between; the largest number if the distance is unknown.
+    /// The distance in basic blocks; `u32::MAX` if unknown.
     Blocks(u32),
     /// No path leads from here to any target.
     Unreachable,
@@ -49,7 +49,7 @@ impl TargetDistance {
 /// The backoff of an objective, in transactions.
 #[derive(Debug)]
 struct Wait {
-    /// The transaction count from which it may be tried.
+    /// The transaction count at which the objective is due.
     due: u64,
     /// The length of the next wait, in transactions.
     next: u64,
@@ -84,7 +84,7 @@ struct Queued {
     objective: Objective,
     /// The number of attempts.
     attempts: u32,
-    /// Objectives of a lower rank come first. Every attempt adds one, and little hope of success adds more.
+    /// Objectives of a lower rank come first. Every attempt adds one, and stuck or costly attempts add more.
     rank: u32,
     wait: Wait,
     distance: TargetDistance,
@@ -214,7 +214,7 @@ impl ObjectiveQueue {
         open.rank += 1;
         open.wait.tried(now, &self.tuning);
         let entries = open.entries();
-        // The closest first, the others in turn.
+        // Use the closest entry first, then the others in turn.
         let entry = entries[attempt as usize % entries.len()].clone();
         let pick = Candidate { objective: open.objective, entry, attempt, state: open.reactivated_in.take() };
         self.is_near_target = self.open.iter().any(|open| open.is_near_target(&self.tuning));
@@ -229,7 +229,8 @@ impl ObjectiveQueue {
         open.entries().choose(rng).map(|entry| Arc::clone(entry))
     }
 
-    /// Drops all entries but these, by their addresses. An objective without entries waits until it is missed again.
+    /// Drops the entries whose pointers are not in `kept`. An objective without entries is removed until a run misses
+    /// it again.
     pub(crate) fn retain(&mut self, kept: &HashSet<usize>) {
         let is_kept = |entry: &Arc<Entry>| kept.contains(&(Arc::as_ptr(entry) as usize));
         for at in (0..self.open.len()).rev() {
@@ -244,7 +245,7 @@ impl ObjectiveQueue {
         }
     }
 
-    /// Makes an objective wait longer, because an attempt showed that no variable moves it.
+    /// Makes an objective wait longer, because an attempt showed that no variable affects it.
     pub(crate) fn penalise(&mut self, objective: Objective) {
         if let Some(at) = self.at.get(&objective) {
             self.open[*at].rank += 2;
@@ -267,8 +268,8 @@ impl ObjectiveQueue {
         }
     }
 
-    /// Records a state in which these slots hold words that they never held before: every objective that was tried without
-    /// success and read one of them is tried again from there.
+    /// Given a state with new values in `slots`, schedules a retry from that state for every objective whose last
+    /// attempt read one of those slots.
     pub(crate) fn reactivate(&mut self, state: &Arc<State>, slots: &[(Address, U256)]) {
         let is_reactivated = |open: &&mut Queued| slots.iter().any(|slot| open.reads.contains(slot));
         for open in self.open.iter_mut().filter(is_reactivated) {
@@ -278,7 +279,7 @@ impl ObjectiveQueue {
         }
     }
 
-    /// Makes an objective due at once, because its attempt was broken off.
+    /// Makes an objective due at once, because its attempt was interrupted.
     pub(crate) fn requeue(&mut self, objective: Objective) {
         if let Some(at) = self.at.get(&objective) {
             self.open[*at].wait.end(&self.tuning);
@@ -301,7 +302,7 @@ impl Queued {
         (self.rank + self.distance.rank(), self.distance.blocks())
     }
 
-    /// The entries that missed it, the closest first.
+    /// The entries that missed the objective, closest first.
     fn entries(&self) -> Vec<&Arc<Entry>> {
         self.closest.iter().map(|(_, entry)| entry).chain(&self.latest).collect()
     }
@@ -312,7 +313,7 @@ impl Queued {
             && self.distance.blocks() < u32::MAX
     }
 
-    /// Whether it is near a target, untried, and has no rank penalty.
+    /// Whether the objective is near a target, untried, and has no rank penalty.
     fn is_near_target(&self, tuning: &SearchParameters) -> bool {
         let is_near = match self.distance {
             TargetDistance::Zero => true,
@@ -336,7 +337,7 @@ impl Queued {
             self.closest.insert(at, (cost, entry.clone()));
             self.closest.truncate(tuning.closest_entries);
             if closer {
-                // There is something new to try.
+                // A closer entry deserves an early retry.
                 self.rank /= 2;
                 self.wait.end(tuning);
             }
@@ -416,7 +417,7 @@ mod tests {
     }
 
     #[test]
-    fn only_edges_on_the_way_to_a_target_are_aimed_at_and_near_ones_more_often() {
+    fn entry_on_way_picks_only_edges_towards_a_target_and_prefers_near_ones() {
         use TargetDistance::{Blocks, Unguided, Unreachable, Zero};
         let (mut missed, coverage, meter) = (ObjectiveQueue::new(Arc::default()), coverage(), MemoryAccount::new());
         let distances = [Zero, Blocks(7), Blocks(u32::MAX), Unreachable, Unguided];

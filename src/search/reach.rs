@@ -1,6 +1,5 @@
-//! Reaching a storage value: a state in which a slot holds a word is produced by calling the transactions that write the
-//! slot. A state that such a transaction needs in turn is searched for in the same way (demand-driven sequences, HARVEY §V,
-//! guided by which transaction writes which slot).
+//! Reaches a wanted storage value by calling the slot's known writers. If a writer needs another state in turn, the
+//! search recurses (demand-driven sequences, HARVEY §V, guided by which transaction writes which slot).
 
 use super::{
     objective_search::{ObjectiveSearch, Reached},
@@ -29,7 +28,8 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
         let mut closest: Option<(Arc<State>, Transaction)> = None;
         let distance = |state: &State| state.snapshot.slot(address, slot).abs_diff(word);
         for Writer { state: own, transaction } in writers {
-            // First from here, where everything else still holds; then from the state where the writer was seen to succeed.
+            // Try `start` first, which preserves the other slots, then the state in which the writer was seen to
+            // succeed.
             for state in std::iter::once(start.clone()).chain(own.upgrade()) {
                 if state.depth >= self.runner.max_depth() {
                     continue;

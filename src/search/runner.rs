@@ -9,12 +9,12 @@ use crate::{
 use rand_chacha::ChaCha8Rng;
 use std::sync::Arc;
 
-/// Whether a run that succeeds and changes the state leaves that state to continue from.
+/// When to keep the state after a successful, state-changing run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum KeepState {
-    /// Only where the run took a new path.
+    /// Keep the state only if the run took a new path.
     IfNewPath,
-    /// Always; a state with something new is also added to the corpus.
+    /// Always keep the state, and add it to the corpus if it is novel.
     Yes,
     /// Return the state to the caller without adding it to the corpus: a search in small steps would add a state for every
     /// step.
@@ -29,7 +29,7 @@ pub(crate) trait Runner {
     /// The observation of the last run.
     fn observation(&self) -> &Observation;
 
-    /// Whether no ablation switched this technique off.
+    /// Whether this technique is enabled. Ablations disable techniques.
     fn uses(&self, technique: &str) -> bool;
 
     /// Whether the transaction budget allows another run.
@@ -54,16 +54,16 @@ pub(crate) trait Runner {
     /// Adds the state after a setup to the starting points of sequences.
     fn keep_root(&mut self, root: Arc<State>);
 
-    /// How many steps at the end of each setup stay as they are.
+    /// The number of trailing setup steps that must not be changed.
     fn fixed_steps(&self) -> usize;
 
     /// Adds a state to the corpus as a starting point.
     fn keep_state(&mut self, state: &Arc<State>);
 
-    /// The kept states to start from, the latest last.
+    /// The kept starting states, oldest first.
     fn states(&self) -> &[Arc<State>];
 
-    /// The sequence length, in transactions, from which on no state is kept.
+    /// The sequence length, in transactions, at which states are no longer kept.
     fn max_depth(&self) -> usize;
 }
 

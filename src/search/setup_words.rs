@@ -15,14 +15,15 @@ use crate::{
 use rand::seq::SliceRandom;
 
 impl<R: Runner> ObjectiveSearch<'_, R> {
-    /// Moves words of the setup by a step, and runs what that predicts. Returns whether one of them moves the objective.
+    /// Probes the setup's words and runs the predicted inputs. Returns whether any of those words affects the
+    /// objective.
     pub(super) fn search_setup(
         &mut self,
         assignment: &Assignment,
         constraint: &PathConstraint,
     ) -> Result<bool, Reached> {
-        // A storage value is needed in this world, and an edge already covered in another context is not worth a new
-        // one.
+        // A storage value must be reached in the current world, and an edge already covered in another context is not
+        // worth a new deployment.
         if matches!(self.objective, Objective::StorageValue { .. } | Objective::EdgeInContext { .. }) {
             return Ok(false);
         }
@@ -70,7 +71,7 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
         Ok(false)
     }
 
-    /// The words of a setup that are moved: those of the main instance's constructor first, then some of the others.
+    /// The setup words to probe: the main constructor's first, then a sample of the others.
     fn setup_variables(&mut self, setup: &[Transaction]) -> Vec<Variable> {
         let calls = self.calls();
         let (mut first, mut others) = (Vec::new(), Vec::new());

@@ -63,8 +63,8 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
         Ok(moving)
     }
 
-    /// Searches for a state that would reach the objective: notes that the function needs longer sequences, and requests
-    /// the slots one by one.
+    /// Searches for a state that would reach the objective: records that the function needs longer sequences, and tries
+    /// to set the slots one by one.
     fn request_storage(&mut self, wanted: &Assignment, slots: &[(Address, U256)]) -> Result<(), Reached> {
         let search = self.search();
         *search.demanding.entry(wanted.transaction.call).or_default() += 1;
@@ -85,7 +85,7 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
         if Arc::ptr_eq(&here, &self.state) {
             return Ok(());
         }
-        // Runs the matching transaction from the state that the search for the slots ended in.
+        // Run the solved transaction from the state that the slot search reached.
         let before = std::mem::replace(&mut self.state, here);
         let ended = self.run(wanted).map(drop);
         self.state = before;

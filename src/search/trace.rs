@@ -1,4 +1,5 @@
-//! A [`Trace`] runs consecutive steps with their numbers as the inputs of one formula, and solves for a branch of the last.
+//! A [`Trace`] runs consecutive steps with their numeric arguments as symbolic inputs of one formula, and solves for a
+//! branch of the last step.
 
 use crate::{
     evm::{Branch, CallTarget, Edge, Executor, Message, Shadow, Snapshot, formula::Condition},
@@ -9,7 +10,7 @@ use crate::{
 use alloy_primitives::U256;
 use rand::{Rng, seq::IndexedRandom};
 
-/// Inputs of one step at most. Heuristic.
+/// The maximum number of symbolic inputs per step. Heuristic.
 const STEP_INPUTS: usize = 16;
 /// The bits of the largest `msg.value` that an account can pay.
 const VALUE_BITS: usize = 80;
@@ -22,7 +23,8 @@ pub(crate) struct Trace {
 }
 
 impl Trace {
-    /// Runs an action. If `words` holds its position and its form as a call, its numbers are inputs.
+    /// Runs an action. If `words` gives its step index and transaction, that transaction's numeric fields become
+    /// symbolic inputs.
     pub(crate) fn run(
         &mut self,
         harness: &Harness,
@@ -75,7 +77,7 @@ impl Trace {
         });
         for (field, word, bits) in numbers.take(STEP_INPUTS.min(MAX_INPUTS - self.inputs.len())) {
             let node = self.shadow.formula.input(self.inputs.len(), word, bits);
-            // The encoding of a neighbouring number differs in the last byte of its word.
+            // Find the argument's calldata offset: flipping its lowest bit changes the last byte of its word.
             let mut changed = call.clone();
             changed.set_word(function, &field, word ^ U256::ONE);
             if field == Field::Value {

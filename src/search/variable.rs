@@ -15,7 +15,7 @@ use alloy_primitives::{Address, U256};
 pub(super) enum Variable {
     /// A field of the transaction.
     Field(Field),
-    /// A field of an earlier transaction: 0 is the first of those in the assignment.
+    /// A field of the assignment's earlier transaction at index `at`.
     Earlier { at: usize, field: Field },
     /// A field of the attacker's reentrant call.
     CallBack(Field),
@@ -23,15 +23,15 @@ pub(super) enum Variable {
     Answer,
     /// A field of a step of the setup.
     Setup { at: usize, field: Field },
-    /// Of the state: `bits` bits of a slot, `shift` bits from its right end.
+    /// Part of a storage slot: `bits` bits, starting `shift` bits from the least significant end.
     Storage { address: Address, slot: U256, shift: usize, bits: usize },
 }
 
 /// The transactions and the state in which variables are set.
 #[derive(Debug, Clone)]
 pub(super) struct Assignment {
-    /// The steps of the setup, as calls, in which variables are set as well; empty if the setup stays as it is. Then all
-    /// earlier transactions follow, since they run in another world.
+    /// The setup steps as calls, if setup variables are searched; otherwise empty. With a setup, `earlier` holds all
+    /// earlier transactions, since they must rerun in the new world.
     pub(super) setup: Vec<Transaction>,
     /// Earlier transactions in which variables are set as well; empty if the state stays as it is.
     pub(super) earlier: Vec<Transaction>,
@@ -63,7 +63,7 @@ impl Assignment {
 }
 
 impl Variable {
-    /// The current number of the variable.
+    /// The variable's current value.
     pub(super) fn number(&self, assignment: &Assignment, calls: &CallTable) -> Option<Integer> {
         if let Self::Storage { address, slot, shift, bits } = self {
             return Some(unsigned((assignment.snapshot.slot(*address, *slot) >> *shift) & mask(*bits)));
@@ -80,7 +80,7 @@ impl Variable {
         })
     }
 
-    /// Sets the variable; `false`, with nothing changed, if it cannot be this number.
+    /// Sets the variable; returns `false` and changes nothing if `number` is not a valid value.
     pub(super) fn set(&self, assignment: &mut Assignment, generator: &Generator, number: Integer) -> bool {
         let Some((lowest, highest)) = self.bounds(assignment, &generator.calls) else { return false };
         if number < lowest || highest < number {
@@ -96,7 +96,7 @@ impl Variable {
         self.set_word(assignment, generator, word)
     }
 
-    /// Sets the word of the variable; `false`, with nothing changed, if it cannot be this one.
+    /// Sets the variable's raw word; returns `false` and changes nothing if `word` is not a valid value.
     pub(super) fn set_word(&self, assignment: &mut Assignment, generator: &Generator, word: U256) -> bool {
         let (field, transaction) = match self {
             Self::Field(field) => (field, &mut assignment.transaction),
@@ -119,13 +119,13 @@ impl Variable {
         generator.set_word(transaction, field, word)
     }
 
-    /// The distances by which it can move from a number, in both directions.
+    /// The range of offsets from `number` that stay within the variable's bounds.
     pub(super) fn span(&self, number: Integer, assignment: &Assignment, calls: &CallTable) -> Option<StepRange> {
         let (lowest, highest) = self.bounds(assignment, calls)?;
         Some(StepRange { lowest: lowest - number, highest: highest - number })
     }
 
-    /// The lowest and the highest number.
+    /// The variable's minimum and maximum.
     fn bounds(&self, assignment: &Assignment, calls: &CallTable) -> Option<(Integer, Integer)> {
         let power = |bits: usize| -> Integer { Integer::ONE << bits };
         if let Self::Storage { bits, .. } = self {
@@ -214,7 +214,7 @@ mod tests {
     }
 
     #[test]
-    fn a_part_of_a_slot_is_set_and_the_rest_stays() {
+    fn setting_a_packed_variable_preserves_the_rest_of_the_slot() {
         let generator = Generator::new(Arc::new(CallTable::sample(&["function f()"])), vec![], vec![]);
         let (address, slot) = (Address::repeat_byte(7), U256::from(3));
         let mut assignment = assignment(&generator);

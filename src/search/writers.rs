@@ -16,10 +16,10 @@ use std::{
 /// The maximum number of slots whose writers are kept, since a mapping has one per key. Heuristic.
 const MAX_SLOTS: usize = 16_384;
 
-/// Slots of one account that are kept as examples of what a function writes. Heuristic.
+/// The number of example slots kept per account and function. Heuristic.
 const EXAMPLES: usize = 4;
 
-/// A transaction that changed a slot, and the state it started from, for as long as something else keeps that state.
+/// A transaction that changed a slot, with a weak reference to its starting state.
 #[derive(Debug, Clone)]
 pub(crate) struct Writer {
     pub(super) state: Weak<State>,
@@ -27,7 +27,7 @@ pub(crate) struct Writer {
 }
 
 impl Writer {
-    /// The bytes that one transaction takes.
+    /// The memory used by a writer of this transaction, in bytes.
     fn bytes(transaction: &Transaction) -> u64 {
         size_of::<Self>() as u64 + memory::of_transaction(transaction)
     }
@@ -66,7 +66,7 @@ impl Writers {
         })
     }
 
-    /// Forgets all of them.
+    /// Drops all writers.
     pub(super) fn clear(&mut self) {
         let transactions = self.by_slot.values().flatten().map(Writer::transaction);
         self.memory.refund_fixed(transactions.map(Writer::bytes).sum());

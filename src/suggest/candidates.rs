@@ -8,10 +8,10 @@ use std::collections::BTreeSet;
 
 const NUMBERS: &[Sort] = &[Sort::Number, Sort::Sum, Sort::Asset, Sort::View];
 const SETTINGS: &[Sort] = &[Sort::Account, Sort::Setting];
-/// The most terms whose sums in pairs are compared with an asset. Heuristic.
+/// The maximum number of terms whose pairwise sums are compared with an asset balance. Heuristic.
 const MAX_PAIRED: usize = 4;
 
-/// Of two equally useful suggestions, the one of the earlier kind is offered.
+/// The kind of a suggestion. Between equally useful suggestions, the earlier kind wins.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Kind {
     Sum,
@@ -40,14 +40,16 @@ impl Kind {
 #[derive(Debug, Clone)]
 pub(super) struct Candidate {
     pub(super) kind: Kind,
-    /// What it is about. Of the candidates of one kind with one subject, the first that holds implies or replaces the others.
+    /// The grouping key. Among candidates with the same kind and subject, the first that holds implies or replaces the
+    /// others.
     pub(super) subject: String,
     pub(super) tried: Tried,
-    /// A probe that must have been true, or else the candidate is trivial: an inequality must have been tight.
+    /// A probe that must be true at least once, or the candidate is trivial. For an inequality, it checks that the
+    /// bound is tight.
     pub(super) witness: Option<Tried>,
 }
 
-/// The probes for a rise and for a fall of a number, or twice that for any change of another term.
+/// The probes for an increase and a decrease of a numeric term. For other terms, both probes detect any change.
 fn moves(terms: &Terms, term: &Term) -> Option<[Tried; 2]> {
     let (place, text) = (terms.home(&[term])?, &term.text);
     let operators = if NUMBERS.contains(&term.sort) { [">", "<"] } else { ["!="; 2] };
@@ -96,7 +98,7 @@ impl<'a> Builder<'a> {
         self.relation(kind, terms, |place| Tried::invariant(place, condition), witness);
     }
 
-    /// Terms that changed equally often are taken for one subject, as a variable and its getter are.
+    /// Adds a postcondition. Terms with equal change counts share a subject, as a variable and its getter do.
     fn postcondition(&mut self, kind: Kind, terms: &[&Term], condition: &str) {
         let Some(place) = self.terms.home(terms) else { return };
         let subject = format!("{:?}", self.counts(terms[0]));

@@ -27,9 +27,9 @@ const MAX_LINE: usize = 100;
 /// The result of [`suggest`](super::suggest).
 #[derive(Debug, Default, Serialize)]
 pub struct Suggestions {
-    /// In the order of their contracts, the most useful first.
+    /// The suggestions, grouped by contract, most useful first.
     pub suggestions: Vec<Suggestion>,
-    /// What was not tried or may be wrong, each with the reason.
+    /// Notes on why suggestions may be missing or wrong.
     pub notes: Vec<String>,
 }
 
@@ -38,23 +38,23 @@ pub struct Suggestions {
 pub struct Suggestion {
     /// The source, relative to the project's root.
     pub file: String,
-    /// The line that it goes above, from 1.
+    /// The 1-based line above which to insert the annotation.
     pub line: u32,
-    /// The contract that it belongs to.
+    /// The annotated contract.
     pub contract: String,
-    /// The function that it goes above, if it is not for the whole contract.
+    /// The annotated function; `None` for an annotation on the whole contract.
     pub function: Option<String>,
     /// `sum`, `solvency`, `quote`, `access`, `function`, `bound` or `monotonic`.
     pub kind: &'static str,
     /// The annotation from its `#` to its `;`.
     pub annotation: String,
-    /// The annotation as a comment of one or more lines. Below other documentation they have four slashes, so that solc reads that as
-    /// before.
+    /// The annotation as a comment of one or more lines. Below existing NatSpec, the lines start with four slashes, so
+    /// that solc parses that NatSpec as before.
     pub comment: String,
-    /// The byte offset of the declaration that it goes before.
+    /// The byte offset of the annotated declaration.
     #[serde(skip)]
     pub offset: u32,
-    /// How often it held in the last round and was not vacuous.
+    /// The number of non-vacuous checks that the annotation passed in the last round.
     pub checks: u64,
 }
 
@@ -62,12 +62,13 @@ pub struct Suggestion {
 struct Offer {
     kind: Kind,
     tried: Tried,
-    /// The statements whose results it constrains.
+    /// The statements whose results the annotation constrains.
     statements: BTreeSet<SourceRange>,
     checks: u64,
 }
 
-/// Leaves out what is implied or already written. Each next suggestion constrains the most statements that none before it does.
+/// Picks suggestions greedily, by the number of statements that no earlier pick constrains. Skips implied and existing
+/// annotations.
 pub(super) fn choose(
     build: &Build,
     (candidates, clauses): (&[Candidate], &[Clause]),

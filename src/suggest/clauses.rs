@@ -1,4 +1,5 @@
-//! The [`Clause`]s that may be in a function's postcondition: its quotes, what it requires, what it writes and what it pays.
+//! The candidate [`Clause`]s of a function's postcondition: agreement with quote views, requirements, storage writes
+//! and payments.
 
 use super::{
     facts::{Claim, Fact, Member, RESULT, facts, negated},
@@ -21,13 +22,13 @@ const MAX_LENGTH: usize = 140;
 #[derive(Debug, Clone)]
 pub(super) struct Clause {
     pub(super) function: Place,
-    /// Of the clauses of a function with one subject, the first that holds replaces the others.
+    /// The grouping key. Among a function's clauses with the same subject, the first that holds replaces the others.
     pub(super) subject: String,
-    /// The statement that it is about. A quote has none.
+    /// The statement that the clause describes; `None` for a quote.
     pub(super) statement: Option<SourceRange>,
     antecedents: Vec<Expression>,
     condition: Expression,
-    /// It is trivial unless this number was above 1.
+    /// The clause is trivial unless this amount exceeds 1.
     amount: Option<Expression>,
 }
 
@@ -37,12 +38,13 @@ impl Clause {
         antecedent.into_iter().fold(self.condition.clone(), |condition, it| binary(it, "==>", condition))
     }
 
-    /// Counts the calls that break it. Unlike the clause itself, it causes no finding that has to be shrunk.
+    /// A probe that counts the calls that break the clause. Unlike the clause itself, the probe causes no finding that
+    /// needs shrinking.
     pub(super) fn refutation(&self) -> Tried {
         self.probe(negated(&self.condition))
     }
 
-    /// Counts the calls in which it held and was not trivial.
+    /// A probe that counts the calls in which the clause holds non-trivially.
     pub(super) fn support(&self) -> Tried {
         let is_real = self.amount.iter().map(|it| binary(it.clone(), ">", text("1")));
         self.probe(is_real.fold(self.condition.clone(), |all, next| binary(all, "&&", next)))
@@ -138,7 +140,7 @@ impl Writer<'_> {
             }
             Claim::Writes(target, operator, value) => {
                 let value = value.as_ref().and_then(|it| self.before(it));
-                // Two writes under keys that may be equal say nothing about that case.
+                // Two writes to one mapping may alias, so restrict the clause to distinct keys.
                 let apart = Vec::from_iter(all.iter().filter_map(|other| match &other.claim {
                     Claim::Writes(other, ..) => self.before(&distinction(target, other)?),
                     _ => None,
@@ -151,7 +153,7 @@ impl Writer<'_> {
         }
     }
 
-    /// What a write may do to its target, the stronger before the weaker.
+    /// Candidate postconditions for a write's target, strongest first.
     fn effects(&self, target: &Expression, operator: &'static str, value: Option<Expression>) -> Vec<Expression> {
         let is_unsigned = match self.before(target).and(self.type_of(target)) {
             Some(Type::Value(name, _)) => name.starts_with("uint"),
@@ -245,7 +247,7 @@ impl Writer<'_> {
         })
     }
 
-    /// Whether it is a private variable of another contract, or may call a function that changes state.
+    /// Whether an expression is another contract's private variable, or may call a state-changing function.
     fn is_forbidden(&self, expression: &Expression) -> bool {
         let is_hidden = |(source, span): SourceRange| {
             let file = self.build.source(source);
@@ -271,7 +273,7 @@ impl Writer<'_> {
     }
 }
 
-/// For two targets that differ in one key: the condition that they are not the same.
+/// The condition under which two targets that differ in one key do not alias.
 fn distinction(one: &Expression, other: &Expression) -> Option<Expression> {
     match (one, other) {
         (Expression::Index(one), Expression::Index(other)) if one[1] == other[1] => distinction(&one[0], &other[0]),

@@ -9,7 +9,7 @@ use crate::{
 use solang_parser::pt::{self, CodeLocation, Statement};
 use std::collections::BTreeMap;
 
-/// What a definition is wrapped in, so that it parses alone.
+/// The prefix that wraps a definition in a contract, so that it parses alone.
 const WRAPPER: &str = "contract C {";
 /// The longest statement, in tokens, and the most nested braces that are parsed. They bound the depth of the parser's tree.
 const MAX_TOKENS: usize = 300;
@@ -23,7 +23,7 @@ pub(super) const RESULT: &str = "$result";
 #[derive(Debug)]
 pub(super) struct Fact {
     pub(super) statement: SourceRange,
-    /// The conditions under which it runs, as far as they are known.
+    /// The known conditions under which the statement runs.
     pub(super) path: Vec<Expression>,
     pub(super) claim: Claim,
 }
@@ -82,7 +82,7 @@ impl Member {
         parse_expression(self.text.get(start..end)?).ok()
     }
 
-    /// The variable that it returns, if there is one.
+    /// The variable that the function returns, if any.
     fn result(&self) -> Option<&str> {
         let [only] = &self.definition.returns[..] else { return None };
         let last = match &self.definition.body {
@@ -97,7 +97,7 @@ impl Member {
     }
 }
 
-/// The range of an expression with the parentheses around it, which the parser's own leaves out.
+/// The range of an expression including its parentheses, which the parser's range omits.
 fn whole(expression: &pt::Expression) -> pt::Loc {
     if let pt::Expression::Parenthesis(place, _) = expression { *place } else { expression.loc() }
 }
@@ -128,7 +128,7 @@ impl<'a> Frame<'a> {
         (!written.any(&is_unknown)).then(|| written.substituted(&|name| self.values.get(name)?.clone()))
     }
 
-    /// The returned variable stays `$result`.
+    /// Sets a local variable's value. The return variable stays bound to `$result`.
     fn bind(&mut self, name: &'a str, value: Option<Expression>) {
         let known = self.values.entry(name).or_default();
         if known.as_ref().and_then(Expression::name) != Some(RESULT) {

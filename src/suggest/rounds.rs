@@ -24,9 +24,9 @@ const MIN_CHECKS: u64 = 10;
 /// A run of the fuzzer that [`suggest`] asks for.
 #[derive(Debug)]
 pub struct Round<'a> {
-    /// From 1 to 3.
+    /// The round number, from 1 to 3.
     pub number: u64,
-    /// Its part of the budget, in quarters.
+    /// The round's share of the budget, in quarters.
     pub quarters: u32,
     /// The texts to compile in place of these files.
     pub texts: &'a BTreeMap<PathBuf, Arc<str>>,

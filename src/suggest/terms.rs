@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 
 /// The most terms of one kind. Heuristic: the number of candidates grows with its square.
 const MAX_TERMS: usize = 16;
-/// The argument at which a view function of one number is read, such as the price of a share.
+/// The argument passed to a view function that takes one number, such as a share price conversion.
 const UNIT: &str = "1e18";
 const ETHER: &str = "address(this).balance";
 
@@ -35,18 +35,19 @@ pub(super) enum Sort {
 pub(super) struct Term {
     pub(super) sort: Sort,
     pub(super) text: String,
-    /// The first of [`Terms::homes`] in which it is visible.
+    /// The index of the first of [`Terms::homes`] in which the term is visible.
     pub(super) home: usize,
 }
 
 impl Term {
-    /// Whether it is the contract's ether balance.
+    /// Whether the term is the contract's ether balance.
     pub(super) fn is_ether(&self) -> bool {
         self.text == ETHER
     }
 }
 
-/// A function that returns a number, and a view function that takes its first arguments.
+/// A function that returns a number, paired with a view that may preview that number from the function's leading
+/// arguments.
 #[derive(Debug)]
 pub(super) struct Quote {
     pub(super) action: Place,
@@ -55,13 +56,13 @@ pub(super) struct Quote {
 
 #[derive(Debug)]
 pub(super) struct Terms {
-    /// The project's own contracts among the bases, and last the contract itself.
+    /// The base contracts in the project's own code, followed by the contract itself.
     pub(super) homes: Vec<Place>,
     pub(super) all: Vec<Term>,
-    /// The upper bounds in its checks: `<=` or `<`, and a constant or a variable.
+    /// The upper bounds in the contract's checks: `<=` or `<`, and a constant or a variable.
     pub(super) limits: Vec<(&'static str, Term)>,
     pub(super) quotes: Vec<Quote>,
-    /// The definitions of all bases, dependencies included, and last of the contract itself.
+    /// The definitions of all bases, dependencies included, followed by the contract's own.
     pub(super) bases: Vec<SourceRange>,
     pub(super) layout: Layout,
 }
@@ -109,7 +110,8 @@ impl Reader<'_> {
         self.homes.len().saturating_sub(1)
     }
 
-    /// The definitions of an external function in the project's own code, the base first, each with its home.
+    /// The definitions of an external function in the project's own code, base first, each with its contract's index in
+    /// `homes`.
     fn definitions(&self, function: &Function) -> impl DoubleEndedIterator<Item = (usize, SourceRange)> {
         let selector = Some(function.selector().0);
         self.homes.iter().enumerate().filter_map(move |(home, (source, span))| {
@@ -118,7 +120,7 @@ impl Reader<'_> {
         })
     }
 
-    /// `None` for a private variable of a dependency.
+    /// The index in `homes` of the contract where a variable is visible; `None` for a private variable of a dependency.
     fn home_of(&self, field: &Field) -> Option<usize> {
         let (source, span) = field.declaration?;
         let own = self.homes.iter().position(|home| home.0 == source && home.1.contains(span));
@@ -231,7 +233,8 @@ impl Reader<'_> {
     }
 }
 
-/// The single words on the right of the comparisons in a condition. `x <= MAX` is required and `x > MAX` reverts, so both give `<=`.
+/// The single-token right operands of a condition's comparisons. `require(x <= MAX)` and `if (x > MAX) revert` both
+/// give `<=`.
 fn compared(condition: &str) -> Vec<(&'static str, &str)> {
     let words = Vec::from_iter(tokens(condition).into_iter().map(|token| token.text));
     let comparisons = words.split(|word| matches!(*word, "&" | "|" | "," | ")"));
@@ -252,7 +255,7 @@ fn is_unsigned(ty: &Type) -> bool {
     matches!(ty, Type::Value(name, _) if name.starts_with("uint"))
 }
 
-/// Neither an enum nor a user-defined type.
+/// Whether a parameter is a plain `uint`, not an enum or a user-defined type.
 pub(super) fn is_number(parameter: &Param) -> bool {
     let is_plain = parameter.internal_type.as_ref().is_none_or(|it| it.to_string() == parameter.ty);
     parameter.ty.starts_with("uint") && !parameter.ty.ends_with(']') && is_plain

@@ -58,7 +58,7 @@ impl Tried {
 /// The annotated copies of the sources.
 pub(super) struct Trial<'a> {
     pub(super) texts: BTreeMap<PathBuf, Arc<str>>,
-    /// By the offset of the `#` in a copy.
+    /// The inserted annotations, by file and offset of their `#` in the copy.
     placed: BTreeMap<(PathBuf, u32), &'a Tried>,
 }
 
@@ -105,13 +105,14 @@ impl Results {
         self.0.get(tried).into_iter().flatten()
     }
 
-    /// How often it held and was not vacuous. An invariant counts only after a change of what it reads.
+    /// The number of non-vacuous checks that an annotation passed. An invariant counts only after the state that it
+    /// reads has changed.
     pub(super) fn count(&self, tried: &Tried) -> u64 {
         let is_invariant = tried.text.starts_with("#invariant");
         self.of(tried).map(|it| if is_invariant { it.changed } else { it.checks }).max().unwrap_or_default()
     }
 
-    /// Whether it was broken, does not compile, or could not always be evaluated.
+    /// Whether an annotation was violated, does not compile, or could not always be evaluated.
     pub(super) fn has_failed(&self, tried: &Tried) -> bool {
         self.of(tried).any(|it| it.has_error || matches!(it.verdict, Verdict::Violated(_)))
     }

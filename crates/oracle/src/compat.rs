@@ -49,9 +49,9 @@ wrappers! {
     hooked() -> Option<Vec<Transaction>> = reentry::any_gain;
     /// The stale state that a callback sees or leaves, and the attack.
     out_of_order() -> Option<(OutOfOrder, Vec<Transaction>)> = stale::stale_state;
-    /// What unprivileged accounts can do.
+    /// The control that unprivileged accounts have over the violation.
     strangers() -> Strangers = attacker::unprivileged;
-    /// The same where the attack needs a victim.
+    /// Like `strangers`, for an attack that needs a victim.
     strangers_in_turn() -> Strangers = attacker::unprivileged_with_victims;
     /// The ether that an unprivileged account takes.
     theft() -> Option<Theft> = theft::theft;
@@ -61,9 +61,9 @@ wrappers! {
     trick() -> Option<Trick> = hijack::phishing;
     /// The ether taken by front-running.
     copied() -> Option<Copied> = hijack::front_running;
-    /// Whether the caller's input moves the jump.
+    /// Whether the caller's input controls the jump destination.
     moves_jump() -> bool = jump::follows_caller;
-    /// Whether the deployer's input moves the jump.
+    /// Whether the deployer's input controls the jump destination.
     is_led_by_deployer(attack: &[Transaction]) -> bool = jump::follows_deployer;
     /// A block in which other accounts are paid, and the transactions that show it.
     moved(mover: Mover) -> Option<(Moved, Vec<Transaction>)> = block::payout;

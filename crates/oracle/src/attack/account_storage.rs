@@ -6,7 +6,7 @@ use crate::{
 };
 use alloy_primitives::{Address, U256};
 
-/// Members of a struct under one key. Heuristic.
+/// The maximum number of slots of a struct in one mapping entry. Heuristic.
 const MAX_MEMBERS: u64 = 16;
 
 /// The account's entries that the last call accesses and that changed since `earlier`: contract, old value and new

@@ -14,7 +14,7 @@ const MAX_TRIED: usize = 48;
 /// Commonly required lengths, in bytes: an address, one word and two words.
 const LENGTHS: [u64; 3] = [20, 32, 64];
 
-/// The call with another value in one argument or in `msg.value`, also near the operands of a comparison.
+/// Variants of the call that each change one argument or `msg.value`. Values near the compared operands are included.
 pub(crate) fn others(lab: &Lab<'_>, call: &Transaction, sides: Option<[ComparedWord; 2]>) -> Vec<Transaction> {
     let function = lab.harness.calls.function(call.call);
     let fields = other_words(lab, call, sides);

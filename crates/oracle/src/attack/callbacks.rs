@@ -20,7 +20,7 @@ pub struct OpenCall<'a> {
     pub harness: &'a Harness,
     /// The call.
     pub outer: &'a Transaction,
-    /// The state before it.
+    /// The state before the outer call.
     pub before: Option<&'a Snapshot>,
     /// The attacker.
     pub actor: Address,
@@ -85,7 +85,7 @@ impl OpenCall<'_> {
             }
         }
         if all.len() > MAX_CALLS {
-            // The outer call's contract comes first, and there the functions with which a user has changed the state.
+            // Prefer the outer call's contract, then the functions with which a user has changed the state.
             let is_open = |call: CallId| self.made.of(call).is_some_and(|it| is_user(it.sender));
             all.sort_by_key(|it| (it.call.target != self.outer.call.target, !is_open(it.call)));
             all.truncate(MAX_CALLS);
@@ -93,7 +93,8 @@ impl OpenCall<'_> {
         all
     }
 
-    /// An earlier call, sent by the attacker for the accomplice: with each balance in each of its numbers, and unchanged.
+    /// Variants of an earlier call, sent by the attacker for the accomplice: with each balance in each `uint` argument,
+    /// and with the original amounts.
     fn made_again(&self, made: &Transaction) -> Vec<Transaction> {
         let calls = &self.harness.calls;
         let function = calls.function(made.call);

@@ -41,13 +41,13 @@ pub(crate) fn by_outsider(table: &CallTable, call: &Transaction) -> Transaction 
     Transaction { value: U256::ZERO, ..sent_by(table, call, OUTSIDER) }
 }
 
-/// `None` if the field cannot hold the word.
+/// The call with `field` set to `word`; `None` if the word does not fit.
 pub fn with_word(table: &CallTable, call: &Transaction, field: &Field, word: U256) -> Option<Transaction> {
     let mut other = call.clone();
     other.set_word(table.function(call.call), field, word).then_some(other)
 }
 
-/// The call with another value in one argument, for each of them.
+/// One variant of the call per argument, with that argument changed.
 pub(crate) fn variants(table: &CallTable, call: &Transaction) -> impl Iterator<Item = Transaction> {
     let others = call.words(table).into_iter().filter_map(|(field, word)| {
         let other = match field.leaf(table.function(call.call))? {
@@ -139,7 +139,7 @@ pub(crate) fn template(lab: &Lab<'_>, id: CallId, account: Address) -> Transacti
             _ => {}
         }
     }
-    // The accounts inside of structs. One that was empty in a call that worked is an unused option.
+    // Fill the addresses inside structs. An address that was zero in a successful call is an unused option.
     call.replace_words(table, |field, word| {
         (is_account(table, id, field, word) && (known.is_none() || !word.is_zero())).then(|| account.into_word().into())
     });

@@ -1,4 +1,4 @@
-//! What a call did: which assets it moved, and for whom.
+//! The effects of a call: the assets that it moved, and between which accounts.
 
 use crate::{
     code::PANIC_SELECTOR,
@@ -31,7 +31,7 @@ pub(crate) fn is_of_token(table: &CallTable, call: CallId) -> bool {
         && interface.by_signature("approve(address,uint256)").is_some()
 }
 
-/// Whether a real account makes a call on its own: it is no mock's answer, and has no callback and no signature.
+/// Whether a call is plain: not a mock's return value, and without a callback or a signature.
 pub(crate) fn is_plain(table: &CallTable, call: &Transaction) -> bool {
     table.function(call.call).kind != FunctionKind::Answer && call.reaction.is_none() && !call.is_signed(table)
 }
@@ -47,7 +47,7 @@ pub(crate) fn payout(ledger: &Ledger, sender: Address) -> Option<(Address, Asset
     accounts.find_map(|account| received(ledger, account).map(|(asset, amount)| (account, asset, amount)))
 }
 
-/// The first asset that an account has less of, and how much.
+/// The first asset whose balance fell for an account, and by how much.
 pub(crate) fn spent(ledger: &Ledger, account: Address) -> Option<(Asset, U256)> {
     ledger
         .entries()
@@ -67,7 +67,7 @@ pub(crate) fn has_effect(record: &Record) -> bool {
     record.succeeded() && (before.touched(after).into_iter().any(differs) || !before.changes(after).is_empty())
 }
 
-/// Whether a slot is a hash, as that of an entry of a mapping or an array is.
+/// Whether a slot looks like a hash, and so belongs to a mapping or a dynamic array.
 pub(crate) fn is_entry(slot: U256) -> bool {
     slot.bit_len() > 64
 }
@@ -91,14 +91,14 @@ pub(crate) fn is_customer(harness: &Harness, account: Address) -> bool {
     is_user(account) || harness.suite().is_some()
 }
 
-/// Whether a call fails a check of arithmetic or of an index.
+/// Whether a call panics on overflow, division by zero or an out-of-bounds index.
 pub fn panics(outcome: &Outcome) -> bool {
     outcome.status == Status::Revert
         && outcome.output.starts_with(&PANIC_SELECTOR.to_be_bytes())
         && matches!(outcome.output.last(), Some(0x11 | 0x12 | 0x32))
 }
 
-/// The first asset that an account has more of, also a minted one, and how much.
+/// The first asset whose balance rose for an account, and by how much. Minting counts.
 pub(crate) fn credited(ledger: &Ledger, account: Address) -> Option<(Asset, U256)> {
     ledger.entries().find(|it| it.1 == account && it.2.is_positive()).map(|it| (it.0, magnitude(it.2)))
 }

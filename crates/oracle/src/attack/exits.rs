@@ -1,4 +1,4 @@
-//! Closes an account's position: finds the call that pays it most, from the numbers that its own calls left in storage.
+//! Closes an account's position: finds the best-paying call, using the amounts and ids that the account's calls stored.
 
 use super::{
     account_storage,
@@ -35,19 +35,19 @@ pub(crate) struct Position<'r> {
     asset: Asset,
     /// The account's balance changes so far.
     ledger: Ledger,
-    /// The largest first.
+    /// Candidate withdrawal amounts, largest first.
     amounts: Vec<U256>,
     ids: Vec<U256>,
-    /// Its calls of the contract.
+    /// The account's calls to the contract.
     calls: Vec<&'r Transaction>,
 }
 
-/// At once, and after any lock period.
+/// The two delays to try: none, and one that outlasts any lock period.
 pub(crate) fn waits() -> [EnvStep; 2] {
     [EnvStep::default(), EnvStep::default().with_seconds(LONGEST_LOCK)]
 }
 
-/// The numbers that may identify what a call created: its result, and the counters that it raised.
+/// Candidate ids of the record that a call created: its return value, and the counters that it incremented.
 pub(crate) fn ids(record: &Record) -> Vec<U256> {
     let counters =
         record.before.changes(&record.after).into_iter().filter(|it| it.3.checked_sub(it.2) == Some(U256::ONE));
@@ -74,7 +74,7 @@ impl<'r> Position<'r> {
         // Two balances may share a slot.
         let halves = |word: U256| [word & U256::from(u128::MAX), word >> 128];
         amounts.extend(raised.flat_map(|it| halves(run.end().slot(it.0, it.1))));
-        // Another account's call may have credited it.
+        // Another account's call may have credited this account.
         let address = lab.harness.calls.instance(contract).address;
         amounts.extend(account_storage::keys(account, &run.preimages).map(|slot| run.end().slot(address, slot)));
         let mut distinct = BTreeSet::from([U256::ONE]);
@@ -92,7 +92,8 @@ impl<'r> Position<'r> {
         waits().into_iter().filter_map(|wait| self.exits(lab, wait).pop()).map(|it| it.paid).max().unwrap_or_default()
     }
 
-    /// The best call of each function that pays, the best last. None spends more of another asset than the account has gained.
+    /// The best-paying call of each function, by rising payout. No call spends more of another asset than the account
+    /// has gained.
     pub(crate) fn exits(&self, lab: &mut Lab<'_>, wait: EnvStep) -> Vec<Exit> {
         let mut exits = Vec::new();
         for call in moves(lab, self.account) {
@@ -129,7 +130,7 @@ impl<'r> Position<'r> {
         if forms.iter().all(Vec::is_empty) { vec![vec![call]] } else { forms }
     }
 
-    /// The call with the market, pool or token of the one that opened the position. The same function trades back.
+    /// The call with the opening call's market, pool or token. If both call the same function, the trade is reversed.
     fn for_same_market(&self, lab: &Lab<'_>, mut call: Transaction) -> Transaction {
         let Some(opening) = self.calls.first() else { return call };
         if opening.call == call.call {
@@ -172,8 +173,8 @@ fn reversed(call: &Transaction) -> Transaction {
     back
 }
 
-/// Whether a slot has value for an account after a run: it holds its token balance, or a free call spends it or pays
-/// because of it. Debts and counters do not qualify.
+/// Whether a slot has value for an account after a run: the slot holds the account's token balance, or a free call
+/// debits the slot or pays out because of it. Debts and counters do not qualify.
 pub(crate) fn is_claim(lab: &mut Lab<'_>, run: &Run, account: Address, (contract, slot): (Address, U256)) -> bool {
     let (table, word) = (&lab.harness.calls, run.end().slot(contract, slot));
     if Term::holding(Asset::Erc20(contract), account).value(&mut lab.runner, run.last()) == Some(word) {

@@ -21,7 +21,7 @@ pub(crate) fn needs_callback(lab: &mut Lab<'_>, violation: &Violation) -> bool {
     !flat.any(|order| lab.shows(&scenario, &[order], violation))
 }
 
-/// The callback after the call at `open`, and before it.
+/// The sequential orders of the call at `open` and its callback: callback last, and callback first.
 pub(crate) fn orders(harness: &Harness, scenario: &Scenario, open: usize) -> Vec<Intervention> {
     let both = |[outer, inner]: [Transaction; 2]| [vec![outer.clone(), inner.clone()], vec![inner, outer]];
     pairs(harness, &scenario.calls[open]).into_iter().flat_map(both).map(|calls| Replace(open, calls)).collect()
@@ -35,7 +35,7 @@ pub(crate) fn expects_callback(lab: &mut Lab<'_>, scenario: &Scenario) -> bool {
         .any(|calls| succeeds(lab, scenario, calls))
 }
 
-/// Whether these calls end with a success in the place of the last one.
+/// Whether the scenario ends in a successful call once `calls` replace its last call.
 pub(crate) fn succeeds(lab: &mut Lab<'_>, scenario: &Scenario, calls: Vec<Transaction>) -> bool {
     lab.success(scenario, &[Replace(scenario.last(), calls)]).is_some()
 }
@@ -53,7 +53,7 @@ pub(crate) fn pairs(harness: &Harness, open: &Transaction) -> Vec<[Transaction; 
     let inner = Transaction { sender: reaction.account, env: EnvStep::default(), reaction: None, ..first };
     let rest = Vec::from_iter(open.callback_calls().skip(1).cloned());
     if !rest.is_empty() {
-        // The later calls of the callback stay in it, since they may repay a loan.
+        // The callback keeps its later calls, since they may repay a loan.
         return vec![[open.with_callback_calls(rest.into_iter()), inner]];
     }
     let mut pairs = vec![[outer.clone(), inner.clone()], [&outer, &inner].map(|call| reacting(call, Deed::Answer))];
@@ -80,7 +80,7 @@ pub(crate) fn against_all(
     each.collect()
 }
 
-/// Neither the last call nor its callback, and each of them alone.
+/// Interventions that drop the last call, its callback, or both.
 pub(crate) fn subsets(harness: &Harness, scenario: &Scenario) -> impl Iterator<Item = Intervention> {
     let alone = pairs(harness, &scenario.calls[scenario.last()]).into_iter().flatten().map(|call| vec![call]);
     [Vec::new()].into_iter().chain(alone).map(|calls| Replace(scenario.last(), calls))

@@ -1,4 +1,5 @@
-//! An attacker's [`Gain`] is the objective of the operators, and what the gain judge rules on. Only the ledger counts, so it is cashed in.
+//! An attacker's [`Gain`] is the objective of the operators and the input of the gain judge. Only assets in the ledger
+//! count, not internal balances.
 
 use super::{
     Lab, Sighting,
@@ -17,7 +18,7 @@ pub(crate) struct Gain {
     pub(crate) run: Run,
     pub(crate) asset: Asset,
     pub(crate) amount: U256,
-    /// Whether the attacker paid something in on the way.
+    /// Whether the attacker made a payment during the run.
     pub(crate) has_stake: bool,
 }
 
@@ -33,7 +34,8 @@ fn measure(lab: &mut Lab<'_>, scenario: &Scenario, only: Option<Payout>) -> Opti
     let (mut total, mut costs, mut has_stake) = (Ledger::default(), Vec::new(), false);
     for record in run.records.iter().filter(|it| it.transaction.sender == attacker && it.succeeded()) {
         let (callee, ledger) = (callee(table, &record.transaction), lab.runner.ledger(record));
-        // Minting at the token stands for buying it. What the attacker buys for a contract may reach the payer, and is a cost.
+        // Minting directly on a token models a purchase. Tokens minted to a contract may reach the payer, so they count
+        // as a cost.
         if callee != payer && ledger.entries().all(|it| it.0.token() == Some(callee) && it.2.is_positive()) {
             costs.extend(ledger.entries().filter(|it| it.1 == payer || !is_actor(it.1) && record.after.has_code(it.1)));
             continue;
@@ -47,7 +49,7 @@ fn measure(lab: &mut Lab<'_>, scenario: &Scenario, only: Option<Payout>) -> Opti
     let asset = only.map(|it| it.asset).or_else(|| Some(received(&total, attacker)?.0))?;
     let cost: Amount = costs.iter().filter(|it| it.0 == asset).map(|it| it.2).sum();
     let amount = total.taken(asset, &[attacker]).saturating_sub(magnitude(cost));
-    // A trade stays one if its price is zero, or is in a token that the ledger cannot read.
+    // A trade is not a gain, even if its price is zero or is paid in a token that the ledger cannot read.
     let transfers = || run.records.iter().flat_map(|it| Transfer::all(&it.outcome.logs));
     let is_price = |paid: Transfer| {
         paid.from == attacker
@@ -87,7 +89,7 @@ impl Payout {
         measure(lab, &lab.vary(scenario, interventions), Some(self))
     }
 
-    /// What the payer received in each call of another account, by position.
+    /// The payer's receipts from other accounts' calls, as call index and amount.
     pub(crate) fn deposits(self, lab: &mut Lab<'_>, run: &Run) -> Vec<(usize, U256)> {
         let others = run.records.iter().enumerate().filter(|(_, it)| it.transaction.sender != self.attacker);
         let received = others.map(|(at, record)| (at, lab.runner.ledger(record).change(self.asset, self.payer)));

@@ -17,23 +17,23 @@ use crate::{
 use alloy_primitives::Address;
 use std::rc::Rc;
 
-/// Transactions that the experiments on one sequence may run. Heuristic.
+/// The transaction budget for all experiments on one sequence. Heuristic.
 const BUDGET: u64 = 20_000;
 
-/// The violations of the last run of an executor, each with the index of the failure that it judges.
+/// Returns the violations of an executor's last run, each with the index of its trace event.
 type Detector<'a> = dyn FnMut(&Executor, &Outcome) -> Vec<(usize, Violation)> + 'a;
 
 /// The last call of a sequence.
 #[derive(Debug)]
 pub struct LastCall<'a> {
     pub transaction: &'a Transaction,
-    /// The state before it.
+    /// The state before the call.
     pub before: Snapshot,
     /// The state right after the setup.
     pub start: Snapshot,
 }
 
-/// A sequence, a runner, and what is known of the functions. An oracle triages one violation in it.
+/// The context in which an oracle triages one violation: a sequence, a runner, and the observed roles of the functions.
 pub struct Lab<'a> {
     pub(crate) harness: &'a Harness,
     pub(crate) runner: Runner<'a>,
@@ -45,13 +45,13 @@ pub struct Lab<'a> {
     pub(crate) detect: &'a mut Detector<'a>,
     /// `None` if the violation happens during setup.
     pub(crate) last: Option<LastCall<'a>>,
-    /// What the experiments have shown so far.
+    /// The evidence that the experiments have gathered so far.
     pub(crate) witness: Witness,
-    /// Whether attacks may be built around the sequence. A shrunk one must be the attack itself.
+    /// Whether attacks may be built around the sequence. A shrunk sequence must be the attack itself.
     pub(crate) may_search: bool,
     /// The state after the sequence's own setup.
     start: Option<Rc<Snapshot>>,
-    /// The state after the planned setup, once it was needed.
+    /// The state after the planned setup, computed on first use.
     planned: Option<Rc<Snapshot>>,
 }
 
@@ -98,7 +98,7 @@ impl<'a> Lab<'a> {
         self.last.is_none()
     }
 
-    /// Whether an account reacts to being called.
+    /// Whether any transaction has an attacker callback.
     pub fn has_reaction(&self) -> bool {
         self.sequence.transactions.iter().any(|transaction| transaction.reaction.is_some())
     }
@@ -118,7 +118,7 @@ impl<'a> Lab<'a> {
         self.scenario_of(self.sequence.transactions.clone())
     }
 
-    /// Other transactions, from the same state.
+    /// A scenario that runs `calls` from the state after the setup.
     pub(crate) fn scenario_of(&self, calls: Vec<Transaction>) -> Option<Scenario> {
         Some(Scenario::new(self.start.clone()?, calls))
     }
@@ -144,8 +144,8 @@ impl<'a> Lab<'a> {
         scenario.with(&self.harness.calls, interventions)
     }
 
-    /// Whether a condition holds of the same calls from each of the [starts](Self::starts). A test's setup is not drawn, and the
-    /// calls may need the steps that the test added to it.
+    /// Whether a condition holds for the scenario's calls from each of the [starts](Self::starts). A test uses only the
+    /// scenario's own start: its setup is not fuzzed, and the calls may need the steps that the test added.
     pub(crate) fn as_planned(&mut self, scenario: &Scenario, holds: impl Fn(&mut Self, &Scenario) -> bool) -> bool {
         let starts = if self.harness.has_fixed_setup() { vec![scenario.start.clone()] } else { self.starts() };
         starts.into_iter().all(|start| holds(self, &Scenario::new(start, scenario.calls.clone())))
@@ -156,7 +156,7 @@ impl<'a> Lab<'a> {
         self.runner.run(&self.vary(scenario, interventions)).filter(Run::succeeded)
     }
 
-    /// The run of one more call alone, if it succeeds.
+    /// Runs one call on the final state of `run`; `None` unless it succeeds.
     pub(crate) fn after(&mut self, run: &Run, call: &Transaction) -> Option<Run> {
         self.runner.run(&Scenario::new(Rc::new(run.end().clone()), vec![call.clone()])).filter(Run::succeeded)
     }
@@ -173,7 +173,7 @@ impl<'a> Lab<'a> {
         self.runner.ledger(record).entries().next().is_some()
     }
 
-    /// Whether the deployer or an account of a test sets a number, such as a price. The fuzzer's choice of it may be absurd.
+    /// Whether the deployer or a test account sets a parameter, such as a price. The fuzzed value may be unrealistic.
     pub(crate) fn is_setting(&mut self, record: &Record) -> bool {
         let call = &record.transaction;
         (is_deployer(call.sender) || !is_user(call.sender) && call.sender != OUTSIDER && !self.moves_assets(record))

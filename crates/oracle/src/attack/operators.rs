@@ -21,20 +21,20 @@ use crate::{
 use alloy_primitives::{U256, keccak256};
 use std::collections::BTreeSet;
 
-/// Blocks in which an attack with a stake must pay. A coin flip wins in all of them once in 256 times.
+/// The number of blocks in which an attack with a stake must pay. A coin flip wins in all of them once in 256 times.
 const BLOCKS: u8 = 8;
 /// Seconds between those blocks: odd, so that a bet on the timestamp loses in some.
 const SECONDS: u64 = 13;
 
 impl Ordinary {
-    /// The attacker makes the last call in its sender's name, and names itself in all other addresses.
+    /// The attacker makes the last call, passing the original sender in one address argument and itself in all others.
     pub(crate) fn impersonations(&self, lab: &Lab<'_>) -> Vec<Scenario> {
         let call = Transaction { sender: self.attacker, ..self.last().clone() };
         let calls = addressed(&lab.harness.calls, &call, self.last().sender).into_iter().chain([call]);
         calls.map(|it| self.instead(lab, &[it])).collect()
     }
 
-    /// The attacker makes the last call without its ether: in its place, and after only the calls that move no assets.
+    /// The attacker replaces the last call with a zero-value copy, with and without the earlier calls that move assets.
     pub(crate) fn copies(&self, lab: &mut Lab<'_>) -> Vec<Scenario> {
         let copy = Transaction { sender: self.attacker, value: U256::ZERO, ..self.last().clone() };
         let paying = self.scenario.select(|at, _| at < self.scenario.last() && lab.moves_assets(&self.run.records[at]));
@@ -44,7 +44,8 @@ impl Ordinary {
         both
     }
 
-    /// If the last call passes one argument on to an address in another: the attacker makes it approve each token.
+    /// If the last call forwards caller-supplied data to a caller-supplied address, the attacker forwards an `approve`
+    /// to each token.
     pub(crate) fn forwarded_approvals(&self, lab: &Lab<'_>) -> Vec<Scenario> {
         let (table, mut last) = (&lab.harness.calls, self.last().clone());
         let arguments = leaves(&mut last);
@@ -64,12 +65,12 @@ impl Ordinary {
         attacks.collect()
     }
 
-    /// The attacker makes all calls, or first calls each open function for itself.
+    /// The attacker makes all calls, or first calls each unrestricted function with its own address.
     pub(crate) fn takeovers(&self, lab: &mut Lab<'_>) -> Vec<Scenario> {
         let table = &lab.harness.calls;
         let mut all = vec![Vec::from_iter(self.scenario.calls.iter().map(|it| own(table, it, self.attacker)))];
         let last = Transaction { sender: self.attacker, ..self.last().clone() };
-        // Twice, so that a claim of two steps works in either order.
+        // Call each function twice, so that a two-step takeover works in either order.
         let open = Vec::from_iter(self.free_calls(lab).into_iter().filter(|it| it.call != last.call));
         all.push([&open[..], &open, &[last]].concat());
         all.into_iter().map(|calls| Scenario::new(self.scenario.start.clone(), calls)).collect()
@@ -80,7 +81,7 @@ impl Ordinary {
         own.map(|it| Transaction { value: U256::ZERO, ..it }).collect()
     }
 
-    /// The attacker front-runs the last call with each free call that changes what it reads.
+    /// The attacker front-runs the last call with each free call that changes a slot that the last call reads.
     pub(crate) fn front_runs(&self, lab: &mut Lab<'_>) -> Vec<Scenario> {
         let (table, last) = (&lab.harness.calls, self.run.last().scenario());
         lab.runner.run(&last);
@@ -99,7 +100,8 @@ impl Ordinary {
         all
     }
 
-    /// The deployer first passes other values to each function that takes the types of the last call.
+    /// The deployer first calls another function of the contract, with varied arguments of the last call where the
+    /// types match.
     pub(crate) fn twins(&self, lab: &Lab<'_>) -> Vec<Scenario> {
         let (table, last) = (&lab.harness.calls, self.last());
         let other = variants(table, last).last().unwrap_or_else(|| last.clone());
@@ -159,7 +161,8 @@ impl Ordinary {
         Some(all)
     }
 
-    /// Every other account takes out all that it can, twice, and then the last sender asks for all that it could have had.
+    /// Every other account makes up to two maximal withdrawals. The last sender then requests the full amount that it
+    /// could withdraw before.
     fn after_all_exits(&self, lab: &mut Lab<'_>, mut open: Scenario, asset: Asset) -> Option<Scenario> {
         let (victim, contract) = (self.last().sender, self.last().call.target);
         let exits = |lab: &mut Lab<'_>, open: &Scenario, account| {
@@ -195,7 +198,8 @@ pub(crate) fn refusals(lab: &Lab<'_>, scenario: &Scenario, run: &Run) -> Vec<Sce
         .collect()
 }
 
-/// The scenario whose calls from `first` on run at once, in each of the next blocks. A bet loses in some, and interest in all.
+/// One scenario per upcoming block, with all calls from `first` on in that block. A bet loses in some blocks, and no
+/// interest accrues in any.
 pub(crate) fn in_later_blocks(lab: &Lab<'_>, scenario: &Scenario, first: usize) -> Vec<Scenario> {
     let in_block = |later: u8| {
         let block = BlockWords { prevrandao: Some(keccak256([later]).into()), ..BlockWords::default() };

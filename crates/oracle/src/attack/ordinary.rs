@@ -19,7 +19,7 @@ use alloy_primitives::{Address, U256};
 
 /// One token with 18 decimals.
 pub(crate) const UNIT: U256 = U256::from_limbs([1_000_000_000_000_000_000, 0, 0, 0]);
-/// The bits of an amount that is neither rounding nor most of an account's funds. Heuristic.
+/// The bit lengths of a realistic amount: more than dust, less than most of an account's funds. Heuristic.
 const REAL_BITS: std::ops::RangeInclusive<usize> = 16..=67;
 
 /// A sequence as honest users would run it, and an attacker who takes no part in it.
@@ -31,7 +31,7 @@ pub(crate) struct Ordinary {
 }
 
 impl Ordinary {
-    /// The plain calls of the lab's sequence. Waiting and settings are left out as far as the last call allows.
+    /// The plain calls of the lab's sequence. Delays and parameter changes are dropped unless the last call needs them.
     pub(crate) fn of(lab: &mut Lab<'_>) -> Option<Self> {
         let (table, mut scenario) = (&lab.harness.calls, lab.scenario().filter(|_| lab.may_search)?);
         let last = scenario.calls.last().filter(|it| is_plain(table, it))?.sender;
@@ -53,12 +53,12 @@ impl Ordinary {
         Some(ordinary)
     }
 
-    /// The same with real amounts, if the last call moves dust or a fortune.
+    /// Switches to realistic amounts if the last call moves a tiny or a huge amount.
     pub(crate) fn realistic(mut self, lab: &mut Lab<'_>) -> Self {
         let most = lab.runner.ledger(self.run.last()).entries().map(|it| magnitude(it.2)).max();
         if most.is_some_and(|it| !REAL_BITS.contains(&it.bit_len())) {
             let mut calls = resized(lab, &self.run);
-            // The last call may take an id, or all that its sender has.
+            // The last call may take an id, or its sender's whole balance.
             if !self.prefer(lab, calls.clone()) {
                 calls[self.scenario.last()] = self.last().clone();
                 self.prefer(lab, calls);
@@ -67,8 +67,9 @@ impl Ordinary {
         self
     }
 
-    /// If the last call consults a contract in which earlier calls have moved assets: only the calls that it needs, with real amounts, and
-    /// with a deposit from which it can be paid. The fuzzer's own trades leave absurd prices and empty pools.
+    /// If the last call queries a contract in which earlier calls moved assets, rebuilds the sequence: only the
+    /// necessary calls, realistic amounts, and a deposit that funds the payout. The fuzzer's own trades leave absurd
+    /// prices and empty pools.
     pub(crate) fn with_liquidity(&self, lab: &mut Lab<'_>) -> Option<Self> {
         let table = &lab.harness.calls;
         self.run.records.iter().find(|record| {
@@ -98,7 +99,8 @@ impl Ordinary {
         })
     }
 
-    /// The same where the attacker can copy the last sender's deposit. In a test's world it first needs the tokens and an approval.
+    /// Funds the attacker so that it can copy the last sender's deposit. In a test's world, that takes tokens and an
+    /// approval.
     pub(crate) fn funded(mut self, lab: &mut Lab<'_>) -> Self {
         if let Some(fundings) = self.fundings(lab) {
             let _ = fundings.into_iter().any(|calls| self.prefer(lab, calls));
@@ -106,7 +108,8 @@ impl Ordinary {
         self
     }
 
-    /// The calls in which the depositor gives the attacker as much as it deposits: in addition, or as one half.
+    /// Sequences in which the depositor sends the attacker as much as it deposits: on top of the deposit, or by
+    /// splitting it in half.
     fn fundings(&self, lab: &mut Lab<'_>) -> Option<Vec<Vec<Transaction>>> {
         let (table, holder) = (&lab.harness.calls, self.last().sender);
         let (at, (asset, amount)) = self.run.records.iter().enumerate().rev().find_map(|(at, it)| {
@@ -156,7 +159,7 @@ impl Ordinary {
     }
 }
 
-/// The calls of a run, with one token in each that moves assets.
+/// The calls of a run, with the amount set to one whole token in each call that moves assets.
 fn resized(lab: &mut Lab<'_>, run: &Run) -> Vec<Transaction> {
     let calls = run.records.iter().map(|it| match lab.moves_assets(it) {
         true => sized(lab, &it.transaction, UNIT),

@@ -23,7 +23,7 @@ use std::{cmp::Ordering, collections::BTreeSet};
 
 /// The factor by which the victims' funds grow. Heuristic.
 pub(crate) const RICHER: u64 = 8;
-/// Arguments of the attacker that are varied. Heuristic.
+/// The maximum number of the attacker's arguments to vary. Heuristic.
 const MAX_ARGUMENTS: usize = 6;
 
 /// A scenario whose payout is a gain.
@@ -48,7 +48,7 @@ impl Attack {
             let claims = [0, 1].map(|times| lab.vary(&scenario, &[Repeat(last..last + 1, times), mirrored.clone()]));
             scenario = claims.into_iter().find(|claim| payout.gain(lab, claim, &[]).is_some())?;
         }
-        // A claim that reverted for lack of funds would succeed with more, as if the payout grew with them.
+        // Drop reverted claims: with more funds they could succeed, and the payout would seem to grow with the funds.
         let run = payout.gain(lab, &scenario, &[])?.run;
         let reverted = scenario.select(|at, call| {
             call.sender == attacker && call.env == EnvStep::default() && !run.records[at].succeeded()
@@ -83,8 +83,8 @@ impl Attack {
         })
     }
 
-    /// Ways to give the payer more funds, each with whether a share of those is theft. An attacker with a stake may own
-    /// a share of donations, but not of credited deposits.
+    /// Interventions that give the payer more funds, each with whether taking those funds is theft. An attacker with a
+    /// stake may own a share of donations, but not of credited deposits.
     pub(crate) fn enrichments(
         &self,
         lab: &mut Lab<'_>,

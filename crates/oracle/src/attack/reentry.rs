@@ -19,7 +19,7 @@ use crate::{
 use alloy_primitives::{Address, U256};
 use std::collections::BTreeSet;
 
-/// Internal balances of the attacker that callbacks pass, and their most bits. Heuristic.
+/// The maximum count and bit length of the attacker's internal balances that callbacks pass as arguments. Heuristic.
 const MAX_HELD: (usize, usize) = (2, 128);
 
 /// The user that is called at the violation, as an account that only accepts the call.
@@ -90,7 +90,8 @@ pub(crate) fn on_deposits<T>(
     })
 }
 
-/// The same for callbacks that draw on the attacker's internal balances. The scenario's own comes first.
+/// Tries callbacks that draw on the attacker's internal balances until the judge accepts one, starting with the
+/// scenario's own callback.
 pub(crate) fn on_balances<T>(
     lab: &mut Lab<'_>,
     scenario: Scenario,
@@ -103,7 +104,7 @@ pub(crate) fn on_balances<T>(
     {
         return Some(verdict);
     }
-    // After the first half of a call, the attacker already has a balance in the second.
+    // Split the call into two of half the amount, so that the attacker already has a balance in the second.
     let mut half = Transaction { value: scenario.calls[open].value >> 1, ..scenario.calls[open].clone() };
     map_amounts(&lab.harness.calls, &mut half, |amount| amount >> 1);
     let in_two = (half != scenario.calls[open])

@@ -9,7 +9,8 @@ use crate::{
 use alloy_primitives::{U256, map::HashMap};
 use std::cell::LazyCell;
 
-/// The calls with an effect after which a function is taken to be known. From then on, one in this many is studied. Heuristic.
+/// A function counts as known after this many state-changing calls. From then on, one call in this many is sampled.
+/// Heuristic.
 const KNOWN: u32 = 16;
 /// A number of this many bits or fewer may be an id, or equal a balance change by chance. Heuristic.
 pub(super) const ID_BITS: usize = 8;
@@ -19,12 +20,12 @@ pub struct Roles(HashMap<CallId, Role>);
 
 #[derive(Debug, Clone)]
 struct Role {
-    /// A recent call with an effect: one that paid, if any did.
+    /// A recent call with an effect, preferably a call that paid out.
     example: Transaction,
     seen: u32,
     /// Whether an unprivileged account's call had an effect.
     is_open: bool,
-    /// Whether it moved an asset out of a contract.
+    /// Whether the function moved an asset out of a contract.
     pays: bool,
     amount: Option<Field>,
 }
@@ -56,7 +57,7 @@ impl Roles {
                 .iter()
                 .filter(|it| it.bit_len() > ID_BITS)
                 .find_map(|moved| numbers.iter().find(|it| it.1 == *moved));
-            // The amount belongs to its example: a function may take either assets or shares.
+            // Update the amount field and the example together: a function may take either assets or shares.
             if amount.is_some() || role.amount.is_none() || !role.pays && *pays {
                 (role.example, role.pays, role.amount) = (call.clone(), *pays, amount.map(|it| it.0.clone()));
             }

@@ -16,7 +16,7 @@ pub(crate) enum Role {
     LastCall,
     /// All calls without value. The deployer makes the others, for itself.
     Callers,
-    /// Those of the last sender, who makes the attacker's calls in return, so that a victim remains.
+    /// The last sender's calls. That sender takes over the attacker's calls, so that a victim remains.
     Swapped,
 }
 

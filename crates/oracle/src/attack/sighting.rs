@@ -23,7 +23,7 @@ pub(crate) struct Shown {
     pub(crate) failure: Failure,
     pub(crate) before: Snapshot,
     pub(crate) after: Snapshot,
-    /// The hashes that it computes.
+    /// The hashes that the step computes, with their preimages.
     pub(crate) preimages: Vec<Preimage>,
 }
 
@@ -57,7 +57,7 @@ impl Lab<'_> {
         (self.detect)(&self.runner.executor, &outcome)
     }
 
-    /// Runs the last step in detail, and leaves it in the executor.
+    /// Replays the last step with detailed tracing, and leaves its observation in the executor.
     pub(crate) fn replay_last_step(&mut self) -> Option<Outcome> {
         if let Some(last) = self.last_call() {
             return Some(self.runner.run(&last)?.last().outcome.clone());

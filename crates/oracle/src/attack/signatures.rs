@@ -1,4 +1,4 @@
-//! The operators on a signed call: use it again, in another encoding, or after its signer has changed its mind.
+//! The operators on a signed call: replay it unchanged, in another encoding, or after a revocation.
 
 use super::{
     calls::{donation, leaves, sized, then, variants},
@@ -20,7 +20,7 @@ const FORGED_R: [U256; 2] = uint!([
     0xc6047f9441ed7d6d3045406e95c07cd85c778e4b8cef3ca7abac09b95c709ee5_U256,
 ]);
 
-/// The scenario whose last call asks for a real amount, of a contract that can pay it several times.
+/// The scenario with a realistic amount in the last call, and the contract funded to pay that amount several times.
 pub(crate) fn with_funds(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Scenario> {
     let (table, run) = (&lab.harness.calls, lab.runner.run(scenario)?);
     let (call, contract) = (&run.last().transaction, callee(table, &run.last().transaction));

@@ -1,5 +1,5 @@
-//! Searches for an attacker's net gain around a call that moves assets. An attack opens a position, changes what that is worth, and
-//! then takes the exits that pay most until it is ahead.
+//! Searches for an attacker's net gain around a call that moves assets. An attack opens a position, changes its value,
+//! and then takes the best-paying exits until the attacker has a profit.
 
 use super::{
     calls::{addressed, donation, leaves, moves, own, sent_by, sized, then, with_entries},
@@ -31,7 +31,8 @@ const RESERVE: u64 = 100;
 type Open = (Scenario, InstanceId, Asset);
 
 impl Ordinary {
-    /// The attacker makes the last call with its own contract for each contract, or with only the ether that comes back.
+    /// The attacker makes the last call with its own contract in place of each contract argument, or sends only the
+    /// ether that was refunded.
     pub(crate) fn single_calls(&self, lab: &mut Lab<'_>) -> Vec<Scenario> {
         let call = own(&lab.harness.calls, self.last(), self.attacker);
         let mut single = sized(lab, &call, U256::ONE);
@@ -52,7 +53,8 @@ impl Ordinary {
         calls.into_iter().map(|it| self.instead(lab, &[it])).collect()
     }
 
-    /// The last call with the first entry of its arrays twice. All arrays are parallel, or one holds the claims.
+    /// The last call with the first array entry duplicated: in all arrays, which may be parallel, and in each array
+    /// alone.
     pub(crate) fn doubled_entries(&self, lab: &Lab<'_>) -> Vec<Scenario> {
         let call = self.last();
         let arrays = (0..call.arguments.len()).filter(|at| call.arguments[*at].as_array().is_some());
@@ -60,7 +62,7 @@ impl Ordinary {
         [None].into_iter().chain(arrays.map(Some)).filter_map(doubled).map(|it| self.instead(lab, &[it])).collect()
     }
 
-    /// A payout is asked for again, also of a contract that has the funds for it.
+    /// Requests a payout twice, with and without first funding the contract for the second request.
     pub(crate) fn repetitions(&self, lab: &mut Lab<'_>) -> Vec<Scenario> {
         let (table, mut last) = (&lab.harness.calls, Transaction { value: U256::ZERO, ..self.last().clone() });
         let Some((recipient, asset, due)) = payout(lab.runner.ledger(self.run.last()), last.sender) else {
@@ -104,7 +106,7 @@ impl Ordinary {
         exits.map(|it| then(&self.scenario, &[it.call.clone(), it.call])).collect()
     }
 
-    /// If the last call is a deposit: the attacker makes the smallest one and a donation before it.
+    /// If the last call is a deposit, the attacker front-runs it with a minimal deposit and a donation.
     pub(crate) fn first_deposits(&self, lab: &mut Lab<'_>) -> Vec<Scenario> {
         let call = own(&lab.harness.calls, self.last(), self.attacker);
         let stake = spent(lab.runner.ledger(self.run.last()), self.last().sender);
@@ -184,7 +186,8 @@ impl Ordinary {
     }
 }
 
-/// The open position followed by another call about it that costs nothing of the asset, such as a loan or a transfer to oneself.
+/// The open position followed by a call that uses the position without spending the asset, such as a loan or a
+/// self-transfer.
 fn detours(lab: &mut Lab<'_>, open: &Scenario, asset: Asset) -> Option<Vec<Scenario>> {
     let run = lab.success(open, &[])?;
     let Transaction { sender, call: opening, .. } = run.last().transaction;
@@ -199,7 +202,7 @@ fn detours(lab: &mut Lab<'_>, open: &Scenario, asset: Asset) -> Option<Vec<Scena
     Some(detours.take(MAX_DETOURS).collect())
 }
 
-/// Adds the exit that pays most, until the attacker is ahead.
+/// Appends the best-paying exit until the attacker has a profit.
 fn close(lab: &mut Lab<'_>, (mut attack, contract, asset): Open, attacker: Address) -> Option<Scenario> {
     let mut run = lab.success(&attack, &[])?;
     for _ in 0..MAX_EXITS {

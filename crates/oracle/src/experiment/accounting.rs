@@ -11,7 +11,7 @@ use crate::{
 use alloy_primitives::{Address, U256, U512};
 use std::{collections::BTreeMap, fmt};
 
-/// The most members of a struct in a mapping that are told apart from unknown slots. Heuristic.
+/// The maximum number of slots attributed to a struct in a mapping. Later slots count as unknown. Heuristic.
 const MAX_MEMBERS: u64 = 32;
 
 /// A number that an annotation can name, with its text.
@@ -22,7 +22,7 @@ enum Quantity {
     Held(String),
 }
 
-/// The change of each quantity in some calls. From the deployment on, these are its values.
+/// The change of each quantity over some calls. Summed from the deployment, the changes are the current values.
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Movement(BTreeMap<Quantity, Amount>);
 
@@ -36,7 +36,8 @@ impl Movement {
         later.0.iter().for_each(|(quantity, amount)| self.add(quantity.clone(), *amount));
     }
 
-    /// The rules whose sides changed by the same amount. A change of one unit is too often a counter's.
+    /// The rules whose sides changed by the same amount. Changes of one unit are skipped, since they are often
+    /// counters.
     pub fn rules(&self) -> impl Iterator<Item = Rule> {
         let pairs = self.0.iter().flat_map(|left| self.0.iter().map(move |right| (left, right)));
         pairs.filter_map(|((left, one), (right, other))| {
@@ -49,7 +50,8 @@ impl Movement {
         })
     }
 
-    /// The same with each amount replaced by its rank. Movements of one shape suggest and keep the same rules.
+    /// The movement with each amount replaced by its rank. Movements of equal shape suggest and preserve the same
+    /// rules.
     pub fn shape(&self) -> Self {
         let mut all = Vec::from_iter(self.0.values().copied().chain([-Amount::ONE, Amount::ZERO, Amount::ONE]));
         all.sort();
@@ -69,7 +71,7 @@ impl Movement {
 pub struct Rule(Quantity, Quantity);
 
 impl Rule {
-    /// Whether it holds of values, or is kept by changes.
+    /// Whether the rule holds for these values, or is preserved by these changes.
     pub fn holds(&self, movement: &Movement) -> bool {
         let [left, right] = [&self.0, &self.1].map(|it| movement.0.get(it).copied().unwrap_or_default());
         left == right || left > right && matches!(self.0, Quantity::Held(_))
@@ -91,9 +93,9 @@ struct Cell {
     quantity: Quantity,
     /// The slot of the state variable.
     root: U256,
-    /// The number of mappings around it.
+    /// The number of enclosing mappings.
     depth: usize,
-    /// Its first byte, counted from the variable or the mapping's entry, and its length.
+    /// The byte offset within the variable or mapping entry, and the length.
     bytes: (usize, usize),
 }
 
@@ -121,7 +123,7 @@ pub struct AccountingLayout {
 }
 
 impl AccountingLayout {
-    /// `None` if it stores no unsigned number, or the compiler gives no layout.
+    /// Collects a contract's quantities; `None` if it stores no unsigned integer, or the compiler gives no layout.
     pub fn of(build: &Build, contract: ContractId, account: Address) -> Option<Self> {
         let layout = Layout::of(build, contract)?;
         let cells = Vec::from_iter(layout.fields.iter().flat_map(|field| cells(&layout, field)));

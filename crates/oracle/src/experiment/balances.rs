@@ -14,25 +14,25 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(crate) const OUTSIDER: Address = address!("0x0000000000000000000000000000000007751de2");
 /// Gas for one `balanceOf`. Heuristic: enough for a rebasing token behind a proxy.
 const READ_GAS: u64 = 300_000;
-/// Assets per transaction, and holders per asset, that are read at most. Heuristic.
+/// The maximum number of assets read per transaction, and of holders read per asset. Heuristic.
 const MAX_READS: usize = 32;
 
 /// A reader of balances in one world.
 #[derive(Debug, Default)]
 pub struct Balances {
-    /// Made for the first token, so that the caller's executor keeps its observation.
+    /// A separate executor, so that the caller's keeps its observation. Created on the first token read.
     executor: Option<Executor>,
     unreliable: BTreeSet<Address>,
-    /// The last answer for each asset and holder. Most transactions leave most balances alone.
+    /// The last balance read for each asset and holder. Most transactions leave most balances unchanged.
     known: BTreeMap<(Asset, Address), Known>,
 }
 
-/// A balance, and all that it was computed from.
+/// A cached balance, and the inputs that it depends on.
 #[derive(Debug)]
 struct Known {
     balance: U256,
     moment: Moment,
-    /// The token's ether and code.
+    /// The token contract's ether balance and code hash.
     token: (U256, B256),
     words: Vec<(Address, U256, U256)>,
 }
@@ -64,7 +64,7 @@ impl Balances {
         for (asset, holders) in holders.into_iter().take(MAX_READS) {
             let mut read = Ledger::default();
             let is_reliable = holders.into_iter().filter(|holder| !holder.is_zero()).take(MAX_READS).all(|holder| {
-                // At one moment, so that interest for the time before the transaction does not count.
+                // Read both states in the same block, so that interest accrued before the transaction does not count.
                 let balances = [before, after].map(|state| self.read(harness, state, after.moment(), asset, holder));
                 let [Some(had), Some(has)] = balances else { return false };
                 read.record(asset, holder, had, has);

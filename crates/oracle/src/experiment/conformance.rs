@@ -19,9 +19,9 @@ pub(crate) struct Conformance<'a, 'h> {
     standard: &'static Standard,
     function: &'static FunctionRules,
     record: &'a Record,
-    /// The digest of the first signature that it recovers.
+    /// The digest of the first signature that the call recovers.
     digest: Option<B256>,
-    /// Within `with`: that of the original call.
+    /// Within `with`, the digest of the original call.
     original_digest: Option<B256>,
     /// The variable of `forall`.
     index: Option<(String, usize)>,
@@ -51,7 +51,8 @@ impl<'a, 'h> Conformance<'a, 'h> {
         })
     }
 
-    /// The call with the arguments that `name == value && …` gives. An array gets it in each item, and other names are ignored.
+    /// The call with the arguments assigned by `name == value && …`. Arrays are filled with the value, and unknown
+    /// names are ignored.
     pub(crate) fn assigned(&mut self, assignments: &Expression) -> Option<Transaction> {
         let mut call = self.record.transaction.clone();
         for (_, assignment) in assignments.clauses() {

@@ -14,7 +14,7 @@ use std::{ops::Range, rc::Rc};
 pub(crate) struct Scenario {
     pub(crate) start: Rc<Snapshot>,
     pub(crate) calls: Vec<Transaction>,
-    /// Each with the position of its call after all interventions.
+    /// The overrides, each with the index of its call after all interventions.
     pub(super) overrides: Vec<(usize, Override)>,
 }
 
@@ -45,7 +45,7 @@ pub(crate) enum Intervention {
 pub(crate) enum Override {
     /// The call runs in this block.
     Block(Moment),
-    /// The callee answers this input successfully with this output.
+    /// The callee succeeds and returns `output` for `input`.
     Callee { callee: Address, input: Bytes, output: Bytes },
     /// An account has this much more of an asset.
     Fund(Asset, Address, U256),
@@ -158,7 +158,8 @@ impl Select {
     }
 }
 
-/// Maps the sender, the arguments and the callback of a call. A mock's answer is not its sender's choice, and stays.
+/// Maps the accounts in a call's sender, arguments and callback. A mock's return values stay, since the sender does not
+/// choose them.
 pub fn map_accounts(table: &CallTable, call: &mut Transaction, map: &dyn Fn(Address) -> Address) {
     call.sender = map(call.sender);
     if table.function(call.call).kind != FunctionKind::Answer {

@@ -26,7 +26,7 @@ pub enum Term {
     Sum(Vec<Term>),
     /// An array as an argument of an event or a hook.
     List(Vec<U256>),
-    /// The same for `bytes`.
+    /// A `bytes` value as an argument of an event or a hook.
     Bytes(Vec<u8>),
 }
 
@@ -56,7 +56,7 @@ pub struct Event {
 }
 
 impl Event {
-    /// Whether a call logs it. It does not matter which arguments are indexed, nor whether a proxy logs it.
+    /// Whether a call emits the event, regardless of which arguments are indexed or whether a proxy emits it.
     pub(super) fn is_in(&self, call: &Record) -> bool {
         let (topics, data) = self.topics_and_data();
         let start = [keccak256(self.signature).to_vec(), encoded(topics), encoded(data)].concat();
@@ -66,7 +66,7 @@ impl Event {
         })
     }
 
-    /// A word of its arguments, if a contract logs it exactly once in a call.
+    /// The event's argument word at index `at`, if the contract emits the event exactly once in the call.
     pub(super) fn argument(&self, call: &Record, contract: Address, at: usize) -> Option<U256> {
         let topic = keccak256(self.signature);
         let logs = call.outcome.logs.iter().filter(|it| it.address == contract && it.topics().first() == Some(&topic));
@@ -75,7 +75,7 @@ impl Event {
         words.nth(at).map(U256::from_be_slice)
     }
 
-    /// Its arguments before the first array, and the others, whose offsets count from there in a log.
+    /// Splits the arguments at the first array. In a log, the offsets of the second part are relative to that split.
     pub fn topics_and_data(&self) -> (&[Term], &[Term]) {
         self.arguments.split_at(self.arguments.iter().take_while(|it| !matches!(it, Term::List(_))).count())
     }
@@ -104,17 +104,17 @@ fn canonical(signature: &str, arguments: &[u8]) -> Option<Vec<u8>> {
     Some(types.abi_decode_params(&[arguments, &[0; 31]].concat()).ok()?.abi_encode_params())
 }
 
-/// What must hold of the last call of a sequence. A comparison holds if the call reverts.
+/// A condition on the last call of a sequence. A comparison holds if the call reverts.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Law {
     Reverts,
     Succeeds,
-    /// It also succeeds after one wei was forced into this account.
+    /// The call still succeeds after one wei is forced into this account.
     SurvivesGift(Address),
     Emits(Event),
-    /// If it calls this hook on the non-receiver contract, it passes these first arguments.
+    /// If the call invokes this hook on the non-receiver contract, the hook gets these leading arguments.
     CallsHook(Event),
-    /// This getter does not revert after it.
+    /// This getter does not revert after the call.
     Answers(Query),
     Equal(Term, Term),
     AtMost(Term, Term),
@@ -135,7 +135,7 @@ impl Term {
         Self::Sum(vec![self, Self::Number(U256::from(number))])
     }
 
-    /// `None` if a getter fails or a sum overflows.
+    /// Evaluates the term; `None` if a getter fails or a sum overflows.
     pub(crate) fn value(&self, runner: &mut Runner<'_>, call: &Record) -> Option<U256> {
         match self {
             Self::Number(number) => Some(*number),
@@ -180,7 +180,7 @@ impl Term {
 }
 
 impl Law {
-    /// How a call breaks it, as a sentence; `None` if it holds or cannot be evaluated.
+    /// Describes how a call breaks the law; `None` if the law holds or cannot be evaluated.
     pub(crate) fn breach(&self, runner: &mut Runner<'_>, call: &Record) -> Option<String> {
         let (left, operator, right) = match self {
             Self::Reverts => return call.succeeded().then(|| "The call succeeds, but must revert.".to_owned()),

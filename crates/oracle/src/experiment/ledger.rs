@@ -37,7 +37,7 @@ impl Asset {
         )
     }
 
-    /// Formats an amount of it.
+    /// Formats an amount of this asset.
     pub fn text(self, harness: &Harness, units: U256) -> String {
         let number = short(&units.to_string());
         match self {

@@ -8,7 +8,8 @@ use crate::evm::{CallKind, FailureKind, Moment, TraceStep};
 use alloy_primitives::{Address, Bytes, Log, U256};
 use std::collections::BTreeSet;
 
-/// What an experiment looks at. The ledger and storage are those of the whole run, the others those of its last call.
+/// An aspect of a run that an experiment compares. Balances and storage cover the whole run, the other aspects only its
+/// last call.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum Observable {
     /// Success or failure.
@@ -50,7 +51,7 @@ pub enum Divergence {
     Calls,
     /// More calls to this account fail in the actual run.
     FailedCalls(Address),
-    /// An account is paid in only one run; the other one runs in this block.
+    /// An account is paid in only one of the runs. The counterfactual runs in `block`.
     Recipient {
         account: Address,
         token: Option<Address>,
@@ -62,7 +63,7 @@ pub enum Divergence {
 }
 
 impl Observable {
-    /// Where two runs disagree. They may be of different builds; `ledgers` is called only if it is needed.
+    /// The divergences between two runs, which may be of different builds. `ledgers` is called only if needed.
     pub(crate) fn compare(&self, runs: [&Run; 2], ledgers: impl FnOnce() -> [Ledger; 2]) -> Vec<Divergence> {
         let logs = || runs.map(|run| run.last().outcome.logs.clone());
         let divergence = match self {

@@ -7,11 +7,12 @@ use super::{
     runner::Runner,
 };
 
-/// What must hold between the actual and the counterfactual value of each observable.
+/// The required relation between the actual and the counterfactual value of each observable.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Relation {
     Equal,
-    /// The actual value is not the greater one. Success is greater than failure, so this also means "still succeeds".
+    /// The actual value is at most the counterfactual value. Success ranks above failure, so this also means "still
+    /// succeeds".
     NoGreater,
 }
 
@@ -27,7 +28,7 @@ impl Relation {
     }
 }
 
-/// A scenario, the interventions that make its counterfactual, and what must hold between the two.
+/// A scenario, the interventions that make its counterfactual, and the required relation between the two.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Experiment<'a> {
     pub(crate) scenario: &'a Scenario,
@@ -42,7 +43,7 @@ pub(crate) struct Compared {
     pub(crate) actual: Run,
     pub(crate) counterfactual: Run,
     pub(crate) relation: Relation,
-    /// What violates the relation, in the order of the observables.
+    /// The divergences that violate the relation, in the order of the observables.
     pub(crate) divergences: Vec<Divergence>,
 }
 
@@ -53,7 +54,7 @@ impl Experiment<'_> {
         self.against(runner, actual)
     }
 
-    /// The same where the actual run is known.
+    /// Like `run`, but reuses an existing actual run.
     pub(crate) fn against(&self, runner: &mut Runner<'_>, actual: Run) -> Option<Compared> {
         let scenario = self.scenario.with(&runner.harness.calls, self.interventions);
         let counterfactual = if scenario.calls.is_empty() { actual.undone() } else { runner.run(&scenario)? };

@@ -27,7 +27,7 @@ pub(crate) struct Runner<'a> {
     /// The start of the previous run, and its records up to the first override.
     previous: Option<(Rc<Snapshot>, Vec<Rc<Record>>)>,
     budget: u64,
-    /// The gas of the calls so far, apart from what an invalid instruction burns at once.
+    /// The gas used so far, excluding gas burnt by invalid instructions.
     gas: u64,
 }
 

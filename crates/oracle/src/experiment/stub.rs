@@ -1,4 +1,5 @@
-//! A stub replaces a callee: it answers one input successfully and passes every other input on to the original code.
+//! A stub replaces a callee: it returns a fixed output for one input, and delegates all other inputs to the original
+//! code.
 
 use crate::evm::Snapshot;
 use alloy_primitives::{Address, Bytes, address, keccak256};
@@ -7,7 +8,7 @@ use revm::bytecode::opcode::{
     PUSH32, RETURN, RETURNDATACOPY, RETURNDATASIZE, REVERT,
 };
 
-/// Where the original code is kept meanwhile. No other account has this address.
+/// The address that holds the original code while the stub is installed. No other account uses it.
 const KEPT: Address = address!("0x00000000000000000000000000000000000c0de5");
 
 /// The state in which `callee` returns `output` for `input`; `None` for an output of 64 KiB or more.

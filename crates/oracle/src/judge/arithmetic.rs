@@ -16,10 +16,10 @@ use crate::{
 use alloy_primitives::U256;
 use revm::context::result::HaltReason;
 
-/// The fewest bits at which an operand that equals a truncated hash is no coincidence. Heuristic.
+/// The minimum bit width at which a match between an operand and a truncated hash is not a coincidence. Heuristic.
 const MIN_HASH_BITS: u16 = 32;
 
-/// The effect of the wrapped result, if it has one that the code does not test for.
+/// The effect of the wrapped result; `None` if there is no effect or the code checks for the overflow.
 pub(crate) fn difference(lab: &mut Lab<'_>, violation: &Violation) -> Option<Difference> {
     let scenario = lab.last_call()?;
     let failure = lab.sighting(&scenario, violation)?.failure;
@@ -83,7 +83,7 @@ pub(crate) fn survives_capping(lab: &mut Lab<'_>, bits: usize, calls: Vec<Transa
         || lab.starts().into_iter().any(|start| lab.shows(&Scenario::new(start, capped.clone()), &[], violation))
 }
 
-/// Whether it is an unsigned difference in a check such as `a - b >= 0`, which always holds.
+/// Whether the operation is an unsigned subtraction in a check such as `a - b >= 0`, which always holds.
 fn always_holds(harness: &Harness, place: Place) -> bool {
     let operations = &harness.build.source(place.source).ast.operations;
     operations.iter().any(|operation| operation.always_holds && operation.span == place.span)
@@ -100,7 +100,7 @@ fn is_tested(wrapped: &Run, exact: &Run, wrap: &Wrap) -> bool {
     diverging.next().is_some_and(|(branch, _)| tests(branch.left, branch.right) || tests(branch.right, branch.left))
 }
 
-/// Whether an operand is a hash, which is as random after an overflow.
+/// Whether an operand is a hash. Overflow leaves such a value just as random.
 fn is_of_a_hash(wrapped: &Run, wrap: &Wrap) -> bool {
     // The compiler truncates lazily, so an operand may be the whole hash.
     let mask = U256::MAX >> (256 - usize::from(wrap.from.bits));

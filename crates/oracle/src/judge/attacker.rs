@@ -19,12 +19,12 @@ use alloy_primitives::{Address, address};
 /// The control that unprivileged accounts have over a violation.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum StrangerPower {
-    /// Not all of them can trigger the violation.
+    /// Not every unprivileged account can trigger the violation.
     #[default]
     None,
-    /// Each of them can trigger it.
+    /// Every unprivileged account can trigger the violation.
     Reach,
-    /// Each of them can also choose the recipient or the callee.
+    /// Every unprivileged account can also choose the recipient or the callee.
     Choose,
 }
 
@@ -37,7 +37,7 @@ pub struct Strangers {
     pub attack: Vec<Transaction>,
 }
 
-/// Other accounts that are tried as the recipient or callee. Heuristic.
+/// The maximum number of other accounts to try as the recipient or callee. Heuristic.
 const MAX_TARGETS: usize = 4;
 /// An unused address without code.
 const UNUSED_ADDRESS: Address = address!("0xb16b00b59d2f4e71c3085a66e7129c407df32895");
@@ -47,7 +47,7 @@ pub(crate) fn unprivileged(lab: &mut Lab<'_>, violation: &Violation) -> Stranger
     in_roles(lab, &lab.sequence.transactions, &ROLES[..4], violation)
 }
 
-/// The same for a privileged operation. The runs that decide become the proof.
+/// Like `unprivileged`, for a privileged operation. Records the deciding runs as the proof.
 pub(crate) fn unprivileged_operation(lab: &mut Lab<'_>, violation: &Violation) -> Strangers {
     let Some((unprivileged_attack, proof)) = strongest(lab, &lab.sequence.transactions, &ROLES[..4], violation) else {
         return Strangers::default();
@@ -56,7 +56,7 @@ pub(crate) fn unprivileged_operation(lab: &mut Lab<'_>, violation: &Violation) -
     unprivileged_attack
 }
 
-/// The same where the attack may need another user's calls.
+/// Like `unprivileged`, for an attack that may need another user's calls.
 pub(crate) fn unprivileged_with_victims(lab: &mut Lab<'_>, violation: &Violation) -> Strangers {
     in_roles(lab, &lab.sequence.transactions, &ROLES, violation)
 }
@@ -93,7 +93,7 @@ fn in_role(lab: &mut Lab<'_>, scenario: &Scenario, role: Role, violation: &Viola
     if attacks.iter().all(|(user, _, attack)| needs_grant(lab, attack, *user, violation)) {
         return None;
     }
-    // An attacker that passes its own address does not choose it if another account allowed that address.
+    // An attacker that passes its own address does not control the target if another account allowlisted that address.
     let is_attacker = attacks.iter().all(|(user, operation, attack)| {
         let passes_itself = attack.calls.iter().any(|call| call.sender == *user && call.names(*user, table));
         operation.decisive() == Some(*user) && !(passes_itself && is_named(table, attack, *user))

@@ -18,7 +18,7 @@ use std::{
     rc::Rc,
 };
 
-/// Earlier calls that are tried as the draw which decides a later payout. Heuristic.
+/// The maximum number of earlier calls to try as the random draw that decides a later payout. Heuristic.
 const MAX_DRAWS: usize = 2;
 /// Blocks after which `blockhash` returns zero.
 const HASH_WINDOW: i64 = 256;
@@ -50,12 +50,12 @@ pub(crate) fn payout(lab: &mut Lab<'_>, mover: Mover, violation: &Violation) -> 
     })
 }
 
-/// What a call does with a pseudo-random value. The first is the most serious.
+/// A call's use of a pseudo-random value, most serious first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Draw {
-    /// It stores a small number, such as a roll or a count of wins.
+    /// The call stores a small number, such as a roll or a count of wins.
     StoresNumber,
-    /// It stores a wide one, which may be a seed or only an id.
+    /// The call stores a wide number, which may be a seed or only an id.
     StoresWord,
     ReturnsNumber,
 }

@@ -34,7 +34,7 @@ pub(crate) fn ignores_recipient(lab: &mut Lab<'_>, violation: &Violation) -> Opt
     }
     let reverts = Some(Reaction::new(to, Deed::Refuse));
     let refused = lab.vary(&accepted, &[React(0, reverts.clone())]);
-    // Logging that a payment failed does not give it back.
+    // Logging a failed payment does not refund it.
     let events = if pays { Observable::EventKinds } else { Observable::Events };
     let failing = lab.sighting(&refused, violation)?;
     is_unnoticed(lab, &refused, (failing, to), React(0, None), events).then_some(())?;

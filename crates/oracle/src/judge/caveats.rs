@@ -28,7 +28,7 @@ const MAX_ANSWER_BITS: usize = 128;
 /// The most decimals that a real token or feed has. Heuristic.
 const MAX_DECIMALS: u8 = 36;
 
-/// Lowers a finding that disappears once the mocks give realistic answers.
+/// Lowers a finding that disappears once the mocks return realistic values.
 pub(crate) fn impossible_answers(lab: &mut Lab<'_>, calls: &[Transaction], violation: &Violation) {
     let table = &lab.harness.calls;
     let (mut corrections, mut names) = (Vec::new(), BTreeSet::new());
@@ -172,8 +172,8 @@ fn is_extreme(value: &Value) -> bool {
         || value.as_fixed_seq().or(value.as_array()).is_some_and(|items| items.iter().any(is_extreme))
 }
 
-/// The attacker's first call that has an effect, if it works only once: after another account has made it, it has no effect and the
-/// attacker no longer chooses the recipient or callee.
+/// The attacker's first state-changing call, if that is an initializer: once another account has made the call, it has
+/// no effect and the attacker no longer chooses the recipient or callee.
 pub(crate) fn initializer(lab: &mut Lab<'_>, attack: &Scenario, violation: &Violation) -> Option<Transaction> {
     let (sender, rival) = (attack.calls.last()?.sender, bystanders(&attack.calls).next()?);
     // An attacker's contract keeps its script in its own storage.

@@ -23,11 +23,11 @@ struct FailedCheck {
     program: ProgramId,
     /// A block of the failing expression, if the source map shows one.
     block: Option<BlockId>,
-    /// The slots that were read before it failed.
+    /// The slots that were read before the check failed.
     reads: BTreeSet<SlotAccess>,
-    /// The sides of the comparison that decided.
+    /// The operands of the deciding comparison.
     sides: Option<[ComparedWord; 2]>,
-    /// The same, if they are the operands of an `assert`.
+    /// The compared values, if they are the operands of an `assert`.
     operands: Option<[ComparedWord; 2]>,
 }
 
@@ -69,7 +69,7 @@ pub(crate) fn fails_from_the_start(lab: &mut Lab<'_>, violation: &Violation) -> 
     lab.run(&start, &transaction).iter().any(|(_, shown)| shown == violation)
 }
 
-/// Whether the check compares with a variable that no call has written, so that the earlier calls only made it
+/// Whether the check compares against a variable that no call has written. The earlier calls then only made the check
 /// reachable.
 pub(crate) fn has_untouched_operand(lab: &mut Lab<'_>, violation: &Violation) -> Option<bool> {
     let (scenario, table) = (lab.minimal(violation)?, &lab.harness.calls);
@@ -92,7 +92,7 @@ pub(crate) fn has_untouched_operand(lab: &mut Lab<'_>, violation: &Violation) ->
     Some(is_untouched && is_given && (passes_above(other) || largest.is_some_and(passes_above)))
 }
 
-/// Whether the called function divides by one of its arguments that is zero, or by the length of one that is empty.
+/// Whether the called function divides by a zero argument, or by the length of an empty argument.
 pub(crate) fn divides_by_argument(lab: &Lab<'_>, violation: &Violation) -> Option<bool> {
     let (call, Place { source, span, .. }) = (lab.last.as_ref()?.transaction, violation.place);
     lab.harness.definition(call.call).filter(|it| is_division(violation) && it.0 == source && it.1.contains(span))?;
@@ -134,7 +134,7 @@ pub(crate) fn sides(lab: &mut Lab<'_>, violation: &Violation) -> Option<[Compare
     failed_check(lab, &before, &transaction, violation)?.operands
 }
 
-/// The account that passes an assertion which only compares the sender with it.
+/// The account that an assertion requires as `msg.sender`, if the assertion checks nothing else.
 pub(crate) fn accepted_sender(lab: &mut Lab<'_>, violation: &Violation) -> Option<Address> {
     let last = lab.last.as_ref().filter(|last| last.transaction.reaction.is_none())?;
     let (before, transaction) = (last.before.clone(), last.transaction.clone());
@@ -189,7 +189,7 @@ fn failed_check(lab: &mut Lab<'_>, state: &Snapshot, call: &Transaction, violati
     })
 }
 
-/// The last block of an expression before its check. A call that passes enters it too.
+/// The last basic block of an expression before its check. A passing call enters this block too.
 fn block_of(lab: &Lab<'_>, failure: &Failure, place: Place) -> Option<BlockId> {
     let program = lab.harness.programs.get(failure.program);
     let last_with = |is_it: &dyn Fn(SourceRange) -> bool| {
@@ -215,7 +215,7 @@ fn passes(lab: &mut Lab<'_>, state: &Snapshot, call: &Transaction, violation: &V
     let observation = lab.runner.executor.observation();
     let fails = |failure: &Failure| matches!(failure.kind, FailureKind::Panic(_) | FailureKind::Invalid);
     let enters = |block| observation.blocks.iter().any(|seen| (seen.program, seen.block) == (check.program, block));
-    // A condition that ends early does not read the entry that the call then writes.
+    // A condition that short-circuits does not read the entry that the call then writes.
     let writes =
         |read: &SlotAccess| observation.writes.iter().any(|it| (it.address, it.slot) == (read.address, read.slot));
     !shows

@@ -1,4 +1,5 @@
-//! Gas griefing: a call costs more each time an unprivileged account repeats another, until it exceeds the gas limit.
+//! Gas griefing: an unprivileged account repeats one call to raise the cost of another, until that cost exceeds the gas
+//! limit.
 
 use crate::{
     attack::{
@@ -21,7 +22,7 @@ const MIN_GROWTH: u64 = 2_100;
 /// The maximum number of earlier calls that are repeated. Heuristic.
 const MAX_TRIED: usize = 3;
 
-/// The exploit in which each repetition of a free call adds as much gas to the last one.
+/// The exploit in which each repetition of a free call adds a similar amount of gas to the last call.
 pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Witness> {
     let table = &lab.harness.calls;
     let earlier = run.records[..scenario.last()].iter().enumerate().rev();
@@ -36,7 +37,7 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option
         let mut gas = |times| Some(lab.success(scenario, &[Repeat(at..at + 1, times)])?.last().outcome.gas);
         let once = (is_free && is_open).then(|| gas(1))??;
         let growth = once.checked_sub(run.last().outcome.gas).filter(|it| *it >= MIN_GROWTH)?;
-        // Far enough to pass a small cap on the length.
+        // Repeat often enough to hit a small cap on the length.
         let times = (TRANSACTION_GAS / 4 / growth).clamp(2, 16);
         (gas(times as usize)? >= once + (times - 1) * growth / 2).then_some((at, growth))
     })?;

@@ -59,7 +59,7 @@ pub(crate) fn phishing(lab: &mut Lab<'_>, violation: &Violation) -> Option<Trick
     })
 }
 
-/// A copy of a call that reveals a secret is paid, and the original then is not.
+/// A front-runner copies a call that reveals a secret and is paid, after which the original sender is not.
 pub(crate) fn front_running(lab: &mut Lab<'_>, violation: &Violation) -> Option<Copied> {
     let scenario = reveals_secret(lab)?.then(|| lab.minimal(violation))??;
     let (last, earlier) = scenario.calls.split_last()?;
@@ -69,7 +69,7 @@ pub(crate) fn front_running(lab: &mut Lab<'_>, violation: &Violation) -> Option<
     let [honest, attack] = [&original, &copy].map(|call| lab.vary(&scenario, &[Replace(at, call.clone())]));
     paid(lab, &honest, author, violation)?;
     let (payer, taken) = paid(lab, &attack, attacker, violation)?;
-    // A lack of ether must not be what stops the author.
+    // Refill the payer, so that the victim's call does not fail merely for lack of ether.
     let refill = Intervention::Override(at + 1, Override::Fund(Asset::Ether, payer, taken));
     let too_late = lab.vary(&attack, &[Insert(at + 1, original), refill]);
     paid(lab, &too_late, author, violation).is_none().then_some(Copied { taken, author, attack: attack.calls })

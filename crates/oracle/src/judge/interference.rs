@@ -16,13 +16,14 @@ pub(super) struct Interference {
     /// The positions of the attacker's calls.
     pub(super) positions: Vec<usize>,
     pub(super) run: Run,
-    /// The run without them, whose last call succeeds.
+    /// The run without the attacker's calls. Its last call succeeds.
     pub(super) honest: Run,
 }
 
 impl Interference {
-    /// The victim is the last sender, and the attacker the last other one. No other account names the attacker, and its calls move at
-    /// most one unit of an asset: loans, trades and liquidations move more.
+    /// The victim is the last sender, and the attacker is the latest other sender. No other account may pass the
+    /// attacker's address, and the attacker's calls may move at most one unit of an asset: loans, trades and
+    /// liquidations move more.
     pub(super) fn of(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Self> {
         let (table, victim) = (&lab.harness.calls, scenario.calls.last()?.sender);
         let attacker = scenario.calls.iter().rfind(|it| it.sender != victim)?.sender;
@@ -51,7 +52,7 @@ impl Interference {
         })
     }
 
-    /// The victim's call succeeds, and leaves it with more than it does under attack.
+    /// The law that the victim's call succeeds, and leaves the victim a higher balance than under attack.
     pub(super) fn law(&self, lab: &mut Lab<'_>, (asset, lost): (Asset, U256)) -> Option<Law> {
         let holding = Term::holding(asset, self.victim);
         let least = holding.value(&mut lab.runner, self.run.last())?.saturating_add(lost >> 1);

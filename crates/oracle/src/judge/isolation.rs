@@ -10,8 +10,8 @@ use crate::{
 use revm::context::result::HaltReason;
 use std::sync::Arc;
 
-/// If the project does not set `isolate` and the sequence passes with the other value, adds a hint. If the project does not pin
-/// forge either, the failure may not be one for its owner, and is lowered.
+/// If the project does not set `isolate` and the sequence passes with the other value, adds a hint. If the project does
+/// not pin forge either, the test may pass with the user's forge, so the finding is lowered.
 pub(crate) fn triage(lab: &mut Lab<'_>, violation: &Violation, ended: Option<&Status>) {
     let harness = lab.harness;
     let Some(chain) = harness.world.genesis.chain().filter(|_| harness.kind() == HarnessKind::Test) else { return };

@@ -22,7 +22,7 @@ pub(crate) fn follows_deployer(lab: &mut Lab<'_>, attack: &[Transaction], violat
         _ => None,
     });
     (0..attack.len()).filter(|at| is_deployer(attack[*at].sender)).any(|at| {
-        // Function pointers share a slot, and a small change of the word can leave the one that is called as it was.
+        // Function pointers share a slot, so a small change to the word may leave the called pointer unchanged.
         let calldata = attack[at].calldata(&lab.harness.calls);
         let is_passed = destination.is_some_and(|to| calldata.windows(4).any(|bytes| bytes == to.to_be_bytes()));
         is_passed || follows(lab, &scenario, at, violation)

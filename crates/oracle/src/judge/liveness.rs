@@ -165,8 +165,8 @@ fn donation(lab: &mut Lab<'_>, scenario: &Scenario, found: &Interference) -> Opt
         .then(|| Witness::new(scenario.clone(), Law::Succeeds, DONATION, loss, NO_EXACT_BALANCE))
 }
 
-/// The exploit in which ether that no function accepted blocks the withdrawal in which `honest` ends. An `assert` about the
-/// balance is left to the `assertion` oracle.
+/// The exploit in which force-sent ether blocks the final withdrawal of `honest`. An `assert` about the balance is left
+/// to the `assertion` oracle.
 pub(crate) fn forced_ether(lab: &mut Lab<'_>, scenario: &Scenario, honest: &Run) -> Option<Witness> {
     let (table, call) = (&lab.harness.calls, &honest.last().transaction);
     received(lab.runner.ledger(honest.last()), call.sender).filter(|_| is_plain(table, call))?;

@@ -113,7 +113,7 @@ fn tokens(lab: &mut Lab<'_>, run: &Run) -> Option<Witness> {
         it.from != call.sender && (is_actor(it.from) || is_named_account(it.from)) && is_chosen && !it.amount.is_zero()
     };
     let Transfer { from: victim, asset, .. } = Transfer::all(&run.last().outcome.logs).find(is_foreign)?;
-    // An account that answers a callback takes part.
+    // An account that handles a callback consents to the transfer.
     if call.reaction.as_ref().is_some_and(|it| it.account == victim) {
         return None;
     }
@@ -159,7 +159,7 @@ pub(crate) fn forced_loan(lab: &mut Lab<'_>, scenario: &Scenario, last: &Run) ->
     if !is_actor(borrower) {
         return drained(lab, scenario.clone(), borrower);
     }
-    // The same loan for each contract of the project, once that holds the fee.
+    // Try the loan with each project contract as the borrower, after funding it with the fee.
     let contracts = table.deployed().filter(|(id, _)| lab.harness.contract_of(*id).is_some()).map(|it| it.1.address);
     Vec::from_iter(contracts).into_iter().find_map(|victim| {
         let mut loan = Transaction { reaction: None, ..call.clone() };
@@ -181,7 +181,7 @@ fn drained(lab: &mut Lab<'_>, scenario: Scenario, victim: Address) -> Option<Wit
     };
     let (asset, amount) = loses(lab, &scenario).filter(|_| victim != callee(table, &call))?;
     let scenario = scenario.minimized(|it| loses(lab, it) == Some((asset, amount)));
-    // A call of the borrower itself may be an order.
+    // A direct call to the borrower may have requested the loan.
     let is_unasked = scenario.calls.iter().all(|it| is_plain(table, it) && callee(table, it) != victim);
     loses(lab, &by_outsider(lab, &scenario)).filter(|_| is_unasked)?;
     let law = keeps(asset, victim)?;

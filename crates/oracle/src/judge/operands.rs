@@ -14,7 +14,8 @@ use crate::{
 };
 use alloy_primitives::U256;
 
-/// Why the violation needs the answers of an attacker's contract: as a token, which may report any amount, or as a dependency.
+/// The caveat for a violation that needs return values from an attacker's contract, acting as a token (which may report
+/// any amount) or as a dependency.
 pub(crate) fn needs_attackers_answers(lab: &mut Lab<'_>, violation: &Violation) -> Option<&'static str> {
     let scenario = lab.has_reaction().then(|| lab.minimal(violation))??;
     let run = lab.runner.run(&scenario)?;
@@ -42,7 +43,7 @@ pub(crate) fn needs_attackers_answers(lab: &mut Lab<'_>, violation: &Violation) 
 /// Whether a call reads a balance or pulls tokens from an attacker's contract.
 fn uses_attacker_token(lab: &mut Lab<'_>, run: &Run) -> bool {
     run.records.iter().any(|record| {
-        // In a test's world, the test contract and its accounts answer too.
+        // In a test's world, the test contract and its accounts can have callbacks too.
         let answering = record.transaction.reaction.as_ref().map(|it| it.account);
         let mut calls = lab.runner.run(&record.scenario()).into_iter().flat_map(|it| it.calls);
         calls.any(|it| {
@@ -52,7 +53,7 @@ fn uses_attacker_token(lab: &mut Lab<'_>, run: &Run) -> bool {
     })
 }
 
-/// Whether an operand is a number that a privileged account set, and the last caller passes neither.
+/// Whether a privileged account set one of the operands, and the last caller passes none of them.
 pub(crate) fn is_set_by_owner(lab: &mut Lab<'_>, operands: &[U256]) -> bool {
     let table = &lab.harness.calls;
     let Some(run) = lab.scenario().and_then(|it| lab.runner.run(&it)) else { return false };

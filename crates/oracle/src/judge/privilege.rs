@@ -1,4 +1,5 @@
-//! Privilege: an attacker gains a role if its own calls, and no holder's, take it past a check of `msg.sender`.
+//! Privilege: an attacker gains a role if its own calls get it past a `msg.sender` check, without any call by a role
+//! holder.
 
 use super::caveats::is_mock;
 use crate::{
@@ -46,7 +47,7 @@ pub(crate) fn is_restricted(lab: &mut Lab<'_>, record: &Record) -> bool {
 /// The last call changes the owner of ERC-173 or a slot of ERC-1967.
 fn standard_role(lab: &mut Lab<'_>, whole: &Scenario, last: &Run) -> Option<Witness> {
     let (harness, contract) = (lab.harness, lab.harness.calls.main().address);
-    // A proxy may also write its own default there.
+    // A proxy may also write its own default to these slots.
     let upgrades = |run: &Run| {
         let Record { transaction, before, after, .. } = run.last();
         PROXY_SLOTS.into_iter().any(|slot| {
@@ -117,7 +118,8 @@ fn reaches(lab: &mut Lab<'_>, scenario: &Scenario, goal: Goal<'_>) -> bool {
     lab.success(scenario, &[]).is_some_and(|run| goal(lab, &run))
 }
 
-/// The fewest calls of the last sender that reach a goal at once, for at most one wei each, and for other users too.
+/// The last sender's minimal calls that reach a goal without waiting, for at most one wei each. They must work for
+/// other users too.
 fn alone(lab: &mut Lab<'_>, whole: &Scenario, goal: Goal<'_>) -> Option<Scenario> {
     let (table, last) = (&lab.harness.calls, whole.calls.last()?);
     let own = Select::SentBy(last.sender);
@@ -131,7 +133,8 @@ fn alone(lab: &mut Lab<'_>, whole: &Scenario, goal: Goal<'_>) -> Option<Scenario
         .then_some(scenario)
 }
 
-/// A privileged account that can make the call on this state, and the branch at which its run leaves the attacker's.
+/// A privileged account that can make the call on this state, and the branch at which its run diverges from the
+/// attacker's.
 pub(super) fn guard(lab: &mut Lab<'_>, start: &Rc<Snapshot>, call: &Transaction) -> Option<(Address, Branch)> {
     let world = &lab.harness.world;
     let mut run = |sender| lab.runner.run(&Scenario::new(start.clone(), vec![Transaction { sender, ..call.clone() }]));
@@ -153,7 +156,8 @@ pub(super) fn guard(lab: &mut Lab<'_>, start: &Rc<Snapshot>, call: &Transaction)
     })
 }
 
-/// The same for a role that nobody holds after setup: the deployer takes it by a free call, which does not keep the attacker out.
+/// Like `guard`, for a role that is vacant after setup: the deployer claims the role with a free call, but the attacker
+/// can still take it.
 fn vacant_guard(
     lab: &mut Lab<'_>,
     whole: &Scenario,

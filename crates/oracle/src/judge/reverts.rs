@@ -22,7 +22,8 @@ use std::{
 
 /// The most slots of the caller that are changed to see whether an argument comes from storage. Heuristic.
 const MAX_READS: usize = 8;
-/// Masks for each byte of a slot. They change every packed variable, and one of them passes most checks. Heuristic.
+/// XOR masks for each byte of a slot. They change every packed variable, and most checks pass for at least one mask.
+/// Heuristic.
 const CHANGES: [u8; 3] = [1, 2, 7];
 /// A number that survives both a division and a multiplication by an amount. Heuristic.
 const LARGE: U256 = U256::ONE.wrapping_shl(128);
@@ -78,8 +79,8 @@ fn reverts_for_all_others(
     }
 }
 
-/// Whether the callee accepts, or reads state for, calldata that differs only in these words. It tries the values that they are
-/// compared with.
+/// Whether the callee succeeds or reads state for calldata that differs only in the `differing` words. Also tries the
+/// values that the callee compares those words with.
 fn accepts_others(lab: &mut Lab<'_>, state: &Snapshot, reverted: &RevertedCall, differing: &[usize]) -> bool {
     let Ok(asked) = Transaction::decode(&reverted.input, reverted.id, &lab.harness.calls) else { return false };
     let asked = Transaction { sender: reverted.caller, at: Some(reverted.by), ..asked };
@@ -144,12 +145,12 @@ fn reverted_call(
     let reads = caller.storage.iter().filter(|access| access.stored.is_none()).map(|access| access.slot);
     let reads: BTreeSet<U256> = reads.take(MAX_READS).collect();
     let reads_state = reads_state(nodes, at);
-    // A callee without the function is not the intended one.
+    // A callee that lacks the function is the wrong contract.
     let calls = &lab.harness.calls;
     let id = calls.at(by).or_else(|| lab.harness.created_kind(&state.code(by)))?;
     let selector = callee.selector()?;
     calls.instance(id).interface.by_selector(selector)?;
-    // A sender that names the callee chose one that reverts.
+    // If the sender passes the callee's address, the sender chose the reverting contract.
     if has_part(&transaction.calldata(calls), by.as_slice()) {
         return None;
     }
@@ -158,7 +159,7 @@ fn reverted_call(
     let (programs, of) = (&lab.harness.programs, lab.harness.contract_of(id)?);
     let code = programs.first_like(programs.id(of, Stage::Runtime));
     let is_condition = |branch: &Branch| branch.in_source && programs.first_like(branch.program) == code;
-    // Via-IR checks in helper functions without a source location.
+    // Via-IR puts checks in helper functions without a source location.
     let has_check = || lab.harness.build.contract(of).is_through_ir() && decides(lab, id, selector);
     if !observation.branches.iter().any(is_condition) && !has_check() {
         return None;

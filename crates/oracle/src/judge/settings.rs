@@ -1,5 +1,6 @@
-//! Privilege over settings. An *open setting* is a slot that any account can overwrite with a value of its choice, for free, again and
-//! again. That is a bug if the slot decides what others pay or get, or if another function guards it.
+//! Privilege over settings. An *open setting* is a slot that any account can repeatedly overwrite with a value of its
+//! choice, for free. That is a bug if the slot decides what others pay or receive, or if another setter of the slot is
+//! restricted.
 
 use super::{
     interference::Interference,
@@ -33,7 +34,8 @@ pub(crate) fn open_settings(lab: &mut Lab<'_>, record: &Record) -> Vec<(Address,
     found.filter(|_| !asks_mock_authority(lab, record)).unwrap_or_default()
 }
 
-/// The slots of a call that another one changes, and that the first then puts back. A second call of it leaves them alone.
+/// The slots that the recorded call sets: `other` changes them, repeating the call restores them, and a second
+/// repetition leaves them unchanged.
 pub(super) fn overwritten(lab: &mut Lab<'_>, record: &Record, other: Transaction) -> Vec<(Address, U256)> {
     let again = Transaction { env: EnvStep::default(), ..record.transaction.clone() };
     let mut changes = record.before.changes(&record.after);
@@ -80,7 +82,7 @@ pub(crate) fn unguarded_twin(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) 
         (overlaps && is_deployer(call.sender) && call.call != last.transaction.call).then_some(())?;
         let denied = Transaction { sender: attacker, ..call.clone() };
         guard(lab, &twin.scenario().start, &denied).filter(|_| lab.after(run, &denied).is_none())?;
-        // A restricted function that only resets the slot is no setter.
+        // A restricted function that only resets the slot is not a setter.
         let chosen = Vec::from_iter(variants(table, call).flat_map(|other| overwritten(lab, twin, other)));
         let (shared, open) = (overwritten(lab, last, call.clone()), open_settings(lab, last));
         Some((call, shared.into_iter().find(|it| chosen.contains(it) && open.contains(it))?))

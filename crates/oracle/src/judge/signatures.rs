@@ -41,7 +41,7 @@ impl SignedRun {
         (!approvals.is_empty()).then_some(Self { run, approvals })
     }
 
-    /// `None` if the call also works without the signature.
+    /// Runs a signed scenario; `None` if the last call also works without a valid signature.
     pub(crate) fn needed(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Self> {
         let unsigned = Replace(scenario.last(), vec![invalid(&lab.harness.calls, scenario.calls.last()?)]);
         lab.success(scenario, &[unsigned]).is_none_or(|it| !has_effect(it.last())).then(|| Self::of(lab, scenario))?
@@ -128,7 +128,8 @@ pub(crate) fn uncovered(lab: &mut Lab<'_>, scenario: &Scenario, first: &SignedRu
     Some(Witness::new(scenario.clone(), Law::Reverts, "an argument is not signed", loss, "Include it in the digest."))
 }
 
-/// The digest is made without the contract's address. A domain separator that the deployment computed may hold it.
+/// The digest does not include the contract's address. A domain separator computed at deployment is assumed to include
+/// it.
 pub(crate) fn unbound(lab: &mut Lab<'_>, scenario: &Scenario, signed: &SignedRun) -> Option<Witness> {
     let (run, contract) = (&signed.run, callee(&lab.harness.calls, scenario.calls.last()?));
     let mut parts = vec![run.preimages.iter().find(|it| it.hash == signed.approvals[0].1)?];
@@ -180,8 +181,8 @@ pub(crate) fn zero_signer(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Witn
     })
 }
 
-/// A forged signature does the same for every sender. Either nothing uses the recovered account, or the run leaves the path of the
-/// real signature and still ends in its state. An optional signature does neither.
+/// A forged signature has the effect of a real one, for every sender. Either the recovered address is unused, or the
+/// run takes another path and still ends in the same state. An optional signature does neither.
 pub(crate) fn any_signer(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Witness> {
     let real =
         lab.success(scenario, &[]).filter(|it| has_effect(it.last()) && it.last().transaction.reaction.is_none())?;

@@ -1,4 +1,4 @@
-//! Solvency: the contract has paid out nothing but claims, and lacks the funds for another.
+//! Solvency: the contract has paid out only valid claims, yet lacks the funds for the next claim.
 
 use crate::{
     attack::{

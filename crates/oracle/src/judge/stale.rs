@@ -14,7 +14,7 @@ use crate::{
 use alloy_primitives::{Address, U256};
 use std::collections::BTreeSet;
 
-/// The stale state that a callback at the violation leaves or reads, and the transactions in which it does.
+/// The stale state that a callback at the violation leaves or reads, and the transactions that show it.
 pub(crate) fn stale_state(lab: &mut Lab<'_>, violation: &Violation) -> Option<(OutOfOrder, Vec<Transaction>)> {
     let (table, scenario) = (&lab.harness.calls, lab.scenario()?);
     let (callee, last) = (called(lab, &scenario, violation)?, scenario.calls.last()?);
@@ -49,7 +49,7 @@ fn is_getter(table: &CallTable, call: CallId) -> bool {
         && function.inputs.len() <= 1
 }
 
-/// A word that no flattened order leaves, where both calls also work without reentrancy.
+/// A storage value that no sequential order of the two calls produces. Both calls must also work without reentrancy.
 fn inconsistent_write(lab: &mut Lab<'_>, attack: &Scenario, run: &Run) -> Option<OutOfOrder> {
     let interventions = &flatten::orders(lab.harness, attack, attack.last());
     let experiment =
@@ -73,8 +73,8 @@ fn inconsistent_write(lab: &mut Lab<'_>, attack: &Scenario, run: &Run) -> Option
     Some(OutOfOrder::Left { account, slot, left, in_turn, preimages: run.preimages.clone() })
 }
 
-/// Read-only reentrancy: during the run just made, a view mixes updated and stale state, and returns what it returns
-/// neither before nor after. Locks and words that are written again do not count.
+/// Read-only reentrancy: during the latest run, a view mixes updated and stale state, so its result differs from the
+/// results before and after the call. Locks and other slots that are written again do not count.
 fn inconsistent_read(lab: &mut Lab<'_>, getter: &Transaction, run: &Run) -> Option<OutOfOrder> {
     let (before, after) = (&run.last().before, run.end());
     let (target, data) = (lab.harness.calls.instance(getter.call.target).address, getter.calldata(&lab.harness.calls));
@@ -100,9 +100,9 @@ fn inconsistent_read(lab: &mut Lab<'_>, getter: &Transaction, run: &Run) -> Opti
 /// The slots that a view reads and that the same transaction writes.
 #[derive(Debug, Default)]
 struct Seen {
-    /// Slots that were written before.
+    /// Slots written only before the view is called.
     new: BTreeSet<(Address, U256)>,
-    /// Slots that are written afterwards.
+    /// Slots written only after the view returns.
     stale: BTreeSet<(Address, U256)>,
 }
 
@@ -111,7 +111,7 @@ impl Seen {
         let (nodes, events) = (calls.nodes(), calls.events());
         let (mut read, mut written) = (BTreeSet::new(), [BTreeSet::new(), BTreeSet::new()]);
         let mut is_over = false;
-        // The active frames, each with the number of its events that have passed.
+        // The active frames, each with the index of its next event.
         let mut open = vec![(0, 0)];
         while let Some((call, passed)) = open.last_mut() {
             let (call, event) = (*call, events.get(*call).and_then(|events| events.get(*passed)));

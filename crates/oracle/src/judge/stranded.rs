@@ -21,11 +21,11 @@ use crate::{
 };
 use alloy_primitives::Address;
 
-/// The repetitions of a payment in which a pot would have been paid out. Heuristic.
+/// The number of repeated payments after which a prize pot would have been paid out. Heuristic.
 const REPETITIONS: usize = 8;
 
-/// Each payment leaves as much behind, whatever the contract holds. The last call runs every instruction that can send the asset in its
-/// function, and no other function reaches one.
+/// Each payment leaves the same remainder in the contract, whatever its balance. The last call runs every instruction
+/// of its function that can send the asset, and no other function reaches such an instruction.
 pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Witness> {
     let (table, last) = (&lab.harness.calls, run.last());
     let (call, contract) = (&last.transaction, table.main().address);

@@ -30,7 +30,7 @@ use std::rc::Rc;
 pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Witness> {
     let (table, call) = (&lab.harness.calls, &run.last().transaction);
     let is_free = call.call.target == InstanceId::MAIN && is_plain(table, call) && call.value.is_zero();
-    // A wallet that is asked, as by ERC-1271, may have agreed.
+    // A static call to a wallet, as in ERC-1271, may be an approval check.
     let asks_wallet =
         run.calls.iter().any(|it| it.kind == CallKind::Static && is_actor(it.target) && run.end().has_code(it.target));
     (is_free && !asks_wallet && has_effect(run.last()) && ignores_value(lab, run)).then_some(())?;
@@ -57,8 +57,8 @@ fn ignores_value(lab: &mut Lab<'_>, run: &Run) -> bool {
             .is_some_and(|it| operands(&it) == operands(run) && it.end().changes(run.end()).is_empty())
 }
 
-/// Whether an outsider's copy of the last call does the same, and neither looks its sender up nor passes it on. A comparison that
-/// the outsider fails has not kept it out.
+/// Whether the last call has the same effect when an outsider sends it, and neither looks up nor forwards `msg.sender`.
+/// A comparison that the outsider fails does not count, since the call succeeds anyway.
 fn ignores_sender(lab: &mut Lab<'_>, run: &Run) -> bool {
     let mut copy = run.last().scenario();
     copy.calls[0].sender = OUTSIDER;
@@ -93,7 +93,7 @@ fn appointment(lab: &mut Lab<'_>, run: &Run) -> Option<String> {
     restricted(lab, run.end(), calls).iter().map(|it| table.function(it.call).name.clone()).min()
 }
 
-/// Right after the setup, an outsider mints as much of the contract's token as it asks for, again and again.
+/// Right after the setup, an outsider can repeatedly mint any amount of the contract's token.
 fn mint(lab: &mut Lab<'_>, run: &Run) -> Option<Witness> {
     let (table, token) = (&lab.harness.calls, lab.harness.calls.main().address);
     let minted = |lab: &mut Lab<'_>, run: &Run| {
@@ -136,7 +136,7 @@ fn setting(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Witness>
         let remedy = "Check that the caller owns the record.";
         return Some(Witness::new(scenario.clone(), law, "anyone can edit another account's record", loss, remedy));
     }
-    // A table in which a number picks the entry may be shared on purpose.
+    // A mapping or array indexed by a numeric argument may be shared on purpose.
     let written = last.before.changes(&last.after);
     let mut others = numbers(table, &last.transaction)
         .into_iter()
@@ -160,7 +160,8 @@ fn setting(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Witness>
     Some(Witness::new(scenario.clone(), law, "anyone can overwrite a setting", loss, REMEDY))
 }
 
-/// The account that made the record with this slot, through another function, and that the record still names.
+/// The account that created the struct containing this slot through another function, if the struct still stores its
+/// address.
 fn author(run: &Run, contract: Address, slot: U256) -> Option<Address> {
     let (last, earlier) = run.records.split_last()?;
     let start = entry_of(slot, &run.preimages)?.hash;
@@ -207,7 +208,7 @@ fn switch(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Witness> 
     let changes = last.before.changes(&last.after);
     let arguments = &last.transaction.arguments;
     let named = arguments.iter().map(|it| it.as_address()).collect::<Option<Vec<_>>>()?;
-    // Of an account, only a flag counts. A checkpoint of its rewards is open on purpose.
+    // In per-account storage, only a flag counts as a switch. Reward checkpoints are permissionless on purpose.
     let is_flag = match changes[..] {
         _ if named.is_empty() => changes.iter().all(|it| !is_entry(it.1) || run.preimages.is_empty()),
         [(_, slot, old, new)] => {

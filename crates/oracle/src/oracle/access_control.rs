@@ -57,7 +57,8 @@ impl Oracle for AccessControl {
         let exploit = shown.or_else(|| settings::abuse(lab, &scenario)).or_else(|| {
             let last = run.last();
             let ordinary = (has_effect(last) || has_bytes(&last.transaction)).then(|| Ordinary::of(lab)).flatten();
-            // A proven harm says more than a missing guard. The call itself comes before its copies, so that an exploit stays as it is.
+            // Prefer a proven loss to a missing guard. Judge the call itself before its copies, so that an existing
+            // exploit stays unchanged.
             (ordinary.as_ref().and_then(|it| search(lab, it.clone(), last)))
                 .or_else(|| is_by_user.then(|| unguarded::judge(lab, &scenario, &run))?)
                 .or_else(|| {

@@ -80,7 +80,8 @@ impl Oracle for AnnotationHolds {
     }
 }
 
-/// A failed evaluation is placed at the `#` alone, so that it has another id than a violation.
+/// The location and cause of a failed check. An evaluation error is located at the `#` alone, so that its id differs
+/// from a violation's.
 fn failure(programs: &Programs, check: &Check) -> Option<(Place, Cause)> {
     let (is_broken, what) = match check.result {
         CheckResult::Broken { .. } => (true, "annotation can be broken"),

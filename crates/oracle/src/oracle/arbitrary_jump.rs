@@ -82,6 +82,7 @@ impl Oracle for ArbitraryJump {
 fn has_function_type(source: &Source) -> bool {
     let follows =
         |text: &str, marks: &[char]| text.split("function").skip(1).any(|it| it.trim_start().starts_with(marks));
-    // A comment may stand before the bracket. Most sources need no second look, and this runs over all of them.
+    // A comment may precede the parenthesis. Check the raw text first, since this runs on every source and most do not
+    // match.
     follows(&source.text, &['(', '/']) && follows(&Comments::of(&source.text).blanked(&source.text), &['('])
 }

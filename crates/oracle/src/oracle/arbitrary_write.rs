@@ -1,6 +1,6 @@
-//! `arbitrary-write`: a caller can write to a storage slot of their choice (SWC-124). It is proven by a write to
-//! [`SENTINEL_SLOT`](super::SENTINEL_SLOT), which no code writes to by itself: a caller who can reach that slot can reach the owner's too. The oracle
-//! gives the search the distance of each write from that slot; how the search gets closer is not known here.
+//! `arbitrary-write`: a caller can write to a storage slot of their choice (SWC-124). The proof is a write to
+//! [`SENTINEL_SLOT`](super::SENTINEL_SLOT), which no code uses: a caller who can reach that slot can also reach the
+//! owner's. The oracle reports each write's distance from that slot, and leaves minimizing it to the search.
 
 use super::{
     execution::Execution,
@@ -82,7 +82,7 @@ impl Oracle for ArbitraryWrite {
 
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
         let because = "The caller's input controls the slot, and here it writes one that no code uses. Any unprivileged account can do this.";
-        // If only the owner can do it, it is intended.
+        // A write that only the owner can make is intended.
         (attacker::unprivileged_operation(trial, violation).power != StrangerPower::None)
             .then(|| Weight::always(because))
     }

@@ -62,7 +62,7 @@ impl Oracle for Assertion {
         isolation::triage(trial, violation, None);
         let is_strict = trial.harness.is_in_assertion_mode();
         if violation.cause == Cause::Guard && !is_strict {
-            // It validates its input, as the compiler's own checks do since 0.8.
+            // A guard validates its input, as the compiler's own checks do since 0.8.
             let weight = check::weigh(violation, trial);
             return Some(Weight { most: weight.most.max(Level::Warning), ..weight });
         }
@@ -93,8 +93,8 @@ impl Oracle for Assertion {
     }
 }
 
-/// Reports the last `assert` that failed in a failing test or handler call, unless it is part of the tests: that one is the
-/// test's verdict, which the `property` oracle reports.
+/// Reports the last `assert` that failed in a failing test or handler call. An `assert` in test code is the test's
+/// verdict, and is left to the `property` oracle.
 fn report_production_assert(harness: &Harness, execution: &Execution<'_>, violations: &mut Violations<'_>) {
     let last = (0..execution.observation().failures.len()).rev().find_map(|failure| {
         let (place, cause) = violations.check(execution, failure)?;

@@ -58,8 +58,8 @@ pub(super) fn report(
     }
 }
 
-/// The call of the helper that `place` is in, such as Chimera's `t(…)` or `eq(…)`. All properties share the helper's `assert(false)`,
-/// and would be one finding there.
+/// The call site of the helper that contains `place`, such as Chimera's `t(…)` or `eq(…)`. All properties share the
+/// helper's `assert(false)`, so reporting that location would merge them into one finding.
 fn helper_call(harness: &Harness, execution: &Execution<'_>, failure: &Failure, place: Place) -> Option<Place> {
     let (source, program) = (harness.build.source(place.source), harness.programs.get(failure.program));
     let helper =
@@ -79,7 +79,8 @@ fn helper_call(harness: &Harness, execution: &Execution<'_>, failure: &Failure, 
         let place = Place { source: jump.source?, span: node.span, kind: PlaceKind::Span };
         (node.span == jump.span && node.name == helper.name).then_some((block, place))
     });
-    // Blocks are in the order of their first visit. If that call has returned, a loop hides which one failed.
+    // Blocks are ordered by first visit. If the call found has returned, the failure is in a later loop iteration and
+    // its call site is unknown.
     let pending = call.filter(|(block, _)| visited().all(|other| other != BlockId(block.0 + 1)));
     pending.map(|(_, place)| place).or_else(|| Some(name_of(harness, called(harness, execution)?)))
 }

@@ -1,4 +1,4 @@
-//! What the oracles `timestamp` and `block-number` share: payouts and random numbers that a block value decides.
+//! Shared logic of the `timestamp` and `block-number` oracles: payouts and random numbers that depend on a block value.
 
 use super::{
     call_sites,

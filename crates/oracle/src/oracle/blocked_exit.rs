@@ -1,5 +1,6 @@
-//! `blocked-exit`: a call that works for a user reverts after an unprivileged account's calls. Each cause is proved by an
-//! intervention that removes it, which lock periods, loans, trades and liquidations do not respond to.
+//! `blocked-exit`: a call that works for a user reverts after an unprivileged account's calls. Each cause is proved by
+//! an intervention that removes it. Reverts due to lock periods, loans, trades and liquidations survive these
+//! interventions.
 
 use super::{
     entry::{called, function_place},
@@ -21,7 +22,7 @@ use alloy_primitives::map::HashSet;
 
 const META: OracleMeta = oracle_meta!("blocked-exit", "Blocked withdrawal");
 
-/// Whether a sampled oracle also needs calls that panic. Only this one does: a panic may be a blocked withdrawal.
+/// Whether a sampled oracle also needs calls that panic. Only `blocked-exit` does: a panic may be a blocked withdrawal.
 pub fn samples_panics(oracle: &str) -> bool {
     oracle == META.id
 }
@@ -71,7 +72,7 @@ impl Oracle for BlockedExit {
     }
 }
 
-/// Whether a run takes one branch both ways, as it does that of a loop.
+/// Whether a run takes some branch both ways, as in a loop.
 fn has_loop(branches: &[Branch]) -> bool {
     let taken = branches.iter().map(Edge::of).collect::<HashSet<_>>();
     taken.iter().any(|edge| taken.contains(&edge.other()))

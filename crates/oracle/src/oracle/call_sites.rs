@@ -18,7 +18,7 @@ pub(super) fn report(
     mut is_sought: impl FnMut(FailureKind) -> bool,
     words: &'static str,
 ) {
-    // A `setUp()` or a test is no attack, and placing a call in a test contract's code is slow.
+    // A `setUp()` or a test is not an attack, and locating a call in a test contract is slow.
     let (CallTarget::Account(to, _) | CallTarget::Create(to, _)) = execution.call.target;
     if to == TEST_ADDRESS && execution.harness.is_some_and(|harness| harness.suite().is_some()) {
         return;
@@ -32,7 +32,8 @@ pub(super) fn report(
     }
 }
 
-/// The same unless the deployer is the sender: its calls are no attack, and their tests would stay red.
+/// Like `report`, but skips the deployer's calls: they are not attacks, and their regression tests would still fail
+/// after a fix.
 pub(super) fn report_unprivileged(
     execution: &Execution<'_>,
     violations: &mut Violations<'_>,

@@ -97,7 +97,7 @@ pub(super) fn evidence(cause: Cause, replay: &Replay<'_>) -> Result<Evidence, &'
         Cause::Event => Ok(Evidence::Logs),
         Cause::Invalid(_) | Cause::Guard => {
             let given = if replay.is_deployment { CREATE_GAS } else { CALL_GAS };
-            // Each frame around the failing one keeps 1/64 of the gas; few frames do.
+            // Each enclosing frame keeps 1/64 of the gas. The threshold allows for a few such frames.
             if replay.outcome.gas > given / 32 * 30 {
                 Ok(Evidence::Burns)
             } else {
@@ -108,7 +108,7 @@ pub(super) fn evidence(cause: Cause, replay: &Replay<'_>) -> Result<Evidence, &'
     }
 }
 
-/// Whether one of the failed calls inside, made alone after the last call, fails the same way.
+/// Whether a failed inner call panics with the same code when it is made directly after the last call.
 fn panics_again(replay: &Replay<'_>, code: u64) -> bool {
     let mut executor = replay.harness.executor();
     let made_alone =

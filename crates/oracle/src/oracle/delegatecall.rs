@@ -34,8 +34,8 @@ impl Oracle for Delegatecall {
     }
 
     fn after_transaction(&self, execution: &Execution<'_>, violations: &mut Violations<'_>) {
-        // The world's own contracts are legitimate targets. An attacker who controls the target can also pick another
-        // one.
+        // The world's own contracts are legitimate targets. An attacker who controls the target can also pick an
+        // address outside the world.
         let is_of_the_world = |code| execution.harness.is_some_and(|harness| harness.calls.at(code).is_some());
         let is_sought = |kind| matches!(kind, FailureKind::Delegate { code, .. } if !is_of_the_world(code));
         call_sites::report_unprivileged(execution, violations, is_sought, "delegatecall can run anyone's code");

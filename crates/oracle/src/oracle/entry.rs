@@ -14,7 +14,7 @@ pub(super) fn called<'a>(execution: &Execution<'a>) -> Option<(&'a Harness, &'a 
     dispatched(execution).filter(|(_, function)| function.can_change_state())
 }
 
-/// The same, or a getter.
+/// Like `called`, but includes view functions.
 pub(super) fn dispatched<'a>(execution: &Execution<'a>) -> Option<(&'a Harness, &'a Function)> {
     let harness = execution.harness?;
     let CallTarget::Account(to, data) = &execution.call.target else { return None };

@@ -93,7 +93,7 @@ impl Oracle for EtherTheft {
             return Some(Weight::at_most(Level::Warning, Grounds::Copied { taken, author }).shown_by(attack));
         }
         let Theft { token, taken, share, only_first, attack } = theft::theft(trial, violation)?;
-        // The deployer may well make that call first.
+        // If only the first caller succeeds, the deployer may well get there first.
         let most = if only_first { Level::Warning } else { Level::Error };
         Some(Weight::at_most(most, Grounds::Taken { token, taken, share, only_first }).shown_by(attack))
     }

@@ -16,15 +16,15 @@ use std::sync::Arc;
 pub struct Execution<'a> {
     /// The build that ran.
     pub build: &'a Build,
-    /// Its code.
+    /// The build's programs.
     pub programs: &'a Arc<Programs>,
-    /// The contract with its world; none where only code is known.
+    /// The contract with its world; `None` if only the code is known.
     pub harness: Option<&'a Harness>,
     /// The transaction: sender, recipient, data, ether and block.
     pub call: &'a Call,
-    /// How it ended: status, output, logs.
+    /// The transaction's status, output and logs.
     pub outcome: &'a Outcome,
-    /// The executor, whose last run it is.
+    /// The executor that just ran the transaction.
     executor: &'a Executor,
 }
 
@@ -40,33 +40,33 @@ impl<'a> Execution<'a> {
         Some(Self { build, programs, harness, call: executor.call()?, outcome, executor })
     }
 
-    /// The state before it.
+    /// The state before the transaction.
     pub fn before(&self) -> &Snapshot {
         self.executor.before()
     }
 
-    /// The state after it. The first call costs as much as a commit, so check cheaper conditions first.
+    /// The state after the transaction. The first call costs as much as a commit, so check cheaper conditions first.
     pub fn after(&self) -> &Snapshot {
         self.executor.after()
     }
 
-    /// The value of a storage slot after it.
+    /// The value of a storage slot after the transaction.
     pub fn slot_after(&self, address: Address, slot: U256) -> U256 {
         self.executor.slot_after(address, slot)
     }
 
-    /// The balance of an account after it, in wei.
+    /// The balance of an account after the transaction, in wei.
     pub fn balance_after(&self, address: Address) -> U256 {
         self.executor.balance_after(address)
     }
 
-    /// Whether it changed storage.
+    /// Whether the transaction changed storage.
     pub fn changes_storage(&self) -> bool {
         let is_changed = |address, slot| self.before().slot(address, slot) != self.slot_after(address, slot);
         self.observation().writes.iter().any(|write| is_changed(write.address, write.slot))
     }
 
-    /// Whether `account` is an attacker's contract whose callback succeeded in it.
+    /// Whether `account` is an attacker's contract whose callback succeeded in the transaction.
     pub fn called_back(&self, account: Address) -> bool {
         attacker::tells_success(self.slot_after(account, attacker::SUCCESS_SLOT)) && self.before().has_code(account)
     }
@@ -76,7 +76,7 @@ impl<'a> Execution<'a> {
         !self.slot_after(CHEATCODE_ADDRESS, FAILED_SLOT).is_zero()
     }
 
-    /// Whether it used `ecrecover`.
+    /// Whether the transaction used `ecrecover`.
     pub(super) fn recovered(&self) -> bool {
         self.executor.recovered()
     }

@@ -117,7 +117,7 @@ fn may_be_sender(instruction: &Instruction) -> bool {
     )
 }
 
-/// Whether it is the runtime code of a contract of the project's own.
+/// Whether a program is the runtime code of one of the project's own contracts.
 fn is_own(build: &Build, program: &Program) -> bool {
     let contract = build.contract(program.contract);
     program.stage == Stage::Runtime

@@ -22,7 +22,7 @@ pub fn is_harness(harness: &Harness) -> bool {
         || !file.starts_with('/') && names::HARNESSES.is_in(file)
 }
 
-/// Why wrapping looks intended at a place, if it does.
+/// The reason why wrapping looks intended at a location, if any.
 pub(super) fn wrapping(build: &Build, place: Place, wrap: &Wrap) -> Option<String> {
     let PlaceNames { function, expression, .. } = place.names(build);
     let is_clock = wrap.ty.bits <= MAX_CLOCK_BITS && names::CLOCKS.is_in(expression);
@@ -34,7 +34,7 @@ pub(super) fn wrapping(build: &Build, place: Place, wrap: &Wrap) -> Option<Strin
     }
     let source = build.source(place.source);
     let own = source.lines.line(place.span.start)..=source.lines.line(place.span.end);
-    // On the same lines, or alone on the line above.
+    // A comment applies if it is on the expression's lines, or alone on the line above.
     let is_about = |comment: &Span| {
         let before = source.text[..comment.start as usize].rsplit('\n').next().unwrap_or_default();
         own.contains(&source.lines.line(comment.start))

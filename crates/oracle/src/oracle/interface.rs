@@ -15,23 +15,23 @@ pub use crate::attack::Lab as Trial;
 
 /// Detects one class of bugs in executed transactions.
 pub trait Oracle: Send + Sync + std::fmt::Debug {
-    /// Its name, title and default level.
+    /// The oracle's id, title and default level.
     fn meta(&self) -> &'static OracleMeta;
 
-    /// The facts that it reads. Only facts that an enabled oracle asks for are kept.
+    /// The facts that the oracle reads. Only facts that an enabled oracle requests are recorded.
     fn needs(&self) -> Needs;
 
-    /// Its needs on one build, if they depend on the build's contracts.
+    /// The oracle's needs for one build. Override this if they depend on the build's contracts.
     fn needs_on(&self, _: &Build, _: &Programs) -> Needs {
         self.needs()
     }
 
-    /// Whether it judges every transaction of a world with these calls, whatever it needs.
+    /// Whether the oracle judges every transaction of a world with these calls, regardless of its needs.
     fn judges_all(&self, _: &CallTable) -> bool {
         false
     }
 
-    /// Whether it can find anything in a world with these calls. If not, it is skipped there.
+    /// Whether the oracle can find anything in a world with these calls. If not, it is skipped there.
     fn applies_to(&self, _: &CallTable) -> bool {
         true
     }
@@ -42,15 +42,15 @@ pub trait Oracle: Send + Sync + std::fmt::Debug {
     /// Adds goals for the search, given a transaction that is kept.
     fn goals(&self, _execution: &Execution<'_>, _goals: &mut Vec<WriteGoal>) {}
 
-    /// Triages one of its violations, with counterfactual replays in `trial` where needed. Returns the highest severity
-    /// and the explanation, or `None` if this sequence does not prove a bug. Another sequence still may.
+    /// Triages a violation of this oracle, with counterfactual replays in `trial` where needed. Returns the highest
+    /// severity and the explanation, or `None` if this sequence does not prove a bug. Another sequence still may.
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight>;
 
-    /// How a regression test can observe one of its violations when the sequence is replayed.
+    /// The assertion with which a regression test observes a violation when the sequence is replayed.
     ///
     /// # Errors
     ///
-    /// Why no test can observe it, as a clause that follows "because ".
+    /// The reason why no test can observe the violation, as a clause that follows "because ".
     fn evidence(&self, _violation: &Violation, _replay: &Replay<'_>) -> Result<Evidence, &'static str> {
         Err("a test cannot observe the difference")
     }
@@ -59,9 +59,9 @@ pub trait Oracle: Send + Sync + std::fmt::Debug {
 /// The facts that an oracle reads.
 #[derive(Debug, Clone, Default)]
 pub struct Needs {
-    /// Whether it judges every transaction, and not only those in which something failed.
+    /// Whether the oracle judges every transaction, even if no trace event was recorded.
     pub every_transaction: bool,
-    /// The instrumentation that it needs.
+    /// The instrumentation that the oracle needs.
     pub instruments: Instruments,
     /// Whether to record overflows of unchecked arithmetic.
     pub arithmetic: bool,
@@ -72,7 +72,7 @@ pub struct Needs {
 pub struct WriteGoal {
     /// The program.
     pub program: ProgramId,
-    /// The byte offset of the SSTORE in it.
+    /// The byte offset of the SSTORE in the program.
     pub pc: u32,
     /// The distance of the written slot from the target slot.
     pub distance: U256,

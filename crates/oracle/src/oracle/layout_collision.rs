@@ -1,6 +1,6 @@
 //! `layout-collision`: under DELEGATECALL, an implementation writes a slot in which its proxy keeps another variable
-//! (SWC-124). The oracle does not know a proxy's intended implementation. If another contract also declares the proxy's
-//! variable, that one is assumed, and nothing is reported.
+//! (SWC-124). If another contract also declares the proxy's variable, the oracle assumes that this contract is the
+//! intended implementation, and reports nothing.
 
 use super::{
     execution::Execution,

@@ -5,19 +5,19 @@ use crate::project::Level;
 /// The description of an oracle.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct OracleMeta {
-    /// Its name, stable: the same in settings, JSON, documents and ignore files.
+    /// The stable id, used in settings, JSON, docs and ignore files.
     pub id: &'static str,
-    /// The key of the setting that holds its level: `oracles.` and the name.
+    /// The key of the oracle's level setting: `oracles.` and the id.
     pub setting: &'static str,
-    /// The bug that it finds, in a few words, as a heading.
+    /// A short heading for the bug class.
     pub title: &'static str,
-    /// Its entry in the SWC registry, without the prefix: `110`.
+    /// The SWC registry number, without the prefix: `110`.
     pub swc: &'static str,
-    /// The default level of its findings.
+    /// The default level of the oracle's findings.
     pub level: Level,
     /// One sentence for the settings page, the SWC entry included.
     pub description: &'static str,
-    /// Its page, in Markdown.
+    /// The documentation page, in Markdown.
     pub page: &'static str,
 }
 
@@ -65,7 +65,7 @@ mod tests {
     }
 
     #[test]
-    fn names_are_unique_and_the_sentence_ends_with_the_registry_entry() {
+    fn ids_are_unique_and_descriptions_end_with_the_swc_id() {
         let mut ids = BTreeSet::new();
         for meta in OracleMeta::all() {
             assert!(ids.insert(meta.id), "{} twice", meta.id);

@@ -35,12 +35,12 @@ const MAX_BITS: usize = 112;
 /// The fewest bits of an argument that counts as a factor of an operand. Heuristic: small numbers divide others by
 /// chance.
 const MIN_FACTOR_BITS: usize = 64;
-/// The basic blocks before a truncation that are searched for the helper's call site. Heuristic.
+/// The number of basic blocks before a truncation to search for the helper's call site. Heuristic.
 const MAX_BLOCKS_BACK: usize = 8;
 /// The assumed lifetime of a contract, in seconds: thirty years. Heuristic.
 const MAX_AGE: u64 = 30 * 365 * 24 * 3600;
 
-/// The deployer's overflows have a cause of their own, so that they do not use up the triage of an attacker's.
+/// A separate cause for the deployer's overflows, so that they do not use up the triage budget for an attacker's.
 const PRIVILEGED: Cause = Cause::Other("arithmetic can overflow in a privileged call");
 
 #[derive(Debug)]
@@ -143,8 +143,8 @@ fn cause(kind: OperationKind) -> Cause {
     })
 }
 
-/// Whether a sum of optimized via-IR code is one of the compiler's own. It subtracts an ABI offset by adding its negation, which it
-/// may have put on the stack long before.
+/// Whether an addition in optimized via-IR code is compiler-generated. The compiler subtracts an ABI offset by adding
+/// its negation, which it may have pushed long before.
 fn is_compilers_offset(execution: &Execution<'_>, failure: &Failure, wrap: &Wrap) -> bool {
     let contract = execution.build.contract(execution.programs.get(failure.program).contract);
     wrap.kind == OperationKind::Add
@@ -153,7 +153,8 @@ fn is_compilers_offset(execution: &Execution<'_>, failure: &Failure, wrap: &Wrap
         && contract.is_optimized()
 }
 
-/// Adding the largest word stays an overflow: it is the usual input for one.
+/// Whether a word is a small negated offset. `type(uint256).max` is excluded, since it is the typical input for a real
+/// overflow.
 fn is_negated_offset(word: &U256) -> bool {
     (2..=16).contains(&word.wrapping_neg().bit_len())
 }
@@ -164,7 +165,7 @@ fn is_realistic(wrap: &Wrap, call: &Call) -> bool {
         CallTarget::Account(_, data) => data.get(4..).unwrap_or_default(),
         CallTarget::Create(..) => &[],
     };
-    // An argument may have been offset by an amount, or multiplied by one, such as a price.
+    // An operand may be an argument plus an amount, or an argument times an amount such as a price.
     let is_near = |passed: U256, word: U256| passed.abs_diff(word).bit_len() <= MAX_BITS;
     let is_multiple = |passed: U256, word: U256| {
         let [most, least] = [MAX_BITS, MIN_FACTOR_BITS];

@@ -36,7 +36,7 @@ type FailureKey = (ProgramId, u32, FailureKind, Option<[u8; 4]>, Vec<u32>);
 /// Basic block, opcode and source range.
 type BlockRead = (BlockId, (u8, SourceRange));
 
-/// A place as the source map has it, and the number of blocks that ran after its own.
+/// A location according to the source map, and the number of blocks that ran after its block.
 type MappedPlace = Option<(Located, usize)>;
 
 /// An expression that is looked for around a failure.
@@ -54,7 +54,7 @@ pub(super) struct Sought<'a> {
 pub(super) struct Places {
     known: BTreeMap<FailureKey, MappedPlace>,
     merged: MergedCode,
-    /// Made for the first INVALID.
+    /// Created on the first INVALID.
     invalids: Option<Invalids>,
     /// The instructions that read a block value, by program and kind of value.
     pub(super) block_reads: BTreeMap<(ProgramId, u8), Vec<BlockRead>>,
@@ -68,7 +68,7 @@ const MAX_BLOCKS_BACK: usize = 12;
 const MAX_KNOWN: usize = 4096;
 
 impl Places {
-    /// The place and the cause of the check that fails. `None` if it is no check.
+    /// The location and cause of a failing check; `None` for other trace events.
     pub(super) fn check(&mut self, execution: &Execution<'_>, failure: &Failure) -> Option<(Place, Cause)> {
         let cause = match failure.kind {
             FailureKind::Panic(code) => Cause::Panic(code),
@@ -128,7 +128,7 @@ impl Places {
         Some((Place::of(execution.build, source, span), kind))
     }
 
-    /// The expression that ran, where the source map has `mapped` this many blocks before a failure.
+    /// The expression that actually ran, given that the source map shows `mapped` at `later` blocks before a failure.
     pub(super) fn original(
         &mut self,
         execution: &Execution<'_>,
@@ -202,8 +202,8 @@ fn locate(execution: &Execution<'_>, failure: &Failure, sought: &Sought<'_>) -> 
     Some((Located { range, kind }, later))
 }
 
-/// Whether the helper of an `assert`, called this many blocks before a failure, has returned. Optimized via-IR code keeps no range
-/// of an assertion that always fails, so the last one on the path may be an earlier one.
+/// Whether the helper of an `assert`, called `later` blocks before a failure, has returned. Optimized via-IR code keeps
+/// no range for an assertion that always fails, so the last `assert` on the path may be an earlier one that passed.
 fn has_passed(execution: &Execution<'_>, failure: &Failure, assertion: SourceRange, later: usize) -> bool {
     let program = execution.programs.get(failure.program);
     let exits = failure.history.iter().rev().take(later + 1).rev().map(|block| program.block(*block).last);
@@ -215,7 +215,7 @@ fn has_passed(execution: &Execution<'_>, failure: &Failure, assertion: SourceRan
         && jumps[1..].iter().find(|(jump, _)| *jump != Jump::Regular).is_some_and(|(jump, _)| *jump == Jump::Out)
 }
 
-/// Whether assembly begins with an instruction that stores, calls, or ends a contract.
+/// Whether assembly text begins with a store, a call or `selfdestruct`.
 fn names_instruction(text: &str) -> bool {
     let name = text.split('(').next().unwrap_or_default();
     let names = ["sstore", "call", "callcode", "delegatecall", "staticcall", "selfdestruct", "suicide"];

@@ -66,7 +66,7 @@ impl Oracle for Profit {
         {
             return;
         }
-        // An attack of several calls may end with any function, so its violation is the contract's.
+        // A multi-call attack may end with any function, so its violation is located at the contract.
         violations.add(contract_place(harness), SEVERAL_CALLS);
         if let Some((_, function)) = called(execution)
             && (!call.value.is_zero() || function.inputs.iter().any(is_chosen))
@@ -106,7 +106,7 @@ fn search(lab: &mut Lab<'_>, wants_one_call: bool) -> Option<Witness> {
     first_exploit(lab, |lab| ordinary.repetitions(lab), claims::endless_claim)
         .or_else(|| first_exploit(lab, |lab| ordinary.handovers(lab), claims::handed_over))
         .or_else(|| {
-            // Rounding shows with the fuzzer's own amounts, and all else with real ones.
+            // Rounding bugs need the fuzzer's own amounts. All other bugs need realistic amounts.
             let real = ordinary.with_liquidity(lab).unwrap_or_else(|| ordinary.clone().realistic(lab));
             let mut both = vec![ordinary.clone(), real];
             both.dedup_by(|one, other| one.scenario.calls == other.scenario.calls);

@@ -103,7 +103,7 @@ pub(super) fn called_property<'a>(harness: &'a Harness, call: &Call) -> Option<(
 const REVERTS: &str = "call can revert, which breaks every invariant by `fail_on_revert`";
 
 impl Violation {
-    /// Whether it is a handler's revert under `fail_on_revert`.
+    /// Whether the violation is a handler's revert under `fail_on_revert`.
     #[doc(hidden)]
     pub fn breaks_every_invariant(&self) -> bool {
         self.cause == Cause::Other(REVERTS)
@@ -211,7 +211,7 @@ fn message(kind: PropertyKind) -> &'static str {
     }
 }
 
-/// The name of a function in its definition; without a syntax tree, that of the harness.
+/// The location of a function's name in its definition. Without an AST, falls back to the harness contract's name.
 pub(super) fn name_of(harness: &Harness, call: CallId) -> Place {
     let whole = || (harness.compiled().source, harness.build.name_span(harness.contract));
     let ((source, definition), name) =

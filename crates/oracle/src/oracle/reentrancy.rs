@@ -29,7 +29,7 @@ const META: OracleMeta = oracle_meta!("reentrancy", "Reentrancy");
 #[derive(Debug)]
 pub(super) struct Reentrancy;
 
-/// With this many payments to one user in one transaction, it is a candidate whatever the user deposited.
+/// A transaction that pays one user this many times is a candidate, whatever the user deposited.
 const MIN_PAYMENTS: usize = 2;
 
 /// The messages for a gain of ether, and for a gain through a hook.
@@ -40,7 +40,8 @@ const CREDITED: &str = "payment can be re-entered for a gain";
 /// The message for stale state without a gain.
 const OUT_OF_ORDER: &str = "call can be re-entered while state is not up to date";
 
-/// Whether users re-entered, and `paid` is paid several times or has, together with them, more ether than at the start.
+/// Whether some users re-entered, and either `paid` is paid several times, or `paid` and those users together have more
+/// ether than at the start.
 fn gains(execution: &Execution<'_>, paid: Address) -> bool {
     let called_back: Vec<Address> = users().filter(|user| execution.called_back(*user)).collect();
     let together = called_back.iter().copied().chain((!called_back.contains(&paid)).then_some(paid));

@@ -28,7 +28,7 @@ const STATED: [&str; 3] = ["assertion", PROPERTY, ANNOTATION];
 
 /// The oracles that build attacks around ordinary calls. A fuzzer shows them only a sample of its transactions.
 pub const SAMPLED: [&str; 5] = ["access-control", "token-standard", "blocked-exit", "profit", "signature-replay"];
-/// The oracles that report what an account does without consent. A signature is consent.
+/// The oracles that report unauthorised actions. A signature counts as authorisation.
 const UNAUTHORISED: [&str; 6] =
     ["access-control", "arbitrary-jump", "arbitrary-write", "delegatecall", "ether-theft", "self-destruct"];
 
@@ -37,7 +37,7 @@ pub fn is_stated(oracle: &str) -> bool {
     STATED.contains(&oracle)
 }
 
-/// Whether a test in which an oracle finds something fails under forge, too.
+/// Whether a finding of this oracle also fails the test under forge.
 pub fn fails_tests(oracle: &str) -> bool {
     is_stated(oracle) && oracle != ANNOTATION
 }
@@ -49,14 +49,14 @@ pub struct OracleSet {
     programs: Arc<Programs>,
     /// The contract with its world, where it is known.
     harness: Option<Arc<Harness>>,
-    /// The oracles, each with whether it judges transactions in which nothing failed, and its position in [`SAMPLED`].
+    /// Each oracle, whether it judges every transaction, and its index in [`SAMPLED`].
     oracles: Vec<(&'static dyn Oracle, bool, Option<usize>)>,
-    /// The instruments that any of them needs.
+    /// The combined instrumentation of all oracles in the set.
     instruments: Instruments,
     places: Places,
     /// The triage transactions since the last `take_trial_runs`.
     trial_runs: u64,
-    /// All such transactions.
+    /// The total number of triage transactions.
     runs: u64,
     /// Calls that triage reuses as callbacks.
     made: Arc<MadeCalls>,
@@ -69,7 +69,7 @@ pub struct OracleSet {
     /// Whether sampled oracles search for attacks.
     #[doc(hidden)]
     pub may_search: bool,
-    /// Tells the project's mocks from its production contracts.
+    /// Distinguishes the project's production contracts from its mocks.
     products: Arc<Products>,
 }
 
@@ -118,19 +118,19 @@ impl OracleSet {
         Self { harness: Some(harness.clone()), ..set }
     }
 
-    /// The same set with a project's `include` setting.
+    /// Applies a project's `include` setting.
     #[doc(hidden)]
     pub fn under(self, config: &Config) -> Self {
         Self { products: Arc::new(config.products()), ..self }
     }
 
-    /// Whether it has one of the [`SAMPLED`] oracles.
+    /// Whether the set contains one of the [`SAMPLED`] oracles.
     #[doc(hidden)]
     pub fn samples(&self) -> bool {
         self.oracles.iter().any(|(.., sampled)| sampled.is_some())
     }
 
-    /// The instruments that an executor needs for them.
+    /// The instrumentation that an executor needs for these oracles.
     pub fn instruments(&self) -> &Instruments {
         &self.instruments
     }
@@ -141,7 +141,7 @@ impl OracleSet {
         self.judge_without(Default::default(), executor, outcome)
     }
 
-    /// The same without some of the [`SAMPLED`] oracles.
+    /// Like `judge`, but skips some of the [`SAMPLED`] oracles.
     #[doc(hidden)]
     pub fn judge_without(
         &mut self,
@@ -152,7 +152,7 @@ impl OracleSet {
         self.judge_failures(skipped, executor, outcome).into_iter().map(|(_, violation)| violation).collect()
     }
 
-    /// The same, each with the index of the failure that it judges.
+    /// Like `judge_without`, but pairs each violation with the index of its trace event.
     fn judge_failures(
         &mut self,
         skipped: [bool; SAMPLED.len()],

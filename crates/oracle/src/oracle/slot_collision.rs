@@ -27,9 +27,9 @@ use alloy_primitives::Address;
 use revm::bytecode::opcode;
 use std::collections::BTreeSet;
 
-/// The storage words of an account that are searched for implementation addresses. Heuristic.
+/// The maximum number of an account's storage words to search for implementation addresses. Heuristic.
 const MAX_WORDS: usize = 1024;
-/// The basic blocks before a write that are searched for the call that passes the slot. Heuristic.
+/// The number of basic blocks before a write to search for the call that passes the slot. Heuristic.
 const MAX_BLOCKS_BACK: usize = 12;
 /// The shortest name that is matched inside another. Heuristic.
 const MIN_NAME: usize = 3;
@@ -131,7 +131,7 @@ impl Oracle for SlotCollision {
     }
 }
 
-/// Whether a variable has other bytes after a transaction than before.
+/// Whether the transaction changed the overwritten variable's bytes.
 fn is_changed(write: &PlacedWrite, met: &Collision, before: &Snapshot, after: &Snapshot) -> bool {
     let word = |state: &Snapshot| state.slot(write.account, write.slot);
     !((word(before) ^ word(after)) & met.rival.part.mask).is_zero()
@@ -295,7 +295,7 @@ impl<'a> BuildCode<'a> {
             (OwnerKind::Variable { is_mentioned }, Some(name)) => {
                 !is_mentioned && !is_named_after(name, &owner.part.name)
             }
-            // A number may stand for a constant.
+            // A literal slot may deliberately equal a constant.
             (OwnerKind::Member(_) | OwnerKind::Constant(..), None) => false,
             (OwnerKind::Member(stated), Some(_)) => !stated.is_related_to(&raw.stated),
             (OwnerKind::Constant(stated, is_stored), Some(name)) => {
@@ -325,7 +325,7 @@ impl<'a> BuildCode<'a> {
         let mut raw = claims.raw.iter().filter(is_it);
         match (raw.next(), raw.next()) {
             (Some(raw), None) => return Some(WriteTarget::Raw(raw)),
-            // Two constants in one expression: which is written is not known.
+            // With two constants in one expression, the target is ambiguous.
             (Some(_), Some(_)) => return None,
             (None, _) => {}
         }

@@ -1,5 +1,5 @@
-//! The comparison that fails in a property, with its operands. Forge's assertions revert with both values and ds-test's log them; any
-//! other comparison is read from its instruction.
+//! The comparison that fails in a property, with its operands. Forge assertions revert with both values, and ds-test
+//! assertions log them. Any other comparison is read from its instruction.
 
 use super::{
     interface::Trial,
@@ -31,7 +31,7 @@ const NAMED: [(&str, DynSolType); 5] = [
 ];
 /// The tokens that precede a comparison that has to hold.
 const STATES: [&str; 5] = ["require", "assert", "assertTrue", "return", "&&"];
-/// Logs that are examined for a failed assertion, the latest first. Heuristic.
+/// The maximum number of logs to examine for a failed assertion, latest first. Heuristic.
 const MAX_LOGS: usize = 32;
 
 /// The comparison that fails in the last call, whose outcome is `ended`.
@@ -108,7 +108,7 @@ impl Run<'_> {
         }
         let mut merged = MergedCode::default();
         let mut sites = Vec::new();
-        // The revert of a cheatcode, or of any other external call, is passed on.
+        // The revert of a cheatcode, or of any other external call, bubbles up.
         if let [before @ .., last] = blocks
             && find(program, *last, &[opcode::RETURNDATACOPY]).is_some()
             && let Some(call) = before.last().and_then(|id| find(program, *id, &[opcode::CALL, opcode::STATICCALL]))
@@ -135,7 +135,7 @@ impl Run<'_> {
         inside.filter(|node| node.name.starts_with("assert")).map(move |node| (source, node.span))
     }
 
-    /// The name of the function around a call, if the call passes on its first two parameters.
+    /// The name of the function that contains a call, if the call forwards that function's first two parameters.
     fn forwards(&self, site: SourceRange) -> Option<&str> {
         let function = self.build().source(site.0).ast.function_at(site.1)?;
         let (parameters, arguments) = (parameters(self.text((site.0, function.span)))?, arguments(self.text(site))?);
@@ -155,12 +155,13 @@ impl Run<'_> {
         (COMPARING.contains(&self.callee_name(site)?) && visited().all(|block| block != return_address)).then_some(site)
     }
 
-    /// Of nested calls, the innermost first, the last one that is an assertion of the same two values, if it is in the property's file.
+    /// The outermost of the nested `sites` (innermost first) that asserts the same two values, if it is in the
+    /// property's file.
     fn outermost_with_same_arguments(&self, sites: &[SourceRange]) -> Option<SourceRange> {
         let is_wrapper =
             |pair: &&[SourceRange]| self.is_assertion(pair[1]) && self.forwards(pair[0]) == self.callee_name(pair[1]);
         let wrappers = sites.windows(2).take_while(is_wrapper);
-        // The parameters of an inlined wrapper would say nothing.
+        // An inlined wrapper's parameter names would mean nothing to the user.
         let is_in_wrapper = |site| self.forwards(site).is_some_and(|name| name.starts_with("assert"));
         sites.get(wrappers.count()).copied().filter(|site| site.0 == self.file && !is_in_wrapper(*site))
     }
@@ -205,7 +206,8 @@ impl Run<'_> {
         Some(StatedComparison { range, sides: StatedSides::Compared(sides), holds })
     }
 
-    /// The comparison that ran, where the source map has `mapped`. In merged code only the condition of a check can be traced.
+    /// The comparison that actually ran, given that the source map shows `mapped`. In merged code, only the condition
+    /// of a check can be traced.
     fn original(&self, comparison: &Comparison, mapped: Span) -> Option<SourceRange> {
         let block = self.harness.programs.get(comparison.program).block_of(comparison.pc)?;
         let frames = self.traced.frames.iter().enumerate().rev().filter(|(_, it)| it.0 == Some(comparison.program));

@@ -59,14 +59,14 @@ impl Oracle for TokenStandard {
 
     fn weigh(&self, _: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
         let (table, scenario, last) = (&trial.harness.calls, trial.scenario()?, trial.last_call()?);
-        // A mock can answer with an index or a balance that no real dependency has.
+        // A mock can return an index or a balance that no real dependency would.
         if scenario.calls.iter().any(|it| table.function(it.call).kind == FunctionKind::Answer) {
             return None;
         }
         let rules = Vec::from_iter(rules_of(trial.harness.interface(), table.function(last.calls[0].call)));
         let exploit = variants(trial, &rules, &last.calls[0])?.into_iter().find_map(|calls| {
             let run = trial.runner.run(&trial.vary(&last, &[Replace(0, calls.clone())]))?;
-            // A proxy that was upgraded to one of the fuzzer's accounts is no token.
+            // A proxy that was upgraded to one of the fuzzer's accounts is no longer a token.
             if run.calls.iter().any(|it| it.code != it.target && is_actor(it.code)) {
                 return None;
             }
@@ -113,12 +113,13 @@ fn rules_of<'a>(interface: &'a Interface, function: &'a Function) -> impl Iterat
     })
 }
 
-/// Whether a standard has this function, and not only rules for all others.
+/// Whether a standard names this function explicitly, not only through a wildcard.
 fn names_function(rules: &[Rules]) -> bool {
     rules.iter().any(|it| it.1.wildcard().is_none())
 }
 
-/// The call, then the same with the arguments that the rules try, and for an NFT or a vault's exit after an approval.
+/// The variants to check: the call itself, the call with the arguments that the rules suggest, and an NFT transfer or
+/// vault withdrawal after an approval.
 fn variants(trial: &mut Trial<'_>, rules: &[Rules], call: &Transaction) -> Option<Vec<Vec<Transaction>>> {
     let table = &trial.harness.calls;
     let run = trial.runner.run(&trial.last_call()?)?;

@@ -40,7 +40,7 @@ impl Oracle for UncheckedCall {
             return;
         }
         let refused = |of| execution.calls().nodes().iter().any(|call| call.target == of && !call.success);
-        // Two causes, so that the many calls without a loss do not use up the triage of those with one.
+        // Two causes, so that the many harmless calls do not use up the triage budget for calls with a loss.
         for (has_loss, words) in
             [(true, "failure of this call goes unnoticed"), (false, "result of this call is ignored")]
         {

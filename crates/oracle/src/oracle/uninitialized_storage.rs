@@ -65,7 +65,7 @@ impl Oracle for UninitializedStorage {
     }
 }
 
-/// From 0.5 on, the compiler rejects such pointers.
+/// Whether the compiler allows uninitialised storage pointers. Solc rejects them from 0.5 on.
 fn is_affected(contract: &Contract) -> bool {
     (contract.solc.major, contract.solc.minor) < (0, 5)
 }
@@ -80,7 +80,7 @@ fn overwritten(build: &Build, programs: &Programs, before: &Snapshot, write: &Sl
     let (source, span) = program.instructions[..end].iter().rev().find_map(|it| program.range(it.pc))?;
     let ast = &build.source(source).ast;
     let statement = ast.uninitialized_writes().find(|statement| statement.contains(span))?;
-    // In `item.id = next++`, the inner write is to a variable by its name.
+    // In `item.id = next++`, the inner write goes directly to `next`, not through the pointer.
     ast.smallest(span, |node| node.kind == NodeKind::Write).filter(|node| node.span == statement)?;
     let changed = before.slot(write.address, write.slot) ^ write.value;
     let parts = programs.layout(build, program.contract)?.parts_in(write.slot, None);

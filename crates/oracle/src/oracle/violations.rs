@@ -17,11 +17,11 @@ pub struct Violations<'a> {
     pub(super) places: &'a mut Places,
     /// The location and cause of each failing check, by failure index. Computed on demand.
     checks: Vec<Option<Option<(Place, Cause)>>>,
-    /// The call site of each failure, likewise.
+    /// The call site of each trace event, by failure index. Computed on demand.
     calls: Vec<Option<Option<Place>>>,
     /// The running oracle.
     oracle: &'static str,
-    /// Each with its failure index, or `usize::MAX` for the transaction as a whole.
+    /// Each violation with its failure index, or `usize::MAX` for the transaction as a whole.
     found: Vec<(usize, Violation)>,
 }
 
@@ -30,7 +30,7 @@ impl<'a> Violations<'a> {
         Self { places, checks: Vec::new(), calls: Vec::new(), oracle: "", found: Vec::new() }
     }
 
-    /// Makes this the oracle whose verdicts are added next.
+    /// Attributes subsequent violations to `oracle`.
     pub(super) fn ask(&mut self, oracle: &'static str) {
         self.oracle = oracle;
     }
@@ -45,15 +45,15 @@ impl<'a> Violations<'a> {
         self.found.push((failure, Violation { oracle: self.oracle, place, cause }));
     }
 
-    /// The place and the cause of the check that fails in the failure with this index. `None` if no check fails there, or if
-    /// the author of the source cannot influence it.
+    /// The location and cause of the failing check at this failure index. `None` if the trace event is not a failing
+    /// check, or if the contract's author cannot influence the check.
     pub fn check(&mut self, execution: &Execution<'_>, failure: usize) -> Option<(Place, Cause)> {
         let failures = &execution.observation().failures;
         self.checks.resize(failures.len(), None);
         *self.checks[failure].get_or_insert_with(|| self.places.check(execution, &failures[failure]))
     }
 
-    /// The place of the call that the contract makes in the failure with this index.
+    /// The call site of the trace event at this failure index.
     pub(super) fn call(&mut self, execution: &Execution<'_>, failure: usize) -> Option<Place> {
         let failures = &execution.observation().failures;
         self.calls.resize(failures.len(), None);
@@ -72,7 +72,8 @@ impl<'a> Violations<'a> {
         self.places.expression(execution, &execution.observation().failures[failure], sought)
     }
 
-    /// The place of the arithmetic that ran, where the source map has `mapped` at the failure with this index.
+    /// The location of the arithmetic that actually ran, given that the source map shows `mapped` at this failure
+    /// index.
     pub(super) fn arithmetic(&mut self, execution: &Execution<'_>, failure: usize, mapped: Place) -> Place {
         let Some(mapped) = Located::of_arithmetic(execution.build, mapped) else { return mapped };
         let (source, span) =
@@ -99,7 +100,7 @@ impl<'a> Violations<'a> {
         Some(Place::of(execution.build, source, span))
     }
 
-    /// The distinct violations, each with its failure index, in that order.
+    /// The distinct violations with their failure indices, sorted by index.
     pub(super) fn finish(mut self) -> Vec<(usize, Violation)> {
         self.found.sort_by_key(|(failure, _)| *failure);
         let mut violations: Vec<(usize, Violation)> = Vec::new();

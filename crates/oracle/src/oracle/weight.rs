@@ -10,9 +10,9 @@ use crate::{
 /// The severity and explanation of a violation.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Weight {
-    /// The highest level at which it is reported, whatever the oracle's configured level.
+    /// The highest level at which the violation is reported, whatever the oracle's configured level.
     pub most: Level,
-    /// Why it is a bug.
+    /// Why the violation is a bug.
     pub grounds: Grounds,
     /// Whether the same calls are safe without reentrancy.
     pub takes_call_back: bool,

@@ -14,12 +14,12 @@ use alloy_primitives::{Address, U256};
 pub struct BrokenAnnotation {
     pub id: AnnotationId,
     pub account: Address,
-    /// The contract whose code ran, which is not that of the account behind a proxy.
+    /// The contract whose code ran. For a proxy account, this is the implementation.
     pub contract: ContractId,
     /// The index of the false clause.
     pub clause: usize,
     pub operands: Vec<(Operand, U256)>,
-    /// The last write to storage that it reads.
+    /// The last write to a slot that the annotation reads.
     pub(crate) write: Option<SlotWrite>,
 }
 
@@ -28,7 +28,7 @@ impl BrokenAnnotation {
         Some(&harness.programs.annotations().all.get(&self.id)?.written)
     }
 
-    /// For an annotation on a variable: the assertion that the last call does not leave the word of the write that broke it.
+    /// For an annotation on a variable, the regression assertion that the last call does not store the offending value.
     pub(crate) fn stored(&self, replay: &Replay<'_>) -> Option<Evidence> {
         let is_on_write = matches!(self.written(replay.harness)?.kind, Kind::IfUpdated(_) | Kind::IfAssigned(..));
         let SlotWrite { address, slot, value, .. } = self.write.filter(|_| is_on_write)?;

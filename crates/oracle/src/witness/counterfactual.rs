@@ -19,7 +19,7 @@ pub struct Counterfactual {
     pub condition: &'static str,
     pub(crate) relation: Relation,
     pub divergences: Vec<Divergence>,
-    /// The hashes of the last call, which name the slots.
+    /// The last call's hash preimages, used to name the slots.
     pub preimages: Vec<Preimage>,
 }
 
@@ -29,7 +29,7 @@ impl Counterfactual {
         Self { condition, relation, divergences, preimages: actual.preimages }
     }
 
-    /// The one observable that decided among many runs, in the actual run and in one other.
+    /// A counterfactual with a single divergence, for a verdict that was drawn from many runs.
     pub(crate) fn of(condition: &'static str, divergence: Divergence) -> Self {
         Self { condition, relation: Relation::Equal, divergences: vec![divergence], preimages: Vec::new() }
     }
@@ -64,7 +64,7 @@ impl Counterfactual {
             }
             Divergence::Slot { account, slot, .. } => {
                 let (instance, word) = (calls.at(account)?, replay.after.slot(account, slot));
-                // A fix that reverts leaves the old word, so only a changed one tells the two apart.
+                // A fix that reverts leaves the old value, so only a changed slot distinguishes the bug from the fix.
                 (word != replay.before.slot(account, slot)).then_some(Evidence::Stores(StoredWord {
                     instance,
                     slot,

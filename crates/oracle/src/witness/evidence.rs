@@ -16,50 +16,51 @@ pub enum Evidence {
     Reverts(u64),
     /// An inner call panics, and the contract catches that. The inner call panics again when made alone afterwards.
     RevertsInside(u64),
-    /// It consumes nearly all the gas that it gets, as INVALID does.
+    /// The call consumes nearly all of its gas, as INVALID does.
     Burns,
-    /// It logs `AssertionFailed`.
+    /// The call logs `AssertionFailed`.
     Logs,
-    /// It writes something into this slot.
+    /// The call writes to this slot.
     Writes(U256),
-    /// It stores this wrong value.
+    /// The call stores this wrong value.
     Stores(StoredWord),
-    /// It leaves this word, which the same calls without re-entry do not.
+    /// The call leaves this value in storage, and the same calls without reentrancy do not.
     Keeps(StoredWord),
-    /// It logs this value, which depends on an overflow.
+    /// The call logs this value, which depends on an overflow.
     Says(U256),
-    /// It leaves an account with this wrong balance, in wei.
+    /// The call leaves an account with this wrong balance, in wei.
     Leaves(Address, U256),
-    /// It pays a contract whose code has only this many instructions that could send ether, and none of them does.
+    /// The call pays a contract whose code has only this many instructions that could send ether, and none of them
+    /// does.
     Freezes(usize),
     /// Delegated code writes this slot of an instance, which the instance's own code also uses.
     Shares(InstanceId, U256),
-    /// It runs the code of this account by DELEGATECALL or CALLCODE.
+    /// The call runs this account's code by DELEGATECALL or CALLCODE.
     Delegates(Address),
-    /// It destroys a contract.
+    /// The call destroys a contract.
     Destroys,
     /// One user, or two together, end with more ether than they began with.
     Gains(Address, Option<Address>),
-    /// It succeeds although this callee reverts.
+    /// The call succeeds although this callee reverts.
     Unnoticed(Address),
-    /// It reverts, but must succeed.
+    /// The call reverts, but must succeed.
     Refused,
-    /// In another block it pays another account.
+    /// In another block, the call pays a different account.
     Moved {
         /// The other block.
         moment: Moment,
         /// The account that is paid in only one of the two blocks.
         who: Address,
-        /// Its `balanceOf` call, if it is paid in tokens.
+        /// The account's `balanceOf` call, if the payout is in tokens.
         tokens: Option<Getter>,
     },
-    /// It is a property that does not hold.
+    /// The called property does not hold.
     Broken(Expected),
-    /// Its return value shows that a stored word is read as another variable.
+    /// The call's return value shows that a stored word is read as another variable.
     Reads(StoredRead),
-    /// It changes the result of this getter, whose variable it should not touch.
+    /// The call changes the result of this getter, whose variable it should not touch.
     Alters(Getter),
-    /// It changes a user's token balance, which this getter returns.
+    /// The call changes a user's token balance, which this getter returns.
     GainsTokens(Getter),
     /// Read-only reentrancy: during the callback, this view returns a value that it returns neither before nor
     /// afterwards.
@@ -82,20 +83,20 @@ pub struct StoredWord {
 pub struct Getter {
     /// The instance that is called.
     pub instance: InstanceId,
-    /// The selector of its function.
+    /// The getter's selector.
     pub selector: [u8; 4],
-    /// Its argument, if it takes one.
+    /// The getter's argument, if any.
     pub key: Option<U256>,
 }
 
 /// The outcome of a property that holds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Expected {
-    /// It succeeds.
+    /// The call succeeds.
     Success,
-    /// It returns `true`.
+    /// The call returns `true`.
     True,
-    /// It reverts.
+    /// The call reverts.
     Revert,
 }
 
@@ -108,20 +109,20 @@ pub struct StoredRead {
     pub list: Option<U256>,
     /// The word.
     pub word: U256,
-    /// What must hold of the result.
+    /// The condition on the call's result.
     pub compared: Compared,
 }
 
-/// What must hold of the result of a call after a word was stored.
+/// A condition on a call's result after a word was stored.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Compared {
-    /// It is the same with this word.
+    /// The result is unchanged if this word is stored instead.
     With(U256),
-    /// It is this word.
+    /// The result equals this word.
     Output(U256),
 }
 
-/// The last call of a finding's sequence (of its setup, if there is no other), run once more in detail.
+/// A detailed replay of the last call of a finding's sequence, or of the last setup step if the sequence has no calls.
 #[derive(Debug)]
 pub struct Replay<'a> {
     /// The contract with its world.
@@ -130,19 +131,19 @@ pub struct Replay<'a> {
     pub is_deployment: bool,
     /// How the call ended.
     pub outcome: Outcome,
-    /// The calls in it, its own first.
+    /// The call tree's nodes, outermost first.
     pub calls: Vec<CallNode>,
-    /// Its failures.
+    /// The call's trace events.
     pub failures: Vec<Failure>,
-    /// The words that it stored.
+    /// The call's storage writes.
     pub writes: Vec<SlotWrite>,
-    /// The state before it.
+    /// The state before the call.
     pub before: Snapshot,
-    /// The state after it.
+    /// The state after the call.
     pub after: Snapshot,
     /// The call itself.
     pub call: Call,
-    /// The same as a transaction; none for the deployment.
+    /// The call as a transaction; `None` for the deployment.
     pub transaction: Option<Transaction>,
     /// The slots that contracts' own code read or wrote, in this call and those before it, each with its account.
     pub own_slots: BTreeSet<(Address, U256)>,

@@ -11,7 +11,7 @@ use crate::{
 use alloy_json_abi::StateMutability;
 use alloy_primitives::{Address, Bytes, U256};
 
-/// Words of a call that are tried as the key of a getter. Heuristic.
+/// The maximum number of a call's words to try as a getter's key. Heuristic.
 const MAX_KEYS: usize = 8;
 
 impl Getter {
@@ -62,12 +62,12 @@ impl Getter {
         [&self.selector[..], key.as_ref().map_or(&[], |key| &key[..])].concat().into()
     }
 
-    /// The call in the block of a state.
+    /// The getter call, in the block environment of `state`.
     pub(crate) fn call(&self, harness: &Harness, sender: Address, state: &Snapshot) -> Call {
         self.call_of(harness.calls.instance(self.instance).address, sender, state)
     }
 
-    /// The same of a contract at any address.
+    /// Like `call`, for a contract at any address.
     fn call_of(&self, contract: Address, sender: Address, state: &Snapshot) -> Call {
         Call {
             sender,

@@ -16,11 +16,11 @@ use crate::{
 /// Why a call sequence shows a bug.
 #[derive(Debug, Clone)]
 pub struct Witness {
-    /// The transactions, if a judge chose them. Otherwise they are those of the candidate.
+    /// The transactions, if a judge chose them. `None` keeps the candidate's sequence.
     pub sequence: Option<Vec<Transaction>>,
-    /// The experiment that decided.
+    /// The experiment that proved the finding.
     pub counterfactual: Option<Counterfactual>,
-    /// What must hold of the last call, if a test can observe that.
+    /// The condition that the last call breaks, if a test can observe it.
     pub law: Option<Law>,
     pub annotation: Option<BrokenAnnotation>,
     pub values: Grounds,
@@ -43,7 +43,7 @@ pub struct Witness {
     pub failing_check: Option<SourceRange>,
 }
 
-/// What an attack does, and which of its calls is at fault.
+/// A description of an attack, and the call that is at fault.
 #[derive(Debug, Clone)]
 pub struct Blame {
     pub title: &'static str,
@@ -89,28 +89,29 @@ impl Witness {
         }
     }
 
-    /// The same where the attack starts with the faulty call at this position.
+    /// Blames the call at index `fault`, and makes it the start of the attack.
     pub(crate) fn blaming(self, fault: usize) -> Self {
         Self { blame: self.blame.map(|it| Blame { from: fault, fault, ..it }), ..self }
     }
 
-    /// The same where the attack starts at this position.
+    /// Sets the index at which the attack starts.
     pub(crate) fn starting(self, from: usize) -> Self {
         Self { blame: self.blame.map(|it| Blame { from, ..it }), ..self }
     }
 
-    /// Lowers it to information, for this reason.
+    /// Lowers the finding to information, for this reason.
     pub(crate) fn lowered(mut self, reason: &str) -> Self {
         self.caveats.push((Level::Information, reason.to_owned()));
         self
     }
 
-    /// The highest level that its caveats allow.
+    /// The highest level that the caveats allow.
     pub fn most(&self) -> Level {
         self.caveats.iter().map(|it| it.0).fold(self.level, Level::max)
     }
 
-    /// What a regression test checks; `None` if that is up to the oracle. A law or an annotation is checked like a property.
+    /// The regression assertion; `None` leaves the choice to the oracle. A law or an annotation is checked like a
+    /// property.
     pub fn evidence(&self, replay: &Replay<'_>) -> Option<Evidence> {
         let is_stated = self.law.is_some() || self.annotation.is_some();
         (self.annotation.as_ref().and_then(|it| it.stored(replay)))

@@ -10,7 +10,8 @@ use crate::{
 use alloy_primitives::U256;
 use revm::bytecode::opcode;
 
-/// Words that are this close to 2^256 are printed as numbers, which depend on the sign. Others are printed in hex.
+/// Words within this many bits of 2^256 are printed as numbers, so their signedness matters. Other large words are
+/// printed in hex.
 const NUMBER_BITS: usize = 200;
 
 /// A side of a comparison.
@@ -18,7 +19,7 @@ const NUMBER_BITS: usize = 200;
 pub struct ComparedWord {
     /// The word.
     pub word: U256,
-    /// Whether it was compared as a signed number.
+    /// Whether the comparison was signed.
     pub signed: bool,
 }
 
@@ -30,8 +31,8 @@ impl ComparedWord {
     }
 }
 
-/// The `words` of an instruction, in its order and with their type's sign, if they are the operands of `condition`, whose result
-/// was `holds`.
+/// The instruction's `words` with their type's signedness, in instruction order. `None` unless they are the operands of
+/// `condition`, whose result was `holds`.
 pub fn operands(
     build: &Build,
     condition: SourceRange,
@@ -105,8 +106,8 @@ pub(crate) fn of_assertion(
     }
     let start = path[..end].iter().rposition(|id| program.block(*id).exit == Exit::Branch).map_or(0, |at| at + 1);
     let since_last_branch = || path[start..=end].iter().flat_map(|id| program.instructions_of(program.block(*id)));
-    // If the optimizer has folded the condition, the branch is an earlier one. Via-IR checks in a helper, so the last instruction
-    // with a range decides; stack operations are moved too freely for that.
+    // If the optimizer folded the condition, the branch belongs to earlier code. Via-IR puts the check in a helper, so
+    // use the last instruction with a source range. Skip stack operations, which the optimizer moves too freely.
     let is_stack =
         |it: &&Instruction| matches!(it.opcode, opcode::POP | opcode::JUMPDEST | opcode::PUSH0..=opcode::SWAP16);
     let last = since_last_branch().rev().filter(|it| !is_stack(it)).find(|it| program.is_in_source(it.pc))?;

@@ -18,20 +18,20 @@ pub enum Grounds {
     Compared(ComparedWord, ComparedWord),
     /// An assertion checks the sender.
     RefusesSender {
-        /// One of them is the sender.
+        /// The operands, one of which is the sender.
         sides: [ComparedWord; 2],
         /// The account that passes.
         accepted: Address,
     },
-    /// It happens while the world is set up.
+    /// The violation happens during setup.
     InSetup,
     /// The same call with other arguments passes the check on the same state.
     OtherArguments(Transaction),
     /// The same call right after the setup fails at the same check.
     FromTheStart,
-    /// Reentrancy leaves the attackers with more ether than the same calls in turn.
+    /// Reentrancy leaves the attackers with more ether than the same calls made sequentially.
     Reentered {
-        /// In wei.
+        /// The gain, in wei.
         gain: U256,
     },
     /// A callback finds stale state, and gains nothing.
@@ -40,23 +40,23 @@ pub enum Grounds {
     Taken {
         /// The token contract; `None` for ether.
         token: Option<Address>,
-        /// How much, in wei or in the token's smallest unit.
+        /// The amount, in wei or in the token's smallest unit.
         taken: U256,
-        /// Why it is not an intended payout.
+        /// The evidence that the payout is unintended.
         share: Share,
-        /// Whether only the first of the users can do it.
+        /// Whether only the first user to try succeeds.
         only_first: bool,
     },
     /// An attacker takes ether by `tx.origin` phishing.
     Tricked {
-        /// How much, in wei.
+        /// The amount, in wei.
         taken: U256,
         /// The victim, who calls the attacker's contract.
         tricked: Address,
     },
     /// An attacker takes ether by front-running.
     Copied {
-        /// How much, in wei.
+        /// The amount, in wei.
         taken: U256,
         /// The sender of the original call.
         author: Address,
@@ -119,7 +119,7 @@ pub struct Difference {
 pub enum Arrival {
     /// With the exact result, the call reverts.
     Refused,
-    /// It is compared with zero, which holds for every number of its type.
+    /// The result is used in a comparison with zero that holds for every value of its type.
     AlwaysHolds,
     /// A slot holds another word.
     Stored {
@@ -143,9 +143,9 @@ pub enum Arrival {
 /// The block field that is shifted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Mover {
-    /// The time of the block.
+    /// The block's timestamp.
     Seconds,
-    /// Its number, hashes and `prevrandao`.
+    /// The block's number, hashes and `prevrandao`.
     Blocks,
 }
 
@@ -154,11 +154,11 @@ pub enum Mover {
 pub struct Moved {
     /// The block.
     pub moment: Moment,
-    /// Seconds or blocks between the two; negative if the other one is earlier.
+    /// The offset from the original block, in seconds or blocks; negative for an earlier block.
     pub by: i64,
     /// An account that is paid in only one of the blocks.
     pub who: Address,
-    /// Whether it is paid in the original block.
+    /// Whether `who` is paid in the original block.
     pub is_paid: bool,
     /// The token of the payout; `None` for ether.
     pub token: Option<Address>,
@@ -184,7 +184,7 @@ pub enum OutOfOrder {
     Told {
         /// The function.
         getter: CallId,
-        /// Its result during, before and after the outer call.
+        /// The view's result during, before and after the outer call.
         told: [U256; 3],
     },
 }
@@ -203,25 +203,25 @@ pub struct StatedComparison {
 /// The operands of a comparison.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum StatedSides {
-    /// As the assertion reports them, the left one first.
+    /// The values that the assertion reports, left operand first.
     Told([String; 2]),
-    /// As the instruction saw them, in unknown order.
+    /// The instruction's operands, in unknown order.
     Compared([ComparedWord; 2]),
 }
 
-/// Why a profit is no intended payout.
+/// The evidence that a profit is not an intended payout.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Share {
-    /// It grows with the attacker's arguments.
+    /// The profit grows with the attacker's arguments.
     Chosen,
-    /// It grows with the attacker's arguments or stake, and exceeds the stake.
+    /// The profit grows with the attacker's arguments or stake, and exceeds the stake.
     BeyondStake,
-    /// It grows with the funds of others.
+    /// The profit grows with other accounts' funds.
     All,
-    /// It belongs to another account.
+    /// The assets belong to another account.
     OfAnother,
-    /// Repeating one call pays it again.
+    /// Repeating one call repeats the profit.
     EachTime,
-    /// Repeating all of the attacker's calls pays it again.
+    /// Repeating all of the attacker's calls repeats the profit.
     EachRound,
 }

@@ -23,7 +23,7 @@ pub struct Violation {
 pub struct Place {
     /// The source.
     pub source: SourceId,
-    /// The range in its text.
+    /// The range in the source text.
     pub span: Span,
     /// The kind of code there.
     pub kind: PlaceKind,
@@ -34,7 +34,7 @@ pub struct Place {
 pub enum PlaceKind {
     /// The expression or statement that fails.
     Span,
-    /// A whole function, constructor or modifier: which expression in it fails is not known.
+    /// A whole function, constructor or modifier, because the failing expression is unknown.
     Function,
 }
 
@@ -46,14 +46,14 @@ impl Place {
         Self { source, span, kind: if is_function { PlaceKind::Function } else { PlaceKind::Span } }
     }
 
-    /// Whether it is the whole body of its function.
+    /// Whether the location covers its function's whole body.
     pub fn is_all_of_its_function(self, build: &Build) -> bool {
         let source = build.source(self.source);
         let function = source.ast.function_at(self.span);
         function.and_then(|node| Definition::at(&source.text, node.span).statements()) == Some(self.span)
     }
 
-    /// Whether any of this bytecode maps to it.
+    /// Whether any of this bytecode maps to the location.
     pub fn is_in_code(self, code: &Bytecode) -> bool {
         let is_it = |made: &SourceElement| made.source == Some(self.source) && self.span.contains(made.span);
         code.map.iter().any(is_it)
@@ -67,7 +67,7 @@ impl Place {
         interfaces.any(|interface| interface.abi.functions().any(|declared| declared.selector() == selector))
     }
 
-    /// Its file, contract, function and expression.
+    /// The location's file, contract, function and expression.
     pub fn names(self, build: &Build) -> PlaceNames<'_> {
         let source = build.source(self.source);
         PlaceNames {
@@ -82,13 +82,13 @@ impl Place {
 /// The cause of a violation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Cause {
-    /// It fails with `Panic(code)`.
+    /// The code reverts with `Panic(code)`.
     Panic(u64),
-    /// It fails with INVALID, which solc emitted before 0.8, at an expression of this kind.
+    /// An expression of this kind fails with INVALID, which solc emitted before 0.8.
     Invalid(Option<NodeKind>),
     /// A library's `assert` rejects this call's arguments, with INVALID.
     Guard,
-    /// It emits an `AssertionFailed` event.
+    /// The code emits an `AssertionFailed` event.
     Event,
     /// The variable declared at the first range is overwritten through the declaration or slot expression at the
     /// second.

@@ -17,7 +17,8 @@ use crate::{
 };
 use alloy_primitives::{Address, U256};
 
-/// The last call repeats the one before it and pays again. The amount is its recipient's due and not the caller's choice, and nothing records it.
+/// The last call repeats the previous call and pays again. The amount is owed to the recipient, not chosen by the
+/// caller, and storage does not record the payout.
 pub(crate) fn endless_claim(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Witness> {
     let (table, at) = (&lab.harness.calls, scenario.last());
     let [.., first, call] = &scenario.calls[..] else { return None };
@@ -33,7 +34,7 @@ pub(crate) fn endless_claim(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Wi
     let funds = Intervention::Override(0, Override::Fund(asset, contract, due.saturating_mul(U256::from(4))));
     let is_allotted = due > U256::ONE
         && account_storage::keys(recipient, &run.preimages).any(|slot| run.end().slot(contract, slot) == due);
-    // A total that follows the payouts does not stop the next one, while the recipient's entry stands.
+    // A running total of payouts does not stop the next payout while the recipient's entry is unchanged.
     let is_total = |(_, slot, old, new): (Address, U256, U256, U256)| {
         let follows = |shift: usize| [old.wrapping_sub(new), new.wrapping_sub(old)].contains(&(due << shift));
         is_allotted && !is_entry(slot) && (0..256).step_by(8).any(follows)
@@ -74,7 +75,7 @@ pub(crate) fn endless_claim(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Wi
     })
 }
 
-/// The last call has one entry twice. It pays more than two calls with that entry do, and records nothing more for it.
+/// The last call passes a duplicate array entry. It pays more than two separate calls do, but records only one claim.
 pub(crate) fn doubled_claim(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Witness> {
     let call = scenario.calls.last().filter(|it| is_user(it.sender) && is_plain(&lab.harness.calls, it))?;
     let is_uniform =
@@ -107,7 +108,7 @@ pub(crate) fn doubled_claim(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Wi
     Some(Witness::new(scenario.clone(), law, "a claim can be repeated within one batch", loss, remedy))
 }
 
-/// An account claims, passes its position on, and the new holder is paid for the same time. So is the next one.
+/// An account claims and transfers its position. The new holder is paid for the same period, and so is the next holder.
 pub(crate) fn handed_over(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Witness> {
     let (table, [.., first, handover, second]) = (&lab.harness.calls, &scenario.calls[..]) else { return None };
     let (holder, heir, at) = (first.sender, second.sender, scenario.last());
@@ -122,7 +123,7 @@ pub(crate) fn handed_over(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Witn
         let (sender, ledger) = (run.last().transaction.sender, lab.runner.ledger(run.last()));
         credited(ledger, sender).is_some_and(|it| it.0 == asset && it.1 > due >> 1) && !ledger.has_loss(&[sender])
     };
-    // The holder gives up an entry and pays nothing. An owner that awards a prize gives up none.
+    // The holder is debited but pays nothing. An owner that awards a prize is not debited.
     let passed =
         lab.runner.run(&run.records[at - 1].scenario()).filter(|it| account_storage::is_debited(holder, it))?;
     let is_free = !lab.runner.ledger(passed.last()).change(asset, holder).is_negative();

@@ -8,7 +8,8 @@ use crate::{
 /// A title, the position of the faulty call, and a remedy.
 pub(super) type Cause = (&'static str, usize, &'static str);
 
-/// Whether the attacker gains alone from the position `from` on, at once, in each of the next blocks. This excludes bets and interest.
+/// Whether the attacker sends all calls from index `from` on, and gains when they run together in any of the next
+/// blocks. This excludes bets and interest.
 pub(super) fn is_riskless(
     lab: &mut Lab<'_>,
     scenario: &Scenario,

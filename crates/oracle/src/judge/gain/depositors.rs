@@ -18,12 +18,12 @@ use std::collections::BTreeSet;
 pub(super) struct Shortfall {
     pub(super) depositor: Address,
     pub(super) principal: U256,
-    /// What it can withdraw without the attack, and after it.
+    /// The withdrawable amount without the attack (`had`) and after it (`has`).
     pub(super) had: U256,
     pub(super) has: U256,
 }
 
-/// The attack is the last sender's calls from the position `from` on.
+/// The depositors harmed by the attack, which consists of the last sender's calls from index `from` on.
 pub(super) fn shortfalls(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, gain: &Gain) -> Vec<Shortfall> {
     let (asset, attacker) = (gain.asset, gain.run.last().transaction.sender);
     let attack = scenario.select(|at, call| at >= from && call.sender == attacker);
@@ -35,7 +35,7 @@ pub(super) fn shortfalls(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, ga
         let only_deposits = received(&ledger, depositor).is_none()
             && ledger.entries().all(|it| it.1 != depositor || it.0 == asset || it.2.is_positive());
         let (_, principal) = spent(&ledger, depositor).filter(|_| only_deposits)?;
-        // A payment that raises no entry is a donation or repays a debt.
+        // A payment that raises no internal balance is a donation or repays a debt.
         let deposit = run.records.iter().rfind(|it| {
             it.transaction.sender == depositor
                 && lab.runner.ledger(it).change(asset, depositor).is_negative()

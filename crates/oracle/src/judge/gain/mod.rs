@@ -30,7 +30,8 @@ use crate::{
 };
 use alloy_primitives::{Address, U256};
 
-/// The last sender gains within one block. If other calls are in the way, it is judged without them.
+/// Judges whether the last sender gains within one block. If no control explains the gain, retries with a minimized
+/// scenario.
 pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Witness> {
     let found = gain(lab, scenario)?;
     explained(lab, scenario, found).or_else(|| {
@@ -132,7 +133,7 @@ fn round_trip(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, found: &Gain)
     let is_alone = round
         .iter()
         .all(|it| it.sender == attacker && (it.call.target == opening.target || is_of_token(table, it.call)));
-    // A donation buys nothing, so a payout that raises an entry of the attacker is a loan.
+    // A donation buys nothing, so a payout that raises the attacker's internal balance is a loan.
     let is_book = |contract: Address| Some(contract) != found.asset.token();
     let is_loan = !account_storage::is_booked(enter, found.asset)
         && account_storage::changes(attacker, &found.run.last().before, &found.run)

@@ -126,7 +126,7 @@ fn is_ahead(lab: &mut Lab<'_>, attack: &Scenario, violation: &Violation) -> Opti
         }
         _ => false,
     })?;
-    // Minting at a token stands for buying it.
+    // Minting directly on a token models a purchase.
     let buys = attack.calls[open].call_back().is_some_and(|it| is_of_token(&lab.harness.calls, it.call))
         && Transfer::all(&run.last().outcome.logs).any(|it| it.from.is_zero() && it.to != actor);
     let pays = buys || lab.runner.ledger(run.last()).has_loss(&[actor]) || account_storage::is_debited(actor, &run);
@@ -142,7 +142,7 @@ fn is_ahead(lab: &mut Lab<'_>, attack: &Scenario, violation: &Violation) -> Opti
         })
     };
     let is_debt = all.iter().all(is_unproved);
-    // A gain explains more than a smaller loss, and an order that works more than one that reverts.
+    // As proof, prefer a gain to a reduced loss, and a call order that succeeds to one that reverts.
     let closest = all.into_iter().min_by_key(|it| {
         let is_loss =
             matches!(it.divergences[0], Divergence::Balance { changes: [actual, _], .. } if !actual.is_positive());

@@ -14,7 +14,8 @@ use crate::{
     witness::Witness,
 };
 
-/// An account without a position withdraws dust twice, from a function that rejects its larger request and debits a depositor for one.
+/// An account without a position withdraws dust twice. For a larger amount, the same function reverts for that account
+/// and debits a real depositor.
 pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Witness> {
     let (table, [earlier @ .., first, call]) = (&lab.harness.calls, &scenario.calls[..]) else { return None };
     let attacker = call.sender;

@@ -1,5 +1,5 @@
-//! A gain in one payout. Gifts, prizes and trades are gains too, so it must be open-ended, which an intervention shows by increasing
-//! it, or leave a depositor short.
+//! A gain in one payout. Gifts, prizes and trades are gains too, so a theft must either be unbounded (an intervention
+//! increases it) or leave a depositor short.
 
 use super::{control::is_riskless, depositors::shortfalls};
 use crate::{
@@ -36,7 +36,7 @@ pub struct Theft {
     pub token: Option<Address>,
     /// The profit, in wei or in the token's smallest unit.
     pub taken: U256,
-    /// Why it is no intended payout.
+    /// The evidence that the payout is unintended.
     pub share: Share,
     /// Whether only the first account to try succeeds.
     pub only_first: bool,
@@ -129,7 +129,7 @@ impl Attack {
             && deposits.iter().all(|(at, _)| is_unused(&run.records[*at]))
     }
 
-    /// The first experiment that shows the profit to be no intended payout.
+    /// The first experiment that shows that the profit is not an intended payout.
     fn share(&self, lab: &mut Lab<'_>) -> Option<Share> {
         let (&Gain { amount: gain, has_stake, .. }, end) = (&self.gain, self.scenario.calls.len());
         let credited = self.credited_deposits(lab);
@@ -208,7 +208,7 @@ impl Attack {
     /// Whether the profit follows the attacker's stake or one of its arguments.
     fn is_chosen(&self, lab: &mut Lab<'_>, scenario: &Scenario, base: &Gain) -> bool {
         let variations = self.other_amounts(lab, scenario);
-        // With a stake, asking for less than one's due also changes the profit.
+        // With a stake, requesting less than the amount owed also changes the profit.
         variations.into_iter().filter(|(_, way)| way.is_gt() || way.is_lt() && !base.has_stake).any(
             |(variation, way)| {
                 self.payout.gain(lab, scenario, &[variation]).is_some_and(|it| it.amount.cmp(&base.amount) == way)

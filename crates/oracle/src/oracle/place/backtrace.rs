@@ -11,14 +11,14 @@ use revm::bytecode::opcode;
 /// A jump between two source ranges.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Step {
-    /// Into a function.
+    /// A jump into a function.
     Call { site: SourceRange, callee: SourceRange },
-    /// To a `JUMPDEST` with another range than the `PUSH` of its address.
+    /// A jump to a `JUMPDEST` whose source range differs from that of the `PUSH` of its address.
     Jump { pushed: SourceRange, reached: SourceRange, is_return: bool },
 }
 
-/// The steps that led to the last block of `path`, the latest first. If `path` has lost its start, a return address that was
-/// pushed before it is looked for in the `visited` blocks.
+/// The steps that led to the last block of `path`, latest first. If `path` is truncated, searches the `visited` blocks
+/// for a return address that was pushed earlier.
 pub(super) fn backtrace(program: &Program, path: &[BlockId], visited: impl Iterator<Item = BlockId>) -> Vec<Step> {
     let (mut steps, mut at) = (Vec::new(), path.len().saturating_sub(1));
     while at > 0 {

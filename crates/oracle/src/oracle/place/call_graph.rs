@@ -1,5 +1,5 @@
-//! The [`CallGraph`] of a program: its functions and modifiers, and which of them may run which. Calls are matched by name, so the
-//! graph errs on the side of reachability.
+//! The [`CallGraph`] of a program's functions and modifiers. Calls are matched by name, so the graph over-approximates
+//! reachability.
 
 use crate::{
     code::Program,
@@ -74,7 +74,8 @@ impl CallGraph {
         functions.filter(|it| it.selector == Some(selector) && it.rank.is_some()).map(|it| it.range).collect()
     }
 
-    /// The functions that a call may enter: the one that it refers to, and those with the same name in other contracts.
+    /// The functions that a call may enter: the referenced declaration, and functions of the same name in other
+    /// contracts.
     pub(super) fn callees(&self, call: &Node) -> Vec<SourceRange> {
         let named = self.by_name.get(&call.name).map_or(&[][..], Vec::as_slice);
         let exact = named.iter().find(|it| it.declaration == call.declaration);

@@ -133,14 +133,15 @@ impl Walker<'_> {
         let level = |position| InternalCall { call: left, position };
         let (Some(left), Some(reached)) = (left, reached) else { return level(caller) };
         if self.is_definition(left) {
-            // From the code that decodes the arguments to the function itself.
+            // The jump from the argument decoder to the function body.
             let fits = self.selected.is_empty() || self.syntax.is_among(self.build, reached, self.selected);
             let merge = (!fits).then(|| MergeJump { from: self.selected[0], to: reached });
             return level(FramePosition { function: RunningFunction::Outermost, merge });
         }
         let call = self.syntax.exact_of(self.build, left, NodeKind::Call);
         let Some(named) = call.and_then(|call| self.syntax.named(self.build, call)) else {
-            // A pointer may lead to any function; else it is code that the compiler adds, on behalf of the caller.
+            // A function pointer may lead to any function. Any other target is compiler-generated code, and counts as
+            // the caller's.
             let is_definition = self.is_definition(reached);
             let function = if is_definition { RunningFunction::Called(reached) } else { caller.function };
             let merge = caller.merge.filter(|_| !is_definition);
@@ -180,7 +181,7 @@ impl Walker<'_> {
                     position.merge = Some(MergeJump { from: left, to: reached });
                 }
             }
-            // A range around the last correct one ends the merged code.
+            // Merged code ends at a range that encloses the last correctly mapped range.
             Some(MergeJump { from, .. }) => {
                 if encloses(from) {
                     position.merge = None;

@@ -96,7 +96,7 @@ struct InvalidSearch<'a> {
     syntax: &'a Syntax,
     selected: &'a [SourceRange],
     shared: &'a BTreeSet<SourceRange>,
-    /// Whether code may be shared.
+    /// Whether the optimizer ran, and so may have merged code.
     optimized: bool,
     position: FramePosition,
 }
@@ -141,7 +141,7 @@ impl InvalidSearch<'_> {
     fn resolve(&self, at: SourceRange, kind: Option<NodeKind>, is_exact: bool) -> FoundPlace {
         let Some(merge) = self.merge(at) else { return Some((place_of(self.build, at), kind)) };
         let functions = self.functions();
-        // If an unknown function is running, the location is not in the outermost one.
+        // If the running function is unknown, do not search the outermost function.
         let own = if self.position.function == RunningFunction::Unknown { &[][..] } else { &functions };
         let all = self.syntax.with_modifiers(self.build, own);
         let inside = |range: SourceRange| all.iter().any(|of| of.0 == range.0 && of.1.contains(range.1));
@@ -188,7 +188,7 @@ impl InvalidSearch<'_> {
     fn functions(&self) -> Vec<SourceRange> {
         match self.position.function {
             RunningFunction::Called(range) => vec![range],
-            // Without a selector, it may be a constructor or a fallback function.
+            // Without a selector, the frame may run a constructor or a fallback function.
             RunningFunction::Outermost | RunningFunction::Unknown => self.selected.to_vec(),
         }
     }
@@ -224,7 +224,7 @@ fn place_of(build: &Build, (source, span): SourceRange) -> Place {
     Place::of(build, source, span)
 }
 
-/// The range that relates to `from` as `at` relates to `to`.
+/// The range with the same offset from `from` as `at` has from `to`.
 fn shift(at: SourceRange, from: SourceRange, to: SourceRange) -> Option<SourceRange> {
     if at.0 != to.0 {
         return None;

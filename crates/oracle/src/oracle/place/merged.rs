@@ -1,8 +1,9 @@
-//! Locations in code that the optimizer has merged. Of identical functions or tails it keeps one copy, whose source map names only
-//! one of the originals. [`MergedCode`] finds the original that ran.
+//! Locations in code that the optimizer has merged. The optimizer keeps one copy of identical functions or tails, and
+//! the source map names only one of the originals. [`MergedCode`] finds the original that ran.
 //!
-//! The `PUSH` of a jump destination keeps its own range when the destination is replaced, so the backtrace shows where the path left
-//! its own code. Via-IR also merges and inlines functions without a trace; there the call graph rules out what cannot have run.
+//! The `PUSH` of a jump destination keeps its own range when the destination is replaced, so the backtrace shows where
+//! the path entered merged code. Via-IR also merges and inlines functions without a trace; there the call graph rules
+//! out unreachable functions.
 
 use super::{
     backtrace::{Step, backtrace},
@@ -22,7 +23,7 @@ use std::{
     sync::OnceLock,
 };
 
-/// Results that are cached. Heuristic.
+/// The maximum number of cached results. Heuristic.
 const MAX_KNOWN: usize = 4096;
 
 /// An expression of a known kind, or else any range in a function.
@@ -33,7 +34,7 @@ pub struct Located {
 }
 
 impl Located {
-    /// `None` unless the place is exactly an arithmetic expression of Solidity.
+    /// The Solidity arithmetic expression at exactly this location, if any.
     pub(in crate::oracle) fn of_arithmetic(build: &Build, Place { source, span, .. }: Place) -> Option<Self> {
         let node = build
             .source(source)
@@ -45,7 +46,7 @@ impl Located {
     }
 }
 
-/// A frame, up to some block.
+/// The execution path of a frame, up to some basic block.
 #[derive(Debug, Clone, Copy)]
 pub struct Path<'a> {
     pub(crate) build: &'a Build,
@@ -69,7 +70,7 @@ impl Path<'_> {
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct ActiveCall {
     pub(crate) site: Located,
-    /// The definition whose code it runs.
+    /// The definition whose code the call runs.
     pub(crate) callee: SourceRange,
 }
 
@@ -83,14 +84,14 @@ pub struct MergedCode {
 }
 
 impl MergedCode {
-    /// The expression that ran, where the source map has `mapped` in the last block of `path`. It is the whole function if several
-    /// of its expressions fit.
+    /// The expression that actually ran, given that the source map shows `mapped` in the last block of `path`. Returns
+    /// the whole function if several of its expressions fit.
     pub fn original(&mut self, path: &Path<'_>, mapped: Located) -> Located {
         if !path.build.contract(path.programs.get(path.program).contract).is_optimized() {
             return mapped;
         }
         let mut steps = path.steps();
-        // The rounds of a loop repeat their steps.
+        // Loop iterations repeat the same steps.
         steps.dedup();
         let key = (path.program, path.selector, mapped, steps);
         if let Some(known) = self.known.get(&key) {
@@ -127,7 +128,7 @@ struct Resolver<'a> {
     build: &'a Build,
     program: &'a Program,
     selector: Option<[u8; 4]>,
-    /// Most paths stay in their own code and need no graph.
+    /// Built lazily, since most paths never enter merged code.
     graph: &'a OnceLock<CallGraph>,
 }
 
@@ -187,13 +188,13 @@ impl<'a> Resolver<'a> {
         named.or(exact).map(|node| (site.0, node.span))
     }
 
-    /// The counterpart of `at` in the code that meant to continue at `pushed`, and continued at `reached` instead.
+    /// The counterpart of `at` in the original code, whose jump to `pushed` the optimizer redirected to `reached`.
     fn before_jump(&self, at: Located, pushed: SourceRange, reached: SourceRange, is_return: bool) -> Located {
         let [own, shared, running] = [pushed, reached, at.range].map(|range| function_around(self.build, range));
         // A modifier's code is part of each function that invokes it.
         let is_modifier = |range| self.function(range).is_some_and(|it| it.kind == NodeKind::Modifier);
         let crosses_modifier = own != shared && (is_modifier(pushed) || is_modifier(reached));
-        // Via-IR gives most jumps the range of some code nearby; that of a return address is reliable.
+        // Via-IR gives most jumps the range of some nearby code. Only a return address has a reliable range.
         let via_ir = self.build.contract(self.program.contract).is_through_ir();
         let is_reliable = !via_ir || is_return && self.nodes(pushed).any(|node| node.span == pushed.1);
         // `break`, `continue` and `return` jump to a range around their own.
@@ -221,7 +222,7 @@ impl<'a> Resolver<'a> {
             return self.node(pushed, kind).map(|_| pushed);
         }
         let [own, shared] = [pushed, reached].map(|anchor| self.continuations(anchor, kind));
-        // Each with whether both continuations are equally long. What follows a `return` may differ.
+        // Each candidate, with whether both continuations have equal length. The code after a `return` may differ.
         let mut twins: Vec<(SourceRange, bool)> = Vec::new();
         for shared in &shared {
             let Some(index) = shared.iter().position(|it| *it == at) else { continue };
@@ -249,8 +250,9 @@ impl<'a> Resolver<'a> {
         })
     }
 
-    /// The expressions of one kind that may follow a jump destination with this range. It is the start of a function, the end of a
-    /// statement or expression, the start of a loop or of an `else`; for a statement that can be several, there is a list for each.
+    /// The expressions of one kind that may follow a jump destination with the range `anchor`. The destination is the
+    /// start of a function, loop or `else`, or the end of a statement or expression. If that is ambiguous, returns one
+    /// list per possibility.
     fn continuations(&self, anchor: SourceRange, kind: NodeKind) -> Vec<Vec<SourceRange>> {
         let function = function_around(self.build, anchor).unwrap_or(anchor);
         let mut all = self.expressions(function, kind);
@@ -275,7 +277,7 @@ impl<'a> Resolver<'a> {
         std::iter::once(None).chain(part.map(Some)).map(from).collect()
     }
 
-    /// `at` if one of `roots` can run it, or else its counterpart in the code that they can run.
+    /// Returns `at` if it is reachable from `roots`, or else its counterpart in the reachable code.
     fn within(&self, at: Located, roots: &[SourceRange]) -> Located {
         let is_code = self.function(at.range).is_some_and(|it| it.kind != NodeKind::Getter);
         let (Some(shared), Some(root), true) = (function_around(self.build, at.range), roots.first(), is_code) else {
@@ -297,7 +299,7 @@ impl<'a> Resolver<'a> {
         let shared_shape = shape(shared);
         let alike: Vec<SourceRange> =
             reachable.iter().filter(|it| shape(**it) == shared_shape).filter_map(counterpart).collect();
-        // The original has lost its code to the copy that was kept.
+        // An original that was merged away has no instructions of its own.
         let is_merged = |range: &SourceRange| !graph.has_code(*range);
         let all: Vec<SourceRange> = reachable.iter().flat_map(|it| self.expressions(*it, kind)).collect();
         let original = only(all.iter())

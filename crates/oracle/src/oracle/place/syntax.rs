@@ -69,7 +69,7 @@ impl Syntax {
         name == other_name && contract != base && self.bases.get(&contract).is_some_and(|bases| bases.contains(&base))
     }
 
-    /// Whether two functions hold as many nodes of the same kinds, as functions with the same code do.
+    /// Whether two functions have the same sequence of node kinds, as functions with identical code do.
     pub(super) fn is_alike(&self, build: &Build, one: SourceRange, other: SourceRange) -> bool {
         let kinds = |(source, span): SourceRange| {
             let nodes = build.source(source).ast.nodes.iter().filter(|node| span.contains(node.span));

@@ -8,7 +8,7 @@ use crate::{
     harness::Harness,
 };
 
-/// Blocks before a branch that are examined for merges. Heuristic.
+/// The number of blocks before a branch to examine for merges. Heuristic.
 const MAX_BLOCKS: usize = 128;
 
 /// The frames of a trace, in the order in which they start.
@@ -16,7 +16,7 @@ const MAX_BLOCKS: usize = 128;
 pub struct TracedFrames<'a> {
     harness: &'a Harness,
     observation: &'a Observation,
-    /// The program, if the code is of the build, and the blocks.
+    /// Each frame's program (`None` for code outside the build) and executed blocks.
     pub(crate) frames: Vec<(Option<ProgramId>, Vec<BlockId>)>,
     /// The frame of each branch, and the position of its block there.
     branches: Vec<(usize, usize)>,

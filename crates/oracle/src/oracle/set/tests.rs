@@ -21,7 +21,7 @@ const CONTRACT: Address = Address::repeat_byte(7);
 const SENDER: Address = Address::repeat_byte(8);
 const NOW: Moment = Moment::new(1, 1);
 
-/// An oracle for one test: what it needs, and how it judges.
+/// A test oracle, defined by its needs and a predicate.
 #[derive(Debug)]
 struct Judge(fn() -> Needs, fn(&Execution<'_>) -> bool);
 
