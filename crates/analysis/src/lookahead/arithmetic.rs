@@ -22,7 +22,7 @@ struct Unit {
 }
 
 thread_local! {
-    // An interpreter cannot move between threads, and is too large to be made for each instruction.
+    // An interpreter is not `Send`, and is too costly to create per instruction.
     static UNIT: RefCell<Unit> = RefCell::new(Unit {
         interpreter: Interpreter::default(),
         host: DummyHost::default(),
@@ -55,7 +55,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn operands_come_in_the_order_of_the_stack() {
+    fn the_first_operand_is_the_top_of_the_stack() {
         let word = |n: u64| U256::from(n);
         for (byte, inputs, result) in [
             (opcode::SUB, vec![word(9), word(2)], word(7)),

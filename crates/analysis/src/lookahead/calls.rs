@@ -1,4 +1,4 @@
-//! The possible callees of a call, as far as its operands tell, and the effect of a call on the state of its caller.
+//! Classifies a call's possible callees from its operands, and applies the call's effect to the caller's state.
 
 use super::{
     domain::{Expression, Inputs, Word, Words},
@@ -8,9 +8,9 @@ use super::{
 use alloy_primitives::U256;
 use revm::bytecode::opcode;
 
-/// The gas that a callee gets with a transfer, beside what the caller gives.
+/// The gas stipend of a call with value, in addition to the forwarded gas.
 const STIPEND: U256 = U256::from_limbs([2_300, 0, 0, 0]);
-/// The last of the addresses that can hold nothing but precompiles.
+/// The highest address reserved for precompiles.
 const LAST_PRECOMPILE: U256 = U256::from_limbs([0x100, 0, 0, 0]);
 
 /// The kind of code that a call may run.
@@ -36,8 +36,8 @@ pub(super) fn may_send_ether(words: &mut Words, state: &AbstractState, byte: u8)
     value.is_some_and(|value| state.value(words, value) != Some(U256::ZERO))
 }
 
-/// Applies the call of the opcode `byte` to `state`, with `success` if that is known, and returns the code that it may run.
-/// `None` if the frame ends with it.
+/// Applies the call opcode `byte` to `state`, and returns the kind of callee. `success` is the call's result, if known.
+/// `None` if the instruction halts the frame.
 pub(super) fn call(words: &mut Words, state: &mut AbstractState, byte: u8, success: Option<bool>) -> Option<Callee> {
     let callee = if matches!(byte, opcode::CREATE | opcode::CREATE2) {
         for _ in 0..if byte == opcode::CREATE { 3 } else { 4 } {
@@ -58,7 +58,7 @@ pub(super) fn call(words: &mut Words, state: &mut AbstractState, byte: u8, succe
         if callee != Callee::Transfer {
             state.storage.forget();
         }
-        // A transfer pays for a TSTORE, not for an SSTORE.
+        // The stipend is enough for a TSTORE, but not for an SSTORE.
         state.transient.forget();
     }
     state.returned = state.any(words);
@@ -95,7 +95,7 @@ fn is_stipend(words: &mut Words, state: &AbstractState, gas: Word, value: Word) 
     match words.value(gas) {
         Some(gas) if gas.is_zero() => true,
         Some(gas) => gas <= STIPEND && words.value(value) == Some(U256::ZERO),
-        // `transfer` and `send` give 2,300 gas where no value brings a stipend: 2,300 * iszero(value).
+        // `transfer` and `send` forward 2,300 * iszero(value) gas, since only a nonzero value gets the stipend.
         None => match words.node(gas) {
             Expression::Made(opcode::MUL, Inputs::Two(factor, flag)) => {
                 words.value(factor).is_some_and(|factor| factor <= STIPEND)

@@ -10,7 +10,7 @@ use std::{ops::Range, sync::Arc};
 #[derive(Debug)]
 pub(super) struct Code {
     pub(super) program: Arc<Program>,
-    /// The word that each instruction pushes; an arbitrary one for those that push nothing.
+    /// The word that each instruction pushes; a placeholder for non-PUSH instructions.
     pushes: Vec<Word>,
     /// Byte ranges of deployed code that may hold anything: immutables and addresses of libraries.
     loose: Vec<Range<usize>>,
@@ -27,7 +27,7 @@ impl Code {
             if !meets(&loose, start..start + usize::from(instruction.immediate)) {
                 return known;
             }
-            // It is the same whenever the instruction runs.
+            // The value is unknown, but identical on every execution of this instruction.
             let at = words.known(U256::from(instruction.pc));
             words.made(instruction.opcode, Inputs::One(at)).unwrap_or(zero)
         };
@@ -56,7 +56,7 @@ impl Code {
         if let Some(block) = self.program.jump_target(target) {
             return Landing::Block(block);
         }
-        // Other targets within the code are invalid; the bytes after it may be anything.
+        // Other targets within the code are invalid, but the bytes appended to creation code are unknown.
         u32::try_from(target)
             .ok()
             .filter(|pc| self.program.block_of(*pc).is_none())
@@ -83,11 +83,11 @@ impl Code {
 /// The destination of a jump or a fall-through.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Landing {
-    /// Into this block.
+    /// A block of the program.
     Block(BlockId),
-    /// Nowhere: the frame ends.
+    /// No destination: the frame halts.
     Nowhere,
-    /// Into bytes outside the program.
+    /// An unknown destination, such as bytes outside the program.
     Unknown,
 }
 

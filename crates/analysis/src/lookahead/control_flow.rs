@@ -1,5 +1,5 @@
-//! The [`ControlFlowGraph`] of a program is found by a forward analysis from its entry with nothing known. A block that is not
-//! reachable in it is not reachable in any state.
+//! A program's [`ControlFlowGraph`] is built by forward analysis from its entry, in an unconstrained state. A block
+//! that is unreachable in the graph is unreachable in every state.
 
 use super::{
     code::Code,
@@ -11,17 +11,17 @@ use super::{
 use crate::code::BlockId;
 use std::collections::VecDeque;
 
-/// A distance beyond that of any goal.
+/// Sentinel for an infinite or unknown distance.
 pub(super) const FAR: u32 = u32::MAX;
 
 /// The control-flow graph of a program.
 #[derive(Debug)]
 pub(super) struct ControlFlowGraph {
-    /// The blocks that are reached from the entry, itself included.
+    /// The blocks reachable from the entry, including the entry block.
     pub(super) entry: Reach,
-    /// The blocks that are reached from each block, itself included. Meaningless if some jump is unknown.
+    /// The blocks reachable from each block, including the block itself. Meaningless if any jump target is unknown.
     from: Vec<Reach>,
-    /// Whether every jump is known.
+    /// Whether every jump target is resolved.
     pub(super) is_complete: bool,
     /// The position of each block in reverse postorder.
     pub(super) place: Vec<u32>,
@@ -133,7 +133,7 @@ fn postorder(nodes: &[GraphNode]) -> Vec<u32> {
     order
 }
 
-/// The nodes that are reached from each node: repeated until nothing changes, in an order that needs few rounds.
+/// The blocks and exits reachable from each node. Iterates to a fixpoint in postorder, which converges quickly.
 fn closure(nodes: &[GraphNode], order: &[u32], blocks: usize) -> Vec<Reach> {
     let mut ahead = vec![Reach::nothing(blocks); nodes.len()];
     for (reach, node) in ahead.iter_mut().zip(nodes) {

@@ -6,7 +6,7 @@ use super::arithmetic::{evaluate, is_arithmetic};
 use alloy_primitives::{U256, keccak256, map::HashMap};
 use revm::bytecode::opcode;
 
-/// The size up to which a word keeps its expression. Heuristic. Larger ones only have a name.
+/// The most nodes in a word's expression. A larger expression becomes a fresh symbol. Heuristic.
 const MAX_SIZE: u8 = 12;
 
 /// Index of a word.
@@ -18,13 +18,13 @@ pub(super) struct Word(u32);
 pub(super) enum Expression {
     /// A constant.
     Known(U256),
-    /// Unknown; the same name in one state means the same word.
+    /// A symbol for an unknown value. Within one state, equal symbols have equal values.
     Any(u32),
-    /// The result of an opcode that depends on its inputs alone, or on something that does not change while a frame runs.
+    /// The result of an opcode that depends only on its operands or on the frame's constant environment.
     Made(u8, Inputs),
 }
 
-/// At most two; the top of the stack comes first.
+/// Up to two operands, the top of the stack first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) enum Inputs {
     None,
@@ -42,7 +42,7 @@ impl Inputs {
         first.into_iter().chain(second)
     }
 
-    /// Each input replaced.
+    /// Applies `f` to each operand.
     pub(super) fn map(self, mut f: impl FnMut(Word) -> Word) -> Self {
         match self {
             Self::None => Self::None,
@@ -60,13 +60,13 @@ impl Inputs {
 struct Facts {
     /// The number of words in its expression.
     size: u8,
-    /// Whether its expression is without names, so that it means the same in every state of a frame.
+    /// Whether the expression has no symbols, and so has the same meaning in every state of a frame.
     closed: bool,
     /// An upper bound on its value.
     bound: U256,
 }
 
-/// Whether an opcode gives the same for its inputs in the other order.
+/// Whether an opcode is commutative.
 pub(super) fn is_commutative(byte: u8) -> bool {
     matches!(byte, opcode::ADD | opcode::MUL | opcode::AND | opcode::OR | opcode::XOR | opcode::EQ)
 }
@@ -89,7 +89,7 @@ impl Words {
         self.nodes[word.0 as usize]
     }
 
-    /// Its value, if it is constant.
+    /// The word's value, if it is constant.
     pub(super) fn value(&self, word: Word) -> Option<U256> {
         match self.node(word) {
             Expression::Known(value) => Some(value),
@@ -97,7 +97,7 @@ impl Words {
         }
     }
 
-    /// Its value, if it is a constant small enough for an offset or a length.
+    /// The word's value, if it is a constant small enough for an offset or a length.
     pub(super) fn small(&self, word: Word) -> Option<u32> {
         self.value(word).and_then(|value| u32::try_from(value).ok())
     }
@@ -106,12 +106,12 @@ impl Words {
         self.facts[word.0 as usize].closed
     }
 
-    /// An upper bound on its value.
+    /// An upper bound on the word's value.
     pub(super) fn bound(&self, word: Word) -> U256 {
         self.facts[word.0 as usize].bound
     }
 
-    /// Whether it is 0 or 1.
+    /// Whether the word is always 0 or 1.
     pub(super) fn is_flag(&self, word: Word) -> bool {
         self.bound(word) <= U256::ONE
     }
@@ -250,7 +250,8 @@ impl Words {
         }
     }
 
-    /// `k1 + (k2 + x)` is `(k1 + k2) + x`, and so on: a counter does not grow with each round.
+    /// Rewrites `k1 + (k2 + x)` to `(k1 + k2) + x`, and likewise for AND and XOR, so that a loop counter's expression
+    /// stays small.
     fn merge(&mut self, byte: u8, a: Word, b: Word) -> Option<Word> {
         let outer = self.value(a)?;
         let Expression::Made(inner, Inputs::Two(c, x)) = self.node(b) else { return None };
@@ -331,7 +332,7 @@ impl Words {
     }
 }
 
-/// Whether every word up to `bound` has only bits of `mask`.
+/// Whether `mask` covers all bits of every value up to `bound`.
 fn covers(mask: U256, bound: U256) -> bool {
     let bits = if bound.is_zero() { U256::ZERO } else { U256::MAX >> bound.leading_zeros() };
     mask & bits == bits
@@ -377,7 +378,7 @@ mod tests {
         }
     }
 
-    /// The value of a word if the unknowns have these values; `None` if a part of it only has a name.
+    /// Evaluates a word for these values of the unknowns; `None` if it contains another symbol.
     fn concrete(words: &Words, word: Word, unknown: &[U256]) -> Option<U256> {
         match words.node(word) {
             Expression::Known(value) => Some(value),

@@ -7,17 +7,17 @@ use alloy_primitives::U256;
 const MAX_TRACKED_WORDS: usize = 128;
 /// The largest gap, in bytes, that a write past the used memory fills with known zeros. Heuristic.
 const MAX_GAP: u32 = 256;
-/// The size beyond which no gas limit pays for memory.
+/// The memory size beyond which expansion always runs out of gas.
 pub(super) const END: u32 = 1 << 30;
 
 /// The known content at an offset.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Cell {
-    /// This word.
+    /// A tracked word.
     Holds(Word),
-    /// Nothing was written there.
+    /// Never written, and therefore zero.
     Untouched,
-    /// Something that is not known.
+    /// Unknown contents.
     Unknown,
     /// Partly unknown.
     Mixed,
@@ -28,7 +28,7 @@ pub(super) enum Cell {
 pub(super) struct Memory {
     /// Words by offset, sorted and without overlap.
     words: Vec<(u32, Word)>,
-    /// From here on everything is zero; below, only `words` are known.
+    /// Memory is zero from this offset up. Below it, only `words` are known.
     top: u32,
 }
 
@@ -38,7 +38,7 @@ impl Memory {
         Self { words: Vec::new(), top: 0 }
     }
 
-    /// The first word that may overlap what starts at `offset`.
+    /// The index of the first tracked word that ends after `offset`.
     fn first(&self, offset: u32) -> usize {
         self.words.partition_point(|(at, _)| at + 32 <= offset)
     }
@@ -103,7 +103,7 @@ impl Memory {
         }
     }
 
-    /// Gives an identity to the word at `offset`, if nothing is known of it.
+    /// Binds a symbol to the unknown word at `offset`.
     pub(super) fn name(&mut self, offset: u32, word: Word) {
         if self.words.len() < MAX_TRACKED_WORDS {
             let at = self.words.partition_point(|(at, _)| *at < offset);
@@ -111,7 +111,7 @@ impl Memory {
         }
     }
 
-    /// Forgets the bytes at `offset`, up to this length if it is known.
+    /// Invalidates `length` bytes at `offset`, or everything from `offset` up if the length is unknown.
     pub(super) fn forget(&mut self, offset: u32, length: Option<u32>) {
         let end = length.map_or(u32::MAX, |length| offset.saturating_add(length));
         if end == offset {
@@ -131,12 +131,12 @@ impl Memory {
         self.top = u32::MAX;
     }
 
-    /// Each word replaced.
+    /// Applies `f` to each tracked word.
     pub(super) fn map(&self, mut f: impl FnMut(Word) -> Word) -> Self {
         Self { words: self.words.iter().map(|(at, word)| (*at, f(*word))).collect(), top: self.top }
     }
 
-    /// The facts that hold in both: words that differ become the result of `join`.
+    /// The join of two memories. Words known in both are combined by `join`.
     pub(super) fn join(&self, other: &Self, zero: Word, mut join: impl FnMut(Word, Word) -> Word) -> Self {
         let mut words = Vec::new();
         let (mut left, mut right) = (self.words.iter().peekable(), other.words.iter().peekable());
@@ -182,7 +182,7 @@ mod tests {
         ]
     }
 
-    /// Applies writes to real memory and to the known part of it; unknown bytes are 0xee in the former.
+    /// Applies writes to concrete and abstract memory. Unknown bytes are 0xee in concrete memory.
     fn run(words: &mut Words, writes: &[Write]) -> (Vec<u8>, Memory) {
         let (mut real, mut memory) = (vec![0; 512], Memory::empty());
         for write in writes {

@@ -39,18 +39,18 @@ use targets::{CallsToTarget, TargetBlocks};
 
 /// Split points are limited to this many leading instructions of a path (paper, §5).
 const MAX_LOCATIONS: u64 = 8192;
-/// Blocks that are visited in the searches for one path. Heuristic. Beyond this, a target counts as ahead.
+/// The most blocks visited by the searches for one path. Beyond this, a target is assumed reachable. Heuristic.
 const MAX_VISITS: u64 = 2_048;
-/// Points of paths whose reachable blocks are remembered. Heuristic.
+/// The most path points whose reachable blocks are cached. Heuristic.
 const MAX_POINTS: usize = 1 << 14;
-/// Abstract words that are kept from one path to the next. Heuristic.
+/// The most interned words kept between paths. Heuristic.
 const MAX_WORDS: usize = 1 << 18;
 
 /// The id of a no-target-ahead prefix (λ in the paper): equal for paths with the same prefix.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct LookaheadId(pub u64);
 
-/// A block that a path entered for the first time, and where lookahead asked whether a target is ahead.
+/// A path's first entry into a block, where the analysis checks whether a target is still reachable.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct SplitPoint {
     /// The program.
@@ -66,7 +66,7 @@ pub struct Ahead {
     pub id: LookaheadId,
     /// The split points along that prefix, in order.
     pub split_points: Vec<SplitPoint>,
-    /// Whether the prefix ends at the last split point, and not with the path.
+    /// Whether the prefix ends at the last split point, rather than at the end of the path.
     pub is_cut: bool,
     /// The number of branches that the prefix decides.
     pub branches: usize,
@@ -112,13 +112,13 @@ struct OpenFrame {
     program: Option<ProgramId>,
     /// The current block; `None` before the first.
     block: Option<BlockId>,
-    /// The hash of the path up to its beginning.
+    /// The hash of the path up to the start of the frame.
     key: u64,
     /// Whether its caller can reach a target after it returns.
     is_ahead_of_caller: Option<bool>,
 }
 
-/// Looks ahead on the paths of one build.
+/// The lookahead analysis for one build.
 #[derive(Debug)]
 pub struct Lookahead {
     programs: Arc<Programs>,
@@ -129,9 +129,9 @@ pub struct Lookahead {
     codes: Vec<Option<Code>>,
     graphs: Vec<Option<ControlFlowGraph>>,
     points: HashMap<u64, KnownReach>,
-    /// Whether a target counts as ahead of everything.
+    /// Whether a target is assumed reachable from every point.
     is_blind: bool,
-    /// Whether ways to a target through reentrancy are left out.
+    /// Whether paths that reach a target through reentrancy are ignored.
     is_direct: bool,
     /// Blocks visited for the current path.
     visits: u64,
@@ -158,21 +158,22 @@ impl Lookahead {
         }
     }
 
-    /// The same, with a target ahead of every path (paper, §6.3, RQ2), so that only path ids and split points are left.
+    /// A variant that assumes a target is always ahead (paper, §6.3, RQ2), and so computes only path ids and split
+    /// points.
     #[must_use]
     pub fn blind(self) -> Self {
         Self { is_blind: true, ..self }
     }
 
-    /// A variant for steering that ignores reentrancy, which would put a target just ahead of every token transfer.
-    /// Distances are known only in programs with targets, and calls from those lead to no target. Its answers are not
-    /// proofs.
+    /// A variant for guiding the search. It ignores reentrancy, which would put a target just ahead of every token
+    /// transfer. Distances are known only in programs with targets, and their external calls are assumed to reach no
+    /// target. The results are not proofs.
     #[doc(hidden)]
     pub fn direct(self) -> Self {
         Self { is_direct: true, ..self }
     }
 
-    /// Replaces the targets. Facts about paths are kept.
+    /// Replaces the targets. Cached reachability results are kept.
     pub fn set_targets(&mut self, targets: impl IntoIterator<Item = (ProgramId, BlockId)>) {
         self.targets = TargetBlocks::new(&self.programs, targets);
         self.calls_to_target = None;
@@ -205,20 +206,20 @@ impl Lookahead {
         entry.goes_beyond(Beyond::Ether) || entry.goes_beyond(Beyond::Anything)
     }
 
-    /// The blocks from this one on that may send ether. `None` if a jump is unknown.
+    /// The blocks reachable from `block` that may send ether. `None` if a jump target is unknown.
     #[doc(hidden)]
     pub fn ether_senders(&mut self, program: ProgramId, block: BlockId) -> Option<Vec<BlockId>> {
         self.graph(program).leaving(block, Beyond::Ether)
     }
 
-    /// The same for tokens.
+    /// The blocks reachable from `block` that may move tokens. `None` if a jump target is unknown.
     #[doc(hidden)]
     pub fn token_senders(&mut self, program: ProgramId, block: BlockId) -> Option<Vec<BlockId>> {
         self.graph(program).leaving(block, Beyond::Tokens)
     }
 
-    /// The distance from a block to a target in its program, or to a call that leads to one, in edges of the control-flow
-    /// graph. The largest number if it is unknown, `None` if there is no way, which is a proof as far as this frame goes.
+    /// The distance, in control-flow edges, from a block to a target in its program or to a call that may reach a
+    /// target. `u32::MAX` if unknown; `None` if provably no target is reachable before this frame returns.
     pub fn blocks_to_target(&mut self, program: ProgramId, block: BlockId) -> Option<u32> {
         self.prepare(program);
         match (&self.graphs[program.0 as usize], &self.distances[program.0 as usize]) {
@@ -229,12 +230,12 @@ impl Lookahead {
         }
     }
 
-    /// Whether the destination of every jump of a program is known. If one is not, any block may be ahead of it.
+    /// Whether all jump targets of a program are resolved. An unresolved jump may reach any block.
     pub fn knows_jumps(&mut self, program: ProgramId) -> bool {
         self.graph(program).is_complete
     }
 
-    /// Looks ahead on the path of a detailed run.
+    /// Computes the no-target-ahead prefix of a detailed run's path.
     pub fn analyze(&mut self, observation: &Observation) -> Ahead {
         self.work.paths += 1;
         self.visits = 0;
@@ -293,7 +294,7 @@ impl Lookahead {
         if self.reaches(innermost, key, prefix, at, None) {
             return true;
         }
-        // The caller of each frame is the one before it.
+        // Each frame's caller precedes it in `open`.
         (1..open.len()).any(|callee| match open[callee].is_ahead_of_caller {
             Some(known) => known,
             None => {
@@ -305,8 +306,8 @@ impl Lookahead {
         })
     }
 
-    /// Whether a target is ahead of a frame at its current position. For a caller at this depth: ahead of the return of its
-    /// pending call, whatever that returns.
+    /// Whether a target is reachable from a frame's current position. If `caller` gives the frame's depth, the search
+    /// starts after its pending call, with an unknown result.
     fn reaches(
         &mut self,
         frame: &OpenFrame,
@@ -422,7 +423,7 @@ impl Lookahead {
         calls_to_target
     }
 
-    /// The blocks that a call without calldata reaches in a program: those of its `receive` or `fallback` function.
+    /// The blocks reachable with empty calldata, through the program's `receive` or `fallback` function.
     fn reach_by_transfer(&mut self, program: ProgramId) -> Reach {
         let (code, words) = self.code(program);
         let mut state = AbstractState::entry(words);
@@ -441,7 +442,7 @@ fn nothing<T>(count: usize) -> Vec<Option<T>> {
     (0..count).map(|_| None).collect()
 }
 
-/// The hash of a path that is continued with a step.
+/// Extends a path hash by one step.
 fn follow(key: u64, step: TraceStep) -> u64 {
     let (kind, number) = match step {
         TraceStep::Enter(None) => (0, 0),

@@ -44,8 +44,8 @@ impl<'a> Prefix<'a> {
         Self { steps, done: 0, frames: Vec::new(), is_lost: false }
     }
 
-    /// Executes up to and including the step at this index, and returns the open frames. `None` if the path does not fit the
-    /// code.
+    /// Executes steps up to and including index `to`, and returns the open frames. `None` if the path is inconsistent
+    /// with the code.
     pub(super) fn advance<'c>(
         &mut self,
         to: usize,

@@ -75,7 +75,7 @@ impl Reach {
         self.bits.iter().zip(&other.bits).any(|(a, b)| a & b != 0)
     }
 
-    /// Adds all of another; true if any of it is new.
+    /// Adds the elements of `other`. Returns whether the set grew.
     pub(super) fn extend(&mut self, other: &Self) -> bool {
         let mut new = false;
         for (a, b) in self.bits.iter_mut().zip(&other.bits) {

@@ -10,13 +10,13 @@ use alloy_primitives::U256;
 use revm::bytecode::opcode;
 
 impl AbstractState {
-    /// Whether a condition is known to hold, or not to.
+    /// The truth value of a condition, if known.
     pub(super) fn decide(&self, words: &mut Words, condition: Word) -> Option<bool> {
         let is_zero = self.try_make(words, opcode::ISZERO, Inputs::One(condition))?;
         words.value(is_zero).map(|value| value.is_zero())
     }
 
-    /// Assumes that `word` is `value`. False if it cannot be.
+    /// Assumes that `word` equals `value`. Returns false on a contradiction.
     #[must_use]
     pub(super) fn assume(&mut self, words: &mut Words, word: Word, value: U256) -> bool {
         let word = self.resolve(words, word);
@@ -52,7 +52,7 @@ impl AbstractState {
         }
     }
 
-    /// Assumes that `word` is not zero. False if it must be.
+    /// Assumes that `word` is nonzero. Returns false on a contradiction.
     #[must_use]
     pub(super) fn assume_nonzero(&mut self, words: &mut Words, word: Word) -> bool {
         let word = self.resolve(words, word);

@@ -1,17 +1,17 @@
-//! [`AbstractStorage`] is the known part of storage, or of transient storage: words at slots, and whether every other slot
-//! still holds what it held when the frame began.
+//! [`AbstractStorage`] models storage or transient storage: the values of tracked slots, and whether all other slots
+//! are unchanged since the frame started.
 
 use super::domain::{Inputs, Word, Words};
 
-/// Slots that are tracked of one state. Heuristic.
+/// The most slots tracked per state. Heuristic.
 const MAX_TRACKED_SLOTS: usize = 64;
 
 /// The storage of the account that a frame works on.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub(super) struct AbstractStorage {
-    /// Whether constant slots that are not listed hold what they held at the beginning.
+    /// Whether unlisted constant slots still hold their values from the start of the frame.
     fresh: bool,
-    /// Words by slot, sorted. A slot that is not constant is listed only until something is written that may be the same slot.
+    /// Slots and their values, sorted by slot. A symbolic slot is dropped on any write that may alias it.
     words: Vec<(Word, Word)>,
 }
 
@@ -26,18 +26,18 @@ impl AbstractStorage {
         &self.words
     }
 
-    /// The word in a slot. `None` if it is not known; then [`AbstractStorage::name`] gives it an identity. `byte` is SLOAD or
-    /// TLOAD.
+    /// The value of a slot, or `None` if unknown; [`AbstractStorage::name`] can then bind a symbol to it. `byte` is
+    /// SLOAD or TLOAD.
     pub(super) fn read(&self, words: &mut Words, byte: u8, slot: Word) -> Option<Word> {
         if let Ok(at) = self.words.binary_search_by_key(&slot, |(slot, _)| *slot) {
             return Some(self.words[at].1);
         }
-        // An unknown slot may be any of those that were written.
+        // A symbolic slot may alias any written slot.
         let untouched = self.fresh && (words.value(slot).is_some() || self.words.is_empty());
         if untouched { words.made(byte, Inputs::One(slot)) } else { None }
     }
 
-    /// Gives an identity to the word that was read from a slot.
+    /// Binds a symbol to the value read from a slot.
     pub(super) fn name(&mut self, slot: Word, word: Word) {
         if self.words.len() < MAX_TRACKED_SLOTS
             && let Err(at) = self.words.binary_search_by_key(&slot, |(slot, _)| *slot)
@@ -46,7 +46,7 @@ impl AbstractStorage {
         }
     }
 
-    /// Writes a word. An unknown slot may be any slot.
+    /// Writes a word. A symbolic slot may alias any slot.
     pub(super) fn write(&mut self, words: &Words, slot: Word, word: Word) {
         if words.value(slot).is_none() {
             self.forget();
@@ -64,7 +64,7 @@ impl AbstractStorage {
         (self.fresh, self.words) = (false, Vec::new());
     }
 
-    /// The constant slots that `keep` accepts, each word replaced.
+    /// Keeps the slots that satisfy `keep`, and applies `f` to their values.
     pub(super) fn map(&self, mut keep: impl FnMut(Word) -> bool, mut f: impl FnMut(Word) -> Word) -> Self {
         let kept = self.words.iter().filter(|(slot, _)| keep(*slot));
         Self { fresh: self.fresh, words: kept.map(|(slot, word)| (*slot, f(*word))).collect() }

@@ -1,5 +1,5 @@
-//! An [`AbstractState`] is what is known of a frame at one point: its stack, memory and storage, and facts about words that are
-//! not constant (`caller == owner` is 1). The join of two states holds what is true in both.
+//! An [`AbstractState`] describes a frame at one program point: its stack, memory and storage, and facts about symbolic
+//! words (`caller == owner` is 1). The join of two states keeps the facts common to both.
 
 use super::{
     domain::{Expression, Inputs, Word, Words, is_commutative},
@@ -9,12 +9,12 @@ use super::{
 use alloy_primitives::{U256, map::HashMap};
 use revm::bytecode::opcode;
 
-/// Facts recorded per state. Heuristic.
+/// The most facts recorded per state. Heuristic.
 const MAX_FACTS: usize = 64;
-/// Words that the stack of the EVM can hold.
+/// The EVM's stack limit, in words.
 const MAX_STACK: usize = 1024;
 
-/// The known part of a frame.
+/// The abstract state of a frame.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub(super) struct AbstractState {
     /// The stack, the top last. Its height is always known.
@@ -24,9 +24,9 @@ pub(super) struct AbstractState {
     pub(super) transient: AbstractStorage,
     /// The result of RETURNDATASIZE.
     pub(super) returned: Word,
-    /// The constants that words are known to be equal to, sorted by word.
+    /// Known equalities between words and constants, sorted by word.
     facts: Vec<(Word, Word)>,
-    /// The next unused name.
+    /// The next unused symbol number.
     names: u32,
 }
 
@@ -44,7 +44,7 @@ impl AbstractState {
         }
     }
 
-    /// A word of which nothing is known.
+    /// A fresh, unconstrained symbol.
     pub(super) fn any(&mut self, words: &mut Words) -> Word {
         self.names += 1;
         words.any(self.names - 1)
@@ -68,14 +68,14 @@ impl AbstractState {
         }
     }
 
-    /// The same; `None` instead of a new name if the result would be too large.
+    /// Like `make`, but returns `None` instead of a fresh symbol if the expression would be too large.
     pub(super) fn try_make(&self, words: &mut Words, byte: u8, inputs: Inputs) -> Option<Word> {
         let inputs = inputs.map(|word| self.resolve(words, word));
         let made = words.make(byte, inputs)?;
         Some(self.fact(made).unwrap_or(made))
     }
 
-    /// The simplest form of a word, by all facts about it and its parts.
+    /// Simplifies a word using the known facts about it and its subexpressions.
     pub(super) fn resolve(&self, words: &mut Words, word: Word) -> Word {
         if self.facts.is_empty() {
             return word;
@@ -128,8 +128,8 @@ impl AbstractState {
         }
     }
 
-    /// The canonical form: names are numbered by position and facts about dead words are dropped, so equivalent states
-    /// are equal.
+    /// The canonical form: symbols are numbered by position and facts about dead words are dropped, so equivalent
+    /// states are equal.
     pub(super) fn canonical(&self, words: &mut Words) -> Self {
         let mut names = Renaming { state: self, given: HashMap::default(), count: 0 };
         let stack = self.stack.iter().map(|word| names.rename(words, *word)).collect();
@@ -144,7 +144,7 @@ impl AbstractState {
         let returned = names.rename(words, self.returned);
         let mut facts: Vec<(Word, Word)> = Vec::with_capacity(self.facts.len());
         for (word, known) in &self.facts {
-            // Words that are nowhere in the state need no facts.
+            // Drop facts about words that no longer occur in the state.
             if let Some(renamed) = names.renamed(words, *word)
                 && words.value(renamed).is_none()
             {
@@ -157,7 +157,7 @@ impl AbstractState {
         Self { stack, memory, storage, transient, returned, facts, names: count }
     }
 
-    /// The facts that hold in both of two canonical states with stacks of equal height.
+    /// The join of two canonical states with equal stack heights.
     pub(super) fn join(&self, other: &Self, words: &mut Words) -> Self {
         let mut pairs = Pairs { given: HashMap::default(), count: 0 };
         let stack = self.stack.iter().zip(&other.stack).map(|(a, b)| pairs.join(words, *a, *b)).collect();
@@ -199,7 +199,7 @@ impl AbstractState {
     }
 }
 
-/// New names for the names of a state.
+/// A renumbering of a state's symbols.
 struct Renaming<'a> {
     state: &'a AbstractState,
     given: HashMap<Word, Word>,
@@ -233,7 +233,7 @@ impl Renaming<'_> {
         given
     }
 
-    /// The word with its new names, if all of them were given already.
+    /// The renumbered word, if all of its symbols already have new numbers.
     fn renamed(&self, words: &mut Words, word: Word) -> Option<Word> {
         if words.is_closed(word) {
             return Some(word);
@@ -247,7 +247,7 @@ impl Renaming<'_> {
     }
 }
 
-/// Pairs of words, one of each state, and their common name.
+/// The joined word for each pair of words from the two states.
 struct Pairs {
     given: HashMap<(Word, Word), Word>,
     count: u32,
@@ -284,7 +284,7 @@ impl Pairs {
         joined
     }
 
-    /// The same, if it needs no new name.
+    /// Like `join`, but returns `None` if a fresh symbol would be needed.
     fn joined(&self, words: &mut Words, a: Word, b: Word) -> Option<Word> {
         if a == b && words.is_closed(a) {
             return Some(a);

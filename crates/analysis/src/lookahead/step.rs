@@ -12,10 +12,10 @@ use crate::code::{BlockId, Exit, Instruction};
 use alloy_primitives::U256;
 use revm::bytecode::opcode;
 
-/// Bytes of code or memory that are copied, or hashed, with their content. Heuristic. The result for longer ones is
-/// unknown.
+/// The longest copy or hash of code or memory that is modelled exactly, in bytes. Longer inputs give an unknown result.
+/// Heuristic.
 const MAX_COPY: u32 = 512;
-/// Bytes of calldata that are copied to memory word by word. Heuristic. The content of longer copies is unknown.
+/// The longest calldata copy that is tracked word by word, in bytes. Longer copies give unknown contents. Heuristic.
 const MAX_CALLDATA: u32 = 128;
 
 /// How a block was left.
@@ -25,7 +25,7 @@ pub(super) enum Departure {
     Call(u32),
     /// A jump to this word.
     Jump(Word),
-    /// A jump to the first word if the second is not zero.
+    /// A JUMPI, with its target and condition.
     Branch(Word, Word),
     /// A fall-through to the next block.
     Fall,
@@ -62,7 +62,7 @@ pub(super) fn run(code: &Code, words: &mut Words, state: &mut AbstractState, blo
     if block.exit == Exit::Fall { Departure::Fall } else { Departure::End }
 }
 
-/// Runs one instruction; `None` if the frame ends with it.
+/// Runs one instruction; `None` if it halts the frame.
 fn step(
     code: &Code,
     words: &mut Words,
@@ -189,7 +189,7 @@ fn step(
             slots(state, byte).write(words, slot, word);
             Some(())
         }
-        // The results of these may differ from one execution to the next.
+        // These opcodes may give a different result on each execution.
         opcode::GAS
         | opcode::MSIZE
         | opcode::SELFBALANCE
@@ -218,7 +218,7 @@ fn slots(state: &mut AbstractState, byte: u8) -> &mut AbstractStorage {
     if matches!(byte, opcode::SLOAD | opcode::SSTORE) { &mut state.storage } else { &mut state.transient }
 }
 
-/// A constant offset into memory; `None` if no gas limit pays for it.
+/// A constant memory offset; `None` if accessing it always runs out of gas.
 pub(super) fn place(offset: U256) -> Option<u32> {
     u32::try_from(offset).ok().filter(|offset| *offset < END)
 }

@@ -29,15 +29,15 @@ pub(super) const GRAPH: AnalysisLimits = AnalysisLimits { contexts: 512, visits:
 /// The bounds for one point of a path. Heuristic.
 pub(super) const POINT: AnalysisLimits = AnalysisLimits { contexts: 256, visits: 1_024 };
 
-/// Equal return addresses on the stack that count as recursion. Heuristic. Its depth is not followed further.
+/// How often one return address may occur on the stack before the analysis gives up on the recursion. Heuristic.
 const MAX_RECURSION: usize = 12;
-/// Joins after which a state keeps constants only. Heuristic.
+/// The number of joins after which a state is widened to its stack constants. Heuristic.
 const MAX_JOINS: u32 = 12;
-/// Blocks that are visited in the order of their distance from the goal. Heuristic. The rest is visited in an order
-/// that visits each less often.
+/// The number of visits prioritised by distance to the goal. Later visits use reverse postorder, which revisits blocks
+/// less often. Heuristic.
 const MAX_GUIDED: u32 = 256;
 
-/// The order in which blocks are visited, and how many.
+/// The order and limits of block visits.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct VisitOrder<'a> {
     /// The distance of each block from the goal.
@@ -220,7 +220,7 @@ impl<'a> ForwardAnalysis<'a> {
         }
     }
 
-    /// Adds a state to a block. `None` if the block has too many.
+    /// Propagates a state into a block. `None` if the block has too many calling contexts.
     fn flow(&mut self, block: BlockId, from: u32, state: &AbstractState) -> Option<u32> {
         let state = state.canonical(self.words);
         let destinations: Vec<(u32, Word)> = (0_u32..)

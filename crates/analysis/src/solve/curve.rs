@@ -7,7 +7,7 @@ use alloy_primitives::U512;
 
 /// The most bits of the leading coefficient. Heuristic: a longer one is unlikely to come from the source.
 const MAX_FACTOR: usize = 160;
-/// Bits of any intermediate result, so that 512 bits hold it.
+/// The most bits of any intermediate result, so that it fits in 512 bits.
 const MAX_BITS: usize = 500;
 
 /// The integer roots, modulo 2^256, of the curve through `differences`, which are sampled at `start` and one, two and
@@ -25,8 +25,9 @@ pub fn curve(start: Integer, step: Integer, differences: [Integer; 4]) -> Vec<In
     exact.filter_map(|zero| zero.checked_mul(step)?.checked_add(rest)).collect()
 }
 
-/// Coefficients of six times the difference, as a polynomial of the steps from 0, the constant first: Newton's forward
-/// differences, moved to 0. A word is known modulo 2^256, so each coefficient is taken as close to 0 as possible.
+/// The coefficients, constant first, of six times the difference as a polynomial in the step count. They come from
+/// Newton's forward differences, shifted to step 0. Values are known only modulo 2^256, so each coefficient is the
+/// representative closest to 0.
 fn factors(start: Integer, differences: [Integer; 4]) -> Option<Vec<Integer>> {
     let two = Integer::ONE + Integer::ONE;
     let three = two + Integer::ONE;
@@ -67,7 +68,7 @@ fn value(factors: &[Integer], number: Integer) -> Integer {
     factors.iter().rev().fold(Integer::ZERO, |sum, factor| sum * number + *factor)
 }
 
-/// The polynomial has no zero beyond 2 to the power of this (Fujiwara's bound). `None` if that is too far to compute with.
+/// An upper bound on the bit length of the polynomial's roots (Fujiwara's bound). `None` if evaluation could overflow.
 fn bound(factors: &[Integer]) -> Option<usize> {
     let degree = factors.len() - 1;
     let bits = |factor: &Integer| factor.unsigned_abs().bit_len();

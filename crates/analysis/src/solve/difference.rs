@@ -1,6 +1,6 @@
-//! A [`Difference`] is the signed distance of two words, and a [`Relation`] is the condition on it under which a branch goes
-//! one way. The paper's costs (HARVEY §IV-C) are unsigned distances. The sign is kept because a line through signed points
-//! crosses zero where a line through distances only turns around.
+//! A [`Difference`] is the signed distance between two words, and a [`Relation`] is the condition on it that selects
+//! one side of a branch. The paper's costs (HARVEY §IV-C) are unsigned. The sign is kept because a signed difference
+//! crosses zero at the solution, whereas an absolute distance has a kink there that breaks linear interpolation.
 
 use super::integer::Integer;
 use crate::evm::{Branch, Operator};
@@ -64,7 +64,7 @@ impl Relation {
 pub struct Difference {
     /// Left minus right.
     pub value: Integer,
-    /// Whether only its remainder modulo 2^256 matters, as for `==`. The value is then the one closest to 0.
+    /// Whether the difference is taken modulo 2^256, as for `==`. If so, `value` is the representative closest to 0.
     pub modular: bool,
 }
 
@@ -85,7 +85,7 @@ impl Difference {
         }
     }
 
-    /// The difference of two words that have to be equal, or different.
+    /// The difference of two words modulo 2^256, for `==` and `!=`.
     pub fn modular(left: U256, right: U256) -> Self {
         Self { value: signed(left.wrapping_sub(right)), modular: true }
     }
@@ -118,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn a_difference_is_exact_at_the_edges() {
+    fn differences_are_exact_at_boundary_values() {
         let (zero, max, lowest) = (U256::ZERO, U256::MAX, U256::ONE << 255);
         let number = |text: &str| text.parse::<Integer>().unwrap();
         for (operator, left, right, expected) in [

@@ -15,7 +15,7 @@ pub(super) fn mask(bits: usize) -> U256 {
     U256::MAX >> (256 - bits)
 }
 
-/// A number up to `most`, with a bias to the ends and to small numbers.
+/// A random number up to `most`, biased towards the bounds and small values.
 pub(super) fn up_to(rng: &mut impl Rng, most: U256) -> U256 {
     let bits = match rng.random_range(0..8_u32) {
         0..3 => return U256::ZERO,
@@ -28,7 +28,7 @@ pub(super) fn up_to(rng: &mut impl Rng, most: U256) -> U256 {
     if number > most { number % (most + U256::ONE) } else { number }
 }
 
-/// A value for the operand at `side`, which has at most `width` bits. If none gives the result, the nearest one is returned.
+/// A value for operand `side`, of at most `width` bits, that yields the wanted result, or else the nearest result.
 pub(super) fn invert(
     rng: &mut impl Rng,
     (opcode, operands): (u8, [U256; 2]),

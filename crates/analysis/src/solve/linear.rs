@@ -1,23 +1,23 @@
-//! A [`Problem`] is a system of linear constraints on parameters: one difference has to reach a relation while the others keep
-//! theirs. The solver repairs one broken constraint after another, as local search does for satisfiability, but with exact
-//! steps: the value that repairs a constraint is computed and not guessed.
+//! A [`Problem`] is a system of linear constraints on parameters: one violated constraint must be satisfied while the
+//! others keep holding. The solver repairs one violated constraint at a time, like local search for SAT, but computes
+//! each repair exactly.
 
 use super::{difference::Relation, integer::Integer, repair::least_broken, secant::floor, work_budget::WorkBudget};
 use rand::{Rng, RngExt};
 
-/// Repairs after which a problem is given up. Heuristic.
+/// The most repairs before the solver gives up. Heuristic.
 const MAX_REPAIRS: usize = 64;
 /// The cost of evaluating one constraint, and of computing the candidates of one parameter, in steps of [`WorkBudget`]; both
 /// are estimates.
 const CONSTRAINT_COST: usize = 4;
 const CANDIDATES_COST: usize = 32;
 
-/// The values that a parameter can take, relative to its current one.
+/// The range of a parameter, in steps from its current value.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct StepRange {
-    /// The lowest.
+    /// The inclusive lower bound.
     pub lowest: Integer,
-    /// The highest.
+    /// The inclusive upper bound.
     pub highest: Integer,
 }
 
@@ -35,11 +35,11 @@ impl StepRange {
 /// A difference, and the relation that it has to meet.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Constraint {
-    /// Its value before any parameter moves.
+    /// The difference at the parameters' current values.
     pub difference: Integer,
-    /// Whether it counts modulo 2^256.
+    /// Whether the difference is taken modulo 2^256.
     pub modular: bool,
-    /// The relation that it has to meet.
+    /// The relation that the difference must satisfy.
     pub relation: Relation,
     /// The change of the difference for one step of each parameter.
     pub slopes: Vec<Integer>,
@@ -55,8 +55,8 @@ pub struct Problem {
 }
 
 impl Problem {
-    /// The steps of each parameter after which every constraint holds, if the budget is enough to find them. Another state of
-    /// the random generator may find other steps.
+    /// A step count for each parameter that satisfies all constraints, if found within the budget. The solution depends
+    /// on `rng`.
     pub fn solve<R: Rng + ?Sized>(&self, rng: &mut R, budget: &mut WorkBudget) -> Option<Vec<Integer>> {
         let spans = self.tightened();
         let mut steps = vec![Integer::ZERO; spans.len()];
@@ -81,7 +81,7 @@ impl Problem {
         None
     }
 
-    /// The ranges without the values that a constraint on one parameter alone rules out.
+    /// The parameter ranges, narrowed by the single-parameter constraints.
     fn tightened(&self) -> Vec<StepRange> {
         let mut spans = self.spans.clone();
         for constraint in self.constraints.iter().filter(|constraint| !constraint.modular) {
@@ -142,7 +142,7 @@ impl Problem {
 }
 
 impl Constraint {
-    /// The difference after a parameter moved; `None` if it leaves 512 bits.
+    /// The difference after a parameter changes by `by` steps; `None` on 512-bit overflow.
     fn moved(&self, difference: Integer, parameter: usize, by: Integer) -> Option<Integer> {
         let slope = self.slopes[parameter];
         if slope.is_zero() || by.is_zero() {
@@ -179,7 +179,7 @@ impl Constraint {
         }
         let exact = values.len();
         if self.modular {
-            // Several parameters may reach together what one cannot.
+            // Also try the clamped value: other parameters may cover the remaining distance.
             values.push(span.clamp(values[0]));
         } else {
             values.iter_mut().for_each(|value| *value = span.clamp(*value));
@@ -257,7 +257,7 @@ mod tests {
 
     #[test]
     fn a_solution_may_move_several_parameters() {
-        // Three amounts of 2^60 that may go down to 10, and a payment of 0 that may go up to 100, are to be equal.
+        // Three amounts (each 2^60, minimum 10) must sum to a payment (0, maximum 100).
         let amount = StepRange { lowest: number(-1 << 60), highest: number(1 << 60) };
         let payment = StepRange { lowest: number(0), highest: number(100) };
         let least = |at: usize| {

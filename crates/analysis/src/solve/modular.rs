@@ -8,7 +8,7 @@ use rand::{Rng, RngExt};
 
 /// The repairs before a random restart. Heuristic.
 const MAX_REPAIRS: usize = 32;
-/// Restarts after which a system is given up. Heuristic.
+/// The most restarts before the solver gives up. Heuristic.
 const RESTARTS: usize = 4;
 /// The values tried per parameter to repair a comparison (heuristic), and their estimated cost in steps of
 /// [`WorkBudget`].
@@ -26,16 +26,16 @@ pub enum Comparison {
     Greater,
 }
 
-/// A sum of parameters with factors, and a constant.
+/// A linear combination of the parameters, plus a constant.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Sum {
     /// The constant.
     pub constant: U256,
-    /// A factor for each parameter.
+    /// The coefficient of each parameter.
     pub factors: Vec<U256>,
 }
 
-/// A comparison of two sums that has to hold, or not to hold.
+/// A comparison of two sums, with its required result.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Condition {
     /// Left operand.
@@ -44,7 +44,7 @@ pub struct Condition {
     pub right: Sum,
     /// The comparison.
     pub comparison: Comparison,
-    /// Whether that has to hold or not to hold.
+    /// The required result of the comparison.
     pub holds: bool,
 }
 
@@ -66,7 +66,7 @@ pub struct System {
 struct Pivot {
     parameter: usize,
     value: Sum,
-    /// The equation determines it modulo 2^`bits`.
+    /// The equation determines the parameter modulo 2^`bits`.
     bits: usize,
 }
 
@@ -113,8 +113,7 @@ impl Condition {
 }
 
 impl System {
-    /// Numbers for which every condition holds, if the budget is enough to find them. Another state of the random generator may
-    /// find other numbers.
+    /// Parameter values that satisfy all conditions, if found within the budget. The solution depends on `rng`.
     pub fn solve<R: Rng + ?Sized>(&self, rng: &mut R, budget: &mut WorkBudget) -> Option<Vec<U256>> {
         let mask = mask(self.bits);
         let (pivots, mut conditions) = self.eliminate(rng, budget)?;
@@ -139,7 +138,7 @@ impl System {
                 if budget.is_spent() {
                     return None;
                 }
-                // Both sums of each condition that is left, and the equations.
+                // Charge for evaluating both sides of each remaining condition, and the pivots.
                 budget.spend((2 * conditions.len() + pivots.len()) * numbers.len());
                 let whole = self.complete(&numbers, &pivots);
                 let broken: Vec<&Condition> =
@@ -168,7 +167,7 @@ impl System {
         None
     }
 
-    /// Solves the equations one after another, each for one parameter. Returns these, and the comparisons that are left.
+    /// Solves each equation for one parameter. Returns the pivots and the remaining comparisons.
     fn eliminate<R: Rng + ?Sized>(&self, rng: &mut R, budget: &mut WorkBudget) -> Option<(Vec<Pivot>, Vec<Condition>)> {
         let mut pivots: Vec<Pivot> = Vec::new();
         let mut rest = Vec::new();
@@ -177,14 +176,14 @@ impl System {
                 rest.push(condition.clone());
                 continue;
             }
-            // Each pivot in the equation, and the equation in each pivot.
+            // Charge for substituting each pivot into the equation, and the equation into each pivot.
             budget.spend((2 * pivots.len() + 1) * self.numbers.len());
             let mut equation = condition.left.minus(&condition.right);
             for pivot in &pivots {
                 equation.substitute(pivot.parameter, &pivot.value);
             }
             equation.reduce(mask(self.bits));
-            // Divides out a power of two that all factors have in common, which costs as many bits.
+            // Divide by the largest 2^k common to all coefficients, which shrinks the modulus by k bits.
             let evenness = equation.factors.iter().filter(|factor| !factor.is_zero()).map(U256::trailing_zeros).min();
             let Some(evenness) = evenness else {
                 if equation.constant.is_zero() {
@@ -220,7 +219,7 @@ impl System {
         Some((pivots, rest))
     }
 
-    /// All numbers, computed from the free ones.
+    /// The values of all parameters, computed from the free parameters.
     fn complete(&self, numbers: &[U256], pivots: &[Pivot]) -> Vec<U256> {
         let mut whole = numbers.to_vec();
         for pivot in pivots {
@@ -229,7 +228,7 @@ impl System {
         whole
     }
 
-    /// A free parameter, and a number for it that repairs a comparison and breaks the fewest others.
+    /// A free parameter and a value for it that satisfies `condition` and violates the fewest other conditions.
     fn repair<R: Rng + ?Sized>(
         &self,
         condition: &Condition,

@@ -6,11 +6,11 @@ use crate::evm::formula::{Condition, Expression, Formula, NodeId, evaluate};
 use alloy_primitives::U256;
 use rand::{Rng, RngExt, seq::IndexedRandom};
 
-/// The inputs of a formula at most: one bit each.
+/// The most inputs of a formula, since input sets are 64-bit masks.
 pub const MAX_INPUTS: usize = 64;
-/// One in this many moves is kept for each further condition that it violates. Heuristic.
+/// A move that violates `n` more conditions is accepted with probability `1 / NOISE^n`. Heuristic.
 const NOISE: u32 = 6;
-/// The work of a move besides evaluation, in nodes. Heuristic.
+/// The fixed cost of a move, in node evaluations. Heuristic.
 const MOVE_WORK: usize = 16;
 
 /// The inputs to change, by index, so that all conditions hold. Gives up after evaluating `work` nodes.
@@ -82,7 +82,7 @@ impl<'a> Walk<'a> {
         self.conditions.iter().copied().filter(|(node, holds)| self.values[*node].is_zero() == *holds)
     }
 
-    /// Follows a random path to an input, and returns the value that it needs.
+    /// Propagates `wanted` down a random path to an input. Returns the input's index and its required value.
     fn descend(&self, rng: &mut impl Rng, mut id: NodeId, mut wanted: Wanted) -> Option<(usize, U256)> {
         let nodes = &self.formula.nodes;
         loop {

@@ -1,4 +1,4 @@
-//! The choice among repairs of a broken condition, which both solvers share.
+//! Chooses among the repairs of a violated condition, for the linear and modular solvers.
 
 use rand::{Rng, RngExt};
 

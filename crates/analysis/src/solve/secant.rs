@@ -1,9 +1,10 @@
-//! The secant through two points, and the argument at which it crosses a height (HARVEY §IV-B).
+//! The secant method: finds where the line through two points reaches a target value (HARVEY §IV-B).
 
 use super::integer::Integer;
 
-/// The argument at which the line through `(x0, y0)` and `(x1, y1)` reaches `height`: both roundings if it is no whole number,
-/// one if it is, none for a level line. A value that 512 bits do not hold is `None`.
+/// The `x` at which the line through `(x0, y0)` and `(x1, y1)` reaches `height`. Returns one value if `x` is an
+/// integer, its floor and ceiling otherwise, and nothing for a horizontal line. A value that overflows 512 bits is
+/// `None`.
 pub fn secant((x0, y0): (Integer, Integer), (x1, y1): (Integer, Integer), height: Integer) -> [Option<Integer>; 2] {
     let run = x1.checked_sub(x0);
     let rise = y1.checked_sub(y0).filter(|rise| !rise.is_zero());
@@ -32,7 +33,7 @@ mod tests {
 
     proptest::proptest! {
         #[test]
-        fn a_line_is_hit_exactly(slope in -50_i64..50, at_zero in -1000_i64..1000, x0 in -99_i64..99, x1 in -99_i64..99, root in -99_i64..99) {
+        fn linear_functions_are_solved_exactly(slope in -50_i64..50, at_zero in -1000_i64..1000, x0 in -99_i64..99, x1 in -99_i64..99, root in -99_i64..99) {
             let line = |x: i64| number(slope * x + at_zero);
             let crossed = secant((number(x0), line(x0)), (number(x1), line(x1)), line(root));
             if slope == 0 || x0 == x1 {

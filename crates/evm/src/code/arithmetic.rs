@@ -24,13 +24,13 @@ const MAX_LENGTH: usize = 80;
 /// Nested helper calls to follow. A checked addition calls the cleanup helper directly; an ABI encoder reaches it
 /// through the argument's encoder.
 const HELPER_DEPTH: u32 = 2;
-/// No index.
+/// Sentinel for a missing index.
 const NONE: u32 = u32::MAX;
 
 /// An instruction whose result may not fit its type.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ArithmeticSite {
-    /// What it computes.
+    /// The operation that the instruction performs.
     pub kind: OperationKind,
     /// The type of the result.
     pub ty: IntegerType,
@@ -296,7 +296,7 @@ fn truncation_width(program: &Program, index: usize) -> Option<u16> {
     is_cut.then(|| computed().or_else(whole)).flatten().and_then(|bits| u16::try_from(bits).ok())
 }
 
-/// The index of the instruction to which a jump leads, if it is pushed right before it.
+/// The index of a jump's target instruction, if the target is pushed right before the jump.
 fn jump_target(program: &Program, jump: usize) -> Option<usize> {
     let target = program.instructions[jump.checked_sub(1)?].pushed(&program.code)?;
     let target = u32::try_from(target).ok()?;

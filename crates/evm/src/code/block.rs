@@ -32,7 +32,7 @@ pub struct Block {
     pub start: u32,
     /// Byte offset of its last instruction.
     pub last: u32,
-    /// Its instructions, as indices into the program's.
+    /// The range of its instructions in the program's instruction list.
     pub instructions: Range<u32>,
     /// How it ends.
     pub exit: Exit,

@@ -1,17 +1,17 @@
-//! [`Conditions`] describes the words that JUMPIs test. Each block is read by itself: a word that it tests or leaves on the
-//! stack is a comparison made in the block, a combination of several, or a word that was on the stack when the block was
-//! entered. The block before is known only at run time, so words are followed from block to block there (`evm/decide.rs`), and
-//! nothing has to be guessed about functions with many callers, loops and ternaries.
+//! [`Conditions`] describes the values that JUMPIs test. Each block is analysed in isolation: a value that it tests or
+//! leaves on the stack is a comparison in the block, a combination of comparisons, or a stack input. Values are traced
+//! across blocks at run time (`evm/decide.rs`), when the predecessor is known, so shared functions, loops and ternaries
+//! need no approximation.
 
 use super::{block::Block, instruction::Instruction};
 use alloy_primitives::U256;
 use revm::bytecode::opcode;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The origin of a word, as far as its block shows it.
+/// The origin of a stack word within its block.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum WordOrigin {
-    /// No comparison: a constant, a sum, memory or calldata.
+    /// Not a comparison: a constant, a sum, or a value from memory or calldata.
     Unknown,
     /// The word at this depth of the stack when the block was entered; 0 is the top.
     Entry(u32),
@@ -22,8 +22,8 @@ pub enum WordOrigin {
 /// A condition: a word that is zero if false.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Test {
-    /// A comparison of two words. If one of them is the constant 0 or 1, the other (`of`) may be a test itself, and then stands
-    /// for this comparison: negated if `flip`, and, if `strict`, only if it is either 0 or 1.
+    /// A comparison of two words. If one operand is the constant 0 or 1 and the other (`of`) is itself a test, that
+    /// test replaces this comparison, subject to `flip` and `strict`.
     Compare {
         /// The byte offset of the instruction.
         pc: u32,
@@ -31,9 +31,9 @@ pub enum Test {
         opcode: u8,
         /// The word that is compared with a constant.
         of: WordOrigin,
-        /// Whether that word and the comparison are opposites.
+        /// Whether the comparison negates `of`.
         flip: bool,
-        /// Whether that is so only for the words 0 and 1.
+        /// Whether the replacement is valid only when `of` is 0 or 1.
         strict: bool,
     },
     /// ISZERO of a sum with a constant: compilers write `x == n` as `x + -n` before a jump.
@@ -43,27 +43,27 @@ pub enum Test {
         /// The constant that was added.
         addend: U256,
     },
-    /// A sum with a constant that a JUMPI tests itself.
+    /// A sum with a constant, used directly as a JUMPI condition.
     Addend(U256),
     /// ISZERO of a test that needs nothing from outside the block.
     Not(WordOrigin),
     /// AND of two words, or their product.
     Both {
-        /// The words, at least one of which is a test.
+        /// The operands, at least one of which is a test.
         words: [WordOrigin; 2],
-        /// Whether it is an AND, which combines conditions only if its words are 0 or 1.
+        /// Whether the opcode is AND, which is a conjunction only if both operands are 0 or 1.
         bitwise: bool,
     },
-    /// OR of two words, of which one at least is a test.
+    /// OR of two words, at least one of which is a test.
     Either([WordOrigin; 2]),
 }
 
 /// The effect of a block on the stack.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct StackEffect {
-    /// The words above those that it did not touch, the top last.
+    /// The words above the untouched part of the stack, with the top last.
     words: Vec<WordOrigin>,
-    /// The number of words from before that it removed or moved.
+    /// The number of entry-stack words that the block popped or moved.
     taken: u32,
 }
 
@@ -79,7 +79,7 @@ impl StackEffect {
     }
 }
 
-/// The conditions of a program, and what is needed to find their origins at run time.
+/// The branch conditions of a program, and the tables for tracing their origins at run time.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Conditions {
     /// The word that each JUMPI tests, by byte offset.
@@ -194,8 +194,7 @@ impl Conditions {
             (Some(constant), None) => (right.origin, Some(constant), false),
             _ => (WordOrigin::Unknown, None, true),
         };
-        // How the comparison relates to a word that is a test itself: whether it is the opposite, and whether only for 0 and
-        // 1.
+        // The `(flip, strict)` of `Test::Compare`, in case the operand is itself a test.
         let meaning = match opcode {
             opcode::ISZERO | opcode::EQ if constant == zero => Some((true, false)),
             opcode::EQ if constant == one => Some((false, true)),
@@ -271,7 +270,8 @@ impl Conditions {
             taken -= 1;
         }
         let words = words[below..].iter().map(|word| match self.test_of(word.origin) {
-            // A difference that is left on the stack is a number: compilers write one for `!=` only right before a JUMPI.
+            // A SUB or XOR result left on the stack is arithmetic: compilers use these for `!=` only right before a
+            // JUMPI.
             Some(Test::Compare { opcode: opcode::SUB | opcode::XOR, .. }) => WordOrigin::Unknown,
             _ => word.origin,
         });
@@ -299,7 +299,7 @@ impl StackWord {
     }
 }
 
-/// The stack while a block is read: words from before it appear when they are touched.
+/// The abstract stack of a block. Entry-stack words are added on first access.
 #[derive(Debug, Default)]
 struct Stack {
     words: Vec<StackWord>,
@@ -327,7 +327,7 @@ impl Stack {
         self.words.pop().unwrap_or(StackWord::UNKNOWN)
     }
 
-    /// Evaluates an instruction on constants, which it takes from the stack: compilers write long constants as short sums.
+    /// Constant-folds an instruction and pops its operands. Compilers encode large constants as short expressions.
     fn fold(&mut self, instruction: &Instruction) -> Option<U256> {
         let known = |depth: usize| self.words.len().checked_sub(depth + 1).and_then(|at| self.words[at].constant);
         let constant = match instruction.opcode {

@@ -75,8 +75,8 @@ impl ContractTypes {
             })
     }
 
-    /// The deployable contracts that fit a type, the best first: one of that name, then the project's own before those of tests
-    /// and dependencies, then the one with the fewest functions beside those of the type.
+    /// The deployable implementations of a type, best first. Prefers the contract of that name, then project contracts
+    /// over tests and dependencies, then the fewest extra functions.
     pub fn fitting(&self, build: &Build, name: &str) -> Arc<[ContractId]> {
         self.fitting.get(name.to_owned(), |name| {
             let fits = |id: &ContractId| {
@@ -144,21 +144,21 @@ impl ContractTypes {
         found
     }
 
-    /// Whether a contract, or one whose source it imports, uses its deployer as a contract.
+    /// Whether code in the contract's source or its imports uses the deployer as a contract.
     pub fn uses_deployer(&self, build: &Build, contract: ContractId) -> bool {
         let closure = self.closure(build, build.contract(contract).source);
         let uses = |at| follow(build, &closure, at, Holder::Deployer).types;
         (0..closure.len()).any(|at| self.largest(&uses(at)).is_some())
     }
 
-    /// The contract types that a contract, or one whose source it imports, uses its callers as.
+    /// The contract types to which code in the contract's source or its imports converts the caller.
     pub fn of_callers(&self, build: &Build, contract: ContractId) -> BTreeSet<String> {
         let closure = self.closure(build, build.contract(contract).source);
         let flows = closure.iter().map(|source| &build.source(*source).ast.addresses);
         flows.flat_map(|flow| flow.uses_of(&Holder::Caller)).map(str::to_owned).collect()
     }
 
-    /// The contract type that the address in a member of a struct is used as.
+    /// Infers the contract type of an address stored in a struct member.
     pub fn of_member(&self, build: &Build, contract: ContractId, member: &str) -> Option<String> {
         self.largest(&self.uses(build, contract, Holder::Named(member.to_owned())).types)
     }
@@ -211,7 +211,7 @@ impl ContractTypes {
         types.max_by_key(|name| (size(name), Reverse(*name))).cloned()
     }
 
-    /// A source and those that it imports, directly or not.
+    /// A source and its transitive imports.
     #[doc(hidden)]
     pub fn closure(&self, build: &Build, source: SourceId) -> Arc<[SourceId]> {
         self.closures.get(source, |source| {

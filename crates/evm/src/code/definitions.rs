@@ -1,5 +1,4 @@
-//! [`Definitions`] finds definitions in the sources of a build by name or selector, whichever source contains them. It is made
-//! once for a build, and not once for each contract.
+//! [`Definitions`] looks up definitions by name or selector across all sources of a build. It is built once per build.
 
 use crate::compile::{Ast, Build, Node, NodeKind, SourceId, SourceRange};
 use std::collections::HashMap;
@@ -30,7 +29,7 @@ impl Definitions {
         if let Some(selector) = node.selector {
             self.by_selector.entry(selector).or_default().push((source, node.span));
         } else if node.kind == NodeKind::Function {
-            // Functions without a selector: fallback, receive and all that cannot be called from outside.
+            // Functions without a selector: fallback, receive and non-external functions.
             self.by_name.entry(node.name.clone()).or_default().push((source, node.span));
         }
     }

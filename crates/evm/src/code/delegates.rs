@@ -17,7 +17,8 @@ use std::collections::BTreeSet;
 pub struct Delegates {
     pub targets: BTreeSet<ContractId>,
     pub diamonds: Vec<Diamond>,
-    /// The implementations, if production code has a proxy: scripts in other languages may put any of them behind it.
+    /// All implementations, if production code has a proxy: a non-Solidity deployment script may put any of them behind
+    /// the proxy.
     pub possible: BTreeSet<ContractId>,
 }
 
@@ -26,7 +27,7 @@ pub struct Delegates {
 pub struct Diamond {
     pub router: ContractId,
     pub facets: BTreeSet<ContractId>,
-    /// Whether the router creates them itself.
+    /// Whether the router deploys the facets itself.
     pub is_certain: bool,
 }
 
@@ -59,7 +60,7 @@ impl Delegates {
                 found.diamonds.push(Diamond { router, facets, is_certain: router == creator });
             }
         }
-        // Scripts in other languages deploy most diamonds. Their facets keep their state in structs.
+        // Most diamonds are deployed by non-Solidity scripts, so recognise facets by their storage structs.
         let has_router = routers.iter().any(|id| is_used(build, *id));
         let facets = Vec::from_iter(candidates.into_iter().filter(|id| has_router || may_be_a_facet(build, *id)));
         if !facets.is_empty() {
@@ -95,7 +96,7 @@ fn may_be_a_facet(build: &Build, contract: ContractId) -> bool {
         && sources.iter().any(|source| !build.source(*source).ast.placements.pointers.is_empty())
 }
 
-/// The contracts whose layout may have to be compared with an earlier one, as far as that is known without reading bytecode.
+/// The contracts that may need a storage upgrade check, determined without reading bytecode.
 pub fn may_be_upgraded(build: &Build) -> Vec<ContractId> {
     let has_proxy = build.contract_ids().any(|id| forwards_calls(build, id) && is_used(build, id));
     let is_candidate = |id: &ContractId| {

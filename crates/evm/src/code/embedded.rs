@@ -17,17 +17,17 @@ use std::{
 /// The length of the prefix by which code is indexed, in bytes. Shorter code is ignored. Heuristic.
 const HEAD: usize = 16;
 
-/// The programs that each program holds, and the programs that are the same.
+/// An index of embedded programs and identical programs.
 #[derive(Debug)]
 pub(super) struct Embedded {
-    /// By id: the first program of the same code.
+    /// For each program id, its representative: the first program with identical code.
     first: Vec<ProgramId>,
-    /// The programs that each of the first programs holds.
+    /// The programs embedded in each representative.
     held: BTreeMap<ProgramId, Vec<ProgramId>>,
 }
 
 impl Embedded {
-    /// Finds them among all these programs; an id without a program holds nothing.
+    /// Indexes the programs in `list`, skipping unused ids.
     pub(super) fn of(list: &[Option<Arc<Program>>], named_by: &dyn Fn(Stub) -> Option<ProgramId>) -> Self {
         let mut firsts: HashMap<(&Bytes, Stage), ProgramId> = HashMap::new();
         let ids = (0..).map(ProgramId).zip(list);
@@ -58,12 +58,12 @@ impl Embedded {
         Self { first, held }
     }
 
-    /// The first program of the same code at the same stage, which may be this one.
+    /// The first program with identical code and stage, possibly `id` itself.
     pub(super) fn first(&self, id: ProgramId) -> ProgramId {
         self.first[id.0 as usize]
     }
 
-    /// The programs that this one holds, the first of each code, in order.
+    /// The representatives of the programs embedded in `id`, in order.
     pub(super) fn held_by(&self, id: ProgramId) -> &[ProgramId] {
         self.held.get(&self.first(id)).map_or(&[], Vec::as_slice)
     }

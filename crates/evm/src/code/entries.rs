@@ -18,8 +18,8 @@ pub(crate) struct Entries {
     pub(crate) views: BTreeSet<[u8; 4]>,
     /// An upgradeable contract is not checked after its constructor, which does not initialize it.
     pub(crate) is_upgradeable: bool,
-    /// If they check only invariants over its own storage: the slots of the variables that those name. A call that changes none of
-    /// these variables needs no check.
+    /// The slots of the variables that the invariants mention, if the entries check only invariants over the contract's
+    /// own storage. A call that changes none of these variables needs no check.
     pub(crate) variables: Option<Vec<RangeInclusive<U256>>>,
 }
 

@@ -11,7 +11,7 @@ pub fn forwards_calls(build: &Build, contract: ContractId) -> bool {
     fallback_reaches(build, contract, "delegatecall")
 }
 
-/// Whether its fallback reads `msg.sig`, as that of a diamond does.
+/// Whether a contract's fallback reads `msg.sig`, as a diamond's does.
 pub(super) fn routes_calls(build: &Build, contract: ContractId) -> bool {
     fallback_reaches(build, contract, "sig")
 }

@@ -13,7 +13,7 @@ use std::{
     collections::{BTreeMap, HashMap},
 };
 
-/// A line of a source, from 1.
+/// A source and a 1-based line number.
 pub type Line = (SourceId, u32);
 
 /// The kind of definition that a range covers exactly.
@@ -66,7 +66,7 @@ impl<'a> Lines<'a> {
         self.start(function.unwrap_or((contract.source, contract.span)))
     }
 
-    /// The blocks of each line of a program, in order: those that have the line among [theirs](Self::of_block). Lines without code
+    /// The blocks of each line of a program, in order: the inverse of [`of_block`](Self::of_block). Lines without code
     /// are absent.
     pub fn blocks(&self, program: ProgramId) -> BTreeMap<Line, Vec<BlockId>> {
         let mut blocks: BTreeMap<Line, Vec<BlockId>> = BTreeMap::new();
@@ -152,7 +152,7 @@ contract A {
         Span::new(start as u32, (start + part.len()) as u32)
     }
 
-    /// A build of this contract, whose code has these blocks: for each instruction the text that it was made from.
+    /// A build of `TEXT` with these blocks. Each instruction is given as the source text that it maps to.
     fn build(blocks: &[&[&str]]) -> Build {
         let node = |kind, part, name: &str| {
             let name = name.to_owned();

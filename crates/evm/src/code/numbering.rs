@@ -23,8 +23,8 @@ struct Given {
 }
 
 impl Numbering {
-    /// Numbers the programs of the next build. Contracts of files that do not compile at the moment keep their numbers. A
-    /// contract that is gone hands its number to a new one of exactly the same code: it was renamed, or its file was.
+    /// Numbers the programs of the next build. Contracts in files that currently fail to compile keep their numbers. A
+    /// new contract with exactly the code of a removed contract counts as renamed or moved, and inherits its number.
     pub fn programs(&mut self, build: &Build) -> Programs {
         let contracts: Vec<(QualifiedName, B256)> = build
             .contract_ids()
@@ -69,7 +69,7 @@ mod tests {
     };
     use std::sync::Arc;
 
-    /// A build of contracts, each with a file of its name and one instruction for code.
+    /// A build in which each contract has its own file and one byte of code.
     fn build(contracts: &[(&str, u8)], failed: &[&str]) -> Build {
         let mut build = Build { failed: failed.iter().map(|name| (*name).to_owned()).collect(), ..Build::default() };
         for (at, (name, code)) in (0..).zip(contracts) {
@@ -106,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn a_contract_keeps_its_number_as_long_as_it_lives() {
+    fn contract_numbers_are_stable_across_builds() {
         let mut numbering = Numbering::default();
         let mut numbers = |contracts: &[(&str, u8)], failed: &[&str]| -> String {
             let build = build(contracts, failed);

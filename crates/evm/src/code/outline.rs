@@ -15,7 +15,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 pub struct ProgramOutline {
     /// The blocks of each line with code; see [`Lines::blocks`].
     pub lines: BTreeMap<Line, Vec<BlockId>>,
-    /// The functions and modifiers with code in it, in the order of their sources.
+    /// The functions and modifiers that have code in the program, in source order.
     pub functions: Vec<FunctionOutline>,
 }
 
@@ -24,15 +24,15 @@ pub struct ProgramOutline {
 pub struct FunctionOutline {
     /// Its definition.
     pub definition: SourceRange,
-    /// The blocks with code of its own, in order.
+    /// The blocks with instructions that map to the function, in order.
     pub blocks: Vec<BlockId>,
-    /// Its branches that the user wrote: the byte offsets of their JUMPIs, in order.
+    /// The pcs of its user-written JUMPIs, in order.
     pub branches: Vec<u32>,
 }
 
 impl FunctionOutline {
-    /// Whether a run that `entered` these blocks ran the function. The optimizer shares blocks between functions, so any block of it is
-    /// not enough: it must be its entry, or, if it was inlined, code of its body.
+    /// Whether a run that `entered` these blocks executed the function. The optimizer shares blocks between functions,
+    /// so only the entry block counts or, if the function was inlined, a block of its body.
     #[doc(hidden)]
     pub fn ran(&self, program: &Program, entered: impl Fn(BlockId) -> bool) -> bool {
         let mut entries = self.blocks.iter().filter(|block| program.function_entries().contains(block)).peekable();
@@ -67,7 +67,7 @@ fn functions(build: &Build, program: &Program) -> Vec<FunctionOutline> {
     let mut definitions: HashMap<SourceId, Vec<Span>> = HashMap::new();
     let mut function_at = |(source, span): SourceRange| {
         let spans = definitions.entry(source).or_insert_with(|| definitions_in(build, source));
-        // They do not overlap.
+        // Function spans do not overlap.
         let at = spans.partition_point(|function| function.start <= span.start).checked_sub(1)?;
         spans[at].contains(span).then_some((source, spans[at]))
     };

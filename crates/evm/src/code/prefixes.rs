@@ -3,10 +3,10 @@
 
 use alloy_primitives::Bytes;
 
-/// A set of codes, none twice for the same `T`.
+/// A set of bytecodes, each tagged with a `T`. No pair occurs twice.
 #[derive(Debug)]
 pub(super) struct Prefixes<T> {
-    /// By code.
+    /// The entries, sorted by code.
     sorted: Vec<(Bytes, T)>,
     /// For each code, the index of its longest prefix in the set.
     shorter: Vec<Option<usize>>,

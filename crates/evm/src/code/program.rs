@@ -11,11 +11,11 @@ use alloy_primitives::{Bytes, U256, keccak256};
 use revm::bytecode::opcode;
 use std::{collections::BTreeSet, sync::OnceLock};
 
-/// No index.
+/// Sentinel for a missing index.
 const NONE: u32 = u32::MAX;
 
-/// More data than this after the code is not read as instructions. A test contract can hold megabytes of other
-/// contracts' code, and reading a byte takes about 25 bytes of tables.
+/// Trailing data longer than this is not disassembled. A test contract can embed megabytes of other contracts' code,
+/// and each decoded byte costs about 25 bytes of tables.
 const MAX_DATA_READ: usize = 32 << 10;
 
 /// Identifies a program. A contract keeps the ids of its programs from build to build (see [`Numbering`](super::Numbering)).
@@ -40,13 +40,13 @@ pub struct Program {
     pub stage: Stage,
     /// The bytes, as compiled.
     pub code: Bytes,
-    /// In order. A large amount of data after the code is left out.
+    /// The instructions, in order. Large trailing data is omitted.
     pub instructions: Vec<Instruction>,
-    /// In order.
+    /// The basic blocks, in order.
     pub blocks: Vec<Block>,
     /// The conditions that its JUMPIs test.
     pub conditions: Conditions,
-    /// Byte offsets of the instructions that compare for some condition, in order. The index is the `site`.
+    /// The pcs of the comparisons that feed branch conditions, in order. A `site` is an index into this list.
     pub sites: Vec<u32>,
     pub(super) links: Vec<Link>,
     elements: Vec<SourceElement>,
@@ -104,7 +104,7 @@ impl Program {
         self.instruction_at.len()
     }
 
-    /// The hash of the code as compiled, by which other processes know it: the first eight bytes of its Keccak-256.
+    /// The first eight bytes of the Keccak-256 of the compiled code. It identifies the program across processes.
     pub fn hash(&self) -> u64 {
         *self.hash.get_or_init(|| {
             let first: U256 = U256::from_be_bytes(keccak256(&self.code).0) >> 192;
@@ -135,7 +135,7 @@ impl Program {
         self.block_at.get(pc as usize).copied().filter(|index| *index != NONE).map(BlockId)
     }
 
-    /// The block that a jump to `pc` enters, if one can jump there.
+    /// The block that starts at `pc`, if `pc` is a valid jump target.
     #[inline]
     pub fn jump_target(&self, pc: U256) -> Option<BlockId> {
         let pc = u32::try_from(pc).ok()?;
@@ -144,7 +144,7 @@ impl Program {
         (first.pc == pc && first.opcode == opcode::JUMPDEST).then_some(id)
     }
 
-    /// The block that the jump at the end of a block leads to, if its destination is pushed right before.
+    /// The target of a block's final jump, if the destination is pushed right before the jump.
     pub fn jumps_to(&self, block: &Block) -> Option<BlockId> {
         let [.., push, _] = self.instructions_of(block) else { return None };
         self.jump_target(push.pushed(&self.code)?)
@@ -238,7 +238,8 @@ impl Program {
     }
 }
 
-/// All of the code, or, if the source map leaves much data, the code and the `INVALID` that ends it.
+/// The number of bytes to disassemble: all of them or, if the trailing data is large, up to and including the `INVALID`
+/// that ends the code.
 fn length_to_read(bytecode: &Bytecode) -> usize {
     let Bytecode { code, map, .. } = bytecode;
     match instruction::instructions(code).nth(map.len()) {

@@ -1,5 +1,5 @@
-//! [`Programs`] holds all code of a build, and recognises it on chain: deployed code differs from compiled code in immutables,
-//! library addresses and metadata, and is still the contract of this build.
+//! [`Programs`] holds all bytecode of a build. It recognises deployed code even though that differs from the compiled
+//! code in immutables, library addresses and metadata.
 
 use super::{
     arithmetic::Arithmetic,
@@ -20,7 +20,7 @@ use std::{
     sync::{Arc, OnceLock},
 };
 
-/// Ids for each contract: one for each stage.
+/// Program ids per contract: creation and runtime.
 const STAGES: u32 = 2;
 
 /// The event by which contracts report a failed assertion; a convention of Solidity fuzzers.
@@ -37,7 +37,7 @@ pub struct Programs {
     numbers: Vec<u32>,
     /// The first topics of [`ASSERTION_FAILED`], for the parameter lists in use.
     assertion_events: BTreeSet<B256>,
-    /// The programs that each program holds as data, found on first use.
+    /// The index of embedded programs, built on first use.
     embedded: OnceLock<Embedded>,
     /// The index for recognition, made on first use.
     recognition: OnceLock<Recognition>,
@@ -45,7 +45,7 @@ pub struct Programs {
     definitions: OnceLock<Definitions>,
     /// The types of the contracts, read on first use.
     contract_types: OnceLock<ContractTypes>,
-    /// The storage layouts that were asked for.
+    /// The cache of storage layouts.
     layouts: Memo<ContractId, Option<Arc<Layout>>>,
     /// Unchecked arithmetic, found on first use.
     arithmetic: OnceLock<Arc<Arithmetic>>,
@@ -56,7 +56,7 @@ pub struct Programs {
     /// The creation code that each stub stands for.
     stubs: Memo<Stub, Option<ProgramId>>,
     annotations: Arc<Annotations>,
-    /// By runtime program.
+    /// The annotation entry points of each runtime program.
     entries: BTreeMap<ProgramId, Entries>,
 }
 
@@ -83,7 +83,7 @@ impl Programs {
                 if stage == Stage::Runtime {
                     ranges.extend(&contract.immutables);
                     if contract.kind == ContractKind::Library {
-                        // A library knows its own address: PUSH20 at its start.
+                        // A deployed library starts with a PUSH20 of its own address.
                         ranges.push((1, 20));
                     }
                 }
@@ -125,7 +125,7 @@ impl Programs {
         &self.annotations
     }
 
-    /// The entries of runtime code that has any.
+    /// The annotation entry points of a runtime program, if any.
     pub(crate) fn entries(&self, id: ProgramId) -> Option<&Entries> {
         self.entries.get(&id)
     }
@@ -139,17 +139,17 @@ impl Programs {
     ///
     /// # Panics
     ///
-    /// If no contract of this build has it.
+    /// If the id is not in this build.
     pub fn get(&self, id: ProgramId) -> &Arc<Program> {
         self.find(id).expect("an id of this build")
     }
 
-    /// A program by an id that another build gave.
+    /// Looks up a program by an id that may come from another build.
     pub fn find(&self, id: ProgramId) -> Option<&Arc<Program>> {
         self.list.get(id.0 as usize)?.as_ref()
     }
 
-    /// Whether an id belongs to the same code in both, byte for byte, that is recognised in the same way.
+    /// Whether `id` has identical code, immutable and link ranges, and assertion events in both builds.
     pub fn agree_on(&self, other: &Self, id: ProgramId) -> bool {
         let code =
             |programs: &Self| programs.find(id).map(|program| (program.code.clone(), programs.loose(id).to_vec()));
@@ -161,13 +161,13 @@ impl Programs {
         program_id(self.numbers[contract.0 as usize], stage)
     }
 
-    /// The programs whose code a program holds, such as those of contracts that it creates. Of programs with the same code it
-    /// lists the [first](Self::first_like).
+    /// The programs embedded in a program, such as the creation code of contracts that it deploys. Identical programs
+    /// are represented by the [first](Self::first_like).
     pub fn embedded(&self, id: ProgramId) -> &[ProgramId] {
         self.holdings().held_by(id)
     }
 
-    /// The first program of the same code at the same stage. Code is recognised as this one, unless another one is preferred.
+    /// The first program with identical code and stage. Deployed code is attributed to that program by default.
     pub fn first_like(&self, id: ProgramId) -> ProgramId {
         self.holdings().first(id)
     }
@@ -273,13 +273,14 @@ mod tests {
         Programs::of(&Build { contracts, ..Build::default() })
     }
 
-    /// Runtime code with a number in it, and creation code that holds it. All begin alike.
+    /// Runtime code that contains `number`, and creation code that embeds it. The prefixes are the same for every
+    /// number.
     fn codes(number: u16) -> (Vec<u8>, Vec<u8>) {
         let runtime = [&[0x60; 40][..], &number.to_be_bytes(), &[0x5b; 20]].concat();
         ([&[0x61; 30][..], &runtime].concat(), runtime)
     }
 
-    /// The contracts and stages that a contract's creation code holds.
+    /// The contracts and stages embedded in a contract's creation code.
     fn held(programs: &Programs, contract: u32) -> Vec<(u32, Stage)> {
         let held = programs.embedded(programs.id(ContractId(contract), Stage::Creation)).iter();
         held.map(|id| (programs.get(*id).contract.0, programs.get(*id).stage)).collect()
@@ -310,7 +311,7 @@ mod tests {
     }
 
     #[test]
-    fn code_on_chain_is_recognised_among_many_that_begin_alike() {
+    fn deployed_code_is_recognised_despite_common_prefixes() {
         let programs = programs((0..500).map(codes).chain([codes(250)]));
         let id = |contract, stage| programs.id(ContractId(contract), stage);
         let (creation, runtime) = codes(250);

@@ -41,7 +41,7 @@ impl Recognition {
         Self { runtime, creation }
     }
 
-    /// The programs that `code` may be, in no order.
+    /// The programs that match `code`, in no particular order.
     pub(super) fn find(&self, code: &Bytes, stage: Stage) -> Vec<ProgramId> {
         match stage {
             Stage::Runtime => {
@@ -60,7 +60,7 @@ impl Recognition {
     }
 }
 
-/// The code with zeros where it may differ.
+/// The code with the `loose` ranges zeroed.
 fn blank(code: Bytes, loose: &Loose) -> Bytes {
     if loose.is_empty() {
         return code;

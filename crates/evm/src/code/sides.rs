@@ -17,8 +17,9 @@ impl Program {
         self.written_jumps().filter_map(|pc| Some((pc, self.range(pc)?)))
     }
 
-    /// The JUMPIs that count for branch coverage, in order: those of an `if`, a loop, `? :`, `&&`, `||`, `try`, `require` or `assert`.
-    /// The checks that the compiler adds to calls, indices and parameters have source ranges too, and are left out.
+    /// The JUMPIs that count for branch coverage, in order: `if`, loops, `? :`, `&&`, `||`, `try`, `require` and
+    /// `assert`. Compiler-generated checks on calls, indices and parameters are excluded, although they have source
+    /// ranges too.
     #[doc(hidden)]
     pub fn source_jumps(&self, build: &Build) -> &[u32] {
         self.source_jumps.get_or_init(|| {
@@ -27,7 +28,8 @@ impl Program {
             for (id, source) in sources.into_iter().map(|id| (id, build.source(id))) {
                 for Decision { span, condition, .. } in &source.ast.decisions {
                     decisions.insert((id, *span));
-                    // Via-IR may give the jump the range of its condition. A call or an index has checks of its own there.
+                    // Via-IR may map the jump to its condition. Skip calls and index accesses, whose generated checks
+                    // share that range.
                     decisions.extend((!condition.text(&source.text).ends_with([')', ']'])).then_some((id, *condition)));
                 }
             }
@@ -35,7 +37,7 @@ impl Program {
             let is_written = |(_, (id, span)): &(u32, SourceRange)| {
                 let source = build.source(*id);
                 let keyword = span.text(&source.text).split([' ', '\t', '\r', '\n', '{']).next().unwrap_or_default();
-                // Via-IR may also give it the range of an operand, such as the constant that is a `require`'s message.
+                // Via-IR may also map the jump to an operand, such as the message constant of a `require`.
                 let is_operand = is_through_ir && source.ast.smallest(*span, |node| node.span == *span).is_none();
                 let is_annotation = keyword.starts_with('#');
                 decisions.contains(&(*id, *span))
@@ -61,7 +63,7 @@ impl Program {
         self.is_in_source(pc) && !self.block_of(pc).and_then(|id| self.jumps_to(self.block(id))).is_some_and(is_check)
     }
 
-    /// Which result of a condition makes the JUMPI at `pc` go this way. `None` where that is not certain.
+    /// The value of the source condition for which the JUMPI at `pc` goes the `taken` way. `None` if uncertain.
     pub fn result_of_side(&self, decision: &Decision, source: SourceId, pc: u32, taken: bool) -> Option<bool> {
         let id = self.block_of(pc)?;
         let behind = if taken { self.jumps_to(self.block(id)) } else { self.block_behind(id) };

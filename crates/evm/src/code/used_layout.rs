@@ -13,8 +13,8 @@ use std::collections::BTreeSet;
 /// A contract with its build and programs.
 pub(crate) type Compiled<'a> = (&'a Build, &'a Programs, ContractId);
 
-/// The old layout and the new one; `None` if one is not known. A struct that only one version uses keeps the slot of its annotation,
-/// or is left out: a facet need not use all storage of its diamond.
+/// The old and new layouts; `None` if either is unknown. A struct that only one version uses keeps its annotated slot
+/// or is omitted, since a facet need not use all of its diamond's storage.
 pub fn upgrade_layouts(versions: [Compiled<'_>; 2]) -> Option<[Layout; 2]> {
     let [old, new] = versions.map(|(build, _, contract)| Layout::of(build, contract));
     let mut layouts = [old?, new?];
@@ -52,7 +52,8 @@ fn moved_words<'a>(old: &'a [RawSlot], new: &'a [RawSlot]) -> impl Iterator<Item
     })
 }
 
-/// The struct that takes the place of an old one: one at the same slot, or else the same struct if each version has it once.
+/// The new version of a placed struct: the struct at the same slot, or else the struct of the same name if each version
+/// places it only once.
 fn successor<'a>(placed: &PlacedStruct, [old, new]: [&'a [PlacedStruct]; 2]) -> Option<&'a PlacedStruct> {
     let is_new = |it: &&PlacedStruct| old.iter().all(|known| known.name != it.name || known.slot != it.slot);
     let mut at_slot = new.iter().filter(|it| it.slot == placed.slot);

@@ -10,9 +10,9 @@ use revm::{bytecode::Bytecode, state::AccountInfo};
 pub struct AccountState {
     pub(super) info: AccountInfo,
     pub(super) storage: SharedMap<U256, U256>,
-    /// Whether the slots that `storage` lacks are those of the selected fork. Then it holds zeros too.
+    /// Whether slots missing from `storage` are read from the selected fork. If so, `storage` holds zeros explicitly.
     pub(super) is_forked: bool,
-    /// Whether the world gave it its balance or code, so that it is on every fork.
+    /// Whether the world's setup preset the account's balance or code. Such an account exists on every fork.
     pub(super) is_preset: bool,
 }
 
@@ -28,7 +28,7 @@ impl AccountState {
         Self { info: self.info.clone(), storage: self.storage.share(), ..*self }
     }
 
-    /// The approximate number of bytes that this holds and `other` does not.
+    /// The approximate number of bytes not shared with `other`.
     pub(super) fn bytes_beside(&self, other: Option<&Self>) -> u64 {
         let shares_storage = other.is_some_and(|other| self.storage.is_same(&other.storage));
         let storage = if shares_storage { 0 } else { self.storage.own_bytes() };

@@ -42,12 +42,12 @@ impl BlockHistory {
         self.end.checked_sub(1)
     }
 
-    /// An entry, as long as it is kept.
+    /// The entry at `position`, unless it has been overwritten.
     pub(super) fn get(&self, position: usize) -> Option<BlockEntry> {
         (self.end - position <= LENGTH).then(|| self.ring[position % LENGTH])
     }
 
-    /// The blocks that are kept, the latest last.
+    /// The buffered blocks, oldest first.
     pub(super) fn blocks(&self) -> Vec<BlockId> {
         let known = self.end.saturating_sub(LENGTH)..self.end;
         known.map(|position| BlockId(self.ring[position % LENGTH].block)).collect()

@@ -31,7 +31,7 @@ impl BlockSet {
         self.0.keys().copied()
     }
 
-    /// Tells whether a block of this program is in the set.
+    /// Returns a membership test for the blocks of `program`.
     pub fn of(&self, program: ProgramId) -> impl Fn(BlockId) -> bool {
         let blocks = self.0.get(&program);
         move |block| blocks.is_some_and(|blocks| blocks.contains(block.0 as usize))

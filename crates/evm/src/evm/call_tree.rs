@@ -50,9 +50,9 @@ pub struct CallNode {
     pub caller: Address,
     /// The account whose storage and balance the code works on; zero for a creation that could not start.
     pub target: Address,
-    /// The account whose code runs: another one than the target for a DELEGATECALL and a CALLCODE.
+    /// The account whose code runs. It differs from `target` for DELEGATECALL and CALLCODE.
     pub code: Address,
-    /// The value of CALLVALUE, in wei: a DELEGATECALL has that of the call that made it.
+    /// CALLVALUE, in wei. A DELEGATECALL inherits its parent's value.
     pub value: U256,
     /// Its calldata; empty for a creation, or if the tree's byte limit was reached.
     pub input: Bytes,
@@ -60,9 +60,9 @@ pub struct CallNode {
     pub success: bool,
     /// Its revert data, or in a detailed run also its return data; empty if the tree's byte limit was reached.
     pub output: Bytes,
-    /// Its own reads and writes of storage, in order, without those of the calls that it made.
+    /// The call's storage accesses, in order, excluding subcalls.
     pub storage: Vec<StorageAccess>,
-    /// Its own logs, in order, without those of the calls that it made.
+    /// The call's logs, in order, excluding subcalls.
     pub logs: Vec<Log>,
 }
 
@@ -73,14 +73,14 @@ impl CallNode {
     }
 }
 
-/// Something that happens in a call.
+/// An event within a call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum CallEvent {
-    /// It makes a call, as an index into [`CallTree::nodes`].
+    /// A subcall, as an index into [`CallTree::nodes`].
     Call(usize),
-    /// It reads or writes a slot, as an index into [`CallNode::storage`].
+    /// A storage access, as an index into [`CallNode::storage`].
     Storage(usize),
-    /// It emits a log, as an index into [`CallNode::logs`].
+    /// A log, as an index into [`CallNode::logs`].
     Log(usize),
 }
 
@@ -103,7 +103,7 @@ pub struct CallTree {
     /// The events with their call indices, in order; empty unless `keeps_events`.
     events: Vec<(usize, CallEvent)>,
     keeps_events: bool,
-    /// The revert data of the last `vm.assert*` that failed. It is kept without any instrument.
+    /// The revert data of the last failed `vm.assert*`. Recorded even if all instruments are off.
     #[doc(hidden)]
     pub failed_assertion: Option<Bytes>,
     accesses: usize,

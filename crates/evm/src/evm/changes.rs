@@ -1,13 +1,14 @@
-//! The [`Changes`] of a call, and the [`ReadSet`] of another. Both come from the journal, so they include what cheatcodes did.
+//! [`Changes`] is the state that calls wrote, and [`ReadSet`] is the state that calls read. Both come from the journal,
+//! so they include accesses by cheatcodes.
 
 use super::snapshot::Snapshot;
 use alloy_primitives::{Address, U256, map::HashSet};
 use revm::state::EvmState;
 
-/// The most slots and accounts in a read set. Beyond that, any change counts. Heuristic.
+/// The most slots and accounts in a read set. A larger set counts as affected by every change. Heuristic.
 const MAX_READS: usize = 4096;
 
-/// What one call or several changed.
+/// The state changed by one or more calls.
 #[derive(Debug, Clone, Default)]
 pub struct Changes {
     slots: Vec<(Address, U256)>,
@@ -35,7 +36,7 @@ impl Changes {
         changes
     }
 
-    /// Adds those of another call.
+    /// Adds the changes of another call.
     pub fn extend(&mut self, other: Self) {
         self.slots.extend(other.slots);
         self.balances.extend(other.balances);
@@ -45,7 +46,7 @@ impl Changes {
     }
 }
 
-/// What the calls of a function have read so far.
+/// The state that the calls to a function have read so far.
 #[derive(Debug, Default)]
 pub struct ReadSet {
     slots: HashSet<(Address, U256)>,

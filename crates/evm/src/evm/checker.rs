@@ -25,14 +25,15 @@ pub struct Check {
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum CheckResult {
-    /// `is_changed` says whether the transaction had changed the state that it reads.
+    /// The annotation held. `is_changed` is whether the transaction had changed state that the annotation reads.
     Held {
         is_changed: bool,
     },
-    /// No clause was evaluated: each had a false antecedent or an empty range. Or it called a mock, whose result proves
-    /// nothing.
+    /// The check proves nothing: every clause had a false antecedent or an empty range, or the annotation called a
+    /// mock.
     Vacuous,
-    /// With the values of its operands by number, and the last write to storage that it reads.
+    /// A clause was violated. Holds the numbered operand values, and the last write to storage that the annotation
+    /// reads.
     Broken {
         clause: u16,
         operands: Vec<(u16, U256)>,
@@ -45,14 +46,14 @@ pub enum CheckResult {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum EvaluationError {
-    /// With the code of a panic.
+    /// The evaluation reverted. Holds the panic code, if any.
     Reverts(Option<u8>),
     OutOfGas,
     ChangesState,
 }
 
 impl EvaluationError {
-    /// What the annotation does, and the remedy.
+    /// A description of the error, and a suggested fix.
     pub fn describe(self) -> (String, &'static str) {
         match self {
             Self::Reverts(code) => {
@@ -65,7 +66,7 @@ impl EvaluationError {
     }
 }
 
-/// What an evaluation has reported so far.
+/// The results of the running evaluation so far.
 #[derive(Debug, Default)]
 pub(super) struct Evaluation {
     pub(super) has_held: bool,
@@ -73,11 +74,11 @@ pub(super) struct Evaluation {
     pub(super) broken: Option<u16>,
     pub(super) operands: Vec<(u16, U256)>,
     pub(super) value: Option<Bytes>,
-    /// The error of a saved value that it tried to load.
+    /// The error of a saved value that the evaluation tried to load.
     pub(super) error: Option<EvaluationError>,
     /// The bytes for the next `Copy`.
     pub(super) bytes: Bytes,
-    /// The keys of the mappings that it ranges over, by slot.
+    /// The keys of the mappings that the annotation iterates over, by slot.
     pub(super) keys: HashMap<U256, Vec<Bytes>>,
 }
 
@@ -88,13 +89,13 @@ pub(super) struct Saved {
     pub(super) value: Result<Bytes, EvaluationError>,
 }
 
-/// A saved frame and state, so that whatever runs next can be undone.
+/// A checkpoint of a frame and the state, for undoing an annotation's execution.
 #[derive(Debug)]
 pub(super) struct Fork {
-    /// `None` for an entry, which only forks again.
+    /// The hook being evaluated; `None` for an entry function, whose annotations open nested forks.
     pub(super) hook: Option<Hook>,
     pub(super) depth: usize,
-    /// The number of storage reads before it.
+    /// The number of storage reads before the fork opened.
     pub(super) reads: usize,
     pub(super) pc: usize,
     pub(super) stack: Vec<U256>,
@@ -115,16 +116,16 @@ pub(super) struct Call {
     pub(super) account: Address,
     /// The code whose annotations apply to the whole call, if any do.
     pub(super) program: Option<ProgramId>,
-    /// The number of checks before it.
+    /// The number of checks recorded before the call started.
     pub(super) first_check: usize,
     pub(super) saved: Vec<Saved>,
     /// The entries that are still to be run, by selector.
     pub(super) entries: Vec<[u8; 4]>,
-    /// The calldata and the value, while an entry runs.
+    /// The original calldata and value, saved while an entry runs.
     pub(super) input: Option<(CallInput, U256)>,
-    /// How it ends, while the entries after it run.
+    /// The call's result, held back while the post-call entries run.
     pub(super) ending: Option<InterpreterAction>,
-    /// The state after it, while its invariants are evaluated again on the state before it.
+    /// The post-call state, saved while invariants are re-evaluated on the pre-call state.
     pub(super) after: Option<Box<revm::context::JournalInner<revm::JournalEntry>>>,
     /// Whether a `#require` is false.
     pub(super) is_discarded: bool,
@@ -138,12 +139,13 @@ pub(super) struct Checker {
     /// Mocks whose return values the fuzzer generates.
     pub(super) stand_ins: Vec<Address>,
     pub(super) calls: Vec<Call>,
-    /// An entry, an evaluation, or an evaluation inside of an entry.
+    /// The stack of open forks: an entry, an evaluation, or an evaluation inside an entry.
     pub(super) forks: Vec<Fork>,
     /// The fork that the running code has asked for.
     pub(super) request: Option<Hook>,
     pub(super) evaluation: Evaluation,
-    /// For the annotations that ran out of gas: the evaluations that are still to be skipped, and the length of that pause.
+    /// The backoff of each annotation that ran out of gas: the evaluations left to skip, and the length of the next
+    /// pause.
     pub(super) pauses: HashMap<AnnotationId, (u32, u32)>,
 }
 
@@ -154,7 +156,7 @@ impl Checker {
         (!annotations.all.is_empty()).then(|| Box::new(Self { keys, ..Self::default() }))
     }
 
-    /// Forgets the last transaction.
+    /// Resets the per-transaction state.
     pub(super) fn begin(&mut self) {
         self.checks.clear();
         self.calls.clear();

@@ -1,6 +1,6 @@
-//! Finds the comparison that decided a branch: the one behind the word that a JUMPI tests. A [`ConditionTracer`] follows the
-//! word back through the blocks that the frame came through, by the effect of each block on the stack (`code/condition.rs`).
-//! Where several tests were combined, it picks the one that decides.
+//! Finds the comparison that decided a branch. A [`ConditionTracer`] traces a JUMPI's condition back through the
+//! frame's block history, using each block's stack effect (`code/condition.rs`). For a compound condition, it picks the
+//! decisive comparison.
 
 use super::{block_history::BlockHistory, observation::Operator};
 use crate::code::{Program, StackEffect, Test, WordOrigin};
@@ -10,10 +10,10 @@ use revm::bytecode::opcode;
 /// The most blocks and tests examined per branch. Heuristic.
 const MAX_LOOKUPS: u32 = 192;
 
-/// The operands that an instruction saw last, and when.
+/// The latest operands of an instruction.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct SeenOperands {
-    /// The recorder's clock at that moment.
+    /// The recorder's clock when the operands were recorded.
     pub(super) clock: u64,
     pub(super) left: U256,
     pub(super) right: U256,
@@ -25,7 +25,7 @@ pub(super) struct DecidingComparison {
     pub(super) operator: Operator,
     pub(super) left: U256,
     pub(super) right: U256,
-    /// Whether the word is zero where the comparison holds.
+    /// Whether the condition is the negation of the comparison.
     pub(super) negated: bool,
     /// Whether the word is either 0 or 1.
     boolean: bool,
@@ -93,7 +93,7 @@ fn operator(byte: u8) -> Operator {
     }
 }
 
-/// The moment to which a stack position refers.
+/// The point of execution to which a stack position refers.
 #[derive(Debug, Clone, Copy)]
 struct TracePoint {
     /// The position of the block in the history; `None` for the running block.
@@ -102,10 +102,10 @@ struct TracePoint {
     left: u64,
 }
 
-/// Follows words back within the running frame.
+/// Traces stack words to their origins within the running frame.
 pub(super) struct ConditionTracer<'a> {
     table: &'a ConditionTable,
-    /// The operands that each site of the frame saw last.
+    /// The latest operands at each comparison site of the frame.
     seen: &'a [SeenOperands],
     history: &'a BlockHistory,
     lookups_left: u32,
@@ -116,7 +116,7 @@ impl<'a> ConditionTracer<'a> {
         Self { table, seen, history, lookups_left: MAX_LOOKUPS }
     }
 
-    /// The comparison behind a word of the running block. Falls back to the comparison of the word itself with 0.
+    /// The comparison that produced a word of the running block. Falls back to comparing the word with 0.
     #[inline(always)]
     pub(super) fn decide(&mut self, origin: WordOrigin, word: U256) -> DecidingComparison {
         let truth = !word.is_zero();
@@ -125,7 +125,7 @@ impl<'a> ConditionTracer<'a> {
             .unwrap_or_else(|| self.trace(origin, word))
     }
 
-    /// The usual case, which needs no history: one comparison of numbers in the running block, or its opposite.
+    /// The fast path, which needs no history: a single, possibly negated, comparison in the running block.
     #[inline(always)]
     fn plain(&self, origin: WordOrigin) -> Option<DecidingComparison> {
         let test = |origin| {
@@ -155,8 +155,8 @@ impl<'a> ConditionTracer<'a> {
         found.unwrap_or_else(|| DecidingComparison::of_sum(word, U256::ZERO))
     }
 
-    /// `truth` is whether the word is nonzero; `None` where that is unknown, because the word may be either of two that were
-    /// combined.
+    /// Traces `word` to a comparison. `truth` is whether the word is nonzero; `None` if unknown, as for an operand of a
+    /// compound condition.
     fn look(&mut self, mut word: WordOrigin, mut point: TracePoint, truth: Option<bool>) -> Option<DecidingComparison> {
         let index = loop {
             self.lookups_left = self.lookups_left.checked_sub(1)?;
@@ -210,12 +210,12 @@ impl<'a> ConditionTracer<'a> {
         }
     }
 
-    /// Whether a test compared a word above 1, which no comparison in an earlier block can have left.
+    /// Whether a test had an operand above 1, which cannot be the boolean result of an earlier comparison.
     fn is_of_number(&self, test: u32, point: TracePoint) -> bool {
         self.seen(test).is_some_and(|seen| seen.clock <= point.left && (seen.left | seen.right) > U256::ONE)
     }
 
-    /// The operands that the instruction of a test saw last.
+    /// The latest operands of a test's instruction.
     fn seen(&self, test: u32) -> Option<SeenOperands> {
         self.seen.get(self.table.sites[test as usize]).copied()
     }
@@ -241,7 +241,7 @@ impl<'a> ConditionTracer<'a> {
         Some(decisive(parts, truth)?.boolean(bitwise || parts.iter().all(boolean)))
     }
 
-    /// The origin of the same word at the end of the block before.
+    /// The origin of the stack word at `depth`, as of the end of the previous block.
     fn step_back(&mut self, depth: u32, point: TracePoint) -> Option<(WordOrigin, TracePoint)> {
         let position = point.position.or(self.history.last())?;
         let left = self.history.get(position)?.clock;
@@ -251,8 +251,8 @@ impl<'a> ConditionTracer<'a> {
     }
 }
 
-/// The part that decides whether both hold: if they do, the one that is easiest to break, else the one that is hardest to
-/// reach. `None` if an unknown part may be the one.
+/// The decisive operand of a conjunction: the easiest to falsify if both hold, or else the hardest to satisfy. `None`
+/// if an unknown operand may be decisive.
 fn decisive(parts: [Option<DecidingComparison>; 2], truth: Option<bool>) -> Option<DecidingComparison> {
     let fails = |part: &DecidingComparison| !part.is_true();
     let known = || parts.iter().flatten().copied();

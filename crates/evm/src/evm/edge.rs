@@ -8,9 +8,9 @@ use crate::code::ProgramId;
 pub struct Edge {
     /// The program that the JUMPI is in.
     pub program: ProgramId,
-    /// Where the JUMPI is, in bytes.
+    /// The pc of the JUMPI.
     pub pc: u32,
-    /// Whether it jumps.
+    /// Whether the jump is taken.
     pub taken: bool,
 }
 

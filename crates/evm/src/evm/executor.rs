@@ -45,14 +45,14 @@ use std::{cell::OnceCell, convert::Infallible, sync::Arc};
 pub const CALL_GAS: u64 = 10_000_000;
 /// The gas limit with which a call is repeated if it runs out of [`CALL_GAS`]: more than a mainnet transaction may use (EIP-7825).
 const RETRY_GAS: u64 = 30_000_000;
-/// The gas of a constructor whose arguments are drawn at random. A drawn count may keep it looping for a second. Heuristic.
+/// The gas limit of a constructor with random arguments, where a random loop bound could take a second. Heuristic.
 pub const DRAWN_CONSTRUCTOR_GAS: u64 = 3_000_000;
 /// The price of a byte of init code: its calldata and its deposit.
 const CODE_BYTE_GAS: u64 = 220;
 /// Gas limit of one creation. Heuristic. It also pays for code above the size limit, at 200 gas a byte.
 pub const CREATE_GAS: u64 = 400_000_000;
 
-/// The basic blocks that take as long as starting and ending a transaction. Heuristic.
+/// The time overhead of a transaction, in units of basic blocks. Heuristic.
 const TRANSACTION_BLOCKS: u64 = 128;
 /// The bytes of calldata or init code that take as long as a basic block. Heuristic.
 const BYTES_PER_BLOCK: u64 = 4;
@@ -73,7 +73,7 @@ pub struct Call {
     pub sender: Address,
     /// The recipient.
     pub target: CallTarget,
-    /// The ether sent with it, in wei.
+    /// `msg.value`, in wei.
     pub value: U256,
     /// The block in which it runs.
     pub moment: Moment,
@@ -91,13 +91,13 @@ pub struct Executor {
     runs: u64,
     /// The last call.
     call: Option<Call>,
-    /// The state after it, computed lazily.
+    /// The state after the last call, computed lazily.
     after: OnceCell<Snapshot>,
-    /// Whether it succeeded.
+    /// Whether the last call succeeded.
     succeeded: bool,
     /// The gas limit of calls.
     call_gas: u64,
-    /// The gas of a creation beyond the price of its code, while arguments are being tried.
+    /// The gas limit of a creation, excluding its code cost, while constructor arguments are being fuzzed.
     constructor_gas: Option<u64>,
     /// The hard fork for states that do not name one.
     spec: SpecId,
@@ -207,7 +207,7 @@ impl Executor {
         instrument::steady_gas(self.evm.inner.instruction.instruction_table_mut(), is_steady);
     }
 
-    /// Evaluates no annotation from now on.
+    /// Disables the evaluation of annotations.
     #[doc(hidden)]
     pub fn skip_annotations(&mut self) {
         self.evm.inner.ctx.chain.checker = None;
@@ -272,7 +272,7 @@ impl Executor {
         }
     }
 
-    /// Sets the gas limit of calls, which is ten million otherwise: test functions do as much as many transactions.
+    /// Sets the gas limit of calls (default: ten million). A test function may do the work of many transactions.
     pub fn set_call_gas(&mut self, gas: u64) {
         self.call_gas = gas;
     }
@@ -327,7 +327,7 @@ impl Executor {
         outcome.gas > limit / 4 * 3 && !self.observation().failures.iter().any(|failure| is_burnt(failure.kind))
     }
 
-    /// Runs a call while `shadow` follows it.
+    /// Runs a call with symbolic tracing by `shadow`.
     #[doc(hidden)]
     pub fn trace(&mut self, state: &Snapshot, call: &Call, shadow: Box<Shadow>) -> Box<Shadow> {
         self.evm.shadow = Some(shadow);
@@ -347,7 +347,8 @@ impl Executor {
         self.evm.signatures.recovers
     }
 
-    /// Runs a call with this gas limit. One with signature placeholders runs twice: for the digests, then signed.
+    /// Runs a call with this gas limit. A call with signature placeholders runs twice: first to capture the digests,
+    /// then with real signatures.
     #[doc(hidden)]
     pub fn run_with_gas(&mut self, state: &Snapshot, call: &Call, gas: u64) -> Outcome {
         self.runs += 1;
@@ -383,7 +384,7 @@ impl Executor {
         outcome
     }
 
-    /// Forgets a call that needed missing state of a fork, so that nothing is concluded from it.
+    /// Discards a call that needed unavailable fork state, so that no conclusion is drawn from it.
     fn discard(&mut self, state: &Snapshot, missing: &Missing) -> Outcome {
         let hooks = &mut self.evm.inner.ctx.chain;
         hooks.recorder.begin();
@@ -402,7 +403,7 @@ impl Executor {
         ctx.chain.recorder.keeps_reverted_events = chain.is_some_and(|chain| chain.keeps_reverted_events);
         let scripted = call.scripted.as_deref();
         ctx.journaled_state.database = scripted.map_or_else(|| state.clone(), |scripted| state.with_scripted(scripted));
-        // Drops what the last call left uncommitted.
+        // Drop the previous call's uncommitted changes.
         let _ = ctx.journaled_state.finalize();
         ctx.chain.recorder.scripted = scripted.map(|scripted| scripted.account);
         ctx.chain.replaced = None;
@@ -487,7 +488,7 @@ impl Executor {
         }
     }
 
-    /// What the last call changed. It must not be committed yet.
+    /// The state changes of the last call, which must not be committed yet.
     #[doc(hidden)]
     pub fn changes(&self) -> Changes {
         let (machine, before) = (&self.evm.inner.ctx, self.before());
@@ -503,7 +504,7 @@ impl Executor {
         )
     }
 
-    /// Adds the accounts and slots that the last call loaded. It must not be committed yet.
+    /// Adds the accounts and slots loaded by the last call, which must not be committed yet.
     #[doc(hidden)]
     pub fn add_reads(&self, reads: &mut ReadSet) {
         reads.changes_fork |= self.evm.inner.ctx.chain.replaced.is_some();
@@ -522,7 +523,7 @@ impl Executor {
         self.abandoned_fork.as_ref().or(self.evm.inner.ctx.journaled_state.database.forked_block())
     }
 
-    /// The number of calls that it ran.
+    /// The number of calls executed.
     pub fn runs(&self) -> u64 {
         self.runs
     }
@@ -556,7 +557,7 @@ impl Executor {
     }
 }
 
-/// The rules of an EVM version; `None` older than Byzantium, whose opcodes every supported solc uses.
+/// The revm spec of an EVM version. Older versions map to Byzantium, whose opcodes every supported solc uses.
 fn spec(version: EvmVersion) -> SpecId {
     match version {
         EvmVersion::Constantinople | EvmVersion::Petersburg => SpecId::PETERSBURG,

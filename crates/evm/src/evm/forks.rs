@@ -1,4 +1,4 @@
-//! The [`Forks`] of a state: those that a test has created, which one is selected, and the accounts that all of them share.
+//! [`Forks`] holds the forks that a test has created, the selected fork, and the accounts shared by all forks.
 
 use super::{account_state::AccountState, moment::Moment, shared_map::SharedMap};
 use crate::fork::{Header, RemoteBlock, Source};
@@ -9,12 +9,13 @@ pub(super) type Accounts = SharedMap<Address, Arc<AccountState>>;
 
 #[derive(Debug, Clone, Default, PartialEq)]
 pub(super) struct Forks {
-    /// By id.
+    /// The forks, indexed by id.
     pub(super) list: Vec<Fork>,
     pub(super) active: Option<usize>,
-    /// The accounts that a test has made persistent, or revoked.
+    /// Whether each account was made persistent (`true`) or had its persistence revoked (`false`).
     pub(super) persistent: BTreeMap<Address, bool>,
-    /// The contracts that the transaction which selected the first fork had created by then. Each fork starts with its own copy.
+    /// The contracts created before the first fork was selected, in the same transaction. Each fork starts with its own
+    /// copy.
     pub(super) initial: Accounts,
 }
 

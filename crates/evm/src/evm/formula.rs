@@ -33,7 +33,7 @@ pub struct Condition {
     pub node: NodeId,
     #[doc(hidden)]
     pub holds: bool,
-    /// Its index in the branches of the last transaction, if it is one of them.
+    /// The index of the corresponding branch in the last transaction, if any.
     #[doc(hidden)]
     pub branch: Option<usize>,
 }

@@ -6,7 +6,7 @@ use std::{cell::RefCell, hash::BuildHasher};
 
 /// The longest input that is cached, in bytes: six words cover mapping keys and most ids and EIP-712 structs.
 const MAX_INPUT: usize = 192;
-/// Entries of one thread. Heuristic.
+/// Cache entries per thread. Heuristic.
 const ENTRIES: usize = 2_048;
 
 #[derive(Clone)]
@@ -56,7 +56,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn a_crowded_cache_agrees_with_keccak(inputs in vec((0..2_u8, 0..MAX_INPUT + 3), 1..40)) {
+        fn hashes_are_correct_despite_evictions(inputs in vec((0..2_u8, 0..MAX_INPUT + 3), 1..40)) {
             let mut cache = HashCache::new(2);
             for (byte, length) in inputs.into_iter().flat_map(|input| [input; 2]) {
                 let input = vec![byte; length];

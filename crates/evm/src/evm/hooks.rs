@@ -17,14 +17,16 @@ pub(super) struct Hooks {
     pub(super) cheats: Option<Box<Cheats>>,
     /// `None` unless the build has annotations.
     pub(super) checker: Option<Box<Checker>>,
-    /// The blocks that may run before the budget is drawn on again. It stays 0 once the budget has run out, so that every frame halts.
+    /// The basic blocks that may run before the budget is charged again. Stays 0 once the budget is exhausted, so that
+    /// every frame halts.
     pub(super) credit: u16,
     /// The state that the transaction began on, if a fork cheatcode has replaced it.
     pub(super) replaced: Option<Snapshot>,
 }
 
 impl Hooks {
-    /// Pays for work that takes as long as this many blocks. If the budget runs out, the next block halts.
+    /// Charges the budget for work equivalent to `blocks` basic blocks. If it runs out, execution halts at the next
+    /// block.
     pub(super) fn draw(&mut self, blocks: u64) {
         self.credit = match u64::from(self.credit).checked_sub(blocks) {
             Some(left) => left as u16,

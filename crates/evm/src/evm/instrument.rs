@@ -28,7 +28,8 @@ pub(super) const TRANSFER_EVENT: U256 =
 /// The constant result of `gasleft()` under `steady_gas`. Calls forward it, so it must be ample.
 const STEADY_GAS: u64 = 1 << 23;
 
-/// Blocks that are drawn from the budget at once. Every loop passes a JUMPDEST, so none runs for long unchecked.
+/// The number of basic blocks charged to the budget at once. Every loop passes a JUMPDEST, so no loop runs unchecked
+/// for long.
 const CREDIT: u16 = 256;
 
 /// The longest recorded preimage, in bytes. Heuristic: a mapping slot hashes 64 bytes, and an order or proposal id
@@ -324,7 +325,7 @@ fn hash(at: At<'_>) -> InstructionExecResult {
     result
 }
 
-/// KECCAK256. Where it would expand memory or fail, it is left to the EVM.
+/// Cached KECCAK256. Falls back to revm's handler if the instruction would expand memory or fail.
 #[inline]
 fn cached_hash(at: At<'_>) -> InstructionExecResult {
     let [offset, length] = [0, 1].map(|depth| peek(&at, depth).and_then(|word| usize::try_from(word).ok()));

@@ -18,7 +18,7 @@ pub struct Instruments {
     /// The writes to watch for.
     pub watches: Vec<WriteWatch>,
     /// Record a `Failure` for each DELEGATECALL or CALLCODE whose target the sender may control: an address in the
-    /// calldata, or one without code of the build. Deployments are excluded.
+    /// calldata, or an account whose code is not from the build. Deployments are excluded.
     pub delegates: bool,
     /// Record a `Failure` for each CALL to an EOA or to the scripted account, and list the accounts that were expected
     /// to have code. Precompiles are excluded.
@@ -79,12 +79,12 @@ impl Instruments {
     }
 }
 
-/// A kind of write to storage that an oracle judges. Each such write is kept as a failure, with the blocks that led to it,
-/// which would take too long for all writes.
+/// A filter for the storage writes that an oracle checks. Each matching write is recorded as a failure with its block
+/// history, which would be too slow for all writes.
 #[derive(Debug, Clone, Copy)]
 pub struct WriteWatch {
     /// The name in [`FailureKind::Write`](super::FailureKind::Write).
     pub name: &'static str,
-    /// Whether a write is of this kind, given how its code was called, the slot, and the word.
+    /// Whether a write matches, given the frame's call kind, the slot and the value.
     pub matches: fn(CallKind, U256, U256) -> bool,
 }

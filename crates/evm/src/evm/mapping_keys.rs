@@ -1,5 +1,5 @@
-//! Finds the [`Keys`] of a mapping: those under which something other than zero is stored. The hashes that a transaction computes give
-//! the path to each slot that it writes, and snapshots keep these paths.
+//! Finds the [`Keys`] of a mapping's nonzero entries. A transaction's hash preimages give the path to each written
+//! slot, and snapshots store these paths.
 
 use super::{
     recorder::Recorder,
@@ -19,17 +19,18 @@ const MAX_HASHES: usize = 1 << 20;
 const MAX_DEPTH: usize = 8;
 /// The bit length of the largest offset from a hash to a slot derived from it.
 const OFFSET_BITS: usize = 32;
-/// The small numbers that are tried as constant keys.
+/// Integers up to this bound are tried as constant keys.
 const SMALL_KEYS: u64 = 32;
 /// The most mappings whose constant keys are cached. Heuristic.
 const MAX_CACHED: usize = 256;
 
 #[derive(Debug, Default)]
 pub(super) struct Keys {
-    /// The hashes of the transaction, each with its part of `inputs`. One buffer saves an allocation for each hash.
+    /// The transaction's hashes, each with the range of its preimage in `inputs`. The shared buffer avoids an
+    /// allocation per hash.
     preimages: BTreeMap<U256, Range<usize>>,
     inputs: Vec<u8>,
-    /// By program and mapping, the slots of the keys whose hash the optimizer may have computed.
+    /// The entry slots of constant keys, per program and mapping. The optimizer may have precomputed these hashes.
     constant: HashMap<(ProgramId, U256), BTreeMap<U256, Bytes>>,
 }
 
@@ -48,7 +49,7 @@ impl Keys {
         }
     }
 
-    /// The paths of the slots that a transaction leaves other than zero, unless they are `known`.
+    /// The paths of the slots that a transaction leaves nonzero, except `known` slots.
     pub(super) fn paths(&self, changes: &EvmState, known: impl Fn(U256) -> bool) -> Vec<(U256, MappingPath)> {
         let slots = changes.values().flat_map(|account| &account.storage);
         let new = slots.filter(|(slot, it)| !it.present_value.is_zero() && !known(**slot));
@@ -114,7 +115,7 @@ impl Keys {
     }
 }
 
-/// The slot of the state variable that a slot belongs to, if the hashes of the transaction show it.
+/// The slot of the state variable that contains `slot`, if it can be traced through the transaction's hashes.
 pub(super) fn root_of(keys: Option<&Keys>, slot: U256) -> Option<U256> {
     let parent = |slot: &U256| keys?.parent(*slot).map(|(parent, _)| parent);
     std::iter::successors(Some(slot), parent).take(MAX_DEPTH).find(|slot| !is_hashed(*slot))
@@ -124,7 +125,7 @@ fn is_hashed(slot: U256) -> bool {
     slot.bit_len() > 2 * OFFSET_BITS
 }
 
-/// The entry of the hash that a slot belongs to.
+/// The entry of the nearest hash at or below `slot`, if the offset fits in `OFFSET_BITS`.
 fn below<T>(hashes: &BTreeMap<U256, T>, slot: U256) -> Option<&T> {
     hashes.range(..=slot).next_back().filter(|(hash, _)| (slot - **hash).bit_len() <= OFFSET_BITS).map(|(_, it)| it)
 }

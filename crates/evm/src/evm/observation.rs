@@ -5,14 +5,14 @@ use super::{call_tree::CallTree, placed_write::PlacedWrite, wrap::Wrap};
 use crate::code::{BlockId, Derivation, ProgramId};
 use alloy_primitives::{Address, B256, U256};
 
-/// Branches recorded per transaction. Heuristic. Further ones count in the path hash only, so that a loop cannot fill
-/// the memory.
+/// The most branches recorded per transaction, so that a loop cannot exhaust memory. Later branches affect only the
+/// path hash. Heuristic.
 pub const MAX_BRANCHES: usize = 8192;
 /// Steps of the trace recorded per transaction: the length to which the paper bounds its prefixes, in instructions
 /// (§5). A block has at least one instruction.
 pub const MAX_TRACE: usize = 8192;
 
-/// Comparisons recorded per transaction, the latest ones. Heuristic.
+/// The most comparisons recorded per transaction; the oldest are dropped. Heuristic.
 pub(super) const MAX_COMPARISONS: usize = 1024;
 
 /// How the operands of a branch were compared.
@@ -39,13 +39,13 @@ pub struct Branch {
     pub program: ProgramId,
     /// The byte offset of the JUMPI.
     pub pc: u32,
-    /// Whether it jumped.
+    /// Whether the jump was taken.
     pub taken: bool,
     /// The comparison; `negated` tells whether a true comparison means "not taken".
     pub operator: Operator,
     /// Whether the comparison was negated before the JUMPI.
     pub negated: bool,
-    /// Whether the source contains it: false in the dispatcher and in code that the compiler adds.
+    /// Whether the JUMPI maps to source code; false in the dispatcher and in compiler-generated code.
     pub in_source: bool,
     /// Left operand.
     pub left: U256,
@@ -59,8 +59,8 @@ impl Branch {
         self.taken != self.negated
     }
 
-    /// The distance to the other side: never 0, and 1 right next to it (HARVEY §IV-C). It is exact in 256 bits and saturates
-    /// where `|left - right| + 1` is 2^256.
+    /// The branch distance (HARVEY §IV-C): the smallest operand change that flips the branch, so at least 1. It is
+    /// exact in 256 bits, and saturates if `|left - right| + 1` is 2^256.
     pub fn cost(&self) -> U256 {
         self.operator.cost(self.left, self.right, self.held())
     }
@@ -80,7 +80,7 @@ impl Operator {
         }
     }
 
-    /// The distance of two words from words with which `holds` gives the other result.
+    /// The smallest operand change that flips the result of `holds`.
     pub(super) fn cost(self, left: U256, right: U256, held: bool) -> U256 {
         let one = U256::from(1);
         let order = |less: U256, greater: U256| {
@@ -114,7 +114,7 @@ pub struct BlockVisit {
 /// One step of a transaction's trace.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum TraceStep {
-    /// A frame began: the first one, or that of a call. `None` if its code does not belong to the build.
+    /// A frame started, at the top level or in a subcall. `None` if its code is not from the build.
     Enter(Option<ProgramId>),
     /// The frame entered a block, the first one included.
     Block(BlockId),
@@ -143,9 +143,9 @@ pub struct SlotWrite {
     pub slot: U256,
     /// The word that is stored.
     pub value: U256,
-    /// The SSTORE; `None` in code that is not of the build.
+    /// The program and pc of the SSTORE; `None` in code from outside the build.
     pub at: Option<(ProgramId, u32)>,
-    /// The number of branches before it.
+    /// The number of branches recorded before the write.
     pub branches: u32,
 }
 
@@ -236,7 +236,7 @@ pub enum FailureKind {
     },
     /// A jump to an invalid destination ([`Instruments::jumps`](super::Instruments::jumps)).
     WildJump {
-        /// The offset in its code.
+        /// The jump destination.
         to: U256,
     },
     /// A delegatecall to untrusted code ([`Instruments::delegates`](super::Instruments::delegates)). Dropped on revert.
@@ -260,7 +260,7 @@ pub enum FailureKind {
         account: Address,
         /// The slot.
         slot: U256,
-        /// How the slot was hashed from one that is watched; `None` if it is one itself.
+        /// The slot's derivation from a watched slot; `None` if the slot itself is watched.
         derivation: Option<Derivation>,
     },
     /// A call of an unsupported cheatcode, which reverted.
@@ -381,7 +381,7 @@ pub struct Failure {
     pub kind: FailureKind,
     /// The program.
     pub program: ProgramId,
-    /// At which instruction.
+    /// The pc of the instruction.
     pub pc: u32,
     /// Depth of the frame, 0 for the first.
     pub depth: u32,
@@ -398,9 +398,9 @@ pub struct Observation {
     pub path: u64,
     /// Hash over the set of (program, pc, taken), without order and count.
     pub edges: u64,
-    /// How many JUMPI were executed.
+    /// The number of executed JUMPIs.
     pub length: u64,
-    /// The first [`MAX_BRANCHES`] of them.
+    /// The first [`MAX_BRANCHES`] executed JUMPIs.
     pub branches: Vec<Branch>,
     /// Blocks in the order of their first entry.
     pub blocks: Vec<BlockVisit>,
@@ -408,7 +408,7 @@ pub struct Observation {
     pub reads: Vec<SlotAccess>,
     /// Slots written, reverted writes included.
     pub writes: Vec<SlotWrite>,
-    /// Its calls; only where an instrument asks for them, and in detailed runs.
+    /// The call tree; only in detailed runs, or if an instrument needs it.
     pub calls: CallTree,
     /// Failures, in order.
     pub failures: Vec<Failure>,
@@ -521,7 +521,7 @@ mod tests {
     proptest::proptest! {
         /// The cost is the smallest change to one operand that flips the comparison.
         #[test]
-        fn a_cost_is_the_least_move_that_flips(
+        fn cost_is_the_smallest_change_that_flips_the_comparison(
             operator in proptest::sample::select(vec![
                 Operator::Equal, Operator::Differ, Operator::Less, Operator::Greater, Operator::SignedLess,
                 Operator::SignedGreater,
@@ -533,7 +533,7 @@ mod tests {
             let signed = matches!(operator, Operator::SignedLess | Operator::SignedGreater);
             let (left, right) = if signed { (left, right) } else { (left + 300, right + 300) };
             let held = operator.holds(word(left), word(right));
-            // Nothing is under an unsigned bound of 0: there the bound has to move.
+            // No unsigned value is below 0, so in that case the bound must change.
             let flips = |by: i64| [(left - by, right), (left + by, right), (left, right - by), (left, right + by)]
                 .into_iter()
                 .filter(|(left, right)| signed || (*left >= 0 && *right >= 0))

@@ -40,7 +40,7 @@ pub(super) struct Observed {
     pub(super) shadow: Option<Box<Shadow>>,
     pub(super) signatures: Signatures,
     pub(super) instruments: bool,
-    /// The address at which a transaction that creates a contract creates it.
+    /// The address of the contract that a creation transaction deploys.
     pub(super) creates_at: Address,
 }
 
@@ -68,7 +68,7 @@ impl Observed {
         }
     }
 
-    /// Answers a call of `ecrecover` for a signature that the executor made.
+    /// Intercepts an `ecrecover` call for a signature that the executor generated.
     fn recover(&mut self, input: &FrameInput) -> Option<FrameResult> {
         let FrameInput::Call(call) = input else { return None };
         if call.bytecode_address != ECRECOVER || call.transfers_value() {
@@ -107,7 +107,8 @@ impl Observed {
         };
         match started {
             Some(mut result) => {
-                // Precompiles and cheatcodes run no blocks, and a unit of their gas takes about as long as one.
+                // Precompiles and cheatcodes run no basic blocks, so charge one block per unit of gas, which takes
+                // about as long.
                 let ended = result.interpreter_result();
                 if ended.result.is_ok() {
                     self.inner.ctx.chain.draw(ended.gas.total_gas_spent());
@@ -139,7 +140,7 @@ impl Observed {
         }
     }
 
-    /// The same with the forks of annotations.
+    /// Like `interpret`, but also evaluates annotations.
     fn interpret_annotated(&mut self) -> InterpreterAction {
         let (machine, frame) = self.running();
         annotations::enter(machine, frame);
@@ -209,7 +210,7 @@ impl EvmTr for Observed {
         let cheats = self.inner.ctx.chain.cheats.is_some();
         let answer = if cheats { self.open(&mut init) } else { None };
         let answer = answer.or_else(|| self.recover(&init.frame_input));
-        // After a prank has set the creator.
+        // Substitute the code only after a prank has set the deployer.
         if let (FrameInput::Create(create), Some(substitute)) = (&mut init.frame_input, &self.substitute) {
             substitute(create.init_code()).apply(create);
         }

@@ -8,34 +8,34 @@ use super::{
 use alloy_primitives::{Address, Bytes, Log, U256, hex};
 use revm::context::result::HaltReason;
 
-/// Characters of a revert reason that are shown. Heuristic.
+/// The most characters shown of a revert reason. Heuristic.
 const MAX_REASON: usize = 200;
 
 /// How a call ended.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Status {
-    /// It succeeded.
+    /// The call succeeded.
     Success,
     /// REVERT.
     Revert,
-    /// It consumed all its gas: INVALID, a bad jump, or out of gas.
+    /// An exceptional halt, which consumes all gas: INVALID, an invalid jump, or out of gas.
     Halt(HaltReason),
-    /// It did not run: the sender cannot pay, or state of a fork is missing.
+    /// The call did not run: the sender cannot pay, or fork state is unavailable.
     Refused,
 }
 
 /// The result of a call.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Outcome {
-    /// How it ended.
+    /// The exit status.
     pub status: Status,
-    /// The data that it returned or reverted with.
+    /// The return or revert data.
     pub output: Bytes,
-    /// The contract that it created.
+    /// The address of the created contract, if any.
     pub created: Option<Address>,
     /// Gas used.
     pub gas: u64,
-    /// Its logs, in order; `None` if it failed.
+    /// The emitted logs, in order; empty if the call failed.
     pub logs: Vec<Log>,
 }
 
@@ -45,7 +45,7 @@ impl Outcome {
         self.status == Status::Revert && (self.output.as_ref() == ASSUME || self.output.starts_with(SKIP))
     }
 
-    /// Whether it needed missing state of a fork. The output is then the reason.
+    /// Whether the call needed unavailable fork state. If so, the output is the reason.
     #[doc(hidden)]
     pub fn is_void(&self) -> bool {
         self.status == Status::Refused && !self.output.is_empty()

@@ -12,9 +12,9 @@ pub struct PlacedWrite {
     pub slot: U256,
     /// Whether it is in transient storage.
     pub is_transient: bool,
-    /// The word before.
+    /// The slot's previous value.
     pub before: U256,
-    /// The word that is stored.
+    /// The slot's new value.
     pub after: U256,
     /// How the slot was hashed, if it is in a mapping or a dynamic array.
     pub derivation: Option<Derivation>,
@@ -23,7 +23,7 @@ pub struct PlacedWrite {
 }
 
 impl PlacedWrite {
-    /// The bits that it changes.
+    /// A mask of the bits that the write changes.
     pub fn changed(&self) -> U256 {
         self.before ^ self.after
     }

@@ -1,4 +1,4 @@
-//! The [`Table`] of a program: what the recorder looks up while the program runs.
+//! A [`Table`] holds the recorder's precomputed lookup tables for one program.
 
 use super::decide::ConditionTable;
 use crate::code::{Exit, Program, WordOrigin};
@@ -8,13 +8,13 @@ use std::{
     sync::{Arc, Weak},
 };
 
-/// No index.
+/// Sentinel for a missing index.
 pub(super) const NONE: u32 = u32::MAX;
 
 /// The facts about a program that instruments look up, by byte offset.
 #[derive(Debug)]
 pub(super) struct Table {
-    /// The site of an instruction that compares for a condition, or [`NONE`].
+    /// The site index of a comparison that feeds a branch condition, or [`NONE`].
     pub(super) site: Vec<u32>,
     /// The index into `branches` of a JUMPI, or [`NONE`].
     pub(super) branch: Vec<u32>,
@@ -22,7 +22,7 @@ pub(super) struct Table {
     pub(super) conditions: ConditionTable,
     /// The block that starts at an offset, or [`NONE`].
     pub(super) block: Vec<u32>,
-    /// Whether a REVERT belongs to a panic of the program's own.
+    /// Whether a REVERT raises a panic that originates in this program.
     pub(super) panic: Vec<bool>,
     pub(super) sites: u32,
 }
@@ -34,7 +34,7 @@ pub(super) struct BranchSite {
     pub(super) tested: WordOrigin,
     /// Whether the fall-through block lacks a JUMPDEST, so that the JUMPI has to record its entry.
     pub(super) falls_through: bool,
-    /// Whether the source contains it.
+    /// Whether the JUMPI maps to source code.
     pub(super) in_source: bool,
 }
 

@@ -33,13 +33,13 @@ const MAX_HISTORIES: usize = 16;
 /// needs a bound.
 const MAX_KNOWN: usize = 1024;
 
-/// A program, with the number of the run in which each of its parts was last seen.
+/// A program's table and its coverage stamps.
 #[derive(Debug)]
 struct Stamped {
     table: Arc<Table>,
-    /// For each block.
+    /// For each block, the last run that entered it.
     visited: Vec<u32>,
-    /// For both sides of each branch.
+    /// For each side of each branch, the last run that took it.
     crossed: Vec<u32>,
 }
 
@@ -50,14 +50,14 @@ struct FrameRecord {
     depth: u32,
     /// Where this frame's sites start in `seen`.
     base: usize,
-    /// How many failures there were when it started: events and writes of a reverted frame do not count.
+    /// The number of failures when the frame started, for dropping its events and writes on revert.
     failures: usize,
     kind: CallKind,
     /// Its index in the call tree, if it is kept there.
     call: Option<usize>,
     /// Its latest CALL or STATICCALL, if failed calls are tracked.
     called: Option<CallSite>,
-    /// Whether a call that it made failed.
+    /// Whether any of the frame's subcalls failed.
     is_failed_by_callee: bool,
 }
 
@@ -79,11 +79,11 @@ pub(super) struct CallSite {
 /// How a frame ends.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum FrameEnd {
-    /// It succeeded.
+    /// The frame succeeded.
     Success,
     /// REVERT.
     Revert,
-    /// For any other reason, such as INVALID, or a lack of gas.
+    /// An exceptional halt, such as INVALID or out of gas.
     Halt,
 }
 
@@ -131,7 +131,7 @@ pub(crate) struct Recorder {
     hashes: Vec<HashedSlot>,
     /// The instruction that saturates instead of wrapping.
     pub(super) saturates: Option<(ProgramId, u32)>,
-    /// The forks of annotations that are open. In them only branches, blocks and reads are recorded.
+    /// The number of open annotation forks. Inside a fork, only branches, blocks and reads are recorded.
     forks: u32,
 }
 
@@ -167,12 +167,12 @@ impl Recorder {
         }
     }
 
-    /// Switches on these instruments, and off all others.
+    /// Replaces the set of enabled instruments.
     pub(super) fn set_instruments(&mut self, instruments: &Instruments) {
         self.instruments.clone_from(instruments);
     }
 
-    /// Forgets the last transaction.
+    /// Resets the per-transaction state.
     pub(super) fn begin(&mut self) {
         self.observation.clear();
         self.frames.clear();
@@ -200,7 +200,7 @@ impl Recorder {
         U256::from_limbs([self.known.hasher().hash_one(code), code.len() as u64, 0, 0]).into()
     }
 
-    /// The program of the code with this hash. The code is compared once for each hash, as long as the hash is remembered.
+    /// Identifies the program of `code`. The result is cached by `hash`.
     fn recognise(&mut self, hash: B256, code: &[u8], stage: Stage) -> u32 {
         let programs = &self.programs;
         if self.known.len() >= MAX_KNOWN && !self.known.contains_key(&hash) {
@@ -212,7 +212,7 @@ impl Recorder {
         preferred.or(candidates.first()).map_or(NONE, |id| id.0)
     }
 
-    /// Whether the code with this hash is of a contract of the build.
+    /// Whether the code belongs to a contract of the build.
     pub(super) fn knows(&mut self, hash: B256, code: &[u8]) -> bool {
         self.recognise(hash, code, Stage::Runtime) != NONE
     }
@@ -251,7 +251,7 @@ impl Recorder {
         }
     }
 
-    /// An annotation's fork begins, in the running code or at the start of `entered`. It has a block history of its own.
+    /// Opens an annotation fork with its own block history, in the running code or at the start of `entered`.
     pub(super) fn fork(&mut self, entered: Option<ProgramId>) {
         self.forks += 1;
         let depth = self.frames.last().map_or(0, |frame| frame.depth);

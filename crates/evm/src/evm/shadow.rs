@@ -1,5 +1,5 @@
-//! A [`Shadow`] follows inputs through the stack, memory, calls and storage, and builds the [`Formula`] of a run. Whatever
-//! it does not model counts as a constant, so a solution of the formula is a prediction that must be run.
+//! A [`Shadow`] tracks inputs symbolically through the stack, memory, calls and storage, and builds the [`Formula`] of
+//! a run. Unmodelled values count as constants, so a solution of the formula must be confirmed by execution.
 
 use super::{
     cheats::CHEATCODE_ADDRESS,
@@ -18,7 +18,7 @@ use revm::{
     },
 };
 
-/// Nodes and conditions after which a run is no longer followed. Heuristic.
+/// The number of nodes and conditions at which tracking stops. Heuristic.
 const MAX_SIZE: usize = 4_096;
 /// `assume(bool)`.
 const ASSUME: [u8; 4] = hex!("4c63e562");
@@ -45,7 +45,7 @@ impl Shadow {
         self.formula.nodes.len() + self.formula.conditions.len() > MAX_SIZE
     }
 
-    /// A copy of a frame before a fork. That of a frame which has not started holds only its message.
+    /// Copies a frame before an annotation fork. If the frame has not started, the copy holds only its message.
     pub(super) fn frame(&self, depth: usize, has_started: bool) -> Frame {
         match self.frames.get(depth).filter(|_| has_started) {
             Some(frame) => frame.clone(),
@@ -53,7 +53,7 @@ impl Shadow {
         }
     }
 
-    /// Puts a frame back after a fork.
+    /// Restores a frame after an annotation fork.
     pub(super) fn restore(&mut self, depth: usize, frame: Frame) {
         self.frames.resize_with(depth, Frame::default);
         (self.next, self.returned) = (frame.message.clone(), Words::new());
@@ -144,7 +144,7 @@ impl Shadow {
             op::MCOPY => frame.memory.extend(moved(&frame.memory, size(1), size(2), size(0))),
             op::RETURN => self.returned = moved(&frame.memory, size(0), size(1), 0),
             op::JUMPI => self.require(nodes[1]?, branch),
-            // Another key of a mapping would read another slot.
+            // Pin a mapping key to its concrete value, since a different key would address a different slot.
             op::KECCAK256 if size(1) == 64 => {
                 let key = *frame.memory.get(&size(0))?;
                 let same = self.formula.constant(self.formula.nodes[key].value);

@@ -3,7 +3,7 @@
 use super::formula::NodeId;
 use std::collections::BTreeMap;
 
-/// Words that depend on inputs, by byte offset. A stale one is recognised by its value when it is loaded.
+/// Input-dependent words, by byte offset. Stale entries are detected on load, by comparison with the concrete value.
 pub(crate) type Words = BTreeMap<usize, NodeId>;
 
 /// The parts of a call that depend on inputs.
@@ -18,6 +18,6 @@ pub(super) struct Frame {
     pub(super) message: Message,
     pub(super) stack: Vec<Option<NodeId>>,
     pub(super) memory: Words,
-    /// Where the output of the open call goes.
+    /// The memory offset for the return data of the pending subcall.
     pub(super) output_at: usize,
 }

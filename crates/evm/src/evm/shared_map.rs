@@ -1,6 +1,5 @@
-//! A [`SharedMap`] is a map that is cheap to copy: copies share what they have in common. While it is small it is one table, which is
-//! the fastest to read and is copied whole when a copy changes. Beyond [`MAX_TABLE`] entries it is a hash trie, of which a change copies
-//! a few nodes, whatever the size.
+//! A [`SharedMap`] is a persistent map that is cheap to clone. A small map is a copy-on-write hash table, which is
+//! fastest to read. Beyond [`MAX_TABLE`] entries it becomes a hash trie, where an update copies only a few nodes.
 
 use alloy_primitives::map::{DefaultHashBuilder, HashMap};
 use archery::ArcK;
@@ -11,9 +10,9 @@ use std::{
     sync::Arc,
 };
 
-/// Entries up to which a table is copied faster than the nodes of a trie, or nearly so (two changes of a map of words: a table of 8
-/// entries 100 ns and 1 KiB, of 32 entries 350 ns and 4 KiB; a trie of 32 entries 1,200 ns and 600 bytes, of 10,000 entries 2 KiB, both with 64 children
-/// to a node).
+/// The size up to which copying a table is about as fast as copying trie nodes, or faster. Two updates to a map of
+/// words cost 100 ns and 1 KiB in a table of 8 entries, and 350 ns and 4 KiB in a table of 32. In a 64-way trie they
+/// cost 1,200 ns and 600 bytes with 32 entries, and 2 KiB with 10,000.
 const MAX_TABLE: usize = 16;
 /// The trie's branching factor. Heuristic: a lower one copies less per change, but deepens the trie.
 const DEGREE: u8 = 16;
@@ -22,11 +21,11 @@ const NODE: u64 = 56;
 
 type Trie<K, V> = HashTrieMap<K, V, ArcK, DefaultHashBuilder>;
 
-/// A map that shares what it has in common with its copies.
+/// A map with structural sharing between clones.
 #[derive(Clone)]
 pub(super) struct SharedMap<K: Eq + Hash, V> {
     entries: Entries<K, V>,
-    /// Changes of a trie since it was copied, from which the size of what it does not share is estimated.
+    /// The number of trie updates since the map was copied, for estimating its unshared size.
     changes: u32,
 }
 
@@ -97,12 +96,12 @@ impl<K: Eq + Hash + Clone, V: Clone> SharedMap<K, V> {
         }
     }
 
-    /// A copy that counts its changes from here on.
+    /// A clone whose update counter starts at zero.
     pub(super) fn share(&self) -> Self {
         Self { entries: self.entries.clone(), changes: 0 }
     }
 
-    /// Whether neither changed since one was copied from the other. False may also mean that the changes cancelled out.
+    /// Whether a map and its copy are both unmodified since copying. May be false for maps with equal contents.
     pub(super) fn is_same(&self, other: &Self) -> bool {
         match (&self.entries, &other.entries) {
             (Entries::Table(one), Entries::Table(other)) => Arc::ptr_eq(one, other),
@@ -122,20 +121,20 @@ impl<K: Eq + Hash + Clone, V: Clone> SharedMap<K, V> {
     }
 }
 
-/// The bytes of the root of a trie, which all changes since a copy have in common.
+/// The size of a trie's root in bytes. The root is copied only once, however many updates follow.
 fn root_bytes(size: usize) -> u64 {
     NODE + 8 * (size as u64).min(DEGREE.into())
 }
 
-/// The bytes that one change of a trie copies or adds below the root: a node of each level, and an entry with two counters.
+/// The bytes that one trie update allocates below the root: a node per level, and an entry with two reference counts.
 fn path_bytes(size: usize, entry: u64) -> u64 {
     let below = |entries: &u64| Some(entries / u64::from(DEGREE)).filter(|entries| *entries > 1);
     let levels = std::iter::successors(below(&(size as u64)), below);
     NODE + 16 + entry + levels.map(|entries| NODE + 8 * entries.min(DEGREE.into())).sum::<u64>()
 }
 
-/// The bytes of a hash table: a power of two of slots, of which seven in eight may be filled, with one byte of control data
-/// each.
+/// The size of a hash table in bytes: a power-of-two bucket count at a load factor of 7/8, with one control byte per
+/// bucket.
 fn table_bytes(capacity: usize, entry: u64) -> u64 {
     if capacity == 0 { 0 } else { (capacity * 8 / 7).next_power_of_two() as u64 * (entry + 1) }
 }

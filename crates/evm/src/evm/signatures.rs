@@ -1,5 +1,6 @@
-//! Signature placeholders. A sequence says who signs, not what: the executor captures the digest that reaches
-//! `ecrecover` and writes a real signature over the placeholder. Mutated, shrunk and rebuilt calls are thus signed again.
+//! Signature placeholders. A call sequence names the signer but not the message: the executor captures the digest that
+//! reaches `ecrecover`, and replaces the placeholder with a real signature. Mutated, shrunk and rebuilt calls are thus
+//! re-signed.
 
 use super::cheatcodes::keys::{Signed, account_of};
 use alloy_primitives::{Address, B256, U256};
@@ -17,7 +18,7 @@ pub const PLACEHOLDER_S: B256 = B256::new(*b"bellwether signature placeholder");
 pub const PLACEHOLDER_V: u8 = 27;
 /// The serial number of a placeholder that stands for `(r, n - s)`, which `ecrecover` also accepts.
 const MIRRORED: u8 = u8::MAX;
-/// Signatures in one transaction at most. Heuristic.
+/// The most signatures per transaction. Heuristic.
 const MAX_SIGNATURES: usize = 8;
 
 /// The most signatures that are cached. Heuristic.
@@ -54,7 +55,7 @@ impl Signer {
         SIGNERS.iter().find(|signer| signer.address == address)
     }
 
-    /// Signing costs as much as many transactions, and replays sign the same digests.
+    /// Signs a digest. Cached, since one signature takes the time of many transactions and replays repeat digests.
     fn sign(&self, digest: B256) -> Option<Parts> {
         let key = (self.address, digest);
         if let Some(known) = SIGNED.get(&key) {
@@ -79,7 +80,7 @@ pub fn placeholder_r(signer: u8, serial: u8) -> B256 {
     B256::from_slice(&[&MARK[..], &[serial, signer]].concat())
 }
 
-/// Makes the placeholder that these bytes start with stand for the other `s` of its signature.
+/// Marks the placeholder at the start of these bytes as the malleated signature `(r, n - s)`.
 pub fn mirror(placeholder: &mut [u8]) {
     placeholder[MARK.len()] = MIRRORED;
 }
@@ -109,7 +110,7 @@ pub struct Signature {
 }
 
 impl Signature {
-    /// Writes it over its placeholder.
+    /// Overwrites the placeholder in `calldata` with this signature.
     pub fn write(&self, calldata: &mut [u8]) {
         calldata[self.r_at..][..32].copy_from_slice(&self.input[64..96]);
         calldata[self.s_at..][..32].copy_from_slice(&self.input[96..]);

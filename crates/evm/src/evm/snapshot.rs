@@ -35,16 +35,16 @@ pub struct Snapshot {
     /// The chain settings, if a configuration gives any.
     chain: Option<Arc<ChainConfig>>,
     chain_id: u64,
-    /// The paths of the hashed slots that were written, where annotations range over keys.
+    /// The paths of written hashed slots; only if annotations iterate over mapping keys.
     mapping_paths: Option<SharedMap<U256, MappingPath>>,
-    /// While one is selected, `accounts` has only those that differ from its chain.
+    /// The forks. While a fork is selected, `accounts` holds only the accounts that differ from the remote chain.
     forks: Option<Arc<Forks>>,
 }
 
-/// The steps from a slot up to a state variable: each the slot of a mapping or an array, and the key.
+/// The path from a slot up to its state variable. Each step is a mapping's or array's slot, and a key.
 pub(super) type MappingPath = Arc<[(U256, Bytes)]>;
 
-/// A contract that a run created, and those before it.
+/// A linked list of created contracts, latest first.
 #[derive(Debug, PartialEq)]
 struct Created {
     address: Address,
@@ -56,7 +56,7 @@ struct Created {
 const MAX_CREATED: usize = 64;
 
 impl Snapshot {
-    /// The empty state at a moment.
+    /// The empty state with this block environment.
     pub fn empty(moment: Moment) -> Self {
         Self {
             accounts: SharedMap::default(),
@@ -134,7 +134,7 @@ impl Snapshot {
         self.read(address, |info| info.code.as_ref().map(Bytecode::original_bytes)).flatten().unwrap_or_default()
     }
 
-    /// The hash of the code of an account; that of no code if there is none.
+    /// The code hash of an account; the hash of empty code if the account does not exist.
     pub fn code_hash(&self, address: Address) -> B256 {
         self.read(address, |info| info.code_hash).unwrap_or(KECCAK256_EMPTY)
     }
@@ -153,12 +153,12 @@ impl Snapshot {
         })
     }
 
-    /// The words that an account stores, other than zero, in no order.
+    /// The nonzero values in an account's storage, in no particular order.
     pub fn words(&self, address: Address) -> impl Iterator<Item = U256> {
         self.storage_of(address).map(|(_, word)| word).filter(|word| !word.is_zero())
     }
 
-    /// The slots of an account with their words, in no order.
+    /// An account's storage slots and values, in no particular order.
     pub(super) fn storage_of(&self, address: Address) -> impl Iterator<Item = (U256, U256)> {
         self.accounts
             .get(&address)
@@ -223,24 +223,24 @@ impl Snapshot {
             .collect()
     }
 
-    /// Whether one of these slots holds another word in the other state.
+    /// Whether any of these slots has a different value in `other`.
     pub fn differs_at(&self, other: &Self, slots: impl IntoIterator<Item = (Address, U256)>) -> bool {
         slots.into_iter().any(|(address, slot)| self.slot(address, slot) != other.slot(address, slot))
     }
 
-    /// The same state with another word in one slot. No transaction need be able to reach it.
+    /// A copy with one slot overwritten. The result may be unreachable by transactions.
     #[must_use]
     pub fn with_slot(&self, address: Address, slot: U256, word: U256) -> Self {
         self.with_account(address, |account| account.storage.insert(slot, word))
     }
 
-    /// The same with another balance in one account.
+    /// A copy with one account's balance replaced.
     #[must_use]
     pub fn with_balance(&self, address: Address, balance: U256) -> Self {
         self.with_account(address, |account| (account.info.balance, account.is_preset) = (balance, true))
     }
 
-    /// The same with this code in one account.
+    /// A copy with one account's code replaced.
     #[must_use]
     pub fn with_code(&self, address: Address, code: Bytes) -> Self {
         self.with_account(address, |account| {
@@ -257,7 +257,7 @@ impl Snapshot {
         })
     }
 
-    /// The same with one account changed.
+    /// A copy with `change` applied to one account.
     fn with_account(&self, address: Address, change: impl FnOnce(&mut AccountState)) -> Self {
         let mut accounts = self.accounts.share();
         let mut account = self.copy(address);
@@ -275,7 +275,7 @@ impl Snapshot {
         }
     }
 
-    /// The approximate number of bytes that this holds and `other` does not: shared data counts with `other`.
+    /// The approximate number of bytes not shared with `other`.
     pub fn bytes_beside(&self, other: Option<&Self>) -> u64 {
         let shares_cheats = other.and_then(|other| other.cheats.as_ref()).zip(self.cheats.as_ref());
         let is_shared = shares_cheats.is_some_and(|(one, other)| Arc::ptr_eq(one, other));
@@ -314,7 +314,8 @@ impl Snapshot {
             .with_chain(chain)
     }
 
-    /// The same accounts at the first block of a chain. Every transaction on this state or a later one follows its settings.
+    /// Applies chain settings, including the initial block environment. They hold for all transactions on this state
+    /// and its successors.
     #[must_use]
     #[doc(hidden)]
     pub fn with_chain(self, chain: Arc<ChainConfig>) -> Self {
@@ -327,7 +328,7 @@ impl Snapshot {
         }
     }
 
-    /// The same with another `block.chainid`.
+    /// Replaces `block.chainid`.
     #[must_use]
     #[doc(hidden)]
     pub fn with_chain_id(self, chain_id: u64) -> Self {
@@ -405,7 +406,7 @@ impl Snapshot {
         &self.accounts
     }
 
-    /// The state after what `changes` describes, at `moment`.
+    /// The state after applying `changes`, with the block environment `moment`.
     pub(super) fn with(&self, changes: EvmState, moment: Moment) -> Self {
         let mut accounts = self.accounts.share();
         let mut new: Vec<Address> = Vec::new();

@@ -20,13 +20,13 @@ pub struct Exact {
 /// An operation whose result does not fit its type.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Wrap {
-    /// What it computes.
+    /// The operation.
     pub kind: OperationKind,
     /// The type of the result.
     pub ty: IntegerType,
     /// The type of its operands.
     pub from: IntegerType,
-    /// The operands as words; a conversion has the first one only.
+    /// The raw operands. A cast uses only the first.
     pub operands: [U256; 2],
 }
 

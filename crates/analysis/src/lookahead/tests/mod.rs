@@ -146,7 +146,7 @@ fn words(calldata: &[u64]) -> Vec<u8> {
     calldata.iter().flat_map(|word| U256::from(*word).to_be_bytes::<32>()).collect()
 }
 
-/// Where the path of a call is cut when this label is to be reached; `-` where it never is.
+/// The block at which a call's no-target-ahead prefix ends for the label `target`; `-` if the prefix is the whole path.
 fn cut(deployed: &mut Deployed, calldata: &[u64], target: &str) -> String {
     deployed.call(&words(calldata));
     let mut lookahead = Lookahead::new(deployed.programs.clone(), [deployed.block(target)]);
@@ -158,7 +158,7 @@ fn cut(deployed: &mut Deployed, calldata: &[u64], target: &str) -> String {
     }
 }
 
-/// Checks where the path of a call with these words is cut, for each target.
+/// Checks where the no-target-ahead prefix of a call with this calldata ends, for each target.
 fn check(text: &str, calldata: &[u64], expected: &[(&str, &str)]) {
     let mut deployed = Deployed::assembled(text);
     let cuts: Vec<(&str, String)> =
@@ -228,7 +228,7 @@ fn a_copy_on_the_stack_is_refined_too() {
 }
 
 #[test]
-fn the_paths_first_split_point_without_a_target_ahead_ends_the_prefix() {
+fn the_prefix_ends_once_no_target_is_reachable() {
     // ret = 256; if (y even) ret = 257; z %= ret; while (ret != z) z++; if (ret != z) never; if (z > 257) bad   (fig. 2)
     let text = "
         0x100
@@ -297,7 +297,7 @@ fn storage_is_known_until_an_aliasing_write() {
 }
 
 #[test]
-fn memory_is_known_where_it_was_written() {
+fn memory_writes_are_tracked() {
     let text = "
         0x1234 0x40 mstore
         5 0x41 mstore8
@@ -314,7 +314,7 @@ fn memory_is_known_where_it_was_written() {
 }
 
 #[test]
-fn code_is_known_when_it_is_copied() {
+fn codecopy_yields_known_bytes() {
     let text = "
         0x20 0 0 codecopy 0 mload 0xf8 shr 0x60 eq iszero @bad jumpi stop   ; its first byte is PUSH1
         bad: stop";
@@ -333,7 +333,7 @@ fn a_call_to_an_unknown_address_may_reenter() {
 }
 
 #[test]
-fn for_steering_a_call_leads_to_no_target_of_its_own_program() {
+fn direct_mode_ignores_reentrancy() {
     let deployed = Deployed::assembled(
         "0 calldataload @other jumpi
         pays: 0 0 0 0 0 32 calldataload gas call stop
@@ -409,7 +409,7 @@ fn a_self_call_resumes_in_the_caller() {
         inner: 32 calldataload @never jumpi stop
         never: stop";
     let mut deployed = Deployed::assembled(text);
-    // In the inner frame `after` is still ahead, in the outer one.
+    // While the inner frame runs, `after` is still reachable in the outer frame.
     assert_eq!(cut(&mut deployed, &[0], "after"), "rest");
     assert_eq!(cut(&mut deployed, &[0], "never"), "inner+");
     assert_eq!(cut(&mut deployed, &[1], "after"), "inner");
@@ -435,7 +435,7 @@ fn selfdestruct_ends_the_frame() {
 }
 
 #[test]
-fn a_function_pointer_is_known_where_it_was_set() {
+fn constant_function_pointers_are_resolved() {
     // p = x == 1 ? one : two; p()
     let text = "
         @one 0 calldataload 1 eq @call jumpi
@@ -449,7 +449,7 @@ fn a_function_pointer_is_known_where_it_was_set() {
 }
 
 #[test]
-fn a_jump_to_an_unknown_place_may_lead_anywhere() {
+fn an_unresolved_jump_may_reach_any_block() {
     let text = "
         0 sload 3 jump
         one: stop
@@ -500,7 +500,7 @@ fn without_targets_nothing_is_ahead() {
 }
 
 #[test]
-fn paths_with_one_prefix_have_one_id() {
+fn paths_with_equal_prefixes_share_an_id() {
     // if (x) { while (y--) {} } else target
     let text = "
         0 calldataload @long jumpi
@@ -576,7 +576,7 @@ fn unreachable_code_sends_no_ether() {
     may_send_ether(&format!("0 sload @send jumpi stop {send}"), true);
     may_send_ether("0 @end jumpi stop end: caller selfdestruct", false);
     may_send_ether(&format!("0xff 0 calldataload and 0x100 eq @send jumpi stop {send}"), false);
-    // A jump to an unknown place may lead to it.
+    // A jump with an unknown target may reach `send`.
     may_send_ether(&format!("0 calldataload jump {send}"), true);
 }
 

@@ -1,5 +1,5 @@
-//! Property tests of soundness: an executed block is never declared unreachable, a program that sends ether is never
-//! declared not to, and abstract steps agree with the EVM.
+//! Property tests of soundness: an executed block is never declared unreachable, an ether transfer is never ruled out
+//! wrongly, and abstract steps agree with the EVM.
 
 use super::*;
 use proptest::prelude::*;
@@ -26,7 +26,7 @@ enum Piece {
     With(u8, Vec<u64>),
     /// Calls itself with a word, or delegates to itself.
     Recurse(bool, u8),
-    /// Pays the sender a copied word.
+    /// Sends the caller an amount of ether copied from the stack.
     Pay(u8),
 }
 

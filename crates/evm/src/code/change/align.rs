@@ -1,21 +1,22 @@
-//! An [`Alignment`] pairs the blocks of two programs: first by fingerprint, function and neighbours, then along edges from
-//! pairs, and last by fingerprint alone. A block with a partner still counts as changed if it leads elsewhere than its partner.
+//! An [`Alignment`] matches the blocks of two programs: first by fingerprint, function and neighbours, then along the
+//! edges of matched blocks, and last by fingerprint alone. A matched block still counts as changed if its successors
+//! differ.
 
 use super::{
     fingerprint::{BlockFingerprint, BlockReference, ProgramFingerprint, ReferenceKind},
     functions::digest,
 };
 
-/// Edges around a block that count as its neighbourhood. Heuristic.
+/// The radius of a block's neighbourhood, in edges. Heuristic.
 const MAX_RADIUS: usize = 3;
 /// The most edges followed to decide whether two blocks are equivalent. Heuristic.
 const MAX_FOLLOWED: usize = 8;
 
-/// The pairs of blocks of two programs.
+/// The matching between the blocks of two programs.
 pub(super) struct Alignment {
-    /// The old block of each new one.
+    /// For each new block, the matching old block.
     pub(super) old: Vec<Option<u32>>,
-    /// The new block of each old one.
+    /// For each old block, the matching new block.
     pub(super) new: Vec<Option<u32>>,
 }
 
@@ -58,8 +59,8 @@ impl Alignment {
         aligner.found
     }
 
-    /// For each new block, whether it is new, does something else, or leads elsewhere than before. Where two blocks differ only
-    /// in stack positions, `has_same_source` decides whether their sources agree.
+    /// For each new block, whether it is unmatched, behaves differently or has different successors. If two blocks
+    /// differ only in stack positions, `has_same_source` decides.
     pub(super) fn changed(
         &self,
         old: &ProgramFingerprint,
@@ -78,7 +79,7 @@ impl Alignment {
                 let (target, before) = (&new.blocks[to.block as usize], &old.blocks[was.block as usize]);
                 let same = new_meanings[to.block as usize] == old_meanings[was.block as usize];
                 match self.old[to.block as usize] {
-                    // Generated functions are not edited: one that does something else is another function.
+                    // Compiler-generated functions are never edited, so different behaviour means a different callee.
                     _ if to.role == ReferenceKind::Call && target.owner.is_none() => !same,
                     // Equivalent blocks are interchangeable.
                     Some(partner) => partner != was.block && !same,
@@ -100,7 +101,7 @@ impl Alignment {
     }
 }
 
-/// A digest of what each block does, followed along edges up to calls of functions in the source.
+/// A digest of the semantics of each block and its successors. Calls to user-written functions are not followed.
 fn meanings(shape: &ProgramFingerprint) -> Vec<u64> {
     let mut meanings: Vec<u64> = shape.blocks.iter().map(|form| form.semantics).collect();
     for _ in 0..MAX_FOLLOWED {
@@ -124,7 +125,7 @@ fn referrers(shape: &ProgramFingerprint) -> Vec<Vec<u32>> {
     referrers
 }
 
-/// Refines fingerprints by those of the neighbours, as in the Weisfeiler-Leman test of graph isomorphism.
+/// Refines each fingerprint with its neighbours' fingerprints, as in the Weisfeiler-Leman graph isomorphism test.
 fn views(shape: &ProgramFingerprint, referrers: &[Vec<u32>], base: fn(&BlockFingerprint) -> u64) -> Vec<Vec<u64>> {
     let mut views = vec![shape.blocks.iter().map(base).collect::<Vec<u64>>()];
     for _ in 0..MAX_RADIUS {
@@ -145,11 +146,11 @@ fn views(shape: &ProgramFingerprint, referrers: &[Vec<u32>], base: fn(&BlockFing
 #[derive(Clone, Copy)]
 struct MatchCriteria {
     radius: usize,
-    /// Only blocks of the same function.
+    /// Whether both blocks must belong to the same function.
     owned: bool,
-    /// Only where both sides have the same number of such blocks.
+    /// Whether the fingerprint must occur equally often in both programs.
     even: bool,
-    /// Without stack positions.
+    /// Whether stack positions are ignored.
     loose: bool,
 }
 
@@ -183,7 +184,7 @@ impl Aligner<'_> {
                 continue;
             }
             for (old, new) in group.iter().zip(others) {
-                // One of them may have been found along an edge meanwhile.
+                // Either block may have been matched along an edge in the meantime.
                 if self.is_free(0, old.2) && self.is_free(1, new.2) {
                     self.join(old.2, new.2, view.loose);
                 }
@@ -210,7 +211,7 @@ impl Aligner<'_> {
                     todo.push((was.block, to.block));
                 }
             }
-            // Backwards only where there is no choice.
+            // Match predecessors only if each block has exactly one unmatched predecessor.
             let before = [(0, old), (1, new)].map(|(side, block)| {
                 let referrers = self.referrers[side][block as usize].iter().copied();
                 let mut free = referrers.filter(|namer| self.is_free(side, *namer));

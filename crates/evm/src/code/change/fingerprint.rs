@@ -24,7 +24,7 @@ use std::{
     hash::Hash,
 };
 
-/// Blocks that are searched for the use of one pushed word. Heuristic.
+/// The most blocks searched for the use of one pushed value. Heuristic.
 const MAX_WALK: usize = 24;
 
 /// A position-independent program.
@@ -36,12 +36,12 @@ pub(super) struct ProgramFingerprint {
 pub(super) struct BlockFingerprint {
     /// The digest of its instructions.
     pub(super) content: u64,
-    /// The digest of what it does, without stack positions.
+    /// The digest of its semantics, ignoring stack positions.
     pub(super) semantics: u64,
     /// The function that it belongs to.
     pub(super) owner: Option<u64>,
-    /// The blocks that it refers to, in order: those that it pushes, then the one that follows. Blocks with the same content
-    /// refer to the same number of blocks.
+    /// The referenced blocks, in order: pushed jump targets, then the successor. Blocks with equal content have equally
+    /// many references.
     pub(super) names: Vec<BlockReference>,
 }
 
@@ -52,10 +52,10 @@ pub(super) struct BlockReference {
     pub(super) role: ReferenceKind,
 }
 
-/// The role of a block for the block that refers to it. All but the last occur once at most.
+/// How a block refers to another block. Every kind except `Later` occurs at most once per block.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum ReferenceKind {
-    /// The block that always follows.
+    /// The fall-through or unconditional successor.
     Next,
     /// The entry of a function that is called.
     Call,
@@ -92,7 +92,7 @@ struct ProgramReader<'a> {
     libraries: BTreeMap<usize, u64>,
     /// By instruction index, the pushes of CODECOPY offsets and lengths, and whether the copy is a single word.
     copies: BTreeMap<usize, bool>,
-    /// Numbers that are offsets or lengths of data wherever they are.
+    /// Constants that count as data offsets or lengths wherever they are pushed.
     data: BTreeSet<U256>,
 }
 
@@ -112,7 +112,8 @@ fn is_common(word: U256) -> bool {
     u8::try_from(word).is_ok_and(|word| word <= 32 || matches!(word % 32, 0 | 4))
 }
 
-/// The source text of each immutable, in order: equal code with other immutables is not the same.
+/// A digest of each immutable's source text, in order. It distinguishes identical bytecode that uses different
+/// immutables.
 pub(super) fn immutables(build: &Build, program: &Program) -> Vec<u64> {
     let contract = build.contract(program.contract);
     if program.stage == Stage::Creation {
@@ -164,7 +165,7 @@ impl<'a> ProgramReader<'a> {
         &self.program.instructions[range.start as usize..(range.end as usize).min(self.mapped)]
     }
 
-    /// The block at the position that an instruction pushes, if one can jump there.
+    /// The block whose offset the instruction pushes, if that offset is a valid jump target.
     fn target(&self, instruction: &Instruction) -> Option<u32> {
         let block = self.program.jump_target(instruction.pushed(&self.program.code)?)?.0;
         (block < self.count).then_some(block)
@@ -288,21 +289,22 @@ impl<'a> ProgramReader<'a> {
         BlockFingerprint { content: digest(tokens), semantics: semantics.digest(), owner, names }
     }
 
-    /// Whether the constructor writes an immutable there: `dup2 dup2 push offset add mstore` for each place, without the
-    /// first two for the last one.
+    /// Whether the PUSH at `index` is the offset at which the constructor writes an immutable. Each write is `dup2 dup2
+    /// push offset add mstore`; the last write omits the two `dup2`.
     fn fills_hole(&self, instructions: &[Instruction], index: usize, word: U256) -> bool {
         self.program.stage == Stage::Creation
             && instructions[index..].iter().skip(1).map(|i| i.opcode).take(2).eq([opcode::ADD, opcode::MSTORE])
             && usize::try_from(word).is_ok_and(|word| self.holes.contains(&word))
     }
 
-    /// The constant at this offset, where the compiler found it cheaper to copy one than to push it.
+    /// A digest of the constant at this code offset. The compiler uses CODECOPY for a constant if that is cheaper than
+    /// PUSH.
     fn kept(&self, offset: U256) -> u64 {
         let start = usize::try_from(offset).unwrap_or(usize::MAX);
         digest(self.program.code.get(start..start.saturating_add(32)))
     }
 
-    /// Whether a word that could be a position is one.
+    /// Whether a pushed value that equals a jump target is really used as a code offset.
     fn is_position(&self, block: usize, index: usize, word: U256, used: Option<&Use>) -> bool {
         let instruction = &self.instructions(block)[index];
         // Ordinary constants are pushed without leading zeros.
@@ -321,7 +323,8 @@ impl<'a> ProgramReader<'a> {
         }
     }
 
-    /// Follows a word that is left on the stack to its first use. Where that is too far away, it is a return address.
+    /// Whether the first use of a value left on the stack is a jump. If the search hits its limit, the value is assumed
+    /// to be a return address.
     fn is_jumped_to(&self, block: usize, push: usize) -> bool {
         // A word is identified by the program-wide index of its PUSH.
         let base = |block: usize| self.program.blocks[block].instructions.start as usize;
@@ -443,7 +446,7 @@ mod tests {
     }
 
     #[test]
-    fn a_jump_target_that_moved_is_the_same() {
+    fn moving_a_jump_target_keeps_the_fingerprint() {
         let near = [CALLVALUE, PUSH1, 5, JUMPI, STOP, JUMPDEST, STOP];
         let far = [CALLVALUE, PUSH1, 7, JUMPI, POP, POP, STOP, JUMPDEST, STOP];
         assert_eq!(contents(&near)[0], contents(&far)[0]);
@@ -451,7 +454,7 @@ mod tests {
     }
 
     #[test]
-    fn a_number_that_could_be_a_target_stays_a_number() {
+    fn a_constant_equal_to_a_jump_target_stays_a_constant() {
         // 6 is a valid jump target, but is used as an addend.
         let code = |number: u8| [PUSH1, 6, JUMP, STOP, STOP, STOP, JUMPDEST, PUSH1, number, CALLVALUE, ADD, POP, STOP];
         assert_ne!(contents(&code(6)).last(), contents(&code(7)).last());
@@ -459,12 +462,12 @@ mod tests {
     }
 
     #[test]
-    fn a_return_address_is_found_where_it_is_used() {
+    fn a_return_address_is_recognised_by_its_use() {
         // push return address, call 6; 6: jump back
         let call = [PUSH1, 8, PUSH1, 6, JUMP, STOP, JUMPDEST, JUMP, JUMPDEST, STOP];
         let moved = [PUSH1, 10, PUSH1, 6, JUMP, STOP, JUMPDEST, JUMP, STOP, STOP, JUMPDEST, STOP];
         assert_eq!(contents(&call)[0], contents(&moved)[0]);
-        // The same words, but added where the other one returned.
+        // Similar code, but the callee adds the pushed value instead of jumping to it.
         let number = [PUSH1, 9, PUSH1, 6, JUMP, STOP, JUMPDEST, CALLVALUE, ADD, JUMPDEST, STOP];
         assert_ne!(contents(&call)[0], contents(&number)[0]);
     }

@@ -1,5 +1,5 @@
-//! [`Functions`] maps code to the functions of the source, by names and never by positions: a function that moved is the same,
-//! and so is an inherited one.
+//! [`Functions`] maps bytecode to source functions. Functions are identified by name rather than position, so a moved
+//! or inherited function keeps its identity.
 
 use crate::{
     code::program::Program,
@@ -20,7 +20,7 @@ pub(super) fn digest(value: impl Hash) -> u64 {
 /// The functions, modifiers and getters of a build.
 pub(super) struct Functions<'a> {
     build: &'a Build,
-    /// By source, in the order of positions; they do not nest.
+    /// The functions of each source, sorted by position. Their spans do not nest.
     all: Vec<Vec<FunctionEntry<'a>>>,
 }
 
@@ -103,7 +103,7 @@ impl<'a> Functions<'a> {
         texts
     }
 
-    /// Its key in [`Functions::texts`].
+    /// The function's key in [`Functions::texts`].
     pub(super) fn names(&self, FunctionKey(source, index): FunctionKey) -> (&'a str, u64) {
         let function = &self.all[source.0 as usize][index];
         (function.contract, function.name)
@@ -137,8 +137,8 @@ impl<'a> Functions<'a> {
         digest(normalized_digest)
     }
 
-    /// A digest of the source text of a block's instructions, without comments, each up to the brace at which other blocks
-    /// begin.
+    /// A digest of the source text of a block's instructions, without comments. Each range is cut at its first `{`,
+    /// since the body belongs to other blocks.
     pub(super) fn source_digest(&self, program: &Program, block: usize) -> u64 {
         let elements = program.instructions_of(&program.blocks[block]).iter().filter_map(|i| program.element(i.pc));
         let mut places: Vec<(SourceId, Span)> =
@@ -152,7 +152,7 @@ impl<'a> Functions<'a> {
     }
 }
 
-/// A text without comments, with spaces only where they separate words.
+/// Strips comments from source text, and all whitespace that does not separate words.
 pub fn words(text: &str) -> String {
     let mut words = String::with_capacity(text.len());
     let mut rest = text;
@@ -182,7 +182,7 @@ pub fn words(text: &str) -> String {
     words
 }
 
-/// The length of the literal that a text begins with.
+/// The length of the string literal at the start of `text`.
 fn literal(text: &str, quote: char) -> usize {
     let mut escaped = false;
     for (at, c) in text.char_indices().skip(1) {

@@ -1,10 +1,10 @@
-//! A [`CodeChange`] is the difference between two builds: the basic blocks of the new one that are new or different, and the
-//! old block of each other one. It compares code and not text, and does not see positions, so that code that only moved counts
-//! as the same.
+//! A [`CodeChange`] is the difference between two builds. It lists the added and changed basic blocks, and maps each
+//! unchanged block to its old counterpart. It compares position-independent bytecode, so code that only moved is
+//! unchanged.
 //!
-//! Blocks are compared by their instructions without positions (`fingerprint.rs`), and matched by function and neighbours
-//! (`align.rs`). Where the compiler or its settings differ, code cannot be compared: then functions are compared by their
-//! source text without comments (`functions.rs`).
+//! Blocks are compared by fingerprint (`fingerprint.rs`), and matched by function and neighbours (`align.rs`). If the
+//! compiler or its settings differ, the bytecode is not comparable, so functions are compared by their source text
+//! without comments (`functions.rs`).
 
 mod align;
 mod fingerprint;
@@ -32,11 +32,11 @@ const SIMILAR: usize = 50;
 /// The difference between two builds.
 #[derive(Debug)]
 pub struct CodeChange {
-    /// By program of the new build.
+    /// The block changes of each program of the new build.
     programs: BTreeMap<ProgramId, Blocks>,
     /// Both programs of each contract of the new build.
     ids: Vec<[ProgramId; 2]>,
-    /// By contract of the new build.
+    /// The origin of each contract of the new build.
     contracts: Vec<ContractLineage>,
     /// Contracts of the old build that are not in the new one.
     gone: Vec<ContractId>,
@@ -45,17 +45,17 @@ pub struct CodeChange {
 /// The origin of a contract of the new build.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ContractLineage {
-    /// The old build does not have it.
+    /// The contract is not in the old build.
     New,
     /// Compiled by the same compiler with the same settings.
     Old {
         /// The old contract.
         contract: ContractId,
-        /// The number of old blocks that are gone or changed, of both stages.
+        /// The number of old blocks that were removed or changed, in creation and runtime code together.
         removed: usize,
     },
-    /// Compiled by another compiler or with other settings, so that blocks cannot be compared: only the blocks of functions
-    /// with another source text count as changed.
+    /// Compiled by a different compiler or with different settings, so blocks are not comparable. A block counts as
+    /// changed only if its function's source text changed.
     Recompiled {
         /// The old contract.
         contract: ContractId,
@@ -64,7 +64,7 @@ pub enum ContractLineage {
 
 #[derive(Debug)]
 enum Blocks {
-    /// The same as in this old program.
+    /// All blocks are identical to the blocks of this old program.
     Same(ProgramId),
     /// Compared block by block.
     Compared { old: ProgramId, partners: Vec<Option<u32>>, changed: Vec<BlockId> },
@@ -127,7 +127,7 @@ impl CodeChange {
         }
     }
 
-    /// The old block that a new one still is, so that facts about it stay true. `None` for a changed block.
+    /// The old counterpart of an unchanged block, whose analysis results stay valid. `None` for a changed block.
     pub fn old(&self, program: ProgramId, block: BlockId) -> Option<(ProgramId, BlockId)> {
         match &self.programs[&program] {
             Blocks::Same(old) => Some((*old, block)),
@@ -144,7 +144,7 @@ impl CodeChange {
         self.contracts[contract.0 as usize]
     }
 
-    /// Whether nothing of a contract changed: no block is new or different, and none is gone.
+    /// Whether no block of the contract was added, changed or removed.
     pub fn is_unchanged(&self, contract: ContractId) -> bool {
         let [creation, runtime] = self.ids[contract.0 as usize].map(|id| self.changed_in(id).len());
         let removed = match self.origin(contract) {
@@ -161,7 +161,7 @@ impl CodeChange {
     }
 }
 
-/// Whether the same compiler made both with the same settings.
+/// Whether both contracts were built with the same compiler and settings.
 fn compiled_alike(a: &Contract, b: &Contract) -> bool {
     a.solc == b.solc && a.evm_version == b.evm_version && a.settings == b.settings
 }
@@ -183,7 +183,7 @@ impl<'a> BuildSide<'a> {
 }
 
 struct BuildComparison<'a> {
-    /// Old and new.
+    /// The old build and the new build.
     sides: [BuildSide<'a>; 2],
 }
 
@@ -191,8 +191,8 @@ struct BuildComparison<'a> {
 type Texts<'a> = HashMap<(&'a str, u64), u64>;
 
 impl<'a> BuildComparison<'a> {
-    /// The old contract of each new one: the one of the same name in the same source, or else, of those that are gone, the one
-    /// that has the most in common with it.
+    /// For each new contract, its old version: the contract with the same qualified name, or else the most similar
+    /// removed contract.
     fn origins(&self) -> Vec<Option<ContractId>> {
         let [old, new] = [&self.sides[0], &self.sides[1]].map(|side| {
             side.build.contract_ids().map(|id| (side.build.qualified_name(id), id)).collect::<BTreeMap<_, _>>()
@@ -299,7 +299,7 @@ fn renamed(added: &[(ContractId, Vec<u64>)], gone: &[(ContractId, Vec<u64>)]) ->
     };
     let (exactly_gone, exactly_added) = (exact(gone), exact(added));
     let best = |contents: &[u64], (among, exact): Candidates<'_>| -> Option<ContractId> {
-        // Equal contents have the most in common. If several are equal, none is chosen.
+        // An exact match wins, unless there are several.
         if let Some(same) = exact.get(contents) {
             return <[ContractId; 1]>::try_from(&same[..]).ok().map(|[one]| one);
         }
@@ -319,10 +319,10 @@ fn renamed(added: &[(ContractId, Vec<u64>)], gone: &[(ContractId, Vec<u64>)]) ->
         .collect()
 }
 
-/// Contracts with their contents, and an index of the same by contents.
+/// Contracts with their block fingerprints, and the reverse index from fingerprints to contracts.
 type Candidates<'a> = (&'a [(ContractId, Vec<u64>)], &'a HashMap<Vec<u64>, Vec<ContractId>>);
 
-/// The percentage of the longer of two sorted lists that both have in common.
+/// The number of items common to two sorted lists, as a percentage of the longer list.
 fn similarity(a: &[u64], b: &[u64]) -> usize {
     let longer = a.len().max(b.len());
     if longer == 0 {

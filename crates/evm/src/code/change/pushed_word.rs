@@ -2,7 +2,7 @@
 
 use alloy_primitives::U256;
 
-/// A pushed word, by what it stands for.
+/// A PUSH operand, classified by its role.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) enum PushedWord {
     Constant(U256),
@@ -11,7 +11,7 @@ pub(super) enum PushedWord {
     Data,
     /// A constant that the compiler keeps after the code.
     Kept(u64),
-    /// An immutable, by its source text.
+    /// An immutable, identified by a digest of its source text.
     Immutable(u64),
     /// The offset to which the constructor writes an immutable.
     Hole,

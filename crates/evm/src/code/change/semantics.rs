@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 #[derive(Default)]
 pub(super) struct BlockSemantics {
     stack: Vec<Value>,
-    /// The number of words below those in `stack` that were taken.
+    /// The number of entry-stack words pulled into `stack` so far.
     below: usize,
     /// The depths of the block's stack inputs, in order of first use.
     found: Vec<usize>,
@@ -61,7 +61,7 @@ impl BlockSemantics {
         }
     }
 
-    /// Any instruction but a push.
+    /// Applies an instruction other than PUSH.
     pub(super) fn step(&mut self, instruction: &Instruction) {
         match instruction.opcode {
             opcode::DUP1..=opcode::DUP16 => {
@@ -112,8 +112,8 @@ impl BlockSemantics {
     }
 }
 
-/// Evaluates an opcode on constants, for the forms in which optimizers write constants: `2^64 - 1` is long to push, and the
-/// shorter form depends on how often it occurs in the whole contract.
+/// Constant-folds the opcodes with which the optimizer builds large constants such as `2^64 - 1`. Its choice of
+/// encoding depends on how often the constant occurs in the whole contract.
 fn fold(opcode: u8, operands: &[Value]) -> Option<U256> {
     match (opcode, operands) {
         (opcode::NOT, [Value::Constant(a)]) => Some(!*a),
@@ -168,7 +168,7 @@ mod tests {
     #[test]
     fn stack_order_is_ignored() {
         use opcode::*;
-        // x = found - 5, once with the word on top and once under two others
+        // x = input - 5, with the input on top of the stack or below two other words
         assert_eq!(semantics(&[PUSH1, 5, SWAP1, SUB]), semantics(&[PUSH1, 5, DUP4, SUB, SWAP3, POP]));
         assert_eq!(semantics(&[PUSH1, 1, PUSH1, 2]), semantics(&[PUSH1, 2, PUSH1, 1]));
         assert_eq!(semantics(&[PUSH1, 1, CALLER, EQ]), semantics(&[CALLER, PUSH1, 1, EQ]));

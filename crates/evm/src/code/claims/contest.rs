@@ -78,7 +78,7 @@ impl Contests {
 
 /// The slot uses of all programs, for finding collisions between programs that share storage.
 struct ForeignClaims {
-    /// By the first slot.
+    /// The occupants, keyed by their first slot.
     kept: BTreeMap<U256, Vec<Claim>>,
     /// Whether some program has both state variables and a DELEGATECALL.
     delegates: bool,

@@ -44,7 +44,7 @@ pub struct SlotOwner {
     pub kind: OwnerKind,
     /// Its name, its type and its bytes.
     pub part: Part,
-    /// Its declaration: of the variable, the member, or the constant.
+    /// The declaration of the variable, member or constant.
     pub declaration: SourceRange,
 }
 

@@ -44,7 +44,7 @@ impl StatedSlot {
         STANDARD.contains(&self.slot)
     }
 
-    /// Whether one is derived from the other's constant, in which case an overlap is intended.
+    /// Whether either slot is derived from the other slot's constant, in which case an overlap is intended.
     pub fn is_related_to(&self, other: &Self) -> bool {
         let is_made_of =
             |one: &Self, other: &Self| other.constant.is_some_and(|constant| one.roots.contains(&constant));
@@ -144,7 +144,7 @@ impl<'n, 'a> Scope<'n, 'a> {
             let of_contract = |source: &SourceId| Some((*source, self.constant_in(*source, contract, name)?));
             return self.lexical.sources.iter().find_map(of_contract);
         }
-        // A function may be overridden, but not one of a library.
+        // Contract functions may be overridden; library functions may not.
         let is_own = |(source, contract): &(SourceId, &ContractDeclaration)| {
             (*source, contract.name.as_str()) == (self.source, self.contract)
         };

@@ -14,7 +14,7 @@ const MAX_ARRAYS: u64 = 64;
 /// An inclusive range of slots.
 pub(super) type SlotRange = (U256, U256);
 
-/// A hash that was computed.
+/// A KECCAK256 result observed at run time or precomputed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct HashedSlot {
     /// The hash.
@@ -36,7 +36,7 @@ pub struct SlotWatch {
     pub(super) by_hand: Vec<bool>,
     /// The colliding slots.
     pub(super) contested: Vec<SlotRange>,
-    /// The same in transient storage.
+    /// The colliding slots in transient storage.
     pub(super) transient: Vec<SlotRange>,
     /// The slots of variables whose data an explicit hash should not address.
     pub(super) roots: Vec<SlotRange>,

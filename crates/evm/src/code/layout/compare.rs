@@ -15,7 +15,7 @@ use std::{cell::RefCell, collections::BTreeSet};
 pub struct Change {
     /// The affected namespace; `None` for ordinary state variables.
     pub namespace: Option<String>,
-    /// What happened.
+    /// The kind of change.
     pub kind: ChangeKind,
     /// The variable's index in the old layout, if any.
     pub before: Option<usize>,
@@ -28,17 +28,17 @@ pub struct Change {
 pub enum ChangeKind {
     /// A new variable overlaps existing ones.
     Inserted,
-    /// A variable is gone.
+    /// A variable was deleted.
     Deleted,
-    /// A variable has another name and another type.
+    /// A variable's name and type both changed.
     Replaced,
-    /// A variable has another name.
+    /// A variable's name changed.
     Renamed,
-    /// A variable has another type.
+    /// A variable's type changed.
     Retyped,
-    /// A variable has another slot or offset.
+    /// A variable's slot or offset changed.
     Moved,
-    /// A namespace is gone.
+    /// A namespace was deleted.
     NamespaceDeleted,
 }
 
@@ -92,7 +92,7 @@ impl Layout {
         changes
     }
 
-    /// The variables of a namespace, or the contract's own.
+    /// The variables of a namespace, or the ordinary state variables for `None`.
     pub fn fields_of(&self, namespace: Option<&str>) -> &[Field] {
         match namespace {
             None => &self.fields,
@@ -115,7 +115,7 @@ struct Comparison<'a> {
 }
 
 impl Comparison<'_> {
-    /// The unsafe changes from some variables to others, with their indices.
+    /// The unsafe changes from `before` to `after`, each with the variable's old and new index.
     fn fields(
         &self,
         before: &[Field],
@@ -213,7 +213,7 @@ impl Comparison<'_> {
 
     fn is_same_struct(&self, before: &str, after: &str, may_grow: bool) -> bool {
         let slots = |members: &[Field]| members.last().map(|last| last.end.div_ceil(U512::from(32)));
-        // The spare bytes of its last slot are free.
+        // A struct may grow into the unused bytes of its last slot.
         let may_grow = may_grow || slots(self.before.members(before)) == slots(self.after.members(after));
         let pair = (before.to_owned(), after.to_owned());
         if !self.open.borrow_mut().insert(pair.clone()) {
@@ -233,12 +233,12 @@ enum TypeChange {
     Other,
 }
 
-/// Whether the variable before is a gap, and the one after ends where it ended.
+/// Whether `before` is a gap and `after` ends at the same byte.
 fn ends_like_gap(before: &Field, after: &Field) -> bool {
     before.is_gap() && before.end == after.end
 }
 
-/// Whether an annotation says that the variable had this type before.
+/// Whether `after` is annotated as retyped from the type of `before`.
 fn is_retyped_from(before: &Field, after: &Field) -> bool {
     let plain = |name: &str| {
         let words = name.split(' ').filter(|word| !matches!(*word, "contract" | "struct" | "enum"));
@@ -258,7 +258,7 @@ fn is_enum_grown(before: &[String], after: &[String]) -> bool {
 /// Appending is free.
 fn align(before: usize, after: usize, change: impl Fn(usize, usize) -> Option<(Option<ChangeKind>, u32)>) -> Vec<Step> {
     let width = after + 1;
-    // The cost of coming from the first `i` items to the first `j`, and the last step of it.
+    // The cost and last step of the best edit script from the first `i` old items to the first `j` new items.
     let mut cells: Vec<(u32, Step)> = vec![(0, Step::Keep); (before + 1) * width];
     for i in 0..=before {
         for j in 0..=after {

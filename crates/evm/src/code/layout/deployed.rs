@@ -49,11 +49,11 @@ impl Layout {
     }
 }
 
-/// The contracts that declare a contract's storage. They are all that identifies it in a manifest.
+/// The contracts that declare a contract's storage. A manifest identifies a contract only by these names.
 pub struct Declarers<'a> {
     name: &'a str,
     all: BTreeSet<&'a str>,
-    /// Those outside dependencies.
+    /// The declarers that are not in dependencies.
     own: BTreeSet<&'a str>,
 }
 
@@ -75,8 +75,8 @@ impl<'a> Declarers<'a> {
         Self { name: &compiled.name, all: found.iter().map(|(_, name)| *name).collect(), own }
     }
 
-    /// How many declarers differ from those of a deployed layout, and whether it names the contract itself. `None` if it belongs
-    /// to another contract.
+    /// The number of declarers that differ from the deployed layout's, and whether that layout names the contract
+    /// itself. `None` if the layout belongs to another contract.
     pub fn distance(&self, deployed: &DeployedLayout) -> Option<(usize, bool)> {
         let items = deployed.storage.iter().chain(deployed.namespaces.values().flatten());
         let theirs: BTreeSet<&str> = items.map(|item| item.contract.as_str()).collect();

@@ -49,17 +49,17 @@ pub struct Leaf {
     pub route: Vec<Hop>,
     /// Its first byte, relative to the end of `route` if there is one.
     pub begin: U512,
-    /// The byte after its last.
+    /// Its exclusive end, in bytes.
     pub end: U512,
     /// The getter arguments that select it.
     pub arguments: Vec<GetterArgument>,
     /// The declaration of the variable.
     pub declaration: Option<SourceRange>,
-    /// Its name without that of the variable.
+    /// Its access path without the variable name.
     part: String,
 }
 
-/// Two parts of variables that share bytes, and are not the same.
+/// Two different leaves that overlap in storage.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Clash {
     /// The leaf of the old layout.
@@ -202,7 +202,7 @@ impl Layout {
             Type::Array(item, None) => {
                 let hop = Hop::Item(slot_and_byte(leaf.begin).0);
                 let items = leaf.beyond("[0]", hop, GetterArgument::Index(0), &item);
-                // Its length.
+                // The array's length slot.
                 found.push(leaf);
                 self.split(items, depth + 1, found);
             }
@@ -212,7 +212,7 @@ impl Layout {
 }
 
 impl Clash {
-    /// Whether both have the same position and type.
+    /// Whether both leaves have the same position and type.
     #[doc(hidden)]
     pub fn may_be_alias(&self) -> bool {
         let Self { before, after } = self;
@@ -221,7 +221,7 @@ impl Clash {
 }
 
 impl Leaf {
-    /// A part of it.
+    /// A member or element of this value.
     fn part(&self, name: &str, ty: &Type, type_name: &str) -> Self {
         Self {
             name: format!("{}{name}", self.name),
@@ -241,7 +241,7 @@ impl Leaf {
         Self { begin: U512::ZERO, end: bytes, ..part }
     }
 
-    /// Whether it shares bytes with another one and is not the same.
+    /// Whether `after` is a different leaf that overlaps this leaf.
     fn meets(&self, after: &Self) -> bool {
         let is_same = self.variable == after.variable && self.part == after.part && self.ty.reads(&after.ty);
         self.route == after.route && self.begin < after.end && after.begin < self.end && !is_same
@@ -269,7 +269,7 @@ impl Leaf {
         Some((start.map_or(slot, |start| start.wrapping_add(slot)), lists))
     }
 
-    /// The types of the keys that lead to it.
+    /// The types of the mapping keys on the leaf's route.
     pub fn keys(&self) -> impl Iterator<Item = &Type> {
         self.route.iter().filter_map(|hop| match hop {
             Hop::Key(_, ty) => Some(ty),

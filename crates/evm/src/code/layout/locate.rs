@@ -13,12 +13,12 @@ const MAX_DEPTH: usize = 16;
 /// The most hashes in a derivation. Heuristic: a mapping in a struct in a double mapping needs three.
 pub(crate) const MAX_STEPS: usize = 4;
 
-/// How a slot was hashed from another one.
+/// The chain of hashes from a root slot to a derived slot.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Derivation {
     /// The slot that was hashed first.
     pub root: U256,
-    /// The steps from there.
+    /// The hashing steps from the root.
     pub steps: [Option<DerivationStep>; MAX_STEPS],
 }
 
@@ -36,15 +36,15 @@ pub struct DerivationStep {
 pub struct Part {
     /// Its name: `positions[…].amount`.
     pub name: String,
-    /// The last name in it: `amount`.
+    /// The last identifier of `name`: `amount`.
     pub label: String,
     /// Its type.
     pub ty: Type,
     /// The struct and member names on its access path.
     pub members: Vec<(String, String)>,
-    /// The bytes that it takes in the slot.
+    /// A mask of its bytes in the slot.
     pub mask: U256,
-    /// The declaration of the variable, or of the member of a namespace, that it is a part of.
+    /// The declaration of the enclosing variable or namespace member.
     pub declaration: Option<SourceRange>,
 }
 
@@ -54,7 +54,7 @@ struct Step<'a> {
     begin: U512,
     /// The target slot, relative to the same base as `begin`.
     slot: U256,
-    /// The hashes that are left.
+    /// The remaining hashing steps.
     steps: &'a [Option<DerivationStep>],
     depth: usize,
 }

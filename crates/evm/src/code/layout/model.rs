@@ -44,13 +44,13 @@ pub struct Field {
     pub ty: Type,
     /// Its type as the compiler writes it.
     pub type_name: String,
-    /// Its first byte, counted from the right end of slot 0: 32 for each slot.
+    /// Its start in bytes: `32 * slot + offset`, with the offset counted from the slot's low-order end.
     pub begin: U512,
-    /// The byte after its last.
+    /// Its exclusive end, in bytes.
     pub end: U512,
-    /// The name that an annotation says it had before.
+    /// Its previous name, according to an annotation.
     pub renamed_from: Option<String>,
-    /// The type that an annotation says it had before.
+    /// Its previous type, according to an annotation.
     pub retyped_from: Option<String>,
     /// Its declaration, if it was found.
     pub declaration: Option<SourceRange>,
@@ -69,13 +69,13 @@ impl Field {
         self.ty.packed_bytes().is_some()
     }
 
-    /// Whether both have the same offset and type, and the same name unless they are structs.
+    /// Whether both fields have the same offset and type, and the same name unless they are structs.
     pub fn is_same(&self, other: &Self) -> bool {
         let is_alike = self.name == other.name || matches!(self.ty, Type::Struct(_));
         self.begin == other.begin && self.type_name == other.type_name && is_alike
     }
 
-    /// Whether it shares a byte with another one.
+    /// Whether the two fields share a byte.
     pub(super) fn overlaps(&self, other: &Self) -> bool {
         self.begin < other.end && other.begin < self.end
     }

@@ -64,7 +64,7 @@ impl Types<'_> {
         let id = format!("t_{name}");
         if !self.known.contains_key(&id) {
             (entry["label"], entry["numberOfBytes"]) = (json!(name), json!(self.bytes(ty).to_string()));
-            // Known before its members are, since a struct may contain itself in a mapping.
+            // Register the type before its members, since a struct may contain itself through a mapping.
             self.known.insert(id.clone(), entry);
             if let Type::Struct(name) = ty {
                 let members = self.layout.structs.get(name).into_iter().flatten().map(|field| self.variable(field));

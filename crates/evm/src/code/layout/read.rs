@@ -17,7 +17,7 @@ const RENAMED_FROM: &str = "@custom:oz-renamed-from";
 const MAX_DEPTH: usize = 16;
 
 impl Layout {
-    /// The layout of a contract. `None` if the compiler gave none, or something in it is not understood.
+    /// The layout of a contract. `None` if the compiler emitted no layout, or if a type is not understood.
     pub fn of(build: &Build, contract: ContractId) -> Option<Self> {
         let compiled = build.contract(contract);
         let solc_layout = compiled.storage.as_ref()?;
@@ -33,7 +33,7 @@ impl Layout {
             if bytes != of_type.number_of_bytes.parse::<U512>().ok()? {
                 return None;
             }
-            // Private variables of two bases may have one name: the one that comes first is the first base's.
+            // Private variables of two bases may share a name, so match them in inheritance order.
             let at = declared.iter().position(|(_, variable)| variable.name == storage.label);
             let found = at.map(|at| declared.remove(at));
             let annotated = |read: fn(&VariableDeclaration) -> &Option<String>| {
@@ -60,7 +60,7 @@ impl Layout {
         reader.finish(layout).map(|layout| layout.with_renamed_members(build))
     }
 
-    /// The same with the `@custom:oz-renamed-from` of struct members, which solc leaves out of its syntax tree.
+    /// Adds the `@custom:oz-renamed-from` annotations of struct members, which solc omits from its AST.
     fn with_renamed_members(mut self, build: &Build) -> Self {
         let members = self.namespaces.values_mut().chain(self.structs.values_mut()).flatten();
         for field in self.fields.iter_mut().chain(members).filter(|field| field.renamed_from.is_none()) {
@@ -86,8 +86,7 @@ impl Layout {
         reader.finish(Self { fields, ..Self::default() }).map(|layout| layout.with_renamed_members(build))
     }
 
-    /// The transient storage of a contract: its variables follow each other in the order of their declarations. `None` if something in it is
-    /// not understood.
+    /// The transient storage layout of a contract, in declaration order. `None` if a type is not understood.
     pub fn of_transient(build: &Build, contract: ContractId) -> Option<Self> {
         let compiled = build.contract(contract);
         let lineage = Lineage::of(build, compiled.source, &compiled.name);
@@ -134,7 +133,7 @@ impl Layout {
         own.map(|id| (id, closure(build, build.contract(id).source))).collect()
     }
 
-    /// Whether a contract, or a base of it, is marked as one that is upgraded behind a proxy.
+    /// Whether a contract or one of its bases is marked as upgradeable.
     pub fn is_upgradeable(build: &Build, contract: ContractId) -> bool {
         let compiled = build.contract(contract);
         let lineage = Lineage::of(build, compiled.source, &compiled.name);
@@ -212,7 +211,7 @@ impl<'a> Lineage<'a> {
     }
 }
 
-/// A source and what it imports, directly or not, the nearest first.
+/// A source and its transitive imports, nearest first.
 fn closure(build: &Build, source: SourceId) -> Vec<SourceId> {
     let (mut found, mut seen, mut queue) = (Vec::new(), BTreeSet::from([source]), VecDeque::from([source]));
     while let Some(id) = queue.pop_front() {

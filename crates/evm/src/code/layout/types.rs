@@ -31,7 +31,7 @@ pub enum Type {
     Array(Box<Type>, Option<U256>),
 }
 
-/// The definitions that types refer to, by name. Of several with one name, the nearest counts.
+/// The definitions that types refer to, by name. If a name is ambiguous, the nearest definition wins.
 #[derive(Debug, Default)]
 pub(super) struct Definitions<'a> {
     enums: BTreeMap<&'a str, &'a [String]>,

@@ -14,18 +14,18 @@ use revm::{
 /// The gas of one evaluation: enough to sum a thousand values. Heuristic.
 const GAS: u64 = 4_000_000;
 
-/// The running frame, with the shadow that follows it.
+/// The running frame and its shadow state.
 pub(in crate::evm) struct Running<'a> {
     pub(in crate::evm) interpreter: &'a mut Interpreter,
     pub(in crate::evm) depth: usize,
-    /// The state at its start.
+    /// The journal checkpoint at the start of the frame.
     pub(in crate::evm) checkpoint: JournalCheckpoint,
     pub(in crate::evm) is_creation: bool,
     pub(in crate::evm) shadow: Option<&'a mut Shadow>,
 }
 
 impl Fork {
-    /// `program` is the code that runs in it, unless that is the frame's own.
+    /// Saves the frame's state. `program` is the code that runs in the fork; `None` for the frame's own code.
     pub(super) fn open(
         machine: &mut Machine,
         frame: &mut Running<'_>,

@@ -1,5 +1,5 @@
-//! Steers the frames of a transaction through their forks. The annotations of a whole contract are in *entries*: external functions
-//! that run in the frame of each state-changing call, before it starts and after it has returned.
+//! Suspends and resumes call frames to evaluate annotations. Contract-level annotations are compiled into *entries*:
+//! external functions that run in the frame of each state-changing call, before the call starts and after it returns.
 
 use super::fork::Running;
 use crate::{
@@ -22,19 +22,19 @@ use revm::{
     },
 };
 
-/// The most evaluations that are skipped after one ran out of gas. Heuristic.
+/// The most evaluations of an annotation that are skipped after it runs out of gas. Heuristic.
 const MAX_PAUSE: u32 = 4_096;
 /// The most checks recorded per transaction, apart from the first failure of each annotation. Heuristic.
 const MAX_CHECKS: usize = 4_096;
-/// The most values that one call keeps. An annotated statement that ends with `continue` leaves its own behind.
+/// The most saved values per call. An annotated statement that exits with `continue` never releases its values.
 const MAX_SAVED: usize = 1_024;
 
-/// A frame is about to run, perhaps for the first time.
+/// Called before a frame starts or resumes.
 pub(in crate::evm) fn enter(machine: &mut Machine, frame: Running<'_>) {
     with_checker(machine, frame, |steering| steering.enter());
 }
 
-/// A frame has stopped with an action. Returns the action to take, or `None` if the frame is to run on.
+/// Called when a frame stops with an action. Returns the action to take, or `None` to continue the frame.
 pub(in crate::evm) fn resume(
     machine: &mut Machine,
     frame: Running<'_>,
@@ -140,7 +140,7 @@ impl Steering<'_, '_> {
         action
     }
 
-    /// The frame has returned. After a constructor, the entries run in the code that it returned.
+    /// Queues the entries that run after the frame returns. After a constructor, they run in the returned runtime code.
     fn queue_after(&mut self, action: InterpreterAction) {
         if self.frame.is_creation || self.needs_entries() {
             self.queue_entries();
@@ -154,7 +154,7 @@ impl Steering<'_, '_> {
         self.call().ending = Some(action);
     }
 
-    /// Whether the call can have changed what the entries read.
+    /// Whether the call may have changed state that the entries read.
     fn needs_entries(&mut self) -> bool {
         let (program, account, journal) = (self.call().program, self.call().account, &self.machine.journaled_state);
         let Some(entries) = program.and_then(|id| self.machine.chain.recorder.programs.entries(id)) else {
@@ -175,8 +175,8 @@ impl Steering<'_, '_> {
         self.call().entries = entries.map(|it| it.after.clone()).unwrap_or_default();
     }
 
-    /// Cheatcodes can break an invariant, as `deal` does to a sum of balances. So where they exist, a broken one is evaluated again on the
-    /// state before the call.
+    /// If cheatcodes are enabled, re-evaluates a broken invariant on the state before the call. A cheatcode may have
+    /// broken it already, as `deal` does to a sum of balances.
     fn start_recheck(&mut self) -> bool {
         let first = self.call().first_check;
         let is_broken = self.checker.checks[first..]
@@ -195,7 +195,7 @@ impl Steering<'_, '_> {
     fn start_entry(&mut self) -> bool {
         let Some(selector) = self.call().entries.pop() else { return false };
         if self.frame.is_creation {
-            // The old position belongs to other code.
+            // The old pc refers to the creation code.
             self.frame.interpreter.bytecode.absolute_jump(0);
         }
         let program = self.call().program;
@@ -273,7 +273,7 @@ impl Steering<'_, '_> {
             (_, Some(clause), _) => {
                 CheckResult::Broken { clause, operands: evaluation.operands, write: self.last_write(reads) }
             }
-            // A new contract has no code yet, so its calls of itself fail.
+            // A contract under construction has no code yet, so its self-calls fail.
             (Operation::Invariant, _, Some(EvaluationError::Reverts(None))) if self.frame.is_creation => return,
             (_, _, Some(error)) => CheckResult::Error(error),
             _ if evaluation.has_held => {

@@ -1,4 +1,4 @@
-//! Answers the hooks of instrumented code.
+//! Handles the hook calls of instrumented code.
 
 use crate::{
     evm::{checker::Checker, hooks::Machine},
@@ -8,7 +8,8 @@ use alloy_primitives::{Bytes, U256};
 use revm::interpreter::{InstructionExecResult, InstructionResult, Interpreter};
 use std::ops::Range;
 
-/// Runs in place of a `STATICCALL` of the hooks' address. A fork suspends the frame; `frames.rs` goes on from there.
+/// Replaces a `STATICCALL` to the hook address. A hook that starts an evaluation suspends the frame, and `frames.rs`
+/// takes over.
 pub(in crate::evm) fn answer(machine: &mut Machine, interpreter: &mut Interpreter) -> InstructionExecResult {
     let [word, _, offset, first, _, second] = interpreter.stack.popn().ok_or(InstructionResult::StackUnderflow)?;
     let mut answer = Ok(U256::ZERO);
@@ -28,7 +29,7 @@ pub(in crate::evm) fn answer(machine: &mut Machine, interpreter: &mut Interprete
     answer.map(drop)
 }
 
-/// A hook inside of an evaluation. The annotations of the functions that it calls are not checked.
+/// Handles a hook during an evaluation. Annotations of the functions that an evaluation calls are not checked.
 fn inside(
     checker: &mut Checker,
     machine: &Machine,
@@ -90,7 +91,7 @@ fn inside(
     U256::try_from_be_slice(&bytes).ok_or(InstructionResult::Revert)
 }
 
-/// A range of memory that the code has written before.
+/// Checks that a range lies within allocated memory.
 fn range(interpreter: &Interpreter, offset: U256, length: U256) -> Result<Range<usize>, InstructionResult> {
     let end = offset.saturating_add(length).saturating_to::<usize>();
     match end <= interpreter.memory.len() {

@@ -15,7 +15,7 @@ use std::sync::Arc;
 
 /// Longest label that is kept, in bytes. Heuristic.
 const MAX_LABEL: usize = 256;
-/// Slots that `copyStorage` copies at most. Heuristic.
+/// The most slots that `copyStorage` copies. Heuristic.
 const MAX_COPIED: usize = 1 << 16;
 
 pub(super) const FAMILY: CheatFamily = CheatFamily {

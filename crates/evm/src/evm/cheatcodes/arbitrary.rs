@@ -28,7 +28,7 @@ pub(super) fn copy(cheats: &mut Cheats, from: Address, to: Address) -> Result<()
     Ok(())
 }
 
-/// Gives a slot its value before it is read. A zero that the transaction has written stays.
+/// Assigns a slot its random value before a read. A zero that the transaction wrote is preserved.
 pub(super) fn fill(machine: &mut Machine, cheats: &mut Cheats, account: Address, slot: U256) {
     let Some(&Arbitrary { source, overwrites }) = cheats.state().arbitrary.get(&account) else { return };
     let loaded = journal::account(machine, account)
@@ -36,7 +36,7 @@ pub(super) fn fill(machine: &mut Machine, cheats: &mut Cheats, account: Address,
         .map(|it| it.is_cold && it.data.present_value().is_zero());
     let drawn = cheats.state().arbitrary_values.get(&(source, slot)).copied();
     if loaded.unwrap_or(false) || (overwrites && drawn.is_none()) {
-        // forge advances the stream even if the source has a value.
+        // forge advances the RNG even if the source account already has a value.
         let word = drawn.unwrap_or(random::next_word(machine, cheats));
         Arc::make_mut(&mut cheats.state_mut().arbitrary_values).insert((source, slot), word);
         journal::store(machine, account, slot, word);

@@ -78,7 +78,7 @@ impl<'a> Arguments<'a> {
     fn elements(&self) -> Result<(Self, usize), CheatError> {
         let count = self.size_at(0)?;
         let elements = self.data.get(32..).ok_or(CheatError::MALFORMED)?;
-        // Each takes one word at least.
+        // Each element takes at least one word.
         if count > elements.len() / 32 {
             return Err(CheatError::MALFORMED);
         }

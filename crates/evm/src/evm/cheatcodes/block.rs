@@ -127,7 +127,7 @@ fn roll(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     Ok(returns::nothing())
 }
 
-/// A number below 2^64.
+/// Reads the first argument as a `u64`, or fails with `message`.
 fn small(arguments: Arguments<'_>, message: &'static str) -> Result<u64, CheatError> {
     u64::try_from(arguments.word(0)?).map_err(|_| CheatError::new(message))
 }
@@ -185,7 +185,7 @@ fn blob_base_fee(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
 fn set_excess_blob_gas(machine: &mut Machine, excess: u64) {
     let is_prague = machine.cfg.spec.is_enabled_in(SpecId::PRAGUE);
     let fraction = if is_prague { BLOB_BASE_FEE_UPDATE_FRACTION_PRAGUE } else { BLOB_BASE_FEE_UPDATE_FRACTION_CANCUN };
-    // The fee is e to the power of their quotient, and is computed without a bound.
+    // The fee is `e^(excess / fraction)`, and its computation is unbounded.
     let excess = excess.min(fraction * MAX_FEE_POWER);
     machine.block.set_blob_excess_gas_and_price(excess, fraction);
 }

@@ -105,7 +105,7 @@ pub(in crate::evm) fn open(machine: &mut Machine, init: &mut FrameInit) -> Opene
 
 /// The free bytes of calldata, and of return data. The rest is charged at the EVM's copy cost.
 const FREE_BYTES: usize = 4_096;
-/// Gas of a word that is copied.
+/// The gas per copied word.
 const COPY_GAS: u64 = 3;
 
 /// The gas for `bytes` of calldata or return data.
@@ -143,7 +143,8 @@ fn open_call(machine: &mut Machine, cheats: &mut Cheats, call: &mut CallInputs, 
     };
     let test = machine.journaled_state.database.test_address();
     if depth == 0 && (call.target_address == test || cheats.only_in_tests) {
-        // As in forge, neither a test nor the calls in it use up a nonce: the addresses of new contracts depend on it.
+        // As in forge, neither a test nor its calls increment the sender's nonce, on which the addresses of new
+        // contracts depend.
         let mut sender = account(machine, call.caller);
         let nonce = sender.nonce().saturating_sub(1);
         sender.set_nonce(nonce);
@@ -226,7 +227,7 @@ fn run(cheatcode: &Cheatcode, call: &mut CheatCall<'_>, data: &[u8]) -> Answer {
     Ok(output)
 }
 
-/// Counts a call that is expected.
+/// Counts a call towards each matching `expectCall`.
 fn count_expected(cheats: &mut Cheats, call: &CallInputs, input: &[u8]) {
     let value = call.transfer_value();
     for expected in &mut cheats.expected_calls {

@@ -23,9 +23,9 @@ static ZEROS: Bytes = Bytes::from_static(&[0; 8_192]);
 #[derive(Debug, Clone, Copy)]
 pub(in crate::evm) struct Ending {
     depth: usize,
-    /// The account that is called.
+    /// The callee.
     target: Address,
-    /// The account that calls or creates.
+    /// The caller or deployer.
     creator: Address,
     is_static: bool,
     is_creation: bool,

@@ -13,11 +13,11 @@ use revm::context_interface::CreateScheme;
 /// Whether a cheatcode is implemented.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Support {
-    /// It does what Foundry's does.
+    /// The cheatcode behaves as in Foundry.
     Supported,
-    /// It does nothing, and nothing that a fuzzer sees depends on it.
+    /// The cheatcode is a no-op, since its effect is irrelevant to fuzzing.
     Ignored,
-    /// It reverts, for this reason.
+    /// The cheatcode reverts with this reason.
     Unsupported(&'static str),
 }
 
@@ -30,7 +30,7 @@ pub struct Cheatcode {
     pub returns: &'static str,
     /// Whether it is implemented.
     pub support: Support,
-    /// A one-sentence description; empty if that of the previous entry applies.
+    /// A one-sentence description; empty if the previous entry's description applies.
     pub docs: &'static str,
     pub(super) run: Run,
 }
@@ -71,7 +71,7 @@ pub(super) struct CheatCall<'a> {
     pub(super) machine: &'a mut Machine,
     /// The cheatcode state.
     pub(super) cheats: &'a mut Cheats,
-    /// The account that calls.
+    /// The caller.
     pub(super) caller: Address,
     /// The call depth.
     pub(super) depth: usize,
@@ -102,12 +102,12 @@ impl CheatCall<'_> {
 /// A contract that a cheatcode creates.
 #[derive(Debug)]
 pub(super) struct Creation {
-    /// The account that creates it.
+    /// The deployer.
     pub(super) creator: Address,
     /// `tx.origin` of its constructor.
     pub(super) origin: Address,
     pub(super) scheme: CreateScheme,
-    /// The ether sent with it, in wei.
+    /// The value sent to the constructor, in wei.
     pub(super) value: U256,
     /// The creation code, followed by the constructor arguments.
     pub(super) code: Bytes,

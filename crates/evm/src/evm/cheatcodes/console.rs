@@ -209,7 +209,7 @@ mod tests {
 
     proptest::proptest! {
         #[test]
-        fn no_calldata_makes_it_panic(at: proptest::sample::Index, data: Vec<u8>, format: String, number: u64) {
+        fn arbitrary_calldata_does_not_panic(at: proptest::sample::Index, data: Vec<u8>, format: String, number: u64) {
             let selector = FUNCTIONS.keys().nth(at.index(FUNCTIONS.len())).unwrap();
             text(&[&selector[..], &data].concat());
             text(&data);

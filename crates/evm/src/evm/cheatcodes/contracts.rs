@@ -73,7 +73,7 @@ fn code(call: &mut CheatCall<'_>, name: &str, stage: Stage) -> Answer {
         Stage::Creation => artifacts(call)?.creation(name),
         Stage::Runtime => artifacts(call)?.runtime(name),
     };
-    // The files in forge's own output folder may be stale, so the build goes first there.
+    // Artifacts in forge's output directory may be stale, so the build takes precedence over them.
     let is_vendored = |host: &HostAccess| {
         !host.root.join(name).starts_with(host.root.join(&host.out))
             && host::allowed(host, name.as_ref()).is_some_and(|file| file.is_file())
@@ -107,7 +107,7 @@ fn get_deployed_code(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answ
 pub(super) fn with_code<'a>(call: &'a CheatCall<'_>, code: &[u8], stage: Stage) -> Option<(&'a str, &'a Contract)> {
     let (build, recorder) = (call.build()?, &call.machine.chain.recorder);
     let found = recorder.programs.recognise(code, stage).into_iter().map(|id| recorder.programs.get(id));
-    // Of contracts with equal code, the running test is the likeliest, then those in its file.
+    // Among contracts with identical code, prefer the running test, then the contracts in its file.
     let file = recorder.preferred.map(|test| build.contract(test).source);
     let id = found
         .map(|program| program.contract)

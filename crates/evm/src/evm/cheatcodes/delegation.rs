@@ -68,7 +68,7 @@ fn authorization(call: &CheatCall<'_>, address: Address, nonce: u64, any_chain: 
     Authorization { chain_id: U256::from(if any_chain { 0 } else { call.machine.cfg.chain_id }), address, nonce }
 }
 
-/// The nonce that the signer's next authorization needs. A transaction from the signer uses one up first.
+/// The nonce for the signer's next authorization. A transaction sent by the signer consumes a nonce first.
 fn next_nonce(call: &mut CheatCall<'_>, signer: Address) -> u64 {
     let sends = call.cheats.broadcast.is_some_and(|broadcast| broadcast.sender == signer);
     match call.cheats.state().delegations.get(&signer) {

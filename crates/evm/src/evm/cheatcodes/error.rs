@@ -17,15 +17,16 @@ pub(in crate::evm) enum CheatError {
     Assertion(String),
     /// Raw revert data.
     Data(Bytes),
-    /// The caller gave it too little gas.
+    /// The cheatcode ran out of gas.
     OutOfGas,
     /// The cheatcode is unsupported, for this reason.
     Unsupported(Cow<'static, str>),
-    /// A variable that a fork may need is unset. A test can catch this; if it fails instead, it counts as not run.
+    /// An environment variable that a fork may need is unset. A test can catch this error; if the test fails instead,
+    /// it counts as not run.
     Unset(String),
 }
 
-/// Voids the transaction, so that no `try` hides it.
+/// Voids the transaction, so that `try`/`catch` cannot hide the missing fork state.
 impl From<Missing> for CheatError {
     fn from(missing: Missing) -> Self {
         reads::record_miss(missing);

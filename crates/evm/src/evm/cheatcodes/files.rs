@@ -112,7 +112,7 @@ fn metadata(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     Ok(returns::words(&kind.into_iter().chain(times).map(U256::from).collect::<Vec<_>>()))
 }
 
-/// An account of a genesis file. Code and storage that it leaves out stay as they are.
+/// An account in a genesis file. Omitted code and storage are left unchanged.
 #[derive(Default, serde::Deserialize)]
 #[serde(default)]
 struct Alloc {

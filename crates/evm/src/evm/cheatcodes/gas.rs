@@ -11,7 +11,7 @@ use crate::evm::cheats::{MAX_NAMED, Section};
 use alloy_primitives::{Bytes, I256, U256};
 use revm::interpreter::Gas;
 
-/// What forge subtracts from a section for the two cheatcode calls around it.
+/// The gas that forge subtracts from a measured section for the two enclosing cheatcode calls.
 const SECTION_OVERHEAD: u64 = 171;
 
 pub(super) const FAMILY: CheatFamily = CheatFamily {
@@ -92,7 +92,7 @@ fn start<const NAME: usize>(call: &mut CheatCall<'_>, arguments: Arguments<'_>) 
     Ok(returns::nothing())
 }
 
-/// forge checks the name only if a group comes with it.
+/// Ends a gas snapshot. forge checks the name only if a group is given too.
 fn stop(call: &mut CheatCall<'_>, name: Option<&str>) -> Answer {
     let section = call.cheats.meter.section.take_if(|section| name.is_none_or(|name| name == section.name));
     let section = section.ok_or(CheatError::new("no gas snapshot was started; call startSnapshotGas first"))?;

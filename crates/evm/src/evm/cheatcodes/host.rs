@@ -1,4 +1,4 @@
-//! The gate to the file system. A cheatcode reads a path only in a trusted workspace, and only within `fs_permissions`.
+//! File system access control. A cheatcode reads a path only in a trusted workspace, and only within `fs_permissions`.
 
 use super::{cheatcode::CheatCall, error::CheatError};
 use crate::project::{HostAccess, read_bytes};
@@ -7,7 +7,7 @@ use std::{
     path::{Component, Path, PathBuf},
 };
 
-/// Gas of a file system call, so that a loop of them ends.
+/// The gas per file system call, so that a loop of such calls terminates.
 pub(super) const FILE_GAS: u64 = 2_000;
 
 /// The test's host permissions.
@@ -23,7 +23,8 @@ pub(super) fn readable(call: &mut CheatCall<'_>, path: &str) -> Result<PathBuf, 
         .ok_or_else(|| CheatError::new(format!("the path {path} is not allowed to be accessed for read operations")))
 }
 
-/// Links are resolved first, so they cannot lead out of a permitted folder.
+/// The resolved path, if reading it is permitted. Symlinks are resolved first, so they cannot escape a permitted
+/// directory.
 pub(super) fn allowed(host: &HostAccess, path: &Path) -> Option<PathBuf> {
     let path = resolve(&host.root, path);
     let rules = host.permissions.iter().map(|(folder, readable)| (resolve(&host.root, folder), *readable));

@@ -1,4 +1,4 @@
-//! Declarations of cheatcodes in Solidity, for tests that declare the ones that they use.
+//! Generates Solidity declarations of cheatcodes, for tests that declare their own `Vm` interface.
 
 use super::{
     cheatcode::{Cheatcode, Support},
@@ -25,7 +25,7 @@ fn parameters(cheatcode: &Cheatcode) -> &'static str {
     cheatcode.signature[cheatcode.name().len()..].trim_matches(['(', ')'])
 }
 
-/// The types in a list.
+/// Splits a comma-separated list of types.
 fn list(types: &'static str) -> Vec<&'static str> {
     types.split(',').filter(|kind| !kind.is_empty()).collect()
 }

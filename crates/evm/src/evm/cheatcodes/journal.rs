@@ -13,20 +13,20 @@ use std::collections::BTreeSet;
 /// The gas charged per slot or account: the cost of a warm access.
 pub(super) const SLOT_GAS: u64 = 100;
 
-/// An account, loaded.
+/// Loads an account through the journal.
 pub(super) fn account(machine: &mut Machine, at: Address) -> JournaledAccount<'_, Snapshot> {
     let Ok(load) = machine.journaled_state.load_account_mut(at);
     load.data
 }
 
-/// The word in a slot.
+/// Reads a storage slot.
 pub(super) fn load(machine: &mut Machine, at: Address, slot: U256) -> U256 {
     let loaded = account(machine, at).sload_concrete_error(slot, false).map(|slot| slot.data.present_value());
     // Loading fails only if cold loads are skipped.
     loaded.unwrap_or_default()
 }
 
-/// Puts a word into a slot.
+/// Writes a storage slot.
 pub(super) fn store(machine: &mut Machine, at: Address, slot: U256, word: U256) {
     let _ = account(machine, at).sstore_concrete_error(slot, word, false);
 }

@@ -19,7 +19,7 @@ use std::sync::Arc;
 pub(super) const CURVE_GAS: u64 = 3_000;
 /// The gas of deriving a key from a mnemonic, which takes about as long as thirty curve operations.
 const DERIVE_GAS: u64 = 100_000;
-/// Keys that one call derives at most.
+/// The most keys derived per call.
 const MAX_DERIVED: u64 = 256;
 
 pub(super) const FAMILY: CheatFamily = CheatFamily {
@@ -92,7 +92,7 @@ fn public(key: &SigningKey) -> [U256; 2] {
     [point.x(), point.y()].map(|coordinate| coordinate.map_or(U256::ZERO, |bytes| U256::from_be_slice(bytes)))
 }
 
-/// The account of a private key.
+/// The address of a private key.
 pub(in crate::evm) fn account_of(key: &SigningKey) -> Address {
     Address::from_word(keccak256(returns::words(&public(key))))
 }
@@ -212,7 +212,7 @@ fn sign_with_nonce(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer
     Ok(signed.words())
 }
 
-/// A wallet with its four fields.
+/// The address and the ABI-encoded `Wallet` of a private key.
 fn wallet_of(word: U256) -> Result<(Address, Bytes), CheatError> {
     let key = key(word)?;
     let ([x, y], at) = (public(&key), account_of(&key));

@@ -162,7 +162,7 @@ fn begin_broadcast(call: &mut CheatCall<'_>, sender: Option<Address>, is_single:
     Ok(returns::nothing())
 }
 
-/// The account of a private key, which is remembered.
+/// Remembers the private key in the first argument, and returns its address.
 fn of_key(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Result<Address, CheatError> {
     keys::remember(call, arguments.word(0)?)
 }

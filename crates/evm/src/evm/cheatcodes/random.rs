@@ -58,7 +58,8 @@ fn draw(call: &mut CheatCall<'_>) -> U256 {
 /// The next 32 bytes of the seed's ChaCha20 stream, which is what forge draws from.
 pub(super) fn next_word(machine: &Machine, cheats: &mut Cheats) -> U256 {
     let state = cheats.state_mut();
-    // Each run of a fuzz test draws other values. With a fixed stream, the fuzzer would pass them in as arguments.
+    // Each fuzz run gets its own stream. With a fixed stream, the fuzzer would learn the values and pass them as
+    // arguments.
     let arguments = machine.tx.data.get(4..).filter(|data| !data.is_empty() && machine.tx.kind.is_call());
     let run = arguments.map_or(U256::ZERO, |data| keccak256(data).into());
     let seed = state.seed.unwrap_or(machine.journaled_state.database.chain_or_forge().seed ^ run);

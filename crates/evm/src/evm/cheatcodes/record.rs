@@ -1,4 +1,4 @@
-//! Cheatcodes that record what contracts do: reads and writes of storage, and logs.
+//! Cheatcodes that record storage accesses and logs.
 
 use super::{
     arguments::Arguments,

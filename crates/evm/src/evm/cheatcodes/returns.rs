@@ -2,7 +2,7 @@
 
 use alloy_primitives::{Address, B256, Bytes, U256};
 
-/// Nothing.
+/// Empty return data.
 pub(super) fn nothing() -> Bytes {
     Bytes::new()
 }
@@ -78,7 +78,7 @@ mod tests {
     use alloy_dyn_abi::DynSolValue;
 
     #[test]
-    fn encodings_are_those_of_the_abi() {
+    fn return_values_are_abi_encoded() {
         for length in [0, 1, 31, 32, 33, 100] {
             let some = vec![7; length];
             assert_eq!(bytes(&some).to_vec(), DynSolValue::Bytes(some.clone()).abi_encode());

@@ -45,7 +45,7 @@ fn stop(call: &mut CheatCall<'_>, _: Arguments<'_>) -> Answer {
     Ok(returns::nothing())
 }
 
-/// The revert message, if the next instruction leaves the ranges.
+/// The revert message, if the next instruction writes or expands memory outside `ranges`.
 pub(super) fn violation(frame: &Interpreter, ranges: &[Range<u64>]) -> Option<String> {
     let word = |index| frame.stack.peek(index).ok();
     let at = |index| word(index).map(|word| word.saturating_to::<u64>());

@@ -1,4 +1,4 @@
-//! Runs a frame one instruction at a time, while a cheatcode needs to see each of them. Other frames do not pay for this.
+//! Single-steps a frame while a cheatcode needs to inspect each instruction. Other frames run at full speed.
 
 use super::{arbitrary, safe_memory, state_diff};
 use crate::evm::{cheats::Cheats, hooks::Machine};
@@ -14,7 +14,7 @@ use revm::{
 };
 use std::sync::Arc;
 
-/// Runs a frame until it calls or ends. `depth` is that of the calls it makes.
+/// Runs a frame until it makes a call or ends. `depth` is the depth of its subcalls.
 pub(in crate::evm) fn run(
     machine: &mut Machine,
     frame: &mut Interpreter,

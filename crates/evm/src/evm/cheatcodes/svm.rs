@@ -26,7 +26,7 @@ const SIGNATURES: [&str; 20] = [
     "snapshotState()",
 ];
 
-/// The name of the cheatcode, empty if it is unknown, and the data with which it reverts.
+/// The cheatcode's name (empty if unknown) and its revert data.
 pub(super) fn refuse(selector: [u8; 4]) -> (&'static str, Bytes) {
     let signature = SIGNATURES.into_iter().find(|signature| keccak256(signature)[..4] == selector);
     let name = signature.and_then(|signature| signature.split('(').next()).unwrap_or_default();

@@ -1,4 +1,4 @@
-//! The table of all cheatcodes: the families, in the order in which they are documented, and each cheatcode by its selector.
+//! The table of all cheatcodes: the families in documentation order, and an index by selector.
 
 use super::{
     accounts, assert, assert_near, block,
@@ -71,7 +71,7 @@ pub fn with_secrets(calldata: &[u8]) -> Option<&'static str> {
 }
 
 impl Cheatcode {
-    /// The first four bytes of its calldata.
+    /// The cheatcode's function selector.
     pub fn selector(&self) -> [u8; 4] {
         let [first, second, third, fourth, ..] = keccak256(structs::expanded(self.signature)).0;
         [first, second, third, fourth]

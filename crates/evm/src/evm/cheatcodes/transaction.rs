@@ -1,4 +1,4 @@
-//! Applies the chain settings, and the changes that earlier cheatcodes made to them, around a transaction.
+//! Applies the chain settings and earlier cheatcode overrides at the start and end of a transaction.
 
 use super::{
     block::{set_blob_hashes, set_chain_env},
@@ -41,7 +41,7 @@ pub(in crate::evm) fn begin(machine: &mut Machine, target: Address) {
     machine.chain.cheats = Some(cheats);
 }
 
-/// The outermost call begins. The transaction has been validated, so its fields may now differ from a valid one's.
+/// Called when the top-level call starts. Validation is over, so the transaction's fields may now take invalid values.
 pub(super) fn enter(machine: &mut Machine, cheats: &Cheats) {
     machine.tx.caller = cheats.origin.unwrap_or(machine.tx.caller);
     let before = &machine.journaled_state.database;
@@ -54,7 +54,7 @@ pub(super) fn enter(machine: &mut Machine, cheats: &Cheats) {
     }
 }
 
-/// The outermost call ends. Restores the fields that the EVM settles the transaction with.
+/// Called when the top-level call ends. Restores the fields that the EVM needs to settle the transaction.
 pub(super) fn leave(machine: &mut Machine, cheats: &Cheats) {
     (machine.tx.caller, machine.tx.tx_type) = (cheats.sender, TransactionType::Legacy.into());
 }
@@ -86,7 +86,7 @@ pub(super) fn isolate(machine: &mut Machine, cheats: &mut Cheats, input: &FrameI
     }
     let mut sender = account(machine, sender);
     if let Some(callee) = callee {
-        // A broadcast has counted the transaction already.
+        // A broadcast has already incremented the nonce.
         if cheats.broadcast.is_none() {
             sender.bump_nonce();
         }

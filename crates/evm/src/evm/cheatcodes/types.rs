@@ -6,7 +6,7 @@ use alloy_dyn_abi::{DynSolType, DynSolValue, Resolver, TypeDef};
 
 const MAX_TEXT: usize = 1 << 14;
 const MAX_DEPTH: usize = 64;
-/// Fields and elements of fixed arrays in an expanded type.
+/// The most fields and fixed-array elements in an expanded type.
 const MAX_FIELDS: usize = 1 << 16;
 const TOO_LARGE: &str = "the type is recursive, nests more than 64 levels, or has more than 65,536 fields";
 
@@ -69,7 +69,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn huge_types_are_refused() {
+    fn huge_types_are_rejected() {
         let doubling: String = (0..40).map(|n| format!("S{n}(S{0} a,S{0} b)", n + 1)).collect();
         for text in [doubling + "S40(bool a)", "bool[99999][99999]".into(), format!("bool{}", "[]".repeat(999))] {
             assert_eq!(parse(&text), Err(CheatError::new(TOO_LARGE)));

@@ -12,9 +12,9 @@ pub(in crate::evm) struct ExpectedCall {
     pub(in crate::evm) callee: Address,
     /// A prefix of the calldata.
     pub(in crate::evm) calldata: Bytes,
-    /// The ether sent with it, in wei; `None` for any.
+    /// The expected `msg.value`, in wei; `None` for any.
     pub(in crate::evm) value: Option<U256>,
-    /// The gas given to it; `None` for any.
+    /// The expected gas limit; `None` for any.
     pub(in crate::evm) gas: Option<u64>,
     /// The minimum gas; `None` for any.
     pub(in crate::evm) min_gas: Option<u64>,
@@ -24,7 +24,7 @@ pub(in crate::evm) struct ExpectedCall {
     pub(in crate::evm) count: u64,
     /// Whether `count` is exact rather than a minimum.
     pub(in crate::evm) is_exact: bool,
-    /// How often it was made.
+    /// The number of matching calls so far.
     pub(in crate::evm) seen: u64,
 }
 
@@ -81,7 +81,7 @@ pub(in crate::evm) struct ExpectedCreate {
     pub(in crate::evm) code: Bytes,
     /// The expected deployer.
     pub(in crate::evm) deployer: Address,
-    /// Whether by CREATE2, as opposed to CREATE.
+    /// Whether CREATE2 is expected, rather than CREATE.
     pub(in crate::evm) by_create2: bool,
 }
 

@@ -12,7 +12,7 @@ const MAX_EMITTERS: usize = 64;
 /// The parts of a log to check.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(in crate::evm) struct EmitChecks {
-    /// Which topics, the event's signature first.
+    /// Whether each topic is checked. Topic 0 is the event signature.
     pub(in crate::evm) topics: [bool; 4],
     /// Whether the data is checked.
     pub(in crate::evm) data: bool,
@@ -31,7 +31,7 @@ struct ExpectedEmit {
     checks: EmitChecks,
     /// The template, once the test has emitted it.
     log: Option<LogData>,
-    /// How often each contract emitted it.
+    /// The number of matching logs per emitter.
     counts: Vec<(Address, u64)>,
     is_found: bool,
     /// How the last log differed.
@@ -61,12 +61,12 @@ impl ExpectedEmit {
         }
     }
 
-    /// How often it was emitted.
+    /// The number of matching logs from accepted emitters.
     fn seen(&self) -> u64 {
         self.counts.iter().filter(|(emitter, _)| self.is_from(*emitter)).map(|(_, count)| count).sum()
     }
 
-    /// Compares a log with it.
+    /// Compares a log with the template, and records the result.
     fn compare(&mut self, log: &Log) {
         if !self.fits(&log.data) {
             self.mismatch = Some(self.difference(log));
@@ -122,7 +122,7 @@ impl ExpectedEmit {
 pub(in crate::evm) enum EmitEnd {
     /// No expectation failed.
     Fine,
-    /// The caller sees it revert with this message.
+    /// An expectation is unmet, so the call reverts with this message.
     Unmet(String),
 }
 

@@ -71,7 +71,7 @@ fn readable(data: &[u8]) -> String {
 /// A revert that is expected.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(in crate::evm) struct ExpectedRevert {
-    /// The revert.
+    /// The pattern that the revert must match.
     pub(in crate::evm) revert: AcceptedRevert,
     /// The depth of the call that is to revert.
     pub(in crate::evm) depth: usize,
@@ -79,13 +79,13 @@ pub(in crate::evm) struct ExpectedRevert {
     pub(in crate::evm) max_depth: usize,
     /// The expected number of reverts; may be 0.
     pub(in crate::evm) count: u64,
-    /// How often it happened.
+    /// The number of reverts so far.
     pub(in crate::evm) seen: u64,
     /// The contract that reverted.
     pub(in crate::evm) reverted_by: Option<Address>,
     /// Whether the test itself may revert.
     pub(in crate::evm) may_be_internal: bool,
-    /// Whether a cheatcode is to revert, as opposed to a contract.
+    /// Whether the revert is expected from a cheatcode, rather than a contract.
     pub(in crate::evm) of_cheatcode: bool,
     /// Whether the cheatcode call that set it is still running.
     pub(in crate::evm) is_new: bool,
@@ -94,9 +94,9 @@ pub(in crate::evm) struct ExpectedRevert {
 /// The verdict on an expected revert.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(in crate::evm) enum RevertEnd {
-    /// It reverted as expected: the caller sees it succeed.
+    /// The expectation is met, so the call appears to succeed.
     AsExpected,
-    /// It did not: the caller sees it revert with this message.
+    /// The expectation is unmet, so the call reverts with this message.
     Unmet(String),
 }
 
@@ -108,7 +108,7 @@ impl ExpectedRevert {
         }
     }
 
-    /// Judges the end of the call.
+    /// Checks a call's result against the expectation.
     pub(in crate::evm) fn judge(&self, succeeded: bool, output: &[u8]) -> RevertEnd {
         match self.failure_message(succeeded, output) {
             None => RevertEnd::AsExpected,
@@ -158,7 +158,7 @@ impl ExpectedRevert {
     }
 }
 
-/// A call whose revert drops the run.
+/// A pending `assumeNoRevert`: a revert of the next call rejects the run.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(in crate::evm) struct AssumedNoRevert {
     /// The depth of the call.
@@ -170,7 +170,7 @@ pub(in crate::evm) struct AssumedNoRevert {
 }
 
 impl AssumedNoRevert {
-    /// Whether a revert with this data drops the run.
+    /// Whether a revert with this data rejects the run.
     pub(in crate::evm) fn drops(&self, output: &[u8]) -> bool {
         let is_it = |reason: &AcceptedRevert| reason.check(output, self.reverted_by, false).is_ok();
         self.reasons.is_empty() || self.reasons.iter().any(is_it)
@@ -221,7 +221,7 @@ mod tests {
 
     proptest::proptest! {
         #[test]
-        fn no_data_makes_it_panic(data: Vec<u8>, head in proptest::sample::select(vec![ERROR, CHEATCODE_ERROR])) {
+        fn arbitrary_revert_data_does_not_panic(data: Vec<u8>, head in proptest::sample::select(vec![ERROR, CHEATCODE_ERROR])) {
             let with_head = [&head[..], &data].concat();
             let reason = Some(Bytes::from(data.clone()));
             let revert = AcceptedRevert { reason, ..AcceptedRevert::default() };

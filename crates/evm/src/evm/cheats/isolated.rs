@@ -38,7 +38,7 @@ impl Isolated {
         Self { transient: std::mem::take(&mut journal.transient_storage), warm_accounts, slots, intrinsic }
     }
 
-    /// Marks all accounts and slots cold, except for the accounts that every transaction finds warm.
+    /// Marks all accounts and slots cold, except the accounts that are pre-warmed in every transaction.
     pub(in crate::evm) fn cool(journal: &mut Journal) {
         for (address, account) in &mut journal.state {
             if journal.warm_addresses.is_cold(address) {
@@ -48,7 +48,7 @@ impl Isolated {
         }
     }
 
-    /// Ends the call, and replaces its gas with that of a whole transaction.
+    /// Ends the call, and charges its gas as for a whole transaction.
     pub(in crate::evm) fn end(self, journal: &mut Journal, gas: &mut Gas, succeeded: bool) {
         journal.transient_storage = self.transient;
         for address in self.warm_accounts {

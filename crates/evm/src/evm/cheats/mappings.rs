@@ -3,14 +3,14 @@
 use alloy_primitives::{Address, U256, keccak256};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Hashes that are recorded.
+/// The most hashes recorded.
 const MAX_HASHES: usize = 1 << 16;
 
 type Slot = (Address, U256);
 
 #[derive(Debug, Clone, Default, PartialEq)]
 pub(in crate::evm) struct Mappings {
-    /// The key and the mapping's slot that each slot is the hash of.
+    /// The preimage of each hashed slot: the key and the mapping's slot.
     preimages: BTreeMap<Slot, [U256; 2]>,
     written: BTreeSet<Slot>,
     entries: BTreeMap<Slot, Vec<U256>>,
@@ -25,7 +25,7 @@ impl Mappings {
         }
     }
 
-    /// Records a write: the slot becomes an entry of its mapping, and that mapping one of its parent.
+    /// Records a written slot as an entry of its mapping, and each nested mapping as an entry of its parent.
     pub(in crate::evm) fn wrote(&mut self, account: Address, mut slot: U256) {
         while let Some([_, parent]) = self.key_and_parent(account, slot)
             && self.written.insert((account, slot))

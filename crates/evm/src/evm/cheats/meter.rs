@@ -2,14 +2,14 @@
 
 use revm::interpreter::Gas;
 
-/// The gas that one transaction gets for free by pausing or resetting: four times forge's default limit. Endless loops end there.
+/// The most unmetered gas per transaction, so that endless loops still terminate: four times forge's default limit.
 const MAX_UNMETERED: u64 = 1 << 32;
 
 /// A section whose gas is measured.
 #[derive(Debug)]
 pub(in crate::evm) struct Section {
     pub(in crate::evm) name: String,
-    /// The depth of the calls that its frame makes.
+    /// The depth of the measured frame's subcalls.
     pub(in crate::evm) depth: usize,
     pub(in crate::evm) used: u64,
     /// The gas that was left before the frame's last instruction.
@@ -20,7 +20,7 @@ pub(in crate::evm) struct Section {
 pub(in crate::evm) struct Meter {
     /// The gas of the last call that was not a cheatcode.
     pub(in crate::evm) last_call: Option<Gas>,
-    /// The same for the last call or creation.
+    /// The gas of the last non-cheatcode call or creation.
     pub(in crate::evm) last_frame: Option<Gas>,
     pub(in crate::evm) section: Option<Section>,
     /// Whether the running frame gets all its gas back.
@@ -47,7 +47,7 @@ impl Meter {
         }
     }
 
-    /// Forgets the paused frames from this depth on.
+    /// Drops the saved gas of paused frames at `depth` or deeper.
     pub(in crate::evm) fn thaw(&mut self, depth: usize) {
         self.frozen.retain(|(of, _)| *of < depth);
     }

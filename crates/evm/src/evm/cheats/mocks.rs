@@ -16,20 +16,20 @@ const ANSWER: usize = 64;
 /// A pattern for mocked calls.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(in crate::evm) struct Mock {
-    /// The account that is called.
+    /// The callee.
     pub(in crate::evm) callee: Address,
     /// A prefix of the calldata.
     pub(in crate::evm) calldata: Bytes,
-    /// The ether sent with it, in wei; `None` for any.
+    /// The `msg.value` to match, in wei; `None` for any.
     pub(in crate::evm) value: Option<U256>,
 }
 
-/// The answer to a mocked call.
+/// The response to a mocked call.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(in crate::evm) struct MockAnswer {
     /// Whether the call reverts.
     pub(in crate::evm) reverts: bool,
-    /// The data that it returns or reverts with.
+    /// The return or revert data.
     pub(in crate::evm) output: Bytes,
 }
 
@@ -86,7 +86,7 @@ impl Mocks {
         has_room
     }
 
-    /// Forgets the mocked calls.
+    /// Clears the mocked calls.
     pub(in crate::evm) fn clear_calls(&mut self) {
         self.calls.clear();
         let functions = || self.functions.values().flat_map(BTreeMap::keys);
@@ -107,7 +107,7 @@ impl Mocks {
         calls.keys().find(is_exact).or_else(|| calls.keys().find(fits))
     }
 
-    /// The answer to a call, and whether another one follows it.
+    /// The mocked response to a call, and whether more responses are queued.
     pub(in crate::evm) fn answer(
         &self,
         callee: Address,

@@ -61,7 +61,7 @@ impl Pranks {
 pub(in crate::evm) struct Broadcast {
     /// The account that started the broadcast.
     pub(in crate::evm) of: Address,
-    /// `tx.origin` before it.
+    /// `tx.origin` before the broadcast.
     pub(in crate::evm) origin_before: Address,
     /// The new `msg.sender` and `tx.origin`.
     pub(in crate::evm) sender: Address,

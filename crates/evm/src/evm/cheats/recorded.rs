@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 
 /// The most accesses recorded. Heuristic, meant to exceed any real test.
 const MAX_ACCESSES: usize = 1 << 16;
-/// Logs that are kept. Heuristic.
+/// The most logs recorded. Heuristic.
 const MAX_LOGS: usize = 1 << 14;
-/// Bytes of log data that are kept. Heuristic.
+/// The most bytes of log data recorded. Heuristic.
 const MAX_BYTES: usize = 1 << 22;
 
 /// The slots that were read and written since `record()`.
@@ -26,7 +26,7 @@ impl Accesses {
         *self = Self { is_on: true, ..Self::default() };
     }
 
-    /// A slot was read.
+    /// Records a storage read.
     pub(in crate::evm) fn read(&mut self, account: Address, slot: U256) {
         if self.count < MAX_ACCESSES {
             self.count += 1;
@@ -53,7 +53,7 @@ impl Accesses {
     }
 }
 
-/// The logs that were emitted since `recordLogs()` or since they were last asked for.
+/// The logs emitted since `recordLogs()` or the last `getRecordedLogs()`.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(in crate::evm) struct RecordedLogs {
     /// Whether logs are recorded.
@@ -68,7 +68,7 @@ impl RecordedLogs {
         *self = Self { is_on: true, ..Self::default() };
     }
 
-    /// A log was emitted.
+    /// Records a log.
     pub(in crate::evm) fn add(&mut self, log: &Log) {
         let bytes = log.data.data.len();
         if self.logs.len() < MAX_LOGS && bytes <= MAX_BYTES - self.bytes {
@@ -77,7 +77,7 @@ impl RecordedLogs {
         }
     }
 
-    /// Takes what was recorded.
+    /// Returns and clears the recorded logs.
     pub(in crate::evm) fn take(&mut self) -> Vec<Log> {
         self.bytes = 0;
         std::mem::take(&mut self.logs)

@@ -41,7 +41,7 @@ pub(in crate::evm) enum Replaces {
     Cheatcode {
         /// The caller's return data range.
         memory: Range<usize>,
-        /// `tx.origin` before it.
+        /// `tx.origin` before the deployment.
         origin: Address,
     },
     /// A CREATE2, replaced by a call of the CREATE2 factory.
@@ -55,13 +55,13 @@ pub(in crate::evm) struct Cheats {
     state: Option<Arc<CheatState>>,
     /// The active pranks.
     pub(in crate::evm) pranks: Pranks,
-    /// The `msg.sender` that the frame which called `prankHere` gets when it resumes.
+    /// The `msg.sender` set by `prankHere`, applied when the calling frame resumes.
     pub(in crate::evm) next_caller: Option<Address>,
     /// The active broadcast.
     pub(in crate::evm) broadcast: Option<Broadcast>,
     /// The revert that is expected of the next call.
     pub(in crate::evm) expected_revert: Option<ExpectedRevert>,
-    /// The call whose revert drops the run.
+    /// The pending `assumeNoRevert`.
     pub(in crate::evm) assumed_no_revert: Option<AssumedNoRevert>,
     /// The logs that are expected.
     pub(in crate::evm) expected_emits: ExpectedEmits,
@@ -75,7 +75,7 @@ pub(in crate::evm) struct Cheats {
     pub(in crate::evm) deployments: Vec<Deployment>,
     /// Whether reads and writes of storage are recorded.
     pub(in crate::evm) records_storage: bool,
-    /// The contracts that can be asked for by name.
+    /// The artifacts for `getCode` and `deployCode`.
     pub(in crate::evm) artifacts: Option<Arc<dyn Artifacts>>,
     /// Whether a source of `artifacts` calls a fork or RPC cheatcode. Computed on first use.
     pub(in crate::evm) sources_use_forks: OnceLock<bool>,
@@ -94,7 +94,7 @@ pub(in crate::evm) struct Cheats {
     pub(in crate::evm) isolated: Option<Isolated>,
     /// Pauses and measures gas.
     pub(in crate::evm) meter: Meter,
-    /// The memory that frames may write, by the depth of their calls.
+    /// The memory ranges allowed by `expectSafeMemory`, keyed by the depth of the frame's subcalls.
     pub(in crate::evm) safe_memory: BTreeMap<usize, Vec<Range<u64>>>,
     /// The contracts that the transaction had created when it last changed the fork.
     pub(in crate::evm) created: Vec<Address>,
@@ -145,7 +145,7 @@ impl Cheats {
         self.state_mut().diff.as_mut().map(Arc::make_mut)
     }
 
-    /// Whether a transaction may use cheatcodes inside its call. If not, their account behaves like any other.
+    /// Whether a transaction's subcalls may use cheatcodes. If not, the cheatcode address is an ordinary account.
     pub(in crate::evm) fn are_allowed(&self, transaction: TxKind, test_contract: Address) -> bool {
         !self.only_in_tests || !matches!(transaction, TxKind::Call(to) if to != test_contract)
     }
@@ -170,21 +170,21 @@ impl Cheats {
         Some(Arc::new(CheatState { pranks, broadcast, ..state.clone() }))
     }
 
-    /// A slot was read.
+    /// Records a storage read.
     pub(in crate::evm) fn record_read(&mut self, account: Address, slot: U256) {
         Arc::make_mut(&mut self.state_mut().accesses).read(account, slot);
     }
 
-    /// A slot was written.
+    /// Records a storage write.
     pub(in crate::evm) fn record_write(&mut self, account: Address, slot: U256) {
         Arc::make_mut(&mut self.state_mut().accesses).write(account, slot);
     }
 
-    /// A log was emitted.
+    /// Records a log, and checks it against `expectEmit`.
     ///
     /// # Errors
     ///
-    /// The message with which the frame that emits it reverts.
+    /// The revert message for the emitting frame.
     pub(in crate::evm) fn record_log(&mut self, log: &Log) -> Result<(), &'static str> {
         let expected = if self.expected_emits.is_empty() { Ok(()) } else { self.expected_emits.emitted(log) };
         if self.state().logs.is_on {

@@ -34,7 +34,7 @@ pub(in crate::evm) struct StateSnapshot {
 pub(in crate::evm) struct Arbitrary {
     /// The account itself, or the one that its storage was copied from.
     pub(in crate::evm) source: Address,
-    /// Whether slots that hold a value get a random one too.
+    /// Whether nonzero slots are randomised too.
     pub(in crate::evm) overwrites: bool,
 }
 
@@ -53,7 +53,7 @@ pub(in crate::evm) struct CheatState {
     pub(in crate::evm) gas_price: Option<u64>,
     /// An override of the excess blob gas, which determines `block.blobbasefee`.
     pub(in crate::evm) excess_blob_gas: Option<u64>,
-    /// The hashes of blobs that BLOBHASH gives.
+    /// The blob hashes that BLOBHASH returns.
     pub(in crate::evm) blob_hashes: Vec<B256>,
     /// Overrides of `blockhash`.
     pub(in crate::evm) block_hashes: Arc<BTreeMap<u64, B256>>,
@@ -63,7 +63,7 @@ pub(in crate::evm) struct CheatState {
     pub(in crate::evm) environment: Arc<BTreeMap<String, String>>,
     /// The mocked calls.
     pub(in crate::evm) mocks: Arc<Mocks>,
-    /// The storage that is recorded.
+    /// The recorded storage accesses.
     pub(in crate::evm) accesses: Arc<Accesses>,
     /// The logs that are recorded.
     pub(in crate::evm) logs: Arc<RecordedLogs>,
@@ -83,7 +83,7 @@ pub(in crate::evm) struct CheatState {
     pub(in crate::evm) delegations: BTreeMap<Address, Range<u64>>,
     /// The JSON objects of `serialize*`, by name.
     pub(in crate::evm) objects: Arc<BTreeMap<String, String>>,
-    /// What `readLine` has not returned yet of each open file.
+    /// The unread remainder of each file opened by `readLine`.
     pub(in crate::evm) unread: Arc<BTreeMap<PathBuf, Bytes>>,
     /// The state diff that is being recorded.
     pub(in crate::evm) diff: Option<Arc<StateDiff>>,
@@ -91,7 +91,7 @@ pub(in crate::evm) struct CheatState {
     pub(in crate::evm) mappings: Option<Arc<Mappings>>,
     /// The accounts with arbitrary storage.
     pub(in crate::evm) arbitrary: Arc<BTreeMap<Address, Arbitrary>>,
-    /// The values drawn for their slots.
+    /// The random values drawn for arbitrary storage slots.
     pub(in crate::evm) arbitrary_values: Arc<BTreeMap<(Address, U256), U256>>,
 }
 
@@ -107,7 +107,7 @@ impl CheatState {
         Some(id)
     }
 
-    /// The approximate number of bytes that it takes.
+    /// The approximate size in bytes.
     pub(in crate::evm) fn bytes(&self) -> u64 {
         let text = |(name, value): (usize, usize)| name + value + 48;
         let named = self.labels.values().map(|label| text((20, label.len()))).sum::<usize>()

@@ -2,7 +2,7 @@
 
 use alloy_primitives::{Address, Bytes, U256};
 
-/// The size of a recording, in bytes.
+/// The size limit of a recording, in bytes.
 const MAX_BYTES: usize = 16 << 20;
 
 /// `Vm.AccountAccessKind`, in its order.
@@ -15,7 +15,7 @@ pub(in crate::evm) enum AccessKind {
     StaticCall,
     Create,
     SelfDestruct,
-    /// A frame uses storage again after another access.
+    /// A frame resumes accessing storage after a subcall or another account access.
     Resume,
     Balance,
     Extcodesize,

@@ -10,7 +10,7 @@ use revm::interpreter::{
 
 pub(super) type At<'a> = InstructionContext<'a, Machine, EthInterpreter>;
 
-/// The instruction pointer has already moved on by one.
+/// The pc of the current instruction. revm has already advanced the instruction pointer by one.
 #[inline]
 pub(super) fn pc(at: &At<'_>) -> usize {
     at.interpreter.bytecode.pc() - 1
@@ -28,7 +28,7 @@ pub(super) fn selector(at: &At<'_>) -> Option<[u8; 4]> {
     selector_of(at.interpreter)
 }
 
-/// The bytes at `offset` in memory, as far as memory was allocated; `None` for more than `most`.
+/// Copies a memory range; `None` if it is longer than `most` or extends past allocated memory.
 pub(super) fn memory(at: &At<'_>, offset: U256, length: U256, most: usize) -> Option<Vec<u8>> {
     let (offset, length) = (usize::try_from(offset).ok()?, usize::try_from(length).ok()?);
     let end = offset.checked_add(length)?;

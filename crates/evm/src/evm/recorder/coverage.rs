@@ -44,7 +44,8 @@ impl Recorder {
         let edge = spread((u64::from(self.program) << 33) | ((pc as u64) << 1) | u64::from(taken));
         self.observation.length += 1;
         let stamp = &mut self.seen_programs[self.place].crossed[index as usize * 2 + usize::from(taken)];
-        // An annotation loops over all keys of a mapping, and one more key is no new path of the call.
+        // Count an annotation's edges only once: it may loop over all keys of a mapping, and an extra key is not a new
+        // path.
         if self.forks == 0 || *stamp != self.epoch {
             self.observation.path = (self.observation.path.rotate_left(5) ^ edge).wrapping_mul(0x9e37_79b9_7f4a_7c15);
         }
@@ -73,7 +74,7 @@ impl Recorder {
         }
     }
 
-    /// Control entered the block at `pc`.
+    /// Records entry into the block at `pc`.
     #[inline]
     pub(in crate::evm) fn visit(&mut self, pc: usize) {
         let Some(table) = &self.table else { return };

@@ -41,7 +41,7 @@ impl Recorder {
         Some(PlacedWrite { derivation: Some(derivation), by_hand, ..write })
     }
 
-    /// Whether the hashes that the running frame computes are kept.
+    /// Whether the running frame's hashes are recorded.
     #[inline]
     pub(in crate::evm) fn keeps_hashes(&self) -> bool {
         self.detailed || self.keeps_preimages || self.watch.is_some() || !self.instruments.delegated_writes.is_empty()
@@ -80,7 +80,7 @@ impl Recorder {
         self.table.is_some()
     }
 
-    /// Whether DELEGATECALLs and CALLCODEs of foreign code are kept.
+    /// Whether DELEGATECALLs and CALLCODEs to untrusted code are recorded.
     pub(in crate::evm) fn keeps_delegates(&self) -> bool {
         self.instruments.delegates && self.frames.first().is_some_and(|frame| frame.kind != CallKind::Create)
     }
@@ -137,7 +137,7 @@ impl Recorder {
         }
     }
 
-    /// Whether SELFDESTRUCTs are kept.
+    /// Whether SELFDESTRUCTs are recorded.
     pub(in crate::evm) fn keeps_destructions(&self) -> bool {
         self.instruments.destructions
     }
@@ -217,14 +217,14 @@ impl Recorder {
         }
     }
 
-    /// The running frame read or wrote a slot of its account.
+    /// Adds a storage access of the running frame to the call tree.
     fn accessed(&mut self, access: StorageAccess) {
         if let Some(call) = self.frames.last().and_then(|frame| frame.call) {
             self.observation.calls.add_access(call, access);
         }
     }
 
-    /// The running frame emitted a log.
+    /// Adds a log of the running frame to the call tree.
     pub(in crate::evm) fn logged(&mut self, log: &Log) {
         if let Some(call) = self.frames.last().and_then(|frame| frame.call) {
             self.observation.calls.add_log(call, log);

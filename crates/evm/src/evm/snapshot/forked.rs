@@ -1,4 +1,5 @@
-//! Moves a [`Snapshot`] between forks, by Foundry's rules: persistent accounts come along, and all others stay with their fork.
+//! Switches a [`Snapshot`] between forks by Foundry's rules: persistent accounts carry over, and all others are per
+//! fork.
 
 use super::Snapshot;
 use crate::{
@@ -19,7 +20,7 @@ impl Snapshot {
         Some(&forks.list[forks.active?].block)
     }
 
-    /// The same accounts on the fork that the chain settings start with, if any.
+    /// Selects the initial fork of the chain settings, if any.
     #[doc(hidden)]
     pub fn on_configured_fork(mut self) -> Result<Self, Missing> {
         let chain = self.chain_or_forge();
@@ -32,7 +33,7 @@ impl Snapshot {
         Ok(self)
     }
 
-    /// The same state, in which an account belongs to the world and is on every fork.
+    /// A copy in which an account is marked as preset by the world, and so exists on every fork.
     #[must_use]
     #[doc(hidden)]
     pub fn with_preset(&self, address: Address) -> Self {
@@ -71,7 +72,7 @@ impl Snapshot {
         self.enter(id, &[]);
     }
 
-    /// Puts another block in a fork's place. If the fork is selected, the contracts that the running transaction has `created` stay.
+    /// Replaces fork `id`. If that fork is selected, the contracts `created` by the running transaction are preserved.
     pub(in crate::evm) fn replace_fork(&mut self, id: usize, fork: Fork, created: &[Address]) {
         self.forks_mut().list[id] = fork;
         if self.active_fork() == Some(id) {
@@ -79,7 +80,7 @@ impl Snapshot {
         }
     }
 
-    /// Goes back to a kept state, and to the fork that it was on. Other forks stay as they are.
+    /// Restores a `snapshotState` snapshot and its fork. Other forks are unchanged.
     pub(in crate::evm) fn revert_to(&mut self, kept: &StateSnapshot) {
         match kept.forks.as_ref().and_then(|forks| Some((forks.active?, forks))) {
             Some((id, forks)) => {

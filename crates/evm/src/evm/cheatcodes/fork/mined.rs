@@ -16,7 +16,7 @@ use revm::{
 };
 use serde_json::json;
 
-/// The types of the transactions that Optimism and Arbitrum put into blocks themselves.
+/// The system transaction types of Optimism and Arbitrum.
 const SYSTEM_TYPES: [u8; 2] = [0x7e, 0x6a];
 
 pub(super) fn find(source: &Source, hash: B256) -> Result<MinedTransaction, Missing> {

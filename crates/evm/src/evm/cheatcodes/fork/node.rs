@@ -51,7 +51,8 @@ pub(in crate::evm::cheatcodes) fn uses_forks(call: &CheatCall<'_>) -> bool {
     call.chain().fork.is_some() || *call.cheats.sources_use_forks.get_or_init(scan)
 }
 
-/// The masked form of a URL. One that the sources spell out stays, since a test may compare with it.
+/// Masks the API key in a URL. A URL that appears literally in the sources is not masked, since a test may compare
+/// against it.
 pub(in crate::evm::cheatcodes) fn hide_key(call: &CheatCall<'_>, url: &str) -> Option<String> {
     let mut sources = call.build().into_iter().flat_map(|build| &build.sources);
     masked(url).filter(|_| !sources.any(|source| (source.is_test || !source.foreign) && source.text.contains(url)))
@@ -89,7 +90,7 @@ fn active_source(call: &CheatCall<'_>) -> Result<Arc<Source>, CheatError> {
     forks.and_then(|it| Some(it.list[it.active?].source.clone())).ok_or(CheatError::new("no active fork URL found"))
 }
 
-/// Sends the method in the argument `at`. An argument before it names the node.
+/// Sends the RPC method named by argument `at`. The preceding argument, if any, selects the endpoint.
 fn request(call: &CheatCall<'_>, arguments: Arguments<'_>, at: usize) -> Result<Value, CheatError> {
     let name = arguments.text(at)?;
     let method = READS.split_whitespace().find(|method| *method == name);

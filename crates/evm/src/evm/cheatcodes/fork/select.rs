@@ -58,7 +58,7 @@ pub(in crate::evm::cheatcodes) const FAMILY: CheatFamily = CheatFamily {
 enum At {
     Latest,
     Block(u64),
-    /// Just before it, in its block.
+    /// Just before this transaction, within its block.
     Transaction(B256),
 }
 

@@ -1,5 +1,6 @@
-//! Replaces the state in the middle of a transaction. The journal is folded into the state first, so as in forge a frame that reverts
-//! afterwards undoes only what came later. If the whole transaction fails, the executor goes back to the state before it.
+//! Replaces the state in the middle of a transaction. The journal is committed to the state first, so, as in forge, a
+//! later revert undoes only the changes made after the switch. If the whole transaction fails, the executor restores
+//! the pre-transaction state.
 
 use crate::evm::{
     cheatcodes::{
@@ -14,7 +15,7 @@ use crate::evm::{
 use alloy_primitives::Address;
 use revm::JournalEntry;
 
-/// The state under the journal, for a change that leaves its accounts as they are.
+/// The journal's backing snapshot, for changes that do not affect accounts.
 pub(super) fn state_mut<'a>(call: &'a mut CheatCall<'_>) -> &'a mut Snapshot {
     let state = &mut call.machine.journaled_state.database;
     call.machine.chain.replaced.get_or_insert_with(|| state.clone());

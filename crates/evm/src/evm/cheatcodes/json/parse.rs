@@ -97,7 +97,7 @@ fn typed(arguments: Arguments<'_>, read: Format, path: &str, kind: &DynSolType) 
     }
 }
 
-/// `(document, path, default)`.
+/// Implements the overloads that take `(document, path, default)`.
 fn typed_or_default(arguments: Arguments<'_>, read: Format, kind: &DynSolType) -> Answer {
     let path = arguments.text(1)?;
     if !select(&read(&arguments.text(0)?)?, &path)?.is_empty() {
@@ -122,7 +122,7 @@ fn array_length(_: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     }
 }
 
-/// `(document, [path], type)`.
+/// Implements the overloads that take `(document, [path], type)`.
 fn described<const PATH: bool, const ARRAY: bool>(
     call: &CheatCall<'_>,
     arguments: Arguments<'_>,

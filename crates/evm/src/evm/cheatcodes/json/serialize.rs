@@ -15,7 +15,7 @@ use alloy_primitives::U256;
 use serde_json::Value;
 use std::{collections::BTreeMap, sync::Arc};
 
-/// The size of all objects together, in bytes.
+/// The total size limit of all serialized objects, in bytes.
 const MAX_BYTES: usize = 16 << 20;
 
 macro_rules! serializers {
@@ -72,7 +72,7 @@ fn array(arguments: Arguments<'_>, kind: &str) -> Result<Value, CheatError> {
     }
 }
 
-/// The type at `index` and the data after it, as JSON.
+/// Decodes argument `index + 1` as the type described by argument `index`, and converts the value to JSON.
 fn decoded(call: &CheatCall<'_>, arguments: Arguments<'_>, index: usize) -> Result<Value, CheatError> {
     let kind = values::described(&arguments.text(index)?, call.build())?;
     Ok(values::to_json(&types::decode(&kind, arguments.bytes(index + 1)?)?))

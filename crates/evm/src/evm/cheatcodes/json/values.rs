@@ -13,7 +13,7 @@ use serde_json::{Number, Value};
 
 type Converted = Result<DynSolValue, CheatError>;
 
-/// Sorts fields as a struct of the build with the same field names declares them. Does nothing if there is no such struct.
+/// Sorts fields into the declaration order of a struct with the same field names, if the build has such a struct.
 fn sort_as_declared<T>(build: Option<&Build>, name: Option<&str>, fields: &mut [(String, T)]) {
     let sources = build.into_iter().flat_map(|build| &build.sources);
     let matching = sources.flat_map(|source| &source.ast.declarations.structs).filter(|declared| {

@@ -22,7 +22,7 @@ pub(super) fn recorded<'a>(call: &'a CheatCall<'_>) -> Result<&'a [AccountAccess
     accesses.ok_or(CheatError::Unsupported("the recording is larger than 16 MiB".into()))
 }
 
-/// As in forge, the recording continues.
+/// Returns and clears the recorded accesses. As in forge, recording continues.
 pub(super) fn take(call: &mut CheatCall<'_>, _: Arguments<'_>) -> Answer {
     let accesses = recorded(call)?.iter().map(account_value).collect();
     call.cheats.state_mut().diff = Some(Default::default());

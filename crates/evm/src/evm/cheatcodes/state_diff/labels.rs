@@ -16,17 +16,17 @@ use foundry_compilers::artifacts::{Storage, StorageLayout, StorageType};
 use serde::Deserialize;
 use std::collections::BTreeMap;
 
-/// The slots of one variable that are listed or decoded.
+/// The most slots listed or decoded per variable.
 const MAX_SLOTS: usize = 1 << 16;
 
-/// What a slot holds.
+/// The name, type and values of the variable in a slot.
 #[derive(Default)]
 pub(super) struct Label {
     /// The path to the value: `positions[3].owner`.
     pub(super) name: String,
     /// The declared type.
     pub(super) declared: String,
-    /// The same, or the value type of a mapping.
+    /// The stored type: the declared type or, for a mapping, its value type.
     pub(super) held: String,
     pub(super) offset: usize,
     pub(super) keys: Vec<String>,

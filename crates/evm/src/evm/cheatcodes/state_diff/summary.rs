@@ -1,4 +1,4 @@
-//! Sums a recording up by account, as text or as JSON.
+//! Summarises a state diff by account, as text or JSON.
 
 use super::{
     accesses::recorded,
