@@ -28,7 +28,7 @@ pub type Stop = Arc<dyn Fn() -> bool + Send + Sync>;
 pub struct Interrupted;
 
 impl Interrupted {
-    /// Continues to unwind, after the caller has saved what it holds.
+    /// Resumes unwinding, once the caller has saved its state.
     pub fn resume(self) -> ! {
         resume_unwind(Box::new(self))
     }
@@ -42,7 +42,7 @@ pub struct Budget {
     is_cancelled: bool,
     used: u64,
     limit: Option<u64>,
-    /// Runs other tasks, with the count of blocks at which that is due.
+    /// The block count at which to yield next, and the callback that runs other tasks.
     others: Option<(u64, Box<dyn FnMut()>)>,
 }
 
@@ -51,18 +51,18 @@ thread_local! {
 }
 
 impl Budget {
-    /// A budget that runs out once `stop` has held for a moment.
+    /// A budget that runs out a short grace period after `stop` returns true.
     pub fn until(stop: Stop) -> Self {
         Self { stop: Some(stop), ..Self::default() }
     }
 
-    /// The same budget, under which long work calls `others` at intervals, even in the middle of a transaction.
+    /// Makes long-running work call `others` at intervals, even in the middle of a transaction.
     #[must_use]
     pub fn yielding_to(self, others: impl FnMut() + 'static) -> Self {
         Self { others: Some((FIRST_YIELD, Box::new(others))), ..self }
     }
 
-    /// The same budget, which also runs out after this many blocks.
+    /// Also limits the budget to this many basic blocks.
     #[must_use]
     pub fn limited_to(self, blocks: Option<u64>) -> Self {
         Self { limit: blocks, ..self }
@@ -87,7 +87,7 @@ impl Budget {
     }
 }
 
-/// Makes a budget the current one again when it is dropped.
+/// Restores the previous budget on drop.
 struct Restore(Budget);
 
 impl Drop for Restore {
@@ -96,7 +96,7 @@ impl Drop for Restore {
     }
 }
 
-/// Draws on the current budget, and yields to other tasks if that is due. Returns whether the budget has run out.
+/// Charges `blocks` to the current budget, and yields to other tasks when due. Returns whether the budget has run out.
 pub fn spend(blocks: u64) -> bool {
     let due = CURRENT.with_borrow_mut(|budget| {
         budget.used += blocks;
@@ -124,13 +124,13 @@ fn run_others(mut others: Box<dyn FnMut()>, next: u64) {
     CURRENT.with_borrow_mut(|budget| budget.others = Some((next, others)));
 }
 
-/// Whether work that waits has to stop.
+/// Whether a waiting task has to stop.
 pub(crate) fn is_over() -> bool {
     CURRENT.with_borrow_mut(Budget::poll_stop);
     is_exhausted()
 }
 
-/// The blocks that were drawn from the current budget.
+/// The number of basic blocks charged to the current budget.
 pub fn used() -> u64 {
     CURRENT.with_borrow(|budget| budget.used)
 }

@@ -75,7 +75,7 @@ impl Words {
         self.0.split(' ').any(|it| it.eq_ignore_ascii_case(word))
     }
 
-    /// Whether one of them is a whole word of a name or a text.
+    /// Whether `text` contains one of these words as a whole word.
     pub fn is_in(&self, text: &str) -> bool {
         words(text).iter().any(|word| self.has(word))
     }

@@ -1,4 +1,4 @@
-//! [`ForkAccess`] is the only way to a node. A project has it only in a trusted workspace.
+//! All access to RPC nodes goes through [`ForkAccess`], which a project has only in a trusted workspace.
 
 use super::{
     block::RemoteBlock,
@@ -12,7 +12,7 @@ use alloy_chains::NamedChain;
 use reqwest::Url;
 use std::{collections::BTreeMap, path::PathBuf, sync::Arc};
 
-/// Development nodes fork any chain under these ids.
+/// The chain ids that development nodes report, whichever chain they fork.
 const DEV_CHAINS: [u64; 2] = [DEV_CHAIN, 1_337];
 
 /// The fork on which a configuration starts its tests.
@@ -20,18 +20,18 @@ const DEV_CHAINS: [u64; 2] = [DEV_CHAIN, 1_337];
 pub struct ForkTarget {
     /// A URL, an alias or a file.
     pub url: Secret,
-    /// `None` is the latest.
+    /// The block number; `None` for the latest block.
     pub block: Option<u64>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ForkAccess {
-    /// By alias.
+    /// The RPC endpoints, by alias.
     pub endpoints: BTreeMap<String, Endpoint>,
     pub variables: BTreeMap<String, Secret>,
     /// The chain id that the project's configuration sets.
     pub chain_id: Option<u64>,
-    /// The block for forks that name none.
+    /// The block number for forks that do not specify one.
     pub latest: Option<u64>,
     pub limits: Limits,
     /// The base folder for the paths of state files.
@@ -100,7 +100,7 @@ impl ForkAccess {
             }
             _ if file.is_file() => Source::of_file(&file, self.chain_id),
             _ => {
-                // Any other text may be a key or a mistyped URL.
+                // Any other string may be an API key or a mistyped URL.
                 let is_alias = self.endpoints.contains_key(name) || name.parse::<NamedChain>().is_ok();
                 let subject = if is_alias { format!("the fork `{name}`") } else { "the fork".to_owned() };
                 Err(Missing::because(format!(

@@ -1,4 +1,5 @@
-//! A [`RemoteBlock`] is the state of a chain after one block, as far as it was needed. It never changes, so all sessions and builds share it.
+//! A [`RemoteBlock`] is the lazily fetched state of a chain after one block. That state never changes, so all sessions
+//! and builds share it.
 
 use super::{
     client::{Client, Failure},
@@ -32,7 +33,8 @@ pub struct RemoteBlock {
     backing: Backing,
 }
 
-/// Released types that hold a snapshot are unwind safe. The maps only gain whole entries, so a panic leaves them valid.
+/// Public types that hold a snapshot must stay unwind safe. The maps only gain whole entries, so a panic leaves them
+/// valid.
 impl RefUnwindSafe for RemoteBlock {}
 
 /// The source of state that is not in memory.
@@ -142,7 +144,7 @@ impl RemoteBlock {
                 slot,
                 value: quantity(client, "eth_getStorageAt", &json!([address, slot, block]))?,
             },
-            // Another fetch has stored it in the meantime.
+            // Another fetch has stored the entry in the meantime.
             _ => return Ok(()),
         };
         upstream.cache.append(&entry);
@@ -180,7 +182,7 @@ fn hex_digits(client: &Client<'_>, method: &'static str, params: &Value) -> Resu
     client.call::<String>(method, params)?.strip_prefix("0x").map(str::to_owned).ok_or(Failure::Invalid)
 }
 
-/// An answer without digits is not zero.
+/// Requests a numeric value. A response without digits is an error, not zero.
 fn quantity(client: &Client<'_>, method: &'static str, params: &Value) -> Result<U256, Failure> {
     let digits = hex_digits(client, method, params)?;
     U256::from_str_radix(&digits, 16).ok().filter(|_| !digits.is_empty()).ok_or(Failure::Invalid)

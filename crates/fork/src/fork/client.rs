@@ -15,7 +15,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// The pause after a node's first "too many requests". It doubles with each further one.
+/// The back-off after a node's first "too many requests" response. It doubles on each repeat.
 const FIRST_BACK_OFF: Duration = Duration::from_millis(250);
 /// Substrings of the errors that nodes return for pruned state.
 const PRUNED: [&str; 6] = ["trie", "prun", "archiv", "historical", "not available", "outofrange"];
@@ -29,7 +29,8 @@ pub struct Limits {
     pub timeout: Duration,
 }
 
-/// Why a request has no answer. The text follows the node's name. It never quotes the node, which may repeat the URL.
+/// Why a request failed. The message is printed after the node's name. It never quotes the response, which may contain
+/// the URL.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub(super) enum Failure {
     #[error("cannot be reached; start it, or correct the URL")]
@@ -79,7 +80,7 @@ impl Throttle {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Reserves a request at `earliest` or later, and returns when it may be sent. All later ones wait behind it.
+    /// Reserves a send time at or after `earliest`, and returns it. Later requests queue behind this one.
     fn reserve(&self, earliest: Instant) -> Result<Instant, Failure> {
         let mut pace = self.lock();
         if pace.requests >= pace.limits.max_requests {
@@ -100,7 +101,7 @@ pub(super) struct Client<'a> {
 
 impl<'a> Client<'a> {
     pub(super) fn new(url: &Url, auth: Option<&Secret>, throttle: &'a Throttle) -> Option<Self> {
-        // Another thread may have chosen it already.
+        // Another thread may have installed the provider already.
         let _ = rustls::crypto::ring::default_provider().install_default();
         let headers = HeaderMap::from_iter(auth.and_then(|auth| Some((AUTHORIZATION, auth.0.parse().ok()?))));
         let http = reqwest::Client::builder().default_headers(headers).redirect(reqwest::redirect::Policy::none());
@@ -111,7 +112,7 @@ impl<'a> Client<'a> {
         Some(Self { rpc: RpcClient::new_http_with_client(http, url.clone()), runtime, throttle })
     }
 
-    /// Sends a request, again after a rate limit, and once more after a broken connection.
+    /// Sends a request. Retries after rate limiting, and once after a broken connection.
     pub(super) fn call<T: DeserializeOwned>(&self, method: &'static str, params: &Value) -> Result<T, Failure> {
         // The transport logs the URL.
         let _silent = tracing::subscriber::set_default(tracing::subscriber::NoSubscriber::new());

@@ -5,7 +5,7 @@ use alloy_primitives::{hex, keccak256};
 use reqwest::Url;
 use std::{collections::BTreeMap, fmt};
 
-/// A text that may hold a key. Its debug form is a hash.
+/// A string that may contain an API key. `Debug` prints only its hash.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Secret(pub String);
 

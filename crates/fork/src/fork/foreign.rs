@@ -12,7 +12,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// The most bytes of a file, compressed or not.
+/// The maximum file size, both compressed and decompressed.
 const MAX_BYTES: u64 = 1 << 30;
 const ZSTD_MAGIC: [u8; 4] = [0x28, 0xb5, 0x2f, 0xfd];
 /// anvil's default chain.
@@ -95,7 +95,7 @@ pub(super) struct AnvilState {
     pub(super) header: Header,
     /// The chain id of its transactions.
     pub(super) chain_id: Option<u64>,
-    /// Whether the chain began in anvil. An anvil that forks dumps only what it changed.
+    /// Whether the chain began in anvil. In fork mode, anvil dumps only the state that it changed.
     pub(super) is_complete: bool,
     pub(super) entries: Vec<Entry>,
 }

@@ -22,7 +22,7 @@ pub use reads::Missing;
 pub use source::Source;
 pub use source::{Usage, usage};
 
-/// The result of `work`, with the cause and the remedy if it lacked state of a fork.
+/// Runs `work`. If fork state was missing, also returns a message with the cause and the fix.
 pub fn with_missing_state<T>(work: impl FnOnce() -> T) -> (T, Option<String>) {
     let (result, missing) = reads::with_last_miss(work);
     (result, missing.map(|missing| missing.to_string()))

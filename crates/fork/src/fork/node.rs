@@ -17,7 +17,7 @@ use std::{
 const MAX_THREADS: usize = 4;
 /// A thread without work ends after this time.
 const IDLE: Duration = Duration::from_secs(10);
-/// How long a failure stands before the node is asked again.
+/// How long a failure is cached before the node is retried.
 const RETRY_AFTER: Duration = Duration::from_secs(10);
 /// How often a waiting reader checks its budget and runs other tasks.
 const POLL: Duration = Duration::from_millis(2);
@@ -33,7 +33,7 @@ type Ticket = Arc<OnceLock<Result<(), Failure>>>;
 /// Identifies a fetch.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub(super) struct Key {
-    /// The keys that are likely to fail together, such as those of one block.
+    /// Groups keys that are likely to fail together, such as the keys of one block.
     pub(super) group: String,
     pub(super) item: String,
 }
@@ -51,7 +51,7 @@ struct Queue {
     jobs: VecDeque<(Key, Job)>,
     tickets: HashMap<Key, Ticket>,
     threads: usize,
-    /// By group; `None` stands for all.
+    /// Recent failures by key group. `None` applies to all groups.
     failures: HashMap<Option<String>, (Instant, Failure)>,
     wanted: HashSet<Key>,
     dropped: u64,
@@ -99,7 +99,7 @@ impl Node {
         digest(self.url.as_str())
     }
 
-    /// The inputs that were dropped rather than kept waiting.
+    /// The number of fuzz inputs that were dropped instead of waiting for a fetch.
     pub(super) fn dropped(&self) -> u64 {
         self.lock().dropped
     }
@@ -124,7 +124,7 @@ impl Node {
             if policy != OnMiss::PrefetchIfRepeated {
                 reads::set_policy(OnMiss::Wait);
                 let ticket = self.enqueue(&mut queue, &key, job)?;
-                // It goes ahead of the prefetches.
+                // Move the job ahead of the prefetches.
                 if let Some(at) = queue.jobs.iter().position(|(queued, _)| *queued == key) {
                     queue.jobs.make_contiguous()[..=at].rotate_right(1);
                 }

@@ -10,10 +10,10 @@ use std::{
 /// Why fork state is unavailable.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Missing {
-    /// The reader did not wait for it.
+    /// The reader did not wait for the fetch.
     #[error("state of the fork is not fetched yet; run again, or allow more `--seconds`")]
     Deferred,
-    /// With the cause and the remedy.
+    /// The state cannot be fetched. The message gives the cause and the fix.
     #[error("{0}")]
     Unavailable(Arc<str>),
 }
@@ -29,9 +29,9 @@ impl Missing {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum OnMiss {
     Wait,
-    /// Once the input waits for one key, it waits for the others too.
+    /// Waits if the key was missed before. From then on, the input waits for all other keys too.
     WaitIfRepeated,
-    /// The input is dropped, and a later one finds the state.
+    /// Drops the input, and prefetches a repeated key for later inputs.
     PrefetchIfRepeated,
     /// No request is made.
     Drop,
@@ -88,7 +88,7 @@ pub fn all_ran<T>(work: impl FnOnce() -> T) -> Result<T, Missing> {
     missing.map_or(Ok(result), Err)
 }
 
-/// The result of `work`, and the last state that it missed, in a transaction or between two.
+/// Runs `work`, and also returns its last failed read, whether inside or between transactions.
 pub fn with_last_miss<T>(work: impl FnOnce() -> T) -> (T, Option<Missing>) {
     counting(|reads| reads.misses, work)
 }
@@ -98,7 +98,7 @@ fn counting<T>(count: impl Fn(Reads) -> u64, work: impl FnOnce() -> T) -> (T, Op
     (work(), (count(READS.get()) > before).then(|| LAST.with_borrow(Missing::clone)))
 }
 
-/// Runs `work` under a policy. Also returns whether that turned into waiting.
+/// Runs `work` under `policy`. Also returns whether the policy switched to waiting.
 pub fn with_policy<T>(policy: OnMiss, work: impl FnOnce() -> T) -> (T, bool) {
     let outer = on_miss();
     let _restore = Finally(|| set_policy(outer));
@@ -106,7 +106,7 @@ pub fn with_policy<T>(policy: OnMiss, work: impl FnOnce() -> T) -> (T, bool) {
     (work(), on_miss() != policy)
 }
 
-/// Runs another task on top of the current one, which sees none of its reads.
+/// Runs a nested task, whose failed reads do not affect the current task.
 pub fn isolated<T>(task: impl FnOnce() -> T) -> T {
     let (reads, last) = (READS.replace(FRESH), LAST.replace(Missing::Deferred));
     let _restore = Finally(|| {

@@ -18,7 +18,7 @@ pub(super) const GET_BLOCK: &str = "eth_getBlockByNumber";
 
 pub(super) struct Replies {
     pub(super) node: Arc<Node>,
-    /// Each answer of this process, with whether it came from the node.
+    /// The responses used by this process, each with whether it came from the node.
     pinned: DashMap<String, (Value, bool)>,
     stored: HashMap<String, Value>,
     pub(super) file: RecordFile,
@@ -60,7 +60,7 @@ impl Replies {
         Ok((decode(&reply.0).map_err(|failure| self.node.explain(failure))?, reply.1))
     }
 
-    /// The answer to a request without parameters. There are few of them, so every reader waits.
+    /// The numeric response to a parameterless request. Such requests are few, so every reader waits for them.
     pub(super) fn number(self: &Arc<Self>, method: &'static str) -> Result<u64, Missing> {
         Ok(reads::with_policy(OnMiss::Wait, || self.get::<U64>(method, json!([]))).0?.0.to())
     }

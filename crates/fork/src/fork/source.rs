@@ -24,12 +24,12 @@ use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
-/// The folder of the cache, with the number of its format.
+/// The cache folder, including the format version.
 const FOLDER: &str = "forks/1";
-/// The blocks of a source that [`usage`] names.
+/// The maximum number of blocks that [`usage`] lists per source.
 const MAX_NAMED: usize = 3;
 
-/// By cache folder and URL, or by file and time of change.
+/// The opened sources, by cache folder and URL, or by file and modification time.
 static SOURCES: Mutex<BTreeMap<(PathBuf, String), Arc<Source>>> = Mutex::new(BTreeMap::new());
 
 pub struct Source {
@@ -42,7 +42,7 @@ pub struct Source {
     blocks: Mutex<BTreeMap<u64, Arc<RemoteBlock>>>,
 }
 
-/// For the same reason as a [`RemoteBlock`].
+/// Unwind safe for the same reason as [`RemoteBlock`].
 impl RefUnwindSafe for Source {}
 
 /// This process's usage of one node or state file.
@@ -132,7 +132,7 @@ impl Source {
         Ok(lock(&self.blocks).entry(number).or_insert_with(|| Arc::new(block)).clone())
     }
 
-    /// Sends a request that changes nothing.
+    /// Sends a read-only RPC request.
     #[doc(hidden)]
     pub fn request<T: DeserializeOwned>(&self, method: &'static str, params: Value) -> Result<T, Missing> {
         Ok(self.replies()?.get(method, params)?.0)
@@ -185,7 +185,7 @@ impl Source {
                     (id, block.header, false, block.entries)
                 }
             };
-        // A restarted development chain has other blocks under the same numbers.
+        // A restarted development chain reuses block numbers for different blocks.
         let version = header.hash.map_or_else(|| header.timestamp.to_string(), |hash| hex::encode(&hash[..8]));
         let (cache, own) = RecordFile::open(&self.cache.join(chain_id.to_string()).join(format!("{number}-{version}")));
         if is_live && own.is_empty() {
@@ -219,7 +219,7 @@ impl Source {
     }
 }
 
-/// The only block in forge's files that is of this chain, or else from this host. The error has the path of a corrupt
+/// The unique block in forge's cache that matches this chain id, or else this host. The error has the path of a corrupt
 /// candidate, if any.
 fn from_forge<'a>(
     files: &'a BTreeMap<u64, PathBuf>,

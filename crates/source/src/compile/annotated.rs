@@ -20,7 +20,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// The key under which a contract's output lists the selectors of its `BEFORE` and `AFTER` functions.
 pub(super) const ENTRIES: &str = "annotationEntries";
-/// The runs of the compiler after which the annotations that are left are rejected.
+/// The maximum number of compiler runs. After that, the remaining annotations are rejected.
 const MAX_ROUNDS: usize = 24;
 
 /// One run of the compiler.
@@ -65,7 +65,8 @@ pub(super) fn compile(
     Ok((output, results))
 }
 
-/// The output with bytecode, and the files that it was compiled from. It has errors only if the sources as written have.
+/// Returns solc's output with bytecode, and the instrumented files. The output has errors only if the original sources
+/// do.
 fn instrumented<'a>(
     graph: &Graph,
     input: &Value,
@@ -114,7 +115,7 @@ fn instrumented<'a>(
     }
 }
 
-/// The input with only some kinds of output.
+/// Restricts the input's `outputSelection` to the outputs that `is_wanted` accepts.
 fn selecting(input: &Value, is_wanted: impl Fn(&str) -> bool) -> Value {
     let mut input = input.clone();
     let files = input["settings"]["outputSelection"].as_object_mut().into_iter().flat_map(Map::values_mut);
@@ -135,7 +136,7 @@ fn suspects(error: &Error, rewritten: &BTreeMap<&str, Rewritten>) -> Vec<Annotat
     located.unwrap_or_default()
 }
 
-/// The compiler's message, unless it speaks of the generated code.
+/// The compiler's message, unless it mentions generated code.
 fn describe(error: &Error) -> String {
     let message = error.message.lines().next().unwrap_or_default();
     if message.contains("modifies the state") {
@@ -149,7 +150,7 @@ fn describe(error: &Error) -> String {
 
 /// Moves source maps from rewritten files to the originals.
 struct SourceMaps<'a> {
-    /// By solc's source id.
+    /// The rewritten files, by solc's source id.
     rewritten: BTreeMap<u32, &'a Rewritten>,
     annotations: BTreeMap<AnnotationId, (u32, Span)>,
     numbers: BTreeMap<u32, SourceId>,
@@ -212,7 +213,7 @@ impl<'a> SourceMaps<'a> {
     }
 }
 
-/// The selectors of the functions without parameters whose names end like this.
+/// The selectors of the parameterless functions whose names end with `end`.
 fn selectors(abi: &Value, end: &str) -> Vec<[u8; 4]> {
     let names = abi.as_array().into_iter().flatten().filter_map(|item| item["name"].as_str());
     names

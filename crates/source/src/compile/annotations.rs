@@ -75,7 +75,8 @@ impl Annotations {
                 Some((build.find_contract(&build.source(source).name, name)?, entries))
             }));
         }
-        // A wrapper exposes internal functions, and a test that inherits a contract sets its variables. Neither need keep an invariant.
+        // Wrappers expose internal functions, and tests set inherited variables directly, so invariants apply to
+        // neither.
         let annotated = BTreeSet::from_iter(found.all.values().map(|it| it.source));
         found.entries.retain(|id, entries| {
             let contract = build.contract(*id);

@@ -28,17 +28,18 @@ use std::{
     time::Instant,
 };
 
-/// The most files per solc request. A heuristic: the output for thousands of files takes gigabytes, in solc and here.
+/// The maximum number of files per solc request. Heuristic: the output for thousands of files takes gigabytes of
+/// memory.
 const FILES_AT_ONCE: usize = 256;
-/// The same with via-IR, where each contract takes seconds and is compiled again for each contract that creates it. If
-/// a request fails, the output of earlier ones is kept. A heuristic.
+/// The maximum number of files per via-IR request. Heuristic: each contract takes seconds and is recompiled for each
+/// contract that creates it. If a request fails, the output of earlier requests is kept.
 const FILES_AT_ONCE_VIA_IR: usize = 8;
-/// The same for tests: each creates most of a project's contracts.
+/// The maximum number of test files per via-IR request. Each test creates most of a project's contracts.
 const TESTS_AT_ONCE_VIA_IR: usize = 1;
-/// The most compilations spent on isolating errors. A heuristic.
+/// The maximum number of compilations spent on isolating errors. Heuristic.
 const MAX_ATTEMPTS: usize = 512;
 
-/// Errors by the key of the file that they keep from compiling.
+/// Compile errors, by the cache key of the failing file.
 #[derive(Debug, Default)]
 pub(super) struct Failures {
     known: HashMap<String, Arc<[Message]>>,
@@ -98,7 +99,7 @@ impl BatchOutcome {
     }
 }
 
-/// Files of one compiler with one set of settings.
+/// Files that share a compiler and its settings.
 pub(super) struct Batch<'a> {
     project: &'a Project,
     graph: &'a Graph,
@@ -110,7 +111,7 @@ pub(super) struct Batch<'a> {
     cache: &'a mut Cache,
     failures: &'a mut Failures,
     keys: HashMap<(FileId, bool), String>,
-    /// The compiler and its settings, as parts of keys.
+    /// The compiler and its settings, as they enter each cache key.
     stem: [String; 2],
     /// Libraries that are linked. They need code, even if they belong to a dependency.
     libraries: BTreeSet<FileId>,
@@ -164,7 +165,8 @@ impl<'a> Batch<'a> {
         self
     }
 
-    /// Keeps the output for a file as long as its `inlining` inputs are the same, and stops solc once `is_cancelled` holds.
+    /// Reuses a file's output while its `inlining` inputs are unchanged, and stops solc once `is_cancelled` returns
+    /// true.
     pub(super) fn incremental(self, inlining: &'a Inlining, is_cancelled: &'a dyn Fn() -> bool) -> Self {
         Self { inlining: Some(inlining), is_cancelled, ..self }
     }
@@ -237,7 +239,7 @@ impl<'a> Batch<'a> {
         self.blame(open, &errors)
     }
 
-    /// Splits files that do not compile together into those that do and those that do not.
+    /// Isolates the failing files in a set that does not compile together.
     fn blame(&mut self, files: Vec<FileId>, errors: &[Message]) -> Result<(), SolcError> {
         if let [only] = files[..] {
             self.fail(only, errors);
@@ -261,7 +263,7 @@ impl<'a> Batch<'a> {
         if !lost.is_empty() {
             return self.solve(open.into_iter().chain(others).collect());
         }
-        // The files that have the errors compile by themselves: one that imports them is to blame.
+        // The files with the errors compile on their own, so one of their importers is the cause.
         self.solve(others)?;
         let named: BTreeSet<FileId> = errors.iter().flat_map(|error| &error.also_at).map(|(id, _)| *id).collect();
         let (first, second): (Vec<_>, Vec<_>) = open.into_iter().partition(|id| named.contains(id));
@@ -335,7 +337,7 @@ impl<'a> Batch<'a> {
         self.failed.insert(id, errors);
     }
 
-    /// Compiles files and their imports, except for what was compiled before; returns the errors.
+    /// Compiles files and their imports, skipping cached files. Returns the errors.
     fn attempt(&mut self, files: &[FileId], asked_for: bool) -> Result<Vec<Message>, SolcError> {
         self.attempts += 1;
         let all = self.graph.closures.union(files.iter().copied());
@@ -448,7 +450,7 @@ impl<'a> Batch<'a> {
         Ok(Vec::new())
     }
 
-    /// A compiled file. One with code also serves where none is needed.
+    /// Looks a file up in the cache. An entry with bytecode also satisfies a request without `code`.
     fn find(&mut self, id: FileId, code: bool) -> Option<(String, Arc<CompiledFile>)> {
         let with_code = self.key(id, true);
         if let Some(file) = self.cache.get(&with_code) {
@@ -468,7 +470,7 @@ impl<'a> Batch<'a> {
         self.keys[&(id, code)].clone()
     }
 
-    /// A hash over the whole text of a file and its imports: an error may be in any of it.
+    /// A hash over the full text of a file and its imports, since an error can be anywhere in them.
     fn exact_key(&self, id: FileId, code: bool) -> String {
         self.key_over(id, code, None)
     }
@@ -487,13 +489,13 @@ impl<'a> Batch<'a> {
         hash(parts)
     }
 
-    /// What the output for a file depends on, in an incremental build.
+    /// The inputs that determine a file's output in an incremental build.
     fn inputs(&self, id: FileId, code: bool) -> Option<Arc<Inputs>> {
         let only_tree = || Arc::new(Inputs { inlined: [id].into(), ..Inputs::default() });
         self.inlining.map(|inlining| if code { inlining.inputs(id) } else { only_tree() })
     }
 
-    /// Files of libraries that the code of these files is linked to, and that have no code yet.
+    /// The files of the linked libraries that `with_code` needs and that have no bytecode yet.
     fn libraries_without_code(&mut self, with_code: &FixedBitSet) -> BTreeSet<FileId> {
         let graph = self.graph;
         let found: Vec<_> = with_code.ones().filter_map(|id| self.find(id, true)).collect();

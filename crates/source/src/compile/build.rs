@@ -35,21 +35,21 @@ pub struct Build {
     pub test_config: TestConfig,
     /// How Echidna and Medusa call contracts with properties.
     pub properties: PropertyConfigs,
-    /// Every source that took part, sorted by name.
+    /// All sources, sorted by name.
     pub sources: Vec<Arc<Source>>,
     /// Every contract that has an ABI, sorted by source and name.
     pub contracts: Vec<Arc<Contract>>,
-    /// Errors and warnings, of this compilation and of files that did not change since an earlier one.
+    /// Errors and warnings, including the cached ones of unchanged files.
     pub diagnostics: Vec<Diagnostic>,
-    /// Names of the project's own sources that gave no code because they, or what they import, have errors.
+    /// The names of the project sources that have no bytecode because they or their imports have errors.
     pub failed: BTreeSet<String>,
-    /// The reasons for which files are not part of it, one line for each.
+    /// The reasons why files are missing from the build, one line each.
     pub left_out: Vec<LeftOut>,
     /// Notes on deviations from the configuration, such as a fallback to another compiler.
     pub notes: Vec<String>,
-    /// Those of `failed` that only wait for a compiler, by the version that is being fetched for them.
+    /// The files in `failed` that are only waiting for a compiler download, by compiler version.
     pub pending: BTreeMap<Version, BTreeSet<String>>,
-    /// The names of the tests that the next build compiles, among those of the files without code: see
+    /// The names of the tests that have no bytecode yet and are deferred to the next build: see
     /// [`Compiler::build_before_tests`](super::Compiler::build_before_tests).
     pub later: BTreeSet<String>,
 }
@@ -147,8 +147,7 @@ impl Build {
         (&self.source(contract.source).name, &contract.name)
     }
 
-    /// The identity of a contract from one build to the next: the name of its source, and its own. No other contract of the
-    /// same build has both.
+    /// A contract's source name and contract name. The pair is unique within a build and stable across builds.
     pub fn qualified_name(&self, id: ContractId) -> (&str, &str) {
         self.names_of(self.contract(id))
     }
@@ -168,7 +167,7 @@ pub struct Source {
     pub name: String,
     /// The text, byte for byte as on disk.
     pub text: Arc<str>,
-    /// Where its lines start.
+    /// The offsets of its line starts.
     pub lines: LineIndex,
     /// The files that it imports directly.
     pub imports: Vec<SourceId>,
@@ -176,7 +175,7 @@ pub struct Source {
     pub ast: Arc<Ast>,
     /// Whether it is a dependency or a test, so that its contracts are not fuzzed themselves.
     pub foreign: bool,
-    /// Whether it is for tests.
+    /// Whether it is a test file.
     pub is_test: bool,
 }
 
@@ -187,7 +186,7 @@ impl Source {
         self.name.ends_with(".bellwether.t.sol")
     }
 
-    /// The code on a line, from 1, without the space around it; `None` if there is no such line.
+    /// The span of a one-based line without surrounding whitespace; `None` if there is no such line.
     pub fn code_on(&self, line: u32) -> Option<Span> {
         let start = self.lines.start(line)?;
         let text = LineIndex::split(&self.text[start as usize..]).next()?;
@@ -282,9 +281,9 @@ pub struct Link {
 pub enum Jump {
     /// Enters a function.
     In,
-    /// Returns from one.
+    /// Returns from a function.
     Out,
-    /// Neither.
+    /// Neither enters nor leaves a function.
     Regular,
 }
 

@@ -16,7 +16,8 @@ use std::{
 
 /// The version of the folder's layout and of an entry's first line.
 const FORMAT_VERSION: &str = "33";
-/// A hash of the code that shapes a [`CompiledFile`], from `build.rs`. An entry that other code wrote counts as absent.
+/// A hash of the Rust code that produces a [`CompiledFile`], from `build.rs`. An entry with another hash is a cache
+/// miss.
 const CODE_HASH: &str = env!("BELLWETHER_CODE_HASH");
 /// The disk space for one project's compiled files. A heuristic.
 const MAX_BYTES: u64 = 256 << 20;
@@ -101,7 +102,7 @@ impl Cache {
         file
     }
 
-    /// Adds the files that a clone of it holds in memory.
+    /// Adds the in-memory entries of `other`, a clone of this cache.
     pub(super) fn merge(&mut self, other: Self) {
         self.files.extend(other.files);
         self.tidy &= other.tidy;
@@ -112,8 +113,8 @@ impl Cache {
         std::mem::take(&mut self.used)
     }
 
-    /// Drops all other entries from memory. They stay on disk within the age and size limits, in case an edit is
-    /// undone.
+    /// Drops all entries except `keys` from memory. They stay on disk within the age and size limits, in case an edit
+    /// is undone.
     pub(super) fn retain(&mut self, keys: &BTreeSet<String>) {
         self.files.retain(|key, _| keys.contains(key));
         if !std::mem::replace(&mut self.tidy, true) {
@@ -140,7 +141,7 @@ fn seal(text: &str) -> String {
     format!("{CODE_HASH} {}\n{text}", hash([text]))
 }
 
-/// The content of a sealed text, if its checksum is right. `None` if other code wrote it.
+/// Verifies an entry's checksum and parses it. `None` if the entry has another code hash.
 fn unseal(text: &str) -> Result<Option<CompiledFile>, String> {
     let (seal, text) = text.split_once('\n').ok_or("it has no hash")?;
     let (writer, checksum) = seal.split_once(' ').unwrap_or_default();

@@ -10,7 +10,7 @@ use std::{
 };
 
 impl Build {
-    /// A source and all that it imports, directly or not.
+    /// A source and its transitive imports.
     #[doc(hidden)]
     pub fn imported_by(&self, source: SourceId) -> BTreeSet<SourceId> {
         let (mut closure, mut open) = (BTreeSet::new(), vec![source]);
@@ -23,7 +23,7 @@ impl Build {
     }
 }
 
-/// The number of a file of the graph.
+/// The index of a file in the import graph.
 pub(super) type FileId = usize;
 
 /// The closure of each file.
@@ -47,7 +47,7 @@ impl Closures {
         Self { names, ids, closures }
     }
 
-    /// The number of a file.
+    /// The id of a file.
     pub(super) fn id(&self, name: &str) -> Option<FileId> {
         self.ids.get(name).copied()
     }

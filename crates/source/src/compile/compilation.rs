@@ -18,10 +18,10 @@ use std::{
 pub(super) struct PendingFile {
     pub(super) id: FileId,
     pub(super) requirements: Vec<VersionReq>,
-    /// The releases that were not tried yet, the best first; none where the project names the compiler.
+    /// The untried solc releases, best first. Empty if the project configures the compiler.
     pub(super) candidates: VecDeque<Version>,
     pub(super) profile: ProfileId,
-    /// Whether no profile meets the restrictions on it and its imports.
+    /// Whether no compiler profile meets the restrictions on the file and its imports.
     pub(super) lacks_profile: bool,
     pub(super) how: CodeGeneration,
     /// The errors of the first compiler that was tried.
@@ -49,10 +49,10 @@ pub(super) struct Compilation<'a> {
     pub(super) reasons: Reasons<'a>,
     /// The names of the files without code.
     pub(super) failed: BTreeSet<String>,
-    /// Those of them that a later build compiles.
+    /// The files in `failed` that are deferred to a later build.
     pub(super) later: BTreeSet<String>,
     pub(super) uncached: Vec<Uncached>,
-    /// The files whose code is a fast build.
+    /// The files that were compiled without the configured via-IR, for speed.
     pub(super) fast: BTreeSet<FileId>,
     /// The names of the files whose fast build failed with "stack too deep".
     pub(super) too_deep: BTreeSet<String>,
@@ -68,7 +68,7 @@ pub(super) struct Compilation<'a> {
 pub(super) struct Incremental<'a> {
     pub(super) inlining: &'a Inlining,
     pub(super) is_cancelled: &'a dyn Fn() -> bool,
-    /// Whether solc is not run: files that would need it become [`Uncached`].
+    /// Whether to skip solc. Cache misses then become [`Uncached`].
     pub(super) only_cached: bool,
 }
 
@@ -120,7 +120,7 @@ impl PendingFile {
 }
 
 impl Compilation<'_> {
-    /// Adds the output of a batch. A file that was asked for may also be imported in other batches, in which it has no code.
+    /// Adds the output of a batch. A requested file may also appear in other batches as an import, without bytecode.
     pub(super) fn add(&mut self, compiled: BTreeMap<FileId, Output>) {
         for (id, output) in compiled {
             if output.asked_for || !self.compiled.contains_key(&id) {
@@ -211,8 +211,8 @@ pub(super) fn plain(version: &Version) -> Version {
     Version::new(version.major, version.minor, version.patch)
 }
 
-/// Gives files the release that their tests are compiled with, where their pragmas allow it. Otherwise a test would deploy
-/// other bytecode than the build has, and nothing in it could be traced to a line.
+/// Compiles files with the same solc release as their tests, if their pragmas allow it. Otherwise a test would deploy
+/// bytecode that is not in the build and cannot be mapped to source lines.
 fn follow_tests(project: &Project, graph: &Graph, units: &mut [PendingFile]) {
     if units.iter().all(|unit| unit.candidates.front() == units[0].candidates.front()) {
         return;

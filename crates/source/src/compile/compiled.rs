@@ -18,7 +18,7 @@ pub(super) type Results = Vec<(AnnotationId, Result<Vec<Operand>, String>)>;
 /// The compiler's output for one source.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct CompiledFile {
-    /// The source names behind the file ids of the source maps: those of its closure.
+    /// The names of this source and its transitive imports, by their file ids in the source maps.
     pub(super) ids: BTreeMap<u32, String>,
     /// The syntax tree.
     pub(super) ast: Arc<Ast>,
@@ -48,7 +48,7 @@ pub(super) struct Embedding {
     pub(super) file: String,
     pub(super) name: String,
     pub(super) hash: B256,
-    /// Whether another contract had the same code, so that it may be that one.
+    /// Whether another contract had identical code, so that the embedded contract is uncertain.
     pub(super) is_ambiguous: bool,
 }
 

@@ -64,8 +64,8 @@ impl Compiler {
         Self::sharing(&Toolchain::waiting(Timeouts::default()), cache, root, root, trusted)
     }
 
-    /// A compiler for one of several projects that share a toolchain. `workspace` is the folder that is trusted or not: the root, or
-    /// one around it.
+    /// A compiler for one of several projects that share a toolchain. `trusted` applies to `workspace`, which is the
+    /// root or one of its ancestors.
     pub fn sharing(toolchain: &Toolchain, cache: &Path, root: &Path, workspace: &Path, trusted: bool) -> Self {
         let folders = BTreeSet::from([root.to_owned(), workspace.to_owned()]);
         Self {
@@ -90,8 +90,8 @@ impl Compiler {
         self
     }
 
-    /// Compiles only this file and what it needs: its imports, and for a test or with `[world]` settings, which can name any contract,
-    /// all production files.
+    /// Compiles only this file and its imports. Tests and `[world]` settings can name any contract, so they add all
+    /// production files.
     #[must_use]
     pub fn only(self, file: Option<PathBuf>) -> Self {
         Self { only: file, ..self }
@@ -124,7 +124,8 @@ impl Compiler {
         self.build_overlaid(project, texts.keys().cloned().collect(), texts)
     }
 
-    /// Compiles these files and their imports, with `texts` in place of what is on disk. A wrapper is generated from its file.
+    /// Compiles these files and their imports, with `texts` overriding the files on disk. A wrapper is generated from
+    /// the file that it wraps.
     #[doc(hidden)]
     pub fn build_overlaid(
         &mut self,
@@ -235,7 +236,7 @@ impl Compiler {
         build.with(tools, annotations)
     }
 
-    /// The files that have a compiler, by the one that they try next.
+    /// Groups the files by the next compiler to try, omitting files without a compiler.
     pub(super) fn by_compiler(
         &self,
         compilation: &mut Compilation<'_>,

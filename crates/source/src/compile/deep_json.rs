@@ -4,12 +4,12 @@
 use serde::de::{DeserializeOwned, Error as _};
 use serde_json::{Deserializer, Error, Map, Value};
 
-/// The deepest nesting that is read.
+/// The maximum nesting depth.
 const MAX_DEPTH: usize = 2048;
-/// The stack that reading, walking and dropping such a tree may take. Only the pages that are used take memory.
+/// The stack size for parsing, walking and dropping a tree of maximum depth. Only used pages take memory.
 const STACK_BYTES: usize = 64 << 20;
 
-/// Runs `work` with enough stack for what [`parse`] returns.
+/// Runs `work` with enough stack for the values that [`parse`] returns.
 pub(super) fn with_stack<T>(work: impl FnOnce() -> T) -> T {
     stacker::grow(STACK_BYTES, work)
 }
@@ -24,7 +24,7 @@ pub(super) fn parse(text: &[u8]) -> Result<Value, Error> {
     })
 }
 
-/// The rest of a text that is valid JSON.
+/// The unread remainder of a valid JSON text.
 struct Reader<'a>(&'a [u8]);
 
 impl Reader<'_> {

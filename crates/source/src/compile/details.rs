@@ -1,6 +1,6 @@
-//! [`BuildDetails`] is the private part of a [`Build`]. A build passes through the caller's hands between the compiler
-//! and the campaign, and can be written as a struct literal, so it can neither be wrapped nor take a field. The only
-//! opaque value that a build owns alone is a source's line index, so the first source's carries the details.
+//! [`BuildDetails`] is the private part of a [`Build`]. Callers pass builds to campaigns and may write them as struct
+//! literals, so a wrapper type or a new field would break the public API. The details are therefore attached to the
+//! first source's line index, the only opaque value that a build does not share.
 
 use super::{
     annotations::Annotations,
@@ -9,14 +9,14 @@ use super::{
 use crate::project::{Project, ToolSettings};
 use std::{collections::BTreeSet, sync::Arc};
 
-/// The data of a build that is not part of the released struct. New fields go here.
+/// Build data that is not part of the public struct. New fields go here.
 struct BuildDetails {
     tools: Arc<ToolSettings>,
     annotations: Arc<Annotations>,
 }
 
 impl Build {
-    /// `None` for a build that has no source, or that no compiler made.
+    /// `None` if the build has no sources or was not produced by a compiler.
     fn details(&self) -> Option<&BuildDetails> {
         self.sources.first()?.lines.attachment()
     }

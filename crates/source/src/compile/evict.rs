@@ -27,8 +27,8 @@ pub struct StoredFile {
     pub used: SystemTime,
 }
 
-/// The files to remove: those that were not used for long, then the least recently used ones until `most` bytes are left.
-/// Needed and young files stay.
+/// The files to evict: stale files, then the least recently used until `most` bytes remain. Needed and recent files are
+/// kept.
 pub fn surplus(
     mut files: Vec<StoredFile>,
     now: SystemTime,
@@ -116,12 +116,12 @@ fn number(folder: &Path) -> Option<u32> {
     name(folder).parse().ok()
 }
 
-/// `vault-3f2a9c01d4e5`.
+/// Whether the folder is named like a project's cache: `vault-3f2a9c01d4e5`.
 fn is_project(folder: &Path) -> bool {
     name(folder).rsplit_once('-').is_some_and(|(_, tag)| tag.len() == 12 && is_hex(tag))
 }
 
-/// `<hash>.json`, or a temporary file.
+/// Whether the file is a `<hash>.json` or a temporary file.
 fn is_cache_file(file: &Path) -> bool {
     let name = name(file);
     name.strip_suffix(".json").is_some_and(|key| key.len() == 32 && is_hex(key)) || name.starts_with(".tmp")

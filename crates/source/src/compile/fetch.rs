@@ -20,7 +20,7 @@ use std::{
 /// npm's retries and request timeout in milliseconds. Heuristic. With its defaults npm would try for over five minutes.
 const NPM_LIMITS: [&str; 2] = ["--fetch-retries=1", "--fetch-timeout=30000"];
 
-/// How long a build waits for each source of the list of releases. Heuristic.
+/// The timeout for each request for the release list. Heuristic.
 const LIST_LIMIT: Duration = Duration::from_secs(5);
 
 /// Called when a compiler was fetched, or could not be.
@@ -32,9 +32,9 @@ type FetchKey = (PathBuf, Version);
 /// The state of a download.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Fetch {
-    /// It is under way.
+    /// The download is in progress.
     Running,
-    /// It failed recently, with the error of each attempt.
+    /// The download failed recently. Holds the error of each attempt.
     Failed(Vec<String>),
 }
 
@@ -142,7 +142,7 @@ impl Drop for FetchGuard {
 /// The reason why svm fetched nothing.
 #[derive(Debug)]
 pub(super) struct SvmFailure {
-    /// Whether its server did not answer, and so would not for other versions either.
+    /// Whether svm's server was unreachable, so that other versions would fail too.
     pub(super) is_unreachable: bool,
     pub(super) words: String,
 }
@@ -183,11 +183,11 @@ fn ask_svm<T: Send + 'static>(
 }
 
 fn choose_tls_provider() {
-    // Another thread may have chosen it already.
+    // Another thread may have installed the provider already.
     let _ = rustls::crypto::ring::default_provider().install_default();
 }
 
-/// Where and how npm installs.
+/// The settings for installing compilers with npm.
 pub(super) struct Npm {
     pub(super) processes: Processes,
     pub(super) search: SearchPath,
@@ -236,7 +236,7 @@ impl Npm {
         }
         let staged = staging.keep();
         if std::fs::rename(&staged, self.folder.join(version.to_string())).is_err() {
-            // Another process was faster; its package serves as well.
+            // Another process installed the package first; use that copy.
             let _ = std::fs::remove_dir_all(&staged);
         }
         let installed = package_folder(&self.folder, version).is_dir();
@@ -249,7 +249,7 @@ pub(super) fn package_folder(folder: &Path, version: &Version) -> PathBuf {
     folder.join(version.to_string()).join("node_modules").join("solc")
 }
 
-/// The package that really holds a version: npm's `0.8.7` was published with another compiler in it.
+/// The npm package version for a solc release. npm's `0.8.7` was published with the wrong compiler.
 fn package_version(version: &Version) -> String {
     if *version == Version::new(0, 8, 7) { "0.8.7-fixed".to_owned() } else { version.to_string() }
 }
@@ -265,7 +265,7 @@ mod tests {
     #[test]
     fn downloads_run_concurrently_and_failures_are_remembered() {
         let fetches = Fetches::new(Duration::from_secs(300), None);
-        // Each waits for the other.
+        // Each download waits for the other.
         let barrier = Arc::new(std::sync::Barrier::new(2));
         for patch in [1, 2] {
             let barrier = barrier.clone();

@@ -14,7 +14,7 @@ pub(super) struct File {
     /// A hash over name, text and annotations.
     pub(super) digest: String,
     pub(super) header: Header,
-    /// None in a dependency.
+    /// The file's annotations. Empty for a dependency.
     pub(super) annotations: Vec<Annotation>,
     /// Names of the files that it imports.
     pub(super) imports: BTreeSet<String>,

@@ -28,7 +28,7 @@ use std::{
 pub(super) struct MissingImport {
     /// The name of the importing file.
     pub(super) importer: String,
-    /// Its range there.
+    /// The span of the import in that file.
     pub(super) span: Span,
     /// The imported path, as written.
     pub(super) target: String,
@@ -47,7 +47,7 @@ pub(super) struct Graph {
     pub(super) remappings: Vec<Remapping>,
     /// The closure of each file.
     pub(super) closures: Closures,
-    /// The code that could not be given a wrapper.
+    /// Notes on code for which no wrapper could be generated.
     pub(super) notes: Vec<String>,
     /// The names of the files that are compiled only for worlds.
     pub(super) optional: BTreeSet<String>,
@@ -59,7 +59,7 @@ impl Graph {
         Self::read_with(project, trusted, &BTreeMap::new())
     }
 
-    /// The same with these texts in place of what is on disk.
+    /// Like `read`, with `texts` overriding the files on disk.
     pub(super) fn read_with(project: &Project, trusted: bool, texts: &BTreeMap<PathBuf, Arc<str>>) -> Self {
         Self::of_project(project, trusted, texts).with_wrappers(project, &BTreeSet::new())
     }
@@ -81,8 +81,8 @@ impl Graph {
         graph
     }
 
-    /// The same from one of the project's files. Production files are added where contracts may be named without an import.
-    /// `with_callers` adds the contracts that import a file which has none of its own.
+    /// The graph of one project file, without wrappers. Production files are added if contracts may be named without an
+    /// import. If the file has no deployable contract, `with_callers` adds the contracts that import it.
     pub(super) fn of_file(project: &Project, trusted: bool, file: &Path, with_callers: bool) -> Self {
         let own: BTreeSet<PathBuf> = project.files_and_tests().into_iter().collect();
         let names_others = project.role(file) == FileRole::Test || !project.config.world.is_empty();
@@ -147,7 +147,7 @@ impl Graph {
         self
     }
 
-    /// Follows imports from these files alone, with these texts in place of what is on disk.
+    /// Follows imports from these files only, with `texts` overriding the files on disk.
     pub(super) fn follow(
         project: &Project,
         trusted: bool,
@@ -157,7 +157,7 @@ impl Graph {
         Self::follow_with(project, trusted, files, texts, &|_| Vec::new())
     }
 
-    /// Once `files` and their imports are read, `optional` chooses more.
+    /// Reads `files` and their imports, then the additional files that `optional` selects.
     fn follow_with(
         project: &Project,
         trusted: bool,
@@ -220,7 +220,7 @@ impl Graph {
         graph
     }
 
-    /// Adds a file, and queues what it imports.
+    /// Adds a file and queues its imports.
     fn add(
         &mut self,
         (project, paths, macros): (&Project, &ProjectPathsConfig, &Macros<'_>),
@@ -254,12 +254,12 @@ impl Graph {
         self.files.insert(name, File { path, text: text.into(), digest, header, annotations, imports, foreign });
     }
 
-    /// The file of this number.
+    /// The file with this id.
     pub(super) fn file(&self, id: FileId) -> &File {
         &self.files[self.closures.name(id)]
     }
 
-    /// Whether a file imports another one, directly or not, or is the same.
+    /// Whether file `id` is `other` or imports it transitively.
     pub(super) fn depends_on(&self, id: FileId, other: FileId) -> bool {
         self.closures.of_id(id).contains(other)
     }

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 /// The deepest nesting of brackets.
 const MAX_NESTING: usize = 256;
-/// The most operators in one expression. Longer chains take solc minutes.
+/// The maximum number of operators in one expression. Longer chains take solc minutes.
 const MAX_OPERATORS: usize = 500;
 
 #[derive(Debug, Clone, Default)]
@@ -31,7 +31,7 @@ impl Header {
     /// The place where the source exceeds a limit, and a message.
     pub(super) fn read(text: &str) -> Result<Self, (Span, String)> {
         let (mut header, mut nesting) = (Self::default(), Nesting::default());
-        // The last tokens, and the `import` or `pragma solidity` that is open, with its start.
+        // The last three tokens, and the unfinished `import` or `pragma solidity` with its start offset.
         let (mut last, mut directive, mut path) = ([""; 3], None, None);
         let mut literal = String::new();
         for (at, raw) in Cursor::new(text).with_position() {
@@ -87,7 +87,7 @@ fn hex_digits(token: &str, string: Option<&str>) -> Option<String> {
     Some(digits.replace(['"', '\'', '_'], "").to_ascii_lowercase())
 }
 
-/// `C` of `C`, `C.sol`, `File.sol:C`, `C:0.8.30` or `out/File.sol/C.json`.
+/// Extracts the contract name `C` from `C`, `C.sol`, `File.sol:C`, `C:0.8.30` or `out/File.sol/C.json`.
 fn artifact_name(artifact: &str) -> Option<String> {
     let part = artifact.rsplit([':', '/']).find(|part| !part.starts_with(|c: char| c.is_ascii_digit()))?;
     part.split('.').next().map(str::to_owned)
@@ -99,7 +99,7 @@ struct Nesting {
     operators: usize,
     /// The lexer gives each character of `||` as a token of its own.
     in_operator: bool,
-    /// The count at each open bracket.
+    /// The operator count at each open bracket.
     outer: Vec<usize>,
 }
 

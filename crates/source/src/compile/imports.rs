@@ -1,4 +1,4 @@
-//! Resolves imports to files, and gives solc the remappings by which it arrives at the same files.
+//! Resolves imports to files, and generates remappings so that solc resolves them the same way.
 
 use crate::project::{Layout, Project};
 use foundry_compilers::{ProjectPathsConfig, artifacts::remappings::Remapping};
@@ -17,7 +17,7 @@ pub(super) fn add_remappings(remappings: &mut Vec<Remapping>, imports: &[(&str, 
     for &(importer, import, found) in &imports {
         let package = import.match_indices('/').nth(usize::from(import.starts_with('@')));
         let (name, rest) = import.split_at(package.map_or(import.len(), |(slash, _)| slash + 1));
-        // solc also remaps what a relative import resolves to.
+        // solc also applies remappings to resolved relative imports.
         let captures_sources = sources.range(name..).next().is_some_and(|source| source.starts_with(name));
         if let Some(path) = found.strip_suffix(rest)
             && !captures_sources

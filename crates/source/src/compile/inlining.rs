@@ -1,6 +1,6 @@
-//! [`Inlining`] says whose function bodies end up in the code of each file: those of its bases, of the libraries that it
-//! calls, and of the contracts that it creates. Of its other imports only the interface matters, so an edit of their bodies
-//! does not recompile it. Tests do not inline the contracts that they create: they are linked to them (`link.rs`).
+//! [`Inlining`] tracks which function bodies end up in each file's bytecode: its bases, the libraries that it calls,
+//! and the contracts that it creates. Other imports matter only through their interfaces, so editing their bodies does
+//! not recompile the file. Tests are linked to the contracts that they create instead of inlining them (`link.rs`).
 
 use super::{closures::FileId, graph::Graph, names::Names};
 use std::{
@@ -39,7 +39,7 @@ pub(super) struct Inlining {
 }
 
 impl Inlining {
-    /// `names` are those of the graph's files, in order. No file is linked yet.
+    /// `names` has one entry per file of the graph, in order. No file is linked yet.
     pub(super) fn of(graph: &Graph, names: Vec<Arc<Names>>) -> Self {
         let (contracts, inlinable) = (index(&names, |it| &it.contracts), index(&names, |it| &it.inlinable));
         let global: Vec<FileId> = (0..names.len()).filter(|id| names[*id].has_global_using).collect();
@@ -62,7 +62,7 @@ impl Inlining {
     /// Links a test to the contracts that it creates, in the files that `can_link` accepts.
     pub(super) fn link(&mut self, graph: &Graph, test: FileId, can_link: impl Fn(FileId) -> bool) {
         let can_link = |file| file != test && can_link(file);
-        // Bytecode that a test reads or hashes has to be the real one, with everything in it.
+        // Bytecode that a test reads or hashes must not be stubbed, nor may the contracts embedded in it.
         let copies = self.reach([test], can_link).into_iter().flat_map(|file| self.uses[file].copies.clone());
         let copied = self.reach(copies, |_| false);
         let can_link = |file| can_link(file) && !copied.contains(&file);
@@ -78,7 +78,7 @@ impl Inlining {
         self.linked.get(&file).cloned().unwrap_or_else(unlinked)
     }
 
-    /// The files of the contracts whose bytecode is inside that of a file.
+    /// The files whose contracts are embedded in this file's bytecode.
     pub(super) fn embedded(&self, file: FileId) -> Vec<FileId> {
         let uses = self.reach([file], |_| false).into_iter().map(|file| &self.uses[file]);
         uses.flat_map(|uses| uses.creates.iter().map(|(file, _)| file).chain(&uses.copies)).copied().collect()

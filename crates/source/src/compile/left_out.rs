@@ -126,7 +126,7 @@ impl<'a> Reasons<'a> {
         self.graph.files.iter().filter(|(_, file)| !file.foreign).map(|(name, _)| name.as_str())
     }
 
-    /// The number of the project's own files that import any of these.
+    /// The number of project files that import any of `importers`.
     fn count_waiting(&self, importers: &BTreeSet<&str>) -> usize {
         let closures = &self.graph.closures;
         let ids: Vec<FileId> = importers.iter().filter_map(|name| closures.id(name)).collect();

@@ -26,7 +26,7 @@ pub(super) fn embeddings<'a>(
     };
     let created = linked.iter().map(|(file, name)| (*file, *name, code(&output["contracts"][file][name], "bytecode")));
     let mut created: Vec<_> = created.filter(|(.., code)| !code.is_empty()).collect();
-    // A contract that is inside another linked one is replaced with it.
+    // A contract embedded in another linked contract is replaced along with the outer one.
     created.sort_by_key(|(.., code)| Reverse(code.len()));
     let Some(holders) = output["contracts"][file].as_object().filter(|_| !created.is_empty()) else {
         return Vec::new();

@@ -32,7 +32,7 @@ impl Emitted {
 }
 
 impl Pinned {
-    /// The hashes inside bytecode that a source spells out, and inside code whose own hash a source spells out, as Uniswap's
+    /// Pins the metadata hashes of bytecode that a source hard-codes, either in full or by its code hash, as Uniswap's
     /// `pairFor` does.
     pub(super) fn by<'a>(literals: &BTreeSet<&String>, emitted: impl Iterator<Item = &'a Emitted>) -> Self {
         let hashed = emitted.filter(|code| literals.contains(&code.code_hash));

@@ -8,14 +8,14 @@ use std::collections::BTreeSet;
 /// Keywords that begin a member with a body.
 const CALLABLES: [&str; 5] = ["function", "modifier", "constructor", "fallback", "receive"];
 
-/// What one file defines and uses. The sets of uses may hold too many names, never too few.
+/// The names that one file defines and uses. The uses are over-approximated.
 #[derive(Debug, Default)]
 pub(super) struct Names {
     /// A hash of its tokens, without function bodies and without the internal functions of contracts.
     pub(super) interface: String,
     pub(super) contracts: BTreeSet<String>,
     interfaces: BTreeSet<String>,
-    /// Libraries, free functions and constants: code that is compiled into whatever mentions it.
+    /// Libraries, free functions and constants, which are compiled into the code that references them.
     pub(super) inlinable: BTreeSet<String>,
     /// Whether it has `using ... global`, which importers use without naming it.
     pub(super) has_global_using: bool,
@@ -25,7 +25,7 @@ pub(super) struct Names {
     pub(super) aliases: Vec<(String, String)>,
     /// Identifiers outside of imports.
     pub(super) mentions: BTreeSet<String>,
-    /// Identifiers in the heads of contracts.
+    /// Identifiers in contract headers.
     pub(super) bases: BTreeSet<String>,
     /// `C` for each `new C`.
     pub(super) creates: BTreeSet<String>,
@@ -52,7 +52,7 @@ impl Names {
                     add_members(body, &["internal", "private"], &mut interface);
                 }
                 ["library", name, ..] => {
-                    // Its public functions are called at its own address.
+                    // A library's public functions run at its own address, so they are not inlined.
                     names.inlinable.extend(body.contains(&"internal").then(|| (*name).to_owned()));
                     add_members(body, &[], &mut interface);
                 }
@@ -74,7 +74,8 @@ impl Names {
         Self { interface: hash(interface), ..names }
     }
 
-    /// The same with what a file's annotations use. Those of an interface are compiled into its implementations.
+    /// The names of a file, including the names in its annotations. An interface's annotations are compiled into its
+    /// implementations.
     pub(super) fn of(file: &File) -> Self {
         let mut names = Self::read(&file.text);
         for expression in file.annotations.iter().flat_map(|it| it.kind.expressions()).map(ToString::to_string) {

@@ -22,7 +22,7 @@ pub struct NeededCompiler {
 /// Which compiler is wanted.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum WantedCompiler {
-    /// A release: the first that is tried.
+    /// The first candidate release.
     Release(Version),
     /// An executable that the settings name.
     Executable(PathBuf),
@@ -50,7 +50,7 @@ pub(super) fn gather(
     gathered.into_iter().map(needed).collect()
 }
 
-/// Where a release is kept: by svm or Hardhat, or as a package in our cache.
+/// The path of an installed release: in svm's or Hardhat's cache, or as a package in ours.
 fn kept(version: &Version, packages: &Path) -> Option<PathBuf> {
     let native = svm::version_binary(&version.to_string());
     let package = package_folder(packages, version);

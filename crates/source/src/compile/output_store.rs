@@ -18,7 +18,7 @@ pub(super) struct OutputStore {
 }
 
 impl OutputStore {
-    /// `compiler` is everything but the input that decides an output.
+    /// `compiler` identifies everything that affects the output, other than the input.
     pub(super) fn new(folder: &Path, compiler: [&str; 2]) -> Self {
         Self { folder: Some(folder.join(hash(compiler))) }
     }

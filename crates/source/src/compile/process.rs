@@ -40,9 +40,9 @@ pub(super) struct Process {
 /// The reason why a process gave no output.
 #[derive(Debug)]
 pub(super) enum RunError {
-    /// It, or a thread to read from it, could not be started.
+    /// The process or one of its I/O threads could not be started.
     Start(std::io::Error),
-    /// It did not end in time, and was killed.
+    /// The process timed out and was killed.
     Hung,
 }
 
@@ -73,11 +73,11 @@ impl Wait<'_> {
 }
 
 impl Processes {
-    /// Starts a process with pipes to its input and from its output.
+    /// Spawns a process with piped stdin and stdout.
     ///
     /// # Errors
     ///
-    /// If the system does not start it, or everything was stopped.
+    /// If spawning fails, or after `stop`.
     pub(super) fn start(&self, mut command: Command) -> std::io::Result<Process> {
         command.stdin(Stdio::piped()).stdout(Stdio::piped());
         let mut wrap = CommandWrap::from(command);
@@ -85,7 +85,7 @@ impl Processes {
         wrap.wrap(process_wrap::std::ProcessGroup::leader());
         #[cfg(windows)]
         wrap.wrap(process_wrap::std::JobObject);
-        // The lock is held while it starts, so that a stop misses none.
+        // Hold the lock while spawning, so that `stop` cannot miss this process.
         let mut running = self.running();
         if running.stopped {
             return Err(std::io::Error::other("everything is being stopped"));
@@ -105,7 +105,7 @@ impl Processes {
         self.run_within(command, input, Wait::of(limit))
     }
 
-    /// The same with a wait that can be cancelled.
+    /// Like `run`, but cancellable.
     pub(super) fn run_within(&self, mut command: Command, input: Vec<u8>, wait: Wait<'_>) -> Result<Output, RunError> {
         command.stderr(Stdio::piped());
         let process = self.start(command).map_err(RunError::Start)?;
@@ -194,7 +194,7 @@ fn spawn<T: Send + 'static>(name: &str, work: impl FnOnce() -> T + Send + 'stati
 
 fn read_all(pipe: Option<impl Read>) -> Vec<u8> {
     let mut bytes = Vec::new();
-    // Output before an error counts.
+    // Keep any output that was read before an error.
     let _ = pipe.map(|mut pipe| pipe.read_to_end(&mut bytes));
     bytes
 }

@@ -11,7 +11,7 @@ use std::{
 
 const FILE: &str = "releases.json";
 const MAX_AGE: Duration = Duration::from_secs(24 * 60 * 60);
-/// With the value `built-in`, the published list is neither read nor downloaded.
+/// If this environment variable is `built-in`, the published list is neither read nor downloaded.
 const SWITCH: &str = "BELLWETHER_SOLC_RELEASES";
 
 /// The list for the compilers in `folder`. It stays the same for the life of the process, so that an open editor does

@@ -9,7 +9,8 @@ const SERIES: [(u64, u64, u64); 5] = [(4, 11, 26), (5, 0, 17), (6, 0, 12), (7, 0
 /// The newest built-in release.
 pub(super) const LAST_BUILT_IN: Version = Version::new(0, SERIES[SERIES.len() - 1].0, SERIES[SERIES.len() - 1].2);
 
-/// The known releases, oldest first. A later one that a requirement begins at counts too, since `published` may be old or empty.
+/// The known releases, oldest first. Includes any newer release that is a requirement's lower bound, since `published`
+/// may be stale or empty.
 pub(super) fn releases<'a>(
     requirements: impl IntoIterator<Item = &'a VersionReq>,
     published: &[Version],

@@ -148,7 +148,7 @@ pub fn command(name: &str, folder: &Path, untrusted: Option<&Path>) -> Option<Co
     Some(search.command(&search.find(name)?, folder))
 }
 
-/// Those of `solc`, `node` and `npm` that PATH resolves to a file inside these folders.
+/// The paths of `solc`, `node` and `npm`, for each that PATH resolves to a file inside these folders.
 pub fn programs_in(folders: &[&Path]) -> Vec<PathBuf> {
     let path = std::env::var_os("PATH").unwrap_or_default();
     let all = SearchPath::new(path.clone(), [], true);

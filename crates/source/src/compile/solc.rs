@@ -25,15 +25,15 @@ use std::{
 /// Timeouts for external programs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Timeouts {
-    /// For a compiler to start and print its version.
+    /// The time allowed for a compiler to start and print its version.
     pub start: Duration,
-    /// For one compilation. Large inputs get extra time.
+    /// The time allowed for one compilation. Large inputs get extra time.
     pub answer: Duration,
     /// How long an idle node process is kept.
     pub rest: Duration,
-    /// For each download attempt.
+    /// The time allowed for each download attempt.
     pub fetch: Duration,
-    /// Before a compiler that could not be fetched is tried again.
+    /// The delay before a failed download is retried.
     pub refetch: Duration,
 }
 
@@ -51,12 +51,12 @@ impl Default for Timeouts {
 /// via-IR in WebAssembly.
 const BYTES_PER_SECOND: usize = 4 << 10;
 
-/// How many times longer a compiler in the background may take. Heuristic: one via-IR test can take minutes.
+/// The timeout multiplier for background compilers. Heuristic: one via-IR test can take minutes.
 const BACKGROUND_PATIENCE: u32 = 5;
-/// How many times longer the compilers of the project that was built last may idle: an hour by default.
+/// The idle timeout multiplier for the most recently built project's compilers. It gives an hour by default.
 const WARM_PATIENCE: u32 = 60;
 
-/// The code of a diagnostic that says that a compiler gave no answer.
+/// The diagnostic code for a compiler that did not respond.
 pub const NO_ANSWER: &str = "no-answer";
 
 /// The reason why a compiler gave no answer.
@@ -73,40 +73,40 @@ pub enum SolcError {
     /// The input caused an internal compiler error. The process is still usable.
     #[error("solc {version} failed with an internal error: {message}")]
     Threw {
-        /// Which compiler.
+        /// The compiler version.
         version: String,
         /// Its message.
         message: String,
     },
-    /// Its output cannot be parsed.
+    /// The compiler's output cannot be parsed.
     #[error("solc {version} gave no usable answer: {message}")]
     Silent {
-        /// Which compiler.
+        /// The compiler version.
         version: String,
         /// A description of the output.
         message: String,
     },
-    /// It crashed, and again on the retry.
+    /// The compiler crashed, and crashed again on the retry.
     #[error(
         "solc {version} {how} while it compiled {files}, and once more when it was started again. If memory is short, close other \
          programs; the next save tries again. Until then the last code that compiled is fuzzed"
     )]
     Died {
-        /// Which compiler.
+        /// The compiler version.
         version: String,
-        /// How it ended.
+        /// A description of the exit status.
         how: String,
         /// The files that it compiled.
         files: Files,
     },
-    /// It timed out and was killed.
+    /// The compiler timed out and was killed.
     #[error(
         "solc {version} gave no answer within {} s while it compiled {files}, and was ended. The next save starts it again; until then \
          the last code that compiled is fuzzed",
         limit.as_secs_f32()
     )]
     Hung {
-        /// Which compiler.
+        /// The compiler version.
         version: String,
         /// The timeout.
         limit: Duration,
@@ -147,7 +147,7 @@ impl fmt::Display for Files {
 pub(super) struct SolcEnvironment {
     pub(super) processes: Processes,
     pub(super) workspaces: Workspaces,
-    /// Whether trusted projects use it. Others have processes of their own.
+    /// Whether the compiler serves trusted projects. Untrusted projects get separate processes.
     pub(super) trusted: bool,
     /// The working directory. It is not the user's, because version managers choose `node`, among other things, from
     /// files there.
@@ -202,7 +202,7 @@ enum AnswerError {
 }
 
 impl Solc {
-    /// The executable at `path`, asked for its version.
+    /// Wraps the executable at `path` and queries its version.
     pub(super) fn native(path: &Path, environment: SolcEnvironment) -> Result<Self, SolcError> {
         let program = path.display().to_string();
         let silent = |message: String| SolcError::Silent { version: program.clone(), message };
@@ -335,13 +335,14 @@ impl Solc {
         })
     }
 
-    /// Ends the process if it was idle for long enough; else returns how long it may still idle. `None` if no process is idle.
+    /// Stops the process if its idle timeout has passed, or else returns the remaining time. `None` if no process is
+    /// idle.
     pub(super) fn stop_if_idle(&self, is_warm: bool) -> Option<Duration> {
         let SolcKind::Package { worker, .. } = &self.kind else { return None };
         let mut kept = match worker.try_lock() {
             Ok(kept) => kept,
             Err(TryLockError::Poisoned(kept)) => kept.into_inner(),
-            // It is busy, and sends a notification when it becomes idle.
+            // The worker is busy, and sends a notification when it becomes idle.
             Err(TryLockError::WouldBlock) => return None,
         };
         let rest = self.environment.limits.rest.saturating_mul(if is_warm { WARM_PATIENCE } else { 1 });
@@ -356,7 +357,7 @@ impl Solc {
 }
 
 impl AnswerError {
-    /// An answer that nests too deeply is the fault of one file, which the caller can find.
+    /// Classifies a parse error. Excessive nesting is caused by one file, which the caller can isolate.
     fn unreadable(error: &serde_json::Error) -> Self {
         if error.is_data() { Self::Threw(error.to_string()) } else { Self::Malformed(error.to_string()) }
     }
@@ -371,7 +372,7 @@ impl AnswerError {
     }
 }
 
-/// The version in what `solc --version` prints: the last line, `Version: 0.8.30+commit.73712a01.Linux.g++`.
+/// Parses the last line of `solc --version`: `Version: 0.8.30+commit.73712a01.Linux.g++`.
 fn version_of(said: &str) -> Option<Version> {
     let line = said.lines().rev().find(|line| !line.trim().is_empty())?;
     // Build metadata may hold no `+`.

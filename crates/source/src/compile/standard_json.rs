@@ -26,7 +26,7 @@ pub(super) struct Request<'a> {
     pub(super) all_trees: bool,
 }
 
-/// The EVM version that the project asks for, as far as this compiler knows it; else the compiler's own default.
+/// The configured EVM version, capped to the newest that this solc supports. If unset, solc's default.
 pub(super) fn evm_version(options: &CodeOptions, solc: &Version) -> EvmVersion {
     options
         .evm_version
@@ -60,7 +60,7 @@ fn plain(version: &Version) -> Version {
 pub(super) enum CodeGeneration {
     /// Without via-IR although the project sets it, for a quick first build.
     Fast,
-    /// As the project asks for.
+    /// With the project's settings.
     Configured,
     /// With the optimizer.
     Optimized,
@@ -69,7 +69,7 @@ pub(super) enum CodeGeneration {
 }
 
 impl CodeGeneration {
-    /// The next one to try if the stack is too deep with this one.
+    /// The mode to try after "stack too deep" in this mode.
     pub(super) fn next(self, options: &CodeOptions, solc: &Version) -> Option<Self> {
         let (optimized, ir) = (options.optimizer.unwrap_or(false), options.via_ir == Some(true));
         // Before 0.8.13 the IR is experimental.
@@ -85,7 +85,7 @@ impl CodeGeneration {
         self == Self::ViaIr || (options.via_ir == Some(true) && self != Self::Fast)
     }
 
-    /// In words that follow "compiled".
+    /// A phrase to follow "compiled" in messages.
     pub(super) fn describe(self) -> &'static str {
         match self {
             Self::Fast => "without via-IR",
@@ -156,7 +156,7 @@ impl Contract {
     }
 }
 
-/// The whole input.
+/// Builds the standard JSON input.
 pub(super) fn input(graph: &Graph, settings: &Value, request: &Request<'_>) -> Value {
     let sources: Map<String, Value> = request
         .sources
@@ -211,7 +211,7 @@ pub(super) fn read_emitted(contract: &Value) -> impl Iterator<Item = Emitted> {
     objects.map(|object| Emitted::of(&decode(object)))
 }
 
-/// Code in which only the `pinned` metadata hashes are not zero.
+/// Decodes bytecode and zeroes its metadata hashes, except the `pinned` ones.
 pub(super) fn read_code(object: &str, pinned: &Pinned) -> Bytes {
     let mut code = decode(object);
     pinned.zero_others(&mut code);
@@ -291,7 +291,7 @@ mod tests {
     }
 
     #[test]
-    fn a_broken_source_map_is_an_empty_one() {
+    fn a_malformed_source_map_is_empty() {
         assert!(read_source_map("1:2:x;;", &BTreeMap::new()).is_empty());
     }
 
@@ -339,7 +339,7 @@ mod tests {
         }
 
         #[test]
-        fn any_text_is_a_source_map_or_an_empty_one(text in "([0-9]{0,11}|[-:;io]|.){0,40}") {
+        fn a_source_map_parses_fully_or_is_empty(text in "([0-9]{0,11}|[-:;io]|.){0,40}") {
             let elements = read_source_map(&text, &files());
             prop_assert!(elements.is_empty() || elements.len() == text.matches(';').count() + 1);
         }

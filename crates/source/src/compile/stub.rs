@@ -56,7 +56,7 @@ impl Stub {
         memchr::memmem::find_iter(code, &MARKER).filter_map(|at| Self::read(&code[at..]))
     }
 
-    /// Whether it stands for this creation code.
+    /// Whether the stub refers to this creation code.
     pub fn names(&self, code: &[u8]) -> bool {
         code.len() == self.code_length && keccak256(code).starts_with(self.hash.as_slice())
     }

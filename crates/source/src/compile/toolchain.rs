@@ -67,7 +67,7 @@ struct Shared {
 /// Holds a compiler, and is locked while it starts.
 type Slot = Mutex<Option<Arc<Solc>>>;
 
-/// A compiler, and whether it serves trusted projects: others have processes of their own.
+/// Identifies a compiler. Trusted and untrusted projects get separate processes.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 struct SolcKey {
     program: PathBuf,
@@ -83,7 +83,7 @@ pub(super) enum CompilerLookup {
     Found(Arc<Solc>),
     /// This version is being fetched.
     Pending(Version),
-    /// There is none.
+    /// No compiler is available.
     Missing(NoCompiler),
 }
 
@@ -132,8 +132,8 @@ impl Toolchain {
         self.shared.processes.stop();
     }
 
-    /// The toolchain as one project may use it. Packages are kept in `folder`; the project is in the `workspace` folders, from which
-    /// nothing is executed unless it is trusted.
+    /// Returns one project's view of the toolchain. Packages are stored in `folder`. Nothing in the project's
+    /// `workspace` folders is executed unless it is trusted.
     pub(super) fn of_project(
         &self,
         folder: PathBuf,
@@ -202,7 +202,7 @@ impl Shared {
     }
 }
 
-/// A [`Toolchain`] as one project may use it.
+/// One project's view of a [`Toolchain`].
 #[derive(Debug)]
 pub(super) struct ProjectToolchain {
     shared: Arc<Shared>,
@@ -215,7 +215,7 @@ pub(super) struct ProjectToolchain {
     failed: Mutex<BTreeMap<SolcKey, String>>,
     /// Whether this build must not download compilers.
     offline: bool,
-    /// Receives the stages of fetching.
+    /// Receives download progress.
     pub(super) stages: StageReporter,
 }
 
@@ -227,7 +227,7 @@ impl ProjectToolchain {
         lock(&self.searched).clear();
     }
 
-    /// Keeps the compilers of this build loaded for the next save, until another project asks for the same.
+    /// Keeps this build's compilers loaded for the next save, until another project calls this method.
     pub(super) fn keep_warm(&self) {
         *lock(&self.shared.warm) = lock(&self.searched).values().flatten().map(Arc::downgrade).collect();
         // The previously warm compilers may now be past their idle timeout.
@@ -374,13 +374,13 @@ impl ProjectToolchain {
         self.shared.workspaces.search_path(self.membership.is_trusted()).find(name)
     }
 
-    /// An executable.
+    /// Loads a native compiler.
     fn native(&self, path: &Path) -> Result<Arc<Solc>, String> {
         let key = SolcKey { program: path.to_owned(), package: None, trusted: self.membership.is_trusted() };
         self.keep(key, |environment| Solc::native(path, environment))
     }
 
-    /// A package in our cache.
+    /// Loads an npm package from our cache.
     fn package(&self, version: &Version) -> Result<Arc<Solc>, String> {
         let script = self.folder.join("solc_worker.js");
         if std::fs::read_to_string(&script).ok().as_deref() != Some(WORKER_SCRIPT) {
@@ -419,7 +419,7 @@ impl ProjectToolchain {
             Ok(solc) => {
                 let solc = kept.insert(Arc::new(solc)).clone();
                 drop(kept);
-                // Start the idle timer, in case it is never used.
+                // Start the idle timer, in case the compiler is never used.
                 let _ = self.shared.idle.send(());
                 Ok(solc)
             }
@@ -431,7 +431,7 @@ impl ProjectToolchain {
     }
 
     fn environment(&self, key: &SolcKey) -> SolcEnvironment {
-        // Only a downloaded release is known by its path. Any other executable can change.
+        // Only a downloaded release is identified by its path. Any other executable can change.
         let store = |folder: &PathBuf| {
             let release = key.package.as_ref().or(Some(&key.program).filter(|it| it.starts_with(svm::data_dir())))?;
             Some(OutputStore::new(folder, [release.canonicalize().ok()?.to_str()?, WORKER_SCRIPT]))
@@ -447,7 +447,7 @@ impl ProjectToolchain {
         }
     }
 
-    /// Forgets a compiler that gave no answer, so that the next search looks at all of them again.
+    /// Forgets an unresponsive compiler, so that the next lookup considers all candidates again.
     pub(super) fn forget(&self, solc: &Arc<Solc>) {
         lock(&self.searched).clear();
         lock(&self.shared.found).retain(|_, slot| {

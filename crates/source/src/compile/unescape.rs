@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-/// The path that the text of an import's string literal stands for; the text itself if an escape is malformed.
+/// Unescapes an import path. Returns it unchanged if an escape is malformed.
 pub(super) fn import_path(written: &Path) -> PathBuf {
     written.to_str().and_then(unescaped).map_or_else(|| written.to_owned(), PathBuf::from)
 }
@@ -11,7 +11,7 @@ fn unescaped(text: &str) -> Option<String> {
     String::from_utf8(bytes(text)?).ok()
 }
 
-/// The bytes that the text between the quotes stands for; `None` if an escape is malformed.
+/// Unescapes the contents of a string literal; `None` if an escape is malformed.
 pub(super) fn bytes(mut text: &str) -> Option<Vec<u8>> {
     let mut bytes = Vec::new();
     while let Some((plain, rest)) = text.split_once('\\') {

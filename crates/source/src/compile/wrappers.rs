@@ -8,7 +8,7 @@ use super::{
 use crate::syntax::{Definition, NodeKind, Wrapper, wrappers};
 use std::path::Path;
 
-/// The file that a source name stands for: the wrapped one, or else itself.
+/// The wrapped file's name for a wrapper source. Other names are returned unchanged.
 pub fn wrapped_file(name: &str) -> &str {
     name.rsplit_once('#').filter(|(_, wrapper)| wrapper.ends_with("Wrapper")).map_or(name, |(file, _)| file)
 }
@@ -17,7 +17,8 @@ pub(super) fn is_wrapper(name: &str) -> bool {
     wrapped_file(name) != name
 }
 
-/// The names and texts of the wrappers for the first of these files, which imports the others. Adds what is left out to `notes`.
+/// The names and sources of the wrappers for the first of `files`; the rest are its imports. Skipped code is reported
+/// in `notes`.
 pub(super) fn generate(files: &[(&str, &str)], wrapped: Wrapped, notes: &mut Vec<String>) -> Vec<(String, String)> {
     let (names, texts): (Vec<&str>, Vec<&str>) = files.iter().copied().unzip();
     let file = names[0];
@@ -52,7 +53,7 @@ impl Build {
         is_wrapper(self.qualified_name(contract).0)
     }
 
-    /// Where to show a contract: at its name, or for a wrapper at the name of what it wraps.
+    /// The reported location of a contract: its name, or for a wrapper the name of the wrapped definition.
     pub fn shown_at(&self, id: ContractId) -> SourceRange {
         let (file, name) = self.qualified_name(id);
         let wrapped = self.is_wrapper(id).then(|| self.source_at(&self.root.join(wrapped_file(file)))).flatten();
@@ -64,7 +65,8 @@ impl Build {
         (wrapped, node.and_then(|it| Definition::at(&source.text, it.span).in_head(&it.name)).unwrap_or_default())
     }
 
-    /// Where to show a range. One in a wrapper moves to the function that it calls, or else to the name of what it wraps.
+    /// The reported location of a range. A range in a wrapper maps to the called function, or else to the wrapped
+    /// definition's name.
     pub fn shown_range(&self, range @ (id, span): SourceRange) -> SourceRange {
         let source = self.source(id);
         let contract = self.contracts_in(id).next().filter(|_| is_wrapper(&source.name));

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 pub(super) struct Boundary(Vec<PathBuf>);
 
 impl Boundary {
-    /// The workspace around a project's root. Where none is known, the git work tree around it, and else the root alone.
+    /// The boundary for a project root: the workspace if known, else the enclosing git work tree, else the root itself.
     pub(super) fn around(root: &Path, workspace: Option<&Path>) -> Self {
         let work_tree = || root.ancestors().find(|folder| folder.join(".git").exists());
         let outer = workspace.map(absolute).or_else(|| work_tree().map(Path::to_path_buf));
@@ -25,7 +25,7 @@ impl Boundary {
         self.0.extend(real(folder));
     }
 
-    /// Whether a path, which need not exist, is inside, symbolic links considered.
+    /// Whether a path is inside the boundary after resolving symbolic links. The path need not exist.
     pub(super) fn holds(&self, path: &Path) -> bool {
         real(path).is_some_and(|path| self.0.iter().any(|folder| path.starts_with(folder)))
     }

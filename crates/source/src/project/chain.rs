@@ -30,17 +30,19 @@ pub struct ChainConfig {
     pub sender: Address,
     /// The address of the test contract, which follows from the sender.
     pub test_address: Address,
-    /// `tx.origin` of those calls, if it is not their sender.
+    /// `tx.origin` of test calls, if it differs from the sender.
     pub origin: Option<Address>,
     /// The balance of the test contract and of its sender, in wei.
     pub initial_balance: U256,
     /// Whether each call that a test makes is a transaction of its own.
     pub isolate: bool,
-    /// The forge whose default `isolate` is. `None` if a configuration or a comment sets it, and outside Foundry projects.
+    /// The forge version that supplies the default for `isolate`. `None` if `isolate` is set by configuration or a
+    /// comment, and outside Foundry projects.
     pub isolate_source: Option<Forge>,
     /// The forge release that the project pins.
     pub forge_version: Option<Version>,
-    /// Whether each transaction starts without the `failed` flag of earlier assertions, so that it fails only for its own.
+    /// Whether the `failed` flag is cleared before each transaction, so that earlier assertion failures do not carry
+    /// over.
     pub resets_failure_flag: bool,
     /// `isolate` for single tests, by selector.
     pub isolate_overrides: BTreeMap<[u8; 4], bool>,
@@ -55,13 +57,13 @@ pub struct ChainConfig {
     /// Whether a prank may replace another and ends with its transaction, `difficulty` never reverts, `prankHere` exists
     /// and `parseBytes` returns the bytes of its text, as in Echidna and Medusa.
     pub lenient_cheatcodes: bool,
-    /// The hard fork that all code runs under. Without one, the executor's own applies.
+    /// The hard fork that all code runs under. `None` selects the executor's default.
     pub evm_version: Option<EvmVersion>,
-    /// What cheatcodes may read outside the EVM. `None` in an untrusted workspace.
+    /// The files and environment variables that cheatcodes may read. `None` in an untrusted workspace.
     pub host: Option<Arc<HostAccess>>,
-    /// The fork that it starts on, whose block replaces the one above.
+    /// The fork that the chain starts on. Its block overrides the block settings above.
     pub fork: Option<ForkTarget>,
-    /// `None` in an untrusted workspace.
+    /// Access to RPC nodes. `None` in an untrusted workspace.
     pub fork_access: Option<Arc<ForkAccess>>,
 }
 
@@ -120,7 +122,7 @@ pub enum Forge {
     Unknown,
     Known {
         version: Version,
-        /// The name of the file that shows it.
+        /// The name of the file that indicates the version.
         file: String,
     },
 }

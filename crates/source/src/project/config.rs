@@ -44,30 +44,30 @@ pub struct Config {
     pub coverage: Option<bool>,
     /// `compilerDiagnostics`; unset means [`CompilerDiagnostics::Errors`].
     pub compiler_diagnostics: Option<CompilerDiagnostics>,
-    /// `cache`, as written: relative paths count from the project's root.
+    /// `cache`, as written. Relative paths are resolved against the project root.
     pub cache: Option<PathBuf>,
     /// `solc`, as written: a version, a range or a path. [`Project`](super::Project) resolves it into its compiler's configuration.
     pub solc: Option<String>,
     /// `seed`.
     pub seed: Option<u64>,
-    /// `test.directory`, as written: relative paths count from the project's root.
+    /// `test.directory`, as written. Relative paths are resolved against the project root.
     pub test_directory: Option<PathBuf>,
     /// `exchange`, as written: the address for corpus sync with other machines.
     pub exchange: Option<String>,
-    /// `shareFindings`; unset means that nothing is sent there.
+    /// `shareFindings`; unset means that findings are not shared.
     pub share_findings: Option<bool>,
     /// `world.<contract>`, by the contract's name.
     pub world: BTreeMap<String, WorldConfig>,
 }
 
 impl Config {
-    /// The level of an oracle: as set, else its default; [`Level::Off`] for a name that is no oracle's.
+    /// An oracle's configured or default level; [`Level::Off`] for an unknown oracle.
     pub fn level(&self, oracle: &str) -> Level {
         let default = || OracleSetting::of(oracle).map_or(Level::Off, |setting| setting.level);
         self.oracles.get(oracle).copied().unwrap_or_else(default)
     }
 
-    /// The level of an oracle at a place: that of the last entry of `levels` that fits, else that of the project.
+    /// An oracle's level at a location: the last matching entry of `levels`, or else the project-wide level.
     pub fn level_at(&self, oracle: &str, place: &PlaceNames<'_>) -> Level {
         let sets = |rule: &LevelRule| rule.oracles.get(oracle).copied().filter(|_| rule.place.fits(place));
         self.levels.iter().flatten().rev().find_map(sets).unwrap_or_else(|| self.level(oracle))

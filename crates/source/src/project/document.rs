@@ -30,7 +30,7 @@ pub(super) enum Value {
     Text(String),
     Integer(i128),
     Boolean(bool),
-    /// JSON's `null`: the same as a key that is not there.
+    /// JSON's `null`, equivalent to a missing key.
     Nothing,
     /// A value of another kind, described in words.
     Other(&'static str),

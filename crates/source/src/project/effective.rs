@@ -1,4 +1,4 @@
-//! The settings in effect for a file and for a build, after the user's own have been applied to the [`Project`].
+//! The effective settings of a file or a build, after the user's overrides have been applied to the [`Project`].
 
 use super::{
     chain::HostAccess,
@@ -11,8 +11,8 @@ use semver::{Version, VersionReq};
 use std::sync::Arc;
 
 impl Project {
-    /// The profile of a source and the releases that it is restricted to. `closure` names it and all that it imports. `None`
-    /// if no profile meets their restrictions.
+    /// The compiler profile and solc version requirements of a source. `closure` lists the source and its transitive
+    /// imports. `None` if no profile meets their restrictions.
     pub(crate) fn profile_of(&self, file: &str, closure: &[&str]) -> Option<(ProfileId, Vec<VersionReq>)> {
         if let Some((profile, version)) = self.profiles.overrides.get(file) {
             return Some((*profile, version.iter().filter(|_| self.config.solc.is_none()).cloned().collect()));
@@ -67,7 +67,7 @@ impl Project {
         }
     }
 
-    /// How tests run. Only those of a `trusted` workspace can read files and environment variables.
+    /// The test settings. Tests can read files and environment variables only in a `trusted` workspace.
     pub(crate) fn tool_settings(&self, trusted: bool) -> ToolSettings {
         let mut tools = self.tools.clone();
         tools.chain.evm_version = match self.layout {
@@ -80,7 +80,8 @@ impl Project {
         tools
     }
 
-    /// A text that changes when [`Self::tool_settings`] does, and is the same on every machine. It holds `.env`: hash it.
+    /// A machine-independent fingerprint of [`Self::tool_settings`]. It contains the text of `.env`, so callers must
+    /// hash it.
     pub(crate) fn tool_fingerprint(&self, trusted: bool) -> String {
         let host = self.host.as_ref().filter(|_| trusted).map(|host| {
             let permissions = host.permissions.iter().map(|(path, read)| (self.relative(path), read));

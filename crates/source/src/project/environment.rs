@@ -1,4 +1,4 @@
-//! The [`Environment`] of a project: the variables of the process, over those of the project's `.env`.
+//! The [`Environment`] of a project: the variables of its `.env`, overridden by the process environment.
 
 use super::{document, warning::ProjectWarning};
 use std::{collections::BTreeMap, fmt, path::Path};
@@ -60,7 +60,7 @@ impl Environment {
     }
 }
 
-/// The entries up to the first malformed one. The first of a name wins, as in forge.
+/// Parses entries up to the first malformed one. The first definition of a variable wins, as in forge.
 fn parse(text: &str) -> Variables {
     let entries: Vec<_> = dotenvy::from_read_iter(text.as_bytes()).map_while(Result::ok).collect();
     entries.into_iter().rev().collect()

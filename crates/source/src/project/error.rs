@@ -6,16 +6,16 @@ use std::{io, path::PathBuf};
 /// The reason why a project could not be loaded.
 #[derive(Debug, thiserror::Error)]
 pub enum ProjectError {
-    /// Nothing is at the path that was given.
+    /// The path does not exist.
     #[error("{}: no such file or folder; give the path of a project, of a folder with contracts, or of a .sol file", path.display())]
     Missing {
-        /// The path as it was looked for, absolute.
+        /// The absolute path.
         path: PathBuf,
     },
     /// A project's root must be a folder.
     #[error("{}: is not a folder; give the folder that holds the project's configuration", path.display())]
     NotAFolder {
-        /// The path as it was looked for, absolute.
+        /// The absolute path.
         path: PathBuf,
     },
     /// A configuration file is there, but cannot be read as text.
@@ -23,7 +23,7 @@ pub enum ProjectError {
     Unreadable {
         /// The file, absolute.
         file: PathBuf,
-        /// The system's reason.
+        /// The underlying I/O error.
         source: io::Error,
     },
     /// `foundry.toml` is not TOML.

@@ -105,7 +105,7 @@ impl Project {
         folder_and_name().unwrap_or(file)
     }
 
-    /// The role by folders and name, nested projects aside.
+    /// A file's role according to its folder and name, ignoring nested projects.
     fn role_of(&self, file: &Path) -> FileRole {
         if self.sources.iter().any(|source| source == file) {
             return FileRole::Contract;

@@ -4,7 +4,7 @@ use super::{document::DocumentNode, settings::Setting};
 use crate::fork::{Endpoint, ForkTarget, Limits, Secret};
 use std::{collections::BTreeMap, time::Duration};
 
-/// The `fork.*` settings. Reading a [`Config`](super::Config) reports the mistakes in them.
+/// The `fork.*` settings. They are validated when a [`Config`](super::Config) is read.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ForkSettings {
     pub(super) url: Option<Secret>,
@@ -20,7 +20,7 @@ impl ForkSettings {
         Self { url: url.map(Secret::from), block_number, ..Self::default() }
     }
 
-    /// Stores a value that the table of settings has accepted.
+    /// Stores a validated value.
     pub(super) fn set(&mut self, key: &str, node: &DocumentNode) {
         match key {
             "fork.url" => self.url = node.text().map(Secret::from),
@@ -42,7 +42,7 @@ impl ForkSettings {
         }
     }
 
-    /// The fork that tests start on, given what their own tool configures.
+    /// The fork that tests start on, given the `url` and `block` from their own tool's configuration.
     pub(super) fn target(&self, url: Option<&Secret>, block: Option<u64>) -> Option<ForkTarget> {
         Some(ForkTarget { url: self.url.as_ref().or(url)?.clone(), block: self.block_number.or(block) })
     }
@@ -64,7 +64,7 @@ pub(crate) struct ForkConfig {
     pub(super) url: Option<Secret>,
     pub(super) block: Option<u64>,
     pub(super) endpoints: BTreeMap<String, Endpoint>,
-    /// The chain id, if it is set. It holds on forks too.
+    /// The configured chain id. It also applies on forks.
     pub(super) chain_id: Option<u64>,
 }
 

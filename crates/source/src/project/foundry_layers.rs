@@ -15,7 +15,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// Tables that may stand outside of all profiles, and that matter here.
+/// The relevant tables that may appear outside a profile.
 const SECTIONS: [&str; 6] = ["bind_json", "fuzz", "invariant", "rpc_endpoints", "symbolic", "vyper"];
 
 /// A table with the keys of a profile.
@@ -35,7 +35,7 @@ impl Layer {
     }
 }
 
-/// The strongest layer comes first.
+/// Configuration layers, highest precedence first.
 #[derive(Default)]
 pub(super) struct Layers {
     pub(super) layers: Vec<Layer>,
@@ -132,7 +132,7 @@ fn profile_table<'a>(document: &'a DocumentNode, profile: &str) -> Option<&'a Do
     tables.find(|(name, _)| name.eq_ignore_ascii_case(profile)).map(|(_, table)| table)
 }
 
-/// The tables of one file, the strongest first.
+/// The tables of one file, highest precedence first.
 fn tables(document: &DocumentNode, profile: &str) -> [DocumentNode; 4] {
     let sections = table(document.entries().iter().filter(|(name, _)| SECTIONS.contains(&name.as_str())).cloned());
     // `[invariant]` inherits from `[fuzz]`.
@@ -142,10 +142,10 @@ fn tables(document: &DocumentNode, profile: &str) -> [DocumentNode; 4] {
         .map(|it| it.map_or(table([]), snake_cased))
 }
 
-/// forge takes `viaIR`, `via-ir` and `via_ir` for one key.
+/// Converts keys to snake case: forge treats `viaIR`, `via-ir` and `via_ir` as the same key.
 fn snake_cased(node: &DocumentNode) -> DocumentNode {
     table(node.entries().iter().map(|(key, value)| {
-        // Aliases are names, not keys.
+        // RPC aliases are user-chosen names, so they keep their spelling.
         let is_section = key != "rpc_endpoints" && SECTIONS.contains(&key.as_str()) && !value.entries().is_empty();
         (
             key.to_snake_case(),

@@ -53,13 +53,13 @@ impl FoundryToml {
         self.layers.warnings
     }
 
-    /// The folder of the contracts: as configured, else `src`, else `contracts` where only that is there.
+    /// The configured source folder. Defaults to `src`, or to `contracts` if only that folder exists.
     pub(super) fn source(&self) -> Result<PathBuf, ProjectError> {
         let js = !self.root.join("src").exists() && self.root.join("contracts").exists();
         self.folder("src", if js { "contracts" } else { "src" })
     }
 
-    /// The library folders: as configured, else `lib`, and `node_modules` where that is there.
+    /// The configured library folders. Defaults to `lib`, and `node_modules` if it exists.
     pub(super) fn libraries(&self) -> Result<Vec<PathBuf>, ProjectError> {
         if let Some(configured) = self.folders("libs")? {
             return Ok(configured);
@@ -133,7 +133,7 @@ impl FoundryToml {
         self.layers.find(key).map(|(_, node)| node)
     }
 
-    /// The values of a key in all layers, the strongest first.
+    /// The values of a key in all layers, highest precedence first.
     pub(super) fn all(&self, key: &str) -> impl Iterator<Item = &DocumentNode> {
         self.layers.layers.iter().filter_map(move |layer| layer.table.at(key))
     }
@@ -189,7 +189,7 @@ impl FoundryToml {
         }
     }
 
-    /// Warns about a key that is set, at `line` or else at the key's own.
+    /// Warns about a key that is set. `line` defaults to the key's line.
     pub(super) fn warn(&mut self, key: &str, line: Option<usize>, message: String) {
         let warning = self.layers.find(key).map(|(layer, node)| layer.warning(line.or(node.line), message));
         self.layers.warnings.extend(warning);

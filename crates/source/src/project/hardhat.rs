@@ -1,5 +1,6 @@
-//! Reads `hardhat.config.*` without executing it: the compilers and their settings, the folders, and the settings of Solidity
-//! tests. A value that only running the file would give is left to the pragmas and Hardhat's defaults, with a warning.
+//! Reads `hardhat.config.*` without executing it: the compilers and their settings, the folders, and the settings of
+//! Solidity tests. A value known only at run time causes a warning, and falls back to the pragmas and Hardhat's
+//! defaults.
 
 mod compilers;
 pub(super) mod keys;
@@ -25,7 +26,7 @@ use super::{
 };
 use compilers::Compilers;
 
-/// The project whose root holds the given Hardhat configuration. What cannot be read is a warning.
+/// Loads a Hardhat project from its configuration file. Unreadable settings become warnings.
 pub(super) fn load(root: &Path, file: &Path, boundary: &Boundary, environment: &Environment) -> Project {
     let mut project = Project { layout: Layout::Hardhat, ..Project::empty(root) };
     let Exported { document, unknown, mut problems, sources } =

@@ -14,7 +14,8 @@ const UNSUPPORTED: [&str; 4] =
 pub struct InlineConfig(BTreeMap<String, DocumentNode>);
 
 impl InlineConfig {
-    /// Reads lines such as `forge-config: default.invariant.fail-on-revert = true`: those of `profile` over those of `default`.
+    /// Parses lines such as `forge-config: default.invariant.fail-on-revert = true`. Values for `profile` override
+    /// `default`.
     pub fn read(comments: &str, profile: Option<&str>) -> Self {
         let entries: Vec<_> = comments.lines().filter_map(entry).collect();
         let profiles = std::iter::once("default").chain(profile).map(|name| format!("{}.", name.to_snake_case()));

@@ -29,7 +29,7 @@ use std::path::Path;
 /// The evaluator's stack, enough for its deepest recursion in an unoptimised build. Only used pages take memory.
 const STACK_BYTES: usize = 32 << 20;
 
-/// What a configuration file exports. All lines are those of `sources`.
+/// The export of a configuration file. Line numbers refer to `sources`.
 pub(super) struct Exported {
     /// The wanted keys. An unknown value is replaced by its assumed value, or else by [`COMPUTED`].
     pub(super) document: DocumentNode,

@@ -12,7 +12,7 @@ const UNSUPPORTED: &str = "is not supported, so results can differ from";
 const UNKNOWN: &str = "is not a known";
 
 impl ProjectWarning {
-    /// Whether it concerns a key of another tool that Bellwether does not follow, which need not be a mistake.
+    /// Whether the warning is about an unsupported key of another tool, which need not be a mistake.
     pub fn is_advisory(&self) -> bool {
         [UNSUPPORTED, UNKNOWN].iter().any(|words| self.message.contains(words))
     }
@@ -52,7 +52,7 @@ pub(super) enum Kind {
     Text,
     OneOf(&'static [&'static str]),
     ListOf(&'static Kind),
-    /// A description of the values, and their test.
+    /// A description of the accepted values, and a validator.
     Checked(&'static str, fn(&DocumentNode) -> bool),
 }
 

@@ -107,7 +107,7 @@ impl Project {
         Self::load_with(root, None, &SETTINGS)
     }
 
-    /// The same in a workspace, inside of which regression tests go. Where none is known, that is the enclosing git work tree, or else
+    /// Like `load`, but confines regression tests to `workspace`. It defaults to the enclosing git work tree, or else
     /// the root.
     ///
     /// # Errors
@@ -142,7 +142,7 @@ impl Project {
         root::projects_under(folder)
     }
 
-    /// Reads the project at a root by this table of settings: [`Project::load_in`].
+    /// Like [`Project::load_in`], with a custom settings table.
     ///
     /// # Errors
     /// As [`Project::load`].
@@ -150,7 +150,7 @@ impl Project {
         Self::load_with_variables(root, workspace, Environment::of_process(), settings)
     }
 
-    /// Finds a root and reads the project there by this table of settings: [`Project::open`].
+    /// Like [`Project::open`], with a custom settings table.
     ///
     /// # Errors
     /// As [`Project::open`].
@@ -256,7 +256,7 @@ impl Project {
             project.warnings.append(&mut warnings);
         }
         project.environment = environment;
-        // A configuration says where its tool writes; a folder without one may hold any tool's output.
+        // A configured project names its output folders. A plain folder may contain any tool's output.
         let outputs =
             if project.layout == Layout::Plain { &root::BUILD_FOLDERS[..] } else { &root::BUILD_FOLDERS[..3] };
         for name in outputs {
@@ -285,7 +285,7 @@ impl Project {
             Layout::Hardhat => (root::hardhat_config(&self.root), "paths.sources"),
             Layout::Plain => return,
         };
-        // Tests compile what they import, so a wrong name can go unnoticed in a project that works.
+        // Tests compile their imports, so a misnamed source folder can go unnoticed in a working project.
         let mut usual = ["src", "contracts"].map(|name| self.root.join(name)).into_iter().filter(|it| it.is_dir());
         let instead = usual.next().filter(|_| self.layout == Layout::Foundry && self.sources.len() == 1);
         for source in self.sources.iter_mut().filter(|source| !source.exists()) {
@@ -321,7 +321,8 @@ impl Project {
         }
     }
 
-    /// Replaces a test folder of the layout that leads out of the workspace: only the user decides where files are written.
+    /// Replaces the layout's test folder if it is outside the workspace. Only the user's own settings may direct writes
+    /// there.
     fn confine_tests(&mut self) {
         if self.boundary.holds(&self.tests) {
             return;
@@ -339,7 +340,7 @@ impl Project {
         self.warn_outside_workspace(key, file, None, &refused);
     }
 
-    /// The settings of `bellwether.toml` without a `test.directory` that leads out of the workspace.
+    /// Removes `test.directory` from the `bellwether.toml` settings if it points outside the workspace.
     fn confined(&mut self, mut config: Config, text: &str, file: PathBuf) -> Config {
         let outside = |directory: &PathBuf| !self.boundary.holds(&resolve(&self.root, directory));
         if let Some(refused) = config.test_directory.take_if(|directory| outside(directory)) {

@@ -1,4 +1,4 @@
-//! The data of a [`Project`]. It is found and read elsewhere: in the file of its layout, and in the parent module.
+//! The data types of a [`Project`]. The parent module and each layout's module discover and load them.
 
 use super::{
     boundary::Boundary,
@@ -51,8 +51,8 @@ pub enum FileRole {
 /// The compiler's configuration in a project; `None` is the compiler's default.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CompilerConfig {
-    /// The compiler, where the project chooses one; else each file's pragma does. An executable that a workspace names is to be
-    /// run only if that workspace is trusted ([`Project::distrust`] leaves it out).
+    /// The configured compiler. If unset, each file's pragma selects one. A configured executable may run only in a
+    /// trusted workspace ([`Project::distrust`] removes it).
     pub solc: Option<SolcChoice>,
     /// The configured releases, if each file's pragma chooses among several.
     pub listed: Vec<semver::Version>,
@@ -89,7 +89,7 @@ pub struct ToolSettings {
 pub struct Project {
     /// The folder that everything is relative to.
     pub root: PathBuf,
-    /// The tool whose conventions hold.
+    /// The tool whose conventions the project follows.
     pub layout: Layout,
     /// The folders, or single files, whose contracts are fuzzed. They need not exist.
     pub sources: Vec<PathBuf>,
@@ -123,7 +123,7 @@ pub struct Project {
     /// The folders to which the project's configuration may direct regression tests.
     pub(super) boundary: Boundary,
     pub(crate) tools: ToolSettings,
-    /// What tests may read, still without variables; `None` once the project is distrusted.
+    /// The host access of tests, before environment variables are added. `None` once the project is distrusted.
     pub(super) host: Option<HostAccess>,
     pub(super) fork_config: ForkConfig,
     pub(super) extra: ExtraSettings,

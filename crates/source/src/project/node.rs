@@ -40,7 +40,7 @@ impl Project {
         }
     }
 
-    /// The folder of a package. It has one spelling however it is reached, or solc would see its declarations twice.
+    /// The folder of a package. Every importer gets the same path, or solc would see the package's declarations twice.
     fn package(&self, importer: &Path, name: &str) -> Option<PathBuf> {
         let folder = importer.ancestors().skip(1).find_map(|folder| folder.canonicalize().ok())?;
         let real = folder.ancestors().find_map(|folder| folder.join("node_modules").join(name).canonicalize().ok())?;
@@ -65,7 +65,7 @@ fn manifest(package: &Path) -> Option<Value> {
     serde_json::from_slice(&read_bytes(&package.join("package.json")).ok()?).ok()
 }
 
-/// The target of a subpath: that of its own entry, or else of the pattern with the longest prefix.
+/// Resolves a subpath through `exports`: an exact entry, or else the pattern with the longest prefix.
 fn exported(exports: &Value, subpath: &str) -> Option<String> {
     if let Some(entry) = exports.get(subpath) {
         return target(entry).map(str::to_owned);

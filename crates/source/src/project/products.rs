@@ -64,7 +64,7 @@ mod tests {
             ("src/A.sol", "TestHelper", Some("TestHelper")),
             ("src/A.sol", "ERC20Mock", Some("ERC20Mock")),
             ("src/A.sol", "FooHarness", Some("FooHarness")),
-            // Words that only look like these.
+            // Names that only resemble support code.
             ("src/latest/Contest.sol", "Contest", None),
             ("src/attestation/A.sol", "Attester", None),
             ("src/specification/A.sol", "Inspector", None),

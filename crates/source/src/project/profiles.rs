@@ -34,7 +34,7 @@ impl CodeOptions {
     }
 }
 
-/// One of a project's additional profiles; by default its main settings.
+/// The index of an additional compiler profile. The default selects the project's main settings.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct ProfileId(pub(super) Option<usize>);
 

@@ -6,7 +6,7 @@ use alloy_primitives::Address;
 /// How contracts with properties are called.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct PropertyConfig {
-    /// What the tool tests.
+    /// The test mode.
     pub mode: TestMode,
     /// The deployer of the harness.
     pub deployer: Option<Address>,
@@ -18,9 +18,9 @@ pub struct PropertyConfig {
     pub prefixes: Vec<String>,
     /// An allowlist or denylist of functions, as `Contract.function(types)`.
     pub functions: FunctionFilter,
-    /// The seconds and the blocks that may pass before a call.
+    /// The maximum delay before a call, in seconds and in blocks.
     pub max_delay: (Option<u64>, Option<u64>),
-    /// The wei that a call sends at most.
+    /// The maximum `msg.value` of a call, in wei.
     pub max_value: Option<u64>,
     /// The maximum length of a call sequence.
     pub max_calls: Option<usize>,
@@ -28,7 +28,7 @@ pub struct PropertyConfig {
     pub all_contracts: bool,
 }
 
-/// What the tool tests.
+/// The test mode of Echidna or Medusa.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub enum TestMode {
     /// Properties.
@@ -43,9 +43,9 @@ pub enum TestMode {
 /// Which functions are called.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum FunctionFilter {
-    /// All but these.
+    /// A denylist.
     AllBut(Vec<String>),
-    /// These and no others.
+    /// An allowlist.
     Only(Vec<String>),
 }
 
@@ -75,7 +75,7 @@ impl FunctionFilter {
     }
 }
 
-/// The files of both tools.
+/// The configurations of Echidna and Medusa.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct PropertyConfigs {
     /// `echidna.yaml`.
@@ -85,7 +85,7 @@ pub struct PropertyConfigs {
 }
 
 impl PropertyConfigs {
-    /// The one for a contract whose functions have these names.
+    /// Selects the configuration for a contract by its function names.
     pub fn of_contract<'a>(&self, mut functions: impl Iterator<Item = &'a String>) -> Option<&PropertyConfig> {
         if functions.any(|name| name.starts_with("echidna_")) {
             return self.echidna.as_ref().or(self.medusa.as_ref());

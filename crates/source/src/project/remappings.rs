@@ -72,7 +72,7 @@ impl Remappings {
     /// Adds the remappings that libraries configure and that their folders suggest, unless an existing one covers them. `own`
     /// are the project's own folders, whose names no library can take.
     pub(super) fn detect(&mut self, libraries: &[PathBuf], own: &[PathBuf]) {
-        // Of two candidates for a name, the one nearer to the root wins, as in forge.
+        // If two candidates have the same name, the one nearer to the root wins, as in forge.
         let mut nearest: BTreeMap<(Option<String>, String), Remapping> = BTreeMap::new();
         let mut offer = |candidate: Remapping| {
             let depth = |remapping: &Remapping| Path::new(&remapping.path).components().count();
@@ -165,7 +165,7 @@ impl Remappings {
         found
     }
 
-    /// The remapping with an absolute target, a context that counts from the root, and slashes at the ends of folders.
+    /// Normalizes a remapping: an absolute target, a root-relative context, and trailing slashes on folders.
     fn anchor(&self, remapping: Remapping) -> Remapping {
         let target = clean(&self.root.join(remapping.path.trim()));
         let folder = |path: &str| {

@@ -24,7 +24,7 @@ pub(super) const BUILD_FOLDERS: [&str; 6] = ["out", "cache", "artifacts", "targe
 /// Folders of dependencies.
 const DEPENDENCIES: [&str; 2] = ["node_modules", "lib"];
 
-/// Whether the folder holds a configuration file, and is no build folder.
+/// Whether the folder has a configuration file and is not a build folder.
 pub(super) fn is_root(folder: &Path) -> bool {
     has_marker(folder) && !folder.file_name().is_some_and(|name| BUILD_FOLDERS.iter().any(|build| *build == name))
 }

@@ -40,7 +40,7 @@ pub enum SettingKind {
     Choice(&'static [&'static str]),
     /// Any string.
     Text,
-    /// A path; relative ones count from the project's root.
+    /// A path. Relative paths are resolved against the project root.
     Path,
     /// A list of glob patterns.
     Globs,
@@ -163,7 +163,7 @@ impl Settings {
         self.iter().find(|setting| setting.key == key)
     }
 
-    /// All of them.
+    /// Iterates over all settings.
     pub fn iter(&self) -> std::slice::Iter<'_, Setting> {
         self.0.iter()
     }

@@ -1,4 +1,5 @@
-//! Reads [`UserSettings`] in one pass, and validates them against [`Settings`]. The released readers each return a part.
+//! Reads [`UserSettings`] in one pass, and validates them against [`Settings`]. Each older public reader returns a
+//! subset.
 
 use super::{
     choices::{CompilerDiagnostics, ON_TYPE, Run},
@@ -80,7 +81,7 @@ impl DiffSettings {
         UserSettings::from_json(json).0.extra.diff
     }
 
-    /// These settings over those of a `bellwether.toml`.
+    /// Fills the unset settings from a `bellwether.toml`.
     #[must_use]
     pub fn over_file(self, file: &Path) -> Self {
         let text = document::read(file).unwrap_or_default();
@@ -197,7 +198,7 @@ impl<'a> Reader<'a> {
         self.set(setting.key, node);
     }
 
-    /// Stores a value that the table has accepted.
+    /// Stores a validated value.
     fn set(&mut self, key: &str, node: &DocumentNode) {
         let text = node.text();
         let path = || text.map(PathBuf::from);

@@ -19,7 +19,7 @@ pub enum SolcChoice {
 }
 
 impl SolcChoice {
-    /// The range, if it is one.
+    /// The version range, if the choice is a range.
     pub(crate) fn requirement(&self) -> Option<&VersionReq> {
         match self {
             Self::Requirement(requirement) => Some(requirement),

@@ -2,10 +2,10 @@
 
 use super::{chain::ChainConfig, document::DocumentNode};
 
-/// The most gas that a test gets, so that an endless loop ends and memory stays below forge's limit of 128 MiB.
+/// The maximum gas limit of a test, so that an infinite loop ends and memory stays below forge's limit of 128 MiB.
 const MAX_GAS: u64 = 1 << 34;
 
-/// The chain for the values that `get` gives for the keys of `foundry.toml`. The key table reports wrong values.
+/// Builds the chain settings. `get` looks up `foundry.toml` keys. The key table reports invalid values.
 pub(super) fn read<'a>(get: impl Fn(&str) -> Option<&'a DocumentNode>) -> ChainConfig {
     let mut default = ChainConfig::default();
     let number = |key, default| get(key).and_then(DocumentNode::u64).unwrap_or(default);

@@ -8,9 +8,9 @@ use super::{document::DocumentNode, inline::InlineConfig};
 pub struct TestConfig {
     /// Whether a call that reverts breaks every invariant.
     pub fail_on_revert: bool,
-    /// The seconds that may pass before a call.
+    /// The maximum delay before a call, in seconds.
     pub max_time_delay: u64,
-    /// The blocks that may pass before a call.
+    /// The maximum delay before a call, in blocks.
     pub max_block_delay: u64,
     /// Whether `vm.expectRevert` may match a revert in the test's own call frame.
     pub allow_internal_expect_revert: bool,

@@ -43,10 +43,10 @@ impl Tree {
         self.0.path()
     }
 
-    /// The absolute path of something in it.
+    /// The absolute path of a file or folder in the tree.
     pub(super) fn path(&self, relative: &str) -> PathBuf {
         let path = self.0.path().join(relative);
-        // Keeps dots for tests that are about them.
+        // Keep `..` for the tests of path normalization.
         if relative.contains("..") { path } else { clean(&path) }
     }
 

@@ -10,8 +10,8 @@ use super::{
 use std::path::PathBuf;
 
 impl Project {
-    /// Removes what only a trusted workspace may name. Each removal is a warning, with `remedy`, which says how to allow it.
-    /// Call it before [`Project::configure`].
+    /// Removes the settings that require a trusted workspace. Each removal adds a warning with `remedy`, which explains
+    /// how to allow the setting. Call this before [`Project::configure`].
     pub fn distrust(&mut self, remedy: &str) {
         self.host = None;
         if let Some(SolcChoice::Path(path)) = &self.compiler.solc {

@@ -1,5 +1,5 @@
-//! [`UserSettings`] holds all that one source of settings says. The released [`Config`] cannot take another field, so it
-//! is only a part of them, and a new setting goes into [`ExtraSettings`].
+//! [`UserSettings`] holds all settings from one file or editor. Adding a field to [`Config`] would break the public
+//! API, so new settings go into [`ExtraSettings`].
 
 use super::{config::Config, fork_settings::ForkSettings};
 
@@ -31,7 +31,7 @@ impl ExtraSettings {
     }
 }
 
-/// The settings of the behaviour diff. Reading a [`Config`] reports the mistakes in them.
+/// The settings of the behaviour diff. They are validated when a [`Config`] is read.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct DiffSettings {

@@ -3,13 +3,13 @@
 
 use std::{fmt, path::PathBuf};
 
-/// The most warnings for one file.
+/// The maximum number of warnings per file.
 pub(super) const MAX_WARNINGS: usize = 20;
 
 /// A part of the configuration that could not be used as written. The project works without it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ProjectWarning {
-    /// The absolute path of the file that holds it; `None` for settings that an editor sent.
+    /// The absolute path of the configuration file; `None` for editor settings.
     pub file: Option<PathBuf>,
     /// The line in that file, counted from 1, where one is known.
     pub line: Option<usize>,
@@ -17,7 +17,7 @@ pub struct ProjectWarning {
     pub message: String,
 }
 
-/// The first warnings of a file, and one that stands for the rest.
+/// Truncates a file's warnings, and summarizes the rest in one warning.
 pub(super) fn capped(mut warnings: Vec<ProjectWarning>) -> Vec<ProjectWarning> {
     warnings.truncate(MAX_WARNINGS + 1);
     if let Some(last) = warnings.get_mut(MAX_WARNINGS) {

@@ -6,7 +6,8 @@ use std::{collections::BTreeMap, path::PathBuf};
 /// The `[world.NAME]` table of `bellwether.toml`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct WorldConfig {
-    /// `parameters`: for a parameter by name, the name of a contract, or `stand-in`. Keys with a dot hold `constructor` and `chain_id`.
+    /// `parameters`: maps a parameter name to a contract name or `stand-in`. Dotted keys store the `constructor` and
+    /// `chain_id` settings.
     pub parameters: BTreeMap<String, Written>,
     /// `calls`: the calls that are made in this order after the deployments.
     pub calls: Vec<Written>,
@@ -25,9 +26,9 @@ pub struct Written {
     pub line: Option<usize>,
 }
 
-/// Starts the key of a constructor argument in [`WorldConfig::parameters`].
+/// The key prefix of constructor arguments in [`WorldConfig::parameters`].
 pub(super) const CONSTRUCTOR: &str = "constructor.";
-/// The key of the chain id there.
+/// The key of the chain id in `parameters`.
 pub(super) const CHAIN_ID: &str = "block.chainid";
 
 impl WorldConfig {

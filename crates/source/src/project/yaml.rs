@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 /// The deepest nesting of lists and tables.
 const MAX_DEPTH: usize = 64;
-/// The most bytes that a document takes in memory, with its aliases expanded.
+/// The maximum size of a document in memory, with its aliases expanded.
 const MAX_BYTES: usize = 32 << 20;
 
 /// A line, counted from 1, and a message.
@@ -35,7 +35,7 @@ struct Reader<'a> {
 }
 
 impl Reader<'_> {
-    /// The next value, or `None` at the end of the enclosing one.
+    /// The next value, or `None` at the end of the enclosing list or table.
     fn node(&mut self, depth: usize) -> Result<Option<DocumentNode>, Mistake> {
         let Some(next) = self.parser.next() else { return Ok(None) };
         let (event, span) = next.map_err(|error| (error.marker().line(), error.info().to_owned()))?;

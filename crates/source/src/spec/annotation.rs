@@ -5,7 +5,8 @@ use crate::syntax::Span;
 use alloy_primitives::keccak256;
 use serde::{Deserialize, Serialize};
 
-/// Identifies an annotation in bytecode: 32 bits of the hash of its file's name, and 16 bits of its position among that file's.
+/// Identifies an annotation in bytecode: a 32-bit hash of the file name, and the annotation's 16-bit index in that
+/// file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct AnnotationId(pub(super) u64);
 
@@ -19,11 +20,11 @@ impl AnnotationId {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Annotation {
     pub(crate) id: AnnotationId,
-    /// From `#` to `;`. What a macro expands to has the range of the `#macro`.
+    /// The span from `#` to `;`. Annotations expanded from a macro have the span of the `#macro`.
     pub(crate) span: Span,
     /// The offset of the code that follows the comment.
     pub anchor: u32,
-    /// The member of the contract at `anchor` that a macro puts it on.
+    /// For a macro expansion, the annotated member of the contract at `anchor`.
     pub member: Option<Member>,
     pub message: Option<String>,
     pub kind: Kind,

@@ -24,10 +24,10 @@ pub(super) const KEYWORDS: [(&str, &str); 11] = [
     ("try", "Makes the fuzzer try to make it true"),
 ];
 const TAG: &str = "@custom:scribble";
-/// The most annotations that are read from one file.
+/// The maximum number of annotations per file.
 const MAX_ANNOTATIONS: usize = 4_096;
 
-/// The annotations of a source, with its macros expanded. One with a syntax error is [`Kind::Invalid`].
+/// The annotations of a source, with macros expanded. An annotation with a syntax error is [`Kind::Invalid`].
 pub(crate) fn read(file: &str, text: &str, macros: &Macros<'_>) -> Vec<Annotation> {
     let mut all = Vec::new();
     for (anchor, (offset, comment)) in documentation(text) {
@@ -50,7 +50,7 @@ pub(crate) fn read(file: &str, text: &str, macros: &Macros<'_>) -> Vec<Annotatio
     numbered.map(|(index, it)| Annotation { id: AnnotationId::new(file, index), ..it }).collect()
 }
 
-/// The annotation at a `#`, unless that is part of the prose. What lies before `from` was read already.
+/// Parses the annotation at a `#`, unless the `#` is part of prose. The text before `from` is already parsed.
 fn parsed(comment: &str, from: usize, start: usize) -> Option<Parsed> {
     let line = comment[..start].rfind(['\n', '\r']).map_or(0, |at| at + 1);
     let before = comment[if comment[..from].ends_with(';') { line.max(from) } else { line }..start].trim();
@@ -95,7 +95,7 @@ fn documentation(text: &str) -> BTreeMap<u32, (u32, String)> {
     blocks
 }
 
-/// Keeps the length. An ordinary comment becomes all spaces.
+/// Blanks the comment markers, preserving the length. A non-doc comment becomes all spaces.
 fn without_markers(comment: &str) -> String {
     let blank = |line: &str, markers: &[char]| {
         let rest = line.trim_start_matches([' ', '\t']).trim_start_matches(markers);

@@ -48,7 +48,7 @@ pub enum Expression {
 }
 
 impl Expression {
-    /// Its direct parts, in the order of the text.
+    /// The direct subexpressions, in source order.
     pub fn parts(&self) -> Vec<&Self> {
         match self {
             Self::Name(_) | Self::Literal(_) => Vec::new(),
@@ -62,7 +62,7 @@ impl Expression {
         }
     }
 
-    /// Its text, given that of its [`parts`](Self::parts). Adds the parentheses that they need.
+    /// Prints the expression from the texts of its [`parts`](Self::parts), adding parentheses where needed.
     pub fn compose(&self, texts: &[String]) -> String {
         let parts = self.parts();
         let at_least = |at: usize, precedence: usize| match parts[at].precedence() < precedence {
@@ -104,7 +104,7 @@ impl Expression {
         if let Self::Name(name) = self { Some(name) } else { None }
     }
 
-    /// Whether it is an elementary type, so that a call of it only converts.
+    /// Whether the expression is an elementary type name, so that calling it is a type conversion.
     pub fn is_conversion(&self) -> bool {
         let name = self.name().unwrap_or_default().trim_end_matches(|it: char| it.is_ascii_digit());
         ["address", "payable", "uint", "int", "bytes", "type"].contains(&name)
@@ -122,7 +122,7 @@ impl Expression {
         OPERATORS[3..5].iter().any(|level| level.contains(operator)).then_some((*operator, &**sides))
     }
 
-    /// Whether it or any part of it satisfies `wanted`.
+    /// Whether the expression or any subexpression satisfies `wanted`.
     pub fn any(&self, wanted: &impl Fn(&Self) -> bool) -> bool {
         wanted(self) || self.parts().iter().any(|part| part.any(wanted))
     }
@@ -156,8 +156,8 @@ impl Expression {
         }
     }
 
-    /// The clauses of a condition, which are checked one by one: its parts behind `&&`, `==>`, `let` and `forall`. Each comes with
-    /// the antecedents before it, and with the values of `let` in place of their names.
+    /// Splits a condition at `&&`, `==>`, `let` and `forall` into separately checked clauses. Each clause comes with
+    /// its antecedents, and has its `let` bindings substituted.
     pub fn clauses(&self) -> Vec<(Vec<Self>, Self)> {
         match self {
             Self::Binary("&&", sides) => sides.iter().flat_map(Self::clauses).collect(),

@@ -54,12 +54,12 @@ pub enum Operation {
     Keys,
     /// Returns the key whose index is the output size.
     Key,
-    /// The same for a key of any length, like `LoadBytes`.
+    /// Like `Key` for a variable-length key, which is returned as in `LoadBytes`.
     KeyBytes,
 }
 
 impl Operation {
-    /// In the order of their numbers.
+    /// All operations, in discriminant order.
     const ALL: [Self; 19] = {
         use Operation::*;
         [
@@ -77,7 +77,7 @@ pub struct Hook {
 }
 
 impl Hook {
-    /// Its word, as a Solidity literal.
+    /// The encoded hook, as a Solidity literal.
     pub(super) fn literal(self) -> String {
         format!("{:#x}", u128::from(self.id.0) << 24 | u128::from(self.number) << 8 | self.operation as u128)
     }

@@ -6,7 +6,7 @@ use super::{
     lexer::{Token, tokens},
 };
 
-/// The most tokens in an annotation.
+/// The maximum number of tokens in an annotation.
 const MAX_TOKENS: usize = 1_000;
 /// The deepest nesting of expressions.
 const MAX_DEPTH: usize = 40;
@@ -142,7 +142,7 @@ impl<'a> Parser<'a> {
         parse(self).inspect(|_| self.depth -= 1)
     }
 
-    /// Operators of this level and stronger ones.
+    /// Parses binary operators of precedence `least` or higher.
     fn binary(&mut self, least: usize) -> Result<Expression> {
         let mut left = self.unary()?;
         loop {
@@ -230,7 +230,7 @@ impl<'a> Parser<'a> {
         }
     }
 
-    /// The tokens up to one of these outside of parentheses.
+    /// Consumes tokens up to the first of `ends` outside parentheses.
     fn until(&mut self, ends: &[&str]) -> Vec<Token<'a>> {
         let (first, mut depth) = (self.at, 0);
         let goes_on = |text: &str, depth: i32| !matches!(text, ";" | "{" | "}") && (depth > 0 || !ends.contains(&text));

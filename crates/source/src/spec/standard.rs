@@ -34,7 +34,7 @@ pub struct Standard {
     pub functions: Vec<FunctionRules>,
 }
 
-/// Rules of one function. Definitions are already replaced in them.
+/// The rules of one function, with definitions already substituted.
 #[derive(Debug)]
 pub struct FunctionRules {
     pub signature: String,
@@ -49,17 +49,17 @@ pub struct Rule {
     pub title: String,
     pub harm: String,
     pub demand: Demand,
-    /// Whether breaking it is only `information`.
+    /// Whether a violation is reported only at the `information` level.
     pub is_minor: bool,
 }
 
 #[derive(Debug)]
 pub enum Demand {
-    /// This holds if the call succeeds.
+    /// A postcondition of a successful call.
     IfSucceeds(Expression),
-    /// The call succeeds if this holds.
+    /// A condition under which the call must succeed.
     SucceedsIf(Expression),
-    /// If the call reaches this hook of `$non_receiver`, it passes these first arguments.
+    /// The leading arguments that the call must pass if it reaches this hook of `$non_receiver`.
     Hook(Expression),
 }
 
@@ -86,7 +86,8 @@ impl Standard {
 }
 
 impl FunctionRules {
-    /// For the rules of every other function: the types of the parameters that they name. Each is the first one of its type.
+    /// For wildcard rules, which cover all other functions: the types of their named parameters. Each name binds the
+    /// function's first parameter of that type.
     pub fn wildcard(&self) -> Option<impl Iterator<Item = &str>> {
         Some(self.signature.strip_prefix("$any(")?.split([',', ')']))
     }
@@ -94,7 +95,7 @@ impl FunctionRules {
     fn read(file: &DocumentNode, group: &DocumentNode, head: &str) -> Result<Self, String> {
         let function = Function::parse(head).map_err(|error| error.to_string())?;
         let parameters = Vec::from_iter(function.inputs.iter().map(|it| it.name.clone()));
-        // A parameter hides a definition, and a definition sees the earlier ones.
+        // Parameters shadow definitions, and a definition can use earlier definitions.
         let mut defined: Vec<(&str, Expression)> = Vec::new();
         let resolved = |defined: &[(&str, Expression)], it: &Expression| {
             it.substituted(&|name| defined.iter().find(|(known, _)| *known == name).map(|(_, value)| value.clone()))

@@ -24,11 +24,11 @@ impl Class {
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Type {
-    /// It takes one word. A user-defined value type has no class.
+    /// A value type, which takes one word. A user-defined value type has no class.
     Value(String, Option<Class>),
     /// A struct, a string or `bytes`, and whether it is in storage.
     Reference(String, bool),
-    /// Its elements, its length as written, and whether it is in storage.
+    /// An array: its element type, its length as written, and whether it is in storage.
     Array(Box<Self>, String, bool),
     Mapping(Box<[Self; 2]>),
     Tuple(Vec<Self>),
@@ -37,7 +37,7 @@ pub(super) enum Type {
 }
 
 impl Type {
-    /// A number literal is taken for a 256-bit integer, and a string literal for a string.
+    /// Parses solc's type name. Number literals become 256-bit integers, and string literals become strings.
     pub(super) fn read(name: &str) -> Self {
         let locations = [" storage ref", " storage pointer", " storage", " memory", " calldata"];
         let bare = locations.iter().find_map(|it| name.strip_suffix(it)).unwrap_or(name);
@@ -89,7 +89,7 @@ impl Type {
         }
     }
 
-    /// As Solidity writes it, without a data location.
+    /// The Solidity type name, without a data location.
     pub(super) fn name(&self) -> String {
         match self {
             Self::Value(name, _) | Self::Reference(name, _) | Self::Other(name) => name.clone(),

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::collections::{BTreeSet, HashMap};
 
-/// Something that holds an address.
+/// A variable or expression that holds an address.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Holder {
     /// A parameter or local variable of this source.
@@ -105,7 +105,7 @@ impl AddressFlow {
 pub struct Uses {
     /// The contract types that it is used as.
     pub types: BTreeSet<String>,
-    /// The names under which other sources may get it: functions that return it, and those of [`Holder::Key`].
+    /// The holders through which other sources can get the address: function results and [`Holder::Key`] entries.
     pub given_as: BTreeSet<Holder>,
 }
 
@@ -354,7 +354,7 @@ impl Reader {
         }
     }
 
-    /// The variable, member, element or result that an expression is, through conversions and brackets.
+    /// The variable, member, element or result that an expression refers to, ignoring conversions and parentheses.
     fn holder(&self, node: Tree<'_>) -> Option<Holder> {
         let named = |name: &str| is_value(node).then(|| Holder::Named(name.to_owned()));
         match node.syntax() {

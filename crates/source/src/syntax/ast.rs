@@ -84,7 +84,7 @@ pub struct Ast {
     pub strings: Vec<String>,
     /// The AST id of each contract, with its linearized bases, itself included.
     pub bases: Vec<(i64, Vec<i64>)>,
-    /// Whether each contract by name is abstract, an interface or a library.
+    /// The name and kind of each contract.
     pub contract_kinds: Vec<(String, ContractKind)>,
     /// The data flow of addresses.
     pub addresses: AddressFlow,

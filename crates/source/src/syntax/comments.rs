@@ -31,7 +31,7 @@ impl Comments {
         Self(comments)
     }
 
-    /// Their ranges.
+    /// The spans of the comments.
     pub fn spans(&self) -> impl DoubleEndedIterator<Item = Span> {
         self.0.iter().copied()
     }

@@ -2,7 +2,7 @@
 
 use alloy_primitives::U256;
 
-/// The longer ones first.
+/// The comparison operators, longest first.
 const OPERATORS: [&str; 6] = ["==", "!=", "<=", ">=", "<", ">"];
 
 /// A condition that is one comparison.
@@ -81,7 +81,8 @@ fn literal(text: &str) -> Option<U256> {
     Some(if is_negative { value.wrapping_neg() } else { value })
 }
 
-/// The arguments of a call, up to the first string after the second one. `None` if a string or comment comes earlier.
+/// The arguments of a call, up to the first string after the second argument. `None` if a string or comment comes
+/// earlier.
 pub fn arguments(call: &str) -> Option<Vec<&str>> {
     let inner = call.split_once('(')?.1.strip_suffix(')')?;
     let (mut depth, mut start, mut found) = (0_usize, 0, Vec::new());

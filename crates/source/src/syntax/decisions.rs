@@ -29,9 +29,9 @@ pub struct Decision {
     pub decider: Decider,
     /// The condition, or the call.
     pub condition: Span,
-    /// The part that is run only where the condition holds, if there is one.
+    /// The code that runs only if the condition is true, if any.
     pub when_true: Option<Span>,
-    /// The part that is run only where it does not, if there is one.
+    /// The code that runs only if the condition is false, if any.
     pub when_false: Option<Span>,
 }
 

@@ -54,7 +54,7 @@ pub struct VariableDeclaration {
 /// A struct.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StructDeclaration {
-    /// Its name, with that of its contract: `Vault.Position`.
+    /// Its qualified name: `Vault.Position`.
     pub name: String,
     /// Its namespace, from `@custom:storage-location`: `erc7201:vault.main`.
     pub namespace: Option<String>,

@@ -11,7 +11,7 @@ pub struct Definition<'a> {
     source: &'a str,
     start: u32,
     head: Vec<Token<'a>>,
-    /// With its braces.
+    /// The tokens of the body, including its braces.
     body: Vec<Token<'a>>,
 }
 

@@ -12,7 +12,7 @@ use super::{
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// What an operation computes.
+/// The kind of an operation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum OperationKind {
     /// `+`, `++`
@@ -41,7 +41,7 @@ pub struct IntegerType {
 pub struct Operation {
     /// Its range in the source.
     pub span: Span,
-    /// What it computes.
+    /// The kind of arithmetic.
     pub kind: OperationKind,
     /// The type of the result.
     pub ty: IntegerType,
@@ -105,16 +105,16 @@ struct Context<'a> {
     assigned_to: Option<Tree<'a>>,
     /// The enclosing expression.
     expression: Option<Span>,
-    /// The binary arithmetic or comparison that it is an operand of.
+    /// The binary arithmetic or comparison that has the node as an operand.
     binary: Option<Span>,
-    /// The arithmetic that it is an operand of, compound assignments included.
+    /// The arithmetic or compound assignment that has the node as an operand.
     side_of: Option<Span>,
-    /// The compound assignment that it is an operand of, with its width in bits. A narrower operand is truncated when
-    /// it is widened.
+    /// The compound assignment that has the node as an operand, with its width in bits. A narrower operand is truncated
+    /// when it is widened.
     widened: Option<(Span, u16)>,
-    /// The external call that it is an argument of.
+    /// The external call that has the node as an argument.
     passed: Option<Span>,
-    /// The struct constructor that it is an argument of.
+    /// The struct constructor that has the node as an argument.
     built: Option<Span>,
     /// The `x` of an enclosing `x >= 0` or `0 <= x`.
     at_least_zero: Option<Span>,
@@ -345,7 +345,7 @@ fn is_plain(word: Tree<'_>) -> bool {
     !matches!(word.syntax(), Syntax::YulCall { name, .. } if !READS.contains(&name))
 }
 
-/// Whether a call is one of another contract, by its type.
+/// Whether a call is external, judging by its type.
 fn is_external(call: Call<'_>) -> bool {
     call.kind == CallKind::Function && call.callee.ty().contains(" external")
 }
@@ -370,7 +370,7 @@ fn integer(node: Tree<'_>) -> Option<IntegerType> {
     Some(IntegerType { bits: bits.parse().ok()?, signed })
 }
 
-/// The name of what a node calls, in Solidity or in assembly.
+/// The callee's name, in Solidity or in assembly.
 fn callee(node: Tree<'_>) -> &str {
     match node.syntax() {
         Syntax::Call(call) => call.callee.last_name(),
@@ -407,7 +407,7 @@ fn is_negation(node: Tree<'_>) -> bool {
     (node.operator() == "-" && is_zero(left)) || left.operator() == "~" || right.operator() == "~"
 }
 
-/// Whether it flips an accumulator of which only differences count: `outside = global - outside`.
+/// Whether the node flips an accumulator that is only used in differences: `outside = global - outside`.
 fn flips_accumulator(node: Tree<'_>, context: &Context<'_>) -> bool {
     node.operator() == "-" && context.assigned_to.is_some_and(|target| is_same(sides(node)[1], target))
 }

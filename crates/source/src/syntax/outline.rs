@@ -36,7 +36,7 @@ pub fn outline(text: &str) -> Vec<ContractOutline> {
     parse(text, &tokens).unwrap_or_else(|| recover(&tokens))
 }
 
-/// Parses a text with its function bodies blanked, so an error in one costs nothing. Offsets stay.
+/// Parses a source with its function bodies blanked, so that errors in them are ignored. Offsets are preserved.
 pub(super) fn declarations(text: &str, tokens: &[Token<'_>]) -> Option<pt::SourceUnit> {
     let (mut skeleton, mut run) = (String::with_capacity(text.len()), 0);
     let (mut parentheses, mut is_free_function) = (0_usize, false);

@@ -38,7 +38,7 @@ pub struct Placements {
 pub struct SlotConstant {
     /// Its contract; empty outside of contracts.
     pub contract: String,
-    /// Its name; that of a function ends in `()`.
+    /// Its name, followed by `()` for a function.
     pub name: String,
     /// The whole declaration.
     pub span: Span,
@@ -49,7 +49,7 @@ pub struct SlotConstant {
 /// A struct pointer whose slot is set in assembly.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PointerPlacement {
-    /// The name of the struct, with that of its contract.
+    /// The qualified name of the struct.
     pub structure: String,
     /// The assigned slot.
     pub slot: SlotExpression,
@@ -68,7 +68,7 @@ pub struct RawAccess {
     pub slot: SlotExpression,
     /// The span of the slot expression, or of its initializer if it is a local variable.
     pub written: Span,
-    /// Whether it stores.
+    /// Whether the access is a store.
     pub stores: bool,
     /// Whether it is in transient storage.
     pub is_transient: bool,
@@ -107,7 +107,7 @@ pub struct MemberWrite {
     pub span: Span,
     /// The lvalue.
     pub target: Span,
-    /// The name of the innermost struct, with that of its contract.
+    /// The qualified name of the innermost struct.
     pub structure: String,
     /// The member.
     pub member: String,
@@ -118,7 +118,7 @@ pub struct MemberWrite {
 pub struct StructUse {
     /// The function.
     pub function: Span,
-    /// The name of the struct, with that of its contract.
+    /// The qualified name of the struct.
     pub structure: String,
 }
 
@@ -127,7 +127,7 @@ pub struct StructUse {
 pub struct SlotMention {
     /// Its span; before 0.6 that of the assembly block.
     pub span: Span,
-    /// The state variable; `None` for a parameter or local pointer, which may refer to any.
+    /// The state variable; `None` for a parameter or local pointer, which may refer to any variable.
     pub variable: Option<String>,
 }
 
@@ -136,6 +136,6 @@ pub struct SlotMention {
 pub struct WrittenHash {
     /// The call, or the block of assembly.
     pub span: Span,
-    /// Whether it is a block of assembly, which may compute several.
+    /// Whether the span is an assembly block, which may compute several hashes.
     pub is_block: bool,
 }

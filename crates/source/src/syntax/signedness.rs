@@ -36,7 +36,7 @@ impl Scope<'_> {
         let words = tokens(expression);
         let text = |at: usize| words.get(at).map_or("", |word| word.text);
         let mut at = 0;
-        // The operands of arithmetic have one signedness, but not the right one of a shift or power.
+        // Arithmetic operands share their signedness, except for the right operand of a shift or power.
         while at < words.len() && !matches!((text(at), text(at + 1)), ("<" | ">", _) | ("*", "*")) {
             if text(at) == "-" && (at == 0 || text(at - 1) == "(") {
                 return Some(true);

@@ -99,7 +99,7 @@ impl SlotExpression {
         })
     }
 
-    /// The names in it.
+    /// The names of the constants that the expression refers to.
     pub fn names(&self) -> Vec<&str> {
         match self {
             Self::Named(name) => vec![name],

@@ -44,7 +44,7 @@ impl Span {
         self.start <= inner.start && inner.end <= self.end
     }
 
-    /// The text it covers, empty where it lies outside or cuts a character.
+    /// The covered text. Empty if the span is out of bounds or splits a character.
     pub fn text(self, source: &str) -> &str {
         source.get(self.start as usize..self.end as usize).unwrap_or("")
     }
@@ -90,7 +90,7 @@ impl LineIndex {
         self.starts.partition_point(|start| *start <= offset).max(1) as u32
     }
 
-    /// The offset at which a line starts, from 1; `None` if there is no such line.
+    /// The start offset of a one-based line; `None` if there is no such line.
     pub fn start(&self, line: u32) -> Option<u32> {
         self.starts.get((line as usize).checked_sub(1)?).copied()
     }

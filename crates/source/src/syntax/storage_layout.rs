@@ -48,11 +48,11 @@ struct Definitions<'a> {
 /// The types that variables of a contract have, by their identifiers.
 type Types = BTreeMap<String, Value>;
 
-/// A type by its identifier, and the bytes that it takes.
+/// A type's identifier and size in bytes.
 struct Measured {
     identifier: String,
     bytes: u128,
-    /// Whether others may share a slot with it.
+    /// Whether a value of this type can share a slot with other values.
     is_packed: bool,
 }
 

@@ -191,7 +191,7 @@ impl<'a> Tree<'a> {
         self.0["memberName"].as_str().unwrap_or_else(|| self.name())
     }
 
-    /// The name of a type with that of its contract: `Vault.Position`.
+    /// The qualified name of a type: `Vault.Position`.
     pub(crate) fn canonical_name(self) -> &'a str {
         self.0["canonicalName"].as_str().unwrap_or_else(|| self.name())
     }
@@ -201,7 +201,7 @@ impl<'a> Tree<'a> {
         self.child("typeDescriptions").text("typeString")
     }
 
-    /// The type of a variable with its data location, which the name of a declaration's type lacks.
+    /// A variable's type with its data location, which solc omits from a declaration's type string.
     pub(crate) fn located_ty(self) -> String {
         let ends = [("_memory_ptr", " memory"), ("_calldata_ptr", " calldata"), ("_storage_ptr", " storage pointer")];
         let location =
@@ -280,7 +280,7 @@ impl<'a> Tree<'a> {
         }
     }
 
-    /// An lvalue and what it is a part of: `a.b[i]`, `a.b`, `a`.
+    /// An lvalue and its base expressions: `a.b[i]`, `a.b`, `a`.
     pub(crate) fn access_path(self) -> impl Iterator<Item = Self> {
         std::iter::successors(Some(self), |part| match part.syntax() {
             Syntax::Member { base, .. } | Syntax::Index { base, .. } => Some(base),
@@ -370,7 +370,7 @@ pub enum ContractKind {
     Contract,
     /// Has functions without a body.
     Abstract,
-    /// Declares only.
+    /// Has only declarations.
     Interface,
     /// Deployed once and linked.
     Library,

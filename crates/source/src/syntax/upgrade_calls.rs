@@ -4,12 +4,12 @@
 use super::tokens::{Token, tokens};
 use std::collections::BTreeMap;
 
-/// Called on the proxy, with the new implementation.
+/// Upgrade methods that are called on the proxy and take the new implementation.
 const METHODS: [&str; 2] = ["upgradeTo", "upgradeToAndCall"];
-/// Called with the proxy and the new implementation.
+/// Upgrade functions that take the proxy and the new implementation.
 const FUNCTIONS: [&str; 6] =
     ["upgrade", "upgradeAndCall", "upgradeProxy", "upgradeBeacon", "prepareUpgrade", "proposeUpgrade"];
-/// The tokens of an expression that are read. A heuristic.
+/// The maximum number of tokens read per expression. Heuristic.
 const MAX_TOKENS: usize = 64;
 
 /// The names of the old and the new contract in each upgrade that is expected to succeed. Rollbacks are left out.
@@ -51,7 +51,7 @@ pub fn upgrade_calls(text: &str, is_contract: impl Fn(&str) -> bool) -> Vec<(&st
                 let mut value = expression(text, &after[1..]);
                 if let Some(call) = value.iter().position(|token| FUNCTIONS.contains(&token.text)) {
                     let arguments = value.get(call + 2..).unwrap_or_default();
-                    // `box = upgradeProxy(box, V2)`: the call is still to be read, with the old meaning.
+                    // In `box = upgradeProxy(box, V2)`, the call is read later and needs the old binding of `box`.
                     if arguments.first().is_some_and(|first| first.text == variable) {
                         continue;
                     }

@@ -17,7 +17,7 @@ pub(crate) struct Wrapper {
     pub(crate) name: String,
     /// The files whose names it uses, by their index in the input.
     pub(crate) imports: BTreeSet<usize>,
-    /// Functions that take a function, which calldata cannot supply.
+    /// Functions skipped for a function-typed parameter, which calldata cannot supply.
     pub(crate) skipped: Vec<String>,
     base: Option<String>,
     /// The types of its state variables.
@@ -26,7 +26,7 @@ pub(crate) struct Wrapper {
     exposed: Vec<String>,
 }
 
-/// The wrappers for the first of these files, which imports the others. `None` if it cannot be parsed.
+/// The wrappers for the first of `files`; the rest are its imports. `None` if the file cannot be parsed.
 pub(crate) fn wrappers(file_stem: &str, files: &[&str], with_abstract: bool) -> Option<Vec<Wrapper>> {
     let own = tokens(files[0]);
     let top: Vec<&str> = own.iter().filter(|token| token.depth == 0).map(|token| token.text).collect();

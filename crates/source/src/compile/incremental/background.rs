@@ -44,7 +44,7 @@ pub(super) struct Job {
 pub(super) struct Finished {
     pub(super) cache: Cache,
     pub(super) failures: Failures,
-    /// Why solc gave no answer, with the keys of the job.
+    /// The job's cache keys and the error, if solc did not respond.
     pub(super) unanswered: Option<(BTreeSet<String>, String)>,
 }
 
@@ -60,7 +60,7 @@ impl Running {
         self.result.try_recv().ok()
     }
 
-    /// Waits for the results until `gives_up` holds.
+    /// Waits for the results until `gives_up` returns true.
     pub(super) fn wait(&self, gives_up: &dyn Fn() -> bool) -> Option<Finished> {
         loop {
             match self.result.recv_timeout(Duration::from_millis(50)) {
@@ -100,7 +100,7 @@ impl Background {
 }
 
 fn work(orders: &Receiver<Order>, notify: &dyn Fn()) {
-    // The original compiler, and this thread's process of it.
+    // The original compiler, and this thread's own instance of it.
     let mut kept: Option<(Arc<Solc>, Solc)> = None;
     loop {
         let (mut job, cancelled, done) = match orders.recv_timeout(if kept.is_some() { IDLE } else { Duration::MAX }) {

@@ -7,7 +7,7 @@ use std::{collections::BTreeSet, path::Path, sync::Arc};
 const TESTS_AT_ONCE: usize = 6;
 /// Production files in one job, beside their imports. Heuristic.
 const FILES_AT_ONCE: usize = 32;
-/// The same with via-IR, where each takes seconds.
+/// Production files in one via-IR job, where each file takes seconds.
 const FILES_AT_ONCE_VIA_IR: usize = 8;
 
 /// Files that are still to be compiled.
@@ -54,7 +54,7 @@ impl Backlog {
         urgent.into_iter().filter(|file| imported.contains(file.id)).filter(fits).collect()
     }
 
-    /// For the status: `test/Vault.t.sol and 3 other files`, where `current` is being compiled.
+    /// The status text, such as `test/Vault.t.sol and 3 other files`. `current` is the file being compiled.
     pub(super) fn describe(&self, current: &str) -> String {
         let via_ir = if self.production.is_empty() && self.tests.is_empty() { " with via-IR" } else { "" };
         format!("{}{via_ir}", crate::compile::compilation::and_others(wrapped_file(current), self.urgent().len()))

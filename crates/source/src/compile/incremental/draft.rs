@@ -9,7 +9,7 @@ use std::{
     time::Instant,
 };
 
-/// The texts of files that differ from what is on disk, by path.
+/// The unsaved contents of files, by path.
 pub type Unsaved = BTreeMap<PathBuf, Arc<str>>;
 
 /// The job for the latest unsaved texts, on a separate solc process.
@@ -32,7 +32,7 @@ impl Draft {
         Ok(Self { thread, running: None, last_answer, is_worth_waiting: false })
     }
 
-    /// Runs a job in place of the last one. A save compiles only production files itself.
+    /// Runs a job, replacing the previous job. A save blocks only on production files.
     pub(super) fn run(&mut self, job: Job, has_production_files: bool) {
         let last_answer = *self.last_answer.lock().unwrap_or_else(PoisonError::into_inner);
         // Cancelling a job ends its process.
@@ -42,7 +42,8 @@ impl Draft {
         self.running = Some((self.thread.run(job), graph));
     }
 
-    /// The results of the last job, for a build of these sources. It may wait for a job on the same texts, and cancels any other.
+    /// Takes the last job's results for a build of `graph`. May wait for a job on identical sources; cancels any other
+    /// job.
     pub(super) fn take(&mut self, graph: &Graph, gives_up: &dyn Fn() -> bool) -> Option<Finished> {
         let (running, drafted) = self.running.take()?;
         let is_same = drafted.files.values().map(|it| &it.digest).eq(graph.files.values().map(|it| &it.digest));

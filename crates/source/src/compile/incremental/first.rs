@@ -12,11 +12,10 @@ use std::{collections::BTreeSet, path::Path};
 /// New sources up to this many bytes are not deferred, since a second solc process would take as long to start.
 /// Heuristic.
 const SMALL: usize = 100_000;
-/// The same limit including dependencies, which generate less bytecode.
+/// The size limit including dependencies, which generate less bytecode.
 const SMALL_WITH_IMPORTS: usize = 300_000;
 
-/// The `production` files that may be compiled later. They were not `built` before, and neither such a file nor the `open` one imports
-/// them.
+/// The `production` files that can be deferred: not yet `built`, and not imported by a built file or the `open` file.
 pub(super) fn deferrable(
     graph: &Graph,
     production: &[PendingFile],

@@ -41,13 +41,13 @@ const CANCEL_AFTER: Duration = Duration::from_secs(2);
 /// solc's warnings about code size, which mean nothing for a fast build.
 const SIZE_WARNINGS: [&str; 2] = ["5574", "3860"];
 
-/// What an [`IncrementalCompiler`] reports.
+/// An event from an [`IncrementalCompiler`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum CompilerEvent {
-    /// A build begins with these changed files, in words.
+    /// A build has started. Holds a description of the changed files.
     Compiling(String),
-    /// The background has results: build again to get them.
+    /// A background job has finished: build again to get its results.
     Ready,
 }
 
@@ -56,11 +56,11 @@ pub struct IncrementalCompiler {
     compiler: Compiler,
     listener: Arc<dyn Fn(CompilerEvent) + Send + Sync>,
     background: Background,
-    /// The job in the background, with the names of its files by their keys.
+    /// The running background job, with its file names by cache key.
     running: Option<(Running, BTreeMap<String, String>)>,
     status: Option<String>,
     draft: Draft,
-    /// The texts that builds use in place of what is on disk.
+    /// Unsaved contents that override the files on disk.
     unsaved: Unsaved,
     /// The names in each file of the last build, by the file's digest.
     names: HashMap<String, Arc<Names>>,
@@ -76,7 +76,8 @@ pub struct IncrementalCompiler {
     unlinkable: BTreeSet<String>,
     /// Tests that need the project's own settings to confirm a finding.
     to_confirm: BTreeSet<String>,
-    /// Why solc gave no answer in the background, by key. These are tried again after the next edit.
+    /// The errors of background jobs in which solc did not respond, by cache key. The files are retried after the next
+    /// edit.
     unanswered: BTreeMap<String, String>,
 }
 
@@ -114,22 +115,22 @@ impl IncrementalCompiler {
         })
     }
 
-    /// What the background is compiling, in words. While there is something, [`CompilerEvent::Ready`] will follow.
+    /// Describes the files being compiled in the background. If this is `Some`, [`CompilerEvent::Ready`] will follow.
     pub fn in_background(&self) -> Option<&str> {
         self.status.as_deref()
     }
 
-    /// Names the files whose fast build has findings. From the next build on, tests among them get the via-IR build too.
+    /// Sets the files whose fast build has findings. From the next build on, tests among them get the via-IR build too.
     pub fn confirm(&mut self, files: BTreeSet<String>) {
         self.to_confirm = files;
     }
 
-    /// Names the open file. From the next build on, it and its imports are compiled before the rest of a large project.
+    /// Sets the open file. From the next build on, it and its imports are compiled before the rest of a large project.
     pub fn focus(&mut self, open: Option<PathBuf>) {
         self.open = open;
     }
 
-    /// Makes builds use these texts in place of what is on disk.
+    /// Overrides the files on disk with these contents in later builds.
     #[doc(hidden)]
     pub fn overlay(&mut self, unsaved: Unsaved) {
         self.unsaved = unsaved;
@@ -163,10 +164,11 @@ impl IncrementalCompiler {
         self.draft.run(job, has_production_files);
     }
 
-    /// Compiles the production contracts, and adds the tests that are up to date. The others are in [`Build::later`], and so
-    /// are the production files of a large project until the background has compiled them once.
+    /// Compiles the production contracts and adds the up-to-date tests. [`Build::later`] lists the other tests, and the
+    /// production files of a large project that still await their first background compilation.
     ///
-    /// Once `was_saved` holds and a source differs on disk, a long compile is cancelled. The build is incomplete then.
+    /// If `was_saved` returns true and a source has changed on disk, a long compilation is cancelled and the build is
+    /// incomplete.
     pub fn build(&mut self, project: &Project, was_saved: &dyn Fn() -> bool) -> Build {
         let (started, graph) = (Instant::now(), Arc::new(self.graph(project)));
         let is_edited = || {
@@ -195,7 +197,7 @@ impl IncrementalCompiler {
         }
     }
 
-    /// Keeps the results of a draft. If solc gave no answer, the build asks again.
+    /// Caches the results of a draft. If solc did not respond, the build retries.
     fn keep(&mut self, drafted: Option<Finished>) {
         if let Some(Finished { cache, failures, .. }) = drafted {
             self.compiler.cache.merge(cache);
@@ -203,7 +205,7 @@ impl IncrementalCompiler {
         }
     }
 
-    /// Takes the results of the background, if it has finished.
+    /// Collects the results of the background job, if it has finished.
     fn collect(&mut self) {
         let Some(finished) = self.running.as_ref().and_then(|(running, _)| running.finished()) else { return };
         self.running = None;
@@ -269,7 +271,7 @@ impl IncrementalCompiler {
         });
         let embeddings = files.iter().map(|(id, file)| (graph.closures.name(*id), &file.embeddings[..]));
         let unlinkable = link::link(&mut build, embeddings);
-        // While a file has errors, what the background compiles is probably needed again after the fix.
+        // Keep the background job while a file has errors: its output is probably needed after the fix.
         if !(build.has_errors() && backlog.urgent().is_empty() && self.running.is_some()) {
             self.schedule(project, graph, inlining, &backlog);
         }
@@ -308,7 +310,8 @@ impl IncrementalCompiler {
         }
     }
 
-    /// Switches the files without a via-IR build to the fast one. Returns those that the background is to build with via-IR.
+    /// Switches files that have no via-IR build to the fast build. Returns the files to compile with via-IR in the
+    /// background.
     fn choose_fast(
         &mut self,
         compilation: &mut Compilation<'_>,

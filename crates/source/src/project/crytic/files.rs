@@ -88,7 +88,7 @@ pub(in crate::project) fn at_root(configs: &[Arc<CryticConfig>]) -> PropertyConf
 }
 
 impl CryticConfig {
-    /// What a tool does without a configuration file.
+    /// A tool's default configuration.
     pub fn defaults(tool: Tool) -> Self {
         match tool {
             Tool::Echidna => echidna::read(Values(None)),

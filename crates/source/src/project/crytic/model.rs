@@ -43,13 +43,13 @@ pub struct CryticConfig {
     /// The panic codes that fail a test; 1 is `assert`. Empty unless assertions are tested.
     pub failing_panics: BTreeSet<u64>,
     pub calls_views: bool,
-    /// The most wei that a call sends.
+    /// The maximum `msg.value` of a call, in wei.
     pub max_value: Option<U256>,
     /// The initial balance of the senders and the deployer.
     pub sender_balance: Option<U256>,
     /// The harness's address, unless the deployer's nonce decides it.
     pub address: Option<Address>,
-    /// The wei for the constructor of a harness that `targets` does not name.
+    /// The wei sent to the constructor of a harness that is not in `targets`.
     pub balance: U256,
     /// The harnesses in the order of their deployment, with the wei for each constructor.
     pub targets: Vec<(String, U256)>,
@@ -78,7 +78,7 @@ impl CryticConfig {
         }
     }
 
-    /// The most seconds and blocks between two calls.
+    /// The maximum delay between two calls, in seconds and in blocks.
     pub fn max_delay(&self) -> (Option<u64>, Option<u64>) {
         let (seconds, blocks) = self.calls.max_delay;
         (seconds.or(Some(604_800)), blocks.or(Some(60_480)))

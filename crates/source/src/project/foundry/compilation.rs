@@ -12,7 +12,7 @@ use foundry_compilers::artifacts::EvmVersion;
 
 pub(super) fn profiles(toml: &mut FoundryToml) -> CompilerProfiles {
     let flag = |key| toml.get(key).and_then(DocumentNode::boolean).map(Into::into);
-    // solc rejects a hash without the CBOR that holds it.
+    // solc rejects a bytecode hash if CBOR metadata is disabled.
     let hash = if flag("cbor_metadata") == Some(serde_json::Value::Bool(false)) {
         Some("none".to_owned())
     } else {
@@ -34,7 +34,7 @@ pub(super) fn profiles(toml: &mut FoundryToml) -> CompilerProfiles {
         ..CodeOptions::default()
     };
     let mut additional = list(toml, "additional_compiler_profiles", profile);
-    // forge tries them in the order of their names.
+    // forge tries the profiles in name order.
     additional.sort_by(|a, b| a.0.cmp(&b.0));
     CompilerProfiles {
         defaults,

@@ -13,7 +13,7 @@ use std::{fs, path::Path};
 
 /// The first release that isolates by default.
 const ISOLATING: Version = Version::new(1, 8, 0);
-/// The most workflow files that are read.
+/// The maximum number of workflow files to read.
 const MAX_WORKFLOWS: usize = 100;
 
 /// Reads the version from the text of a file.
@@ -33,8 +33,8 @@ pub(super) fn isolates(version: &Version) -> bool {
     *version >= ISOLATING
 }
 
-/// The nearest pin between the root and the top of its repository, else that of the GitHub workflows, else 1.8 if `foundry.toml` has one
-/// of its keys.
+/// Detects the forge version: the nearest pin between the project root and the repository root, else the pin in the
+/// GitHub workflows, else 1.8 if `foundry.toml` uses a key added in 1.8.
 pub(super) fn detect(root: &Path, toml: &FoundryToml) -> Forge {
     let top = work_tree(root).unwrap_or(root);
     let pinned = |folder: &Path| {

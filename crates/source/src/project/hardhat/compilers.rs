@@ -12,7 +12,7 @@ use semver::Version;
 pub(super) struct Compilers<'a> {
     listed: &'a [DocumentNode],
     overrides: &'a [(String, DocumentNode)],
-    /// Whether files may have releases that cannot be read.
+    /// Whether per-file overrides may select solc versions that cannot be read statically.
     has_computed_overrides: bool,
 }
 

@@ -171,8 +171,8 @@ impl<'a> Evaluator<'a> {
         result
     }
 
-    /// A call of a function that is not evaluated. It is assumed to merge the objects that it gets, as wrappers of a
-    /// configuration do.
+    /// Models a call to an unevaluated function. The function is assumed to merge its object arguments, as config
+    /// wrappers do.
     pub(super) fn call_unknown(&mut self, cause: &Cause, arguments: &[Value]) -> Value {
         self.exceptions.possible = Some(cause.clone());
         let mut merged = None;

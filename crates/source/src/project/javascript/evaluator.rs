@@ -16,8 +16,8 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// The maximum number of syntax nodes evaluated and properties copied. Calls and loops end at half of it, so that the plain code after an
-/// endless one is still read. Heuristic.
+/// The maximum number of syntax nodes evaluated and properties copied. Calls and loops stop at half this limit, so that
+/// the code after an infinite loop or recursion is still evaluated. Heuristic.
 const MAX_STEPS: usize = 400_000;
 /// The deepest recursion of the evaluator. Heuristic.
 const MAX_DEPTH: usize = 200;
@@ -61,7 +61,7 @@ pub(super) struct Exceptions {
     pub(super) are_caught: bool,
     /// Whether an exception is propagating. Nothing is evaluated or written meanwhile.
     pub(super) is_thrown: bool,
-    /// Why one may have been thrown.
+    /// Why an exception may have been thrown.
     pub(super) possible: Option<Cause>,
 }
 
@@ -69,7 +69,7 @@ pub(super) struct Exceptions {
 struct Branch {
     cause: Cause,
     is_assumed: bool,
-    /// The first object and scope that were made inside it.
+    /// The first object and scope created inside the branch.
     first_object: ObjectId,
     first_scope: usize,
 }

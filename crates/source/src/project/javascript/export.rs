@@ -13,7 +13,7 @@ pub(in crate::project) const COMPUTED: &str = "a computed value";
 const MAX_DEPTH: usize = 16;
 const MAX_VALUES: usize = 20_000;
 
-/// A key whose value, or a part of it, only running the configuration would give.
+/// A key whose value is wholly or partly unknown without running the configuration.
 #[derive(Debug)]
 pub(in crate::project) struct UnknownKey {
     /// Its dotted path; empty for the whole export.
@@ -21,7 +21,7 @@ pub(in crate::project) struct UnknownKey {
     /// The line of the cause.
     pub(in crate::project) line: usize,
     pub(in crate::project) reason: String,
-    /// The value that the document has for it, in words.
+    /// A description of the assumed value.
     pub(in crate::project) assumed: Option<String>,
 }
 

@@ -13,7 +13,7 @@ pub(super) const RESOLVED_CONFIG: &str = "hre.config";
 #[derive(Default)]
 pub(super) struct Object {
     pub(super) is_array: bool,
-    /// Why it may have other properties.
+    /// Why the object may have additional, unknown properties.
     pub(super) open: Option<Cause>,
     properties: BTreeMap<Rc<str>, Property>,
     insertions: usize,
@@ -23,7 +23,7 @@ pub(super) struct Object {
 pub(super) struct Property {
     pub(super) key: Rc<str>,
     pub(super) value: Value,
-    /// The line that wrote it.
+    /// The line that assigned the property.
     pub(super) line: usize,
     order: usize,
 }

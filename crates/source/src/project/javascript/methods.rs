@@ -82,7 +82,7 @@ impl Evaluator<'_> {
         })
     }
 
-    /// An array of `start` and `parts`, in which a part that is an array gives its items.
+    /// Concatenates `start` and `parts`, flattening each part that is an array.
     fn flatten(&mut self, start: Vec<Value>, parts: &[Value]) -> Value {
         let array = self.new_array(start);
         for part in parts {

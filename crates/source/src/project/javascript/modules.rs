@@ -13,13 +13,13 @@ use oxc_ast::ast::{
 };
 use std::path::{Path, PathBuf};
 
-/// The most files that are loaded. Heuristic.
+/// The maximum number of modules to load. Heuristic.
 const MAX_MODULES: usize = 200;
-/// What a specifier may leave out, in the order in which it is tried.
+/// The file extensions that a module specifier may omit, in resolution order.
 const EXTENSIONS: [&str; 7] = ["js", "json", "ts", "cjs", "mjs", "cts", "mts"];
 
 impl<'a> Evaluator<'a> {
-    /// The configuration that a file exports. If the file cannot be read, that is a problem, and the value is `undefined`.
+    /// The configuration that a file exports. If the file is unreadable, records a problem and returns `undefined`.
     pub(super) fn entry_point(&mut self, file: &Path) -> Value {
         let module = sources::read(file).map(|text| self.module(file, &text));
         let (line, problem) = match module {

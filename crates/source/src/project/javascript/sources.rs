@@ -15,13 +15,13 @@ const MAX_BRACKETS: usize = 256;
 const STACK_PER_BYTE: usize = 2 << 10;
 const MIN_STACK: usize = 2 << 20;
 
-/// The files that were read. The first has its own line numbers.
+/// The loaded files, with their lines numbered consecutively. The first file keeps its original line numbers.
 #[derive(Default)]
 pub(in crate::project) struct SourceMap(Vec<Source>);
 
 struct Source {
     path: PathBuf,
-    /// The lines of all earlier files.
+    /// The total line count of all earlier files.
     lines_before: usize,
     /// The offsets of its line breaks.
     breaks: Vec<usize>,

@@ -16,9 +16,9 @@ pub(super) enum Flow {
     Break,
     Continue,
     Return(Value),
-    /// It may have left its loop or `switch`.
+    /// The statement may have exited its loop or `switch`.
     MayBreak(Cause),
-    /// It may have returned.
+    /// The statement may have returned.
     MayReturn(Cause),
 }
 
@@ -63,7 +63,7 @@ impl<'a> Evaluator<'a> {
         self.in_order(statements, |this, statement| this.statement(statement))
     }
 
-    /// Evaluates steps until one jumps. Those after a possible jump may not run.
+    /// Evaluates steps in order until control flow jumps. Steps after a possible jump are treated as conditional.
     fn in_order<T>(
         &mut self,
         steps: impl IntoIterator<Item = T>,

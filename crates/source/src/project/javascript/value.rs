@@ -1,4 +1,4 @@
-//! The values of the evaluator: JavaScript's own, and those that only running the code would give.
+//! The evaluator's values: JavaScript values, and placeholders for values known only at run time.
 
 use alloy_primitives::U256;
 use std::rc::Rc;
@@ -25,7 +25,7 @@ pub(super) enum Value {
 /// An index into the evaluator's objects. Later objects have greater ids.
 pub(super) type ObjectId = usize;
 
-/// A value that only running the code would give.
+/// A value known only at run time.
 #[derive(Debug, PartialEq)]
 pub(super) struct Unknown {
     pub(super) cause: Cause,

@@ -38,7 +38,7 @@ impl Evaluator<'_> {
     }
 }
 
-/// Whether a text is empty, a switch, a number of runs, a compiler's version or an EVM version.
+/// Whether a string is empty, a boolean flag, an optimizer run count, a solc version or an EVM version.
 fn is_setting(text: &str) -> bool {
     ["true", "false", "yes", "no", "on", "off"].iter().any(|word| text.eq_ignore_ascii_case(word))
         || (text.len() <= MAX_DIGITS && text.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.'))

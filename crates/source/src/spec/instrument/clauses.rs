@@ -7,7 +7,7 @@ use super::{
 };
 use crate::spec::{expression::Expression, hook::Operation, types::Class};
 
-/// The most operands that a clause records.
+/// The maximum number of operands recorded per clause.
 const MAX_OPERANDS: usize = 20;
 
 /// An expression with its scope.
@@ -49,7 +49,8 @@ impl<'a> Writer<'a> {
         }
     }
 
-    /// Statements that record the operands of a clause. One that reverts ends the list, so those that cannot revert come first.
+    /// Statements that record a clause's operands. A revert stops the recording, so operands that cannot revert come
+    /// first.
     fn operands(&mut self, clause: &'a Expression, scope: &Scope<'a>, guards: &[Scoped<'a>]) -> Result<String> {
         let sides = clause.comparison().into_iter().flat_map(|(_, sides)| sides);
         let mut wanted = Vec::from_iter(sides.map(|side| (side, Role::Side, scope)));

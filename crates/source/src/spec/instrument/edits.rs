@@ -12,13 +12,13 @@ pub(crate) enum Location {
     Runtime,
 }
 
-/// An expression whose type is asked for.
+/// An expression whose type is requested from solc.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) struct Probe {
     pub(super) host: usize,
     /// The address of the expression.
     pub(super) expression: usize,
-    /// The steps that were taken from it into a sum's elements.
+    /// The nesting depth below the expression, for the elements of a sum.
     pub(super) steps: usize,
 }
 
@@ -56,7 +56,7 @@ impl Edits {
         self.edits.is_empty()
     }
 
-    /// Inserts code around a range. Of two edits around the same range, the earlier one is outside.
+    /// Inserts code around a range. If two edits wrap the same range, the earlier edit is outermost.
     pub(super) fn wrap(&mut self, span: Span, before: Vec<Code>, after: Vec<Code>) {
         let count = self.edits.len();
         self.edits.push((Span::new(span.start, span.start), Order::Open(Reverse(span.end), count), before));
@@ -90,16 +90,16 @@ impl Edits {
 
 #[derive(Debug, Clone, Copy)]
 enum Origin {
-    /// From this offset of the source.
+    /// Copied from this offset of the original source.
     Copied(u32),
-    /// In place of this range.
+    /// Inserted in place of this range.
     Inserted(Span, Location),
 }
 
 #[derive(Debug)]
 pub(crate) struct Rewritten {
     pub(crate) text: String,
-    /// Each with its offset in `text`.
+    /// The origin of each piece, with its offset in `text`.
     pieces: Vec<(u32, Origin)>,
     pub(super) probes: Vec<(Probe, Span)>,
     sites: Vec<(Span, AnnotationId)>,

@@ -12,7 +12,7 @@ use crate::syntax::{
     tree::{Function, Tree},
 };
 
-/// The words of a header that only the wrapper keeps.
+/// The keywords that move from a function's header to its wrapper.
 const MOVED: [&str; 7] = ["public", "external", "internal", "private", "virtual", "payable", "override"];
 const MUTABILITIES: [&str; 3] = ["view", "pure", "constant"];
 
@@ -41,14 +41,14 @@ pub(super) fn names(function: Function<'_>) -> Vec<String> {
     variables.map(|(at, it)| if it.name().is_empty() { format!("p${at}") } else { it.name().to_owned() }).collect()
 }
 
-/// Whether a function overrides one of a base, or is the same.
+/// Whether `function` overrides `base` or is `base` itself.
 pub(super) fn has_signature_of(function: Function<'_>, base: Function<'_>) -> bool {
     let types =
         |it: Function<'_>| Vec::from_iter(it.parameters().iter().map(|it| it.ty().replace(" calldata", " memory")));
     function.label() == base.label() && types(function) == types(base)
 }
 
-/// Edits a function, and returns the members that its contract needs for that.
+/// Wraps a function, and returns the members to add to its contract.
 pub(super) fn wrap(
     host: &Host<'_>,
     (node, function): (Tree<'_>, Function<'_>),
@@ -115,7 +115,7 @@ fn declared_without_name(host: &Host<'_>, variable: Tree<'_>) -> String {
 #[derive(Debug, Default)]
 struct Header {
     name: Span,
-    /// With the parentheses.
+    /// The parameter list, including the parentheses.
     parameters: Span,
     moved: Vec<Span>,
     mutability: Option<Span>,

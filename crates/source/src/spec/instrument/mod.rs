@@ -37,7 +37,7 @@ pub(crate) struct Instrumenter<'a> {
 }
 
 impl<'a> Instrumenter<'a> {
-    /// `files` are the annotated sources, and those that import one.
+    /// `files` are the annotated sources and their importers.
     pub(crate) fn new(files: &'a [SourceFile<'a>], solc: &Version) -> Self {
         Self { files, hosts: Host::all(files, solc), known: Knowledge::default() }
     }

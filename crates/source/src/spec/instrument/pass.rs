@@ -44,7 +44,7 @@ struct Routine {
 #[derive(Default)]
 struct Additions<'a> {
     members: Vec<Code>,
-    /// The code around each call from outside.
+    /// The code around each incoming external call.
     calls: Around,
     /// The code around its functions, by their offsets.
     functions: BTreeMap<u32, (Tree<'a>, Around)>,
@@ -71,7 +71,7 @@ impl<'a> Pass<'a> {
         Self { files, hosts, types, errors, operands, uses, edits, added }
     }
 
-    /// The rewritten files with their indices. They are of no use if an annotation was rejected meanwhile.
+    /// The rewritten files with their indices. They must be discarded if the pass rejected an annotation.
     pub(super) fn run(mut self) -> Vec<(usize, Rewritten)> {
         for (file, source) in self.files.iter().enumerate() {
             for annotation in source.annotations {
@@ -202,7 +202,7 @@ impl<'a> Pass<'a> {
                     parameters.iter().map(|(ty, name)| writer.variable(name, ty.clone(), None, InOld::Same)),
                 );
                 let declared = Vec::from_iter(parameters.iter().map(Variable::declaration)).join(", ");
-                // While it waits for types it has an empty body, so that its users compile.
+                // The function's body stays empty until its types are known, so that its callers compile.
                 let code = writer.code(body, &scope.with(parameters));
                 let body = code.as_ref().map(|code| format!("return {code};")).unwrap_or_default();
                 (
@@ -453,7 +453,8 @@ impl<'a> Pass<'a> {
         Ok(())
     }
 
-    /// Passes the value of a write through a function that checks it. The forks before it are that function's first arguments.
+    /// Passes a written value through a checking function. The forks that precede the write become that function's
+    /// first arguments.
     fn around_expression(
         &mut self,
         host: usize,

@@ -7,12 +7,12 @@ use semver::Version;
 /// Name suffixes of the external functions that the EVM runs before and after each call of a contract.
 pub(crate) const BEFORE: &str = "$beforeCall";
 pub(crate) const AFTER: &str = "$afterCall";
-/// Takes the place of any documentation before generated code, whose tags would not fit.
+/// Overrides any NatSpec in front of generated code, since its tags would not match that code.
 pub(super) const DOCUMENTATION: &str = " /** @dev Generated. */ ";
 
 #[derive(Debug)]
 pub(super) struct Runtime {
-    /// Begins every generated name, and differs from that of the contract's bases.
+    /// The prefix of all generated names. It differs from the prefixes of the contract's bases.
     pub(super) prefix: String,
     pub(super) solc: Version,
 }

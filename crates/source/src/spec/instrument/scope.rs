@@ -5,7 +5,7 @@ use crate::spec::{expression::Expression, types::Type};
 /// Why code generation stopped.
 #[derive(Debug, Clone)]
 pub(super) enum Stop {
-    /// It needs the type of a probe.
+    /// The type of a probe is not known yet.
     Waiting,
     Invalid(String),
 }
@@ -16,7 +16,7 @@ pub(super) fn invalid<T>(why: impl Into<String>) -> Result<T> {
     Err(Stop::Invalid(why.into()))
 }
 
-/// All values. Each result is computed first, so that one pass asks for as many types as it can.
+/// Collects the results. They are computed eagerly, so that one pass requests as many types as possible.
 pub(super) fn all<T>(results: Vec<Result<T>>) -> Result<Vec<T>> {
     match results.iter().find_map(|it| it.as_ref().err().filter(|stop| matches!(stop, Stop::Invalid(_)))) {
         Some(stop) => Err(stop.clone()),
@@ -52,11 +52,11 @@ pub(super) struct Variable<'a> {
     pub(super) in_old: InOld<'a>,
 }
 
-/// What a variable means inside of `old()`.
+/// The meaning of a variable inside `old()`.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum InOld<'a> {
     Same,
-    /// It has no value yet.
+    /// The variable has no value in the old state.
     Unknown,
     /// This expression, evaluated in the old state.
     Inlined(&'a Expression),
@@ -80,9 +80,9 @@ impl Variable<'_> {
 
 #[derive(Debug, Clone, Default)]
 pub(super) struct Scope<'a> {
-    /// A later one hides an earlier one of the same name.
+    /// Later variables shadow earlier ones of the same name.
     pub(super) variables: Vec<Variable<'a>>,
-    /// Inside of `old()`: the number of variables from outside of it.
+    /// Inside `old()`, the number of variables declared outside it.
     pub(super) outside_old: Option<usize>,
 }
 
@@ -91,7 +91,7 @@ impl<'a> Scope<'a> {
         Self { variables: self.variables.iter().cloned().chain(variables).collect(), ..*self }
     }
 
-    /// Its first variables, seen from inside of `old()`.
+    /// The scope of the first `count` variables, as seen inside `old()`.
     pub(super) fn in_old(&self, count: usize) -> Self {
         Self { variables: self.variables[..count].to_vec(), outside_old: Some(count) }
     }

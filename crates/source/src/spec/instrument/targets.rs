@@ -33,7 +33,7 @@ pub(super) struct Host<'a> {
     pub(super) node: Tree<'a>,
     pub(super) span: Span,
     pub(super) kind: ContractKind,
-    /// The ids of its bases and its own, the most basic first.
+    /// The AST ids of the contract and its bases, from most base-like to most derived.
     pub(super) lineage: Vec<i64>,
     pub(super) runtime: Runtime,
 }
@@ -48,7 +48,7 @@ pub(super) enum Target<'a> {
 /// A node in a contract, with its ancestors and scope.
 #[derive(Debug, Clone)]
 pub(super) struct Visit<'a> {
-    /// The member of the contract first, and the node last.
+    /// The path from the contract member down to the node.
     pub(super) path: Vec<Tree<'a>>,
     /// The parameters and local variables in scope.
     pub(super) locals: Vec<Tree<'a>>,
@@ -68,7 +68,7 @@ impl<'a> Visit<'a> {
         self
     }
 
-    /// Whether the node is the first or the last part in the head of a `for`.
+    /// Whether the node is the initializer or the step of a `for` loop.
     pub(super) fn is_in_loop_head(&self) -> bool {
         self.above(1).loop_head().iter().any(|part| part.exists() && part.id() == self.node().id())
     }
@@ -89,7 +89,7 @@ impl<'a> Host<'a> {
         hosts.collect()
     }
 
-    /// Whether it is the other one, or derives from it.
+    /// Whether this contract is `other` or inherits from it.
     pub(super) fn is(&self, other: &Self) -> bool {
         other.node.id().is_some_and(|id| self.lineage.contains(&id))
     }

@@ -166,7 +166,7 @@ impl<'a> Writer<'a> {
         Ok(format!("for (uint256 {at} = {count}; {at} > 0;) {{ {at}--; {} = {key};", variable.declaration()))
     }
 
-    /// Sums the numbers in arrays and mappings. A member that follows one of these is taken of each element.
+    /// Sums the numbers in arrays and mappings. A member access on an array or mapping applies to each element.
     fn sum(&mut self, argument: &'a Expression, is_checked: bool, scope: &Scope<'a>) -> Result<Value> {
         let (mut root, mut members) = (argument, Vec::new());
         while let Expression::Member(base, name) = root {

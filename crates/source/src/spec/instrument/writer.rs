@@ -54,7 +54,7 @@ pub(super) struct Writer<'a> {
     pub(super) saves: Vec<Fork>,
     pub(super) operands: Vec<Operand>,
     pub(super) clauses: u16,
-    /// By the address of an expression, and whether it is inside of `old()`.
+    /// Generated values, keyed by the expression's address and whether it is inside `old()`.
     pub(super) values: HashMap<(usize, bool), Result<Value>>,
     names: usize,
 }
@@ -142,7 +142,7 @@ impl<'a> Writer<'a> {
         Fork { hook, function: self.define(scope, "bool", &body), parameters }
     }
 
-    /// The type of some code, which stands for an expression or lies this many steps below it.
+    /// The type of the generated code for an expression, or for its elements `steps` levels down.
     pub(super) fn probe(
         &mut self,
         (expression, steps): (&Expression, usize),

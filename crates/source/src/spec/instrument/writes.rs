@@ -16,12 +16,12 @@ use crate::{
 #[derive(Debug)]
 pub(super) struct Write<'a> {
     pub(super) visit: Visit<'a>,
-    /// The index and member accesses that lead from the variable to what is written.
+    /// The index and member accesses from the variable to the written location.
     accesses: Vec<Tree<'a>>,
 }
 
 impl<'a> Write<'a> {
-    /// The index expressions and their types, if it assigns to exactly this path.
+    /// The index expressions and their types, if the write assigns to exactly this path.
     pub(super) fn indices(&self, path: &[Step]) -> Option<Vec<(Tree<'a>, Type)>> {
         if self.visit.node().as_call().is_some() || path.len() != self.accesses.len() {
             return None;
@@ -41,7 +41,7 @@ impl<'a> Write<'a> {
     }
 }
 
-/// The writes of a variable in a contract. It is an error if a storage pointer could hide one.
+/// The writes to a variable in a contract. Fails if the variable could be written through a storage pointer.
 pub(super) fn writes<'a>(host: &Host<'a>, variable: Tree<'_>) -> Result<Vec<Write<'a>>> {
     let is_use = |node: Tree<'_>| {
         node.referenced() == variable.id() && matches!(node.syntax(), Syntax::Identifier(_) | Syntax::Member { .. })

@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 
 /// The type of an address on which ERC-20 transfers are made without an interface.
 pub const TRANSFERRED_TOKEN: &str = "an ERC-20 token";
-/// Starts the use of an address as a mapping key.
+/// The prefix that marks a use of an address as a mapping key.
 const KEY: &str = "key of ";
 
 /// The direct and indirect uses of an address.

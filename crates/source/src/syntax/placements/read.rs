@@ -27,7 +27,7 @@ impl Placements {
 /// A local variable of a function.
 #[derive(Default)]
 struct Local {
-    /// The struct that it points to, if it does.
+    /// The name of the struct, if the variable is a struct pointer.
     structure: Option<String>,
     /// Its initial value, with that value's span.
     value: Option<(SlotExpression, Option<Span>)>,
@@ -40,7 +40,7 @@ struct Reader {
     found: Placements,
     /// The name and parameters of the current function.
     function: (String, Vec<String>),
-    /// The structs that it uses.
+    /// The structs that the current function uses.
     used: BTreeSet<String>,
     /// The current contract.
     contract: String,
@@ -250,7 +250,7 @@ impl Reader {
         SlotExpression::of_assembly(node, &|name| self.local(name))
     }
 
-    /// The same for assembly before 0.6, which the AST has as text.
+    /// Like `record_assembly` for solc before 0.6, whose AST stores assembly as text.
     fn record_text(&mut self, operations: &str, block: Span) {
         let is_slot = |reader: &Self, word: &str| word.ends_with(SLOT_SUFFIXES[1]) && !reader.locals.contains_key(word);
         for (called, stores) in [("sstore(", true), ("sload(", false)] {
