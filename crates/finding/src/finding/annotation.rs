@@ -36,7 +36,7 @@ pub(super) fn comparison(broken: &BrokenAnnotation, harness: &Harness) -> Compar
     if sides.len() == 2 { Comparison { values: sides, operator } } else { Comparison::default() }
 }
 
-/// A sentence with the values of its other operands.
+/// A sentence with the values of the annotation's operands, other than the two sides of the comparison.
 pub(super) fn parts(broken: &BrokenAnnotation, harness: &Harness) -> Option<String> {
     let values = values(broken, harness, Role::Part);
     let parts = Vec::from_iter(values.iter().map(|it| format!("`{}` is {}", it.expression, short(&it.value))));
@@ -63,8 +63,8 @@ fn print(harness: &Harness, class: Class, word: U256) -> String {
 }
 
 impl Finding {
-    /// The function that a broken annotation points to, if the annotation stands outside of it: the one that it is on, or else the
-    /// one that was called last.
+    /// The function to show for a broken annotation: the annotated function, or else the last function called. `None`
+    /// for an annotation inside a function body.
     #[doc(hidden)]
     pub fn annotated_function(&self) -> Option<SourceRange> {
         let annotation = self.harness.programs.annotations().all.get(&self.witness.annotation.as_ref()?.id)?;

@@ -12,8 +12,8 @@ use crate::{
 /// The folders that forge, npm and Soldeer install into.
 const DEPENDENCIES: [&str; 3] = ["lib", "node_modules", "dependencies"];
 
-/// The project's own code that led to `place` in a detailed run; `None` if `place` is not in a dependency. For an inherited function
-/// that is called from outside, it is the name of the contract that inherits it.
+/// The project code that led to `place` in a detailed run; `None` if `place` is not in a dependency. For an external
+/// call of an inherited function, returns the location of the inheriting contract's name.
 pub(super) fn call_site(harness: &Harness, observation: &Observation, place: Place) -> Option<Place> {
     if !is_dependency(harness.build.source(place.source)) {
         return None;
@@ -62,7 +62,7 @@ struct Frame {
     levels: Vec<Option<Site>>,
 }
 
-/// Follows the call stack along a trace. Returns its innermost own expression at the last time that `place` ran.
+/// Follows the call stack along a trace. Returns the innermost project expression on the stack when `place` last ran.
 fn walk(harness: &Harness, trace: impl Iterator<Item = TraceStep>, place: Place) -> Option<Site> {
     let (mut frames, mut started, mut site) = (Vec::new(), 0, None);
     for step in trace {

@@ -1,4 +1,5 @@
-//! The operands of a comparison, with their values. A value is given a name only if that is certain: the optimizer may swap them.
+//! The operands of a comparison, with their values. The optimizer may swap operands, so values are matched to
+//! expressions only if the order is certain.
 
 use super::story::name;
 use crate::{
@@ -25,7 +26,7 @@ pub struct ComparedValue {
 /// The comparison that failed.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Comparison {
-    /// Its sides, the left one first; empty if none is known.
+    /// The left and right operands; empty if unknown.
     pub values: Vec<ComparedValue>,
     /// The operator; `None` if a function such as `assertEq` compares.
     pub operator: Option<&'static str>,
@@ -48,7 +49,7 @@ impl Comparison {
     }
 }
 
-/// The failed comparison; empty if the grounds have none, or if the order of its operands is uncertain.
+/// The failed comparison; empty if `grounds` has no comparison, or if the operand order is uncertain.
 pub(super) fn compared(harness: &Harness, violation: &Violation, grounds: &Grounds) -> Comparison {
     match grounds {
         Grounds::Compared(one, other) | Grounds::RefusesSender { sides: [one, other], .. } => {
@@ -139,7 +140,7 @@ fn contracts_with_code_of(harness: &Harness, source: SourceId) -> impl Iterator<
         .filter(move |it| it.runtime.map.iter().chain(&it.creation.map).any(|element| element.source == Some(source)))
 }
 
-/// Whether an expression is an address by its syntax alone. The other operand is then one too.
+/// Whether an expression is an address by its syntax alone. The other operand is then an address too.
 fn is_account(expression: &str) -> bool {
     let is_converted = || {
         let inner = expression.strip_prefix("address(").and_then(|rest| rest.strip_suffix(')'));
@@ -148,13 +149,13 @@ fn is_account(expression: &str) -> bool {
     matches!(expression, "msg.sender" | "tx.origin" | "block.coinbase") || is_converted()
 }
 
-/// An account as a side of a comparison: its name if it has one.
+/// Formats an address operand, by name if possible.
 fn account(harness: &Harness, side: ComparedWord) -> String {
     let address = Address::from_word(side.word.into());
     name(harness, address).unwrap_or_else(|| address.to_string())
 }
 
-/// A side of a comparison: a number, or what looks like a hash in hexadecimal digits.
+/// Formats an operand in decimal, or in hex if it looks like a hash.
 pub(super) fn side(side: ComparedWord) -> String {
     match side.signed {
         true => I256::from_raw(side.word).to_string(),
@@ -164,7 +165,8 @@ pub(super) fn side(side: ComparedWord) -> String {
     }
 }
 
-/// The orders in which the words give the comparison its result and its literals their values. If both do, the executed order decides.
+/// The operand orders that are consistent with the comparison's result and literals. If both are, the executed order
+/// wins, unless the operands may have been swapped.
 fn orders(
     comparison: BinaryComparison<'_>,
     [one, other]: [ComparedWord; 2],

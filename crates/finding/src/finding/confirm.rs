@@ -28,8 +28,8 @@ use crate::{
 };
 use std::{collections::BTreeSet, ops::ControlFlow, sync::Arc};
 
-/// Whether the last call of `sequence` (the last step of its setup, if there is no call) shows `violation` from a clean
-/// world.
+/// Whether the last step of `sequence` reproduces `violation` from a clean world. Without transactions, that is the
+/// last setup step.
 pub fn shows(
     harness: &Harness,
     executor: &mut Executor,
@@ -95,13 +95,13 @@ fn judge_last(
 /// Why a violation does not become a finding.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Unproven {
-    /// It does not reproduce from a clean world.
+    /// The violation does not reproduce from a clean world.
     NotShown,
-    /// Its oracle rejects it after counterfactual replays. Another sequence may prove it.
+    /// The oracle rejects the violation after counterfactual replays. Another sequence may prove it.
     NotClaimed,
 }
 
-/// How often a sequence is replaced by the better attack in its witness, at most. Heuristic.
+/// The maximum number of times that a sequence is replaced by its witness's better attack. Heuristic.
 const MAX_ATTACKS: usize = 4;
 
 /// Replays a sequence from a clean world and, if `violation` reproduces, makes a finding of it without shrinking.
@@ -134,7 +134,7 @@ pub fn describe(
         finding = attacked;
     }
     if finding.witness.blame.is_some() {
-        // Its explanation and its assertion apply only to the attack's own sequence.
+        // The explanation and the regression assertion apply only to the attack's own sequence.
         return if finding.witness.sequence.as_ref() == Some(&finding.sequence.transactions) {
             Ok(finding)
         } else {
@@ -148,7 +148,7 @@ pub fn describe(
     Ok(merged.filter(|merged| merged.most <= finding.most).unwrap_or(finding).capped_for_wrapper())
 }
 
-/// The finding that a sequence shows. Its witness may have better transactions.
+/// Builds the finding for exactly this sequence. The witness may suggest better transactions.
 fn describe_as_it_is(
     harness: &Arc<Harness>,
     oracles: &mut OracleSet,
@@ -248,7 +248,7 @@ fn lines_of(harness: &Harness, blocks: &[BlockVisit]) -> Vec<Line> {
     all.into_iter().collect()
 }
 
-/// The title for a cause. That of a collision names both variables.
+/// The title for a cause. A collision's title names both variables.
 fn title_of_cause(harness: &Harness, cause: Cause) -> String {
     let Cause::Collision(own, written) = cause else { return cause.describe().to_owned() };
     format!("{} is written as {}", owner(harness, own), owner(harness, written))

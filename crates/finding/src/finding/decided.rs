@@ -18,8 +18,8 @@ pub(super) struct Decided<'a> {
 }
 
 impl<'a> Decided<'a> {
-    /// Resolves a branch that ran as the code of `original`. `None` if the compiler generated it, or if its result is
-    /// uncertain.
+    /// Resolves a branch, whose source range before optimizer merging is `original`. `None` if the branch is
+    /// compiler-generated or its result is uncertain.
     pub(super) fn of(
         harness: &'a Harness,
         branch: &Branch,

@@ -9,11 +9,11 @@ use crate::{
 };
 use std::{cmp::Reverse, collections::BTreeMap, sync::Arc};
 
-/// One finding for each location and oracle, ordered by file and line, without those that are switched off.
+/// One finding for each location and oracle, ordered by file and line. Disabled findings are omitted.
 ///
 /// The most severe duplicate is kept. Ties go to the contract that declares the line, then to the first by file and
-/// name, then to its own world. A finding that the optimizer left located only by its function is dropped if another
-/// contract has one with the same cause at an expression in that function.
+/// name, then to its own world. In optimized code, a finding may be located only by its function. Such a finding is
+/// dropped if another contract has a finding with the same cause at an expression in that function.
 pub fn distinct<'a>(findings: impl IntoIterator<Item = &'a Arc<Finding>>) -> Vec<&'a Arc<Finding>> {
     let mut places: BTreeMap<_, Vec<&Arc<Finding>>> = BTreeMap::new();
     for finding in findings.into_iter().filter(|finding| finding.level != Level::Off) {
@@ -57,7 +57,7 @@ pub fn distinct<'a>(findings: impl IntoIterator<Item = &'a Arc<Finding>>) -> Vec
     all.into_iter().filter(|finding| !(is_vague(finding) && is_superseded(finding))).collect()
 }
 
-/// Whether a finding makes a minor one redundant: it lists its place as related, or reports the same weakness there.
+/// Whether `finding` makes `minor` redundant, by listing its location as related or reporting the same weakness there.
 fn covers(finding: &Finding, minor: &Finding) -> bool {
     let (place, build) = (minor.violation.place, &finding.harness.build);
     let is_there = |(source, span)| span == place.span && build.source(source).name == minor.file;
@@ -68,7 +68,8 @@ fn covers(finding: &Finding, minor: &Finding) -> bool {
             || minor.is_provisional() && is_there((finding.violation.place.source, finding.violation.place.span)))
 }
 
-/// Whether a finding already reports the bug behind an exploit: it is as serious, and in a function that the exploit calls.
+/// Whether `cause` already reports the bug behind an exploit: `cause` is at least as severe, and in a function that the
+/// exploit calls.
 fn explains(cause: &Finding, exploit: &Finding) -> bool {
     let (harness, place) = (&exploit.harness, cause.place());
     let order = |it: &Finding| SAMPLED.iter().position(|id| *id == it.violation.oracle);
@@ -78,7 +79,7 @@ fn explains(cause: &Finding, exploit: &Finding) -> bool {
         let last = |it: &Finding| it.sequence.transactions.last().map(|call| call.call);
         cause.harness.key() == harness.key() && last(cause) == last(exploit)
     };
-    // A rule of a standard is broken whatever else is wrong with the function.
+    // A token-standard violation is independent of other bugs in the function.
     exploit.violation.oracle != "token-standard"
         && order(cause) < order(exploit)
         && cause.level <= exploit.level

@@ -1,4 +1,4 @@
-//! The observable of an experiment in both of its runs, as a sentence.
+//! Describes how an observed value differs between the actual run and the counterfactual replay.
 
 use super::{
     slots::Slots,

@@ -1,6 +1,6 @@
 //! Escapes text that comes from a project, such as revert strings, source lines and file names, for Markdown and terminals.
 
-/// A sentence as Markdown in which only its code spans are markup. Backquotes inside a quoted string are text too.
+/// Escapes all Markdown in a sentence except code spans. Backticks inside a quoted string are escaped too.
 pub fn escape_markdown(text: &str) -> String {
     let (mut markdown, mut rest, mut previous, mut is_quoted) = (String::new(), text, ' ', false);
     while let Some(c) = rest.chars().next() {

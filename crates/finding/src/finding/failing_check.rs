@@ -8,7 +8,7 @@ use crate::{
     oracle::Grounds,
 };
 
-/// The failed comparison of a property, or else the last expression of the project's own code that it ran before it reverted.
+/// The failed comparison of a property, or else the last project expression executed before the revert.
 pub(super) fn failing_check(harness: &Harness, observation: &Observation, grounds: &Grounds) -> Option<SourceRange> {
     let Grounds::Broken { compared, ended, .. } = grounds else { return None };
     let stated = compared.as_ref().map(|it| it.range).filter(|range| is_own(harness, *range));

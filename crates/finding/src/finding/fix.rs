@@ -40,14 +40,14 @@ const FIXES: &[(&str, &str)] = &[
 ];
 
 impl Finding {
-    /// How such a bug is usually fixed, unless its explanation says so.
+    /// The usual fix for such a bug; `None` if the explanation already contains it.
     #[doc(hidden)]
     pub fn fix(&self) -> Option<&'static str> {
         let (_, fix) = FIXES.iter().find(|(oracle, _)| *oracle == self.violation.oracle)?;
         (!self.because.contains(fix)).then_some(fix)
     }
 
-    /// The contract that declares the code at fault. The fuzzed one may only inherit it, call it or test it.
+    /// The contract that declares the faulty code. The fuzzed contract may merely inherit, call or test that code.
     #[doc(hidden)]
     pub fn contract_at_fault(&self) -> &str {
         let place = self.place();

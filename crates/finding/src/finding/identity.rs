@@ -4,7 +4,7 @@
 use crate::{harness::Harness, oracle::Violation};
 use alloy_primitives::keccak256;
 
-/// Sixteen hex digits.
+/// The id of a violation, as sixteen hex digits.
 pub fn id(harness: &Harness, violation: &Violation) -> String {
     let source = harness.build.source(violation.place.source);
     let text = violation.place.span.text(&source.text);

@@ -133,7 +133,7 @@ pub(super) fn ignored(build: &Build, violation: &Violation, rules: &[IgnoreRule]
 /// The name that suppresses the warnings of the behaviour diff, in place of an oracle id.
 pub const BEHAVIOUR: &str = "behaviour";
 
-/// The same for the hint about a rule that every function but one keeps.
+/// The name that suppresses the hint about a rule that all functions but one follow.
 pub const HINT: &str = "hint";
 
 /// The names that a suppression accepts besides those of oracles.
@@ -152,7 +152,7 @@ pub(super) fn rules(config: &Config) -> &[IgnoreRule] {
     config.ignore.as_deref().unwrap_or_default()
 }
 
-/// The comments of a build that ignore nothing because of a mistake, by source.
+/// The malformed suppression comments of a build, by source.
 pub fn ignore_mistakes(build: &Build) -> Vec<(SourceId, IgnoreMistake)> {
     let sources = (0..).map(SourceId).zip(&build.sources);
     sources.flat_map(|(id, source)| ignore_comments(source).1.into_iter().map(move |mistake| (id, mistake))).collect()
@@ -184,8 +184,8 @@ pub fn ignore_comments(source: &Source) -> (Vec<IgnoreComment>, Vec<IgnoreMistak
     (found, mistakes)
 }
 
-/// The oracles that the comments of an uncompiled text ignore, each with the line of code (from 1) that its comment is on or above.
-/// A comment above a contract or function covers all its lines.
+/// The `(line, oracle)` pairs suppressed in an uncompiled source text. Lines start at 1. A comment above a contract or
+/// function covers all its lines.
 pub fn ignored_lines(text: &str) -> Vec<(u32, &'static str)> {
     let mut found = Vec::new();
     if !text.contains(MARK) {
@@ -218,7 +218,7 @@ fn follows_code(text: &str, comments: &Comments, comment: Span) -> bool {
     !comments.fill(text, Span::new(start, comment.start))
 }
 
-/// The lines of a comment that begin with the mark, each with its offset and what follows the mark.
+/// The suppression lines of a comment, each as its offset and the text after the prefix.
 fn marks(comment: &str) -> impl Iterator<Item = (usize, &str)> {
     let is_frame = |letter: char| letter.is_whitespace() || matches!(letter, '/' | '*');
     let offset = move |line: &str| line.as_ptr() as usize - comment.as_ptr() as usize;
@@ -229,7 +229,7 @@ fn marks(comment: &str) -> impl Iterator<Item = (usize, &str)> {
     })
 }
 
-/// The oracles and the reason.
+/// Parses a suppression's oracle ids and reason.
 fn read(written: &str) -> Result<(Vec<&'static str>, String), String> {
     let (names, reason) = written.split_once(':').unwrap_or((written, ""));
     let mut oracles = Vec::new();

@@ -1,4 +1,5 @@
-//! Finds the test steps of a sequence that make a state which no transaction can make. A failure that needs one is not reported.
+//! Finds test steps that create a state no real transaction can reach. A failure that depends on such a step is not
+//! reported.
 
 use crate::{
     evm::Snapshot,
@@ -9,7 +10,7 @@ use crate::{
 };
 use alloy_primitives::{Address, U256};
 
-/// The sequence without those steps. With `allows_mocks`, mocked calls of contracts other than production contracts stay.
+/// Removes the impossible test steps. With `allows_mocks`, mocked calls to non-production contracts are kept.
 pub fn without_impossible_steps(
     harness: &Harness,
     products: &Products,
@@ -40,7 +41,8 @@ struct Judge<'a> {
 }
 
 impl Judge<'_> {
-    /// Giving an account more ether, or more of a token that is not the project's own, stands for buying it.
+    /// Whether a step is possible on a real chain. Raising a balance of ether or of a third-party token counts as a
+    /// purchase.
     fn is_possible(&self, call: &Transaction, before: &Snapshot) -> bool {
         let word = |at: usize| call.arguments.get(at).and_then(Value::as_word).map_or(U256::ZERO, Into::into);
         let account = Address::from_word(word(0).into());

@@ -19,14 +19,14 @@ const STANDARD: &str = "approve transfer transferFrom safeTransferFrom safeBatch
 /// The calls of mocks' helpers in a finding, as indices into its transactions.
 #[derive(Debug, Default)]
 pub struct MockCalls {
-    /// Those that take or approve the tokens of an account other than the sender.
+    /// Calls that take or approve the tokens of an account other than the sender.
     pub seizing: Vec<usize>,
-    /// The others, apart from those that mint.
+    /// Other helper calls, except mints.
     pub steering: Vec<usize>,
 }
 
 impl MockCalls {
-    /// Finds them by a replay. In an invariant test there are none, since its author chose what is called.
+    /// Finds the helper calls by replaying a finding. An invariant test has none, since its author chose the targets.
     pub fn of(finding: &Finding, products: &Products) -> Self {
         let (harness, transactions) = (&*finding.harness, &finding.sequence.transactions);
         let mut found = Self::default();
@@ -71,7 +71,7 @@ impl MockCalls {
     }
 }
 
-/// Whether a mock beside the fuzzed contract declares the function, and no production contract or interface does.
+/// Whether a mock dependency declares the function, and no production contract or interface does.
 fn is_helper(harness: &Harness, products: &Products, call: &Transaction) -> bool {
     let (build, function) = (&harness.build, harness.calls.function(call.call));
     let is_mock = |id: ContractId| {
@@ -86,7 +86,7 @@ fn is_helper(harness: &Harness, products: &Products, call: &Transaction) -> bool
             && declared.any(|it| Some(it.selector().0) == function.selector)
     };
     let Some(callee) = harness.contract_of(call.call.target).filter(|_| call.call.target != InstanceId::MAIN) else {
-        // The price setter of the built-in feed. A stub's signatures end with what it returns.
+        // The built-in feed's price setter. A stub cannot match, since its signatures end with return types.
         return call.call.target != InstanceId::MAIN && function.signature == "setPrice(uint48)";
     };
     let is_declared_by_mock = || {

@@ -50,11 +50,11 @@ pub struct Discovery {
 /// A bug with its proof.
 #[derive(Debug, Clone)]
 pub struct Finding {
-    /// An id short enough to be typed, the same for the same bug of the same source.
+    /// A short id, stable for the same bug in the same source.
     pub id: String,
-    /// The violated property and its place.
+    /// The violated property and its location.
     pub violation: Violation,
-    /// The severity: the configured one, but none above `most`.
+    /// The configured severity, capped at `most`.
     pub level: Level,
     /// The highest severity that its proof allows.
     pub most: Level,
@@ -72,11 +72,11 @@ pub struct Finding {
     pub path: PathBuf,
     /// The failing expression.
     pub span: Span,
-    /// The same in lines and columns.
+    /// The failing expression's range in lines and columns.
     pub lines: TextRange,
     /// The title, without the calls.
     pub what: String,
-    /// One line with the calls.
+    /// A one-line message with the title and the calls.
     pub message: String,
     /// When and how it was found.
     pub discovery: Discovery,
@@ -84,7 +84,7 @@ pub struct Finding {
     pub sequence: Sequence,
     /// The lines that its last call ran, in order.
     pub passed: Vec<Line>,
-    /// The blocks that its calls entered; without calls, those of the failing step of its setup.
+    /// The basic blocks that the calls entered, or that the failing setup step entered if there are no calls.
     #[doc(hidden)]
     pub blocks: BlockSet,
     /// The values on the lines that it ran, computed on first use.
@@ -94,10 +94,11 @@ pub struct Finding {
     pub shrunk: bool,
     /// The sequence in readable form.
     pub story: Story,
-    /// The short form of the story.
+    /// The abridged counterexample.
     #[doc(hidden)]
     pub summary: Story,
-    /// The project's own code that leads to a violation in a dependency. `file`, `path`, `span` and `lines` are then of this place.
+    /// The project code that leads to a violation in a dependency. If set, `file`, `path`, `span` and `lines` refer to
+    /// this location.
     #[doc(hidden)]
     pub call_site: Option<Place>,
     /// Why the sequence shows a bug.
@@ -112,17 +113,17 @@ pub struct Finding {
 }
 
 impl Finding {
-    /// Where it is shown: the place of its violation, or the nearest frame in the project's own code if that is in a dependency.
+    /// The reported location: the violation's, or the nearest project frame if the violation is in a dependency.
     pub fn place(&self) -> Place {
         self.call_site.unwrap_or(self.violation.place)
     }
 
-    /// The location by which it is deduplicated: the function at fault, or else that of its violation.
+    /// The location used for deduplication: the function at fault, or else the violation's location.
     pub(super) fn own_place(&self) -> Place {
         self.call_site.filter(|_| self.witness.blame.is_some()).unwrap_or(self.violation.place)
     }
 
-    /// The file and line in a dependency where it fails, if it is shown elsewhere.
+    /// The file and line of the violation in a dependency, if the finding is reported at a call site.
     pub fn dependency_line(&self) -> Option<(&str, u32)> {
         let Place { source, span, .. } =
             self.call_site.filter(|_| self.witness.blame.is_none()).and(Some(self.violation.place))?;
@@ -141,25 +142,26 @@ impl Finding {
         self.witness.failing_check
     }
 
-    /// Whether its level was lowered for a reason that another sequence may not have.
+    /// Whether the severity was lowered for a reason that may not apply to another sequence.
     #[doc(hidden)]
     pub fn is_provisional(&self) -> bool {
         !self.witness.caveats.is_empty()
     }
 
-    /// The story with its setup in one step, repeated calls once, and only the state that the last call uses.
+    /// The abridged counterexample: the setup is one step, repeated calls appear once, and only state used by the last
+    /// call is shown.
     pub fn summary(&self) -> &Story {
         &self.summary
     }
 
-    /// The same finding with the level and the ignores of a configuration.
+    /// Applies a configuration's severity levels and suppressions.
     #[must_use]
     pub fn under(self, config: &Config) -> Self {
         let (level, ignored) = self.judged_by(config);
         Self { level, ignored, ..self }
     }
 
-    /// The same for a shared finding, which is copied only if it changes.
+    /// Like `under`, for a shared finding, which is cloned only if it changes.
     pub fn shared_under(this: &Arc<Self>, config: &Config) -> Arc<Self> {
         let (level, ignored) = this.judged_by(config);
         let is_same = this.level == level && this.ignored == ignored;
@@ -192,7 +194,7 @@ impl Finding {
         self.for_information(&format!("{reason} `{support}` says"))
     }
 
-    /// The same finding if it needs this call of a mock's helper.
+    /// Lowers a finding to information because it needs this call of a mock's helper.
     #[must_use]
     #[doc(hidden)]
     pub fn needing_helper(self, call: &str) -> Self {
@@ -221,7 +223,7 @@ impl Finding {
         format!("{}{calls}", self.what)
     }
 
-    /// Whether it fails a build: it is a warning or an error, and not suppressed.
+    /// Whether the finding fails a build: an unsuppressed warning or error.
     pub fn is_serious(&self) -> bool {
         self.level <= Level::Warning && self.ignored.is_none()
     }

@@ -40,7 +40,7 @@ impl Finding {
         })
     }
 
-    /// Whether a violation in an earlier build is of the same oracle, at the same expression of the same function.
+    /// Whether a violation in an earlier build has the same oracle, function and expression as this finding.
     fn is_like(&self, old: &Violation, before: &Build) -> bool {
         let [old_place, place] = [old.place.names(before), self.violation.place.names(&self.harness.build)];
         let words = |expression: &str| String::from_iter(expression.split_whitespace());

@@ -66,13 +66,13 @@ pub(super) fn because(harness: &Harness, overwriting: &Overwriting) -> String {
     format!("The call writes {wrote} {kept}: it was {before} and is {after} now.")
 }
 
-/// Whether a constant is declared there.
+/// Whether the range declares a constant.
 fn is_constant(harness: &Harness, (source, span): SourceRange) -> bool {
     let constants = &harness.build.source(source).ast.placements.constants;
     constants.iter().any(|constant| constant.span == span)
 }
 
-/// Whether it is neither a state variable nor a struct member.
+/// Whether the range declares neither a state variable nor a struct member.
 fn is_constant_or_slot(harness: &Harness, range: SourceRange) -> bool {
     is_constant(harness, range) || harness.build.source(range.0).ast.declared(range.1).is_none()
 }

@@ -6,12 +6,12 @@ use super::model::Finding;
 use crate::{compile::NodeKind, oracle::Cause, project::Level};
 use std::{collections::BTreeMap, sync::Arc};
 
-/// A finding, and those of the same code in other contracts.
+/// A finding and its copies in other contracts.
 #[derive(Debug, Clone)]
 pub struct Pattern<'a> {
     /// The most severe finding; the first one on a tie.
     pub finding: &'a Arc<Finding>,
-    /// The others, in the order of files and lines.
+    /// The other findings, ordered by file and line.
     pub copies: Vec<&'a Arc<Finding>>,
 }
 
@@ -43,8 +43,8 @@ pub fn patterns<'a>(findings: impl IntoIterator<Item = &'a Arc<Finding>>) -> Vec
     for (index, finding) in findings.into_iter().enumerate() {
         let (oracle, cause) = (finding.violation.oracle, finding.violation.cause);
         let place = finding.violation.place.names(&finding.harness.build);
-        // A line with a comment of its own may call for another decision than its copies.
-        // An attack is placed at a function's head, which says nothing about the bug.
+        // A line with its own comment may need different triage from its copies. An attack is reported at a function
+        // header, which does not identify the bug.
         let attack = if crate::oracle::SAMPLED.contains(&oracle) {
             finding.what.clone() + &attacked_code(finding)
         } else {
@@ -81,7 +81,8 @@ fn merge_informational(groups: BTreeMap<Key, Group<'_>>) -> impl Iterator<Item =
     together.into_values()
 }
 
-/// The text of the functions that the last call of an error or a warning runs in the finding's file.
+/// The source of the functions that the last call runs in the finding's file. Empty unless the finding is an error or a
+/// warning.
 fn attacked_code(finding: &Finding) -> String {
     let id = finding.violation.place.source;
     let source = finding.harness.build.source(id);

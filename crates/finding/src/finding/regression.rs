@@ -65,7 +65,7 @@ impl RegressionTest {
         compiler: &mut Compiler,
     ) -> Result<Verified, VerifyError> {
         if !self.path.starts_with(&project.root) {
-            // Its imports do not resolve as part of this project, so the same test is run in a file of its own at the root.
+            // Imports do not resolve from outside the project, so verify a copy of the test at the project root.
             let path = project.root.join(generate::OUTSIDE);
             let inside = regression_test_at(&path, finding, project, None)
                 .map_err(|error| VerifyError::OtherFailure(error.to_string()))?;
@@ -130,7 +130,8 @@ pub fn regression_test_at(
     Ok(RegressionTest { path: path.to_owned(), name, change })
 }
 
-/// A test that makes the calls of a sequence and checks `assertions` after the last. `titles` are its name and what it expects.
+/// A test that replays a sequence and checks `assertions` after the last call. `titles` holds the test's name and a
+/// description of the expected behaviour.
 pub fn pinning_test(
     calls: (&Harness, &Sequence),
     titles: (String, String),
@@ -150,7 +151,7 @@ pub fn pinning_test(
 /// The style that needs no new import and no other file.
 fn plain_style(existing: Option<&str>) -> Style {
     let shares_support = existing.is_some_and(support_file::is_used_by);
-    // A base contract of the support file may have forge-std's `vm`, and has its own in any case.
+    // The support file's base contract may inherit forge-std's `vm`, and always has its own cheatcode constant.
     let has_forge_std = existing.is_some_and(|text| shares_support && !text.contains(support_file::HELPERS));
     Style { shares_support, has_forge_std, ..Style::default() }
 }

@@ -1,5 +1,5 @@
-//! The JSON form of a saved finding, in the corpus store and in FINDING.json (`report/json.rs`, which adds the build and
-//! the wall-clock time), and how it is read back, older forms included. Fields may be added; existing ones keep their
+//! Writes and reads the JSON of a saved finding, including older formats. The corpus store and FINDING.json use it; for
+//! the latter, `report/json.rs` adds the build and the wall-clock time. Fields may be added; existing fields keep their
 //! meaning.
 
 use super::{
@@ -72,8 +72,8 @@ pub struct Saved {
 }
 
 impl Finding {
-    /// The JSON form, without data of a single run: a finding made with one seed is the same everywhere. `project` is the
-    /// root as the user gave it.
+    /// Serializes the finding without run-specific data, so that a seed gives the same JSON on every machine. `project`
+    /// is the root as the user gave it.
     pub fn to_json(&self, project: &str) -> Value {
         let compiled = self.harness.compiled();
         let mut sequence = self.sequence.to_json(&self.harness.calls);
@@ -170,7 +170,7 @@ impl Saved {
         })
     }
 
-    /// Whether it is about the storage layouts of two builds, which a replay of its calls does not show.
+    /// Whether the finding compares the storage layouts of two builds, so that replaying its calls cannot reproduce it.
     pub fn is_of_layouts(&self) -> bool {
         self.oracle == oracle::LAYOUT_CHANGE
     }
@@ -193,7 +193,7 @@ impl Saved {
         self.suite.as_ref().map(|(file, name)| find(build, file, name)).transpose()
     }
 
-    /// The harness of its contract in the world of its test contract; `None` if that no longer creates the contract.
+    /// The harness of `contract` in the world of `suite`; `None` if the suite no longer creates the contract.
     #[doc(hidden)]
     pub fn harness_in(&self, suite: &Harness, contract: ContractId) -> Option<Harness> {
         let created = self.sequence.as_array().into_iter().flatten().filter_map(|call| match call.get("address") {
@@ -226,8 +226,8 @@ impl Saved {
         alike
     }
 
-    /// The finding that the violations of a replay show now: the one with the saved id, or else the likeliest that `describe`
-    /// confirms. A fleet's record names neither its cause nor the dependency that fails, so only the id identifies it.
+    /// Matches a replay's violations to this saved finding: by id, or else the likeliest violation that `describe`
+    /// confirms. A fleet's record lacks the cause and the failing dependency, so only the id identifies it.
     #[doc(hidden)]
     pub fn identify(
         &self,

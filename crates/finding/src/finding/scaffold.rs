@@ -12,7 +12,7 @@ use crate::{
 use heck::ToLowerCamelCase;
 use std::{fmt::Write, path::PathBuf};
 
-/// A `[world]` entry whose lines are comments, to be switched on and filled in.
+/// A commented-out `[world]` entry for the user to fill in.
 pub fn world_entry(build: &Build, contract: ContractId) -> String {
     let contract = build.contract(contract);
     let interface = Interface::new(&contract.abi, &|_| None);

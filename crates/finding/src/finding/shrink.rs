@@ -57,8 +57,8 @@ impl Shrinker {
         &self.best
     }
 
-    /// Tries smaller sequences until none of them fails, too many were tried, or `fails` gives no answer, which interrupts
-    /// it. Returns whether it has finished.
+    /// Tries smaller sequences until none fails or the budget is spent. `fails` interrupts shrinking by returning
+    /// `None`. Returns whether shrinking has finished.
     pub fn run(&mut self, harness: &Harness, mut fails: impl FnMut(&Sequence) -> Option<bool>) -> bool {
         loop {
             let mut attempt = Attempt {

@@ -39,7 +39,7 @@ pub struct Signatures {
 }
 
 impl Signatures {
-    /// Those of all contracts of a build.
+    /// Collects the signatures of all contracts in a build.
     pub fn of(build: &Build) -> Self {
         let (mut functions, mut errors, mut events) = (HashMap::new(), HashMap::new(), HashMap::new());
         for contract in &build.contracts {
@@ -125,7 +125,7 @@ pub(super) fn decoded_error(build: &Build, output: &[u8], names: Names<'_>) -> O
     Some(if error.inputs.is_empty() { error.name.clone() } else { format!("{}({arguments})", error.name) })
 }
 
-/// The value of an indexed parameter; of one that does not fit into a word, its hash.
+/// The value of an indexed parameter, or its hash if the value does not fit in a word.
 fn indexed_value(topic: &B256, parameter: &Parameter, names: Names<'_>) -> String {
     let is_word = !parameter.ty.is_dynamic() && parameter.ty.head_words() == 1;
     let value = is_word.then(|| decode(std::slice::from_ref(parameter), topic.as_slice()).into_iter().next()).flatten();
@@ -156,7 +156,7 @@ fn parameter(param: &Param) -> Option<Parameter> {
     Some(Parameter { name: param.name.clone(), ty: Type::of(param, &|_| None)? })
 }
 
-/// The parameter of an event as that of a function.
+/// Converts an event parameter to a function parameter.
 fn plain(input: &EventParam) -> Param {
     let EventParam { ty, name, components, internal_type, .. } = input.clone();
     Param { ty, name, components, internal_type }

@@ -29,7 +29,7 @@ struct Variable {
 }
 
 impl Slots<'_> {
-    /// The meaning of a change of a slot from one word to another: `(name, before, after)` for each variable that changed.
+    /// Decodes a slot change into `(name, before, after)` for each variable that changed.
     pub(crate) fn describe(&self, slot: U256, before: U256, after: U256) -> Vec<(String, String, String)> {
         let mut changes = Vec::new();
         for variable in self.variables(slot) {
@@ -46,7 +46,7 @@ impl Slots<'_> {
         changes
     }
 
-    /// What a slot holds: `(name, value)` for each variable in it.
+    /// Decodes a slot into `(name, value)` for each variable in it.
     pub(super) fn held(&self, slot: U256, word: U256) -> Vec<(String, String)> {
         let shown = |variable: Variable| {
             let value = self.show(&variable, word)?;
@@ -70,7 +70,7 @@ impl Slots<'_> {
         self.resolve(slot, 0, &mut HashSet::new())
     }
 
-    /// `unnamed` holds the slots that lead to no variable, so that none is followed twice.
+    /// Finds the variables in a slot. `unnamed` caches the slots that resolve to no variable.
     fn resolve(&self, slot: U256, depth: usize, unnamed: &mut HashSet<U256>) -> Vec<Variable> {
         let Some(layout) = self.layout.filter(|_| depth < MAX_DEPTH && !unnamed.contains(&slot)) else {
             return Vec::new();
@@ -118,7 +118,7 @@ impl Slots<'_> {
         found
     }
 
-    /// The parts of a variable that are in its slot number `at`.
+    /// Collects the parts of a variable at slot offset `at`.
     fn leaves(&self, name: String, ty: &str, offset: usize, at: U256, found: &mut Vec<Variable>) {
         let Some(definition) = self.layout.and_then(|layout| layout.types.get(ty)) else { return };
         if let Some(members) = definition.other.get("members").and_then(Value::as_array) {
@@ -136,7 +136,7 @@ impl Slots<'_> {
         }
     }
 
-    /// The elements of an array that are in its slot number `at`.
+    /// Collects the elements of an array at slot offset `at`.
     fn element(&self, name: &str, base: &str, at: U256, found: &mut Vec<Variable>) {
         let size = self.bytes_of(base).max(1);
         if size >= 32 {

@@ -8,7 +8,7 @@ use crate::{
 use std::collections::BTreeSet;
 
 impl Finding {
-    /// Whether it comes from a test that has no code in `build`, and ran on sources that have changed since.
+    /// Whether the finding comes from a test that failed to compile in `build`, and its sources have since changed.
     pub fn is_outdated(&self, build: &Build) -> bool {
         let old = &self.harness.build;
         let test = old.source(self.harness.suite().unwrap_or(self.harness.compiled()).source);
@@ -19,7 +19,8 @@ impl Finding {
         old.id != build.id && test.is_test && build.failed.contains(&test.name) && has_changed()
     }
 
-    /// The files that need the project's via-IR build before it is confirmed. Empty unless it was found on a fast build.
+    /// The files that need the project's via-IR build to confirm the finding. Empty unless it was found on a fast
+    /// build.
     pub fn awaits_via_ir(&self, project: &Project) -> BTreeSet<String> {
         if !project.compiler.via_ir {
             return BTreeSet::new();

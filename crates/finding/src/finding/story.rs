@@ -41,15 +41,15 @@ pub struct Step {
     pub call: String,
     /// The name of the sender.
     pub sender: String,
-    /// The time before it, empty if none: `1 day`.
+    /// The delay before the call, such as `1 day`; empty if none.
     pub wait: String,
-    /// The variables that it changed; if it failed, those that it had changed until then.
+    /// The variables that the call changed. For a failed call, the changes before the revert.
     pub changes: Vec<Change>,
     /// The result: `ok`, `panic 0x01`, `revert Unauthorized()`.
     pub result: String,
     /// The result for display: `panic 0x01: assertion failed`.
     pub ending: String,
-    /// Whether it failed, which rolls its changes back.
+    /// Whether the call failed, which rolls its changes back.
     pub failed: bool,
     /// The definition of the function.
     pub definition: Option<(SourceId, Span)>,
@@ -78,7 +78,7 @@ impl Step {
 }
 
 impl Story {
-    /// The calls after the setup in one line; the last step of the setup, if there is no other.
+    /// The calls after the setup, on one line. Without such calls, the last setup step.
     pub fn calls(&self, separator: &str) -> String {
         let setup = self.steps.iter().filter(|step| step.is_setup).count();
         let skip = setup.min(self.steps.len().saturating_sub(1));
@@ -98,12 +98,12 @@ impl Story {
         text
     }
 
-    /// The same as Markdown.
+    /// The steps as a numbered Markdown list.
     pub fn to_markdown(&self) -> String {
         self.to_linked_markdown(|_| None)
     }
 
-    /// The same, with each call as a link to the address that `link` gives for its step.
+    /// Like `to_markdown`, with each call linked to the URL that `link` returns.
     #[doc(hidden)]
     pub fn to_linked_markdown(&self, link: impl Fn(&Step) -> Option<String>) -> String {
         let mut text = String::new();
@@ -151,7 +151,8 @@ pub fn tell(harness: &Harness, sequence: &Sequence) -> Story {
     describe_steps(harness, sequence, &mut harness.executor(), |_, _, _| {})
 }
 
-/// Like [`tell`], with this executor, and passes each step to `each`, with the slot of each of its changes and the names so far.
+/// Like [`tell`], with a given executor. `each` receives every step, the slots of its changes, and the account names so
+/// far.
 pub(super) fn describe_steps(
     harness: &Harness,
     sequence: &Sequence,
@@ -189,7 +190,7 @@ pub(super) fn describe_steps(
 /// A slot of an account, with its words before and after.
 type SlotChange = (Address, U256, U256, U256);
 
-/// The slots that a step changed; if it failed, those that it had changed until then.
+/// The slots that a step changed. For a failed step, the changes before the revert.
 fn changed_slots(step: &harness::Step<'_>) -> Vec<SlotChange> {
     if step.outcome.status == Status::Success {
         return step.before.changes(step.after);
@@ -246,7 +247,7 @@ pub(super) struct VisibleStorage<'a> {
     pub(super) layout: Option<&'a StorageLayout>,
 }
 
-/// The contracts that the calls of a story created, each with the instance that stands for its kind, and its name.
+/// The contracts created during a sequence, each with its representative instance and its name.
 #[derive(Debug, Default)]
 pub(super) struct CreatedNames {
     created: BTreeMap<Address, (Option<InstanceId>, String)>,
@@ -279,7 +280,7 @@ impl CreatedNames {
         self.state = Some(state.clone());
     }
 
-    /// The name of an account, also of one that was created meanwhile.
+    /// The name of an account, including contracts created during the sequence.
     pub(super) fn account(&self, harness: &Harness, address: Address) -> Option<String> {
         name(harness, address).or_else(|| self.name(address))
     }

@@ -1,5 +1,5 @@
-//! The summary of a story, for hovers and terminals: the setup in one line, repeated calls once, and only the state that the failing
-//! call depends on. The trace has the rest.
+//! Abridges a counterexample for hovers and terminals: the setup takes one line, repeated calls appear once, and only
+//! state that the failing call depends on is shown. The trace has the rest.
 
 use super::story::{Change, Step, Story, ending, sender};
 use crate::{
@@ -16,9 +16,9 @@ use std::cmp::Reverse;
 
 /// The maximum number of changes that are shown for one call.
 const MAX_CHANGES: usize = 5;
-/// Identical calls in a row are shown once from this count on.
+/// The minimum number of consecutive identical calls that are folded into one step.
 const MIN_REPEATS: usize = 3;
-/// Characters of a logged failure that are shown.
+/// The maximum number of characters shown of a logged failure.
 const MAX_MESSAGE: usize = 200;
 
 /// Replays a sequence and summarises it.
@@ -30,7 +30,7 @@ pub fn summarise(harness: &Harness, sequence: &Sequence) -> Story {
     summary.of(harness, sequence, &story)
 }
 
-/// What a replay records for the summary.
+/// The data that a replay records for the summary.
 #[derive(Debug, Default)]
 pub(super) struct Summary {
     /// The slot of each change of each step; `None` for ether balances.
@@ -49,7 +49,7 @@ impl Summary {
         slots: Vec<Option<SlotAccess>>,
         names: Names<'_>,
     ) {
-        // What a failing test wrote is its own preparation, which its source shows.
+        // Omit a failing test's own writes, since its source already shows them.
         let is_test = step.action.transaction().is_some_and(|call| harness.calls.property(call.call).is_some());
         self.slots.push(if is_test && step.left == 0 { Vec::new() } else { slots });
         if step.left == 0 {
@@ -96,7 +96,7 @@ impl Summary {
     }
 }
 
-/// The step that stands for the setup: the one that fails, `setUp()`, or the deployment of the contract.
+/// The step that represents the setup: the failing step, `setUp()`, or the contract's deployment.
 fn setup_line(harness: &Harness, sequence: &Sequence, setup: &[Step]) -> Option<Step> {
     let last = setup.last()?;
     if harness.kind() == HarnessKind::Test && setup.len() > 1 {
@@ -127,7 +127,7 @@ fn folded(run: &[Step]) -> Vec<Step> {
     vec![Step { call: format!("{} × {}", run[0].call, run.len()), changes, ..run[0].clone() }]
 }
 
-/// Why a test failed: the assertion that ds-test logged, or the call whose revert it passed on.
+/// Why a test failed: the assertion that ds-test logged, or the call whose revert bubbled up.
 fn reason(harness: &Harness, step: &harness::Step<'_>, names: Names<'_>) -> Option<String> {
     if step.outcome.status == Status::Success {
         let logged = step.outcome.logs.iter().find_map(logged_error).map(|error| format!(": {error:?}"));

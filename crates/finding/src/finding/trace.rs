@@ -86,7 +86,7 @@ pub fn trace(harness: &Harness, sequence: &Sequence) -> String {
     text
 }
 
-/// The name of an account, also of one that was created meanwhile.
+/// The name of an account, including contracts created during the sequence.
 fn account(harness: &Harness, created: &CreatedNames, address: Address) -> Option<String> {
     let of_tests = (address == CHEATCODE_ADDRESS).then(|| "vm".to_owned());
     of_tests.or_else(|| created.account(harness, address))
@@ -222,7 +222,7 @@ impl TraceFormatter<'_> {
         }
     }
 
-    /// A call inside of another one, with how it ended.
+    /// Formats an inner call and its result.
     fn call(&self, node: &CallNode) -> String {
         if let Some(name) = (node.code == CHEATCODE_ADDRESS).then(|| cheatcode_with_secrets(&node.input)).flatten() {
             return format!("calls vm.{name}(…) → {}", if node.success { "ok" } else { "revert" });
@@ -273,7 +273,7 @@ impl TraceFormatter<'_> {
         changes.map(|(name, before, after)| format!("{owner}{name}: {before} → {after}")).collect()
     }
 
-    /// A slot that is read for the first time in this call.
+    /// Formats the first read of a slot in a call.
     fn read(&self, node: &CallNode, slot: U256, word: U256) -> Vec<String> {
         let Some((owner, slots)) = self.slots(node) else { return Vec::new() };
         let held: Vec<String> =

@@ -12,18 +12,18 @@ use std::collections::BTreeSet;
 /// The point at which an invariant broke.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TurningPoint {
-    /// The call after which it does not hold, as an index into the steps of the story.
+    /// The index of the counterexample step that broke the invariant.
     pub step: usize,
-    /// The write without which it would hold, or else the last write to a slot that it reads. `None` if that is not in
-    /// the build's code.
+    /// The write that broke the invariant, or else the last write to a slot that the invariant reads. `None` if the
+    /// write is outside the build's code.
     pub write: Option<SourceRange>,
 }
 
 /// The states before and after a step, and its writes.
 pub(super) type Passed = (Snapshot, Snapshot, Vec<SlotWrite>);
 
-/// The turning point of the invariant that the last call checks; `passed` has all steps of the sequence. `None` if that
-/// call is not an invariant, or if there is no earlier call before which it held.
+/// Finds where the invariant checked by the last call broke. `passed` holds all steps of the sequence. `None` if the
+/// last call is not an invariant, or the invariant never held.
 pub(super) fn turning_point(
     harness: &Harness,
     executor: &mut Executor,
@@ -37,7 +37,7 @@ pub(super) fn turning_point(
     let mut check = PropertyCheck { harness, executor, oracles, property, violation };
     let step = (setup..setup + before.len()).rev().find(|step| check.holds_in(&passed[*step].0))?;
     let (was, is, writes) = &passed[step];
-    // Run it again to record the slots that it reads in this state.
+    // Rerun the invariant to record the slots that it reads in this state.
     if check.holds_in(is) {
         return None;
     }
@@ -52,7 +52,7 @@ pub(super) fn turning_point(
     let deciding = changing.iter().copied().find(|SlotWrite { address, slot, .. }| {
         check.holds_in(&is.with_slot(*address, *slot, was.slot(*address, *slot)))
     });
-    // When sums are compared, undoing a single write may not restore it.
+    // An invariant over sums may stay broken after undoing any single write.
     let write = deciding.or(changing.first().copied());
     let write = write.and_then(|write| write.at).and_then(|(program, pc)| harness.programs.get(program).range(pc));
     Some(TurningPoint { step, write })

@@ -29,7 +29,7 @@ impl Finding {
         Self { most, level: self.level.max(most), because, ..self }
     }
 
-    /// Whether a production contract has the failing code. It is fuzzed there too, with that contract's preconditions.
+    /// Whether a production contract contains the failing code, which is then also fuzzed with real preconditions.
     fn has_real_caller(&self) -> bool {
         let (build, place) = (&self.harness.build, &self.violation.place);
         let Some(function) = build.source(place.source).ast.function_at(place.span) else { return false };

@@ -1,4 +1,4 @@
-//! [`Checkpoints`] are the states along a run. Another run that begins with the same steps goes on from the last common one.
+//! [`Checkpoints`] cache the state after each step of a run. A run with a common prefix resumes after that prefix.
 
 use super::step::Step;
 use crate::{
@@ -33,12 +33,12 @@ impl Checkpoints {
         self.steps.iter().zip(steps).take_while(|((known, _), step)| Action::of(known) == **step).count()
     }
 
-    /// The state after so many steps, if it is known.
+    /// The cached state after the first `steps` steps, if any.
     fn state(&self, steps: usize) -> Option<&Snapshot> {
         self.steps.get(steps.checked_sub(1)?).map(|(_, state)| state)
     }
 
-    /// Forgets all steps but the first ones.
+    /// Keeps only the first `steps` steps.
     pub(super) fn truncate(&mut self, steps: usize) {
         self.steps.truncate(steps);
     }

@@ -16,11 +16,11 @@ pub struct Member {
     pub instance: String,
     /// The name of its contract.
     pub contract: String,
-    /// The name of the contract that is deployed for it, where that is a proxy.
+    /// The name of the proxy contract, if the instance is behind a proxy.
     pub proxy: Option<String>,
     /// The arguments of its constructor, each with the name of its parameter, in readable form.
     pub arguments: Vec<(String, String)>,
-    /// Why it is there: `main`, `argument`, `setter`, `factory`, `setUp`, `address` or `stand-in`.
+    /// Why the world includes the instance: `main`, `argument`, `setter`, `factory`, `setUp`, `address` or `stand-in`.
     pub by: &'static str,
 }
 
@@ -90,7 +90,7 @@ fn arguments(calls: &CallTable, deployment: &Deployment) -> Vec<(String, String)
     arguments.map(|(value, input)| (input.name.clone(), display(value, &input.ty, &name))).collect()
 }
 
-/// Why an instance is there.
+/// Why the world includes an instance.
 fn reason(calls: &CallTable, setup: &Setup, id: InstanceId) -> &'static str {
     let instance = calls.instance(id);
     let is_argument = |deployment: &Deployment| {

@@ -48,13 +48,13 @@ pub struct Harness {
     pub programs: Arc<Programs>,
     /// The contract.
     pub contract: ContractId,
-    /// The accounts around it.
+    /// The accounts and the genesis state.
     pub world: World,
     /// The functions that can be called.
     pub calls: Arc<CallTable>,
     /// The planned setup. Every other setup is a variation of it.
     pub setup: Setup,
-    /// The number of calls at its end that the user wrote. Every variation keeps them unchanged.
+    /// The number of user-configured calls at the end of the setup. Every variation keeps them unchanged.
     pub configured_calls: usize,
     /// The origin of each instance.
     blueprints: Vec<Blueprint>,
@@ -63,7 +63,8 @@ pub struct Harness {
     reads_origin: bool,
     kind: HarnessKind,
     crytic: Option<Arc<CryticConfig>>,
-    /// The steps of its setup with the calls inside, once a test was replayed. All sessions that it seeds share it.
+    /// The call tree of each setup step, recorded when a test is first replayed. Shared by all sessions that this test
+    /// contract seeds.
     #[doc(hidden)]
     pub recorded_setup: OnceLock<Option<Vec<RecordedRun>>>,
     /// For a contract fuzzed in a test's world, the test contract whose `setUp()` builds it.
@@ -191,7 +192,7 @@ impl Harness {
         self.suite.map(|suite| self.build.contract(suite))
     }
 
-    /// Whether a call runs a test of the contract whose `setUp()` makes the world. Only the first of a sequence can.
+    /// Whether a call runs a test of the suite that builds the world. Only the first call of a sequence can.
     #[doc(hidden)]
     pub fn is_test_call(&self, call: CallId) -> bool {
         self.suite.is_some() && self.contract_of(call.target) == self.suite
@@ -218,7 +219,7 @@ impl Harness {
         if configured.is_empty() { World::senders() } else { configured.clone() }
     }
 
-    /// The senders that shrinking prefers: all but the crowd of an invariant run.
+    /// The senders that shrinking prefers: all except the last sender tier of an invariant test.
     #[doc(hidden)]
     pub fn main_senders(&self) -> Vec<Address> {
         let crowd = self.calls.test_rules().and_then(|rules| rules.sender_tiers.iter().nth_back(1));
@@ -257,7 +258,7 @@ impl Harness {
         self.world.genesis.test_address()
     }
 
-    /// Its identity over builds.
+    /// The key that identifies this harness across builds.
     pub fn key(&self) -> Key {
         let qualified = |contract| {
             let (file, name) = self.build.qualified_name(contract);
@@ -282,13 +283,13 @@ impl Harness {
         self.blueprints[usize::from(instance.0)].contract()
     }
 
-    /// What an instance is made from.
+    /// The blueprint of an instance.
     #[doc(hidden)]
     pub fn blueprint(&self, instance: InstanceId) -> &Blueprint {
         &self.blueprints[usize::from(instance.0)]
     }
 
-    /// The contract whose creation code deploys an instance; `None` if that is not of the build.
+    /// The contract whose creation code deploys an instance; `None` if that code is not in the build.
     pub fn deployed_contract(&self, instance: InstanceId) -> Option<ContractId> {
         self.blueprints[usize::from(instance.0)].deployed()
     }
@@ -312,7 +313,7 @@ impl Harness {
     /// The instances of its world, the main one first.
     pub fn members(&self) -> Vec<Member> {
         let ids = (0..self.calls.instances().len() as u16).map(InstanceId);
-        // In a test contract's world, kinds are only guesses at what its tests create.
+        // In a test contract's world, `Created` instances are only guesses at the contracts that its tests deploy.
         let is_member =
             |id: &InstanceId| self.calls.is_used(*id) && !(self.suite.is_some() && self.calls.is_created(*id));
         ids.filter(is_member).map(|id| self.member(id)).collect()
@@ -328,8 +329,8 @@ impl Harness {
         self.world.declared_setup.as_ref().filter(covers).unwrap_or(&self.setup)
     }
 
-    /// A sequence of a stored corpus, changed to fit the present configuration. A finding gets no calls added, since shrinking has
-    /// removed those that it does not need.
+    /// Adapts a stored corpus sequence to the current configuration. Findings get no calls added, since shrinking has
+    /// removed the unneeded calls.
     #[doc(hidden)]
     pub fn conform(&self, sequence: Sequence) -> Sequence {
         let mut sequence = self.calls.conform(sequence);
@@ -370,14 +371,14 @@ impl Harness {
         })
     }
 
-    /// The programs that sequences on it may run: its own, those of other instances, those of linked libraries, and those
-    /// of contracts whose code any of them contains. Of programs with the same code, the first is taken, or its own.
+    /// The programs that sequences may run: the code of all instances, linked libraries and embedded contracts. Among
+    /// programs with identical code, the harness's own is preferred, then the first.
     pub fn code(&self) -> &BTreeSet<ProgramId> {
         &self.code
     }
 
-    /// Whether every run has exactly the same effect on both: the same code in the same world, by the same rules, under the
-    /// same ids. Source positions and names may differ.
+    /// Whether every run has the same effect on both harnesses: code, world, rules and ids are equal. Source positions
+    /// and names may differ.
     pub fn runs_the_same(&self, other: &Self) -> bool {
         self.compiled().evm_version == other.compiled().evm_version
             && self.world.creations == other.world.creations
@@ -407,7 +408,7 @@ impl Harness {
         executor
     }
 
-    /// The call of an action, on a state at `now`.
+    /// Converts an action to an EVM call, given the current block environment `now`.
     pub fn call(&self, action: Action<'_>, now: Moment) -> Call {
         self.world.call(&self.calls, action, now)
     }
@@ -424,8 +425,7 @@ impl Harness {
         self.set_up_from(executor, setup, &mut Checkpoints::default(), each)
     }
 
-    /// Like [`set_up`](Self::set_up), without the steps that it has in common with the first setup that was run with these
-    /// checkpoints.
+    /// Like [`set_up`](Self::set_up), but skips the prefix shared with the first setup that ran with these checkpoints.
     pub fn set_up_from(
         &self,
         executor: &mut Executor,
@@ -449,8 +449,7 @@ impl Harness {
         (last.expect("a setup deploys the main instance"), state)
     }
 
-    /// The state after a setup, which is run only if it is not known from the last run with these checkpoints; `None`
-    /// if a deployment failed.
+    /// The state after a setup, taken from the checkpoints if possible; `None` if a deployment failed.
     pub fn state_after(
         &self,
         executor: &mut Executor,
@@ -466,7 +465,7 @@ impl Harness {
         }
     }
 
-    /// Whether the main instance is there after a setup that may or may not create it.
+    /// Whether the main instance exists after a setup, which may have failed to create it.
     fn has_main_instance(&self, state: &Snapshot) -> bool {
         let main = self.calls.main();
         let is_made = matches!(main.origin, Origin::Created | Origin::SetUp);
@@ -590,7 +589,7 @@ fn block_reads(programs: &Programs, ids: &BTreeSet<ProgramId>) -> BlockReads {
     }
 }
 
-/// Whether some of the programs have this opcode.
+/// Whether any of the programs contains this opcode.
 fn reads(programs: &Programs, ids: &BTreeSet<ProgramId>, opcode: u8) -> bool {
     ids.iter().any(|id| programs.get(*id).has_opcode(opcode))
 }

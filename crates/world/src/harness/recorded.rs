@@ -5,7 +5,7 @@ use crate::evm::{CallNode, Constructor, Executor, Moment, Snapshot};
 /// The calls of a transaction.
 #[derive(Debug)]
 pub struct RecordedRun {
-    /// The block in which it began.
+    /// The block environment at the start of the transaction.
     pub moment: Moment,
     pub nodes: Vec<CallNode>,
     pub constructors: Vec<Constructor>,

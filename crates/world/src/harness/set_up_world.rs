@@ -17,7 +17,7 @@ use std::{
     sync::{Arc, OnceLock},
 };
 
-/// The maximum number of kinds of contracts that can be called after a test has created them. Heuristic.
+/// The maximum number of distinct test-deployed contracts that the fuzzer can call. Heuristic.
 const MAX_KINDS: usize = 12;
 
 impl Harness {
@@ -32,14 +32,14 @@ impl Harness {
         Self::made_with(suite, suite.as_set_up_world(), contract, &[])
     }
 
-    /// The same, or else the world that one of the suite's tests leaves. The contracts that the `seeding` suites deploy in their tests
-    /// can be called there too.
+    /// Like `made_in`, but falls back to the state after one of the suite's tests. Contracts deployed by the tests of
+    /// the `seeding` suites are callable too.
     #[doc(hidden)]
     pub fn made_by_tests(suite: &Self, contract: ContractId, seeding: &[Arc<Self>]) -> Option<Self> {
         Self::made_with_kinds(suite, contract, &created_kinds(suite, seeding.iter().map(Arc::as_ref)))
     }
 
-    /// The same for a stored sequence, which `names` the contracts that it creates and calls.
+    /// Like `made_by_tests`, for a stored sequence. `names` lists the contracts that the sequence creates and calls.
     #[doc(hidden)]
     pub fn made_for(suite: &Self, contract: ContractId, names: &BTreeSet<&str>) -> Option<Self> {
         let (build, mut kinds) = (&suite.build, created_kinds(suite, [suite]));
@@ -99,7 +99,8 @@ impl Harness {
     }
 }
 
-/// The contracts that tests can create and that use no cheatcodes. Those that `suite` sets up come last: they have instances already.
+/// The contracts that tests can create and that use no cheatcodes. Contracts that `suite` sets up already have
+/// instances, so they are dropped first.
 fn created_kinds<'a>(suite: &Harness, seeding: impl IntoIterator<Item = &'a Harness>) -> Vec<ContractId> {
     let Harness { build, programs, .. } = suite;
     let code = BTreeSet::from_iter(seeding.into_iter().flat_map(Harness::code));

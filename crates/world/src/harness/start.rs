@@ -17,7 +17,7 @@ impl Harness {
         (self.calls.instance(last).address == CHEATCODE_ADDRESS).then_some(last)
     }
 
-    /// What a call does, if it calls a cheatcode.
+    /// The cheatcode that a call invokes, if any.
     #[doc(hidden)]
     pub fn cheat_step(&self, call: CallId) -> Option<CheatStep> {
         CheatStep::of(&self.calls.function(call).signature).filter(|_| Some(call.target) == self.cheatcodes())
@@ -34,7 +34,7 @@ impl Harness {
         })
     }
 
-    /// The step that names the test from which the steps around it come.
+    /// A marker step that names the test from which the surrounding steps were recorded.
     #[doc(hidden)]
     pub fn mark(&self, test: &str) -> Option<Transaction> {
         self.cheat_call(MARK, vec![Value::Address(CHEATCODE_ADDRESS), Value::String(test.to_owned())])
@@ -45,7 +45,7 @@ impl Harness {
         matches!(step, SetupStep::Call(call) if self.cheat_step(call.call) == Some(CheatStep::Mark))
     }
 
-    /// The steps of a setup that repeat a test.
+    /// The setup steps that replay a test.
     #[doc(hidden)]
     pub fn test_steps<'a>(&self, setup: &'a Setup) -> &'a [SetupStep] {
         let is_of_suite = |step: &&SetupStep| match step {
@@ -56,7 +56,7 @@ impl Harness {
         &setup.steps()[planned..]
     }
 
-    /// The test that a setup repeats a part of, as `Contract.function`.
+    /// The test that a setup partly replays, as `Contract.function`.
     #[doc(hidden)]
     pub fn repeated_test<'a>(&self, setup: &'a Setup) -> Option<&'a str> {
         match self.test_steps(setup).iter().rfind(|step| self.is_mark(step))? {

@@ -1,4 +1,4 @@
-//! A [`Step`] is one executed step of a sequence: those of the setup, then each transaction.
+//! A [`Step`] is one executed setup step or transaction of a sequence.
 
 use crate::{
     evm::{Executor, Outcome, Snapshot},
@@ -10,7 +10,7 @@ use crate::{
 pub struct Step<'a> {
     /// The action.
     pub action: Action<'a>,
-    /// How it ended.
+    /// The execution result.
     pub outcome: &'a Outcome,
     /// The state before it.
     pub before: &'a Snapshot,
@@ -18,6 +18,6 @@ pub struct Step<'a> {
     pub after: &'a Snapshot,
     /// The executor, which holds the observation of the step.
     pub executor: &'a Executor,
-    /// How many steps follow, if none of them is a deployment that fails.
+    /// The number of remaining steps, unless a deployment fails.
     pub left: usize,
 }

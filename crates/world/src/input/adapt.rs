@@ -1,7 +1,7 @@
-//! An [`Adaptation`] converts sequences for one call table into sequences for that of a later build. A call follows its
-//! instance by name, and its function by signature, or, where that is gone, by the function whose name or parameters fit best.
-//! Arguments that do not fit are repaired one by one, and only calls of functions and instances that are gone are dropped. It
-//! compares interfaces and knows nothing of what the functions do.
+//! An [`Adaptation`] converts sequences from one build's call table to a later build's. Instances are matched by name.
+//! Functions are matched by signature, or else by the best fit of name or parameters. Mismatched arguments are repaired
+//! individually, and only calls to removed functions or instances are dropped. Only interfaces are compared, not
+//! behaviour.
 
 use super::{
     calls::{CallId, CallTable, InstanceId},
@@ -27,7 +27,7 @@ pub struct Adaptation {
 }
 
 impl Adaptation {
-    /// Finds the successors. The main instance follows the main instance whatever their names.
+    /// Matches old instances and functions to new ones. The main instances always match, regardless of their names.
     #[must_use]
     pub fn between(from: &CallTable, to: &CallTable) -> Self {
         let mut moved = BTreeMap::new();
@@ -207,13 +207,13 @@ impl FunctionAdaptation {
 /// The types of a function's parameters, as its signature has them.
 fn parameters(function: &Function) -> &str {
     match function.kind {
-        // The calldata, which its signature does not show.
+        // The implicit calldata parameter is not in the signature.
         FunctionKind::Fallback => "(bytes)",
         _ => &function.signature[function.name.len()..],
     }
 }
 
-/// The origin of the argument of each parameter: one with the same name if possible, else one with the same type.
+/// Matches each new parameter to an old argument: by name if possible, otherwise by type.
 fn origins(from: &[Parameter], to: &[Parameter]) -> Vec<ArgumentOrigin> {
     let mut origins = vec![ArgumentOrigin::Zero; to.len()];
     let mut used = vec![false; from.len()];

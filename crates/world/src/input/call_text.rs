@@ -79,7 +79,7 @@ impl Transaction {
     }
 }
 
-/// The value that a setting describes, written as an argument of such a call. A string needs no quotes of its own.
+/// Parses a setting's value, in the syntax of a call argument. Strings need no inner quotes.
 pub(crate) fn value_of_setting(
     text: &str,
     ty: &Type,
@@ -107,7 +107,7 @@ fn parse_arguments(text: &str, inputs: &[Parameter]) -> Result<Vec<Value>, Strin
     }
 }
 
-/// The ether of `value: 1e18}`, in wei.
+/// Parses the amount of wei in `value: 1e18}`.
 fn ether(options: &str) -> Result<U256, String> {
     let number = options.trim().strip_suffix('}').and_then(|options| options.trim().strip_prefix("value:"));
     let number = number.ok_or("ether is sent with `{value: 1e18}`")?.trim();
@@ -148,7 +148,7 @@ fn quoted(text: &str) -> usize {
     text.len()
 }
 
-/// A number without underscores and power of ten: `1_000` as `1000`, `5e18` with eighteen zeros. Hexadecimal stays as it is.
+/// Strips underscores and expands the exponent: `1_000` and `1e3` become `1000`. Hexadecimal is unchanged.
 fn plain_number(number: &str) -> Result<String, String> {
     if number.starts_with("0x") {
         return Ok(number.to_owned());

@@ -17,7 +17,7 @@ use super::value::Fitting;
 pub struct InstanceId(pub u16);
 
 impl InstanceId {
-    /// The instance that the world is made for.
+    /// The contract under test.
     pub const MAIN: Self = Self(0);
 }
 
@@ -31,7 +31,7 @@ pub struct CallId {
 }
 
 impl CallId {
-    /// A function of the instance that the world is made for.
+    /// A function of the main instance.
     #[must_use]
     pub const fn main(function: FunctionId) -> Self {
         Self { target: InstanceId::MAIN, function }
@@ -85,7 +85,7 @@ pub struct Delays {
 pub struct Property {
     /// The function.
     pub call: CallId,
-    /// What it asserts, and in which states.
+    /// The kind of property.
     pub kind: PropertyKind,
 }
 
@@ -124,7 +124,7 @@ pub struct CallTable {
     rules: CallRules,
     /// `None` in the world of a production contract, where nothing is restricted.
     test_rules: Option<Arc<TestRules>>,
-    /// The instances that the planned setup does not deploy. Stored sequences may.
+    /// The instances that the planned setup does not deploy. Stored sequences may still deploy them.
     unused: BTreeSet<InstanceId>,
     /// Whether the main instance may check signatures.
     #[doc(hidden)]
@@ -167,7 +167,7 @@ impl CallTable {
         }
     }
 
-    /// The same table, from which only fuzzed functions of used instances are drawn.
+    /// Restricts the drawn calls to the fuzzed functions of used instances.
     pub(crate) fn restricted(
         mut self,
         unused: BTreeSet<InstanceId>,
@@ -205,7 +205,7 @@ impl CallTable {
         Self { calls, state_changing, rules, ..self }
     }
 
-    /// The same calls as those of a test harness, whose rules are enforced.
+    /// Attaches the rules of a test harness, which are then enforced.
     pub(crate) fn with_test_rules(self, rules: TestRules) -> Self {
         Self { test_rules: Some(Arc::new(rules)), ..self }
     }
@@ -239,7 +239,7 @@ impl CallTable {
         self.function(call).can_change_state() && self.property(call).is_none()
     }
 
-    /// The same table, for code that reads these block fields.
+    /// Sets the block fields that the code reads.
     #[must_use]
     pub fn with_block_reads(self, block_reads: BlockReads) -> Self {
         Self { block_reads, ..self }
@@ -257,7 +257,7 @@ impl CallTable {
         &self.instances
     }
 
-    /// The instance that the world is made for.
+    /// The instance of the contract under test.
     #[must_use]
     pub fn main(&self) -> &Instance {
         &self.instances[0]
@@ -286,7 +286,7 @@ impl CallTable {
         there.or_else(|| self.unused.iter().copied().find(|id| self.instance(*id).address == address))
     }
 
-    /// The calls among `calls`, which are those of one of the table's lists, that go to the main instance.
+    /// The calls to the main instance. `calls` must be one of this table's sorted lists.
     #[must_use]
     pub fn of_main<'a>(&self, calls: &'a [CallId]) -> &'a [CallId] {
         &calls[..calls.partition_point(|call| call.target == InstanceId::MAIN)]
@@ -314,13 +314,13 @@ impl CallTable {
         &self.calls
     }
 
-    /// The calls that may change state: those that can precede the last one of a sequence.
+    /// The calls that may change state, and so may precede the last call of a sequence.
     #[must_use]
     pub fn state_changing(&self) -> &[CallId] {
         &self.state_changing
     }
 
-    /// Whether both allow exactly the same calls, so that a sequence for one is a sequence for the other.
+    /// Whether both tables allow exactly the same calls, so that their sequences are interchangeable.
     #[must_use]
     pub fn takes_the_same(&self, other: &Self) -> bool {
         let same = |a: &Instance, b: &Instance| {
@@ -338,7 +338,7 @@ impl CallTable {
 
 // Constructors for unit tests, those of other crates included.
 impl CallTable {
-    /// The calls of a world of one contract, of which only the interface is known.
+    /// The table of a single-contract world, built from the interface alone.
     #[doc(hidden)]
     pub fn of(contract: &str, interface: Interface) -> Self {
         let main = Instance {

@@ -15,7 +15,7 @@ pub const CAPACITY: usize = 4_096;
 /// Learned words that are kept even if constants alone fill the dictionary. Heuristic.
 const LEAST_LEARNED: usize = 256;
 
-/// The capacity for each of strings, byte strings and addresses. Heuristic.
+/// The maximum number of strings, of byte strings and of addresses. Heuristic.
 const MAX_OTHERS: usize = 512;
 
 /// A set of special values. It does not depend on the order in which constants are added.
@@ -28,7 +28,7 @@ pub struct Dictionary {
     strings: Vec<String>,
     bytes: Vec<Vec<u8>>,
     addresses: Vec<Address>,
-    /// The one address among them that is outside the world. Deployments never use it.
+    /// The entry of `addresses` that is outside the world. Deployments never use it.
     attacker_contract: Option<Address>,
 }
 
@@ -71,7 +71,7 @@ impl Dictionary {
         insert_sorted(&mut self.addresses, address)
     }
 
-    /// A word, or sometimes one of its neighbours. Constants and learned words are drawn equally often, whatever their numbers.
+    /// Draws a word, sometimes off by one. Constants and learned words are equally likely, regardless of their counts.
     pub fn choose<R: Rng + ?Sized>(&self, rng: &mut R) -> Option<U256> {
         let word = self.choose_exact(rng)?;
         Some(nudge(rng, word))
@@ -114,7 +114,7 @@ impl Dictionary {
         }
     }
 
-    /// Whether a word is in it.
+    /// Whether the dictionary contains a word.
     #[must_use]
     pub fn contains(&self, word: U256) -> bool {
         self.known.contains(&word)

@@ -1,5 +1,4 @@
-//! Encoding: values as ABI calldata (heads, then tails), and calldata back as values. It knows values and types, not
-//! selectors; [`super::Transaction`] puts those in front.
+//! ABI encoding and decoding of values. Selectors are not handled here; [`super::Transaction`] prepends them.
 
 use super::raw_string;
 use alloy_primitives::{Address, B256, Function, I256, U256};
@@ -56,7 +55,7 @@ fn is_dynamic(value: &Value) -> bool {
     }
 }
 
-/// The bytes of a value that is not dynamic.
+/// The encoded size of a static value, in bytes.
 fn static_length(value: &Value) -> usize {
     match value {
         Value::FixedArray(items) => items.first().map_or(0, static_length) * items.len(),
@@ -105,7 +104,7 @@ struct Decoder<'a> {
 }
 
 impl<'a> Decoder<'a> {
-    /// The values of a sequence whose heads start at `start`, which is also what their offsets count from.
+    /// Decodes a tuple whose heads begin at `start`. Offsets are relative to `start`.
     fn sequence<'t>(&mut self, types: impl Iterator<Item = &'t Type>, start: usize) -> Vec<Value> {
         let mut head = start;
         let mut values = Vec::new();

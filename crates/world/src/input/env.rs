@@ -16,12 +16,12 @@ pub struct EnvStep {
     pub block: BlockWords,
 }
 
-/// The block fields that the builder or chance decides. `None` keeps the previous value.
+/// The block fields that are random or chosen by the block builder. `None` keeps the previous value.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct BlockWords {
     /// `block.prevrandao`, which older compilers call `block.difficulty`.
     pub prevrandao: Option<U256>,
-    /// `block.basefee`, in wei. Transactions here cost nothing whatever it is.
+    /// `block.basefee`, in wei. Transactions are not charged for gas.
     pub base_fee: Option<u64>,
     /// `block.coinbase`.
     pub coinbase: Option<Address>,
@@ -72,7 +72,7 @@ impl EnvStep {
         Self { seconds: self.seconds.max(1), blocks: self.blocks.max(1), block }
     }
 
-    /// Whether a chain can take this step.
+    /// Whether this step is possible on a real chain.
     #[must_use]
     pub fn is_possible(self) -> bool {
         (self.seconds == 0) == (self.blocks == 0) && (self.blocks > 0 || self.block == BlockWords::default())

@@ -1,5 +1,5 @@
-//! Input errors: what can be wrong with an input that comes from outside (a corpus entry, a FINDING.json, raw
-//! calldata). Inputs that the engine makes itself cannot be wrong, so nothing else in this module fails.
+//! Errors in external inputs: corpus entries, FINDING.json files and raw calldata. Generated inputs are always valid,
+//! so nothing else in this module fails.
 
 use thiserror::Error;
 
@@ -12,7 +12,7 @@ pub enum InputError {
         /// The path of the field, such as `sequence[1].args`.
         field: String,
     },
-    /// A field of the JSON form does not hold what it should.
+    /// A JSON field has an invalid value.
     #[error("{field}: {problem}")]
     Invalid {
         /// The path of the field, such as `sequence[1].args[0]`.
@@ -39,12 +39,12 @@ pub enum InputError {
 }
 
 impl InputError {
-    /// A field that does not hold what it should.
+    /// An error for a field with an invalid value.
     pub(super) fn invalid(field: impl Into<String>, problem: impl Into<String>) -> Self {
         Self::Invalid { field: field.into(), problem: problem.into() }
     }
 
-    /// The same error, with the place of the enclosing object in front of the field.
+    /// Prefixes the field's path with the path of the enclosing object.
     #[must_use]
     pub fn within(mut self, outer: &str) -> Self {
         let (Self::Missing { field }

@@ -23,7 +23,7 @@ impl CallTable {
         self.fixtures(call).iter().map(Vec::len).max().unwrap_or(0)
     }
 
-    /// Gives each parameter with a fixture the value in this row. A shorter fixture starts again.
+    /// Sets each parameter that has a fixture to its value in this row. Shorter fixtures wrap around.
     #[doc(hidden)]
     pub fn set_fixture_row(&self, transaction: &mut Transaction, row: usize) {
         for (values, argument) in self.fixtures(transaction.call).iter().zip(&mut transaction.arguments) {

@@ -20,7 +20,7 @@ use super::transaction::{Deed, Field, Transaction};
 use super::types::Type;
 use super::value::{self, Fitting, Value, ValueSource, arguments};
 
-/// Calls in one callback at most. Heuristic.
+/// The maximum number of calls in one callback. Heuristic.
 const MAX_CALLBACK_CALLS: usize = 4;
 
 /// One ether in wei.
@@ -29,13 +29,13 @@ const ETHER: u128 = 1_000_000_000_000_000_000;
 /// The longest time that passes in one step, in seconds: ten years. Heuristic.
 pub const MAX_SECONDS: u64 = 10 * 365 * 86_400;
 
-/// The blocks of [`MAX_SECONDS`].
+/// The number of blocks in [`MAX_SECONDS`].
 const MAX_BLOCKS: u64 = MAX_SECONDS / EnvStep::BLOCK_TIME;
 
 /// Periods that contracts wait for, in seconds: a block, minutes, hours, days, weeks, a month, a year.
 const TIMES: [u64; 12] = [1, 12, 60, 300, 3_600, 21_600, 86_400, 172_800, 604_800, 1_209_600, 2_592_000, 31_536_000];
 
-/// The source of calls in one world.
+/// Generates and mutates the calls of one world.
 #[derive(Clone, Debug)]
 pub struct Generator {
     /// The calls of the world.
@@ -127,7 +127,7 @@ impl Generator {
                 reaction: None,
             };
         }
-        // A function that is not payable reverts on ether; whether it does is tried once in a hundred calls.
+        // A non-payable function should revert on ether. Test that in one of a hundred calls.
         let pays = function.is_payable() || rng.random_range(0..100u32) == 0;
         // Echidna and Medusa let time pass before most calls.
         let delay_odds = if self.calls.test_rules().is_some() { 3 } else { 8u32 };
@@ -198,10 +198,10 @@ impl Generator {
         Some(self.transaction(rng, call))
     }
 
-    /// Mutates one field of a call and returns it: a leaf or length of an argument, the sender, the value, or the
-    /// delay, whose seconds and blocks are both zero or both nonzero. The delay can always change, so the call does,
-    /// unless it is a property without arguments or belongs to an invariant test. Returns `None` if it mutated the
-    /// attacker's callback instead.
+    /// Mutates one field of a call and returns the field: an argument's leaf or length, the sender, the value, or the
+    /// delay (seconds and blocks are both zero or both nonzero). The call always changes, unless it is a property
+    /// without arguments or belongs to an invariant test. Returns `None` if the attacker's callback was mutated
+    /// instead.
     pub fn mutate_transaction<R: Rng + ?Sized>(&self, rng: &mut R, transaction: &mut Transaction) -> Option<Field> {
         if self.mutate_reaction(rng, transaction) {
             return None;
@@ -365,17 +365,17 @@ impl Generator {
         value % (self.usual_value() + U256::ONE)
     }
 
-    /// The most ether that is drawn at random. Larger amounts soon empty the senders, so only the solver asks for them.
+    /// The largest random call value. Larger amounts soon drain the senders, so only the solver uses them.
     fn usual_value(&self) -> U256 {
         self.max_value.min(U256::from(10_000 * ETHER))
     }
 
-    /// Some time, with the blocks that usually pass in it.
+    /// A random delay, with the matching number of blocks.
     fn env_step<R: Rng + ?Sized>(&self, rng: &mut R) -> EnvStep {
         EnvStep::of_seconds(self.seconds(rng))
     }
 
-    /// Some seconds up to weeks, rarely years, and constants of the code that may be times.
+    /// A random delay in seconds: usually up to weeks, rarely years, or a code constant that may be a duration.
     fn seconds<R: Rng + ?Sized>(&self, rng: &mut R) -> u64 {
         match rng.random_range(0..10u32) {
             0..4 => *TIMES.choose(rng).unwrap_or(&1) + rng.random_range(0..2u64),
@@ -461,8 +461,8 @@ impl Generator {
         Some(field)
     }
 
-    /// Mutates the seconds or the blocks, and both only to or from zero: input prediction learns from one parameter at
-    /// a time.
+    /// Mutates either the seconds or the blocks, since input prediction learns from one parameter at a time. Both
+    /// change only when the delay goes to or from zero.
     fn mutate_env<R: Rng + ?Sized>(&self, rng: &mut R, env: &mut EnvStep) -> Field {
         if let Some(field) = self.mutate_block(rng, env) {
             return field;

@@ -21,9 +21,9 @@ const NESTED_CALL_ODDS: u32 = 4;
 const EQUAL_LENGTH_ODDS: u32 = 2;
 /// One in this many batches repeats one call, to expose a reused `msg.value`. Heuristic.
 const REPEAT_ODDS: u32 = 3;
-/// How deep inner calls are nested below the first. Heuristic.
+/// The maximum nesting depth below the first inner call. Heuristic.
 const MAX_DEPTH: usize = 1;
-/// Calls in one list at most. Heuristic.
+/// The maximum number of calls in one array. Heuristic.
 const MAX_CALLS: usize = 8;
 
 impl Generator {
@@ -113,7 +113,7 @@ impl Generator {
         Some((calls.instance(call.target).address, calldata))
     }
 
-    /// Mutates one typed argument of the call that a value encodes, or that one of its items does. `false` if nothing changed.
+    /// Mutates one argument of the call encoded in a value or in one of its elements. Returns whether anything changed.
     pub(super) fn mutate_inner_call<R: Rng + ?Sized>(&self, rng: &mut R, value: &mut Value) -> bool {
         let bytes = match value {
             Value::Bytes(bytes) => bytes,
@@ -172,7 +172,7 @@ fn is_fallback(kind: FunctionKind) -> bool {
     kind != FunctionKind::Function
 }
 
-/// Sets a value, or an item of a list. A list that is too short stays as it is.
+/// Sets a value, or element `at` of an array. An out-of-bounds index is ignored.
 fn set(value: &mut Value, at: usize, new: Value) {
     match value {
         Value::Array(items) => items.get_mut(at).into_iter().for_each(|item| *item = new.clone()),

@@ -50,7 +50,7 @@ pub enum Mutability {
 pub struct Function {
     /// Its index in [`Interface::functions`].
     pub id: FunctionId,
-    /// Its name; `constructor`, `receive` and `fallback` for those.
+    /// The name, which is `constructor`, `receive` or `fallback` for a special function.
     pub name: String,
     /// Its canonical signature: `deposit(uint256)`, `constructor(address)`, `receive()`, `fallback()`.
     pub signature: String,
@@ -143,7 +143,7 @@ impl Interface {
         Self::of_functions(functions, constructor, skipped)
     }
 
-    /// The interface with these functions, which get their ids.
+    /// Builds an interface from these functions and assigns their ids.
     fn of_functions(mut functions: Vec<Function>, constructor: Function, skipped: Vec<String>) -> Self {
         functions.truncate(usize::from(u16::MAX));
         for (id, function) in (0..).zip(&mut functions) {
@@ -172,7 +172,7 @@ impl Interface {
         Self::of_functions(answers.collect(), plain_constructor(), Vec::new())
     }
 
-    /// The same interface with the constructor of `other`, or with one without parameters.
+    /// Replaces the constructor with that of `other`, or with a parameterless constructor for `None`.
     #[must_use]
     pub fn with_constructor_of(self, other: Option<Self>) -> Self {
         Self { constructor: other.map_or_else(plain_constructor, |other| other.constructor), ..self }
@@ -289,7 +289,7 @@ impl Interface {
         named.or(receive).or_else(|| special(FunctionKind::Fallback))
     }
 
-    /// Whether exactly the same calls can be made on both, so that a sequence for one is a sequence for the other.
+    /// Whether both interfaces allow exactly the same calls, so that their sequences are interchangeable.
     #[must_use]
     pub fn takes_the_same(&self, other: &Self) -> bool {
         let same = |a: &Function, b: &Function| {
@@ -330,7 +330,7 @@ fn plain_constructor() -> Function {
     special(FunctionKind::Constructor, StateMutability::NonPayable, Vec::new())
 }
 
-/// A function without a name of its own.
+/// A constructor, `receive` or `fallback` function.
 fn special(kind: FunctionKind, mutability: StateMutability, inputs: Vec<Parameter>) -> Function {
     let (id, name) = match kind {
         FunctionKind::Constructor => (FunctionId::CONSTRUCTOR, "constructor"),

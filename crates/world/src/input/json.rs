@@ -1,6 +1,5 @@
-//! The JSON form of deployments, transactions and sequences, as corpus entries and FINDING.json hold it. The text
-//! arguments are what is read back; `calldata` is there for readers and for tools that cannot encode, and is read only
-//! where `args` is absent.
+//! The JSON format of deployments, transactions and sequences in corpus entries and FINDING.json. Parsing uses `args`,
+//! and falls back to `calldata`, which is written for readers and for tools without an ABI encoder.
 
 use alloy_primitives::{Address, U256, hex};
 use serde_json::{Map, Value as Json, json};
@@ -33,11 +32,11 @@ impl Transaction {
         json
     }
 
-    /// The transaction that a JSON form describes. `value` and the delays are zero where they are absent.
+    /// Parses a transaction. `value` and the delays default to zero.
     ///
     /// # Errors
     ///
-    /// Names the field that is absent, malformed, or calls what the instance does not have.
+    /// If a field is missing or malformed, or the function is unknown. The error names the field.
     pub fn from_json(json: &Json, calls: &CallTable) -> Result<Self, InputError> {
         let target = target(json, calls)?;
         let signature = string(json, "function")?;
@@ -157,7 +156,7 @@ impl SetupStep {
 }
 
 impl Sequence {
-    /// The JSON form: an array that starts with the steps of the setup, of which calls say `"setup": true`.
+    /// Serializes to a JSON array, setup steps first. Setup calls are marked `"setup": true`.
     #[must_use]
     pub fn to_json(&self, calls: &CallTable) -> Json {
         let setup = self.setup.steps().iter().map(|step| step.to_json(calls));

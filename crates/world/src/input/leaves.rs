@@ -23,7 +23,8 @@ pub fn text(value: &Value) -> Option<&[u8]> {
     }
 }
 
-/// Replaces each `bytes` or `string` that equals `from` by `to`. `false` if nothing was replaced: a `string` holds UTF-8 alone.
+/// Replaces each `bytes` or `string` that equals `from` with `to`, and returns whether any was replaced. Strings are
+/// skipped if `to` is not UTF-8.
 pub fn replace_text(value: &mut Value, from: &[u8], to: &[u8]) -> bool {
     match value {
         Value::Bytes(bytes) if bytes == from => {

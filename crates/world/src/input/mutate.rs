@@ -82,7 +82,7 @@ fn change_element<R: Rng + ?Sized>(
     change(&mut items[at as usize], inner, rng, source, path)
 }
 
-/// Another word of this type.
+/// A different value of this type, as a word.
 fn change_word<R: Rng + ?Sized>(old: U256, ty: &Type, shape: Shape, rng: &mut R, source: &ValueSource<'_>) -> U256 {
     let dictionary = source.dictionary;
     let x = to_width(old, shape);
@@ -113,7 +113,7 @@ fn change_word<R: Rng + ?Sized>(old: U256, ty: &Type, shape: Shape, rng: &mut R,
     from_width(new, shape)
 }
 
-/// Another address: mostly one that exists.
+/// A different address, usually of an existing account.
 fn change_address<R: Rng + ?Sized>(
     x: U256,
     rng: &mut R,
@@ -242,7 +242,7 @@ fn edit_bytes<R: Rng + ?Sized>(bytes: &mut Vec<u8>, rng: &mut R, source: &ValueS
             bytes[at] = if rng.random() { bytes[at].wrapping_add(step) } else { bytes[at].wrapping_sub(step) };
         }
         _ => {
-            // A whole word, where `abi.decode` would read one, changed as a number. Calldata has a selector before its words.
+            // Mutate an ABI-aligned word as a number, skipping the selector if the bytes look like calldata.
             let selector = if length % 32 == 4 && length > 4 { 4 } else { 0 };
             let words = (length - selector).div_ceil(32) as u32;
             let start = selector + 32 * rng.random_range(0..words) as usize;

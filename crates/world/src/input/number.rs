@@ -108,7 +108,7 @@ pub(super) fn step<R: Rng + ?Sized>(
     x ^ U256::ONE
 }
 
-/// A uniformly random number of exactly this many random bits.
+/// A uniformly random number below `2^bits`.
 pub(super) fn random<R: Rng + ?Sized>(rng: &mut R, bits: usize) -> U256 {
     let mut limbs = [0; 4];
     for limb in &mut limbs[..bits.div_ceil(64).min(4)] {
@@ -128,7 +128,7 @@ fn few<R: Rng + ?Sized>(rng: &mut R) -> U256 {
     U256::from(rng.random_range(0..=10u32).saturating_sub(rng.random_range(0..6u32)).max(1))
 }
 
-/// The ends of a width, unsigned and signed, and their neighbours.
+/// A signed or unsigned boundary value of this width, possibly off by one.
 fn limit<R: Rng + ?Sized>(rng: &mut R, bits: usize) -> U256 {
     let end = match rng.random_range(0..5u32) {
         0..3 => mask(bits),
@@ -138,7 +138,7 @@ fn limit<R: Rng + ?Sized>(rng: &mut R, bits: usize) -> U256 {
     if rng.random() { end } else { nudge(rng, end) }
 }
 
-/// One, two or four consecutive units of `unit` bits, anywhere in the width.
+/// A mask of one, two or four consecutive groups of `unit` bits, at a random position.
 fn walk<R: Rng + ?Sized>(rng: &mut R, unit: usize, bits: usize) -> U256 {
     let run = unit << rng.random_range(0..3u32);
     let at = rng.random_range(0..bits.div_ceil(unit) as u32) as usize * unit;

@@ -33,7 +33,7 @@ pub fn brief(value: &Value, ty: &Type, names: Names<'_>) -> String {
     displayed(value, ty, Form::brief(names))
 }
 
-/// The most fields of a struct that are all shown, even those that are zero.
+/// Structs with at most this many fields are shown in full, including zero fields.
 #[doc(hidden)]
 pub const FEW_FIELDS: usize = 3;
 
@@ -43,7 +43,7 @@ struct Form<'a> {
     names: Names<'a>,
     word: &'a dyn Fn(String) -> String,
     is_brief: bool,
-    /// The functions by which `bytes` are decoded as calls.
+    /// The call table used to decode `bytes` as calldata.
     calls: Option<&'a CallTable>,
 }
 
@@ -162,7 +162,7 @@ pub fn on_one_line(text: &str) -> String {
     text.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
-/// A number with its digits in groups of three; what follows them, such as a unit, stays as it is.
+/// Inserts thousands separators into a number. A suffix, such as a unit, is unchanged.
 #[must_use]
 pub fn grouped(text: &str, separator: char) -> String {
     let digits = text.find(|c: char| !c.is_ascii_digit()).unwrap_or(text.len());
@@ -206,8 +206,8 @@ fn plural(count: u64, name: &str) -> String {
     format!("{count} {name}")
 }
 
-/// A Solidity 0.8 expression of the value's type, for `abi.encode` and its kin; `None` for arrays and structs, which
-/// have no literals of their own. An enum is a `uint8`, so that a number outside of it can be written, too.
+/// A typed Solidity 0.8 expression for the `abi.encode*` functions; `None` for arrays and structs. Enums are written as
+/// `uint8`, which allows out-of-range values.
 #[must_use]
 pub fn solidity_literal(value: &Value, ty: &Type, names: Names<'_>) -> Option<String> {
     Some(match (value, ty) {

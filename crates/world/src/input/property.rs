@@ -118,13 +118,13 @@ impl PropertyKind {
         (named(&["invariant_"]) && !inputs.is_empty()).then_some("it must not take arguments")
     }
 
-    /// Whether it must hold in every reachable state, and not only right after the setup.
+    /// Whether the property must hold in every reachable state, and not only right after the setup.
     #[must_use]
     pub fn holds_in_all_states(self) -> bool {
         !matches!(self, Self::FuzzTest | Self::UnitTest | Self::FailingFuzzTest | Self::FailingUnitTest)
     }
 
-    /// Whether it passes whenever it does not revert, whatever it returns, as in forge.
+    /// Whether the property passes unless it reverts, regardless of its return value, as in forge.
     #[must_use]
     pub fn holds_without_revert(self) -> bool {
         matches!(self, Self::Invariant | Self::UnitTest | Self::FuzzTest)

@@ -191,7 +191,7 @@ proptest! {
     }
 
     #[test]
-    fn a_word_that_was_set_is_read(ty in any_type(), seed: u64) {
+    fn set_word_round_trips(ty in any_type(), seed: u64) {
         let (dictionary, accounts) = world();
         let source = ValueSource::sample(&dictionary, &accounts);
         let mut rng = ChaCha8Rng::seed_from_u64(seed);

@@ -44,7 +44,7 @@ pub(super) fn corrupt<R: Rng + ?Sized>(rng: &mut R, text: &mut String) {
 mod tests {
     proptest::proptest! {
         #[test]
-        fn any_bytes_survive(bytes: Vec<u8>) {
+        fn arbitrary_bytes_round_trip(bytes: Vec<u8>) {
             proptest::prop_assert_eq!(super::to_bytes(&super::from_bytes(&bytes)).into_owned(), bytes);
         }
     }

@@ -51,7 +51,7 @@ impl CallTable {
             env.block = Default::default();
         }
         transaction.reaction.take_if(|reaction| {
-            // `allows` checks the rest of a callback in turn.
+            // `allows` checks the callback's remaining calls recursively.
             let is_forbidden = |inner: &Transaction| self.property(inner.call).is_some() || !self.allows(inner);
             tests.has_handlers || matches!(&reaction.deed, Deed::Call(inner) if is_forbidden(inner))
         });
@@ -141,7 +141,7 @@ impl CallTable {
         Setup::new(deployments.chain(call.map(SetupStep::Call)).collect()).expect("the harness is deployed once")
     }
 
-    /// Whether a call is of a test that is written for a symbolic executor.
+    /// Whether a call targets a test written for a symbolic executor.
     #[doc(hidden)]
     pub fn is_symbolic_test(&self, call: CallId) -> bool {
         call == CallId::main(call.function) && self.test_rules().is_some_and(|it| it.symbolic.contains(&call.function))

@@ -1,4 +1,4 @@
-//! A [`Sequence`] is what the fuzzer runs and what a finding shows: a setup, then transactions one after another.
+//! A [`Sequence`] is a setup followed by transactions: the fuzzer's input, and a finding's counterexample.
 
 pub use crate::compat::sequence::*;
 
@@ -14,7 +14,7 @@ pub struct Sequence {
 }
 
 impl Sequence {
-    /// How many steps it has: those of the setup, and its transactions. At least one.
+    /// The number of setup steps and transactions. At least one.
     #[must_use]
     #[expect(clippy::len_without_is_empty, reason = "a setup has a step")]
     pub fn len(&self) -> usize {

@@ -130,7 +130,7 @@ impl Setup {
         self.steps.iter().map(as_call).collect()
     }
 
-    /// The same steps with the inputs of these calls: the inverse of [`as_calls`](Self::as_calls).
+    /// Copies the setup with the inputs of these calls: the inverse of [`as_calls`](Self::as_calls).
     #[must_use]
     pub fn with_words_of(&self, calls: &[Transaction]) -> Self {
         let with_words = |(step, call): (&SetupStep, &Transaction)| match step {
@@ -144,7 +144,7 @@ impl Setup {
         Self { steps: Arc::new(self.steps.iter().zip(calls).map(with_words).collect()), main: self.main }
     }
 
-    /// The same without some of its steps; `None` if the main instance is deployed by one of them.
+    /// Copies the setup without the steps in `gone`; `None` if one of them deploys the main instance.
     #[must_use]
     pub fn without(&self, gone: Range<usize>) -> Option<Self> {
         if self.main.is_some_and(|main| gone.contains(&main)) {

@@ -47,7 +47,7 @@ fn split_at(parameters: &[Parameter]) -> Option<(usize, Option<usize>)> {
     })
 }
 
-/// Signs a call in all places that may hold a signature, and usually names the signer in one address.
+/// Puts placeholders into the arguments that may hold a signature, and usually sets one address argument to the signer.
 pub(super) fn sign<R: Rng + ?Sized>(rng: &mut R, parameters: &[Parameter], values: &mut [Value]) {
     if fill(rng, parameters, values, 0) && rng.random_ratio(2, 3) {
         let mut addresses: Vec<_> = values.iter_mut().flat_map(addresses_mut).collect();
@@ -101,7 +101,7 @@ fn fill_value<R: Rng + ?Sized>(rng: &mut R, ty: &Type, value: &mut Value, (signe
 }
 
 impl Transaction {
-    /// Whether it carries a signature, and so its signer's consent.
+    /// Whether the transaction carries a signature, which implies the signer's consent.
     #[doc(hidden)]
     pub fn is_signed(&self, calls: &CallTable) -> bool {
         has_placeholder(&self.calldata(calls))

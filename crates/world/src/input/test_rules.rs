@@ -1,10 +1,10 @@
-//! [`TestRules`] are what a test harness prescribes beyond its [`CallRules`](super::CallRules): fixed inputs, and tests that do not run.
+//! [`TestRules`] extend a test harness's [`CallRules`](super::CallRules) with fixed inputs and skipped tests.
 
 use super::{interface::FunctionId, value::Value};
 use alloy_primitives::{Address, U256};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Further rules of a harness. Functions are those of the main instance.
+/// Additional rules of a test harness. Function ids refer to the main instance.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct TestRules {
     /// The arguments of each table test, one row per call.
@@ -27,7 +27,7 @@ pub struct TestRules {
     pub(crate) has_handlers: bool,
     /// The setup, where a configuration of Echidna or Medusa fixes it.
     pub(crate) setup: Option<FixedSetup>,
-    /// The counterparts of the accounts in sequences that were stored for an inferred world.
+    /// Maps the accounts in sequences stored for an inferred world to the accounts of this world.
     pub(crate) moved: BTreeMap<Address, Address>,
 }
 
@@ -44,8 +44,8 @@ pub(crate) struct FixedSetup {
 /// Why a test is not called.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Omission {
-    /// Its author switched it off.
+    /// The author disabled the test.
     Skipped(String),
-    /// It has a mistake.
+    /// The test is malformed.
     Invalid(String),
 }

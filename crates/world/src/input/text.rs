@@ -21,12 +21,12 @@ pub fn to_text(value: &Value) -> String {
     }
 }
 
-/// The value of a type that a text stands for. Beside what [`to_text`] writes, integers may be hexadecimal and
-/// addresses in any case.
+/// Parses a value of this type. Accepts the output of [`to_text`], hexadecimal integers, and addresses in any letter
+/// case.
 ///
 /// # Errors
 ///
-/// A description of the mistake and of what was expected, without the place.
+/// A description of the mistake and of what was expected, without a location.
 pub fn parse(text: &str, ty: &Type) -> Result<Value, String> {
     if *ty == Type::String {
         return Ok(Value::String(text.to_owned()));
@@ -170,17 +170,17 @@ pub(super) fn integer(token: &str) -> Option<U256> {
         Some(digits) => (digits, 16),
         None => (token, 10),
     };
-    // The number parser also takes underscores, signs and nothing at all.
+    // `from_str_radix` would also accept underscores, signs and the empty string.
     let plain = !digits.is_empty() && digits.chars().all(|c| c.is_digit(radix as u32));
     plain.then(|| U256::from_str_radix(digits, radix).ok()).flatten()
 }
 
-/// Bytes with their `0x`.
+/// Parses `0x`-prefixed hex bytes.
 pub(super) fn bytes(token: &str) -> Option<Vec<u8>> {
     hex::decode(token.strip_prefix("0x")?).ok()
 }
 
-/// At most forty characters, for an error.
+/// Truncates text to forty characters for an error message.
 pub(super) fn shortened(text: &str) -> String {
     match text.char_indices().nth(40) {
         Some((end, _)) => format!("{}…", &text[..end]),

@@ -1,5 +1,5 @@
-//! A [`Transaction`] is one call of a function from outside, with its sender, its ether and the time that passes before it. It knows how
-//! it becomes calldata and words. It does not know how it is chosen, and it does not execute.
+//! A [`Transaction`] is one external call, with its sender, value and preceding delay. This module converts it to
+//! calldata and words; generation and execution are elsewhere.
 
 use alloy_primitives::{Address, U256};
 
@@ -12,7 +12,7 @@ use super::types::Type;
 use super::value::Value;
 use super::words::{self, Position, Shape, ValuePart};
 
-/// One call of a function from outside.
+/// One external call.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Transaction {
     /// The instance and the function, in the [`CallTable`] that the transaction was made for.
@@ -95,7 +95,7 @@ pub enum Field {
 }
 
 impl Transaction {
-    /// The call of a function of the world that has exactly this calldata.
+    /// Decodes `data`, if it is the exact encoding of a call to one of the world's functions.
     #[doc(hidden)]
     pub fn encoded_by(data: &[u8], calls: &CallTable) -> Option<Self> {
         let selector = *data.first_chunk::<4>()?;
@@ -120,7 +120,7 @@ impl Transaction {
             .is_some_and(|data| Self::encoded_by(data, calls).is_some())
     }
 
-    /// A call with zero arguments of each type, no ether and no delay.
+    /// A call with default arguments, no ether and no delay.
     #[must_use]
     pub fn with_nothing(call: CallId, sender: Address, calls: &CallTable) -> Self {
         let arguments = calls.function(call).inputs.iter().map(|input| input.ty.zero()).collect();
@@ -148,7 +148,7 @@ impl Transaction {
         std::iter::successors(self.call_back(), |call| call.call_back())
     }
 
-    /// The transaction whose callback makes these calls. Without any, the callback only returns.
+    /// Copies the transaction with a callback that makes these calls. With no calls, the callback only returns.
     #[doc(hidden)]
     pub fn with_callback_calls(&self, calls: impl DoubleEndedIterator<Item = Self>) -> Self {
         let Some(&Reaction { account, answer, .. }) = self.reaction.as_deref() else { return self.clone() };
@@ -160,7 +160,7 @@ impl Transaction {
         Self { reaction: Some(reaction.unwrap_or_else(answers)), ..self.clone() }
     }
 
-    /// The first call of its callback, to be changed.
+    /// A mutable reference to the callback's first call.
     pub fn call_back_mut(&mut self) -> Option<&mut Self> {
         match &mut self.reaction.as_mut()?.deed {
             Deed::Call(call) => Some(call),
@@ -176,7 +176,7 @@ impl Transaction {
         out
     }
 
-    /// Replaces what `out` holds by the calldata: the hot path, which allocates only to grow `out`.
+    /// Overwrites `out` with the calldata. This is the hot path, and allocates only to grow `out`.
     pub fn encode_into(&self, calls: &CallTable, out: &mut Vec<u8>) {
         out.clear();
         let function = calls.function(self.call);
@@ -192,12 +192,11 @@ impl Transaction {
         encode(&self.arguments, out);
     }
 
-    /// The transaction that calldata for this instance describes, repaired where its arguments are malformed. Sender, ether
-    /// and delay are zero: calldata does not tell them.
+    /// Decodes calldata for an instance, repairing malformed arguments. Sender, value and delay are zero.
     ///
     /// # Errors
     ///
-    /// [`InputError::UnknownCalldata`] if no function of the contract takes it.
+    /// [`InputError::UnknownCalldata`] if no function of the contract accepts the calldata.
     pub fn decode(calldata: &[u8], target: InstanceId, calls: &CallTable) -> Result<Self, InputError> {
         let function =
             calls.instance(target).interface.dispatch(calldata).ok_or_else(|| InputError::UnknownCalldata {

@@ -10,8 +10,8 @@ use alloy_primitives::{Address, B256, Function, I256, U256};
 
 use super::number;
 
-/// Words in the static part of a parameter's type. Heuristic. A function with a larger one is not called: one call
-/// would be half a megabyte.
+/// The maximum static size of a parameter, in words. Heuristic. A function with a larger parameter is skipped, since
+/// its calldata would exceed half a megabyte.
 const MAX_WORDS: usize = 16_384;
 
 /// The type of a value that a transaction can carry.
@@ -171,7 +171,7 @@ impl Type {
         matches!(self, Self::Contract { .. })
     }
 
-    /// The type at the end of a path into its values.
+    /// The type of the element or field at `path`.
     #[must_use]
     pub fn leaf(&self, path: &[u32]) -> Option<&Self> {
         path.iter().try_fold(self, |ty, index| match ty {
@@ -181,7 +181,7 @@ impl Type {
         })
     }
 
-    /// Whether the encoding of this type has a length of its own, so that its head is only an offset.
+    /// Whether the type is dynamic in the ABI, so that its head is an offset.
     #[must_use]
     pub fn is_dynamic(&self) -> bool {
         match self {
@@ -192,7 +192,7 @@ impl Type {
         }
     }
 
-    /// How many words this type takes in the head of the sequence it stands in.
+    /// The number of words that this type occupies in the head of an ABI encoding.
     #[must_use]
     pub fn head_words(&self) -> usize {
         match self {
@@ -224,7 +224,7 @@ impl Type {
         }
     }
 
-    /// The value that Solidity gives a variable of this type that was never written.
+    /// Solidity's default value for this type.
     #[must_use]
     pub fn zero(&self) -> Value {
         match self {
@@ -243,7 +243,7 @@ impl Type {
         }
     }
 
-    /// Whether a value is of this type, within its width included. An enum may be out of its range (as calldata may).
+    /// Whether a value has this type and fits its width. An enum may be out of range, as in calldata.
     #[must_use]
     pub fn accepts(&self, value: &Value) -> bool {
         match (self, value) {

@@ -1,5 +1,5 @@
-//! Changes to all leaves of a test's arguments at once. Leaves that are drawn one by one are rarely all ordinary, which `vm.assume`
-//! demands, or all extreme, which overflows in wide arithmetic need.
+//! Mutates all leaves of a test's arguments at once. Independently drawn leaves are rarely all ordinary (to pass
+//! `vm.assume`) or all extreme (to overflow wide arithmetic).
 
 use super::{number, types::Type, value::Value};
 use alloy_primitives::U256;
@@ -25,7 +25,7 @@ impl Type {
         });
     }
 
-    /// Replaces enum values that the ABI decoder would reject by members.
+    /// Wraps out-of-range enum values, which the ABI decoder would reject, into range.
     pub(crate) fn clamp_enums(&self, value: &mut Value) {
         self.for_each_leaf(value, &mut |ty, leaf| {
             if let (Self::Enum { members, .. }, Value::Uint(word, _)) = (ty, leaf) {

@@ -17,19 +17,19 @@ use super::types::{Parameter, Type};
 /// A typed ABI value. An enum is a `Uint(_, 8)`, a struct a `Tuple`.
 pub use alloy_dyn_abi::DynSolValue as Value;
 
-/// Elements that are generated into one array at most. Heuristic.
+/// The maximum length of a generated array. Heuristic.
 pub const MAX_ELEMENTS: usize = 256;
 
-/// Bytes that are generated into one `bytes` or `string` at most. Heuristic.
+/// The maximum length of a generated `bytes` or `string`, in bytes. Heuristic.
 pub const MAX_BYTES: usize = 4_096;
 
-/// Words that are generated into one array at most, over all levels. Heuristic.
+/// The maximum size of a generated array in words, including nested values. Heuristic.
 const MAX_ARRAY_WORDS: usize = 16_384;
 
 /// Lengths of commonly parsed byte strings: a selector, an address, a word, a signature, two words, a call.
 const BYTES_LENGTHS: [usize; 10] = [4, 20, 32, 33, 36, 64, 65, 68, 96, 100];
 
-/// Text of more than one byte a character: two, three and four bytes, a combining mark, right-to-left.
+/// Multi-byte UTF-8 samples: two, three and four bytes, a combining mark, and a right-to-left override.
 const MULTIBYTE: [&str; 5] = ["é", "€", "🦀", "e\u{301}", "\u{202e}"];
 
 /// The special values that generation draws from, beside random ones.
@@ -127,7 +127,8 @@ pub(super) fn address<R: Rng + ?Sized>(rng: &mut R, source: &ValueSource<'_>) ->
     })
 }
 
-/// The address of a contract of this type, if there is one: nearly always where that is declared, otherwise half of the time.
+/// Draws an address for a contract type. Picks a matching instance, if any, nearly always if `is_declared`, and
+/// otherwise half of the time.
 pub(super) fn contract<R: Rng + ?Sized>(
     rng: &mut R,
     source: &ValueSource<'_>,
@@ -183,7 +184,7 @@ pub(super) fn fixed_bytes<R: Rng + ?Sized>(rng: &mut R, n: usize, source: &Value
     left_aligned(right, n)
 }
 
-/// The word whose first `n` bytes are the last of `right`.
+/// Left-aligns the low `n` bytes of `right`.
 pub(super) fn left_aligned(right: U256, n: usize) -> B256 {
     if n == 0 { B256::ZERO } else { B256::from(right << (256 - 8 * n)) }
 }
@@ -264,7 +265,7 @@ pub(super) fn string<R: Rng + ?Sized>(rng: &mut R, source: &ValueSource<'_>) -> 
     let length = match rng.random_range(0..100u32) {
         0..12 => 0,
         12..80 => rng.random_range(1..=10u32),
-        // Solidity stores 31 bytes in place and 32 elsewhere.
+        // Solidity's storage encoding of strings changes between 31 and 32 bytes.
         80..92 => rng.random_range(30..=34u32),
         _ => rng.random_range(11..=100u32),
     };

@@ -11,7 +11,7 @@ use super::number;
 use super::types::Type;
 use super::value::{MAX_BYTES, Value, left_aligned, max_elements};
 
-/// A place in a value.
+/// The position of a word within a value.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Position {
     /// The path to it: an index into each array and struct. Empty for the value itself.
@@ -34,16 +34,16 @@ pub enum ValuePart {
     Content,
 }
 
-/// The numbers that the word at a position can be, and where they wrap.
+/// The range and alignment of the word at a position.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Shape {
-    /// A number from 0 up, of this many bits. An enum has 8.
+    /// An unsigned integer of this many bits. An enum has 8.
     Unsigned(usize),
     /// A two's complement number of this many bits, sign-extended to the word.
     Signed(usize),
     /// This many bytes at the left of the word; the rest is zero.
     Left(usize),
-    /// A length, at most this.
+    /// A length with this maximum.
     Length(usize),
 }
 
@@ -164,7 +164,7 @@ fn visit(value: &Value, ty: &Type, path: &mut Vec<u32>, see: &mut impl FnMut(&[u
     }
 }
 
-/// The word of a value that is one word.
+/// The encoding of a single-word value.
 fn single(value: &Value) -> Option<U256> {
     Some(match value {
         Value::Bool(bit) => U256::from(*bit),
@@ -279,7 +279,7 @@ fn set_chunk(bytes: &mut [u8], i: u32, word: U256) -> bool {
     true
 }
 
-/// The word of a number in its right-aligned width, as mutation works on it, and back.
+/// Converts an ABI word to a right-aligned number of its width, for mutation.
 pub(super) fn to_width(word: U256, shape: Shape) -> U256 {
     match shape {
         Shape::Left(n) => word >> (256 - 8 * n),

@@ -1,4 +1,4 @@
-//! An [`Action`] is one call of a sequence, and how it becomes a call of the EVM in a world.
+//! An [`Action`] is one deployment or call of a sequence. This module converts it to an EVM call.
 
 use super::{attacker, environment::World};
 use crate::{
@@ -43,7 +43,7 @@ impl<'a> Action<'a> {
 }
 
 impl World {
-    /// The call of an action, on a state at `now`.
+    /// Converts an action to an EVM call, given the current block environment `now`.
     pub fn call(&self, calls: &CallTable, action: Action<'_>, now: Moment) -> Call {
         let (target, value, moment, scripted) = match action {
             Action::Deploy(deployment) => {

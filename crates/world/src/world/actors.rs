@@ -4,7 +4,7 @@ use crate::evm::TEST_ADDRESS;
 use crate::evm::signatures::SIGNERS;
 use alloy_primitives::{Address, U256, address};
 
-/// The role of an actor. What only the deployer can do does not count as an attack.
+/// The role of an actor. An action that only the deployer can perform is not an attack.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ActorRole {
     /// Deploys the instances, and sends transactions.
@@ -35,10 +35,10 @@ pub const ACTORS: [Actor; 4] = [
 /// An outside contract that accepts every call and does nothing. Attacks use it as a call target and as a recipient.
 pub const STRANGERS_CONTRACT: Address = address!("0x5712a49e72c0d8be41f6093bd52e7c18a0b3f9d4");
 
-/// Its code: `STOP`.
+/// The code of that contract: `STOP`.
 pub(super) const ATTACKER_CONTRACT_CODE: [u8; 1] = [0];
 
-/// Whether this is an account that deploys: the actor, the first signer, a test contract, or the deployer of Echidna and Medusa.
+/// Whether an account is a deployer: the owner, the first signer, a test contract, or Echidna's and Medusa's deployer.
 pub fn is_deployer(account: Address) -> bool {
     account == TEST_ADDRESS
         || account == SIGNERS[0].address

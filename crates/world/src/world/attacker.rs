@@ -8,7 +8,7 @@ use crate::{
 use alloy_primitives::{Address, B256, Bytes, U256, hex};
 use std::sync::LazyLock;
 
-/// Its source.
+/// The Solidity source of the attacker contract.
 pub const SOURCE: &str = include_str!("attacker.sol");
 
 /// Its runtime code, as solc 0.8.30 makes it for Byzantium with 200 optimizer runs and without metadata.
@@ -86,7 +86,8 @@ pub fn answering(account: Address) -> Scripted {
     scripted(account, NO_CALL, None, Vec::new())
 }
 
-/// An account with the attacker's code and its script: the head of the first call, the answer, and the remaining words.
+/// An account with the attacker's code. Its storage holds the first call's header, the return value, and the remaining
+/// words.
 fn scripted(account: Address, call: [U256; 4], answer: Option<U256>, words: Vec<U256>) -> Scripted {
     let answer = [U256::from(u8::from(answer.is_some())), answer.unwrap_or_default()];
     let storage = (0_u64..).map(U256::from).zip(call.into_iter().chain(answer).chain(words)).collect();

@@ -1,4 +1,4 @@
-//! A [`Blueprint`] says what an instance of a world is made of.
+//! A [`Blueprint`] specifies an instance's code and how the instance is created.
 
 use super::{mocks::Mock, stand_in};
 use crate::{
@@ -29,7 +29,7 @@ const PROXY_CREATION: [&[u8]; 2] = [
     ),
 ];
 
-/// What an instance is made of.
+/// An instance's code and how the instance is created.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Blueprint {
     /// A contract of the build.
@@ -63,7 +63,7 @@ impl Blueprint {
         Self::StandIn(mock.type_name())
     }
 
-    /// The built-in mock that it is, if any.
+    /// The built-in mock, if the instance is one.
     pub(super) fn mock(&self) -> Option<Mock> {
         if let Self::StandIn(name) = self { Mock::of_type_name(name) } else { None }
     }
@@ -79,7 +79,7 @@ impl Blueprint {
         self.mock().map(Mock::contract)
     }
 
-    /// The contract that it is used as; `None` for a stub.
+    /// The contract whose interface the instance exposes; `None` for a stub.
     pub fn contract(&self) -> Option<ContractId> {
         match self {
             Self::Contract(contract)
@@ -108,7 +108,7 @@ impl Blueprint {
         self.contract().into_iter().chain(by)
     }
 
-    /// The contract whose creation code deploys it; `None` if that is not of the build.
+    /// The contract whose creation code deploys the instance; `None` if that code is not in the build.
     pub fn deployed(&self) -> Option<ContractId> {
         match self {
             Self::Contract(contract) | Self::Delegator { contract, .. } => Some(*contract),

@@ -130,7 +130,7 @@ impl CandidateCache {
 }
 
 impl CachedCandidate {
-    /// The steps of the setup that was found.
+    /// The number of steps in the cached setup.
     fn steps(&self) -> usize {
         self.result.as_ref().map_or(0, |found| found.setup.steps().len())
     }

@@ -9,7 +9,7 @@ use revm::bytecode::opcode;
 
 /// A clone delegates within this many bytes. The longest known form, Solady's with a `receive` that logs, takes 98.
 const MAX_CODE: usize = 128;
-/// `GAS DELEGATECALL RETURNDATASIZE`, as libraries that build clones spell it.
+/// `GAS DELEGATECALL RETURNDATASIZE` in hex, as it appears in clone libraries.
 const DELEGATES: [&str; 2] = ["5af43d", "5AF43D"];
 
 /// The implementation of a clone with this code, with or without immutable arguments.
@@ -18,7 +18,7 @@ pub(crate) fn implementation_of(code: &[u8]) -> Option<Address> {
     code[..code.len().min(MAX_CODE)].windows(23).find(delegates).map(|part| Address::from_slice(&part[1..21]))
 }
 
-/// Whether a contract creates contracts, with a library that builds clones.
+/// Whether a contract uses `CREATE` or `CREATE2` and imports a clone library.
 pub(super) fn may_clone(build: &Build, programs: &Programs, contract: ContractId) -> bool {
     let (program, compiled) = (programs.get(programs.id(contract, Stage::Runtime)), build.contract(contract));
     [opcode::CREATE, opcode::CREATE2].iter().any(|it| program.has_opcode(*it)) && {

@@ -16,7 +16,8 @@ use alloy_primitives::{Address, U256};
 pub(super) const APPROVE_ALL: &str = "setApprovalForAll(address,bool)";
 
 impl Draft<'_> {
-    /// Gives each account an ERC-721 token of its own, from id 1 on, or some of ERC-1155 id 1. Does nothing for other contracts.
+    /// Mints each account a distinct ERC-721 token (ids start at 1), or a balance of ERC-1155 id 1. Does nothing for
+    /// other contracts.
     pub(super) fn fund_collection(&mut self, target: InstanceId, spenders: &[Address], prepared: &mut Prepared) {
         let interface = self.generator.calls.instance(target).interface.clone();
         let Some(approve) = interface.by_signature(APPROVE_ALL) else { return };

@@ -13,7 +13,7 @@ use crate::{
 };
 use std::collections::BTreeSet;
 
-/// The text that asks for a stub.
+/// The setting value that selects a stub.
 const STAND_IN: &str = "stand-in";
 
 impl WorldError {
@@ -76,7 +76,7 @@ fn parameter_names(interface: &Interface) -> Vec<String> {
     inputs.map(|input| input.name.clone()).collect()
 }
 
-/// The parameter of this name, of the constructor, a function, or a struct that one of them takes.
+/// Finds a parameter by name in the constructor, the functions and their struct parameters.
 fn parameter(interface: &Interface, name: &str) -> Option<Parameter> {
     fn inside(parameters: &[Parameter], name: &str) -> Option<Parameter> {
         let find = |parameter: &Parameter| match &parameter.ty {

@@ -32,7 +32,7 @@ pub(crate) fn fixed_arguments(config: &WorldConfig, table: &CallTable) -> Result
     Ok(fixed)
 }
 
-/// A stored setup with the `configured` calls of the planned one at its end.
+/// Makes a stored setup end with the last `configured` calls of the planned setup.
 pub(crate) fn with_configured_calls(stored: &Setup, planned: &Setup, configured: usize) -> Setup {
     let calls = &planned.steps()[planned.steps().len() - configured..];
     let mut steps = stored.steps().to_vec();

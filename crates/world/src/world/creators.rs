@@ -5,10 +5,10 @@ use crate::{
     compile::{Build, ContractId},
 };
 
-/// Factories of one contract that are tried. Heuristic.
+/// The maximum number of factories tried for one contract. Heuristic.
 pub(super) const MAX_FACTORIES: usize = 3;
 
-/// The contracts that hold the creation code of a contract, those with the fewest functions first.
+/// The contracts that embed the creation code of `main`, fewest functions first.
 pub(super) fn factories(build: &Build, programs: &Programs, main: ContractId) -> Vec<ContractId> {
     let created = programs.first_like(programs.id(main, Stage::Creation));
     let holds = |id: &ContractId| {

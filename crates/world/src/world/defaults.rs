@@ -14,13 +14,13 @@ use std::collections::BTreeSet;
 const DEFAULT_AMOUNT: u128 = 1_000_000_000_000_000_000_000_000;
 /// The default for fees (1 % in basis points) and for types too narrow for an amount. Heuristic.
 const DEFAULT_NUMBER: u64 = 100;
-/// A feed's answer: 2,000 with eight decimals.
+/// The default feed price: 2,000 with eight decimals.
 const PRICE: u64 = 200_000_000_000;
 /// The decimals of a token.
 const DECIMALS: u64 = 18;
 /// The length of every array, so that parallel arrays match. Heuristic.
 const ITEMS: usize = 2;
-/// Seconds of a period. Heuristic.
+/// The default duration, in seconds. Heuristic.
 pub(super) const PERIOD: u64 = 86_400;
 /// Seconds until a deadline. Heuristic.
 const UNTIL_END: u64 = 30 * PERIOD;
@@ -28,13 +28,13 @@ const UNTIL_END: u64 = 30 * PERIOD;
 /// Replaces arguments with defaults.
 pub(super) struct Defaults<'a> {
     pub(super) generator: &'a Generator,
-    /// The instance whose parameters they are.
+    /// The address of the instance that receives the arguments.
     pub(super) own: Address,
     /// The instances already passed, so that parameters of one type get distinct ones.
     pub(super) used: BTreeSet<Address>,
-    /// The value of a plain address.
+    /// The default for untyped address parameters.
     pub(super) account: Address,
-    /// The value of an amount, where it fits its type.
+    /// The default for amounts, used if it fits the parameter's type.
     pub(super) amount: Option<U256>,
 }
 

@@ -31,12 +31,13 @@ use std::{
     sync::Arc,
 };
 
-/// The most instances of one world. Heuristic. Synthetix, which finds its parts through a registry, needs as many.
+/// The maximum number of instances in a world. Heuristic, sized for Synthetix, which resolves its contracts through a
+/// registry.
 const MAX_INSTANCES: usize = 48;
 /// The most contracts that the instances of a world are expected to create. Heuristic.
 const MAX_CREATED_KINDS: usize = 6;
 
-/// What the dependencies are chosen from.
+/// The inputs to dependency selection.
 #[derive(Clone, Copy)]
 pub(super) struct Choice<'a> {
     pub(super) build: &'a Build,
@@ -56,9 +57,9 @@ const MAX_UNTYPED_CANDIDATES: usize = 2;
 #[derive(Debug, Clone, PartialEq)]
 pub(super) struct Dependencies {
     pub(super) blueprints: Vec<Blueprint>,
-    /// Their interfaces.
+    /// The interface of each instance.
     interfaces: Vec<Arc<Interface>>,
-    /// The instances that fit each type that a parameter has.
+    /// The matching instances for each parameter type.
     fitting: BTreeMap<String, Vec<InstanceId>>,
     /// The instances that are looked up in a registry, by name; `None` if one could not be added.
     pub(super) kept: Vec<(String, Option<InstanceId>)>,
@@ -461,7 +462,7 @@ impl Dependencies {
     }
 }
 
-/// The contracts that an instance of a type may be made of, the best first.
+/// The contracts that can implement a type, best first.
 fn candidates(name: &str, choice: Choice<'_>) -> Vec<ContractId> {
     let types = choice.programs.contract_types(choice.build);
     let mut candidates = match only_contract(name) {
@@ -472,7 +473,7 @@ fn candidates(name: &str, choice: Choice<'_>) -> Vec<ContractId> {
         None => types.fitting(choice.build, name).to_vec(),
     };
     candidates.retain(|contract| !choice.refused.contains(contract));
-    // Of several contracts with the type's name, it means the one that the main contract imports.
+    // If several contracts share the type's name, prefer the contract that the main contract imports.
     let namesakes =
         candidates.iter().take_while(|it| types.named(only_contract(name).unwrap_or(name)).contains(it)).count();
     if namesakes > 1 {
@@ -485,7 +486,7 @@ fn candidates(name: &str, choice: Choice<'_>) -> Vec<ContractId> {
     candidates
 }
 
-/// What an instance of a type is made of: the best candidate, or a stub.
+/// The blueprint for a type: the best candidate, or a stub.
 fn blueprint_of(name: &str, candidates: &[ContractId]) -> Blueprint {
     candidates.first().map_or_else(|| Blueprint::StandIn(name.to_owned()), |best| Blueprint::Contract(*best))
 }
@@ -554,7 +555,7 @@ fn interface_of(blueprint: &Blueprint, choice: Choice<'_>) -> Interface {
     }
 }
 
-/// The interface of a contract, in which addresses have the types that its sources use them as.
+/// The interface of a contract, with address parameters typed by the casts in its sources.
 pub(super) fn interface(contract: ContractId, choice: Choice<'_>) -> Interface {
     let Choice { build, programs, configured: (main, config), .. } = choice;
     let types = programs.contract_types(build);
@@ -576,8 +577,7 @@ fn enum_members(internal: &str, choice: Choice<'_>) -> Option<u16> {
     choice.programs.definitions(choice.build).members(internal.strip_prefix("enum ").unwrap_or(internal))
 }
 
-/// The name of the constructor parameter that takes the implementation: the one named like one, or else the only
-/// address.
+/// The name of the constructor's implementation parameter, recognised by its name or as the only address parameter.
 fn parameter_of_implementation(constructor: &Function) -> Option<String> {
     let addresses = constructor.inputs.iter().filter(|input| input.ty.is_address());
     let names: Vec<&str> = addresses.map(|input| input.name.as_str()).collect();

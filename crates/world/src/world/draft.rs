@@ -24,8 +24,8 @@ const MAIN_TRIES: usize = 64;
 /// Gas that deployments may use for one plan. Heuristic. A constructor that loops uses all of a creation's gas.
 const MAX_GAS: u64 = 2_000_000_000;
 
-/// The gas of a constructor at the first try, with default arguments: a mainnet block's. The last try has the full
-/// limit.
+/// The gas limit of the first deployment attempt, which uses default arguments: one mainnet block. The last attempt has
+/// the full limit.
 const PLAIN_CONSTRUCTOR_GAS: u64 = 60_000_000;
 /// The number that is tried next if default arguments run out of gas, since an amount may be a count.
 const FEW: u64 = 4;
@@ -48,7 +48,7 @@ pub(super) struct Draft<'a> {
 /// Calls that belong to a setup.
 pub(super) struct Prepared {
     pub(super) calls: Vec<Transaction>,
-    /// The state after them.
+    /// The state after the calls.
     pub(super) state: Snapshot,
 }
 
@@ -125,8 +125,8 @@ impl<'a> Draft<'a> {
         self.gas <= MAX_GAS
     }
 
-    /// Passes the owner for each untyped address where the deployment still succeeds, and returns it with the state
-    /// after it. Such an address may be an admin, which must be able to send transactions.
+    /// Passes the owner for each untyped address where the deployment still succeeds. Such an address may be an admin,
+    /// which must be able to send transactions. Returns the deployment and the resulting state.
     fn with_owners(&mut self, mut deployment: Deployment, after: Snapshot, state: &Snapshot) -> (Deployment, Snapshot) {
         let parameters = &self.generator.calls.instance(deployment.instance).interface.constructor.inputs;
         let is_anything = |ty: &Type| matches!(ty, Type::Contract { name, .. } if name == ANY_CONTRACT);
@@ -174,7 +174,7 @@ impl<'a> Draft<'a> {
         transaction
     }
 
-    /// The branches that the last call ran.
+    /// The number of branches that the last call executed.
     pub(super) fn branches(&self) -> u64 {
         self.executor.observation().length
     }
@@ -203,7 +203,7 @@ impl<'a> Draft<'a> {
         self.deployment_with(id, None)
     }
 
-    /// The same with another number for its amounts.
+    /// The deployment with default arguments, using `amount` for amounts.
     fn deployment_with(&mut self, id: InstanceId, amount: Option<U256>) -> Deployment {
         let mut deployment = self.other_deployment(id);
         let instance = self.generator.calls.instance(id);
@@ -215,7 +215,7 @@ impl<'a> Draft<'a> {
     }
 }
 
-/// The source of calls in a world of these dependencies.
+/// The call generator for a world with these dependencies.
 fn generator(dependencies: &Dependencies, build: &Build, programs: &Programs) -> Generator {
     let calls = dependencies.calls(build);
     let mut accounts = World::senders();

@@ -24,7 +24,7 @@ use std::{
     sync::Arc,
 };
 
-/// The meaning of an address in a world.
+/// The kind of account at an address.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Account {
     /// An account that sends transactions.
@@ -49,7 +49,7 @@ pub enum WorldError {
     Library {
         /// Its name.
         name: String,
-        /// How it ended.
+        /// The status of the failed deployment.
         why: String,
     },
     /// A library that has to be linked was not compiled.
@@ -65,15 +65,15 @@ pub enum WorldError {
     Configured {
         /// The location of the setting.
         place: String,
-        /// What is wrong with it.
+        /// The problem with the setting.
         problem: String,
     },
     /// A test contract cannot be set up.
     #[error("{what} fails: {told}{}", at(place))]
     SetUp {
-        /// What fails: `setUp()`, or `its constructor`.
+        /// The failing step: `setUp()`, or `its constructor`.
         what: String,
-        /// How it ends.
+        /// A description of the failure.
         told: String,
         /// The file and the line where it fails, as far as known.
         place: Option<(String, u32)>,
@@ -103,13 +103,13 @@ pub struct World {
     /// Sequences that succeed after the planned setup.
     #[doc(hidden)]
     pub seeds: Arc<[Vec<Transaction>]>,
-    /// The setup with the dependencies that declared types give, where the planned setup has others.
+    /// The setup derived from declared parameter types, if the planned setup uses other dependencies.
     pub(crate) declared_setup: Option<Setup>,
     /// The address of the implementation behind each proxy that a test contract has deployed.
     pub(crate) implementations: BTreeMap<Address, Address>,
-    /// The names of libraries, of forge's default sender, and of those EOAs.
+    /// The names of libraries, forge's default sender, and the EOAs in `people`.
     names: BTreeMap<Address, String>,
-    /// The rules of the EVM.
+    /// The EVM hard fork.
     version: EvmVersion,
     /// The artifacts that cheatcodes look up by name; `None` without cheatcodes.
     #[doc(hidden)]
@@ -147,7 +147,7 @@ impl World {
         Self::of_tests_on(&build.tools().chain, build, programs, blueprints, config)
     }
 
-    /// The same on another chain than the project's.
+    /// Like `of_tests`, with an explicit chain configuration.
     #[doc(hidden)]
     pub fn of_tests_on(
         chain: &ChainConfig,
@@ -193,7 +193,7 @@ impl World {
         self
     }
 
-    /// The same world, with names for more accounts.
+    /// Adds names for more accounts.
     pub(super) fn with_names(mut self, names: impl Iterator<Item = (Address, String)>) -> Self {
         self.names.extend(names);
         self
@@ -229,7 +229,7 @@ impl World {
         if genesis.has_code(CHEATCODE_ADDRESS)
             && build.sources.iter().any(|it| (it.is_test || !it.foreign) && asks_for_code(&it.text))
         {
-            // A test may name any contract. If that one's library cannot be deployed, the cheatcode reports it.
+            // A test may name any contract. If a library cannot be deployed, the cheatcode reports the error.
             for contract in build.contract_ids() {
                 let _ = linker.link(contract, &mut genesis, &mut BTreeSet::new());
             }
@@ -276,7 +276,7 @@ impl World {
         executor.set_artifacts(self.artifacts.clone().map(|artifacts| artifacts as Arc<dyn Artifacts>));
     }
 
-    /// Whether contracts can use cheatcodes, so that states may be reached that no chain can reach.
+    /// Whether contracts can use cheatcodes, and so reach states that are impossible on a real chain.
     pub fn has_cheatcodes(&self) -> bool {
         self.artifacts.is_some()
     }
@@ -302,7 +302,7 @@ impl World {
         calls.instance(instance).address != Self::address(instance)
     }
 
-    /// The meaning of an address, given the instances of `calls`.
+    /// Classifies an address, given the instances of `calls`.
     pub fn account(address: Address, calls: &CallTable) -> Account {
         let actor = ACTORS.into_iter().find(|actor| actor.address == address).map(Account::Actor);
         let instance = || calls.at(address).map(Account::Instance);
@@ -338,7 +338,7 @@ struct Linker<'a> {
 }
 
 impl Linker<'_> {
-    /// Deploys the libraries that a contract needs, those that they need first.
+    /// Deploys the libraries that a contract needs, in dependency order.
     fn link(
         &mut self,
         contract: ContractId,

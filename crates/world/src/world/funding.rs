@@ -60,7 +60,7 @@ impl Draft<'_> {
         prepared
     }
 
-    /// A call after which a holder has tokens, and the state after it. No call where the holder has some already.
+    /// Finds a call that funds a holder, and the resulting state. The call is `None` if the holder already has tokens.
     fn funding_call(
         &mut self,
         token: Token,

@@ -42,7 +42,7 @@ pub(super) fn infer_types(
             }
         }
     }
-    // A mapping that `msg.sender` indexes is about accounts, even if some of them are contracts.
+    // A mapping indexed by `msg.sender` is keyed by accounts, even if some keys are contracts.
     let senders = (0..flows.len()).flat_map(|at| [(at, Holder::Caller), (at, Holder::Deployer)]);
     let of_accounts: BTreeSet<String> = used_indirectly(&flows, senders).keys;
     let type_of = |uses: Indirect| {

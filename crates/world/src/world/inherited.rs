@@ -1,4 +1,4 @@
-//! The syntax of a contract together with what it inherits.
+//! The AST nodes of a contract and its bases.
 
 use crate::{
     code::Lineage,
@@ -16,7 +16,7 @@ pub(super) fn nodes(build: &Build, contract: ContractId) -> impl Iterator<Item =
     })
 }
 
-/// Of the `candidates` for a function, the one that a contract runs.
+/// Selects the definition among `candidates` that a contract executes.
 pub fn inherited_definition(build: &Build, contract: ContractId, candidates: &[SourceRange]) -> Option<SourceRange> {
     if let [only] = candidates {
         return Some(*only);

@@ -14,7 +14,7 @@ use std::{
 /// The Solidity source of all mocks.
 pub const MOCKS_SOURCE: &str = include_str!("mocks.sol");
 
-/// Starts the type name of a mock. No Solidity type has a space in its name.
+/// The prefix of a mock's type name. The space prevents clashes with Solidity types.
 const BUILT_IN: &str = "built-in ";
 /// Extensions that token types often declare and callers seldom need. A mock fits a type without implementing them.
 const OPTIONAL: [&str; 6] =
@@ -144,7 +144,7 @@ impl Mock {
         }
     }
 
-    /// The name by which a blueprint refers to it.
+    /// The mock's type name in a blueprint.
     pub(super) fn type_name(self) -> String {
         format!("{BUILT_IN}{}", self.names().0)
     }

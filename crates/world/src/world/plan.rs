@@ -32,7 +32,7 @@ pub struct Plan {
     pub setup: Setup,
     /// The number of calls at the end of the setup that the user wrote.
     pub configured_calls: usize,
-    /// What each instance is made of.
+    /// The blueprint of each instance.
     pub blueprints: Vec<Blueprint>,
 }
 
@@ -44,7 +44,7 @@ pub(super) struct Settled {
     pub(super) dependencies: Dependencies,
     /// Whether the main instance was deployed.
     pub(super) is_deployed: bool,
-    /// Whether it has initializers and none could be called.
+    /// Whether the main instance has initializers and none could be called.
     pub(super) is_locked: bool,
     /// The functions that revert with default arguments, if a missing proxy may be the cause.
     pub(super) refused: BTreeSet<[u8; 4]>,
@@ -55,7 +55,7 @@ pub(super) struct Settled {
 impl Draft<'_> {
     /// Deploys and wires the world. The error is a dependency that cannot be deployed.
     pub(super) fn settle(mut self, config: &WorldConfig) -> Result<Settled, ContractId> {
-        // A mistake in them is reported for the world that is chosen.
+        // Errors in the fixed arguments are reported later, for the chosen world.
         let fixed = fixed_arguments(config, &self.generator.calls).unwrap_or_default();
         Arc::make_mut(&mut self.generator.calls).fixed_arguments = fixed;
         let mut state = self.world.genesis.clone();

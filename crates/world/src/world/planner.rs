@@ -62,7 +62,7 @@ fn declared_world(planner: &mut Planner<'_>) -> Result<Settled, WorldError> {
             return Ok(cloned);
         }
     }
-    // A constructor may keep its deployer, and call it later.
+    // A constructor may store its deployer's address for later calls.
     if !plain.is_deployed || programs.contract_types(build).uses_deployer(build, main) {
         let factories = factories(build, programs, main);
         for strategy in
@@ -210,11 +210,12 @@ enum Strategy<'a> {
     Proxy(Option<ContractId>),
     /// Directly, delegating to an instance of this contract.
     Delegator(ContractId),
-    /// An instance of this contract creates it.
+    /// Created by an instance of this factory.
     Factory(ContractId),
-    /// The same, where the factory takes other contracts of a type that the main instance has too.
+    /// Like `Factory`, but supplies separate instances for factory parameters whose type the main instance also
+    /// matches.
     SuppliedFactory(ContractId),
-    /// An instance of this contract creates a clone of it with immutable arguments.
+    /// Cloned with immutable arguments by an instance of this factory.
     Clone(ContractId),
     /// Directly, with a contract for each untyped address. The catch-all stub has this ABI.
     WithUntypedContracts(&'a JsonAbi),

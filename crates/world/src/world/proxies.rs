@@ -11,7 +11,7 @@ use crate::{
 use revm::bytecode::opcode;
 use std::collections::BTreeSet;
 
-/// Proxies of one build that are tried. Heuristic.
+/// The maximum number of proxy contracts tried. Heuristic.
 const MAX_PROXIES: usize = 3;
 
 /// Whether a contract is upgraded through its proxy (ERC-1822, "UUPS"), and so is meant to be behind one.
@@ -55,8 +55,8 @@ impl Draft<'_> {
         }
     }
 
-    /// The selectors of the main instance that revert with default arguments. Empty unless they can show that it needs
-    /// a proxy: it is behind one, or it embeds its own address and has no storage, as an implementation does.
+    /// The main instance's selectors that revert with default arguments. Empty unless the instance may need a proxy: it
+    /// is already behind a proxy, or it embeds its own address and has empty storage, like an implementation.
     pub(super) fn reverting_selectors(&mut self, state: &Snapshot) -> BTreeSet<[u8; 4]> {
         let table = self.generator.calls.clone();
         let main = table.main();

@@ -21,7 +21,8 @@ use std::sync::Arc;
 
 /// The most candidates that are rehearsed for one contract. A heuristic.
 const MAX_CANDIDATES: usize = 6;
-/// A contract without dependencies is rehearsed if it has this many state-changing functions. Random calls soon cover fewer.
+/// A contract without dependencies is rehearsed only if it has at least this many state-changing functions. Random
+/// calls quickly cover smaller contracts.
 const MANY_FUNCTIONS: usize = 8;
 
 /// The best candidate of a build.
@@ -39,7 +40,7 @@ pub(super) struct Winner {
 #[derive(Debug, Clone, Default)]
 struct Grants {
     calls: Vec<Transaction>,
-    /// Whether the tokens that it now controls start without a supply. Tokens minted behind its back would be unbacked.
+    /// Whether tokens that the main instance controls start with zero supply. Tokens minted directly would be unbacked.
     unfunded: bool,
 }
 
@@ -50,7 +51,7 @@ struct Candidate {
     rehearsal: Rehearsal,
 }
 
-/// The best world, given the one that declared types lead to. `winner` is that of the last build, and is updated.
+/// Picks the best world, starting from the `declared` world. `winner` holds the last build's choice, and is updated.
 pub(super) fn best_world(
     declared: Settled,
     choice: Choice<'_>,
@@ -97,7 +98,7 @@ impl Ranking<'_> {
         }
         plan.setup = winner.grants.added_to(&plan);
         let Rehearsal { score, full_score, .. } = winner.rehearsal;
-        // Where little worked, the edit may be what makes another candidate work.
+        // After a low score, rank again: the edit may have made another candidate work.
         let holds = plan.world.creations == winner.creations
             || (2 * score > full_score && winner.rehearsal.holds(&plan, self.programs));
         holds.then(|| {
@@ -139,7 +140,7 @@ impl Ranking<'_> {
         for (at, is_real) in last {
             let mut picks = best.as_ref().map_or(&own, |best| &best.picks).clone();
             picks[at] = Some(0);
-            // A stub lets any call succeed, so its score says nothing against the real contract.
+            // A stub lets any call succeed, so its score is not comparable with the real contract's.
             let former = best.take_if(|_| is_real);
             self.challenge(&mut best, &mut seen, picks);
             if former.is_some() && best.as_ref().is_none_or(|it| it.is_locked || it.rehearsal.score == 0) {

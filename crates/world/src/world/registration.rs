@@ -7,7 +7,7 @@ pub(super) fn registers(function: &Function) -> bool {
     shape(function).is_some() && function.can_change_state()
 }
 
-/// The type of the name, and whether both are arrays.
+/// The type of the name parameter, and whether the name and address parameters are arrays.
 pub(super) fn shape(function: &Function) -> Option<(&Type, bool)> {
     let is_name = |ty: &Type| matches!(ty, Type::FixedBytes(32) | Type::String);
     let [name, address] = &function.inputs[..] else { return None };

@@ -1,5 +1,5 @@
-//! Repairs default arguments that a constructor, an initializer or a factory rejects. Random ones that pass are mostly
-//! absurd.
+//! Repairs default arguments that a constructor, initializer or factory rejects. Random arguments that pass are usually
+//! unrealistic.
 
 use super::{defaults::PERIOD, draft::Draft};
 use crate::{evm::START, input::Value};
@@ -7,11 +7,12 @@ use alloy_primitives::U256;
 
 /// The most runs for one repair. Heuristic.
 const TRIES: usize = 64;
-/// The numbers that replace a larger one, in this order: a half and a tenth with 18 decimals, and a percentage.
+/// Replacements for a larger number, in order: 0.5e18, 0.1e18 and a percentage.
 const SMALLER: [u64; 3] = [500_000_000_000_000_000, 100_000_000_000_000_000, 100];
 
 impl Draft<'_> {
-    /// The first result of `attempt`. It changes one number at a time, and keeps each change after which more branches run.
+    /// Hill-climbs until `attempt` succeeds: changes one number at a time, and keeps each change that executes more
+    /// branches.
     pub(super) fn repair<T>(
         &mut self,
         arguments: &[Value],
@@ -31,7 +32,7 @@ impl Draft<'_> {
     }
 }
 
-/// The arguments with one number smaller, or with a start tomorrow instead of now. The likeliest come last.
+/// Variants of the arguments with one number reduced, or one start time delayed by a day. The likeliest come last.
 fn neighbours(mut arguments: Vec<Value>) -> Vec<Vec<Value>> {
     let words = Vec::from_iter(numbers(&mut arguments).into_iter().map(|it| *it).enumerate());
     let starts =

@@ -3,7 +3,7 @@
 
 use alloy_primitives::{Bytes, hex};
 
-/// Its source.
+/// The Solidity source of the stub.
 pub const SOURCE: &str = include_str!("stand_in.sol");
 
 /// Its creation code, as solc 0.8.30 makes it for Byzantium with 200 optimizer runs and without metadata.

@@ -11,9 +11,9 @@ use std::collections::BTreeSet;
 
 /// Attempts for one function, each with other arguments. Heuristic.
 const TRIES: usize = 8;
-/// Tries of one initializer. Heuristic. Nothing else can be done before one of them succeeds.
+/// The maximum attempts for one initializer. Heuristic, and high because an uninitialized contract is unusable.
 const INITIALIZER_TRIES: usize = 200;
-/// How often all functions are tried: one may need what another one set. Heuristic.
+/// The number of passes over all functions, since one setter may depend on another. Heuristic.
 const ROUNDS: usize = 2;
 /// The most calls that wire one world. Heuristic.
 const MAX_CALLS: usize = 16;
@@ -23,7 +23,7 @@ pub(super) struct Wiring {
     pub(super) calls: Vec<Transaction>,
     /// Whether the main instance has initializers and none could be called.
     pub(super) is_locked: bool,
-    /// The state after them.
+    /// The state after the calls.
     pub(super) state: Snapshot,
 }
 
@@ -56,7 +56,7 @@ impl Draft<'_> {
         Wiring { calls, is_locked, state }
     }
 
-    /// A call of a function that wires, and the state after it.
+    /// Finds a wiring call of a function, and the resulting state.
     fn wiring_call(&mut self, call: CallId, initializes: bool, state: &Snapshot) -> Option<(Transaction, Snapshot)> {
         for attempt in 0..if initializes { INITIALIZER_TRIES } else { TRIES } {
             let mut transaction = match attempt {

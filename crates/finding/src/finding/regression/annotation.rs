@@ -1,5 +1,5 @@
-//! Writes the failing clause of an annotation as the checks of a test. A test sees a contract only from outside, so state is read through
-//! getters or from storage, and whatever a fix cannot change has the value that it had in the finding.
+//! Translates an annotation's failing clause into test assertions. The test reads state through getters or raw storage.
+//! Values that a fix cannot change are taken from the finding as constants.
 
 use super::{
     layout::{Data, Lines},
@@ -20,7 +20,7 @@ use alloy_json_abi::Function;
 use alloy_primitives::{Address, I256, U256, U512, hex};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The most `#define` functions within each other that are written out.
+/// The maximum nesting depth of inlined `#define` functions.
 const MAX_DEPTH: usize = 8;
 
 /// The error says why a test cannot check an annotation, as a clause that follows "because ".
@@ -104,7 +104,7 @@ struct Writer<'a> {
     name: &'a dyn Fn(Address) -> String,
     /// The statements before the call and after it.
     lines: [Lines; 2],
-    /// The variables so far, by whether they are old and by what they read.
+    /// The variables declared so far, keyed by `is_old` and their initializer expression.
     variables: BTreeMap<(bool, String), Term>,
     is_old: bool,
     depth: usize,
@@ -246,13 +246,13 @@ impl<'a> Writer<'a> {
         let class = parts.first().map_or(Class::Unsigned, |it| it.1);
         let total = self.variable("sum", parts.first().map_or("0", |it| &it.0).to_owned(), class);
         let lines = &mut self.lines[usize::from(!self.is_old)];
-        // Another sum may have had the same first part.
+        // Evict the accumulator from the cache, since another sum may start with the same term.
         self.variables.retain(|_, it| it.code != total.code || parts.len() < 2);
         parts.iter().skip(1).for_each(|(code, _)| lines.line(&format!("{} += {code};", total.code)));
         Ok(total)
     }
 
-    /// The code that reads a state variable or a part of one: by its getter if it has one, since a fix may move it.
+    /// The code that reads a state variable, element or member. Prefers the getter, since a fix may move the slot.
     fn read(&mut self, path: &Expression) -> Result<(String, Class)> {
         let (mut base, mut keys) = (path, Vec::new());
         while let Expression::Index(parts) = base {
@@ -318,7 +318,7 @@ impl<'a> Writer<'a> {
         }
     }
 
-    /// A variable that holds the value of some code, before the call if it is inside of `old()`.
+    /// Declares a variable initialized to `code`. Inside `old()`, the declaration precedes the call.
     fn variable(&mut self, stem: &str, code: String, class: Class) -> Term {
         if let Some(known) = self.variables.get(&(self.is_old, code.clone())) {
             return known.clone();

@@ -55,7 +55,7 @@ pub(super) fn add_test(
 /// Adds a test to a file, under a name that is still free.
 pub(super) fn append(text: &str, suite: &Suite, test: &mut Test) -> Result<TestChange, String> {
     let existing = Existing::read(text, &suite.name)?;
-    // A declaration gets another name if the file has a different one of that name.
+    // Rename a declaration if the file has a different declaration with the same name.
     let (mut renames, mut declarations) = (Vec::new(), String::new());
     let rename = |text: String, renames: &[(String, String)]| {
         renames.iter().fold(text, |text, (from, to)| renamed(&text, from, to))
@@ -91,7 +91,7 @@ pub(super) fn append(text: &str, suite: &Suite, test: &mut Test) -> Result<TestC
     test.name = existing.free_name(&test.name);
     let mut members = rename(suite.members(test, |name| existing.declares(name)), &renames);
     if let Some(open) = declarations.strip_suffix("}\n") {
-        // One insertion does both: it closes the contract, whose old brace then closes the last declaration.
+        // To need only one insertion, close the contract here. Its old closing brace then closes the last declaration.
         members += &format!("}}\n{open}");
     }
     let (offset, text) = existing.insertion(&members);

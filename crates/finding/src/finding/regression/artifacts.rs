@@ -10,14 +10,14 @@ use foundry_compilers::resolver::parse::SolData;
 use semver::Version;
 use std::collections::BTreeSet;
 
-/// The files outside the project's sources whose contracts the world deploys, as far as they compile together with the test.
+/// The non-project files whose contracts the world deploys, if they compile with the test's compiler.
 pub(super) fn sources(harness: &Harness) -> BTreeSet<SourceId> {
     let (build, main) = (&harness.build, harness.compiled());
     let deployed = harness.setup.deployments().filter_map(|deployment| harness.deployed_contract(deployment.instance));
     let contracts =
         deployed.map(|id| build.contract(id)).filter(|it| it.source != main.source && build.source(it.source).foreign);
     let importable = contracts.filter(|contract| {
-        // The test of an older contract does not import it, and takes any recent compiler.
+        // The test of a pre-0.8 contract does not import that contract, so any recent compiler works.
         let solc = if main.solc.minor < 8 { &contract.solc } else { &main.solc };
         solc.minor >= 8 && compiles_with(build, contract.source, &Version::new(solc.major, solc.minor, solc.patch))
     });

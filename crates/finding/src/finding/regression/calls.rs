@@ -28,7 +28,7 @@ pub(super) struct Writer<'a> {
     pub(super) suite: &'a Suite,
     /// The test's own variables so far.
     pub(super) named: BTreeMap<Address, String>,
-    /// Those of them that hold a contract which the test deploys.
+    /// The variables that hold contracts deployed by the test.
     pub(super) variables: Vec<String>,
     /// The variables of the inherited test contract, as they are before the current call.
     inherited: BTreeMap<Address, String>,
@@ -56,17 +56,17 @@ impl<'a> Writer<'a> {
         Self { harness, suite, named, variables, inherited, abi, types, may_prank: true }
     }
 
-    /// Writes something with the project's types, if the test imports them.
+    /// Runs `write` with the project's types; `None` if the test does not import them.
     pub(super) fn with_types<T>(&self, write: impl FnOnce(&mut SourceTypes<'a>, Names<'_>) -> Option<T>) -> Option<T> {
         write(&mut self.types.as_ref()?.borrow_mut(), &|address| self.name(address))
     }
 
-    /// The statements that build the arguments which were written since the last call.
+    /// Takes the pending statements that build call arguments.
     pub(super) fn take_statements(&self) -> Vec<String> {
         self.with_types(|types, _| Some(std::mem::take(&mut types.statements))).unwrap_or_default()
     }
 
-    /// Creates an instance with `new` into a local variable of its type, if the test can name that.
+    /// Deploys an instance with `new` into a typed local variable; `None` if the test cannot name the type.
     pub(super) fn create(&mut self, deployment: &Deployment) -> Option<Code> {
         let instance = self.harness.calls.instance(deployment.instance);
         let (alias, arguments, variable) = self.with_types(|types, names| {

@@ -14,7 +14,8 @@ use crate::{
 };
 use alloy_primitives::hex;
 
-/// Deploys and names an instance: with `new` if it `may_create` it so and can import its type, or else with the `untyped` code.
+/// Deploys and names an instance. Uses `new` if `may_create` is set and the type can be imported, and otherwise the
+/// `untyped` code.
 fn deploy(
     writer: &mut Writer<'_>,
     deployment: &Deployment,
@@ -41,8 +42,8 @@ fn from_support_file(writer: &Writer<'_>, deployment: &Deployment) -> Option<Cod
     Some(Code::Bytes { creation: format!("type({name}).creationCode"), arguments })
 }
 
-/// The deployment of another instance. Each has the same address as in the world, so that instances that refer to each other
-/// still do.
+/// The deployment of a dependency. It keeps its address from the finding, so that references between instances stay
+/// valid.
 pub(super) fn other(writer: &mut Writer<'_>, deployment: &Deployment, project: &Project, may_create: bool) -> Other {
     let (harness, suite) = (writer.harness, writer.suite);
     let instance = harness.calls.instance(deployment.instance);
@@ -69,7 +70,7 @@ pub(super) fn other(writer: &mut Writer<'_>, deployment: &Deployment, project: &
     Other { name, note, place, creation }
 }
 
-/// The creation code of an instance, as an expression: that of a contract is read from its artifact.
+/// An expression for an instance's creation code. A compiled contract's code is read from its artifact.
 fn creation_code(harness: &Harness, instance: InstanceId, project: &Project) -> String {
     let Some(contract) = harness.deployed_contract(instance) else {
         return format!("hex\"{}\"", hex::encode(harness.world.creation(instance)));

@@ -8,10 +8,10 @@ pub enum RegressionError {
     /// The sequence does not even deploy the contract.
     #[error("the calls of the finding cannot be replayed: find it again")]
     Gone,
-    /// A test could not tell whether the bug is there.
+    /// A test cannot detect the bug.
     #[error("no test can see this defect from outside: {why}; `bellwether replay` still does")]
     NotVisible {
-        /// The reason why it is hidden.
+        /// Why the bug is not observable.
         why: &'static str,
     },
     /// The file exists, and another test cannot be added to it.
@@ -19,7 +19,7 @@ pub enum RegressionError {
     Existing {
         /// The test file.
         path: PathBuf,
-        /// The problem, in words that follow the file's name.
+        /// The problem, as a verb phrase about the file.
         why: String,
     },
     /// The file is outside of the workspace, behind a symbolic link.

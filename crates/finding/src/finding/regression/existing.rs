@@ -1,5 +1,5 @@
-//! An [`Existing`] is the test file in its current form, perhaps edited by hand: the declarations of its contract, and the
-//! place for another test. It changes nothing.
+//! An [`Existing`] is a read-only view of a test file, which the user may have edited: its contract's declarations, and
+//! the insertion point for another test.
 
 use super::abi::Declaration;
 use crate::syntax::{
@@ -19,11 +19,11 @@ pub(super) struct Existing<'a> {
 }
 
 impl<'a> Existing<'a> {
-    /// Reads a file. The tests go to the contract of this name, or else to the last one.
+    /// Parses a file. Tests go into the contract with this name, or else into the last contract.
     ///
     /// # Errors
     ///
-    /// The problem with the file, in words that follow its name.
+    /// The problem, as a verb phrase about the file.
     pub(super) fn read(text: &'a str, contract: &str) -> Result<Self, &'static str> {
         let (tokens, mut contracts) = (tokens(text), outline(text));
         let end = contracts.last().map_or(0, |last| last.span.end as usize);
@@ -47,7 +47,7 @@ impl<'a> Existing<'a> {
         self.contract.members.iter().any(|member| member.name == name)
     }
 
-    /// Whether the contract may inherit this name.
+    /// Whether the contract has base contracts.
     pub(super) fn inherits(&self) -> bool {
         self.contract.inherits
     }
@@ -72,7 +72,7 @@ impl<'a> Existing<'a> {
             .is_some_and(|body| !body.windows(2).any(|pair| pair == ["function", cheatcode]))
     }
 
-    /// The name under which the file has this declaration, or else a free one.
+    /// The name of a matching declaration in the file, or else an unused name.
     pub(super) fn name_for(&self, Declaration { keyword, name, members }: &Declaration) -> String {
         let members: Vec<Vec<&str>> =
             members.iter().map(|member| tokens(member).iter().map(|token| token.text).collect()).collect();
@@ -103,7 +103,7 @@ impl<'a> Existing<'a> {
         self.twins(function).find(|name| name.starts_with("test")).map(str::to_owned)
     }
 
-    /// This name, or the first one with a number behind it that the file does not mention.
+    /// An unused name: `name` itself, or `name` with the first free numeric suffix.
     pub(super) fn free_name(&self, name: &str) -> String {
         let numbered = (2..).map(|number| format!("{name}_{number}"));
         let mut names = std::iter::once(name.to_owned()).chain(numbered);
@@ -115,8 +115,8 @@ impl<'a> Existing<'a> {
         named.filter_map(|it| Some((it.name.as_str(), body_of(&self.tokens[within(&self.tokens, it.function?)]))))
     }
 
-    /// The offset and text at which new members of the contract are inserted: each begins with its own white space and ends
-    /// with a line's end.
+    /// The offset and text that insert `members` at the end of the contract. Each member must be indented and end with
+    /// a newline.
     pub(super) fn insertion(&self, members: &str) -> (usize, String) {
         let brace = self.tokens[self.body.end].start;
         let line = self.text[..brace].rfind(['\n', '\r']).map_or(0, |at| at + 1);

@@ -14,10 +14,10 @@ use super::{
 use crate::{compile::Compiler, finding::model::Finding, project::Project, syntax::tokens::tokens};
 use std::path::{Path, PathBuf};
 
-/// The file in which a test is run that is written outside the project.
+/// The file name used to verify a test whose destination is outside the project.
 pub(super) const OUTSIDE: &str = "Outside.bellwether.t.sol";
 
-/// The files that a test goes in, as they are now.
+/// The current contents of the test file and its support file.
 #[derive(Debug)]
 pub struct TestFiles {
     /// The test file.
@@ -30,11 +30,11 @@ pub struct TestFiles {
 /// A new or changed file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct FileChange {
-    /// Absolute.
+    /// The absolute path.
     pub path: PathBuf,
-    /// Its text, if it exists.
+    /// The current text, if the file exists.
     pub before: Option<String>,
-    /// Its text with the test.
+    /// The text after adding the test.
     pub after: String,
 }
 
@@ -48,11 +48,11 @@ pub struct GeneratedTest {
 }
 
 impl TestFiles {
-    /// Reads the test file at `path` and its support file with `read`, which gives `None` for a file that does not exist.
+    /// Reads the test file at `path` and its support file with `read`, which returns `None` for a missing file.
     ///
     /// # Errors
     ///
-    /// Those of `read`.
+    /// If `read` fails.
     pub fn read<E>(
         path: &Path,
         project: &Project,
@@ -131,7 +131,7 @@ impl TestFiles {
     ///
     /// # Errors
     ///
-    /// Why the last one must not be written.
+    /// The last draft's error, if all drafts are rejected.
     pub fn verified(
         &self,
         drafts: Vec<GeneratedTest>,
@@ -150,7 +150,7 @@ impl TestFiles {
                 _ => verify(finding, project, compiler, &files, &draft.name),
             };
             match verified {
-                // Nothing shows that the bug does not depend on the addresses.
+                // The draft was not run, and the bug may depend on the original addresses.
                 Ok(Verified::NotRun(_)) if moves_contracts(&draft, finding) => {}
                 Ok(verified) => return Ok((draft, verified)),
                 Err(rejected) => {
@@ -162,7 +162,7 @@ impl TestFiles {
         Err(error)
     }
 
-    /// The imports of a file outside the project do not resolve as part of it, so the same test is run at the root.
+    /// Verifies the test at the project root, since imports do not resolve from a file outside the project.
     fn verify_at_root(
         &self,
         finding: &Finding,
@@ -185,7 +185,7 @@ fn moves_contracts(test: &GeneratedTest, finding: &Finding) -> bool {
         && !test.changes[0].after.contains("setNonceUnsafe(")
 }
 
-/// A test file with the imports that a test needs, after those that it has.
+/// Adds the imports that a test needs after the file's existing imports.
 fn with_imports(text: &str, Plan { suite, test }: &Plan) -> String {
     let Some(existing) = Existing::read(text, &suite.name).ok().filter(|_| suite.style.shares_support) else {
         return text.to_owned();

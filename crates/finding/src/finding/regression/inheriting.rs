@@ -108,7 +108,7 @@ fn is_private(build: &Build, parent: &Contract, name: &str) -> bool {
     false
 }
 
-/// Expressions for the instances that no variable holds, but that getters of the `known` ones lead to.
+/// Getter expressions for the instances that no variable holds, starting from the `known` addresses.
 pub(super) fn getters(
     harness: &Harness,
     state: &Snapshot,

@@ -22,7 +22,7 @@ pub(super) enum Data {
     Variable(&'static str),
 }
 
-/// Statements, one a line, in a function of a contract.
+/// The statements of a function body, one per line.
 #[derive(Debug, Default)]
 pub(super) struct Lines {
     pub(super) text: String,
@@ -31,7 +31,7 @@ pub(super) struct Lines {
 }
 
 impl Lines {
-    /// A blank line, unless there is one.
+    /// Adds a blank line, unless the text is empty or already ends with a blank line.
     pub(super) fn blank(&mut self) {
         if !self.text.is_empty() && !self.text.ends_with("\n\n") {
             self.text.push('\n');
@@ -94,7 +94,7 @@ impl Lines {
         }
     }
 
-    /// `variable = callee(arguments);`. `forge fmt` lets the semicolon of a declaration stand beyond the width.
+    /// `variable = callee(arguments);`. `forge fmt` lets a declaration's semicolon exceed the line width.
     pub(super) fn declare(&mut self, variable: &str, callee: &str, arguments: &[String]) {
         let (column, value) = (8 + self.indent.len(), format!("{callee}({})", arguments.join(", ")));
         if width(column, &format!("{variable} = {value}")) <= WIDTH {
@@ -180,7 +180,7 @@ impl Lines {
 }
 
 impl Data {
-    /// As an expression.
+    /// The Solidity expression.
     pub(super) fn expression(&self) -> String {
         match self {
             Self::Encoded(function, arguments) => format!("{function}({})", arguments.join(", ")),
@@ -238,7 +238,7 @@ fn width(column: usize, text: &str) -> usize {
     column + text.len()
 }
 
-/// A number with the digit separators that Solidity uses for long ones.
+/// Inserts Solidity's `_` digit separators into a number.
 pub(super) fn grouped(text: &str) -> String {
     print::grouped(text, '_')
 }

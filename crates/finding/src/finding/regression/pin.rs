@@ -1,4 +1,4 @@
-//! The checks of a test that pins what a call does.
+//! The assertions of a test that pins a call's behaviour.
 
 use super::layout::{Data, Lines};
 use crate::experiment::{Law, Term};
@@ -16,10 +16,10 @@ pub(super) const SUPPORT: [(&str, &str); 5] = [
     ("_hasEmitted", include_str!("support/emitted.sol")),
 ];
 
-/// Something that holds after the last call.
+/// A condition that holds after the last call.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Assertion {
-    /// Whether it succeeds, and its return or revert data if that matters.
+    /// Whether the call succeeds, and optionally its return or revert data.
     Ends(bool, Option<Bytes>),
     Balance(Address, U256),
     /// An account, a slot and its word.
@@ -103,7 +103,7 @@ impl Pin {
         Self { before: before.text, after: after.text }
     }
 
-    /// The name and text of each support function that it calls.
+    /// The name and text of each support function that the assertions call.
     pub(super) fn support(&self) -> impl Iterator<Item = (&'static str, &'static str)> {
         SUPPORT.into_iter().filter(|(name, _)| self.before.contains(name) || self.after.contains(name))
     }

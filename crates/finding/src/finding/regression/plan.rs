@@ -55,13 +55,13 @@ pub(super) struct Plan {
     pub(super) test: Test,
 }
 
-/// What a test is for.
+/// The name, description and assertions of a test.
 struct Purpose<'a> {
     name: String,
     comment: Vec<String>,
     message: String,
     evidence: Evidence,
-    /// The finding that it reproduces, or else what it pins.
+    /// The finding to reproduce; `None` for a test that pins `assertions`.
     finding: Option<&'a Finding>,
     assertions: &'a [Assertion],
 }
@@ -84,7 +84,7 @@ impl Plan {
         let law = finding.witness.law.clone().map(Assertion::Obeys);
         let evidence = replay.evidence(finding)?;
         let title = format!("Finding {}: {}, {}:{}.", finding.id, finding.what, finding.file, finding.lines.line);
-        // Calls with the project's own types say what they do.
+        // Typed calls are readable without the counterexample in a comment.
         let story = if style.imports_types { String::new() } else { finding.summary().to_text() };
         let fork = finding.witness.fork.iter().map(|block| match finding.harness.world.genesis.forked_block() {
             Some(first) => format!(
@@ -256,7 +256,7 @@ impl Plan {
     }
 }
 
-/// The parts of tests that import the contract.
+/// The suite for tests that import the contract.
 fn importing(path: &Path, harness: &Harness) -> Suite {
     let contract = harness.compiled();
     let source = harness.build.source(contract.source);
@@ -268,7 +268,7 @@ fn importing(path: &Path, harness: &Harness) -> Suite {
     }
 }
 
-/// The parts of tests of a contract for an older compiler, which read its code from its artifact.
+/// The suite for tests that load the contract from its artifact, as needed with an older compiler.
 fn of_code(harness: &Harness, note: String) -> Suite {
     let name = &harness.compiled().name;
     Suite {
@@ -317,7 +317,8 @@ pub(super) fn message(finding: &Finding) -> String {
     format!("{}: {}:{}", finding.what, finding.file, finding.lines.line)
 }
 
-/// How each call must end. Preparing calls must succeed, except the attacker's calls in an exploit: rejecting one of those is a fix.
+/// The expected result of each call. Preparing calls must succeed, except an exploit's attacker calls, which a fix may
+/// make revert.
 fn expectations(finding: Option<&Finding>, transactions: &[Transaction], evidence: Evidence) -> Vec<Expect> {
     let Some((last, preparing)) = transactions.split_last() else { return Vec::new() };
     let Some(finding) = finding else {
@@ -338,8 +339,8 @@ fn expectations(finding: Option<&Finding>, transactions: &[Transaction], evidenc
     preparing.iter().map(expect).chain([Expect::Finding(evidence)]).collect()
 }
 
-/// Names the contracts of an inherited `setUp()` that no variable holds, and funds the fuzzer's accounts. The states are those after
-/// `setUp()` and before the first transaction.
+/// Names the contracts of an inherited `setUp()` that no variable holds, and funds the fuzzer's accounts. `set_up` is
+/// the state after `setUp()`, and `start` the state before the first transaction.
 fn given(writer: &mut Writer<'_>, transactions: &[Transaction], [set_up, start]: [&Snapshot; 2]) -> Given {
     let harness = writer.harness;
     let known = writer.inherit(set_up).clone();
@@ -368,7 +369,8 @@ fn given(writer: &mut Writer<'_>, transactions: &[Transaction], [set_up, start]:
     Given { instances, balances }
 }
 
-/// Whether an Echidna or Medusa harness is at an address that `new` does not give it. forge's own test address is taken.
+/// Whether an Echidna or Medusa harness needs `vm.etch`, because `new` would give it another address. Forge's test
+/// address is occupied and cannot be etched.
 fn is_etched(harness: &Harness) -> bool {
     let address = harness.calls.main().address;
     harness.has_fixed_setup()
@@ -384,7 +386,7 @@ fn funded_senders(writer: &Writer<'_>, transactions: &[Transaction]) -> Option<G
     Some(Given { instances: Vec::new(), balances: balances.collect() })
 }
 
-/// The getter that the evidence reads.
+/// The getter that the regression assertion reads.
 fn getter(evidence: Evidence) -> Option<Getter> {
     match evidence {
         Evidence::Alters(getter) | Evidence::GainsTokens(getter) | Evidence::Tells(getter) => Some(getter),
@@ -393,7 +395,7 @@ fn getter(evidence: Evidence) -> Option<Getter> {
     }
 }
 
-/// The instance that the evidence is about, other than the contract itself.
+/// The instance that the regression assertion names, if any.
 fn instance_of(evidence: Evidence) -> Option<InstanceId> {
     match evidence {
         Evidence::Stores(stored) | Evidence::Keeps(stored) => Some(stored.instance),
@@ -402,7 +404,7 @@ fn instance_of(evidence: Evidence) -> Option<InstanceId> {
     }
 }
 
-/// The account that the evidence is about, as an expression.
+/// An expression for the account that the regression assertion checks.
 fn subject(writer: &Writer<'_>, evidence: Evidence, last: Option<&Call>) -> Result<String, RegressionError> {
     let at = match evidence {
         Evidence::Freezes(_) => return Ok(last.map_or_else(|| "target".to_owned(), |call| call.target.clone())),
@@ -413,7 +415,7 @@ fn subject(writer: &Writer<'_>, evidence: Evidence, last: Option<&Call>) -> Resu
     writer.name(writer.harness.calls.instance(at).address).ok_or(UNKNOWN)
 }
 
-/// The target and calldata of that getter.
+/// The target and calldata of the regression assertion's getter.
 fn question(writer: &Writer<'_>, evidence: Evidence) -> Result<Option<(String, Data)>, RegressionError> {
     match getter(evidence) {
         Some(getter) => asked(writer, getter).map(Some).ok_or(UNKNOWN),
@@ -475,8 +477,8 @@ fn alias(name: &str, accounts: &[Account]) -> String {
     if taken { format!("{name}Subject") } else { name.to_owned() }
 }
 
-/// Checks that the compiler is new enough for tests; a contract for an older compiler needs a newer one installed beside
-/// it.
+/// Checks that the project does not pin a compiler too old for tests. An old contract's test needs a second, newer
+/// compiler.
 fn check_compiler(project: &Project) -> Result<(), RegressionError> {
     // Forge does not read the compiler setting of `bellwether.toml` or of an editor.
     match (&project.compiler.solc, &project.config.solc) {

@@ -16,7 +16,7 @@ use std::collections::BTreeSet;
 pub(super) struct Replayed<'a> {
     /// The programs that ran.
     pub(super) programs: BTreeSet<ProgramId>,
-    /// Each step, those of the setup first.
+    /// All steps, starting with the setup.
     pub(super) steps: Vec<ReplayedStep>,
     /// The last call.
     pub(super) last: Replay<'a>,
@@ -34,7 +34,7 @@ pub(super) struct ReplayedStep {
 #[derive(Debug, Clone, Copy)]
 pub(super) struct CreatedContract {
     pub(super) address: Address,
-    /// The instance that stands for its kind.
+    /// The instance that represents created contracts with this code.
     pub(super) kind: Option<InstanceId>,
 }
 

@@ -44,7 +44,7 @@ pub(super) struct SourceTypes<'a> {
     /// The compiler of the test.
     solc: Version,
     pub(super) imports: BTreeMap<String, Provider>,
-    /// Statements that must come before the expressions that were returned since they were last taken.
+    /// Pending statements that must precede the expressions returned so far.
     pub(super) statements: Vec<String>,
     /// The contract type of each variable.
     variables: BTreeMap<String, String>,
@@ -72,7 +72,7 @@ impl<'a> SourceTypes<'a> {
         self.variables.insert(variable.to_owned(), contract.to_owned());
     }
 
-    /// A name for a local variable that nothing else has.
+    /// Reserves a unique name for a local variable.
     pub(super) fn local(&mut self, wanted: &str) -> String {
         let plain = wanted.to_lower_camel_case();
         let is_word = plain.starts_with(char::is_alphabetic) && is_identifier(&plain);
@@ -147,7 +147,7 @@ impl<'a> SourceTypes<'a> {
         self.attempt(|types| types.arguments(contract, &call.arguments, inputs, names))
     }
 
-    /// Leaves no import or statement behind if `write` gives up.
+    /// Runs `write`, and rolls back its imports and statements if it fails.
     fn attempt<T>(&mut self, write: impl FnOnce(&mut Self) -> Option<T>) -> Option<T> {
         let mut trial = self.clone();
         let written = write(&mut trial).filter(|_| trial.statements.len() <= MAX_STATEMENTS)?;
@@ -174,7 +174,7 @@ impl<'a> SourceTypes<'a> {
         })
     }
 
-    /// An expression of type `address` as this contract type.
+    /// Casts an `address` expression to this contract type.
     fn cast(&mut self, contract: ContractType<'_>, address: &str) -> Option<String> {
         let variable = address.strip_prefix("address(").and_then(|it| it.strip_suffix(')'));
         if let Some(variable) = variable.filter(|it| self.variables.get(*it).is_some_and(|ty| ty == contract.name)) {
@@ -190,7 +190,7 @@ impl<'a> SourceTypes<'a> {
         })
     }
 
-    /// The nearest file that a contract's source imports and that declares the first part of a type's name.
+    /// The nearest file in `owner`'s import graph that declares the first segment of a type name.
     fn declarer(&self, owner: ContractType<'_>, ty: &str) -> Option<SourceId> {
         let (build, name) = (&self.harness.build, top_name(ty));
         let (mut seen, mut open) = (BTreeSet::new(), VecDeque::from([owner.source?]));
@@ -207,8 +207,8 @@ impl<'a> SourceTypes<'a> {
         None
     }
 
-    /// Imports what a type needs. A dependency's type is taken from the contract's own file if that names it, which spares a path
-    /// into `lib`.
+    /// Imports a type. A dependency's type is imported via the contract's own file if that file mentions it, which
+    /// avoids a path into `lib`.
     fn import_type(&mut self, owner: ContractType<'_>, ty: &str) -> Option<()> {
         let (build, name, declarer) = (&self.harness.build, top_name(ty), self.declarer(owner, ty)?);
         let names_it = |id: &SourceId| tokens(&build.source(*id).text).iter().any(|token| token.text == name);
@@ -285,7 +285,7 @@ impl<'a> SourceTypes<'a> {
         Some(())
     }
 
-    /// An expression for a value that is no struct or array.
+    /// An expression for a value other than a struct or array.
     fn leaf(
         &mut self,
         owner: ContractType<'_>,
@@ -334,7 +334,7 @@ pub(super) fn abi_entry<'a>(abi: &'a JsonAbi, function: &Function) -> Option<&'a
     abi.function(&function.name)?.iter().find(|it| Some(it.selector().0) == function.selector)
 }
 
-/// The parameters of a function as its source declares them, and all functions of its name.
+/// The declared parameters of a function, and all its overloads.
 fn declaration<'a>(abi: &'a JsonAbi, function: &Function) -> Option<(&'a [Param], &'a [alloy_json_abi::Function])> {
     let overloads = abi.function(&function.name).filter(|_| function.kind == FunctionKind::Function)?;
     let declared = abi_entry(abi, function)?;

@@ -1,15 +1,16 @@
-//! The [`Style`] of a generated test says what it takes from the project and from the support file. The plainest style needs neither.
+//! A [`Style`] selects which imports a generated test uses from the project and the support file. The plainest style
+//! uses none.
 
 /// How a test is written.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct Style {
     /// The contract inherits its accounts and helpers from the support file.
     pub(super) shares_support: bool,
-    /// It inherits forge-std's `vm`.
+    /// The contract inherits forge-std's `vm`.
     pub(super) has_forge_std: bool,
-    /// It imports the project's types, in place of declaring interfaces and structs.
+    /// The test imports the project's types instead of declaring interfaces and structs.
     pub(super) imports_types: bool,
-    /// Its contracts may get other addresses than in the finding.
+    /// Contracts may be deployed at different addresses than in the finding.
     pub(super) frees_addresses: bool,
 }
 

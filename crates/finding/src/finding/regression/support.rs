@@ -1,9 +1,9 @@
 //! The cheatcodes and the support functions that generated tests call.
 
-/// Those that old versions of forge-std lack.
+/// The cheatcodes that old versions of forge-std lack.
 pub(super) const RECENT_CHEATCODES: [&str; 3] = ["setNonceUnsafe", "prevrandao", "mockCallRevert"];
 
-/// The cheatcodes that the support file declares, or else a test file, for its first test and for later ones.
+/// The cheatcodes that the support file or a standalone test file always declares, so that later tests can use them.
 pub(super) const CHEATCODES: [&str; 15] = [
     "chainId(uint256 id) external",
     "coinbase(address account) external",

@@ -36,7 +36,8 @@ pub(super) fn is_used_by(test: &str) -> bool {
     tokens(test).iter().any(|token| [BASE, HELPERS].contains(&token.text))
 }
 
-/// Whether the base contract has forge-std's `vm`: as the `existing` support file has it, or else if the project has forge-std.
+/// Whether the base contract inherits forge-std's `vm`. An `existing` support file decides; otherwise, true if
+/// forge-std is installed.
 pub(super) fn has_forge_std(existing: Option<&str>, project: &Project) -> bool {
     let is_installed = || project.libraries.iter().any(|folder| folder.join("forge-std/src/Test.sol").is_file());
     existing.map_or_else(is_installed, |text| text.contains(FORGE_STD))
@@ -85,7 +86,7 @@ fn definitions(source: &'static str, first: &str) -> &'static str {
     &source[source.find(first).unwrap_or_default()..]
 }
 
-/// A helper with the attacker's contract in place of its bytecode.
+/// Replaces the attacker's bytecode in a helper with `type(Attacker).runtimeCode`.
 fn with_attacker(helper: &str) -> String {
     let code = format!("hex\"{}\"", world::attacker::CODE.trim());
     let Some((before, rest)) = helper.split_once(&format!("(\n            account,\n            {code},\n")) else {

@@ -96,7 +96,7 @@ fn each_test_gets_a_name_of_its_own() {
 fn the_same_test_is_not_added_twice() {
     let text = suite().file(&test("skim", 7));
     let text = appended(&text, test("sweep", 7)).unwrap().0;
-    // Its line has moved, it was renamed, and it has a comment.
+    // The existing test has another line number, a new name and an added comment.
     let text = text
         .replace("assertion_skim_2()", "sweep_by_hand()")
         .replace("    bool success;", "    // Sweeps.\n    bool success;");

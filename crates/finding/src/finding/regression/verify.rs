@@ -23,11 +23,11 @@ use std::{collections::BTreeMap, path::Path, sync::Arc};
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Verified {
-    /// It compiles, and fails because of the finding.
+    /// The test compiles, and fails because of the finding.
     Red,
-    /// It compiles and passes, as a test of the current behaviour must.
+    /// The test compiles and passes, as a test of the current behaviour must.
     Green,
-    /// It could not be run here, for this reason.
+    /// The test could not be run, for this reason.
     NotRun(String),
 }
 
@@ -43,12 +43,12 @@ pub enum VerifyError {
     /// The test passes.
     #[error("no test was written, because it passes on the current code; use `bellwether replay` to check the finding")]
     Green,
-    /// The test fails with this result, which is not that of the finding.
+    /// The test fails with this result, which differs from the finding's.
     #[error(
         "no test was written, because it fails for another reason ({0}); use `bellwether replay` to check the finding"
     )]
     OtherFailure(String),
-    /// A test that pins a behaviour ends in this way on the current code, and should not.
+    /// A pinning test has this unexpected result on the current code.
     #[error("no test was written, because on the current code it {0}; write it by hand from the calls in the hover")]
     NotPinned(String),
 }
@@ -60,7 +60,7 @@ enum Ending {
     NotRun(String),
 }
 
-/// Compiles these texts as the files at their paths, and runs the test function `name` of the first.
+/// Compiles the `(path, text)` files, and runs the test function `name` of the first file.
 pub(super) fn verify(
     finding: &Finding,
     project: &Project,
@@ -76,7 +76,7 @@ pub(super) fn verify(
     }
 }
 
-/// The same for a test that pins a behaviour. It must pass if that is the current one, and else fail at its own check.
+/// Compiles and runs a pinning test. It must pass if `is_current`, and otherwise fail at its own assertion.
 pub fn verify_pin(
     calls: (&Harness, &Sequence),
     project: &Project,
@@ -212,7 +212,7 @@ fn is_the_finding(finding: &Finding, outcome: &Outcome) -> bool {
         || Replayed::of(&finding.harness, None, &inheriting::sequence(finding)).is_some_and(ends_alike)
 }
 
-/// The artifacts of the test's build, or else those of the finding's.
+/// Looks up artifacts in the test's build, then in the finding's build.
 struct EitherBuild(Arc<BuildArtifacts>, Arc<BuildArtifacts>);
 
 impl Artifacts for EitherBuild {

@@ -31,15 +31,16 @@ pub(super) const QUESTION: &str = "question";
 /// The parts shared by all tests of one contract.
 #[derive(Debug)]
 pub(super) struct Suite {
-    /// The contract that they test.
+    /// The name of the contract under test.
     pub(super) contract: String,
-    /// The contract that holds them.
+    /// The name of the generated test contract.
     pub(super) name: String,
-    /// Lines after the licence.
+    /// The pragma directives.
     pub(super) pragmas: Vec<String>,
-    /// The import of the contract, or of the test contract whose world it is in; `None` if it is for another compiler.
+    /// The import of the contract under test or of the inherited test contract; `None` if the code is loaded from an
+    /// artifact.
     pub(super) import: Option<Import>,
-    /// The test contract that sets the world up, and is inherited for that.
+    /// The test contract that is inherited for its `setUp()`.
     pub(super) parent: Option<String>,
     /// Files that are imported only so that forge compiles them.
     pub(super) artifacts: Vec<String>,
@@ -48,7 +49,7 @@ pub(super) struct Suite {
     /// The block in which the session starts.
     pub(super) start: Moment,
     pub(super) chain_id: u64,
-    /// A note for users about running them.
+    /// A note on how to run the tests.
     pub(super) note: String,
     pub(super) style: Style,
     /// The import path of the support file.
@@ -88,17 +89,17 @@ pub(super) struct Test {
     pub(super) after: Vec<Preparation>,
     pub(super) calls: Vec<Call>,
     pub(super) evidence: Evidence,
-    /// The account that the evidence is about, as an expression.
+    /// An expression for the account that the regression assertion checks.
     pub(super) subject: String,
-    /// The target and calldata of the getter that the evidence reads.
+    /// The target and calldata of the regression assertion's getter.
     pub(super) question: Option<(String, Data)>,
     /// The message of a failure.
     pub(super) message: String,
-    /// The checks that replace those of the evidence.
+    /// Custom assertions that replace the checks for `evidence`.
     pub(super) pin: Option<Pin>,
     /// Whether `tx.origin` matters.
     pub(super) origin: bool,
-    /// State variables for the contracts that it deploys. As locals, those of a large world would not fit the stack.
+    /// State variables for the deployed contracts. Local variables would overflow the stack in a large world.
     pub(super) variables: Vec<String>,
     pub(super) abi: Abi,
     /// The names that it imports, each with the path of its file.
@@ -132,12 +133,12 @@ pub(super) struct Other {
     pub(super) creation: Creation,
 }
 
-/// Where another instance is.
+/// The address at which a dependency is deployed.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Place {
-    /// Where its sender creates it with this nonce.
+    /// The `CREATE` address for this nonce of the sender.
     Nonce(u16),
-    /// Wherever its sender creates it next.
+    /// The sender's next `CREATE` address.
     Anywhere,
     /// At a hard-coded address.
     Fixed(Address),
@@ -179,7 +180,7 @@ pub(super) struct Call {
     pub(super) moment: Option<(Moment, String)>,
     /// The variable for the address of the contract that it creates and returns.
     pub(super) creates: Option<String>,
-    /// The attacker's callback during it.
+    /// The attacker's callback during the call.
     pub(super) reaction: Option<Box<AttackerCallback>>,
     /// Statements that build its arguments.
     pub(super) statements: Vec<String>,
@@ -204,7 +205,7 @@ pub(super) enum Form {
 pub(super) enum Expect {
     Success,
     Any,
-    /// It is the last call, and must not show this evidence.
+    /// The last call, which this regression assertion checks.
     Finding(Evidence),
 }
 
@@ -368,7 +369,7 @@ impl Suite {
         members.join("\n")
     }
 
-    /// The `setUp()` of the contract; empty if that of the support file does it all.
+    /// The contract's `setUp()`; empty if the support file's `setUp()` is enough.
     fn set_up(&self) -> String {
         let own = set_up_body(&self.accounts, self.start, self.chain_id);
         if !self.style.shares_support {
@@ -424,7 +425,7 @@ fn constant(account: &Account) -> String {
 }
 
 impl Test {
-    /// The cheatcodes that it needs, among those that its file declares.
+    /// The declared cheatcodes that the test uses.
     pub(super) fn cheatcodes(&self) -> impl Iterator<Item = &'static str> {
         let body = self.body();
         CHEATCODES.into_iter().chain(MOCKS).map(name_of).filter(move |name| body.contains(&format!("vm.{name}(")))

@@ -73,7 +73,7 @@ impl Attempt<'_> {
         }
     }
 
-    /// The addresses in the calls, in order, each as often as it is there.
+    /// All occurrences of addresses in the calls, in order.
     fn mentioned(&self, part: Part) -> Vec<Address> {
         let calls = &self.harness.calls;
         let mut all = Vec::new();
@@ -112,7 +112,8 @@ impl Attempt<'_> {
         let mut created = Vec::new();
         self.harness.run(&mut self.harness.executor(), &self.best, |step| created = step.after.created().collect());
         created.reverse();
-        // The attacker's contract is called at its address too, and its code must not replace another's.
+        // Calls to the attacker's contract also set `at`. Skip them, so that its code does not replace another
+        // contract's.
         for from in called.into_iter().filter(|it| created.contains(it)) {
             for to in created.clone().into_iter().take_while(|to| *to != from) {
                 let mut candidate = self.renamed(Part::Whole, from, to);

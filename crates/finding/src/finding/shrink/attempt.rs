@@ -14,15 +14,16 @@ use crate::{
 use alloy_primitives::{Address, U256};
 use std::collections::BTreeSet;
 
-/// Candidates that are tried at most. Heuristic.
+/// The maximum number of candidates tried. Heuristic.
 pub(super) const MAX_TRIES: usize = 4000;
-/// Arguments of a sequence up to which each is changed to make up for a removed call. That takes quadratic time. Heuristic.
+/// The maximum number of arguments in a sequence for which each is adjusted to compensate for a removed call. This
+/// takes quadratic time. Heuristic.
 const MAX_COMPENSATED: usize = 32;
 /// In a test harness, every value up to this one is tried before bisection. Heuristic.
 const MAX_ENUMERATED: u64 = 20;
 /// The smallest value that counts as large. Heuristic.
 pub(super) const LARGE: u64 = 1 << 16;
-/// Remainders that are tried for a large word. Heuristic.
+/// The maximum number of remainders tried for a large word. Heuristic.
 const MAX_REMAINDERS: usize = 32;
 
 /// One run of a step from its start. The results up to the last interruption are cached.
@@ -66,8 +67,8 @@ impl Attempt<'_> {
         fails
     }
 
-    /// Whether a test function that seeds a sequence is not called as forge calls it: first, and by the default sender. Or whether
-    /// the sequence ends with a step of a test.
+    /// Whether a seeding test function is not called as forge calls it (first, by the default sender), or the sequence
+    /// ends with a test step.
     fn misplaces_test(&self, sequence: &Sequence) -> bool {
         let is_misplaced = |(index, call): (usize, &Transaction)| {
             self.harness.calls.instance(call.call.target).address == self.harness.test_address()
@@ -87,8 +88,8 @@ impl Attempt<'_> {
                 candidate.transactions.drain(start..start + size);
                 let is_small =
                     candidate.transactions.iter().map(|it| it.arguments.len()).sum::<usize>() <= MAX_COMPENSATED;
-                // Time that passed must still pass, and a counter that a removed call raised may have to be lowered
-                // elsewhere.
+                // Compensate for the removed calls: keep their delays, and adjust ids and amounts in the remaining
+                // calls.
                 let shorter = self.keep(candidate.clone())
                     || self.keep(self.with_delay_moved(candidate.clone(), start, size))
                     || (is_small && self.keep_renumbered(&candidate, size))
@@ -122,7 +123,7 @@ impl Attempt<'_> {
         candidate
     }
 
-    /// The candidate with an amount of the removed call, at `gone`, added to another call of the same function.
+    /// Tries adding an amount of the removed call, at index `gone`, to another call of the same function.
     fn keep_merged(&mut self, candidate: &Sequence, gone: usize) -> bool {
         let calls = self.harness.calls.clone();
         let removed = self.best.transactions[gone].clone();
@@ -169,7 +170,7 @@ impl Attempt<'_> {
         })
     }
 
-    /// The candidate with one of its arguments smaller by one, or larger.
+    /// Tries decrementing or incrementing each argument of the candidate.
     fn keep_with_one_step(&mut self, candidate: &Sequence) -> bool {
         let neighbours = |word: U256, _: Option<&Type>| vec![word.checked_sub(U256::ONE), word.checked_add(U256::ONE)];
         self.keep_with_other_word(candidate, neighbours)
@@ -188,7 +189,7 @@ impl Attempt<'_> {
         self.keep_with_other_word(candidate, extremes)
     }
 
-    /// The candidate with another word as one of its arguments.
+    /// Tries replacing each argument word of the candidate with the values from `others`.
     fn keep_with_other_word(
         &mut self,
         candidate: &Sequence,
@@ -244,7 +245,8 @@ impl Attempt<'_> {
         }
     }
 
-    /// Whether it still fails if a callback with a custom return value makes no call.
+    /// Tries removing the call from a callback that has a custom return value. Returns whether the sequence still
+    /// fails.
     fn only_answers(&mut self, index: usize) -> bool {
         let reaction = self.best.transactions[index].reaction.as_deref();
         let does_both = reaction
@@ -451,7 +453,7 @@ impl Attempt<'_> {
                 }
             }
         }
-        // Handlers take their arguments modulo something: large words then stand for small ones.
+        // Handlers reduce their arguments by a modulus, so a large value may be equivalent to a small one.
         let most = if self.harness.kind() == HarnessKind::Test { MAX_ENUMERATED } else { 2 };
         for small in (0..=most).map(U256::from) {
             if size <= small || attempt(self, sign(small)) {
@@ -498,7 +500,7 @@ pub(super) enum Toward {
     SignedZero,
     /// An account of the world.
     Account,
-    /// The zero address, which a large struct does not show, or else an account.
+    /// The zero address, which is omitted when a large struct is printed, or else an account.
     Unset,
 }
 

@@ -1,10 +1,10 @@
-//! Shrinks a call that is passed as `bytes` by its arguments, so that it stays a call that can be shown by name.
+//! Shrinks the arguments of calldata passed as `bytes`, so that it still decodes as a call.
 
 use super::attempt::{Attempt, Toward};
 use crate::input::{CallTable, Field, Sequence, Transaction, Value};
 
 impl Attempt<'_> {
-    /// Simplifies the calls that a call has as arguments.
+    /// Simplifies the nested calls in a call's arguments.
     pub(super) fn simplify_nested(&mut self, index: usize) {
         let calls = &self.harness.calls;
         for argument in 0..self.best.transactions[index].arguments.len() {
@@ -12,7 +12,7 @@ impl Attempt<'_> {
             let write = |best: &mut Sequence, call: &Transaction| {
                 best.transactions[index].arguments[argument] = Value::Bytes(call.calldata(calls));
             };
-            // The call in between may be needless.
+            // Try removing one level of nesting.
             for inner in read(&self.best).iter().flat_map(|call| &call.arguments).filter_map(|it| nested(it, calls)) {
                 let mut candidate = self.best.clone();
                 write(&mut candidate, &inner);

@@ -5,7 +5,7 @@ use crate::input::Sequence;
 
 enum Pass {
     Sequence(fn(&mut Attempt<'_>)),
-    /// Runs only where the setup is the fuzzer's own.
+    /// Runs only if the fuzzer generated the setup.
     Setup(fn(&mut Attempt<'_>)),
     /// Runs for each call.
     Call(fn(&mut Attempt<'_>, usize)),
@@ -36,7 +36,7 @@ const PASSES: [Pass; 19] = [
 /// The work that is repeated from its beginning after an interruption.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Step {
-    /// A pass, and the call that it is at.
+    /// The index of a pass, and the index of its current call.
     Pass(usize, usize),
     /// Large numbers are rounded after the last round.
     Rounding,
@@ -55,7 +55,7 @@ impl Step {
         }
     }
 
-    /// The step after this one, which has left `best`; `None` after the last.
+    /// The next step, given this step's result `best`; `None` after the last step.
     pub(super) fn next(self, best: &Sequence, has_round_changed: bool) -> Option<Self> {
         let Self::Pass(pass, call) = self else { return None };
         Some(match PASSES[pass] {

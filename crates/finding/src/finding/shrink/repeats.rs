@@ -6,7 +6,8 @@ use crate::{
 };
 use alloy_primitives::U256;
 
-/// The sequence with each run of three or more identical calls as one call of their total; `None` if nothing merges. The last call stays.
+/// Merges each run of three or more identical calls into one call with the total amount; `None` if nothing merges. The
+/// last call is unchanged.
 pub(in crate::finding) fn merged_repeats(harness: &Harness, sequence: &Sequence) -> Option<Sequence> {
     let (last, earlier) = sequence.transactions.split_last()?;
     let merge = |run: &[Transaction]| {
@@ -17,7 +18,7 @@ pub(in crate::finding) fn merged_repeats(harness: &Harness, sequence: &Sequence)
     (transactions.len() < sequence.transactions.len()).then(|| Sequence { transactions, setup: sequence.setup.clone() })
 }
 
-/// One call for a run. Its last unsigned argument is taken for the amount.
+/// Merges a run of calls, treating the last unsigned argument as the amount.
 fn total(harness: &Harness, run: &[Transaction]) -> Option<Transaction> {
     let mut call = run.get(2).filter(|call| call.value.is_zero() && call.env == EnvStep::default())?.clone();
     let function = harness.calls.function(call.call);

@@ -5,7 +5,7 @@ use crate::input::{Field, Sequence, Setup, SetupStep, Type, set_word, words};
 use alloy_primitives::{Address, U256};
 use std::collections::BTreeSet;
 
-/// A setup with more steps than this has several removed at once. Heuristic.
+/// Above this many steps, setup steps are removed in batches. Heuristic.
 const FEW_STEPS: usize = 8;
 
 impl Attempt<'_> {
@@ -49,7 +49,7 @@ impl Attempt<'_> {
     }
 
     pub(super) fn simplify_setup(&mut self) {
-        // Of a large world, few instances are needed.
+        // A failure usually needs few instances of a large world.
         let mut size = self.best.setup.steps().len() / FEW_STEPS;
         while size > 1 {
             self.drop_steps(size);

@@ -1,5 +1,5 @@
-//! The pass that removes the steps which a setup repeats from a test. Their arguments stay: others could create a state
-//! that the test never had.
+//! The pass that removes setup steps replayed from a test. Arguments are not shrunk, since other values could create a
+//! state that the test never had.
 
 use super::attempt::Attempt;
 use crate::input::{Sequence, Setup, SetupStep};
@@ -30,7 +30,7 @@ impl Attempt<'_> {
             }
             size /= 2;
         }
-        // The calls after the last step that only a test can make are ordinary transactions.
+        // Turn the calls after the last test-only step into ordinary transactions.
         let is_ordinary = |step: &&SetupStep| matches!(step, SetupStep::Call(it) if harness.cheat_step(it.call).is_none() && !harness.is_called(it.sender));
         let (before, calls) = steps.split_at(steps.len() - steps.iter().rev().take_while(is_ordinary).count());
         let mark = before.first().map(|_| mark.clone());

@@ -22,7 +22,7 @@ const MAX_COUNTED: u64 = 64;
 /// The filler byte for strings and bytes.
 const SIMPLE: u8 = b'a';
 
-/// Numbers up to this one are as simple as they get.
+/// Numbers up to this value need no further shrinking.
 const SMALL: U256 = U256::from_limbs([2, 0, 0, 0]);
 
 impl Attempt<'_> {
@@ -190,7 +190,7 @@ impl Attempt<'_> {
             let (Some(left), Some(right)) = (left, right) else { return false };
             one.set(&mut candidate, calls, left) && other.set(&mut candidate, calls, right) && self.keep(candidate)
         };
-        // Of two calls of one function, the smaller number comes first.
+        // For two calls of the same function, put the smaller number first.
         if left > right && is_of_one_function && attempt(Some(right), Some(left)) {
             return;
         }
@@ -208,7 +208,7 @@ impl Attempt<'_> {
         if right > SMALL && (0..=2).map(U256::from).any(|least| attempt(left.checked_add(right - least), Some(least))) {
             return;
         }
-        // Where the first cannot be small, equal ones are the simplest, and then neighbours.
+        // If the first number cannot be small, prefer equal numbers, or numbers that differ by one.
         let between = left.abs_diff(right);
         if right > SMALL && between > U256::ONE {
             let half = left.min(right) + (between >> 1);
@@ -256,7 +256,7 @@ impl Attempt<'_> {
         }
     }
 
-    /// Whether it still fails with `was` replaced by `is` everywhere.
+    /// Tries replacing `was` with `is` everywhere. Returns whether the sequence still fails.
     fn replace_text(&mut self, was: &[u8], is: &[u8]) -> bool {
         let mut candidate = self.best.clone();
         let arguments = candidate.transactions.iter_mut().flat_map(|call| &mut call.arguments);
@@ -265,7 +265,7 @@ impl Attempt<'_> {
     }
 }
 
-/// The numbers that are simpler than this one: all smaller ones where there are few, else small ones and then powers of ten.
+/// Simpler candidates for a number: all smaller numbers if there are few, otherwise 1 to 9 and then powers of ten.
 fn simpler_numbers(than: U256) -> Box<dyn Iterator<Item = U256>> {
     if than <= U256::from(MAX_COUNTED) {
         return Box::new((1..than.to::<u64>()).map(U256::from));

@@ -15,7 +15,7 @@ use crate::{
 };
 use std::{borrow::Borrow, sync::Arc};
 
-/// Other variables that a finding names beside the first. Heuristic.
+/// The maximum number of additional variables named in a finding. Heuristic.
 const MAX_OTHERS: usize = 6;
 
 /// The name of the default baseline in messages.
@@ -38,7 +38,7 @@ fn layouts(before: &Harness, after: &Harness) -> Option<[Layout; 2]> {
     upgrade_layouts([before, after].map(|it| (&*it.build, &*it.programs, it.contract)))
 }
 
-/// A note on a contract whose layout cannot be compared with `since`, for this reason and with this remedy.
+/// An informational finding for a layout that cannot be compared with `since`. `why` gives the reason and the remedy.
 pub fn not_compared(harness: &Arc<Harness>, since: &str, why: &str, discovery: Discovery) -> Finding {
     let name = (harness.compiled().source, harness.build.name_span(harness.contract));
     let what = format!("the storage layout is not compared with {since}");
@@ -89,7 +89,7 @@ struct Claim {
     is_other_variable: bool,
 }
 
-/// Two layouts of one contract, and what all findings on them have in common.
+/// Two layouts of one contract, and the context shared by their findings.
 struct LayoutComparison<'a> {
     old: Layout,
     new: Layout,
@@ -127,7 +127,7 @@ impl LayoutComparison<'_> {
             && kept.iter().all(|it| upgrade.survives(it))
     }
 
-    /// The first claim that is proved, or else the first.
+    /// The first candidate finding that execution proves, or else the first unproved candidate.
     fn claim(
         &self,
         group: &[LayoutChange],
@@ -168,7 +168,7 @@ impl LayoutComparison<'_> {
         !new.iter().any(|field| field.name == old[i].name) && !old.iter().any(|field| field.name == new[j].name)
     }
 
-    /// A change in words.
+    /// Describes a layout change.
     fn change(&self, change: &LayoutChange) -> String {
         let namespace = change.namespace.as_deref();
         let before = change.before.map(|at| &self.old.fields_of(namespace)[at]);
@@ -249,7 +249,7 @@ fn reads(clash: &Clash) -> String {
     format!("`{}` now reads what `{}` wrote", clash.after.name, clash.before.name)
 }
 
-/// Whether a clash is between different variables or members, and not one that was retyped.
+/// Whether a collision involves two different variables or members, rather than one retyped variable.
 fn is_other(clash: &Clash) -> bool {
     clash.after.name != clash.before.name
 }

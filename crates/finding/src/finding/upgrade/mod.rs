@@ -23,7 +23,7 @@ use crate::{
 use std::sync::{Arc, OnceLock};
 use versions::{Earlier, Version};
 
-/// The layout comparisons that a project's own files call for, whatever its git history.
+/// The layout comparisons derived from the project's files, independent of git history.
 #[derive(Debug)]
 pub struct LayoutChecks {
     versions: Vec<Version>,
@@ -31,20 +31,21 @@ pub struct LayoutChecks {
 }
 
 impl LayoutChecks {
-    /// Pairs the versions in a build, and reads the scripts and upgrades manifests below its root.
+    /// Pairs the contract versions in a build, using also the scripts and OpenZeppelin Upgrades manifests under its
+    /// root.
     pub fn of(build: &Build, config: &Config) -> Self {
         let versions = if config.looks_for(LAYOUT_CHANGE) { versions::of(build, config) } else { Vec::new() };
         Self { versions, delegates: OnceLock::new() }
     }
 
-    /// Whether a contract of that build runs on a proxy's storage: it says so, or it is the target of a `delegatecall`.
+    /// Whether a contract runs on a proxy's storage: it is marked as upgradeable, or is the target of a `delegatecall`.
     #[doc(hidden)]
     pub fn is_upgradeable(&self, harness: &Harness, config: &Config) -> bool {
         Layout::is_upgradeable(&harness.build, harness.contract)
             || self.delegates(harness, config).targets.contains(&harness.contract)
     }
 
-    /// Whether it may, although nothing says so: it needs initializing, and the project has a proxy.
+    /// Whether an unmarked contract may be upgradeable: it needs initializing, and the project has a proxy.
     #[doc(hidden)]
     pub fn may_be_upgradeable(&self, harness: &Harness, config: &Config) -> bool {
         self.delegates(harness, config).possible.contains(&harness.contract) && initializer::needs_initializing(harness)
@@ -66,7 +67,7 @@ impl LayoutChecks {
         self.versions.iter().any(|version| version.contract == contract)
     }
 
-    /// The findings of one contract of that build.
+    /// The storage layout findings of one contract.
     pub fn findings(&self, harness: &Arc<Harness>, config: &Config, discovery: Discovery) -> Vec<Finding> {
         let mut found = Vec::new();
         if config.looks_for(LAYOUT_COLLISION) {

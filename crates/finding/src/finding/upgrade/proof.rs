@@ -24,7 +24,7 @@ pub(super) struct Upgrade<'a> {
     after: Running<'a>,
     /// The state after the new build's own setup.
     fresh: Snapshot,
-    /// A manifest has only the old layout. `before` then runs the new code, and is not called.
+    /// False for a manifest, which has only the old layout. `before` then holds the new code and is never called.
     has_old_code: bool,
 }
 
@@ -37,9 +37,9 @@ pub(super) struct Running<'a> {
 
 /// A difference between two runs.
 pub(super) struct Proof {
-    /// The call that shows it.
+    /// The call that shows the difference.
     pub(super) call: Transaction,
-    /// How a regression test detects it, if one can.
+    /// How a regression test can detect the difference, if at all.
     pub(super) read: Option<StoredRead>,
     /// A clause that describes the runs.
     pub(super) description: String,
@@ -78,7 +78,7 @@ impl<'a> Upgrade<'a> {
         let stored = |word: &Word, running: &Running<'_>| running.state.slot(running.main(), word.slot);
         for call in self.readers(&clash.after) {
             let is_getter = self.after.function(&call).name == clash.after.getter();
-            // Another function may return several variables: only the bytes that both have may differ then.
+            // A function other than the getter may return several variables, so vary only the overlapping bytes.
             let mask = clash.before.mask() & if is_getter { U256::MAX } else { clash.after.mask() };
             let word = Word::of(&clash.before, mask)?;
             let words = word.two(stored(&word, &self.before), &clash.before);
@@ -177,7 +177,8 @@ impl<'a> Upgrade<'a> {
         self.after.getter(leaf).into_iter().chain(others.map(|function| plain_call(function, Vec::new()))).collect()
     }
 
-    /// The regression check that a call depends on a slot, if it also does so after the new build's own setup.
+    /// A regression check that a call depends on a slot; `None` if the dependence does not show after the new build's
+    /// own setup.
     fn read_of_two(&self, call: &Transaction, word: &Word, leaf: &Leaf) -> Option<StoredRead> {
         let words = word.two(self.fresh.slot(self.after.main(), word.slot), leaf);
         let mut fresh =
@@ -264,7 +265,7 @@ impl<'a> Running<'a> {
         Part(at.map(|at| 32 * outputs[..at].iter().map(|output| output.ty.head_words()).sum::<usize>()))
     }
 
-    /// The same call of this build, if it has that function.
+    /// Translates a call of the harness `of` to this build, if the function exists here.
     fn same(&self, call: &Transaction, of: &Harness) -> Option<Transaction> {
         let signature = &of.calls.function(call.call).signature;
         let function = self.harness.calls.main().interface.by_signature(signature)?;
@@ -307,7 +308,7 @@ impl Part {
 }
 
 impl Word {
-    /// The bytes of `mask` in the slot of a part of a variable, for the keys that its getter is called with.
+    /// Locates the `mask` bytes of a variable or member, using the sample mapping keys passed to its getter.
     fn of(leaf: &Leaf, mask: U256) -> Option<Self> {
         let keys: Option<Vec<U256>> = leaf.keys().map(key_word).collect();
         let (slot, lists) = leaf.slot(&keys?)?;
@@ -324,14 +325,14 @@ impl Word {
         [rest | one, rest]
     }
 
-    /// The one array that must be non-empty, or `Some(None)` without any. `None` for several, which tests do not
-    /// support.
+    /// The length slot of the array that must be non-empty. `Some(None)` if there is no such array, and `None` for
+    /// several, which tests do not support.
     fn only_list(&self) -> Option<Option<U256>> {
         (self.lists.len() < 2).then(|| self.lists.first().copied())
     }
 }
 
-/// A call of the deployer.
+/// A call sent by the deployer.
 fn plain_call(function: &Function, arguments: Vec<Value>) -> Transaction {
     let (call, sender) = (CallId::main(function.id), World::owner());
     Transaction { call, arguments, sender, value: U256::ZERO, env: EnvStep::default(), at: None, reaction: None }

@@ -1,5 +1,5 @@
-//! Compares a proxy's variables with those of every implementation that it can front. The fuzzer runs a proxy with one
-//! implementation and sees only its writes; this covers the others, and reads.
+//! Compares a proxy's variables with those of every possible implementation. Fuzzing covers only the writes of one
+//! implementation; this check also covers reads and the other implementations.
 
 use super::{proof::Running, report, versions::implementations};
 use crate::{
@@ -60,14 +60,14 @@ fn candidates(proxy: &Harness, own: &Layout, config: &Config) -> (Vec<(ContractI
     let all = implementations(build, config).into_iter().filter_map(|id| Some((id, proxy.programs.layout(build, id)?)));
     let all: Vec<_> = all.collect();
     let reserves = |layout: &Layout| own.fields.iter().all(|field| layout.fields.iter().any(|it| it.is_same(field)));
-    // If a contract reserves the proxy's slots, the proxy is made for that one and its other versions.
+    // A contract that reserves the proxy's slots is the intended implementation, along with its other versions.
     let made_for: Vec<&str> =
         all.iter().filter(|(_, layout)| reserves(layout)).map(|(id, _)| build.contract(*id).name.as_str()).collect();
     let is_initialized = |id: ContractId| {
         Layout::is_upgradeable(build, id)
             || build.contract(id).abi.functions.keys().any(|name| is_called_initializer(name))
     };
-    // A factory, script or test that creates the proxy and only one such contract puts the two together.
+    // A factory, script or test that creates the proxy and exactly one initializable contract pairs the two.
     let together = Vec::from_iter(build.contract_ids().filter_map(|creator| {
         let held =
             [Stage::Creation, Stage::Runtime].map(|stage| proxy.programs.embedded(proxy.programs.id(creator, stage)));

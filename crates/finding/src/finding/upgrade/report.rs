@@ -1,4 +1,4 @@
-//! Makes a [`Finding`] of a comparison of layouts.
+//! Builds a [`Finding`] from a layout comparison.
 
 use super::proof::Proof;
 use crate::{

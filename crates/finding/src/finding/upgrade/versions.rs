@@ -12,7 +12,7 @@ use crate::{
 use std::{cmp::Reverse, collections::BTreeMap, path::Path};
 
 const ANNOTATION: &str = "@custom:oz-upgrades-from";
-/// Parts of the names of testnets' manifests. The plugins name a chain that they do not know by its id.
+/// Substrings of testnet manifest names. The OpenZeppelin plugins name an unknown chain by its id.
 const TESTNETS: &str = "test sepolia holesky hoodi goerli rinkeby ropsten kovan mumbai amoy fuji alfajores \
     unknown-97. unknown-17000. unknown-80002. unknown-84532. unknown-421614. unknown-560048. unknown-11155420.";
 
@@ -94,7 +94,7 @@ fn scripted(build: &Build, contracts: &[ContractId]) -> Vec<Version> {
     if names.len() < 2 {
         return found;
     }
-    // Mocks count as contracts, or `new Mock(vault)` would stand for the vault.
+    // Include mocks, or `new Mock(vault)` would be mistaken for the vault.
     let others = build
         .contract_ids()
         .filter(|id| build.contract(*id).is_deployable() && build.contract(*id).abi.fallback.is_none());
@@ -169,7 +169,7 @@ fn deployed(build: &Build, contracts: &[ContractId]) -> Vec<Version> {
     found
 }
 
-/// The one contract that has most variables of a deployment whose own contract no longer exists.
+/// For a deployment whose contract no longer exists, the only contract that has most of its variables.
 fn renamed(build: &Build, contracts: &[ContractId], deployed: &DeployedLayout) -> Option<ContractId> {
     let name = &deployed.storage.last()?.contract;
     let labels = Vec::from_iter(deployed.storage.iter().filter(|item| item.contract == *name).map(|item| &item.label));

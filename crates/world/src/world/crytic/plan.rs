@@ -38,8 +38,8 @@ struct Listed {
     value: U256,
 }
 
-/// Plans the world of a harness. One whose constructor arguments are not configured, or that has a `[world]` in bellwether.toml, gets
-/// the `inferred` world of a production contract.
+/// Plans the world of a harness. A harness with unconfigured constructor arguments, or with a `[world]` in
+/// bellwether.toml, gets the `inferred` world of a production contract.
 pub(crate) fn plan(
     build: &Arc<Build>,
     programs: &Arc<Programs>,
@@ -70,10 +70,11 @@ pub(crate) fn plan(
     let state =
         set_up(&mut world.executor(programs), &world, &table, &setup, build, programs).map_err(|(error, _)| error)?;
     let accounts = all.add_made(&state);
-    // Without `allContracts` they are not called, but they are still arguments.
+    // Without `allContracts`, created contracts are not called, but are still passed as arguments.
     all.add_created_later(0);
     world.creations.resize(all.blueprints.len(), Default::default());
-    // Anything else may be a production contract that carries its own properties, to which all oracles apply.
+    // Without these signs of test code, this may be a production contract with inline properties, to which all oracles
+    // apply.
     let has_handlers = build.source(contract.source).is_test
         || config.deployer() != DEPLOYER
         || config.failing_panics.iter().any(|code| *code != 0x01)
@@ -173,7 +174,7 @@ fn setup(listed: &[Listed], table: &CallTable, config: &CryticConfig) -> Result<
     Ok(FixedSetup { deployer: config.deployer(), deployments, set_up: set_up.map(|function| function.id) })
 }
 
-/// The chain before the setup.
+/// Builds the chain state before the setup.
 fn world(
     build: &Arc<Build>,
     programs: &Arc<Programs>,

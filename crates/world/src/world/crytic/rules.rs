@@ -20,7 +20,7 @@ pub fn property_kind(function: &Function, config: &CryticConfig) -> Option<Prope
         Some(PropertyKind::IsTrue) if config.tool == Tool::Echidna && has(&config.calls.prefixes, "revert_") => {
             Some(PropertyKind::Reverts)
         }
-        // In assertion mode it is a function like any other, which may revert.
+        // In assertion mode this is an ordinary function, which may revert.
         Some(PropertyKind::Succeeds) if config.tests_assertions() && !config.file.is_empty() => None,
         None if is_number && has(&config.optimization_prefixes, "") => Some(PropertyKind::Maximised),
         kind => kind,
@@ -44,7 +44,7 @@ pub(super) fn apply(
         let kind = property_kind(function, config);
         let is_on = if kind == Some(PropertyKind::Maximised) { config.optimizes } else { config.tests_properties };
         match kind {
-            // Another target has a session of its own.
+            // Other targets' properties are checked in their own sessions.
             Some(kind)
                 if is_on && (is_own || config.tool == Tool::Medusa && !config.has_target(&instance.contract)) =>
             {

@@ -45,8 +45,8 @@ pub fn config_of(build: &Build, id: ContractId) -> Option<Arc<CryticConfig>> {
     })
 }
 
-/// Whether a contract only serves others as a base or a helper, so that it gets no session: it inherits forge-std's or ds-test's base
-/// without having tests, or it is test code that a configured target inherits, and runs as part of that target.
+/// Whether a contract is only a base or helper, and so gets no session. That covers contracts that inherit from
+/// forge-std or ds-test without having tests, and test code that runs as a base of a configured target.
 pub fn is_scaffolding(build: &Build, id: ContractId) -> bool {
     let (contract, tools) = (build.contract(id), build.tools());
     let is_named =
@@ -66,7 +66,7 @@ pub fn is_scaffolding(build: &Build, id: ContractId) -> bool {
 fn applies(config: &CryticConfig, build: &Build, id: ContractId) -> bool {
     let (contract, (file, name)) = (build.contract(id), build.qualified_name(id));
     if config.has_target(name) {
-        // Of several contracts with the name, a file means those beside it.
+        // If several contracts share the name, prefer the contracts under the configuration file's directory.
         let is_beside = |other| matches!(build.qualified_name(other), (file, its) if its == name && file.starts_with(&config.scope));
         return is_beside(id) || !build.contract_ids().any(is_beside);
     }
@@ -87,7 +87,7 @@ fn applies(config: &CryticConfig, build: &Build, id: ContractId) -> bool {
         || lacks_targets && is_support(build, id) && stands_alone(build, id) && can_fail()
 }
 
-/// Where an assertion-mode configuration has no harness, it is meant for the production contracts themselves.
+/// Whether an assertion-mode configuration has no harness, and so applies to this production contract.
 fn is_only_subject(config: &CryticConfig, build: &Build, id: ContractId) -> bool {
     let is_harness = |other| build.contract(other).is_deployable() && applies(config, build, other);
     config.tests_assertions()
@@ -117,7 +117,7 @@ fn relies_on_set_up(contract: &Contract) -> bool {
     contract.abi.function("setUp").is_some() && !is_harness
 }
 
-/// Whether a test contract shows that it is forge's, beyond the names of its functions.
+/// Whether a test contract has a forge marker: `setUp()` or `IS_TEST`.
 fn is_for_forge(build: &Build, id: ContractId) -> bool {
     is_suite(build, id) && ["setUp", "IS_TEST"].iter().any(|name| build.contract(id).abi.function(name).is_some())
 }
@@ -149,7 +149,7 @@ fn has_properties(config: &CryticConfig, contract: &Contract) -> bool {
         .any(|it| is_one(it, &config.calls.prefixes, "bool") || is_one(it, &config.optimization_prefixes, "int256"))
 }
 
-/// Whether a contract can be a harness: it is no forge test, handler or mock, and no base of another contract.
+/// Whether a contract can be a harness: it is not a forge test, handler, mock or base contract.
 fn stands_alone(build: &Build, id: ContractId) -> bool {
     let contract = build.contract(id);
     let source = build.source(contract.source);

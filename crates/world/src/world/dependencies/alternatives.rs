@@ -23,7 +23,7 @@ use std::{
 
 /// The most mocks of one standard in a world. A heuristic.
 const MAX_MOCKS: usize = 4;
-/// Other contracts of the project that are tried for one type. A heuristic.
+/// The maximum number of alternative project contracts tried for one type. Heuristic.
 const MAX_RUNNERS_UP: usize = 2;
 
 /// For each [`Swap`], the index of the chosen option; `None` keeps the project's best match.
@@ -48,9 +48,10 @@ pub(in crate::world) struct Swap {
     pub(in crate::world) is_mock: bool,
     /// Whether the project has nothing better than a stub or a copy of the main contract.
     pub(in crate::world) is_needed: bool,
-    /// Whether a mock wins a tie: the project's match has another role, as a stablecoin that would be its own collateral.
+    /// Whether a mock wins a tie, because the project's match has another role. For example, a stablecoin would be its
+    /// own collateral.
     pub(in crate::world) is_preferred: bool,
-    /// Instances, each with the one that takes its place for every type. Such a swap has one option, and is tried last.
+    /// `(old, new)` pairs of instances, replaced for every type. Such a swap has one option, and is tried last.
     pub(in crate::world) substitutes: Vec<(InstanceId, InstanceId)>,
 }
 
@@ -107,7 +108,7 @@ impl Alternatives {
             swap.substitutes.iter().for_each(|(old, new)| world.put_in_place(*old, *new));
             for name in &swap.types {
                 let fitting = world.fitting.entry(name.clone()).or_default();
-                // Varied setups still use a stub: it is the token that returns false, or the feed with a negative
+                // Mutated setups still use the stub, to model a token that returns false or a feed with a negative
                 // price.
                 fitting.retain(|id| matches!(self.all.blueprint(*id), Blueprint::StandIn(_) | Blueprint::Created(_)));
                 fitting.splice(0..0, chosen.iter().copied());
@@ -152,11 +153,12 @@ impl Alternatives {
         let has_role =
             own_types.any(|name| all.fitting.get(&name).is_some_and(|ids| ids.iter().any(|id| replaced.contains(id))));
         let is_preferred = is_needed || (is_mock && has_role);
-        // With CREATE2 the main instance's address depends on its tokens', so a replacement takes over the address.
+        // With CREATE2 the main instance's address depends on the token addresses, so a replacement keeps the old
+        // address.
         let takes_address = all.has_factory();
         let can_retire = |id: &InstanceId| {
             let stays = all.blueprint(*id).contract().is_none() && usize::from(id.0) < declared && !takes_address;
-            // A second copy that was added for an inferred type leaves the other roles to the first.
+            // A copy added for an inferred type can be dropped, since the original instance fills the other roles.
             let is_copy = usize::from(id.0) >= declared && all.blueprints[1..declared].contains(all.blueprint(*id));
             is_copy || (!stays && !all.has_other_use(*id, &types))
         };
@@ -182,7 +184,7 @@ impl Alternatives {
     }
 }
 
-/// Whether the main contract has annotations, and it or they read a balance of ether.
+/// Whether the main contract has annotations, and its instrumented code reads an ether balance.
 fn may_depend_on_forced_ether(Choice { build, programs, configured: (main, _), .. }: Choice<'_>) -> bool {
     let program = programs.get(programs.id(main, Stage::Runtime));
     let mut instructions = program.instructions[..program.mapped_instructions()].iter();
@@ -252,7 +254,7 @@ impl Dependencies {
         self.fit_all(choice);
     }
 
-    /// How many instances the world needs of each standard, and the main instance of each other type.
+    /// Counts the instances needed: per standard for the whole world, and per other type for the main instance.
     fn demand(&self, choice: Choice<'_>) -> (Standards, BTreeMap<String, usize>) {
         let (mut standards, mut others) = (Standards::new(), BTreeMap::new());
         let mut mocks = BTreeMap::new();
@@ -274,7 +276,7 @@ impl Dependencies {
     }
 }
 
-/// Whether a type is a deployable contract of the project: the author asks for that one.
+/// Whether a type names a deployable project contract, which must then be used as declared.
 fn is_concrete(name: &str, Choice { build, programs, .. }: Choice<'_>) -> bool {
     let mut named = programs.contract_types(build).named(name).iter().map(|id| build.contract(*id));
     named.any(|contract| contract.is_deployable() && !build.source(contract.source).foreign)

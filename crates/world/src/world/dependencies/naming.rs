@@ -9,7 +9,7 @@ pub(in crate::world) fn name(contract: &str, others: &[Instance]) -> String {
         return contract.to_owned();
     }
     let mut letters = contract.chars();
-    // `IPriceFeed` stands for a price feed.
+    // Strip the interface prefix: `IPriceFeed` becomes `PriceFeed`.
     let bare = match (letters.next(), letters.next(), letters.next()) {
         (Some('I'), Some(second), Some(third)) if second.is_uppercase() && !third.is_uppercase() => &contract[1..],
         _ => contract,

@@ -1,4 +1,4 @@
-//! The world that a test leaves behind. It serves a contract that tests deploy in their bodies, and no `setUp()` does.
+//! The world after a test has run. Used for contracts that are deployed in test bodies but not in any `setUp()`.
 
 use super::{
     cheat_steps::CheatStep, instances::Instances, made::SetUpWorld, proxied::implementations, run_setup::set_up,
@@ -20,7 +20,8 @@ use std::{collections::BTreeSet, sync::Arc};
 const MAX_RUNS: usize = 16;
 
 impl SetUpWorld<'_> {
-    /// The test contract's plan with one more step: the shortest test that deploys `contract` and leaves a state that a chain can reach.
+    /// Extends the test contract's plan with the shortest test that deploys `contract` and ends in a state possible on
+    /// a real chain.
     pub(crate) fn after_test(self, contract: ContractId, build: &Build, programs: &Arc<Programs>) -> Option<Plan> {
         let mut executor = self.world.executor(programs);
         let start = set_up(&mut executor, self.world, self.calls, self.setup, build, programs).ok()?;

@@ -9,7 +9,7 @@ use crate::{
 use alloy_json_abi::JsonAbi;
 use std::sync::{Arc, LazyLock};
 
-/// What a repeated cheatcode does.
+/// The kind of a replayed cheatcode.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[doc(hidden)]
 pub enum CheatStep {
@@ -52,13 +52,13 @@ impl CheatStep {
         STEPS.iter().find(|(known, _)| *known == signature).map(|(_, step)| *step)
     }
 
-    /// The step that calldata of the cheatcode contract makes.
+    /// Classifies a cheatcode call by its calldata.
     pub fn called(calldata: &[u8]) -> Option<Self> {
         Self::of(&INTERFACE.by_selector(*calldata.first_chunk()?)?.signature)
     }
 }
 
-/// The instance, with a name that the others do not have.
+/// The `vm` instance, with a name that is unique among `others`.
 pub(super) fn instance(others: &[Instance]) -> Instance {
     Instance {
         name: name("Vm", others),

@@ -17,8 +17,8 @@ pub fn may_cheat(code: &[u8]) -> bool {
     has(CHEATCODE_ADDRESS.as_slice()) || has(CHEATCODE_PHRASE)
 }
 
-/// The contract with the most functions whose selectors are all in `code`. It makes code callable that the build does not
-/// have: that of a dependency, or of another compiler version. Scripts and other code with cheatcodes get none.
+/// The contract with the most functions whose selectors all occur in `code`. This gives an ABI to code outside the
+/// build, from a dependency or another compiler version. `None` for scripts and other code with cheatcodes.
 pub(super) fn by_selectors(code: &[u8], build: &Build) -> Option<ContractId> {
     if may_cheat(code) {
         return None;

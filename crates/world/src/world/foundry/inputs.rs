@@ -12,7 +12,7 @@ use alloy_dyn_abi::DynSolType;
 use alloy_primitives::{B256, Bytes, U256};
 use std::collections::BTreeMap;
 
-/// The most rows that are read from the getter of a fixture, which may never revert.
+/// The maximum number of rows read from a fixture's getter, in case the getter never reverts.
 const MAX_ROWS: usize = 10_000;
 
 /// A test contract after `setUp()`.
@@ -23,7 +23,7 @@ pub(super) struct Inputs<'a> {
 }
 
 impl Inputs<'_> {
-    /// Reads the inputs of `tests`, and removes the tests whose inputs have a mistake.
+    /// Reads the inputs of `tests`, and removes the tests with invalid inputs.
     pub(super) fn read(mut self, tests: &mut Vec<Property>) -> TestRules {
         let mut rules = TestRules { has_handlers: true, ..TestRules::default() };
         for test in tests.iter().filter(|test| !test.kind.holds_in_all_states()) {
@@ -118,7 +118,7 @@ impl Inputs<'_> {
     }
 }
 
-/// What the test contract returns to forge, unless it reverts.
+/// Calls the test contract from forge's default sender. Returns the output, or `None` if the call fails.
 pub(super) fn call(executor: &mut Executor, state: &Snapshot, data: Vec<u8>) -> Option<Bytes> {
     let target = CallTarget::Account(state.test_address(), data.into());
     let call = Call { sender: DEFAULT_SENDER, target, value: U256::ZERO, moment: state.moment(), scripted: None };

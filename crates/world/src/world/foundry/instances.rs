@@ -20,7 +20,7 @@ use std::{
     sync::Arc,
 };
 
-/// The most kinds of contracts that calls create. A heuristic.
+/// The maximum number of distinct contracts that calls are expected to create. Heuristic.
 const MAX_CREATED_KINDS: usize = 8;
 
 /// Instances with their blueprints. The harness comes first.
@@ -74,7 +74,7 @@ impl<'a> Instances<'a> {
         accounts.map(|(address, (name, _))| (address, format!("{}.{name}", self.instances[0].contract))).collect()
     }
 
-    /// Makes an address callable by the functions of all the named artifacts, and by no others.
+    /// Replaces the interface at an address with the union of the named artifacts' interfaces.
     pub(super) fn set_interfaces(&mut self, address: Address, names: &BTreeSet<String>) {
         let named: Vec<ContractId> = names.iter().filter_map(|name| artifact(self.choice.build, name)).collect();
         let interfaces = named.iter().map(|of| interface(*of, self.choice));
@@ -86,7 +86,7 @@ impl<'a> Instances<'a> {
         self.instances[at].interface = Arc::new(merged);
     }
 
-    /// Adds the kinds of contracts that calls of the instances from `first` on can create.
+    /// Adds the contracts that the instances from index `first` on can create at run time.
     pub(in crate::world) fn add_created_later(&mut self, first: usize) {
         let Choice { build, programs, .. } = self.choice;
         let there = self.blueprints[first..].iter().filter_map(Blueprint::contract);

@@ -27,16 +27,16 @@ use std::{collections::BTreeSet, sync::Arc};
 pub struct SetUpWorld<'a> {
     /// The world, in which the test contract is the main instance.
     pub world: &'a World,
-    /// Its calls.
+    /// The call table.
     pub calls: &'a CallTable,
     /// The deployment of the test contract, and the call of `setUp()`.
     pub setup: &'a Setup,
-    /// What each instance is made of.
+    /// The blueprint of each instance.
     pub blueprints: &'a [Blueprint],
 }
 
 impl SetUpWorld<'_> {
-    /// The instances, each with the index of its blueprint. A proxy has its implementation's.
+    /// The instances, each with the index of its blueprint. A proxy uses its implementation's blueprint.
     fn instances(self) -> Vec<(usize, Instance)> {
         let mut all: Vec<(usize, Instance)> = self.calls.instances().iter().cloned().enumerate().collect();
         for (&proxy, &implementation) in &self.world.implementations {
@@ -66,7 +66,7 @@ impl SetUpWorld<'_> {
         self.with_main_and_kinds(contract, &[], build, programs)
     }
 
-    /// The same, in which calls and test steps may create contracts of these kinds.
+    /// Like `with_main`, but calls and test steps may also create the contracts in `kinds`.
     pub(crate) fn with_main_and_kinds(
         self,
         contract: ContractId,

@@ -1,4 +1,4 @@
-//! Finds the proxies and clones that a `setUp()` has deployed, by where they delegate a call that they do not know.
+//! Finds the proxies and clones that `setUp()` deployed, by tracing where they delegate an unknown selector.
 
 use crate::{
     code::Programs,
@@ -19,7 +19,7 @@ pub(super) fn implementations(world: &World, programs: &Arc<Programs>, state: &S
     executor.set_instruments(&Instruments { calls: true, ..Instruments::default() });
     let implementation = |proxy: Address| {
         let target = CallTarget::Account(proxy, Bytes::from_static(&UNKNOWN));
-        // That account is no proxy's admin, and a fork need not fetch it.
+        // The console address is never a proxy admin, and a fork need not fetch it.
         let call = Call { sender: CONSOLE_ADDRESS, target, value: U256::ZERO, moment: state.moment(), scripted: None };
         executor.run_with_gas(state, &call, GAS);
         let mut calls = executor.observation().calls.nodes().iter();

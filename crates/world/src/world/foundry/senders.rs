@@ -4,7 +4,7 @@ use super::targets::Targets;
 use crate::{evm::TEST_ADDRESS, world::environment::World};
 use alloy_primitives::{Address, keccak256};
 
-/// More unrelated senders than a sequence has calls.
+/// The number of unrelated senders. It exceeds the number of calls in a sequence.
 const CROWD: usize = 64;
 
 /// Senders that nothing in the state refers to, with their names.
@@ -12,7 +12,8 @@ pub(super) fn crowd() -> impl Iterator<Item = (Address, String)> {
     (1..=CROWD).map(|number| format!("sender{number}")).map(|name| (Address::from_word(keccak256(&name)), name))
 }
 
-/// The senders, and the ends of their tiers: the actors; the test contract and the accounts that it stores; the crowd.
+/// The senders, and the end index of each tier. The tiers are: the actors; the test contract and the accounts that it
+/// stores; unrelated senders.
 pub(super) fn senders(targets: &Targets, stored: &[Address]) -> (Vec<Address>, Vec<usize>) {
     let mut senders: Vec<Address> = targets.senders.difference(&targets.excluded_senders).copied().collect();
     let mut tiers = Vec::new();

@@ -1,4 +1,5 @@
-//! How one test contract is run: the project's settings, under the inline configuration of the contract and its tests.
+//! The settings of one test contract: the project's settings, overridden by the inline configuration of the contract
+//! and its tests.
 
 use super::{
     suite::{is_suite, only_sets_up},

@@ -1,4 +1,4 @@
-//! Which contracts are test contracts of Foundry.
+//! Recognises Foundry test contracts.
 
 use super::{foreign_code::may_cheat, symbolic::symbolic_tests};
 use crate::{
@@ -26,7 +26,7 @@ pub fn only_sets_up(build: &Build, id: ContractId) -> bool {
     has_no_tests_but(build, id, "setUp") || is_script(build, id)
 }
 
-/// Whether a contract has a `setUp()`, no tests and no derived contracts: it was written to be a world.
+/// Whether a contract exists only to build a world: it has a `setUp()`, no tests and no derived contracts.
 #[doc(hidden)]
 pub fn is_dedicated_world(build: &Build, id: ContractId) -> bool {
     let mut contracts = build.sources.iter().flat_map(|source| &source.ast.declarations.contracts);

@@ -8,9 +8,10 @@ use std::collections::BTreeSet;
 
 /// The names of a contract's symbolic tests.
 ///
-/// `check_…` and `prove_…` always count. Without the underscore, the words also begin the names of helpers and callbacks, so such a
-/// function counts only in a contract that shows that it is a test: `prove…` if the contract has no forge tests, and both if
-/// `foundry.toml` enables symbolic tests. In a contract with forge tests, a function that the contract calls is a helper.
+/// `check_…` and `prove_…` always count. Without the underscore, these prefixes also match helpers and callbacks, so
+/// the contract must have `setUp()` or `IS_TEST`. Then `prove…` counts if the contract has no forge tests, and both
+/// prefixes count if `foundry.toml` enables symbolic tests. In a contract with forge tests, a function that the
+/// contract calls is a helper.
 #[doc(hidden)]
 pub fn symbolic_tests(build: &Build, id: ContractId) -> BTreeSet<&str> {
     let abi = &build.contract(id).abi;

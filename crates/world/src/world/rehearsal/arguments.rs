@@ -48,7 +48,8 @@ pub(super) fn variations(generator: &Generator, call: &Transaction, ids: &[U256]
     let mut found = Vec::new();
     for (field, word) in words.iter().take(MAX_VARIED) {
         let others = match field.leaf(function) {
-            // A zero amount succeeds without doing anything, so a lone number is zero only as the id before 1.
+            // A zero amount is a successful no-op, so a sole numeric argument is zeroed only if it is 1, and so may be
+            // an id.
             Some(Type::Uint(_)) if numbers > 1 || *word == U256::ONE => vec![U256::ZERO],
             Some(Type::Bool | Type::Enum { .. }) => vec![U256::from(word.is_zero())],
             Some(Type::Address) => vec![word_of(&OTHER_USER)],

@@ -19,7 +19,7 @@ const MAX_CANDIDATES: usize = 600;
 
 pub(super) struct Enabler {
     pub(super) calls: Vec<Transaction>,
-    /// The slots that it changes. It is tried for calls that read one of them.
+    /// The slots that the enabler changes. It is tried before calls that read one of these slots.
     pub(super) writes: Slots,
 }
 
@@ -44,7 +44,8 @@ fn takes_amount(function: &Function) -> bool {
     function.is_payable() || function.inputs.iter().any(|input| matches!(input.ty, Type::Uint(_) | Type::Int(_)))
 }
 
-/// The user's transfers of tokens to the main instance: of each token alone, and of all dependencies together, as a pool expects.
+/// The user's token transfers to the main instance: each token separately, then all dependency tokens together, as a
+/// pool expects.
 pub(super) fn transfers(generator: &Generator, runner: &mut Runner<'_>, state: &Snapshot) -> Vec<Enabler> {
     let calls = &generator.calls;
     let is_transfer = |call: &&CallId| calls.function(**call).signature == "transfer(address,uint256)";

@@ -22,18 +22,19 @@ use enablers::Enabler;
 use runner::{Ending, Ran, Runner, Slots};
 use std::{collections::BTreeMap, rc::Rc, sync::Arc};
 
-/// Passes over all functions, improvements of one call, enablers tried for one improvement, and accumulated calls. Heuristics.
+/// Limits on passes over all functions, improvements per call, enablers per improvement, and accumulated calls.
+/// Heuristics.
 const ROUNDS: usize = 6;
 const MAX_CLIMB: usize = 6;
 const MAX_ENABLERS: usize = 20;
 const MAX_HISTORY: usize = 18;
-/// Steps that narrow 128 bits down to about one percent.
+/// Enough bisection steps to narrow a 128-bit range to about one percent.
 const BISECTIONS: usize = 13;
 
 /// The functions that can succeed in a world.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Rehearsal {
-    /// For each of them, a sequence that ends with its call.
+    /// For each such function, a sequence that ends by calling it.
     pub(super) seeds: Vec<Vec<Transaction>>,
     /// Two points for each function that succeeded, or one if it changed nothing.
     pub(super) score: usize,
@@ -55,7 +56,7 @@ impl Rehearsal {
         let mut seeds = Vec::new();
         for round in 0..ROUNDS {
             let before = search.successes;
-            // Wiring may have taken a `deposit(token, …)` for a setter, so its functions get one attempt.
+            // Wiring may have mistaken `deposit(token, …)` for a setter, so wired functions get one attempt.
             for goal in goals.iter().chain(wired.iter().filter(|_| round == 0)) {
                 let known = found.get(goal).map_or(Ending::Reverted, |(ending, _)| *ending);
                 // Before solc 0.8 a division by zero looks like an `assert`, so the search goes on after one.
@@ -107,7 +108,8 @@ struct Search<'a> {
     /// The structs that successful calls took, and the hashes that they returned.
     structs: Vec<(Type, Value)>,
     ids: Vec<U256>,
-    /// The slots that the failed attempts of a function read. It is not tried again until one of them can change.
+    /// The slots read by each function's failed attempts. The function is not retried until one of these slots can
+    /// change.
     blocked: BTreeMap<CallId, Slots>,
     successes: usize,
 }
@@ -158,7 +160,7 @@ impl<'a> Search<'a> {
                 attempt = better;
             }
             let attempt = self.bisect(&attempt).unwrap_or(attempt);
-            // A smaller amount that leaves something behind gives later calls more to work with.
+            // Prefer a smaller amount that leaves a balance for later calls.
             let merit = |it: &Attempt| (it.last.ending, !it.last.clears());
             if best.as_ref().is_none_or(|best| merit(&attempt) > merit(best)) {
                 best = Some(attempt);
@@ -168,7 +170,7 @@ impl<'a> Search<'a> {
         best
     }
 
-    /// The attempt with one change that gets furthest, if that is further than this one.
+    /// Tries single changes to an attempt. Returns the variant that gets furthest, if it beats the original.
     fn improve(&mut self, Attempt { enablers, last }: &Attempt) -> Option<Attempt> {
         let state = enablers.last().map_or(&self.state, |ran| &ran.after);
         let varied = variations(&self.generator, &last.call, &self.ids).into_iter().map(|call| vec![call]);
@@ -191,7 +193,7 @@ impl<'a> Search<'a> {
             let mut ran = self.runner.run_all(&calls, state);
             let is_complete = ran.len() == calls.len();
             let last = ran.pop()?;
-            // Waiting runs more code, such as interest accrual, without getting past anything.
+            // A delay runs more code, such as interest accrual, without passing any new check.
             let only_waits = last.call.env != EnvStep::default() && last.ending == furthest.0;
             if is_complete && !only_waits && (last.ending, last.depth) > furthest {
                 furthest = (last.ending, last.depth);
@@ -201,8 +203,9 @@ impl<'a> Search<'a> {
         best
     }
 
-    /// Where setting a dependency's number got a call past one check but not to its end, looks for a success near the largest number
-    /// that passes that check. A liquidation needs a price that is low, but not so low that the collateral is worthless.
+    /// Bisects the argument of a dependency's setter that got a call past one check but not to success. The search
+    /// converges on the largest value that passes the check. For example, a liquidation needs a low price, but not
+    /// worthless collateral.
     fn bisect(&mut self, Attempt { enablers, last }: &Attempt) -> Option<Attempt> {
         let (setter, earlier) = enablers.split_last().filter(|_| last.ending == Ending::Reverted)?;
         let function = self.generator.calls.function(setter.call.call);
@@ -225,7 +228,7 @@ impl<'a> Search<'a> {
         None
     }
 
-    /// The calls of an attempt, after those of the history that it depends on.
+    /// The calls of an attempt, preceded by the history calls that they depend on.
     fn seed(&self, attempt: &Attempt) -> Vec<Transaction> {
         let (mut needed, mut seed) = (attempt.last.reads.clone(), vec![attempt.last.call.clone()]);
         for ran in self.history.iter().chain(&attempt.enablers).rev() {
@@ -238,7 +241,8 @@ impl<'a> Search<'a> {
         seed
     }
 
-    /// Builds on a success. A call that could undo or block others (an admin's, a full withdrawal, a wait) only becomes an enabler.
+    /// Records a successful attempt. A call that could undo or block others (an admin call, a full withdrawal, a delay)
+    /// becomes an enabler but stays out of the history.
     fn learn(&mut self, Attempt { enablers: mut all, last }: Attempt) {
         if last.ending != Ending::Effect {
             return;

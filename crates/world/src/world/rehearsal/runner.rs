@@ -14,7 +14,7 @@ const MAX_GAS: u64 = 400_000_000;
 
 pub(super) type Slots = BTreeSet<(Address, U256)>;
 
-/// How a call ended, the best last.
+/// The result of a call, ordered from worst to best.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Ending {
     Reverted,
@@ -29,7 +29,7 @@ pub(super) enum Ending {
 pub(super) struct Ran {
     pub(super) call: Transaction,
     pub(super) ending: Ending,
-    /// The distinct source branches and storage slots that it got to.
+    /// The number of distinct source branches reached and storage slots read.
     pub(super) depth: usize,
     pub(super) reads: Slots,
     /// The slots that it changed.

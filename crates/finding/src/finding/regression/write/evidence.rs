@@ -258,12 +258,12 @@ fn store(slot: U256, word: U256, body: &mut Lines) {
     body.call("vm.store", &["target".to_owned(), words[0].clone(), words[1].clone()], ";");
 }
 
-/// A word as Solidity writes it.
+/// A word as a Solidity number literal.
 fn literal(word: U256) -> String {
     if word < U256::from(1_000_000_000_u64) { word.to_string() } else { format!("{word:#066x}") }
 }
 
-/// The same as a `bytes32`.
+/// A word as a `bytes32` expression.
 fn bytes32(word: U256) -> String {
     match literal(word) {
         _ if word == U256::MAX => "bytes32(type(uint256).max)".to_owned(),

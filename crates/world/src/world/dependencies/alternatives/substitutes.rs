@@ -1,5 +1,5 @@
-//! Substitutes for dependencies that do not work as declared types provide them: a proxy for one that cannot be
-//! initialized, and the real contract for a stub whose constructor lacked distinct arguments.
+//! Substitutes for unusable dependencies of the declared world. A contract that cannot be initialized gets a proxy. A
+//! stub is replaced by the real contract, if that contract's constructor failed for lack of distinct arguments.
 
 use super::{Alternatives, Swap};
 use crate::{
@@ -13,7 +13,7 @@ use crate::{
 use std::collections::BTreeSet;
 
 impl Alternatives {
-    /// Adds the swaps. `setup` is that of the declared world.
+    /// Adds the substitute swaps. `setup` is the declared world's setup.
     pub(super) fn add_substitutes(&mut self, setup: &Setup, choice: Choice<'_>) {
         let all = &self.all;
         let given = all.fitting.values().flatten().chain(all.kept.iter().flat_map(|it| &it.1));
@@ -41,7 +41,7 @@ impl Alternatives {
         }
     }
 
-    /// Whether a swap gives the world a real contract for a stub.
+    /// Whether a swap replaces a stub with a real contract.
     pub(in crate::world) fn replaces_stand_in(&self, swap: &Swap) -> bool {
         swap.substitutes.iter().any(|it| self.all.blueprint(it.0).contract().is_none())
     }
@@ -77,8 +77,8 @@ impl Dependencies {
         is_locked.then(|| self.add(Blueprint::Proxy { implementation: id, contract, by: None }, choice))
     }
 
-    /// The real contract for a stub, if its deployment failed while one instance served for several of its
-    /// constructor's types.
+    /// Adds the real contract for a stub, if its deployment failed with one instance passed for several constructor
+    /// parameter types.
     fn add_refused(&mut self, id: InstanceId, choice: Choice<'_>) -> Option<InstanceId> {
         let Blueprint::StandIn(name) = self.blueprint(id) else { return None };
         let best = candidates(name, Choice { refused: &BTreeSet::new(), ..choice }).into_iter().next();
