@@ -2,12 +2,12 @@
 //! 1 to 24 of the `ablation` benchmark; reported results use seeds 101 to 124. `cargo bench --bench ablation -- sweep
 //! NAME VALUES` measures other values. Memory limits are defined beside the code that they bound.
 
-/// Declares the parameters, their defaults, and access by name. [`Tuning`] is released and cannot take a field, so a new
-/// parameter goes below `private`.
+/// Declares the parameters, their defaults, and access by name. Adding a field to the public [`Tuning`] would be a
+/// breaking change, so a new parameter goes below `private`.
 macro_rules! tuning {
     ($( $(#[$doc:meta])* $name:ident: $type:ty = $value:expr; )*
      [private] $( $(#[$private_doc:meta])* $private:ident: $private_type:ty = $private_value:expr; )*) => {
-        /// All search parameters. [`Tuning`] is a view of the released ones.
+        /// All search parameters. [`Tuning`] is the public subset.
         #[derive(Debug, Clone)]
         pub(crate) struct SearchParameters {
             $( $(#[$doc])* pub(crate) $name: $type, )*
@@ -87,7 +87,7 @@ tuning! {
 
     /// A contract waits one more scheduling round for every this many transactions without new coverage.
     idle_after: u64 = 256;
-    /// The cap on those rounds.
+    /// The maximum number of scheduling rounds that a contract waits.
     most_rounds: u64 = 64;
     /// Multiplies the wait of a contract that is assigned to another machine. A heuristic.
     elsewhere_rounds: u64 = 8;
@@ -196,7 +196,8 @@ tuning! {
     skipped_entries: usize = 64;
     /// The initial budget of lookahead analyses, each run when an entry is picked.
     first_looks: u64 = 128;
-    /// Transactions per additional lookahead analysis. On a large contract, one costs as much as ten executions.
+    /// Transactions per additional lookahead analysis. On a large contract, an analysis costs as much as ten
+    /// executions.
     look_interval: u64 = 512;
     /// Transactions before a first build tries to prove its targets unreachable. Most are reached by then.
     late_proofs: u64 = 20_000;

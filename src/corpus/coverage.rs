@@ -19,7 +19,7 @@ use std::sync::{
 pub struct Share {
     /// The number reached.
     pub covered: u32,
-    /// The number in all.
+    /// The total number.
     #[serde(rename = "total")]
     pub known: u32,
 }
@@ -33,7 +33,7 @@ const CONTEXTS: usize = 1 << 17;
 pub struct Coverage {
     programs: Arc<Programs>,
     reached: Reaches,
-    /// Pairs of edges by hash: the first is the last edge in the source before the second.
+    /// Hashes of the covered edge pairs. Each pairs an edge with the last source-level edge taken before it.
     edge_pairs: Arc<Bits>,
     /// The parts of the contract's deployed code that earlier builds reached.
     earlier: Option<Arc<Reached>>,
@@ -127,7 +127,7 @@ impl Coverage {
         Self { programs, reached, edge_pairs: Arc::new(Bits::new(CONTEXTS)), earlier: None, meter }
     }
 
-    /// The coverage for the next build, which runs the same code: anything reached on one of them is reached on both.
+    /// The coverage for the next build, which runs the same code. Both builds share the bit sets.
     pub(crate) fn migrate_to(&self, programs: Arc<Programs>) -> Self {
         let reached = self.reached.for_programs(programs.len());
         let (edge_pairs, earlier, meter) = (self.edge_pairs.clone(), self.earlier.clone(), self.meter.clone());
@@ -187,14 +187,14 @@ impl Coverage {
         is_new
     }
 
-    /// Whether a transaction reached code that none did before.
+    /// Whether a transaction reached uncovered code.
     pub(crate) fn would_grow(&self, observation: &Observation) -> bool {
         let is_new = |branch: &Branch| !self.has_edge(branch.program, branch.pc, branch.taken);
         observation.branches.iter().any(is_new)
             || observation.blocks.iter().any(|visit| !self.has_block(visit.program, visit.block))
     }
 
-    /// Whether `side` was taken when `before` was the last edge in the source before it.
+    /// Whether `side` was ever taken with `before` as the preceding source-level edge.
     pub(crate) fn has_edge_in_context(&self, before: Edge, side: Edge) -> bool {
         self.edge_pairs.has(edge_pair(before, side))
     }

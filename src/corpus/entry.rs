@@ -10,7 +10,7 @@ use crate::{input::Transaction, lookahead::Ahead};
 use alloy_primitives::U256;
 use std::sync::{Arc, Mutex};
 
-/// A transaction that took a path from a state that no transaction took before.
+/// A transaction that took a new path, with the state that it started from.
 #[derive(Debug)]
 pub struct Entry {
     /// The state that it starts from.
@@ -23,9 +23,9 @@ pub struct Entry {
     pub edges: u64,
     /// The number of branches.
     pub length: u64,
-    /// The objectives that it missed and that were open at the time, with the distance to each.
+    /// The open objectives that the transaction missed, with the distance to each.
     pub(crate) missed: Vec<(Objective, U256)>,
-    /// Whether it reached code that no earlier run reached.
+    /// Whether the transaction added coverage.
     pub covers_more: bool,
     /// The result of lookahead, once computed.
     pub(crate) lookahead: Mutex<Option<LookaheadResult>>,

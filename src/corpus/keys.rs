@@ -13,9 +13,10 @@ const MIN_COMPOSITE_WORDS: usize = 2;
 /// The identifiers that a transaction produced.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Keys {
-    /// Words that it returned, and hashes that a mapping is keyed by.
+    /// Returned words, and hashes used as mapping keys.
     pub words: Box<[U256]>,
-    /// Whether it hashed several arguments together, as for an order or a proposal identified by its fields.
+    /// Whether the transaction hashed several arguments together, as for an order or a proposal identified by its
+    /// fields.
     pub hashes_arguments: bool,
 }
 
@@ -39,7 +40,7 @@ impl Keys {
         Self { words, hashes_arguments: preimages.iter().any(hashes_several) }
     }
 
-    /// The same keys, with words that the transaction returned.
+    /// Adds the words that the transaction returned.
     #[must_use]
     pub fn with_returned(self, returned: impl IntoIterator<Item = U256>) -> Self {
         Self { words: self.words.into_iter().chain(returned).take(MAX_WORDS).collect(), ..self }

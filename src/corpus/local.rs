@@ -72,8 +72,8 @@ impl LocalCorpus {
         self.picks.push(0);
     }
 
-    /// The slots written between two states whose word has a size class that they never had, or is lower or higher than
-    /// ever. A state without any such slot is not new.
+    /// The changed slots whose value is in a new size class, or is a new minimum or maximum. A state without such a
+    /// slot is not new.
     pub(crate) fn new_words(
         &mut self,
         before: &Snapshot,
@@ -97,7 +97,7 @@ impl LocalCorpus {
         new
     }
 
-    /// Drops all entries and states but these, by their addresses.
+    /// Keeps only the entries and states whose pointer addresses are in `kept`.
     pub(crate) fn retain(&mut self, kept: &HashSet<usize>) {
         self.departures += 1;
         let is_kept = |at: usize| kept.contains(&at);
@@ -107,7 +107,7 @@ impl LocalCorpus {
         self.states.retain(|state| is_kept(Arc::as_ptr(state) as usize));
     }
 
-    /// Keeps a state; if there are many, `at` chooses the one that it replaces.
+    /// Keeps a state. If the corpus is full, `at` chooses the state to replace.
     pub(crate) fn keep_state(&mut self, state: Arc<State>, at: impl FnOnce(usize) -> usize) {
         if self.states.len() < self.tuning.max_states {
             self.states.push(state);

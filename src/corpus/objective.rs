@@ -1,5 +1,5 @@
-//! An [`Objective`] is an effect that no transaction has had yet although one came close. Entries remember the objectives
-//! they missed; [`Coverage`] tells whether an objective is still open, and the search decides how to reach it.
+//! An [`Objective`] is an effect that a transaction nearly achieved. Entries remember the objectives they missed;
+//! [`Coverage`] determines whether an objective is still open, and the search decides how to reach it.
 
 use super::coverage::Coverage;
 use crate::{
@@ -8,15 +8,15 @@ use crate::{
 };
 use alloy_primitives::{Address, U256};
 
-/// An effect that a transaction is to have.
+/// An effect that the search tries to achieve.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Objective {
     /// Take an edge.
     Edge(Edge),
-    /// Take an edge after `context`, the last edge in the source before it. The same code can behave differently after
-    /// another choice, and compilers put the checks of many places into one function.
+    /// Take an edge with `context` as the preceding source-level edge. Code can behave differently after a different
+    /// branch, and compilers share one check routine among many call sites.
     EdgeInContext {
-        /// The last edge in the source before it.
+        /// The preceding source-level edge.
         context: Edge,
         /// The edge to take.
         edge: Edge,
@@ -26,7 +26,7 @@ pub enum Objective {
     ArbitraryWrite {
         /// The program that the SSTORE is in.
         program: ProgramId,
-        /// Where the SSTORE is, in bytes.
+        /// The byte offset of the SSTORE.
         pc: u32,
     },
     /// Leave a word in a storage slot.
@@ -55,7 +55,7 @@ impl Objective {
         }
     }
 
-    /// Whether no run has reached it yet, as far as coverage tells.
+    /// Whether the objective is still unreached, according to `coverage`.
     pub fn is_open(self, coverage: &Coverage) -> bool {
         match self {
             Self::Edge(Edge { program, pc, taken }) => !coverage.has_edge(program, pc, taken),

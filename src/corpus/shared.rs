@@ -86,8 +86,8 @@ impl SharedCorpus {
         self.next += 1;
     }
 
-    /// Drops one state to make room for the next. The choice follows from the number of the next item, so states of all
-    /// ages stay, as in the corpus of a fuzzer, and the same run always keeps the same ones.
+    /// Drops one state to make room. The victim is chosen by hashing the next item number, so states of all ages
+    /// survive and the choice is deterministic.
     fn drop_a_state(&mut self) {
         let nth = spread(self.next) as usize % self.states;
         let states = self.items.iter().enumerate().filter(|(_, item)| matches!(item.shared, Shared::State(_)));
@@ -113,7 +113,7 @@ impl SharedCorpus {
     pub(crate) fn evict(&mut self, room: u64) -> Vec<Shared> {
         let room = room / 100 * FILLED;
         let mut order: Vec<usize> = (0..self.items.len()).collect();
-        // Within one rank the latest stay: an early find took the least work, and is found again soonest.
+        // Within a rank, keep the newest items: early items were the cheapest to find, and are soon rediscovered.
         order.sort_by_key(|at| (self.items[*at].shared.rank(), std::cmp::Reverse(self.items[*at].number)));
         let (mut used, mut held) = (0, HashSet::<*const State>::default());
         let mut kept = vec![false; self.items.len()];

@@ -34,7 +34,7 @@ impl State {
         Self { snapshot, setup: Arc::new(setup), from: None, keys: Keys::default(), depth: 0, charge }
     }
 
-    /// The state after a setup that begins like that of `base`, with which it shares most accounts.
+    /// The state after a setup that shares a prefix, and so most accounts, with the setup of `base`.
     pub(crate) fn root_beside(base: &Self, snapshot: Snapshot, setup: Setup, meter: &Arc<MemoryAccount>) -> Self {
         let own = size_of::<Self>() as u64 + memory::of_setup(&setup);
         let charge = meter.charge(own + snapshot.bytes_beside(Some(&base.snapshot)));

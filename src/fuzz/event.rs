@@ -7,7 +7,7 @@ use crate::{
 };
 use std::sync::Arc;
 
-/// A message of a running campaign. Each belongs to the generation of a build: results of an older one are stale.
+/// A message from a running campaign. Each event carries a build generation; events of older generations are stale.
 #[derive(Debug, Clone)]
 pub enum Event {
     /// A finding was confirmed, or still holds on this build. It may not be shrunk yet.
@@ -40,8 +40,8 @@ pub enum Event {
         /// The reason, for display.
         why: String,
     },
-    /// A contract cannot be fuzzed, since it has no world: a library that it is linked to cannot be deployed, or the world cannot be
-    /// as it is configured.
+    /// A contract cannot be fuzzed because it has no world: a linked library cannot be deployed, or the configured
+    /// world cannot be built.
     Worldless {
         /// The generation of the build.
         generation: u64,
@@ -67,7 +67,7 @@ pub enum Event {
         generation: u64,
         /// The name of the contract that was fuzzed.
         contract: String,
-        /// The data that reproduces it: the panic's message, the seed and the calls.
+        /// The data to reproduce the panic: its message, the seed and the calls.
         report: String,
     },
     /// All sessions are quiet or the budget is spent, and all findings are shrunk: the workers are idle.

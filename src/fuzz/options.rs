@@ -18,14 +18,14 @@ pub struct Options {
     pub workers: usize,
     /// The seed of all random numbers.
     pub seed: u64,
-    /// The total number of transactions, if limited. Shrinking does not count; once they are spent, it takes at most 10 billion
-    /// gas more.
+    /// The total transaction budget, if any. Shrinking is not counted, and may use at most 10 billion more gas once the
+    /// budget is spent.
     pub executions: Option<u64>,
     /// Whether to stop fuzzing a contract once its coverage has plateaued.
     pub until_quiet: bool,
     /// A contract is quiet (its coverage has plateaued) after this many transactions without new coverage or findings,
-    /// and at least three times as many in total as it took to reach the last. A million by default; a tenth is enough
-    /// at full branch coverage.
+    /// provided its total is at least three times the count at the last discovery. A million by default; a tenth is
+    /// enough at full branch coverage.
     pub quiet_after: u64,
     /// The contracts to fuzz, as `NAME`, `path.sol:NAME`, or `path.sol:*` for those of a file. Empty means all.
     pub contracts: Vec<String>,
@@ -37,7 +37,7 @@ pub struct Options {
     pub background: bool,
     /// Whether to only replay the stored corpus, without fuzzing. The run ends if `until_quiet` is set.
     pub replays_only: bool,
-    /// The store that keeps corpus and findings for the next process. Without one, they end with this process.
+    /// The store that persists corpus and findings. With `None`, they are lost when the process exits.
     pub archive: Option<Arc<CorpusStore>>,
     /// Syncs corpus and findings with other machines, if set.
     pub exchange: Option<Arc<dyn Exchange>>,

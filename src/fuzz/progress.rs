@@ -7,9 +7,9 @@ use std::{sync::Arc, time::Duration};
 /// The state of fuzzing one contract.
 #[derive(Debug, Clone)]
 pub struct Progress {
-    /// The harness of the session in its own world, or if it has none, in the one that a test contract sets up.
+    /// The contract's harness in its own world, or else in a test contract's world.
     pub harness: Arc<Harness>,
-    /// The name of the test contract in whose world it is fuzzed as well, or only.
+    /// The name of a test contract in whose world the contract is fuzzed, if any.
     pub suite: Option<String>,
     /// Transactions executed.
     pub executions: u64,
@@ -32,7 +32,7 @@ pub struct Progress {
     pub quiet: bool,
     /// The memory that its corpus takes, in bytes.
     pub memory: u64,
-    /// Of the transactions, those that replayed an earlier corpus after a change.
+    /// The transactions that replayed an earlier corpus after a change. Included in `executions`.
     pub rerun: u64,
     /// Sequences of that corpus that are still to be replayed.
     pub awaiting_rerun: usize,

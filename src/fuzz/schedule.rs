@@ -48,7 +48,7 @@ struct Known {
     selected: u32,
     /// The number of runs that took its path.
     runs: u64,
-    /// The version of the targets and its lookahead id for them.
+    /// The version of the targets, and the entry's lookahead id for that version.
     id: Option<(u64, u32)>,
 }
 
@@ -94,12 +94,12 @@ impl Schedule {
         Self { configuration, by_points, ..Self::default() }
     }
 
-    /// Whether it needs the lookahead of entries.
+    /// Whether this configuration uses lookahead.
     pub(super) fn looks_ahead(&self) -> bool {
         self.configuration != Configuration::A
     }
 
-    /// The version of the targets for which it has the lookahead of the entry with this path.
+    /// The version of the targets for which this path's lookahead was computed.
     pub(super) fn version(&self, path: u64) -> Option<u64> {
         let known = self.known.get(&path).and_then(|known| known.id);
         known.map(|(version, _)| version)
@@ -200,7 +200,7 @@ impl Schedule {
         None
     }
 
-    /// The number of an id, with one more entry.
+    /// Interns a lookahead id, increments its entry count, and returns its index.
     fn intern(&mut self, ahead: &Ahead, branches: &[Branch]) -> u32 {
         if let Some(at) = self.id_at.get(&ahead.id) {
             self.ids[*at as usize].entries += 1;
@@ -228,7 +228,7 @@ impl Schedule {
             }
         };
         self.rare_ids.set_present(at, true);
-        // The run of the entry itself is the first.
+        // Count the entry's own run.
         self.rare_ids.count(at);
         self.id_at.insert(ahead.id, at);
         if let Some((length, hash)) = cut {
@@ -237,7 +237,7 @@ impl Schedule {
         at
     }
 
-    /// Removes an entry from an id, and the id with its last entry.
+    /// Decrements an id's entry count, and removes the id at zero.
     fn release(&mut self, at: u32) {
         let id = &mut self.ids[at as usize];
         id.entries -= 1;

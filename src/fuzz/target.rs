@@ -1,6 +1,6 @@
-//! A [`Target`] is a place in the source that fuzzing of one contract is to reach, with its blocks; [`Targets`] are all targets
-//! of a session with their states. A target is reached when a run enters any of its blocks, unreachable when that is proved of
-//! all of them, and open until then. This module does not know which inputs lead to a target.
+//! A [`Target`] is a source location that the fuzzer should reach, with its basic blocks. [`Targets`] holds a session's
+//! targets and their states. A target is reached once a run enters any of its blocks, unreachable once all its blocks
+//! are proved unreachable, and open until then. This module does not know which inputs lead to a target.
 
 mod migrate;
 mod readers;
@@ -36,7 +36,7 @@ pub struct Target {
     pub source: SourceId,
     /// The line, from 1. Blocks without a line have that of their function or contract.
     pub line: u32,
-    /// Whether the target is not the line itself but the failure of an assertion or of a check of the compiler on it.
+    /// Whether the target is a failing assertion or compiler check on the line, rather than the line itself.
     pub fails: bool,
     /// The blocks of the target, in order.
     pub blocks: Vec<At>,
@@ -54,7 +54,7 @@ pub enum TargetState {
         /// The time since the session's start.
         elapsed: Duration,
     },
-    /// No call of any program that the session may run reaches it.
+    /// No call into the session's programs can reach the target.
     Unreachable,
 }
 
@@ -82,7 +82,8 @@ pub struct Targets {
     list: Vec<Target>,
     /// The targets of each block.
     at: HashMap<At, Vec<u32>>,
-    /// Whether they guide the fuzzers, as targets of the user or of a change do. Those of a first build are only reported.
+    /// Whether the targets guide the fuzzers: true for user-named targets and changed code. A first build's targets are
+    /// only reported.
     named: bool,
     states: Mutex<Vec<TargetState>>,
     open: AtomicUsize,
@@ -116,8 +117,8 @@ impl Targets {
         Self::new(groups.into_iter().map(|((passes, line), blocks)| (line, !passes, blocks)), false)
     }
 
-    /// Targets for these blocks, grouped by line; an assertion that fails on a line is a separate target. For blocks of a
-    /// constructor, the blocks that read what it sets are added.
+    /// Targets for these blocks, grouped by line; a failing assertion is a separate target. A constructor block also
+    /// adds the blocks that read the slots and immutables it sets.
     pub fn of_blocks(harness: &Harness, blocks: impl IntoIterator<Item = (ProgramId, BlockId)>) -> Self {
         let lines = Lines::of(&harness.build, &harness.programs);
         let code = harness.code();
@@ -177,7 +178,7 @@ impl Targets {
         }
     }
 
-    /// All targets, ordered by source and line; those of a first build with failures first.
+    /// All targets, sorted by source and line. In a first build, failure targets come first.
     pub fn list(&self) -> &[Target] {
         &self.list
     }

@@ -37,7 +37,7 @@ impl ReportedAnnotation {
         json
     }
 
-    /// A line with the counts, and one for each annotation that is neither known to hold nor broken.
+    /// A line with the counts, and a line for each inconclusive annotation.
     pub(super) fn to_text(all: &[Self]) -> String {
         if all.is_empty() {
             return String::new();

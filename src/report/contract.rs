@@ -25,11 +25,11 @@ pub struct ContractResult {
     pub kind: HarnessKind,
     /// The compiler's version: `0.8.37`.
     pub solc: String,
-    /// The reason why no transaction was run on it, if none was.
+    /// Why the contract was not fuzzed, if no transaction ran.
     pub not_fuzzed: Option<String>,
     /// Whether a longer run would not help: it cannot be deployed, or has no callable function.
     pub cannot_be_fuzzed: bool,
-    /// The instances of its world, itself first; none if it has no session.
+    /// The instances in the contract's world, the main instance first. Empty without a session.
     pub world: Vec<Member>,
     /// The test contract whose `setUp()` provides one of its worlds.
     pub suite: Option<String>,
@@ -67,7 +67,7 @@ const REMEDY: &str = "To have it fuzzed, add a test contract whose `setUp()` dep
                       given; `--exclude` leaves its file out.";
 
 impl ContractResult {
-    /// Why it was not fuzzed, with a remedy; `None` if it was fuzzed.
+    /// Why the contract was not fuzzed, with a remedy; `None` if it was fuzzed.
     pub fn told_not_fuzzed(&self) -> Option<String> {
         let reason = self.not_fuzzed.as_ref()?;
         Some(if self.cannot_be_fuzzed && self.kind == HarnessKind::Contract {

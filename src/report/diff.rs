@@ -40,7 +40,7 @@ impl<'a> DiffOutput<'a> {
         format!("{}:{}", path(self.project, &edit.source.name), edit.line())
     }
 
-    /// The edits without a change, the lines that were not reached, and what was left out.
+    /// Notes on edits with no behaviour change, on unreached lines, and on code that was not compared.
     fn notes(&self) -> Vec<String> {
         let edits = self.report.edits.iter().filter_map(|EditReport { edit, changes, unreached, summary, .. }| {
             let note = match (changes.is_empty(), unreached.is_empty()) {
@@ -53,7 +53,7 @@ impl<'a> DiffOutput<'a> {
         edits.chain(self.report.not_compared.iter().map(|note| format!("not compared: {note}"))).collect()
     }
 
-    /// For terminals.
+    /// The diff as plain text, for terminals.
     pub fn to_text(&self) -> String {
         let mut text = String::new();
         for change in &self.report.changes {
@@ -63,7 +63,7 @@ impl<'a> DiffOutput<'a> {
         text + &[self.notes(), vec![self.verdict()]].concat().join("\n")
     }
 
-    /// For job summaries and pull requests.
+    /// The diff as Markdown, for job summaries and pull requests.
     pub fn to_markdown(&self) -> String {
         let mut text = format!("## Behaviour diff\n\n{}\n", self.verdict());
         for change in &self.report.changes {

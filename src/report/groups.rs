@@ -11,7 +11,7 @@ pub(super) struct Group<'a> {
 }
 
 impl Report {
-    /// The new findings, each group at the place of its first one.
+    /// The new findings in groups, ordered by each group's first finding.
     pub(super) fn groups(&self) -> Vec<Group<'_>> {
         let mut groups: Vec<(Option<usize>, Group<'_>)> = Vec::new();
         for found in self.findings.iter().filter(|found| found.known.is_none()) {

@@ -3,9 +3,9 @@
 /// Why a finding is not new.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Known {
-    /// An earlier run found it.
+    /// An earlier run reported the finding.
     Baseline,
-    /// It fails on the base revision too.
+    /// The finding reproduces on the base revision too.
     Unchanged,
 }
 

@@ -47,7 +47,7 @@ use std::{collections::BTreeMap, path::Path, sync::Arc, time::Duration};
 /// The result of a fuzzing run over one project or several.
 #[derive(Debug)]
 pub struct Report {
-    /// The version of Bellwether that made it.
+    /// The Bellwether version that produced the report.
     pub version: &'static str,
     /// The seed of all random choices.
     pub seed: u64,
@@ -79,7 +79,7 @@ pub struct Report {
     replayed: u64,
     /// The separate coverage of the fuzzer and of the tests, if requested.
     reach: Option<reach::Reach>,
-    /// The main functions that never succeeded, by project, file and contract.
+    /// The state-changing functions that never succeeded, by project, file and contract.
     never_succeeded: BTreeMap<[String; 3], Vec<NeverSucceeded>>,
     /// The verdicts on tests, by project, file and contract.
     tests: BTreeMap<[String; 3], Vec<TestVerdict>>,
@@ -98,12 +98,12 @@ pub struct ReportedFinding {
     pub finding: Arc<Finding>,
     /// Findings of the same code in other contracts.
     pub copies: Vec<Arc<Finding>>,
-    /// Why it counts as pre-existing, if it does.
+    /// Why the finding counts as pre-existing, if it does.
     pub known: Option<Known>,
 }
 
 impl ReportedFinding {
-    /// Whether it fails the run.
+    /// Whether the finding fails the run.
     pub fn counts(&self) -> bool {
         self.known.is_none() && self.finding.is_serious()
     }
@@ -247,7 +247,7 @@ impl Report {
     /// Marks the findings of a project that are known.
     pub fn mark_known(&mut self, project: &str, known: impl Fn(&Finding) -> Option<Known>) {
         for reported in self.findings.iter_mut().filter(|reported| reported.project == project) {
-            // A copy that is new counts.
+            // A group is new if any of its copies is new.
             let is_known = reported.copies.iter().all(|copy| known(copy).is_some());
             reported.known = known(&reported.finding).filter(|_| is_known);
         }
@@ -288,7 +288,7 @@ impl Report {
             .any(|test| matches!(&test.status, TestStatus::Failed { finding, .. } if *finding == found.id))
     }
 
-    /// The main functions of a contract whose every call reverted.
+    /// A contract's state-changing functions whose every call reverted.
     fn never_succeeded(&self, contract: &ContractResult) -> &[NeverSucceeded] {
         self.never_succeeded.get(&contract.key()).map_or(&[], Vec::as_slice)
     }
@@ -311,7 +311,7 @@ impl Report {
         }
     }
 
-    /// What was not exercised of a fuzzed contract, with the remedy.
+    /// Why a contract was only partly fuzzed, with the remedy.
     fn partly_fuzzed(&self, contract: &ContractResult) -> Option<String> {
         self.doubt(contract).filter(|doubt| doubt.label == PARTLY_FUZZED).map(ToString::to_string)
     }

@@ -12,7 +12,7 @@ pub(super) fn path(project: &str, file: &str) -> String {
     path.replace(char::is_control, "?")
 }
 
-/// The same as a URI: a relative reference, or a `file` URI for an absolute path.
+/// The URI of a project's file: a relative reference, or a `file` URI for an absolute path.
 pub(super) fn uri(project: &str, file: &str) -> String {
     let path = path(project, file);
     let encoded: String = path.bytes().map(encode).collect();

@@ -10,7 +10,7 @@ use crate::{
 /// The subject of a problem.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ProblemKind {
-    /// A file, or the search for its compiler.
+    /// A file failed to compile, or its compiler was not found.
     Compiling,
     /// A contract that was not fuzzed. Its [result](super::ContractResult) has the reason as well.
     NotFuzzed,
@@ -18,7 +18,7 @@ pub enum ProblemKind {
     Internal,
     /// A malformed ignore comment. It does not affect fuzzing.
     Ignore,
-    /// A remark that kept nothing from being fuzzed.
+    /// A remark that does not affect fuzzing.
     Note,
 }
 
@@ -33,12 +33,12 @@ pub struct Problem {
     pub file: String,
     /// The line, from 1; 0 if it concerns no line.
     pub line: u32,
-    /// The event, and the action to take.
+    /// A description of the problem, and the action to take.
     pub message: String,
 }
 
 impl Problem {
-    /// The problem for a reason why files are not part of a build.
+    /// The problem for files that were left out of a build.
     pub(super) fn of_left_out(name: &str, project: &Project, reason: &LeftOut) -> Self {
         // A file that does not compile is not part of the build, so its lines are counted in the file itself.
         let text = reason.span.and_then(|_| read_text(&reason.file).ok()).unwrap_or_default();

@@ -15,7 +15,7 @@ use std::sync::Arc;
 
 #[derive(Debug, Default)]
 pub(super) struct Reach {
-    /// The same files and lines in both.
+    /// The fuzzer's coverage. It lists the same files and lines as `tests`.
     pub(super) fuzzer: Vec<FileCoverage>,
     pub(super) tests: Vec<FileCoverage>,
     /// The functions that succeeded in a test and never for the fuzzer: file, line and name.
@@ -57,7 +57,7 @@ impl Reach {
         (self.calls, self.reverts) = (self.calls + calls, self.reverts + reverts);
     }
 
-    /// The number of lines that the fuzzer and the tests have each reached, or not.
+    /// The number of lines whose coverage matches both `by_fuzzer` and `by_tests`.
     fn lines(&self, by_fuzzer: bool, by_tests: bool) -> usize {
         let count = |(fuzzer, tests): (&FileCoverage, &FileCoverage)| {
             let fits = |line: &&u32| (has_line(fuzzer, **line), has_line(tests, **line)) == (by_fuzzer, by_tests);

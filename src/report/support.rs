@@ -6,7 +6,8 @@ use crate::{fuzz::Progress, project::Products};
 /// The maximum number of folders and contracts that the note lists. Heuristic.
 const MAX_PLACES: usize = 3;
 
-/// A note that names the contracts with a small share of the time, and how to change that; none if there are none.
+/// A note that lists the deprioritized contracts and how to change their priority. `None` if there are no such
+/// contracts.
 pub(super) fn note(project: &str, products: &Products, contracts: &[Progress]) -> Option<String> {
     let mut places: Vec<String> = Vec::new();
     let mut count = 0;

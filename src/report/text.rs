@@ -11,7 +11,7 @@ use super::{
 use crate::{finding::Discovery, fuzz::TargetState, project::Level, syntax::LineIndex};
 use std::fmt::Write;
 
-/// Whether the text has colours, as escape sequences of a terminal.
+/// Whether the text uses ANSI colours.
 #[derive(Clone, Copy)]
 struct Paint(bool);
 
@@ -31,7 +31,7 @@ impl Paint {
 }
 
 impl Report {
-    /// The text form, with colours or without: the findings, a line for each contract, the problems, and the totals.
+    /// The report as text, optionally coloured: the findings, a line for each contract, the problems, and the totals.
     pub fn to_text(&self, color: bool) -> String {
         let plain = self.painted(Paint(false));
         let escaped = crate::finding::escape_terminal(&plain);

@@ -77,7 +77,7 @@ struct State {
 #[derive(Debug, Default)]
 struct Inbox {
     records: VecDeque<Arc<Record>>,
-    /// The position of the first of them.
+    /// The position of the first record.
     first: u64,
     bytes: u64,
 }

@@ -44,19 +44,19 @@ impl Topic {
 /// Why a record is rejected.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Refusal {
-    /// It is too large.
+    /// The record is too large.
     #[error("has {0} bytes, more than {MAX_RECORD}")]
     TooLarge(u64),
-    /// Its name is not the hash of its content.
+    /// The record's name is not the hash of its content.
     #[error("is not named by the hash of its content")]
     WrongName,
-    /// It is not UTF-8.
+    /// The record is not UTF-8.
     #[error("is not UTF-8")]
     NoText,
-    /// It is not a valid sequence for this contract.
+    /// The record is not a valid sequence for this contract.
     #[error("{0}")]
     Malformed(String),
-    /// Nothing that it calls exists.
+    /// None of the called functions exists.
     #[error("calls no function of the contract")]
     Foreign,
     /// No fuzzer would make these calls.
@@ -69,7 +69,7 @@ pub enum Refusal {
 pub struct Record {
     /// The contract.
     pub topic: Topic,
-    /// Whether it is a sequence or a finding.
+    /// Whether the record is a sequence or a finding.
     pub kind: Kind,
     /// The hash of its content, 32 hex digits.
     pub id: String,
@@ -92,7 +92,7 @@ impl Record {
         Self::new(Topic::of(key), Kind::Entry, entry(key, calls, sequence))
     }
 
-    /// A finding; none if it is too large to be shared.
+    /// The record of a finding; `None` if it is too large.
     pub(crate) fn of_finding(key: &Key, finding: &Finding) -> Option<Self> {
         Self::new(Topic::of(key), Kind::Finding, shared_finding(finding))
     }

@@ -1,4 +1,4 @@
-//! An [`Argument`] is a value of a call as it is written for another fuzzer, which needs its type.
+//! An [`Argument`] is a call argument with its ABI type, which other fuzzers' formats need.
 
 use crate::input::{Type, Value};
 

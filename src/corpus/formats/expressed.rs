@@ -29,25 +29,25 @@ pub enum Inexpressible {
     /// Echidna gives a constructor no arguments.
     #[error("the contract's constructor takes arguments, and Echidna gives it none")]
     Constructor,
-    /// It calls a contract other than the fuzzed one.
+    /// The sequence calls a contract other than the fuzzed one.
     #[error("other contracts are called than the one that is fuzzed")]
     Elsewhere,
-    /// It has an attacker callback.
+    /// The sequence has an attacker callback.
     #[error("an account that is called reacts")]
     Reaction,
-    /// It sets block values, such as the base fee.
+    /// The sequence sets block values, such as the base fee.
     #[error("values of a block are set, such as its base fee")]
     Block,
-    /// It sends ether.
+    /// The sequence sends ether.
     #[error("ether is sent, which forge's corpora cannot express")]
     Ether,
-    /// It has more senders than the other fuzzer.
+    /// The sequence has more senders than the other fuzzer.
     #[error("there are more senders than the other fuzzer has")]
     People,
     /// An argument has an unsupported type.
     #[error("an argument is a function, which Echidna cannot express")]
     Value,
-    /// It has no exportable call.
+    /// The sequence has no exportable call.
     #[error("there is no call that the other fuzzer makes")]
     Nothing,
 }
@@ -92,7 +92,7 @@ pub fn write(format: Format, harness: &Harness, sequence: &Sequence) -> Result<E
     Ok(Expressed { files: folders.into_iter().map(|folder| folder.join(&name)).collect(), text })
 }
 
-/// The name of a file, as the fuzzer names its own: a number for Echidna, a UUID and a time for the others.
+/// A file name in the fuzzer's convention: a number for Echidna, a UUID and a timestamp for the others.
 fn name(format: Format, text: &str) -> String {
     let hash = keccak256(text);
     let digits = hex::encode(hash);

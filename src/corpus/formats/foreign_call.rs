@@ -22,10 +22,10 @@ pub struct ForeignCall {
     pub target: Address,
     /// The calldata.
     pub calldata: Vec<u8>,
-    /// The ether sent with it, in wei.
+    /// The call value, in wei.
     pub value: U256,
-    /// Seconds that pass before it.
+    /// The delay before the call, in seconds.
     pub seconds: u64,
-    /// Blocks that pass before it.
+    /// The delay before the call, in blocks.
     pub blocks: u64,
 }

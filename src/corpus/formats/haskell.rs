@@ -22,7 +22,7 @@ pub(super) fn show(bytes: &[u8]) -> String {
                 let name = CONTROL[usize::from(byte)];
                 text.push('\\');
                 text.push_str(name);
-                // `\SO` and an `H` would be another character.
+                // `\SO` followed by `H` would parse as `\SOH`.
                 if name == "SO" && next == b'H' {
                     text.push_str("\\&");
                 }

@@ -10,7 +10,7 @@ fn call(target: Address, calldata: &[u8], (seconds, blocks): (u64, u64)) -> Fore
 }
 
 #[test]
-fn a_file_of_forge_is_read() {
+fn reads_a_forge_corpus_file() {
     let target = address!("0x5615deb798bb3e4dfa0139dfa1b3d433cc23b72f");
     let text = r#"[{"warp":"0x55","roll":"0x1","sender":"0x0000000000000000000000000000000000010000",
         "target":"0x5615deb798bb3e4dfa0139dfa1b3d433cc23b72f","calldata":"0x1b9265b8"}]"#;
@@ -21,7 +21,7 @@ fn a_file_of_forge_is_read() {
 }
 
 #[test]
-fn a_file_of_medusa_is_read() {
+fn reads_a_medusa_corpus_file() {
     let text = r#"[{"call":{"from":"0x0000000000000000000000000000000000010000",
         "to":"0xa647ff3c36cfab592509e13860ab8c4f28781a66","nonce":0,"value":"0x2a","data":"0xd2282dc5",
         "dataAbiValues":{"methodSignature":"set()","inputValues":[]}},"blockNumberDelay":3,"blockTimestampDelay":40}]"#;
@@ -38,7 +38,7 @@ fn of_echidna(call: serde_json::Value, seconds: &str) -> serde_json::Value {
 }
 
 #[test]
-fn a_file_of_echidna_is_read() {
+fn reads_an_echidna_corpus_file() {
     let named = json!({ "tag": "SolCall", "contents": ["set", [
         { "tag": "AbiUInt", "contents": [256, "7"] },
         { "tag": "AbiInt", "contents": [8, "-128"] },

@@ -81,7 +81,7 @@ pub(super) struct Loaded {
     kind: Kind,
     slot: String,
     bytes: u64,
-    /// Whether it is deleted unless it is saved again.
+    /// Whether the file will be deleted unless saved again.
     prunes: bool,
 }
 
@@ -107,7 +107,7 @@ impl Listed {
         Ok(text)
     }
 
-    /// The record of this file as a loaded one.
+    /// Describes this file as loaded into `slot`.
     pub(super) fn loaded(&self, kind: Kind, slot: String, prunes: bool) -> Loaded {
         Loaded { name: self.name.clone(), kind, slot, bytes: self.bytes, prunes }
     }
@@ -165,7 +165,7 @@ struct Record {
     bytes: u64,
     /// The order in which files became known.
     number: u64,
-    /// Whether it was loaded, and is deleted unless it is saved again.
+    /// Whether the file was loaded, and will be deleted unless saved again.
     prunes: bool,
 }
 
@@ -176,7 +176,7 @@ pub(super) struct Store {
     next: u64,
     /// Whether the folder cannot be written.
     failed: bool,
-    /// Whether old files are removed and the folder has not been checked for them yet.
+    /// Whether a sweep for expired files is still due.
     ages: bool,
     warn: Arc<Warn>,
 }
@@ -247,7 +247,7 @@ impl Store {
         self.bound(key);
     }
 
-    /// Removes the oldest sequences if there are too many: an early find took the least work.
+    /// Removes the oldest sequences if there are too many, since they were the cheapest to find.
     fn bound(&mut self, key: &Key) {
         loop {
             let Some(known) = self.known.get(key) else { return };
@@ -348,8 +348,7 @@ impl Store {
         folders(&self.folder.join(FORM)).collect()
     }
 
-    /// Removes files that were not saved or found again for long, and the oldest ones beyond the size limit. Known files
-    /// are in use.
+    /// Removes expired files, and the oldest files beyond the size limit. Files known to this process count as in use.
     fn prune(&self, now: SystemTime, most: u64) {
         let paths = |(key, known): (&Key, &BTreeMap<_, Record>)| {
             known.iter().map(|((kind, _), record)| self.path(key, *kind, &record.name)).collect::<Vec<_>>()

@@ -43,8 +43,8 @@ pub struct Kept {
     pub findings: Vec<KeptFinding>,
 }
 
-/// The files of one project, and the thread that writes them. A request is on disk within about a second, and all requests
-/// are when this is dropped. If nothing can be written, it warns once and does not try again.
+/// The files of one project, and the thread that writes them. Writes reach the disk within about a second, and are
+/// flushed on drop. If the folder is not writable, the store warns once and stops writing.
 pub struct CorpusStore {
     project: String,
     folder: Mutex<PathBuf>,
@@ -156,8 +156,8 @@ impl CorpusStore {
         self.writer.give(Order::Release { key: key.clone(), kind: Kind::Entry, slot });
     }
 
-    /// Ends the replay of the loaded sequences: those that were not saved again since are deleted, as they add nothing any
-    /// more.
+    /// Ends the replay of the loaded sequences. Deletes each sequence that was not saved again, since it adds no
+    /// coverage.
     pub fn settle(&self, key: &Key) {
         self.writer.give(Order::Settle { key: key.clone() });
     }

@@ -1,4 +1,4 @@
-//! The content of one file: a sequence or a finding as text, and back, for the contract's current interface.
+//! Serializes a sequence or a finding as one file, and parses it against the contract's current interface.
 
 use crate::{
     finding::{Finding, Saved},
@@ -16,7 +16,7 @@ pub(in crate::corpus) enum Decoded {
     Whole(Sequence),
     /// Written for another interface, and adapted to this one.
     Adapted(Sequence),
-    /// No call of it exists any more.
+    /// None of the called functions exists any more.
     Foreign,
 }
 
@@ -25,7 +25,7 @@ pub(in crate::corpus) enum Decoded {
 pub struct KeptFinding {
     /// The saved fields of the finding.
     pub saved: Saved,
-    /// Its sequence, reduced to functions that the contract still has; none if it has none of them.
+    /// The sequence, without calls to removed functions; `None` if no call is left.
     pub sequence: Option<Sequence>,
 }
 
@@ -163,8 +163,8 @@ impl<'a> Called<'a> {
         })
     }
 
-    /// A table with exactly these functions, as far as signatures tell. Its instances have the addresses of the current
-    /// ones of the same name.
+    /// A call table with exactly these functions, rebuilt from their signatures. Each instance takes the address of its
+    /// namesake in `now`.
     fn table(&self, now: &CallTable) -> Option<CallTable> {
         let is_one =
             |signature: &&str| signature.len() <= MAX_SIGNATURE && signature.matches('(').count() <= MAX_NESTING;

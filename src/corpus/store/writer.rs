@@ -41,7 +41,7 @@ impl WriteQueue {
         self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The next requests; none at the end.
+    /// Waits for the next batch of requests; `None` at shutdown.
     fn take(&self) -> Option<Vec<Order>> {
         let mut waiting = self.waiting();
         while waiting.orders.is_empty() && !waiting.ended {

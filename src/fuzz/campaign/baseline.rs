@@ -1,5 +1,5 @@
-//! The [`Baseline`] is the older build that storage layouts are compared with: what may have been deployed. That is the last commit if it
-//! is known, or else the first build in which a contract was seen.
+//! The [`Baseline`] is the older, possibly deployed build that storage layouts are compared with: the last commit if
+//! known, or else the first build in which a contract was seen.
 
 use crate::{
     code::{Programs, predecessor},

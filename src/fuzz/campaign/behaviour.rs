@@ -47,7 +47,7 @@ impl Campaign {
         self.diff.lock().unwrap_or_else(PoisonError::into_inner).take();
     }
 
-    /// What the last comparison has found so far.
+    /// The results of the last comparison so far.
     pub fn diff_report(&self) -> DiffReport {
         let diff = self.diff.lock().unwrap_or_else(PoisonError::into_inner).clone();
         diff.map(|(diff, _)| diff.report()).unwrap_or_default()

@@ -22,12 +22,12 @@ pub struct BranchSurvey {
 pub type BranchSurveys = BTreeMap<SourceRange, BranchSurvey>;
 
 impl Campaign {
-    /// The branches of all code of a build that the sessions on it may run.
+    /// The branch coverage of all code that the sessions on this build may run.
     pub fn branches(&self, build: &Arc<Build>) -> BranchSurveys {
         self.branches_of(build, Callers::All)
     }
 
-    /// The same with the edges that these callers took.
+    /// Like `branches`, but counts only the edges that `callers` took.
     pub(crate) fn branches_of(&self, build: &Arc<Build>, callers: Callers) -> BranchSurveys {
         let sessions = self.sessions().clone();
         let mut surveys = BranchSurveys::new();

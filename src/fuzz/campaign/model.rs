@@ -50,13 +50,13 @@ pub struct Campaign {
     pub(super) unused_scripts: Mutex<Vec<Remark>>,
     /// The builds that storage layouts are compared with.
     pub(super) baseline: Mutex<Baseline>,
-    /// The last behaviour diff, and what keeps its tasks running.
+    /// The last behaviour diff, and a token whose drop cancels its tasks.
     pub(super) diff: Mutex<Option<(Arc<Diff>, Arc<()>)>>,
     pub(super) queue: Queue,
     outlines: Outlines,
     history: Mutex<History>,
     pool: Pool,
-    /// Whether the pool is its own.
+    /// Whether this campaign created the pool.
     owns_pool: bool,
 }
 
@@ -79,7 +79,7 @@ impl Campaign {
         Ok(campaign)
     }
 
-    /// Starts a campaign in a pool, which gets at least as many threads as this one asks for.
+    /// Starts a campaign in an existing pool, which grows to at least `options.workers` threads.
     ///
     /// # Errors
     ///
@@ -113,8 +113,8 @@ impl Campaign {
         self.options.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Sets the number of threads that it asks for, at least one; the pool has as many as the campaign that asks for the most.
-    /// Fuzzers keep their state.
+    /// Sets the number of threads that this campaign requests, at least one. The pool's size is the largest request of
+    /// its campaigns. Fuzzers keep their state.
     ///
     /// # Errors
     ///
@@ -145,13 +145,13 @@ impl Campaign {
         self.queue.add(generation, tasks);
     }
 
-    /// Sets the seed of random numbers from the next build on, which may be the same one again.
+    /// Sets the RNG seed. Takes effect at the next rebase, which may be to the current build.
     pub fn set_seed(&self, seed: u64) {
         self.options.lock().unwrap_or_else(PoisonError::into_inner).seed = seed;
     }
 
-    /// Applies the levels, products and memory bound of a configuration at once, while fuzzing continues. Other settings take
-    /// effect with the next build. So does an oracle that was off, since it has to judge a replay of the corpus:
+    /// Applies a configuration's severity levels, production contracts and memory limit without interrupting fuzzing.
+    /// Other settings take effect with the next build. So does enabling an oracle, which needs a corpus replay: see
     /// [`Campaign::needs_rebase`].
     pub fn configure(&self, config: &Config) {
         let sessions = self.sessions();
@@ -179,7 +179,7 @@ impl Campaign {
         self.sessions.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Waits until no other rebase is running, and holds the lock for this one.
+    /// Takes the rebase lock, waiting for any running rebase.
     pub(super) fn lock_rebase(&self) -> MutexGuard<'_, ()> {
         self.rebasing.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -199,8 +199,8 @@ impl Campaign {
         }
     }
 
-    /// Ends fuzzing, whatever is left of the budget. Findings are still shrunk, within the bound that holds at the end of a
-    /// budget; then [`Event::Quiet`](crate::fuzz::Event::Quiet) is sent.
+    /// Ends fuzzing regardless of the remaining budget. Findings are still shrunk, under the same limit as when the
+    /// budget runs out; then [`Event::Quiet`](crate::fuzz::Event::Quiet) is sent.
     pub fn end(&self) {
         self.queue.end();
     }
@@ -248,7 +248,7 @@ impl Campaign {
         sessions.iter().flat_map(|session| session.remarks()).chain(scripts).collect()
     }
 
-    /// For each function that alone breaks a rule about sums or assets, one such rule.
+    /// One hint for each function that is the only one to break an accounting rule about sums or assets.
     #[doc(hidden)]
     pub fn hints(&self) -> Vec<Remark> {
         let sessions: Vec<Arc<Session>> = self.sessions().values().cloned().collect();
@@ -295,7 +295,7 @@ impl Campaign {
         Worlds::of(&self.sessions()).iter().map(Worlds::targets).collect()
     }
 
-    /// Confirmed findings of the current build, one for each place and oracle, in the order of files and lines.
+    /// The confirmed findings of the current build, one per location and oracle, sorted by file and line.
     pub fn findings(&self) -> Vec<Arc<Finding>> {
         let all: Vec<Arc<Finding>> = self.sessions().values().flat_map(|session| session.findings()).collect();
         distinct(&all).into_iter().cloned().collect()
@@ -314,7 +314,7 @@ impl Campaign {
         self.sessions().values().map(|session| session.targets.version()).sum()
     }
 
-    /// Stops, and waits until none of its tasks runs; a pool of its own ends.
+    /// Stops the campaign and waits for its running tasks. Also shuts down the pool if the campaign owns it.
     pub fn stop(self) {
         self.queue.stop();
         self.queue.wait_until_idle();

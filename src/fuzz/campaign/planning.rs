@@ -17,13 +17,13 @@ use std::{
 
 /// Contracts that are handed over first, while the worlds of others are still planned. Heuristic.
 const FIRST_CONTRACTS: usize = 8;
-/// The longest that a planned world waits for others. Heuristic.
+/// The maximum time that a planned world is held back for batching. Heuristic.
 const MAX_WAIT: Duration = Duration::from_secs(1);
 
 /// A contract with its world, or the reason why it has none.
 pub(super) type Planned = (ContractId, Result<Result<Harness, WorldError>, Interrupted>);
 
-/// Why a deploy script gives no world, if it fails.
+/// A remark on a deploy script that failed and so cannot be used as a world.
 pub(super) fn unused_script(build: &Build, (id, planned): &Planned) -> Option<Remark> {
     let error = planned.as_ref().ok()?.as_ref().err().filter(|_| is_script(build, *id))?;
     let contract = build.contract(*id);

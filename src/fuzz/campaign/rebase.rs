@@ -56,16 +56,16 @@ struct Contract {
 
 /// The relation of a contract to the sessions of earlier builds.
 enum Lineage {
-    /// It has no earlier session.
+    /// The contract has no earlier session.
     New,
-    /// It runs the same code as this session.
+    /// The code is unchanged since this session.
     Same(Arc<Session>),
-    /// It ran other code in this session.
+    /// The code has changed since this session.
     Changed(Arc<Session>),
-    /// It runs the code of a retired session again. The second session is the one that it had meanwhile.
+    /// The code matches a retired session again. Holds that session and the one that had replaced it.
     Restored(Arc<Session>, Option<Arc<Session>>),
-    /// It is new but shares functions with contracts that were removed or changed: the corpus and findings of the one that
-    /// shares most.
+    /// A new contract that shares functions with removed or changed contracts. Holds the corpus and findings of the
+    /// closest match.
     Seeded(Vec<Sequence>, Vec<Arc<Finding>>),
 }
 
@@ -78,7 +78,7 @@ struct Rebase<'a> {
     programs: Arc<Programs>,
     planning: Planning<'a>,
     generation: u64,
-    /// The change from each build that a session was on, usually one, by its programs.
+    /// The code change from each earlier build (usually one), keyed by that build's programs.
     changes: Vec<(Arc<Programs>, Arc<CodeChange>)>,
     retired: Sessions,
     /// Sessions that this build ends.
@@ -103,8 +103,8 @@ impl Campaign {
         self.rebase_until(build, config, generation, Arc::new(|| false));
     }
 
-    /// The same, but planning worlds ends once `stop` holds. New contracts that it did not reach have no world. If it did not reach
-    /// one that has a session, the campaign stays on its build, and the result is false.
+    /// Like `rebase`, but stops planning worlds once `stop` returns true. New contracts left unplanned get no world. If
+    /// a contract with a session is left unplanned, the campaign stays on its old build and this returns false.
     #[doc(hidden)]
     pub fn rebase_until(
         &self,
@@ -136,7 +136,7 @@ impl Campaign {
             probes: if self.queue.is_paused() { 0 } else { MAX_PROBES },
         };
         let ids = turn.options.contracts_of(build);
-        // With a budget of transactions all contracts start at once, so that it is spent in the same way each time.
+        // With a transaction budget, all contracts start together, so that the budget is spent deterministically.
         if self.sessions().is_empty() && turn.retired.is_empty() && turn.options.executions.is_none() {
             turn.first_build(ids);
             return true;
@@ -215,8 +215,8 @@ impl Rebase<'_> {
         self.report_fixed((&layouts - &campaign.layout_findings()).into_iter().collect());
     }
 
-    /// Whether a session that is missing from the build keeps fuzzing its last good code. It does if its file fails to
-    /// compile, if its test contract is compiled later, or if that fails to compile while the contract itself is
+    /// Whether a session that is missing from the build keeps fuzzing its last good code. True if its file fails to
+    /// compile, its test contract is compiled later, or its test contract fails to compile while the fuzzed contract is
     /// unchanged.
     fn is_of_last_good_code(&self, key: &Key, session: &Session) -> bool {
         let fails = |file: &String| self.build.failed.contains(wrapped_file(file));
@@ -283,7 +283,7 @@ impl Rebase<'_> {
         chosen.collect::<Vec<_>>().into_iter()
     }
 
-    /// A session with the tests that are its seeds: those of each test contract that deploys its contract.
+    /// Seeds a session with the tests of each test contract that deploys the session's contract.
     fn seeded(&self, mut session: Session) -> Arc<Session> {
         let harness = session.harness.clone();
         session.is_outdated = !Arc::ptr_eq(&harness.build, self.build);
@@ -293,8 +293,9 @@ impl Rebase<'_> {
         Arc::new(session)
     }
 
-    /// The test contracts that are not fuzzed themselves: only other contracts were named, or they have no tests and exist for
-    /// their world or deploy a contract that the `known` ones do not.
+    /// The test contracts that provide worlds but are not fuzzed themselves. Either the options select only other
+    /// contracts, or the test contract has no tests and is a dedicated world or deploys a contract that no `known`
+    /// suite does.
     fn suites_beside(&self, known: &[Arc<Harness>]) -> Vec<Arc<Harness>> {
         let made: BTreeSet<ContractId> = known.iter().flat_map(|suite| suite.members_made_by_setup()).collect();
         let deploys_more = |id: ContractId| {
@@ -373,7 +374,7 @@ impl Rebase<'_> {
         let is_gone = |(key, _): &(&Key, &Arc<Session>)| key.suite.is_none() && !self.build.failed.contains(&key.file);
         let mut gone: Vec<(Key, Arc<Session>)> =
             old.iter().filter(is_gone).map(|(key, session)| (key.clone(), session.clone())).collect();
-        // The rest may have another name or file now.
+        // A contract without a session may have been renamed or moved.
         let mut renamed = self.descendants(&gone);
         for (_, harness, session) in found.iter_mut().filter(|(.., session)| session.is_none()) {
             *session = renamed.remove(&harness.contract).and_then(|key| old.remove(&key));
@@ -404,8 +405,7 @@ impl Rebase<'_> {
         contracts
     }
 
-    /// The contracts of the new build that descend from removed ones by another name or file, each with the key of its
-    /// ancestor.
+    /// The renamed or moved contracts of the new build, each with its old key.
     fn descendants(&mut self, gone: &[(Key, Arc<Session>)]) -> BTreeMap<ContractId, Key> {
         let mut by_programs: Vec<(Arc<CodeChange>, BTreeMap<ContractId, Key>)> = Vec::new();
         for (key, before) in gone {
@@ -447,7 +447,7 @@ impl Rebase<'_> {
         match (self.retired.get(key).filter(is_same), before) {
             (Some(restored), before) => Lineage::Restored(restored.clone(), before),
             (None, Some(before)) => Lineage::Changed(before),
-            // A `setUp()` that failed for one build must not cost its world the corpus.
+            // Keep a world's corpus even if its `setUp()` failed for one build.
             (None, None) => self
                 .retired
                 .get(key)
@@ -469,7 +469,7 @@ impl Rebase<'_> {
             Lineage::Restored(restored, before) => {
                 let session = self.seeded(restored.migrate_to(harness, self.config.clone(), self.generation));
                 before.iter().for_each(|before| session.take_files_of(before));
-                // They fail again, whether or not they failed meanwhile.
+                // The restored session's findings apply again, even if the build in between fixed them.
                 self.record_other_world(&session);
                 session.replay(&restored.findings_to_replay());
                 let findings = before.iter().flat_map(|before| before.findings_to_replay()).collect::<Vec<_>>();
@@ -496,7 +496,7 @@ impl Rebase<'_> {
             Lineage::Seeded(corpus, findings) => {
                 let targets = self.options.targets_of(&harness);
                 let session = self.seeded(self.loading(harness, corpus).with_targets(targets));
-                // Whether they are fixed is reported by the session that found them.
+                // Only the session that produced these findings reports them as fixed.
                 self.record_other_world(&session);
                 session.replay(&findings);
                 return session;

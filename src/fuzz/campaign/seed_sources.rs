@@ -6,7 +6,7 @@ use std::{
     sync::Arc,
 };
 
-/// Sessions whose corpus can seed others, by the signatures of functions that can change state.
+/// Sessions whose corpus can seed a new contract, indexed by the signatures of their state-changing functions.
 pub(super) struct SeedSources {
     sessions: Vec<Arc<Session>>,
     with: HashMap<String, Vec<usize>>,
@@ -24,7 +24,7 @@ impl SeedSources {
         Self { sessions, with }
     }
 
-    /// The session that shares most functions that can change state with a contract, if any does; the first of several.
+    /// The session that shares the most state-changing functions with a contract, if any. The first wins a tie.
     pub(super) fn best_for(&self, harness: &Harness) -> Option<&Arc<Session>> {
         let mut shared: BTreeMap<usize, usize> = BTreeMap::new();
         for function in &harness.interface().functions {

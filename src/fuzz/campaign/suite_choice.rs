@@ -14,9 +14,10 @@ pub(super) fn seeding(suites: &[Arc<Harness>], contract: ContractId) -> Vec<Arc<
     suites.iter().filter(deploys).cloned().collect()
 }
 
-/// Of the test contracts that deploy a contract: one that is named after it, or else the one that deploys most. For a large contract also
-/// the one with the most tests, since a world's own tests are repeated most faithfully. If no `setUp()` deploys the contract, the
-/// test contracts that can create it take their place. One that was written only to be a world is always among them.
+/// Chooses among the test contracts whose `setUp()` deploys `contract`, or, if there are none, those that can create
+/// it. Prefers a suite named after the contract, then the suite that deploys the most contracts. A large contract also
+/// gets the suite with the most tests, since tests replay most faithfully in their own world. Dedicated worlds are
+/// always included.
 pub(super) fn best(suites: &[Arc<Harness>], contract: ContractId) -> Vec<ContractId> {
     // `max_by_key` keeps the last maximum, so iterate in reverse to prefer the first.
     let sets_up = |suite: &Harness| suite.members_made_by_setup().any(|made| made == contract);

@@ -19,13 +19,13 @@ use std::{
 /// A suppression that matches no finding.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct IdleIgnore {
-    /// The file that holds it: a source or `bellwether.toml`.
+    /// The file with the suppression: a source or `bellwether.toml`.
     pub path: PathBuf,
     /// The line, from 1.
     pub line: u32,
     /// The oracle that found nothing.
     pub oracle: String,
-    /// The transactions of the sessions that ran the code in question.
+    /// The transaction count of the sessions that ran the suppressed code.
     pub executions: u64,
 }
 
@@ -48,7 +48,7 @@ type Key = (PathBuf, u32, String);
 struct Tally {
     /// The transactions of sessions that ran the code.
     ran: BTreeMap<Key, u64>,
-    /// Those that match a finding.
+    /// The suppressions that match a finding.
     matched: BTreeSet<Key>,
 }
 

@@ -17,13 +17,13 @@ use std::{
 const NO_LAYOUT: &str = "A type in its storage is not understood. Compare the variables by hand.";
 
 impl Campaign {
-    /// Sets the build of the last commit, with which the next builds' storage layouts are compared; without one, it is the first build
-    /// in which a contract was seen.
+    /// Sets the build of the last commit as the baseline for storage layouts. With `None`, the baseline is the first
+    /// build in which a contract was seen.
     pub fn set_committed(&self, committed: Option<Arc<Build>>) {
         self.set_base(committed, LAST_COMMIT);
     }
 
-    /// The same for any revision, which messages call `name`.
+    /// Like `set_committed`, for any revision. Messages refer to the revision as `name`.
     #[doc(hidden)]
     pub fn set_base(&self, base: Option<Arc<Build>>, name: &'static str) {
         self.lock_baseline().set_committed(base, name);

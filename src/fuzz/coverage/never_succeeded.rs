@@ -1,5 +1,5 @@
-//! The state-changing functions of a contract that no call of the fuzzer got through. The code behind the revert is untested, so the
-//! contract gets no check mark.
+//! State-changing functions that reverted on every fuzzed call. The code after the revert is untested, so the contract
+//! gets no check mark.
 
 use crate::{
     code::Stage,
@@ -13,14 +13,14 @@ use std::{fmt, sync::PoisonError};
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct NeverSucceeded {
-    /// Its name.
+    /// The function's name.
     pub function: String,
     /// How the call that got furthest ended: `revert "paused"`.
     pub revert: String,
 }
 
 impl NeverSucceeded {
-    /// What the user can do about it.
+    /// The suggested fix.
     pub const REMEDY: &str = "set up the state it needs in a test's `setUp()` or in `[world]` of bellwether.toml";
 }
 
@@ -31,8 +31,8 @@ impl fmt::Display for NeverSucceeded {
 }
 
 impl Worlds<'_> {
-    /// The state-changing functions without a successful call: those with many reverts, and the names of those with too few calls to
-    /// tell. `successes` are those of all sessions.
+    /// The state-changing functions without a successful call. Returns the functions that reverted many times, and the
+    /// names of functions with too few calls to decide. `successes` covers all sessions.
     pub(super) fn unsucceeded(&self, successes: &Successes) -> (Vec<NeverSucceeded>, Vec<String>) {
         let harness = &self.first().harness;
         let program = harness.programs.id(harness.contract, Stage::Runtime);
@@ -67,7 +67,8 @@ impl Worlds<'_> {
 }
 
 impl Session {
-    /// The number of calls of a function of the main instance, and their revert; `None` if one succeeded, also in the setup.
+    /// The call count and furthest revert of a function of the main instance. `None` if any call succeeded, including
+    /// in the setup.
     fn reverts_of(&self, signature: &str) -> Option<(u64, Option<String>)> {
         let call = CallId::main(self.harness.interface().by_signature(signature)?.id);
         if self.harness.setup.steps().iter().any(|step| matches!(step, SetupStep::Call(it) if it.call == call)) {

@@ -15,7 +15,7 @@ use std::{
     collections::{BTreeSet, VecDeque},
 };
 
-/// A branch that always went the other way.
+/// A branch that blocks uncovered code because one side was never taken.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Obstacle {
     /// Its range in the source.
@@ -95,7 +95,7 @@ impl Session {
         if is_checked { Never::Succeeded } else { Never::Taken }
     }
 
-    /// The call of the corpus that came closest to an edge, on which a condition has this value.
+    /// The corpus call that came closest to taking `edge`, which requires `condition` to equal `value`.
     fn closest(&self, edge: Edge, condition: SourceRange, value: bool) -> Option<ClosestCall> {
         let entry = self.shared.closest(edge)?;
         let call = self.harness.call(Action::Call(&entry.transaction), entry.state.snapshot.moment());

@@ -28,11 +28,11 @@ use std::{
 /// The state of a block of code.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum BlockState {
-    /// A run entered it.
+    /// The block was executed.
     Reached,
     /// Neither reached nor proved to be unreachable.
     Open,
-    /// No call of the program enters it, in any state.
+    /// No call can reach the block, in any state.
     Unreachable,
 }
 
@@ -48,21 +48,21 @@ pub struct Survey {
 /// The coverage summary of a contract.
 #[derive(Debug, Clone)]
 pub struct ContractSurvey {
-    /// Its harness, as [`Progress`](crate::fuzz::Progress) has it.
+    /// The contract's harness, as in [`Progress`](crate::fuzz::Progress).
     pub harness: Arc<Harness>,
     /// Transactions executed.
     pub executions: u64,
-    /// Those of them that succeeded.
+    /// Transactions that succeeded.
     pub succeeded: u64,
-    /// Why it is no longer fuzzed, if so.
+    /// The reason why fuzzing was abandoned, if it was.
     pub given_up: Option<String>,
     /// Edges of the branches in its source that any session took, tests included.
     pub branches: Share,
-    /// Whether it has assertions, and it is proved that none of them can fail, whatever is called.
+    /// Whether the contract has assertions and all are proved to hold for any call.
     pub assertions_hold: bool,
     /// The functions and modifiers in its code, in the order of their sources.
     pub functions: Vec<FunctionSurvey>,
-    /// Its main functions whose every call reverted.
+    /// The state-changing functions whose every call reverted.
     pub never_succeeded: Vec<NeverSucceeded>,
     /// The names of its state-changing functions that have not succeeded yet, after few calls.
     pub(crate) untried: Vec<String>,
@@ -70,11 +70,11 @@ pub struct ContractSurvey {
     pub(crate) is_entered: bool,
     /// The definitions of the functions that ran in a successful call of the fuzzer.
     pub(crate) passed: BTreeSet<SourceRange>,
-    /// The definitions of those that ran in a test's `setUp()`.
+    /// The definitions of the functions that ran in a test's `setUp()`.
     pub(crate) set_up: BTreeSet<SourceRange>,
     /// The functions whose attacks ran out of budget, each with the oracle.
     pub(crate) unjudged: BTreeMap<SourceRange, &'static str>,
-    /// The functions that lacked state of a fork, each with the reason.
+    /// The functions that needed missing fork state, each with the reason.
     pub(crate) fork_gaps: BTreeMap<SourceRange, String>,
     /// The checks of annotations in all sessions.
     pub(crate) tallies: Arc<Tallies>,
@@ -89,20 +89,20 @@ pub struct FunctionSurvey {
     pub definition: SourceRange,
     /// The best state of its blocks.
     pub state: BlockState,
-    /// Edges of the branches in it.
+    /// The function's branch coverage, in edges.
     pub branches: Share,
-    /// How calls of it reverted, if there were many and all of them did.
+    /// The revert details, if the function was called many times and always reverted.
     pub always_reverted: Option<AlwaysReverted>,
 }
 
 /// How all calls of a function reverted.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct AlwaysReverted {
-    /// How the first one ended: `revert "early"`.
+    /// The first call's outcome: `revert "early"`.
     pub first: String,
     /// The last source branch that the first call executed, if any.
     pub at: Option<SourceRange>,
-    /// Whether that was the last branch of every call.
+    /// Whether `at` was the last branch of every call.
     pub all_there: bool,
 }
 
@@ -130,7 +130,7 @@ pub struct FileSurvey<'a> {
 type Runners<'a> = BTreeMap<ProgramId, Vec<(ContractId, ReachedBy<'a>)>>;
 
 impl Survey {
-    /// The files with code that are wanted, in the order of their paths.
+    /// The files with code that `is_wanted` accepts, sorted by path.
     pub fn files(&self, is_wanted: impl Fn(&Path) -> bool) -> Vec<FileSurvey<'_>> {
         let mut files: BTreeMap<&Path, FileSurvey<'_>> = BTreeMap::new();
         let mut wanted: BTreeMap<&Path, bool> = BTreeMap::new();

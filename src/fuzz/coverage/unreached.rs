@@ -48,10 +48,10 @@ impl Survey {
     }
 }
 
-/// The best state of a line's blocks in each program, and the blocks that are in it.
+/// The best state of a line's blocks in each program, and the blocks in that state.
 type OnLine = BTreeMap<ProgramId, (BlockState, Vec<BlockId>)>;
 
-/// The best state of a line's blocks in a program, and those that are in it.
+/// The best state of a line's blocks in a program, and the blocks in that state.
 fn on_line(program: &ProgramSurvey, path: &Path, line: u32) -> Option<(BlockState, Vec<BlockId>)> {
     let source = program.build.source_at(path)?;
     let blocks = program.outline.lines.get(&(source, line))?;

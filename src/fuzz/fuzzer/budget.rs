@@ -18,12 +18,12 @@ impl<'a> TransactionBudget<'a> {
         self.left
     }
 
-    /// Whether none are left, `stop` holds, or this is a slice of a pool that has taken long.
+    /// Whether no transactions are left, `stop` returns true, or the current pool slice has run too long.
     pub(super) fn is_spent(&self) -> bool {
         self.is_over() || budget::has_taken_long()
     }
 
-    /// Whether none are left, or `stop` holds. It is for work that would have to start again from its beginning.
+    /// Like `is_spent`, but ignores the slice's length. For work that cannot be resumed.
     pub(super) fn is_over(&self) -> bool {
         self.left == 0 || self.is_stopped()
     }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 /// A transaction that pays an EOA, calls it or checks its code.
 #[derive(Debug)]
 pub(super) struct CallbackCandidate {
-    /// The state before it.
+    /// The state before the transaction.
     pub(super) state: Arc<State>,
     /// The call.
     pub(super) transaction: Transaction,

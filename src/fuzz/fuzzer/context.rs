@@ -1,4 +1,4 @@
-//! The [`Context`] is what all stages of a fuzzer share: its random numbers, its copy of the corpus, and what it has learned of the
+//! The [`Context`] is the state shared by a fuzzer's stages: the RNG, the local corpus, and facts learned about the
 //! contract. Its methods run transactions (`execute.rs`), deploy worlds, and pick inputs.
 
 use super::{
@@ -46,9 +46,9 @@ pub(super) struct Context {
     /// States right after a setup, each with other arguments.
     pub(super) roots: Vec<Arc<State>>,
     pub(super) corpus: LocalCorpus,
-    /// Its position in the shared corpus: everything before it was polled.
+    /// The position up to which the shared corpus has been polled.
     cursor: u64,
-    /// The number of evictions that it has followed.
+    /// The number of shared-corpus evictions already applied locally.
     evictions: u64,
     pub(super) successes: Successes,
     pub(super) mutations: Mutations,
@@ -56,11 +56,11 @@ pub(super) struct Context {
     pub(super) guidance: Guidance,
     /// Transactions since new code was last reached.
     pub(super) stale: u64,
-    /// Transactions since it was created; the clock of waiting objectives.
+    /// Transactions since the fuzzer was created; the clock for waiting objectives.
     pub(super) clock: u64,
     /// The words that the dispatcher compares calldata with.
     pub(super) selectors: HashSet<U256>,
-    /// The maximum number of calls before a state that is kept.
+    /// The maximum number of calls that lead to a kept state.
     pub(super) max_depth: usize,
     /// Gas that was spent on deployments.
     pub(super) deployment_gas: u64,
@@ -68,7 +68,7 @@ pub(super) struct Context {
     pub(super) first_setup: Checkpoints,
     /// Steps of setups that were run.
     pub(super) setup_steps: usize,
-    /// The instance that stands for the contract at each address where a run created one, by the hash of its code.
+    /// The instance that represents each contract created at run time, keyed by address and code hash.
     pub(super) created_kinds: HashMap<(Address, B256), Option<InstanceId>>,
     pub(super) keys: KnownKeys,
     pub(super) cost: Cost,
@@ -77,7 +77,7 @@ pub(super) struct Context {
     /// Whether calls get the full gas limit for now, as a stored sequence does.
     pub(super) is_uncapped: bool,
     pub(super) patience: Patience,
-    /// Whether a unit test has not had its first try.
+    /// Whether any unit test has yet to be run.
     pub(super) has_unrun_tests: bool,
     /// Whether a fuzz test has not had its first inputs. Until then, slow unit tests wait and other fuzz tests have a gas cap.
     pub(super) has_untried_tests: bool,
@@ -99,7 +99,7 @@ pub(super) struct Context {
 }
 
 impl Context {
-    /// For the fuzzer `index` of a session.
+    /// Creates the context of fuzzer `index` of a session.
     pub(super) fn new(session: Arc<Session>, index: usize) -> Self {
         let harness = &session.harness;
         let mut generator = Generator::new(harness.calls.clone(), harness.senders(), accounts(harness));
@@ -172,7 +172,7 @@ impl Context {
         self.session = session;
     }
 
-    /// Restores what an interrupted step left half done.
+    /// Resets the executor and temporary flags after an interrupted step.
     pub(super) fn recover(&mut self, executor: &mut Executor) {
         *executor = self.session.harness.executor();
         executor.set_instruments(self.oracles.instruments());

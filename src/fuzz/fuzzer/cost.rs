@@ -9,13 +9,13 @@ use alloy_primitives::map::{HashMap, HashSet};
 
 /// The gas above which a call is heavy. Heuristic.
 const CAP: u64 = 1_000_000;
-/// The same for a test or a handler, which does the work of many transactions. Heuristic.
+/// The heavy-call threshold for a test or a handler, which does the work of many transactions. Heuristic.
 const TEST_CAP: u64 = 30_000_000;
-/// Gas of heavy calls that is free, before their share counts. Heuristic.
+/// The gas that heavy calls may use on top of their share. Heuristic.
 const FREE: u64 = 100_000_000;
-/// Heavy calls get one part in this many of all gas. Heuristic.
+/// Heavy calls get `1 / HEAVY_SHARE` of all gas. Heuristic.
 const HEAVY_SHARE: u64 = 5;
-/// The gas that a probe may use beyond twice the most that its function has needed. Heuristic.
+/// The gas that a probe may use on top of twice its function's peak usage. Heuristic.
 const PROBE_SLACK: u64 = 500_000;
 /// The most gas that counts for each branch, since `INVALID` burns all gas in no time. Heuristic.
 const BRANCH_GAS: u64 = 5_000;
@@ -30,7 +30,7 @@ pub(super) struct Cost {
     is_of_tests: bool,
     /// The functions that had a heavy call.
     heavy_functions: HashSet<CallId>,
-    /// The most gas with which a call of each function returned or reverted.
+    /// Each function's peak gas usage, over calls that returned or reverted.
     largest: HashMap<CallId, u64>,
 }
 

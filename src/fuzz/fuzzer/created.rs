@@ -1,4 +1,4 @@
-//! Contracts that runs create: they are recognised by their code, called, and named in arguments from then on.
+//! Contracts created at run time are recognised by their code, then used as call targets and address arguments.
 
 use super::context::Context;
 use crate::{
@@ -9,11 +9,12 @@ use crate::{
 use alloy_primitives::Address;
 use rand::{RngExt, seq::IndexedRandom};
 
-/// The accounts beyond which unrecognised contracts are no longer added. Heuristic.
+/// Unrecognised contracts are not added once this many accounts are known. Heuristic.
 const MAX_ACCOUNTS: usize = 64;
 
 impl Context {
-    /// Directs a call of a created contract at one that the state has. Where it has none, it becomes a call of the main instance.
+    /// Points a call to a created contract at an instance that exists in `state`. If there is none, substitutes a call
+    /// to the main instance.
     pub(super) fn direct(&mut self, state: &State, transaction: &mut Transaction) {
         if !self.session.harness.calls.is_created(transaction.call.target) {
             return;
@@ -43,7 +44,7 @@ impl Context {
         Some(self.generator.transaction(&mut self.rng, call))
     }
 
-    /// Adds the contracts that a run created to the accounts that arguments may name.
+    /// Adds the contracts that a run created to the candidates for address arguments.
     pub(super) fn know_created(&mut self, snapshot: &Snapshot) {
         for at in snapshot.created().collect::<Vec<_>>() {
             if let Some(id) = self.kind_of(snapshot, at) {
@@ -52,7 +53,7 @@ impl Context {
                 && self.generator.accounts.len() < MAX_ACCOUNTS
                 && !self.generator.accounts.contains(&at)
             {
-                // Echidna and Medusa pass any contract, also one whose code they do not know.
+                // Echidna and Medusa pass any contract's address, even if its code is unknown.
                 self.generator.accounts.push(at);
             }
         }
@@ -61,7 +62,7 @@ impl Context {
     /// The instance that stands for all created contracts with the code at an address.
     fn kind_of(&mut self, snapshot: &Snapshot, at: Address) -> Option<InstanceId> {
         let harness = &self.session.harness;
-        // What `setUp()` created has an instance of its own, or is an implementation that is not called.
+        // A contract created by `setUp()` has its own instance, or is an implementation that is not called directly.
         if harness.suite().is_some() && harness.calls.at(at).is_some() {
             return None;
         }

@@ -1,4 +1,4 @@
-//! [`Credit`] picks the calls that count as a session's own: not those that are copied from a test.
+//! [`Credit`] attributes calls to the fuzzer, excluding calls copied from a test.
 
 use crate::{
     corpus::PrefixHash,

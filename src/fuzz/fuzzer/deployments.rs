@@ -1,4 +1,4 @@
-//! Tries constructor arguments until the contract deploys, and later redeploys it with others.
+//! Tries constructor arguments until the contract deploys, and later redeploys it with different arguments.
 
 use crate::{
     corpus::State,
@@ -23,16 +23,16 @@ const MAX_DEPLOYMENTS: u32 = 4_000;
 const MAX_DEPLOYMENT_GAS: u64 = 4_000_000_000;
 /// After this many failed setups, every second attempt deploys the main instance alone. Heuristic.
 const PATIENT_DEPLOYMENTS: u32 = 16;
-/// This many deployments are tried before the loop starts with those that succeeded. Heuristic.
+/// The deployment attempts after which fuzzing starts, provided one succeeded. Heuristic.
 const EAGER_DEPLOYMENTS: u32 = 64;
-/// Steps of setups, after which the loop starts with those that succeeded: in a world of many contracts, a setup takes as long as
-/// hundreds of transactions. Heuristic.
+/// The setup steps after which fuzzing starts, provided a setup succeeded. In a world of many contracts, a setup takes
+/// as long as hundreds of transactions. Heuristic.
 const EAGER_STEPS: usize = 128;
-/// The hashes of one step that are looked at for mapping keys. Heuristic.
+/// The maximum number of hashes per step that are scanned for mapping keys. Heuristic.
 const MAX_KEYS: usize = 256;
 /// The approximate number of deployments, and of calls, whose arguments are mutated in a random setup. Heuristic.
 const VARIED: usize = 2;
-/// The accounts beyond which mapping keys of a setup are not added. Heuristic.
+/// A setup's mapping keys are not added as accounts once this many are known. Heuristic.
 const MAX_ACCOUNTS: usize = 24;
 
 /// Adds the mapping keys that a setup step wrote under to the dictionary or to the known accounts.
@@ -76,7 +76,7 @@ impl Context {
                 // Perhaps one of the addresses has to be a contract, such as an implementation that a stub returns.
                 self.know_instances();
             }
-            // Where the others cannot be deployed, the main instance may work without them.
+            // If the dependencies cannot be deployed, the main instance may work without them.
             let alone = attempt >= PATIENT_DEPLOYMENTS && attempt % 2 == 1 && self.roots.is_empty();
             match self.deploy(executor, alone) {
                 Ok(()) if self.roots.len() >= self.tuning.roots => return,
@@ -202,7 +202,8 @@ impl Context {
         }
     }
 
-    /// Runs a setup with drawn or solved arguments. Once one has worked, no constructor gets much more gas than its largest step.
+    /// Runs a setup with random or solved arguments. After the first successful setup, constructor gas is capped near
+    /// the cost of that setup's most expensive step.
     pub(super) fn try_setup(&mut self, executor: &mut Executor, setup: &Setup) -> (Outcome, Option<Snapshot>) {
         let is_drawn = !self.roots.is_empty() && !self.session.harness.has_fixed_setup();
         executor.limit_constructors(is_drawn.then_some(DRAWN_CONSTRUCTOR_GAS + self.cost.largest_step));
@@ -239,7 +240,7 @@ impl Context {
             if self.roots.is_empty() && step.outcome.status == Status::Success {
                 self.cost.largest_step = self.cost.largest_step.max(step.outcome.gas);
             }
-            // A finding is shown by the last step of its sequence.
+            // A finding must occur in the last step of its sequence.
             let is_judged = step.left == 0 && session.harness.test_steps(setup).is_empty();
             let judged = if is_judged { self.oracles.judge(step.executor, step.outcome) } else { Vec::new() };
             for violation in judged {
@@ -253,7 +254,7 @@ impl Context {
         ended
     }
 
-    /// Adds the instances to the accounts that arguments may name.
+    /// Adds the deployed instances to the candidates for address arguments.
     pub(super) fn know_instances(&mut self) {
         let calls = &self.session.harness.calls;
         for (_, instance) in calls.deployed() {

@@ -28,22 +28,22 @@ use std::{
     sync::Arc,
 };
 
-/// The most gas that a run of an experiment is taken to cost. Heuristic.
+/// The maximum gas charged for one run of an oracle's experiment. Heuristic.
 const TRIAL_GAS: u64 = 200_000;
 
 /// The result of a transaction.
 #[derive(Default)]
 pub(super) struct Executed {
     pub(crate) succeeded: bool,
-    /// Whether it hit a gas cap, and was not judged.
+    /// Whether the transaction hit a gas cap, so that the oracles skipped it.
     pub(crate) is_capped: bool,
-    /// The state after it, if it succeeded, its function can change state, and that state was asked for, or is on a new path.
+    /// The resulting state, if a state-changing call succeeded and either the state was requested or the path is new.
     pub(crate) next: Option<Arc<State>>,
 }
 
 impl Context {
-    /// The open objectives that a run came close to, each with its distance: edges, except those of the dispatcher, which are
-    /// taken by calling another function, and the write goals of oracles.
+    /// The open objectives that a run nearly reached, each with its distance: edges and the oracles' write goals.
+    /// Dispatcher edges are excluded, since calling another function takes them.
     fn missed_objectives(&self, executor: &Executor, outcome: &Outcome) -> Vec<(Objective, U256)> {
         let session = &self.session;
         let mut missed: Vec<(Objective, U256)> = Vec::new();
@@ -99,8 +99,8 @@ impl Context {
         }
     }
 
-    /// Runs a transaction and counts its cost. `None` if it hit its function's gas cap: a replay with the full limit could
-    /// end differently, so nothing follows from the run. The same if it needed missing state of a fork.
+    /// Runs a transaction and counts its cost. Returns `None` if the run is inconclusive: it needed missing fork state,
+    /// or hit its function's gas cap and could end differently with the full limit.
     pub(super) fn run_capped(
         &mut self,
         executor: &mut Executor,
@@ -109,7 +109,7 @@ impl Context {
     ) -> Option<Outcome> {
         let harness = &self.session.harness;
         let call = harness.call(Action::Call(transaction), state.moment());
-        // A unit test or an invariant has no other input to be tried with.
+        // A unit test or an invariant has only one possible input.
         let has_other_inputs = harness.calls.property(transaction.call).is_none_or(PropertyKind::is_drawn);
         let may_cap = !self.is_uncapped && call.scripted.is_none() && has_other_inputs;
         let cap = self.cost.cap(transaction.call).or(self.has_untried_tests.then(|| self.cost.heavy_above()));
@@ -126,14 +126,14 @@ impl Context {
         }
         let outcome = ran.map_err(|missing| self.records.record_missing(transaction.call, missing)).ok()?;
         self.cost.count(transaction.call, &outcome, executor.observation());
-        // A test goes on after a call that burns its gas, so there burnt gas counts too.
+        // A test continues after a subcall burns its gas, so burnt gas counts too.
         let is_test = self.session.harness.kind() != HarnessKind::Contract;
         let is_cut_short = |cap| executor.lacks_gas(&outcome, cap) || is_test && outcome.gas > cap / 2;
         (!cap.is_some_and(is_cut_short)).then_some(outcome)
     }
 
-    /// Runs a transaction on a state, and judges it. One that hits a gas cap ends as `Status::Refused` with nonzero
-    /// gas.
+    /// Runs a transaction on a state and passes it to the oracles. A transaction that hits a gas cap ends as
+    /// `Status::Refused` with nonzero gas.
     pub(super) fn run_and_judge(
         &mut self,
         executor: &mut Executor,
@@ -161,8 +161,7 @@ impl Context {
         let (violations, missing) = reads::with_last_miss(|| self.oracles.judge_without(skipped, executor, &outcome));
         missing.into_iter().for_each(|missing| self.records.record_missing(transaction.call, missing));
         for violation in violations {
-            // A test may have used cheatcodes, which other oracles would mistake for what an attacker can do.
-            // So would they with ether that was forced in.
+            // Other oracles would mistake a test's cheatcodes, or force-sent ether, for an attacker's actions.
             let mut calls = state.ancestors().filter_map(|state| Some(&state.from.as_ref()?.1)).chain([transaction]);
             let is_test = |it: &Transaction| session.harness.is_test_call(it.call);
             if !is_stated(violation.oracle) && calls.any(|it| is_test(it) || session.harness.forces_ether(it)) {
@@ -350,7 +349,7 @@ impl Context {
         Executed { succeeded, is_capped: false, next: is_asked.then_some(next) }
     }
 
-    /// Runs a call in detail, which counts but leaves no trace except the observation.
+    /// Runs a call with detailed tracing. The call is charged to the budget, but only its observation is kept.
     pub(super) fn peek_in_detail(
         &mut self,
         executor: &mut Executor,
@@ -366,7 +365,7 @@ impl Context {
         outcome
     }
 
-    /// Runs a test for the state that it leads to. Its own session judges it.
+    /// Runs a test only to obtain the resulting state. The test contract's own session checks the result.
     fn run_test(&mut self, executor: &mut Executor, state: &Arc<State>, test: Transaction) -> Executed {
         let (session, root, test) = (&self.session, state.ancestor(0), as_forge_calls(test));
         session.count();

@@ -19,8 +19,7 @@ const LAST_PRECOMPILE: Address = Address::with_last_byte(0xff);
 /// The maximum number of functions of one contract that are named. Heuristic.
 const MAX_NAMED: usize = 3;
 
-/// Code that is put at an address for an experiment: it does nothing, returns the word 1, or returns the words 32 and 0, which
-/// are an empty string or array.
+/// Stub code to place at an address. The stubs return nothing, the word 1, and an ABI-encoded empty string or array.
 const STUBS: [&[u8]; 3] =
     [&[0x00], &hex!("6001 6000 52 6020 6000 f3"), &hex!("6020 6000 52 6000 6020 52 6040 6000 f3")];
 
@@ -28,7 +27,7 @@ const STUBS: [&[u8]; 3] =
 #[derive(Debug)]
 pub(super) struct FailedDeployment {
     deployment: Deployment,
-    /// How it ended, for the user.
+    /// The failure reason, for display.
     reason: String,
     /// Whether an argument is a precompile, which can be called although its address has no code.
     names_precompile: bool,
@@ -42,7 +41,7 @@ impl FailedDeployment {
         Self { reason: reason(harness, outcome), deployment, names_precompile, run: Run::new(outcome, executor) }
     }
 
-    /// Whether it came further than another one, and so explains more.
+    /// Whether this deployment got further than `other`, and so gives a better explanation.
     fn surpasses(&self, other: &Self) -> bool {
         if self.names_precompile != other.names_precompile {
             other.names_precompile
@@ -176,7 +175,7 @@ fn fresh_address(number: usize) -> Address {
     Address::from_word(keccak256(format!("an argument of a constructor, {number}")))
 }
 
-/// The data by which the ends of two runs are compared.
+/// A summary of a run, for comparing how far two runs got.
 #[derive(Debug)]
 struct Run {
     success: bool,
@@ -212,7 +211,7 @@ impl Run {
     }
 }
 
-/// Runs one deployment with code at some of the addresses that it names.
+/// Runs one deployment with stub code at some of its address arguments.
 struct Experiment<'a> {
     harness: &'a Harness,
     executor: Executor,
@@ -220,8 +219,8 @@ struct Experiment<'a> {
     places: Vec<AddressArgument>,
 }
 
-/// The parameters that have to be contracts for the deployment to come further, as far as runs show that, each with the
-/// functions called on it.
+/// The parameters that replays show must be contracts for the deployment to get further, each with the functions called
+/// on it.
 fn needed_contracts(harness: &Harness, deployment: &Deployment) -> Vec<Needed> {
     let places = places(harness, deployment);
     let mut executor = harness.executor();

@@ -18,7 +18,7 @@ pub(super) struct Guidance {
     pub(super) looks: u64,
     /// The version of the targets for which the objectives' distances were computed.
     pub(super) version: Option<u64>,
-    /// The number of removals from the corpus that the schedule has already followed.
+    /// The number of corpus removals already applied to the schedule.
     pub(super) departures: u64,
 }
 

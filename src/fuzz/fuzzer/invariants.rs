@@ -1,5 +1,5 @@
-//! [`Invariants`] decides which invariants to call in which state. They often cost more than the calls between them, so one is called
-//! only after a change of something that it has read, and seldom once it is reported.
+//! [`Invariants`] decides which invariants to call in which state. Invariants often cost more than the fuzzed calls, so
+//! each runs only when state in its read set changes, and rarely once its failure is reported.
 
 use crate::{
     code::Programs,
@@ -16,7 +16,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 /// Beyond this percentage of all gas, invariants are called only in new states and after several calls. Heuristic.
 const MAX_SHARE: u64 = 33;
-/// The number of calls between checks beyond that share. Heuristic.
+/// The number of calls between checks while invariants exceed `MAX_SHARE`. Heuristic.
 const CHECK_INTERVAL: usize = 8;
 /// A reported invariant is called in one of this many checks, since it may have other assertions. Heuristic.
 const REPORTED_INTERVAL: u32 = 16;
@@ -30,14 +30,14 @@ pub(super) struct Unchecked {
     pub(super) state: Arc<State>,
     /// The changes since the last state that was checked.
     pub(super) changes: Changes,
-    /// Whether it is kept to start from.
+    /// Whether the state was added to the corpus.
     pub(super) is_new: bool,
 }
 
 #[derive(Default)]
 struct Invariant {
     reads: ReadSet,
-    /// The sets of edges whose instructions are known.
+    /// Hashes of the edge sets whose instructions were already scanned.
     scanned: HashSet<u64>,
     violation: Option<Violation>,
 }
@@ -45,9 +45,9 @@ struct Invariant {
 #[derive(Default)]
 pub(super) struct Invariants {
     known: BTreeMap<CallId, Invariant>,
-    /// In the order in which they were reached.
+    /// The states that await a check, oldest first.
     pub(super) unchecked: Vec<Unchecked>,
-    /// The gas that their calls took.
+    /// The gas spent on invariant calls.
     pub(super) gas: u64,
 }
 
@@ -87,8 +87,8 @@ impl Invariants {
         violation.is_some_and(|it| session.findings.get(&it).is_some()) && !rng.random_ratio(1, REPORTED_INTERVAL)
     }
 
-    /// The latest unchecked state that is worth the cost, if all work has taken `all_gas`. It takes over the changes of the states
-    /// before it that are skipped.
+    /// The latest unchecked state that is worth checking, given the total gas spent, `all_gas`. The changes of skipped
+    /// ancestors are merged into the result.
     pub(super) fn next(&mut self, all_gas: u64) -> Option<Unchecked> {
         loop {
             let mut next = self.unchecked.pop()?;

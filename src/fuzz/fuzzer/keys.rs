@@ -11,7 +11,8 @@ use std::collections::VecDeque;
 
 /// The most lookups that are kept. Heuristic.
 const MAX_CALLS: usize = 64;
-/// Calls of a function whose hashes are kept after it reached new code, until one of them has keys. Heuristic.
+/// How many calls of a function record hash preimages after it reaches new code. Unlimited once a call yields keys.
+/// Heuristic.
 const TRIAL_CALLS: u32 = 256;
 
 /// The mapping keys seen in a world.
@@ -19,11 +20,11 @@ const TRIAL_CALLS: u32 = 256;
 pub(super) struct KnownKeys {
     /// Calls that looked up a hash, the latest last.
     calls: VecDeque<(U256, Transaction)>,
-    /// For each function, its calls since it last reached new code; `None` once one had keys.
+    /// Each function's call count since it last reached new code; `None` once a call yielded keys.
     trials: HashMap<CallId, Option<u32>>,
 }
 
-/// The keys of a transaction, by the hashes of its run.
+/// The mapping keys of a transaction, derived from the hash preimages of its run.
 pub(super) fn hashed(transaction: &Transaction, calls: &CallTable, observation: &Observation) -> Keys {
     if observation.preimages.is_empty() {
         return Keys::default();

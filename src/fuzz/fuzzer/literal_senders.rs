@@ -1,5 +1,5 @@
-//! Address literals in the code, such as a hard-coded owner. One becomes a sender once a call has compared `msg.sender`
-//! with it.
+//! Address literals in the code, such as a hard-coded owner. A literal becomes a sender once a call has compared
+//! `msg.sender` with it.
 
 use super::context::Context;
 use crate::{

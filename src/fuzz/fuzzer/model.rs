@@ -88,12 +88,12 @@ impl Fuzzer {
         self
     }
 
-    /// Its transactions so far.
+    /// The number of transactions run so far.
     pub(crate) fn transactions(&self) -> u64 {
         self.cx.clock
     }
 
-    /// The gas of its work so far, including triage and deployments.
+    /// The gas spent so far, including triage and deployments.
     pub(crate) fn gas(&self) -> u64 {
         self.cx.cost.total
     }

@@ -1,12 +1,12 @@
-//! [`Patience`] decides which generated inputs wait for a fork's state. A function's first inputs do, so that it gets past the chain's
-//! contracts even in a short run. After that the fuzzer goes on without them.
+//! [`Patience`] decides which generated inputs wait for missing fork state. A function's first inputs wait, so that its
+//! calls to on-chain contracts complete even in a short run. Later inputs that lack state are skipped.
 
 use crate::{fork::reads::OnMiss, input::CallId};
 use alloy_primitives::map::HashMap;
 
 /// How many inputs of a function wait for any missing fork state. Heuristic.
 const FIRST_INPUTS: u32 = 4;
-/// How many more wait, but only for state that an earlier input needed too. Heuristic.
+/// How many further inputs wait, but only for state that an earlier input needed too. Heuristic.
 const MAX_WAITS: u32 = 16;
 
 /// The number of waits that each function has used.

@@ -36,7 +36,7 @@ impl Context {
         transaction
     }
 
-    /// A call that can change state: a new one, or a mutation of one that took a new path before, if possible a successful one.
+    /// A state-changing call: either newly generated, or a mutation of a corpus call, preferably a successful call.
     pub(super) fn state_changing(&mut self) -> Option<Transaction> {
         if !self.search.requested.is_empty() && self.rng.random_range(0..3_u32) == 0 {
             // Writers of requested slots come first.
@@ -61,7 +61,7 @@ impl Context {
         self.generator.state_changing_transaction(&mut self.rng)
     }
 
-    /// The entry to mutate: that of the schedule while it is in use.
+    /// The next entry to mutate. The schedule chooses it while guidance is on.
     pub(super) fn next_entry(
         &mut self,
         executor: &mut Executor,
@@ -70,7 +70,7 @@ impl Context {
         if self.guidance.is_on { self.scheduled(executor, budget) } else { Some(self.pick_entry()) }
     }
 
-    /// The least picked of three random entries. A pick of one that reverts counts more.
+    /// The least picked of three random entries. Picking a reverting entry counts as several picks.
     fn pick_entry(&mut self) -> Arc<Entry> {
         let count = self.corpus.entries.len();
         let draws = [(); 3].map(|()| self.rng.random_range(0..count));
@@ -80,7 +80,7 @@ impl Context {
         self.corpus.entries[at].clone()
     }
 
-    /// A state to start from: right after a deployment, one of the latest, or any.
+    /// A state to start from: a freshly deployed state, a recent corpus state, or any corpus state.
     pub(super) fn pick_state(&mut self) -> Arc<State> {
         let states = &self.corpus.states;
         let pool = match self.rng.random_range(0..4_u32) {

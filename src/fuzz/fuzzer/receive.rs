@@ -16,7 +16,8 @@ const SETUP_TIMES: usize = 2;
 const SETUP_MORE: usize = 8;
 
 impl Context {
-    /// Queues the sequences received since the last poll. Those of findings that are unknown here come first.
+    /// Queues the sequences received since the last poll. Counterexamples of findings that this session lacks come
+    /// first.
     pub(super) fn receive(&mut self) {
         let session = self.session.clone();
         let Some(handle) = &session.exchange else { return };
@@ -49,7 +50,7 @@ impl Context {
         session.shared.replays.add(findings, entries);
     }
 
-    /// Shows a sequence to the sampled oracles, which a replay in the loop may skip.
+    /// Runs the sampled oracles on a sequence, since an ordinary replay may skip them.
     fn confirm_sampled(&mut self, sequence: &Sequence) {
         let harness = &self.session.harness;
         for violation in last_violations(harness, &mut harness.executor(), &mut self.oracles, sequence) {
@@ -107,7 +108,7 @@ fn sender(step: &SetupStep) -> alloy_primitives::Address {
     }
 }
 
-/// Why no fuzzer would make this call, if so.
+/// The reason why no fuzzer could have generated this call, if any.
 fn rejected(harness: &Harness, generator: &Generator, transaction: &Transaction) -> Option<&'static str> {
     // A property's sender and block are set when it is called.
     if harness.calls.property(transaction.call).is_some() {

@@ -1,5 +1,5 @@
-//! A [`Repetition`] makes the recorded calls of a test in a session's world. A step that only a test can make goes into the setup, with
-//! all calls before it, so that no stage mutates it and no oracle takes it for an attack.
+//! A [`Repetition`] replays a test's recorded calls in a session's world. A test-only step, such as a cheatcode, moves
+//! into the setup with all earlier calls, so that no stage mutates it and no oracle mistakes it for an attack.
 
 use super::{budget::TransactionBudget, context::Context};
 use crate::{
@@ -13,20 +13,20 @@ use crate::{
 use alloy_primitives::Address;
 use std::{collections::BTreeMap, ops::ControlFlow, sync::Arc};
 
-/// The senders of a fuzzer, beyond which those of tests are not added. Heuristic.
+/// Senders from tests are not added once the fuzzer has this many senders. Heuristic.
 const MAX_SENDERS: usize = 16;
 /// The maximum number of steps of a setup. Heuristic.
 const MAX_STEPS: usize = 128;
-/// Mutations that are tried of a test's call whose branches the fuzzer has not taken by itself. Heuristic.
+/// The maximum number of mutations of a test's call whose branches the fuzzer has not covered by itself. Heuristic.
 const MAX_VARIANTS: usize = 6;
 
-/// How far a test was repeated.
+/// The progress of a test's replay.
 #[derive(Clone)]
 pub(super) struct Repetition {
     pub(super) state: Arc<State>,
-    /// Whether every call succeeded that succeeded in the test.
+    /// Whether every call that succeeded in the test also succeeded in the replay.
     pub(super) is_faithful: bool,
-    /// The address here of each contract that the test created at another one.
+    /// Maps a created contract's address in the test to its address in the replay, where they differ.
     moved: BTreeMap<Address, Address>,
 }
 
@@ -59,7 +59,7 @@ impl Repetition {
                 self.cheat(cx, executor, name, call)
             } else {
                 let senders = &mut cx.generator.senders;
-                // A test's helper contract would make calls that its code does not.
+                // As a sender, a test's helper contract would make calls that its code cannot make.
                 let is_account = has_fixed_senders && !self.state.snapshot.has_code(call.sender);
                 if is_account && senders.len() < MAX_SENDERS && !senders.contains(&call.sender) {
                     senders.push(call.sender);
@@ -101,7 +101,7 @@ impl Repetition {
         executed.succeeded.then(|| executed.next.unwrap_or_else(|| self.state.clone()))
     }
 
-    /// The state after a step that only a test can make, as the state after a longer setup.
+    /// Runs a test-only step. Returns a new root state whose setup includes that step and all earlier calls.
     fn cheat(&self, cx: &mut Context, executor: &mut Executor, name: &str, step: Transaction) -> Option<Arc<State>> {
         let (harness, state) = (cx.session.harness.clone(), &self.state);
         if state.setup.steps().len() + state.depth >= MAX_STEPS {

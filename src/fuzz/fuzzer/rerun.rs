@@ -3,7 +3,7 @@
 use crate::{fuzz::session::findings::is_due, input::CallId};
 use std::collections::HashMap;
 
-/// Selects calls to rerun: those on a new path, and otherwise ever fewer of each function's calls.
+/// Selects calls to rerun: calls on a new path, and a decreasing sample of each function's other calls.
 #[derive(Debug)]
 pub(super) struct Rerun<T> {
     next: Option<T>,
@@ -46,7 +46,7 @@ mod tests {
         CallId::main(FunctionId(number))
     }
 
-    /// The numbers of the calls that are run again, of this many calls of one function.
+    /// Offers `calls` calls of one function, and returns the ordinals of the calls selected for a rerun.
     fn rerun(calls: u64, is_new: impl Fn(u64) -> bool) -> Vec<u64> {
         let mut rerun = Rerun::default();
         let recorded = (1..=calls).filter_map(|call| {

@@ -41,7 +41,7 @@ impl Context {
         }
     }
 
-    /// Makes one number of a call smaller by a power of two, or now and then larger.
+    /// Divides one integer argument by a power of two, or sometimes multiplies it.
     pub(super) fn scale_amount(&mut self, call: &mut Transaction) {
         let (mut amounts, function) = (call.words(&self.generator.calls), self.generator.calls.function(call.call));
         amounts.retain(|(field, word)| word.bit_len() > 1 && matches!(field.leaf(function), Some(Type::Uint(_))));
@@ -59,7 +59,7 @@ impl Context {
         senders.choose(&mut self.rng).copied()
     }
 
-    /// The arguments, by index, that this call shares with the latest call that hashed several of its own together.
+    /// The argument values to copy, by index, from the latest matching call that hashed several arguments into one key.
     fn hashed_before(&self, state: &State, transaction: &Transaction) -> Option<Vec<(usize, Value)>> {
         let calls = &self.session.harness.calls;
         let wanted = &calls.function(transaction.call).inputs;
@@ -120,7 +120,7 @@ impl Context {
     }
 }
 
-/// How a key is written as a value of this type, if it can be.
+/// The conversion from a key to a value of this type, if there is one.
 fn key_type(ty: &Type) -> Option<fn(U256) -> Value> {
     match ty {
         Type::Uint(256) => Some(|word| Value::Uint(word, 256)),
@@ -129,8 +129,8 @@ fn key_type(ty: &Type) -> Option<fn(U256) -> Value> {
     }
 }
 
-/// The parameters that two functions have in common, by their index in both: of the same type, and of the same name or the only
-/// ones of that type.
+/// The index pairs of the parameters that two functions share. Parameters match if they have the same type, and either
+/// their names match or the type is unique in both functions.
 pub(super) fn in_common(wanted: &[Parameter], had: &[Parameter]) -> Vec<(usize, usize)> {
     let bare = |parameter: &Parameter| parameter.name.trim_matches('_').to_lowercase();
     let is_only = |all: &[Parameter], ty: &Type| all.iter().filter(|parameter| parameter.ty == *ty).count() == 1;

@@ -11,20 +11,20 @@ use crate::{
 };
 use alloy_primitives::map::HashMap;
 
-/// Transactions for each run of one oracle's experiments. Heuristic.
+/// Each oracle gets one experiment run per this many transactions. Heuristic.
 const SHARE: u64 = 64;
-/// The share is four times as large during this many first transactions. Heuristic.
+/// The number of initial transactions during which the share is four times as large. Heuristic.
 const EARLY: u64 = 20_000;
-/// Transactions for each run while calls overdraw the share. Heuristic.
+/// The overdraft limit: one run per this many transactions. Heuristic.
 const OVERDRAFT: u64 = 4;
 /// A kind of call that was sampled after `n` transactions may overdraw again after `n * AGEING.0 + AGEING.1`.
 /// Heuristic.
 const AGEING: (u64, u64) = (8, 500);
 /// The cost of starting an experiment, in runs. Heuristic.
 const OVERHEAD: u64 = 4;
-/// The groups into which the paths of one function fall. Heuristic.
+/// The number of buckets for a function's paths. Heuristic.
 const PATH_GROUPS: u64 = 8;
-/// A call without an effect gets this fraction of the runs of another. Heuristic.
+/// Divides the share of calls that have no effect. Heuristic.
 const IDLE_DIVISOR: u64 = 4;
 
 type PerOracle<T> = [T; SAMPLED.len()];
@@ -33,7 +33,7 @@ type PerOracle<T> = [T; SAMPLED.len()];
 enum Effect {
     Panic,
     Nothing,
-    /// Any effect of a call with a callback. Few attacks start from one.
+    /// A call with a callback, whatever its effect. Few attacks start from such a call.
     Callback,
     Storage,
     Assets,
@@ -46,12 +46,12 @@ struct Kind {
     effect: Effect,
 }
 
-/// Calls that share a budget: those of one kind, on a group of paths.
+/// Calls that share a budget: they have the same kind and path bucket.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) struct SampleGroup(Kind, u64);
 
 impl SampleGroup {
-    /// The group of the executor's last call. `None` if the contract rejected it.
+    /// The group of the executor's last call. `None` if the call failed without a panic.
     pub(super) fn of(call: &Transaction, executor: &Executor, outcome: &Outcome) -> Option<Self> {
         let seen = executor.observation();
         let effect = if outcome.status != Status::Success {
@@ -75,10 +75,10 @@ impl SampleGroup {
 
 #[derive(Debug, Default)]
 pub(super) struct Sampling {
-    /// Whether no call is skipped for now. Such calls use none of the share.
+    /// While set, every call is sampled, without using up the share.
     pub(super) takes_all: bool,
     spent: HashMap<SampleGroup, PerOracle<u64>>,
-    /// The clock from which a kind may overdraw again.
+    /// The transaction count at which each kind of call may overdraw again.
     due: HashMap<Kind, PerOracle<u64>>,
     total: PerOracle<u64>,
     groups: PerOracle<u64>,

@@ -10,7 +10,7 @@ pub(super) struct SearchShare {
     tuning: Arc<SearchParameters>,
     /// The part, in thousandths.
     share: u64,
-    /// Transactions in the window, and those of the search.
+    /// All transactions in the window. `searching` counts only the search's transactions.
     all: u64,
     searching: u64,
 }

@@ -23,8 +23,8 @@ impl Context {
         self.corpus.keep(entry);
     }
 
-    /// Follows changes of the targets: proves which ones are unreachable, and orders the objectives by their distance to those
-    /// that are open.
+    /// Handles changed targets: proves targets unreachable where possible, and orders the objectives by distance to the
+    /// open targets.
     pub(super) fn sync_targets(&mut self) {
         let session = self.session.clone();
         let targets = &session.targets;
@@ -77,8 +77,8 @@ impl Context {
         None
     }
 
-    /// Analyses the lookahead of an entry by one detailed run and adds it to the schedule, unless the schedule has it for these
-    /// targets.
+    /// Computes an entry's lookahead from one traced run and adds the result to the schedule, unless it is already
+    /// known for the current targets.
     fn look_ahead(&mut self, executor: &mut Executor, entry: &Entry, budget: &mut TransactionBudget<'_>) {
         let session = self.session.clone();
         let version = session.targets.version();
@@ -130,7 +130,7 @@ pub(super) fn distance_to_target(session: &Session, objective: Objective) -> Tar
     match session.look_ahead(|lookahead| lookahead.blocks_to_target(program, block)) {
         Some(blocks) => TargetDistance::Blocks(blocks),
         None if is_own => TargetDistance::Unreachable,
-        // Its caller may still reach a target.
+        // The code that called this contract may still reach a target.
         None => TargetDistance::Blocks(u32::MAX),
     }
 }

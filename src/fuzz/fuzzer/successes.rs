@@ -1,4 +1,4 @@
-//! [`Successes`] keeps calls that succeeded, by function, and the revert that got furthest in each function without one.
+//! [`Successes`] keeps each function's successful calls, or its furthest revert if no call succeeded.
 
 use crate::{corpus::Entry, input::CallId};
 use alloy_primitives::map::HashSet;
@@ -8,7 +8,7 @@ use std::{
     sync::{Arc, Weak},
 };
 
-/// The successful entries that are kept of one function. Heuristic.
+/// The maximum number of successful entries kept per function. Heuristic.
 const MAX_EXAMPLES: usize = 12;
 
 #[derive(Default)]
@@ -16,7 +16,7 @@ pub(super) struct Successes {
     examples: BTreeMap<CallId, Vec<Weak<Entry>>>,
     /// The functions with an example that wrote to storage.
     writers: Vec<CallId>,
-    /// With the number of blocks that it entered.
+    /// Each function's furthest revert, with the number of basic blocks entered.
     furthest: BTreeMap<CallId, (usize, Weak<Entry>)>,
     /// The sets of edges of all entries that succeeded.
     edges: HashSet<u64>,

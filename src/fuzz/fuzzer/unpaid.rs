@@ -6,7 +6,7 @@ use std::sync::Arc;
 /// A call in which a contract has too little ether for a payment.
 #[derive(Debug)]
 pub(super) struct UnpaidCall {
-    /// The state before it.
+    /// The state before the call.
     pub(super) state: Arc<State>,
     /// The call.
     pub(super) transaction: Transaction,

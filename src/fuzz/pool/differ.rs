@@ -9,15 +9,15 @@ use crate::{
 };
 use std::sync::{Arc, Weak};
 
-/// Turns without anything new after which it ends, once the session is quiet. Heuristic.
+/// The number of unproductive turns after which the task ends, once the session is quiet. Heuristic.
 const QUIET_TURNS: u64 = 256;
-/// It waits one round longer for this many such turns. Heuristic.
+/// The task waits one extra round per this many unproductive turns. Heuristic.
 const BACK_OFF: u64 = 8;
 
 pub(crate) struct Differ {
     pub(crate) session: Arc<Session>,
     pub(super) search: DiffSearch,
-    /// Its position in the shared corpus.
+    /// The position up to which the shared corpus has been polled.
     cursor: u64,
     /// Dropped when another comparison replaces this one.
     wanted: Weak<()>,
@@ -51,7 +51,7 @@ impl Differ {
         spent
     }
 
-    /// Turns without anything new. Those of tests count more, since their fuzzers vary the same arguments.
+    /// The number of unproductive turns. A test contract's turns weigh more, since its fuzzers vary the same arguments.
     fn staleness(&self) -> u64 {
         self.search.stale_turns * if self.session.harness.kind() == HarnessKind::Test { 16 } else { 1 }
     }

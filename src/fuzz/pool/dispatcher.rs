@@ -1,6 +1,6 @@
-//! The [`Dispatcher`] decides which campaign of a pool gets the next slice: first by [rank](super::fair_queue), so that the open
-//! file goes first whichever project it is in. Among the campaigns that have work of that rank, the one with the fewest
-//! transactions gets it. It also divides the memory among sessions.
+//! The [`Dispatcher`] decides which campaign of a pool gets the next slice. [Rank](super::fair_queue) decides first, so
+//! the open file has priority in any project. Within a rank, the campaign that has run the fewest transactions wins.
+//! The dispatcher also divides the memory among sessions.
 
 use super::{
     fair_queue::{Rank, Round},
@@ -28,8 +28,8 @@ pub(crate) struct State {
     members: BTreeMap<MemberId, Member>,
     next: u64,
     round: Round,
-    /// For each rank, the transactions of the campaign that ran last. A campaign that gets work again starts from this count,
-    /// so that it is not preferred for the time in which it was idle.
+    /// The transaction count of the campaign that ran last, per rank. A campaign that wakes up starts from this count,
+    /// so that idle time earns no priority.
     floor: [u64; Rank::ALL.len()],
     /// The number of threads.
     pub(super) threads: usize,
@@ -39,11 +39,11 @@ pub(crate) struct State {
 struct Member {
     membership: Arc<Membership>,
     waiting: Waiting,
-    /// Transactions that it was given, for each rank.
+    /// The transactions charged to the campaign, per rank.
     spent: [u64; Rank::ALL.len()],
-    /// Threads that it asks for.
+    /// The requested number of threads.
     workers: usize,
-    /// Bytes that it asks for.
+    /// The requested memory, in bytes.
     memory: u64,
     sessions: Vec<Weak<Session>>,
 }
@@ -52,9 +52,9 @@ struct Member {
 pub(crate) struct Slice {
     pub(super) membership: Arc<Membership>,
     pub(crate) task: Task,
-    /// The maximum number of transactions of the loop.
+    /// The maximum number of fuzzing transactions.
     pub(super) most: u64,
-    /// The rank for which it was taken.
+    /// The rank at which the slice was scheduled.
     pub(crate) rank: Rank,
 }
 
@@ -91,7 +91,7 @@ impl Dispatcher {
         self.changed.wait(state).unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Waits while `holds`, for `limit` at most. Returns whether it no longer holds.
+    /// Waits for at most `limit` while `holds` returns true. Returns false on timeout.
     pub(super) fn wait_while(&self, limit: Duration, holds: impl FnMut(&mut State) -> bool) -> bool {
         let waited = self.changed.wait_timeout_while(self.lock(), limit, holds);
         !waited.unwrap_or_else(PoisonError::into_inner).1.timed_out()
@@ -101,8 +101,8 @@ impl Dispatcher {
         self.changed.notify_all();
     }
 
-    /// Waits for the next slice; `None` when the thread is to end. Before a thread waits, `rest` gets a test of which campaigns
-    /// and generations still exist.
+    /// Waits for the next slice; `None` if the thread should exit. Before blocking, calls `rest` with a predicate for
+    /// the campaigns and generations that still exist.
     pub(crate) fn take(&self, mut rest: impl FnMut(&dyn Fn(MemberId, u64) -> bool)) -> Option<Slice> {
         let mut state = self.lock();
         loop {
@@ -161,8 +161,7 @@ impl Dispatcher {
         behind
     }
 
-    /// Gives tasks back. Those of an older build are migrated first, more than once if builds arrive faster than tasks come
-    /// back.
+    /// Requeues tasks. Tasks of an older build are migrated first, repeatedly if further builds arrive meanwhile.
     pub(super) fn give_back(
         &self,
         membership: &Membership,
@@ -188,9 +187,8 @@ impl Dispatcher {
         }
     }
 
-    /// Sets the memory that a campaign asks for and the sessions that share it, including its retired sessions. The largest
-    /// amount that any campaign asks for is divided equally among campaigns with sessions, and within each equally among its
-    /// sessions.
+    /// Sets a campaign's memory request and the sessions that share it, including retired sessions. The largest request
+    /// is divided equally among campaigns with sessions, and each campaign's part equally among its sessions.
     pub(crate) fn ask_for_memory(&self, id: MemberId, bytes: u64, sessions: Vec<Weak<Session>>) {
         let mut state = self.lock();
         if let Some(member) = state.members.get_mut(&id) {
@@ -233,7 +231,7 @@ impl State {
         missing
     }
 
-    /// The number of threads of the campaign that asks for the most.
+    /// The largest thread count that any campaign requests.
     pub(crate) fn wanted(&self) -> usize {
         self.members.values().map(|member| member.workers.max(1)).max().unwrap_or(0)
     }

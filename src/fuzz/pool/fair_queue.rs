@@ -13,9 +13,9 @@ use std::{collections::BTreeMap, path::PathBuf, sync::Arc};
 /// The priority of a contract, by the files that the user works on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Rank {
-    /// It is in the open file.
+    /// The contract is in the open file.
     OpenFile,
-    /// It is in the file that changed last, or imports it.
+    /// The contract is in the most recently changed file, or imports that file.
     Changed,
     /// Any other production contract.
     Rest,
@@ -65,8 +65,8 @@ pub(crate) struct Round {
 }
 
 impl Round {
-    /// The rank of the next slice: the one in the round, or else the highest in which a task waits. `rounds` are those that the
-    /// next task of a rank waited. `None` if no task waits.
+    /// The rank of the next slice: the scheduled rank, or else the highest rank with a waiting task. `rounds` returns
+    /// the delay of a rank's next task. `None` if no task waits.
     pub(crate) fn next(&mut self, rounds: impl Fn(Rank) -> Option<u64>) -> Option<Rank> {
         let turn = ROUND[self.slices % ROUND.len()];
         let is_supports = turn == Rank::Rest && (self.slices / ROUND.len()) % SUPPORT == SUPPORT - 1;
@@ -80,14 +80,14 @@ impl Round {
             self.idle = 0;
             return Some(Rank::Support);
         }
-        // An item that was ranked again waited no round.
+        // A reranked item has a delay of zero.
         self.idle += rounds(next)?.saturating_sub(1);
         Some(next)
     }
 }
 
 impl Focus {
-    /// The ranks of contracts, by the sources of a build.
+    /// The rank of each source of a build.
     fn ranks(&self, build: &Build) -> Vec<Rank> {
         let changed = self.changed.as_ref().and_then(|changed| build.source_at(changed));
         let affected = changed.map_or_else(Vec::new, |changed| build.dependents_of(changed));
@@ -111,7 +111,8 @@ pub(crate) struct Ranks {
     by_build: Vec<(Arc<Build>, Vec<Rank>)>,
 }
 
-/// Builds whose ranks are kept at most: contracts of files that do not compile belong to older builds. Heuristic.
+/// The maximum number of builds whose ranks are cached. Contracts in files that fail to compile stay on older builds.
+/// Heuristic.
 const MAX_BUILDS: usize = 4;
 
 impl Ranks {
@@ -181,7 +182,7 @@ impl<T> FairQueue<T> {
         self.waiting[rank as usize].iter().find(|(_, item)| may_go(item)).map(|(turn, _)| *turn)
     }
 
-    /// Removes the item that has a turn of a rank.
+    /// Removes the item at position `turn` of a rank.
     pub(crate) fn take(&mut self, rank: Rank, turn: Turn) -> Option<T> {
         let round = &mut self.rounds[rank as usize];
         *round = turn.round.max(*round);
@@ -211,7 +212,7 @@ mod tests {
         slices_after_rounds(&waiting, count)
     }
 
-    /// The same, with a delay in rounds for each item.
+    /// Like `slices`, with a delay in rounds for each item.
     fn slices_after_rounds(waiting: &[(Rank, char, u64)], count: usize) -> String {
         let (mut turns, mut round) = (FairQueue::default(), Round::default());
         waiting.iter().for_each(|one| turns.push(one.0, one.2, *one));
@@ -241,7 +242,7 @@ mod tests {
     }
 
     #[test]
-    fn of_sixteen_slices_one_goes_to_support() {
+    fn support_code_gets_one_slice_in_sixteen() {
         use Rank::{OpenFile, Rest, Support};
         for (waiting, order) in [
             (&[(Support, 's'), (Rest, 'c')][..], "ccccccccccccsccc"),

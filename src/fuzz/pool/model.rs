@@ -1,6 +1,6 @@
-//! A [`Pool`] is the threads and the memory that campaigns share. The server has one pool for all of its projects; a campaign
-//! on the command line has its own. The number of threads is the highest that any campaign asks for, and so is the memory. Each
-//! campaign keeps its own events, pauses and end; a panic ends only the fuzzer in which it happens.
+//! A [`Pool`] is the threads and the memory that campaigns share. The server has one pool for all its projects; a
+//! command-line campaign has its own. The thread count and memory limit are the largest that any campaign requests.
+//! Campaigns send events, pause and end independently, and a panic ends only the affected fuzzer.
 
 use super::{dispatcher::Dispatcher, membership::MemberId, worker::Worker};
 use std::sync::{Arc, Mutex, PoisonError};

@@ -158,7 +158,7 @@ impl Queue {
         }
     }
 
-    /// Waits until no task runs, for `limit` at most. Returns whether none does.
+    /// Waits for at most `limit` until no task runs. Returns false on timeout.
     pub(crate) fn becomes_idle_within(&self, limit: Duration) -> bool {
         self.dispatcher.wait_while(limit, |state| state.waiting(self.membership.id).is_some_and(|it| it.running > 0))
     }

@@ -17,9 +17,9 @@ use std::{cell::Cell, collections::HashMap, sync::Arc};
 pub(super) const SLICE: u64 = 64;
 /// Gas in one slice, so that expensive contracts and tests get no more time than others. Heuristic.
 const SLICE_GAS: u64 = 8_000_000;
-/// The same in blocks, which also count precompiles and the replays that confirm a finding. Heuristic.
+/// Basic blocks in one slice. This count also covers precompiles and the replays that confirm a finding. Heuristic.
 const SLICE_BLOCKS: u64 = 1 << 19;
-/// The most turns that a task waits for an expensive slice. Heuristic.
+/// The maximum number of turns that a task waits after an expensive slice. Heuristic.
 const MAX_OVERDRAFT: u64 = 128;
 /// Transactions by which a slice may run over to finish the step that has begun. Heuristic.
 pub(super) const OVERTIME: u64 = 512;
@@ -36,18 +36,18 @@ pub(crate) struct Task {
     pub(super) work: Work,
     pub(crate) index: usize,
     pub(crate) generation: u64,
-    /// Its rank, with the number of the focus for which it was computed.
+    /// The cached rank, with the focus version that it was computed for.
     pub(crate) rank: Cell<Option<(u64, Rank)>>,
-    /// How many ordinary slices its last one cost. It waits as many turns.
+    /// The cost of the last slice, in ordinary slices. The task waits that many turns.
     overdraft: u64,
-    /// Whether its last slice was too long to run on top of another. Its next one waits for a free thread.
+    /// Whether the last slice was too long to run nested in another slice, so that the task needs a free thread.
     pub(super) needs_thread: bool,
 }
 
 /// The cost of a slice.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Spent {
-    /// Transactions of the loop.
+    /// Fuzzing transactions.
     pub(crate) transactions: u64,
     /// All transactions.
     pub(crate) all: u64,
@@ -99,7 +99,7 @@ impl Task {
         }
     }
 
-    /// Works for a slice, with at most `most` transactions of the loop.
+    /// Runs one slice, with at most `most` fuzzing transactions.
     pub(crate) fn run(&mut self, executor: &mut Executor, most: u64, stop: &dyn Fn() -> bool) -> Spent {
         match &mut self.work {
             Work::Fuzz(fuzzer) => {
@@ -127,8 +127,8 @@ impl Task {
         }
     }
 
-    /// The fuzzer's task on the newest build, if its session has a successor there with work left; and a task that shrinks the
-    /// findings which arrived too late for that session, if there is none yet.
+    /// Migrates the task to the newest build. Returns the fuzzer's task, if the successor session has work left, and a
+    /// shrinking task for late findings, unless that session already has one.
     pub(crate) fn migrate_to(self, until_quiet: bool) -> Vec<Self> {
         // Findings that are not shrunk yet get a new task on the newest build.
         let Work::Fuzz(mut fuzzer) = self.work else { return Vec::new() };
@@ -157,7 +157,7 @@ pub(crate) fn fuzzers(session: &Arc<Session>, count: usize) -> Vec<Task> {
     (first..first + count).map(task).collect()
 }
 
-/// Tasks for the fuzzers that a session lacks to have this many.
+/// The additional fuzzer tasks that bring a session up to `count` fuzzers.
 pub(crate) fn missing_fuzzers(session: &Arc<Session>, count: usize) -> Vec<Task> {
     fuzzers(session, count.saturating_sub(session.shared.fuzzers()))
 }

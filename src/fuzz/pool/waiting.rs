@@ -16,9 +16,9 @@ pub(crate) struct Waiting {
     /// Tasks of an older build, while the campaign is rebased to a new one.
     pub(super) parked: Vec<Task>,
     pub(crate) rebasing: bool,
-    /// Whether more tasks of this build come.
+    /// Whether more tasks are expected for this build.
     pub(super) expects_more: bool,
-    /// The ranks by the current focus, and the number of changes of it.
+    /// The ranks under the current focus. `focus_number` counts changes of the focus.
     pub(crate) focus: Ranks,
     pub(super) focus_number: u64,
     pub(super) running: usize,
@@ -53,7 +53,7 @@ impl Waiting {
         self.ended || self.budget == Some(0)
     }
 
-    /// The turn of the task of this rank that may run next, on a thread that `is_free` or else has yielded.
+    /// The queue position of this rank's next runnable task. `is_free` is false if the thread has a suspended slice.
     pub(crate) fn next(&self, rank: Rank, is_free: bool) -> Option<Turn> {
         self.left(rank, is_free).filter(|_| !self.paused)
     }
@@ -66,7 +66,7 @@ impl Waiting {
         }
     }
 
-    /// The next task of a rank, and the maximum number of transactions of the loop that it may run.
+    /// Takes the next task of a rank, with its limit of fuzzing transactions.
     pub(crate) fn take(&mut self, rank: Rank, is_free: bool) -> Option<(Task, u64)> {
         let task = self.left(rank, is_free).and_then(|turn| self.tasks.take(rank, turn))?;
         let most = self.budget.map_or(SLICE + OVERTIME, |left| left.min(SLICE + OVERTIME));

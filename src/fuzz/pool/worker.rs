@@ -26,13 +26,13 @@ use std::{
     thread::JoinHandle,
 };
 
-/// Executors that a thread keeps at most. Each project has its own, and contracts whose files do not compile now need another
-/// one. Heuristic.
+/// The maximum number of executors cached per thread. Each project needs an executor, plus another for contracts whose
+/// files currently fail to compile. Heuristic.
 const MAX_EXECUTORS: usize = 16;
 
 /// Slices that may be on a thread's stack at once. The topmost no longer yields. Heuristic.
 const MAX_DEPTH: usize = 6;
-/// The blocks of a slice that runs on top of another, which cannot go on meanwhile. Heuristic.
+/// The basic-block budget of a nested slice, which holds up the suspended slice below. Heuristic.
 const NESTED_BLOCKS: u64 = 2 * QUICK_BLOCKS;
 /// Slices of other tasks that run each time a long slice yields. Heuristic.
 const SLICES_PER_YIELD: usize = 8;
@@ -127,7 +127,7 @@ fn work(dispatcher: &Arc<Dispatcher>) {
 #[derive(Clone)]
 struct Suspended {
     depth: usize,
-    /// Whether any of them has to stop, which it can only do once those above it have ended.
+    /// Whether any suspended slice must stop, which requires the slices nested in it to end first.
     stop: Stop,
 }
 
@@ -169,8 +169,8 @@ fn run_slice(dispatcher: &Arc<Dispatcher>, executors: &mut Executors, slice: Sli
     dispatcher.give_back(&membership, back, Some((rank, most, spent)));
 }
 
-/// Reports a panic with the data that reproduces it, and returns a task to continue with: a new fuzzer with other random
-/// numbers, or shrinking without the finding that panicked, which stays as it is. `None` if the session panics too often.
+/// Reports a panic with the data to reproduce it, and returns a replacement task: a fuzzer with a new seed, or a
+/// shrinking task that skips the offending finding. `None` if the session panics too often.
 fn replace(membership: &Membership, task: Task, panic: &(dyn std::any::Any + Send)) -> Option<Task> {
     let session = task.session().clone();
     let words = panic
@@ -181,7 +181,7 @@ fn replace(membership: &Membership, task: Task, panic: &(dyn std::any::Any + Sen
     let name = &session.harness.compiled().name;
     let doing = match &task.work {
         Work::Fuzz(fuzzer) => {
-            // The sequence may be one that cannot be written as JSON; its debug form is reported then.
+            // Fall back to the debug format if the sequence cannot be written as JSON.
             let calls = fuzzer.in_flight().map_or_else(String::new, |sequence| {
                 let written = || sequence.to_json(&session.harness.calls).to_string();
                 catch_unwind(AssertUnwindSafe(written)).unwrap_or_else(|_| format!("{sequence:?}"))

@@ -1,7 +1,6 @@
-//! [`Rarity`] counts how often each of several items was seen, and tells which of the present ones are rare (paper, §4.2,
-//! definitions 5 and 6): those seen at most 2^i times, where 2^i is the least power of two that is not below the lowest count
-//! or 1. Counts between two powers of two form a class; the rare items are those of the lowest class that is not empty, so that
-//! no search is needed.
+//! [`Rarity`] counts how often each item was seen, and decides which present items are rare (paper, §4.2, definitions 5
+//! and 6). An item is rare if its count is at most the lowest count, rounded up to a power of two. Counts are bucketed
+//! into classes by powers of two, so the rare items are the lowest non-empty class and no search is needed.
 
 /// Counts of items by their number.
 #[derive(Debug)]
@@ -35,7 +34,7 @@ impl Rarity {
         self.counts.len() as u32 - 1
     }
 
-    /// Reuses the number of an item that is not present for one that was never seen.
+    /// Resets the count of an absent item, so that a new item can reuse its number.
     pub(super) fn renew(&mut self, at: u32) {
         assert!(!cfg!(test) || !self.present[at as usize]);
         self.counts[at as usize] = 0;
@@ -77,7 +76,7 @@ impl Rarity {
         self.present[at as usize] && least == Some(class(self.counts[at as usize]))
     }
 
-    /// Whether an item was seen more often than the present ones on average.
+    /// Whether an item's count is above the mean of the present items.
     pub(super) fn is_above_mean(&self, at: u32) -> bool {
         self.counts[at as usize] * self.size > self.sum
     }

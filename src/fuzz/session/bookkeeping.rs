@@ -18,16 +18,16 @@ const MAX_SAMPLES: u32 = 32;
 pub(crate) struct Bookkeeping {
     /// Computed on first use.
     accounting: Option<Option<Arc<AccountingLayout>>>,
-    /// By function, and by whether the path was new.
+    /// Sample counts, by function and by whether the path was new.
     samples: BTreeMap<(CallId, bool), u32>,
-    /// By function and shape.
+    /// One example per function and shape of its movement.
     pub(super) examples: BTreeMap<(CallId, Movement), Example>,
 }
 
 #[derive(Debug)]
 pub(super) struct Example {
     pub(super) sequence: Sequence,
-    /// The values before and after its last call. They take a replay, so only a suspect gets them.
+    /// The values before and after the last call. Computed only for suspects, since that needs a replay.
     pub(super) values: Option<[Movement; 2]>,
 }
 

@@ -22,17 +22,17 @@ pub(crate) struct CallRecords(pub(crate) BTreeMap<CallId, CallRecord>);
 /// How the calls of a function ended.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct CallRecord {
-    /// The calls.
+    /// The number of calls.
     pub(crate) calls: u64,
-    /// Those that succeeded.
+    /// The calls that succeeded.
     pub(crate) succeeded: u64,
-    /// Those that `vm.assume` or `vm.skip` ended.
+    /// The calls that `vm.assume` or `vm.skip` ended.
     pub(crate) given_up: u64,
-    /// Of those, the ones that `vm.assume` rejected.
+    /// The calls that `vm.assume` rejected, a subset of `given_up`.
     rejected: u64,
-    /// Whether the end of a run interrupted one.
+    /// Whether the end of a run interrupted a call.
     pub(crate) interrupted: bool,
-    /// An oracle whose attacks on one of them ran out of budget.
+    /// An oracle that ran out of budget while attacking a call.
     pub(crate) unjudged: Option<&'static str>,
     /// The inputs that were dropped rather than kept waiting for a fork's state. They are not among the calls.
     dropped: u64,
@@ -42,17 +42,17 @@ pub(crate) struct CallRecord {
     pub(crate) reverted: Option<Outcome>,
     /// The error of the first call that needed an unsupported cheatcode.
     pub(crate) unsupported: Option<String>,
-    /// The assertions and properties that its calls violated, each with the id of its finding, which holds when lines move.
+    /// The violated assertions and properties, each with its finding id, which is stable when lines move.
     pub(crate) violations: BTreeMap<Violation, String>,
     /// The blocks that its first violating calls entered.
     pub(crate) failing_blocks: BlockSet,
-    /// If it is a test, the blocks that some of its passing runs entered.
+    /// For a test, the blocks that a sample of its passing runs entered.
     pub(crate) passing_blocks: BlockSet,
-    /// The last source branch before that revert: the program and the byte offset of the JUMPI.
+    /// The last source branch before the first revert: the program and the byte offset of the JUMPI.
     pub(crate) reverted_at: Option<(ProgramId, u32)>,
-    /// Whether another one reverted after another branch.
+    /// Whether any call reverted after a branch other than `reverted_at`.
     pub(crate) reverted_elsewhere: bool,
-    /// The revert after the most blocks, with their number.
+    /// The block count and outcome of the reverting call that got furthest.
     pub(crate) furthest: Option<(usize, Outcome)>,
     /// The largest number returned, with the calls that lead to it.
     pub(crate) best: Option<(I256, Sequence)>,
@@ -74,7 +74,7 @@ impl CallRecord {
         }
     }
 
-    /// How the first call ended, if there were at least `many`, and none succeeded.
+    /// The first call's outcome, if there were at least `many` calls and none succeeded.
     pub(crate) fn always_reverted(&self, many: u64) -> Option<&Outcome> {
         self.reverted.as_ref().filter(|_| self.succeeded == 0 && self.calls >= many)
     }

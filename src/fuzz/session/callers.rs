@@ -4,11 +4,11 @@ use super::model::Session;
 use crate::{corpus::Coverage, evm::Executor, harness::HarnessKind};
 use std::sync::PoisonError;
 
-/// Whose calls count.
+/// Selects the calls that count towards coverage.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Callers {
     All,
-    /// Not a `setUp()`, and no call that is copied unchanged from a test.
+    /// The fuzzer's own calls, excluding `setUp()` and calls copied unchanged from a test.
     Fuzzer,
     /// Test contracts and harnesses, with any arguments.
     Tests,

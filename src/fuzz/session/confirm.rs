@@ -1,5 +1,5 @@
-//! Confirms violations. One becomes a finding only if a replay from a clean world reproduces it. The findings of an
-//! earlier build are replayed in the same way.
+//! Confirms violations. A violation becomes a finding only if a replay from a clean world reproduces it. The findings
+//! of an earlier build are replayed in the same way.
 
 use super::{findings::Entrance, model::Session, sessions::is_product};
 use crate::{
@@ -19,15 +19,15 @@ use std::sync::Arc;
 
 /// Deferred violations earn one triage run for this many transactions. Heuristic.
 const EXECUTIONS_PER_TRIAL_RUN: u64 = 16;
-/// Their initial budget of triage runs. Heuristic.
+/// The initial budget of triage runs for deferred violations. Heuristic.
 const FREE_TRIAL_RUNS: u64 = 1_000;
 
 impl Session {
-    /// Replays the findings of an earlier build: those that still fail become findings of this one. Returns the ids that are
-    /// gone: of findings that no longer fail, and of those whose id changed with the name of their contract or file. Findings
-    /// of an oracle that is switched off now are kept for when it is switched on again.
+    /// Replays the findings of an earlier build, and keeps those that still reproduce. Returns the obsolete ids: the
+    /// finding is fixed, or its id changed because its contract or file was renamed. Findings of a disabled oracle are
+    /// kept in case it is enabled again.
     ///
-    /// A finding whose replay takes long is left to the session's [shrinking task](super::shrinks), so that it delays no fuzzer.
+    /// A slow replay is left to the session's [shrinking task](super::shrinks), so that it delays no fuzzer.
     pub(crate) fn replay(&self, old: &[Arc<Finding>]) -> Vec<String> {
         let mut oracles = OracleSet::of(&self.harness, oracle::all()).under(&self.config());
         let mut gone = Vec::new();
@@ -51,18 +51,19 @@ impl Session {
 
     /// Publishes the result of replaying a finding. Returns the old id, if it is gone.
     fn carry_over(&self, old: &Finding, now: Result<Option<Finding>, Missing>) -> Option<String> {
-        // It is no longer shown, but stays in the store.
+        // Fork state is missing: hide the finding, but keep it in the store.
         let Ok(now) = now else { return Some(old.id.clone()) };
         let gone = now.as_ref().is_none_or(|now| now.id != old.id).then(|| old.id.clone());
         gone.iter().for_each(|id| self.release_finding(id));
-        // Two old findings may have become the same one.
+        // Two old findings may have merged.
         if let Some(now) = now.filter(|now| self.findings.get(&now.violation).is_none()) {
             self.publish(Arc::new(now));
         }
         gone
     }
 
-    /// Replays a finding. If it does not show while state of a fork is missing, it may not be fixed.
+    /// Replays a finding. Returns an error if the finding does not reproduce and fork state was missing, since that
+    /// does not prove a fix.
     pub(super) fn unless_state_is_missing(
         &self,
         replay: impl FnOnce() -> Option<Finding>,
@@ -87,7 +88,8 @@ impl Session {
         };
         let was = text(&old.harness, &old.violation);
         let of_oracle = violations.iter().filter(|violation| violation.oracle == old.violation.oracle);
-        // The violation at the same expression if it is still there, and for the same cause, otherwise any of the same oracle in this call.
+        // Prefer a violation with the same expression and cause; otherwise take any violation of the same oracle in
+        // this call.
         let mut of_oracle: Vec<&Violation> = of_oracle.collect();
         of_oracle.sort_by_key(|violation| {
             (text(&self.harness, violation) != was, violation.cause.describe() != old.violation.cause.describe())
@@ -98,7 +100,7 @@ impl Session {
         Some(Finding { shrunk: old.shrunk, ..kept })
     }
 
-    /// The finding that a sequence shows, as the settings judge it.
+    /// Builds the finding for a sequence, with the configured level and suppressions.
     pub(super) fn describe(
         &self,
         oracles: &mut OracleSet,
@@ -269,7 +271,7 @@ impl Session {
         self.confirm_if_claimed(oracles, &sequence, Some(last), violation)
     }
 
-    /// The same for any sequence. `last` is its last transaction, if it is more than a setup.
+    /// Like `confirm_call`, for any sequence. `last` is the last transaction, or `None` for a bare setup.
     pub(crate) fn confirm_if_claimed(
         &self,
         oracles: &mut OracleSet,
@@ -304,7 +306,7 @@ impl Session {
         false
     }
 
-    /// Reports a finding; false if one that is as serious is already known.
+    /// Reports a finding. Returns false if a duplicate of at least the same severity is already known.
     pub(crate) fn publish(&self, finding: Arc<Finding>) -> bool {
         if !self.findings.insert(finding.clone()) {
             return false;

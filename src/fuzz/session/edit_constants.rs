@@ -11,7 +11,7 @@ use std::{collections::BTreeSet, ops::Range};
 
 /// The maximum number of scaled sequences after one edit. Heuristic.
 const MAX_SEQUENCES: usize = 24;
-/// Constants of no more bits may be jump targets.
+/// Constants of at most this many bits may be jump targets.
 const SMALL_BITS: usize = 16;
 
 /// The large constants that the code of a harness pushes on these lines, counted from 0.
@@ -29,8 +29,8 @@ pub(crate) fn constants(harness: &Harness, edited: &[(SourceId, Range<u32>)]) ->
     pushed.collect()
 }
 
-/// For each number that the last call of a sequence passes, the sequence with a constant in its place: alone, and with the
-/// other amounts grown by as much.
+/// Substitutes each constant for each amount in a sequence's last call. Yields two variants: with the other amounts
+/// unchanged, and with them scaled by the same factor.
 pub(super) fn scaled(harness: &Harness, sequences: &[Sequence], constants: &BTreeSet<U256>) -> Vec<Sequence> {
     let mut all = Vec::new();
     for (sequence, constant) in sequences.iter().flat_map(|it| constants.iter().map(move |constant| (it, *constant))) {

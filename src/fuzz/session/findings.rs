@@ -22,15 +22,16 @@ const MAX_FINGERPRINTS: usize = 256;
 /// The triage state of a violation.
 #[derive(Debug)]
 enum Claim {
-    /// It is being confirmed, or did not reproduce.
+    /// The violation is being confirmed, or did not reproduce.
     Open,
-    /// Triage has not proved it on any sequence so far.
+    /// Triage has not proved the violation on any sequence so far.
     Deferred(Deferred),
-    /// It was confirmed.
+    /// The violation was confirmed.
     Confirmed(Arc<Finding>),
 }
 
-/// How the last call reaches a violation. Code that several functions share may be harmless behind all but one of them.
+/// The entry point through which the last call reaches a violation. Shared code may be exploitable through only one of
+/// its callers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Entrance {
     call: CallId,
@@ -46,14 +47,14 @@ impl Entrance {
 /// A violation that waits for another sequence to prove it.
 #[derive(Debug, Default)]
 struct Deferred {
-    /// How many times it was seen.
+    /// The number of occurrences.
     times: u64,
-    /// Fingerprints of how it was reached.
+    /// Fingerprints of the sequences that reached the violation.
     fingerprints: BTreeSet<u64>,
     entrances: BTreeSet<Entrance>,
     /// The transactions spent on its triage.
     runs: u64,
-    /// A finding whose level was lowered. It stays until another sequence proves more.
+    /// A finding with a lowered level, kept until another sequence proves a higher severity.
     provisional: Option<Arc<Finding>>,
 }
 
@@ -122,7 +123,7 @@ impl Findings {
             }
             Entry::Vacant(_) => false,
             Entry::Occupied(mut known) => match known.get_mut() {
-                // The fuzzer has already sampled it.
+                // The fuzzer's sampling already rate-limits these oracles.
                 Claim::Deferred(_) if SAMPLED.contains(&violation.oracle) => counts(),
                 Claim::Deferred(deferred) => {
                     deferred.times += 1;
@@ -154,7 +155,7 @@ impl Findings {
         }
     }
 
-    /// Whether the same oracle reports the same place at this level or above.
+    /// Whether the violation's oracle already reports its location at this level or above.
     pub(super) fn reports(&self, violation: &Violation, most: Level) -> bool {
         let is_same = |other: &Violation| (other.oracle, other.place) == (violation.oracle, violation.place);
         self.lock().values().filter_map(Claim::finding).any(|it| is_same(&it.violation) && it.most <= most)
@@ -165,11 +166,11 @@ impl Findings {
         self.lock().get(violation)?.finding().cloned()
     }
 
-    /// Adds a confirmed finding. Findings of one oracle at one location share an id, and the most severe one stays.
-    /// False if that is another one.
+    /// Adds a confirmed finding. Findings of one oracle at one location share an id, and only the most severe is kept.
+    /// Returns false if an existing finding is kept instead.
     pub(crate) fn insert(&self, finding: Arc<Finding>) -> bool {
         let mut claims = self.lock();
-        // A call sequence replaces a comparison of layouts.
+        // A finding with a call sequence outranks a finding from a layout comparison.
         let rank = |finding: &Finding| (finding.most, is_layout_change(&finding.violation));
         let known = claims.get(&finding.violation).and_then(Claim::finding);
         if known.is_some_and(|known| (known.is_provisional() || finding.is_provisional()) && known.most <= finding.most)
@@ -198,7 +199,8 @@ impl Findings {
         true
     }
 
-    /// Replaces the finding of the same violation, as the settings judge it now. `None` if that finding was taken.
+    /// Replaces a violation's finding with `shorter`, under the current settings. `None` if the finding was already
+    /// moved out.
     pub(crate) fn replace(&self, shorter: Finding, config: impl FnOnce() -> Config) -> Option<Arc<Finding>> {
         let mut claims = self.lock();
         let known = claims.get_mut(&shorter.violation)?.finding_mut()?;

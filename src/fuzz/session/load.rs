@@ -1,6 +1,6 @@
-//! A session's exchange with the project's [`CorpusStore`], and with other machines: it saves and shares entries that reached new code,
-//! and findings. It loads saved ones only if its contract is new in this process; otherwise it starts from the session of an earlier
-//! build in memory.
+//! Connects a session to the project's [`CorpusStore`] and to other machines. Findings, and entries with new coverage,
+//! are saved and shared. The store is loaded only if the contract is new to this process; otherwise the session starts
+//! from its predecessor in memory.
 
 use super::{exchange_handle::ExchangeHandle, model::Session, store_handle::StoreHandle};
 use crate::{
@@ -17,21 +17,21 @@ use crate::{
 use std::sync::{Arc, atomic::Ordering};
 
 impl Session {
-    /// The same session, saving to a corpus store.
+    /// Sets the corpus store to save to.
     #[must_use]
     pub(crate) fn with_archive(mut self, archive: Option<&Arc<CorpusStore>>) -> Self {
         self.part = archive.map(|archive| StoreHandle::new(archive.clone(), &self.harness));
         self
     }
 
-    /// The same session, sharing what it finds.
+    /// Enables corpus sync through `exchange`.
     #[must_use]
     pub fn with_exchange(mut self, exchange: Option<&Arc<dyn Exchange>>) -> Self {
         self.exchange = exchange.map(|exchange| ExchangeHandle::new(exchange.clone(), &self.harness));
         self
     }
 
-    /// The same session, saving to the files of an earlier one.
+    /// Reuses the store files and sync state of an earlier session.
     #[must_use]
     pub(crate) fn with_part_of(mut self, before: &Self) -> Self {
         self.part = before.part.as_ref().map(|part| {
@@ -58,8 +58,8 @@ impl Session {
         self.part.as_ref().map(load).unwrap_or_default()
     }
 
-    /// Replays saved findings: those that still fail are reported, the others are deleted. Returns the sequences of those that
-    /// take long, for a fuzzer to replay.
+    /// Replays saved findings, and reports each that reproduces and deletes the rest. Returns the sequences that were
+    /// too slow or lacked fork state, for a fuzzer to replay.
     pub(crate) fn replay_kept(&self, kept: &[KeptFinding]) -> Vec<Sequence> {
         let (mut slow, mut confirmed) = (Vec::new(), Vec::new());
         let mut oracles = OracleSet::of(&self.harness, oracle::all()).under(&self.config());
@@ -69,7 +69,7 @@ impl Session {
                 slow.extend(old.sequence.clone());
                 continue;
             };
-            // A fleet leaves several records of one finding, and one that still fails keeps it.
+            // A fleet may leave several records of one finding. Keep the finding if any record still reproduces.
             if now.as_ref().is_some_and(|now| now.id == old.saved.id) {
                 confirmed.push(&old.saved.id);
             } else if !confirmed.contains(&&old.saved.id) {
@@ -92,8 +92,8 @@ impl Session {
         Some(Finding { shrunk: old.saved.shrunk, ..now })
     }
 
-    /// Deletes loaded files that were not saved again, once all were replayed. Not if the contract was never deployed,
-    /// since then the replay shows nothing.
+    /// Deletes loaded files that the completed replay did not save again. Does nothing if the contract was never
+    /// deployed, since the replay is then inconclusive.
     pub(crate) fn prune_unconfirmed(&self, was_deployed: bool) {
         if let Some(part) = &self.part
             && was_deployed

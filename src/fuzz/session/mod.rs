@@ -1,4 +1,4 @@
-//! What the fuzzers of one contract share: its corpus, findings, seeds and store.
+//! The state shared by one contract's fuzzers: corpus, findings, seeds and store.
 
 mod bookkeeping;
 pub(super) mod call_records;

@@ -53,20 +53,20 @@ pub struct Session {
     pub(crate) techniques: Techniques,
     pub(crate) tuning: Arc<SearchParameters>,
     quiet_after: u64,
-    /// Whether it only replays the stored corpus.
+    /// Whether the session only replays the stored corpus.
     pub(crate) replays_only: bool,
     pub(crate) generation: u64,
     pub(crate) shared: Arc<SessionShared>,
-    /// Whether it runs the code of an earlier build, because its file is not compiled in this one.
+    /// Whether the session runs an earlier build's code, because its file is not compiled in the current build.
     pub(crate) is_outdated: bool,
     /// The test contracts whose tests are its seeds.
     pub(crate) suites: Vec<Arc<Harness>>,
-    /// The session that continues it on the next build.
+    /// The successor session on the next build.
     next: OnceLock<Arc<Session>>,
     pub(crate) findings: Findings,
     /// The findings that are still to be shrunk.
     pub(crate) shrinks: ShrinkQueue,
-    /// Whether it was reported for this build that the contract cannot be deployed.
+    /// Whether the deployment failure was already reported for this build.
     has_reported_undeployable: AtomicBool,
     /// Whether the contract is fuzzed in the world of a test contract as well.
     has_other_world: AtomicBool,
@@ -75,9 +75,9 @@ pub struct Session {
     /// The lookahead analysis, with the version of its targets; dropped when the targets no longer guide the fuzzers.
     lookahead: Mutex<Option<(u64, Lookahead)>>,
     listener: EventSink,
-    /// Its part of the corpus store.
+    /// The handle to the corpus store.
     pub(crate) part: Option<StoreHandle>,
-    /// Its part of the exchange with other machines.
+    /// The handle for corpus sync with other machines.
     pub(crate) exchange: Option<ExchangeHandle>,
 }
 
@@ -121,7 +121,7 @@ impl Session {
         }
     }
 
-    /// The goals that this machine tries first: all, unless it fuzzes the contract together with others.
+    /// The objectives that this machine tries first: all of them, unless other machines fuzz the contract too.
     pub(crate) fn goals_here(&self) -> GoalPart {
         self.exchange.as_ref().map_or(GoalPart::ALL, ExchangeHandle::goals_here)
     }
@@ -159,20 +159,21 @@ impl Session {
         }
     }
 
-    /// The same session, with the earlier coverage of code that did not change.
+    /// Carries over the earlier coverage of unchanged code.
     #[must_use]
     pub(crate) fn with_earlier(self, before: &Self, change: &CodeChange) -> Self {
         let coverage = self.coverage.with_earlier(self.harness.contract, &before.coverage, change);
         Self { coverage, ..self }
     }
 
-    /// The same session, with a corpus to be replayed.
+    /// Sets the corpus to replay.
     #[must_use]
     pub fn with_corpus(self, sequences: Vec<Sequence>) -> Self {
         Self { shared: Arc::new(SessionShared::new(ReplayQueue::of(sequences))), ..self }
     }
 
-    /// Runs sequences ahead of the fuzzers, until one shows a failing assertion. Returns whether one did.
+    /// Runs sequences ahead of the fuzzers, stopping at the first confirmed assertion failure. Returns whether there
+    /// was a failure.
     pub(crate) fn probe(&self, sequences: &[Sequence]) -> bool {
         if sequences.is_empty() {
             return false;
@@ -205,7 +206,7 @@ impl Session {
 
     /// Sets the session that continues this one.
     pub(crate) fn hand_over(&self, next: Arc<Self>) {
-        // It is set only once: a build has one session for each contract.
+        // The successor is set only once: a build has one session for each contract.
         let _ = self.next.set(next);
     }
 
@@ -222,39 +223,39 @@ impl Session {
         self.report_undeployable();
     }
 
-    /// The same session with only these techniques.
+    /// Sets the enabled techniques.
     #[must_use]
     pub fn with_techniques(self, techniques: Techniques) -> Self {
         Self { techniques, ..self }
     }
 
-    /// The same session, quiet after this many transactions that show nothing new: see [`Options`](crate::fuzz::Options).
+    /// Sets the coverage plateau threshold, in transactions: see [`Options`](crate::fuzz::Options).
     #[must_use]
     pub(crate) fn with_quiet_after(self, quiet_after: u64) -> Self {
         Self { quiet_after, ..self }
     }
 
-    /// The same session, which replays a corpus and fuzzes nothing.
+    /// Sets whether the session only replays its corpus, without fuzzing.
     #[must_use]
     pub(crate) fn with_replays_only(self, replays_only: bool) -> Self {
         Self { replays_only, ..self }
     }
 
-    /// The same session with other tuning numbers.
+    /// Sets the search parameters.
     #[must_use]
     pub fn with_tuning(self, tuning: Tuning) -> Self {
         Self { tuning: Arc::new(tuning.into()), ..self }
     }
 
-    /// The same session with targets. Targets that are covered already, such as in blocks that did not change since an earlier
-    /// build, count as reached.
+    /// Sets the targets. Targets that are already covered, such as blocks unchanged since an earlier build, count as
+    /// reached.
     #[must_use]
     pub fn with_targets(self, targets: Targets) -> Self {
         targets.reach_covered(&self.coverage);
         Self { targets: Arc::new(targets), ..self }
     }
 
-    /// Applies other settings while fuzzers run: findings get the new levels of their oracles, and the new ignores.
+    /// Applies new settings while fuzzers run, and updates the levels and suppressions of findings.
     pub(crate) fn configure(&self, config: &Config) {
         // This lock is released before the findings are locked, since a claim reads the settings while it holds the findings.
         *self.config.write().unwrap_or_else(PoisonError::into_inner) = config.clone();
@@ -316,7 +317,7 @@ impl Session {
         self.shared.lookahead_time()
     }
 
-    /// Marks the targets as unreachable that no call of any code of the session can reach.
+    /// Marks a target as unreachable if no call into the session's code can reach it.
     pub(crate) fn prove_targets(&self) {
         self.look_ahead(|lookahead| self.targets.prove(|(program, block)| lookahead.is_reachable(program, block)));
     }
@@ -360,7 +361,7 @@ impl Session {
         self.shared.is_quiet(self.quiet_after) || is_sooner()
     }
 
-    /// Whether it is a mock, or a test contract without call sequences.
+    /// Whether the contract is a mock, or a test contract without call sequences.
     fn is_minor(&self) -> bool {
         self.is_support()
             || (self.harness.kind() == HarnessKind::Test && self.harness.calls.state_changing().is_empty())

@@ -1,5 +1,5 @@
-//! A [`ReachIndex`] remembers a sequence that reaches each line. After an edit, those that reached the lines around it are
-//! run before anything else. It knows lines and not blocks, so it outlives edits and changes of compiler settings.
+//! A [`ReachIndex`] remembers a sequence that reaches each line. After an edit, the sequences for nearby lines run
+//! first. The index is keyed by line rather than block, so it survives edits and changes of compiler settings.
 
 use super::edit_constants;
 use crate::{
@@ -18,7 +18,8 @@ use std::{
 
 /// The maximum number of sequences that are run first. Heuristic.
 const MAX_NEAR: usize = 8;
-/// How far from an edit a line counts as next to it. Heuristic: a blank line, a comment and a brace may lie between.
+/// The maximum distance, in lines, that counts as next to an edit. Heuristic: a blank line, a comment and a brace may
+/// lie between.
 const NEAR: u32 = 6;
 
 /// Sequences by source name and line.
@@ -32,12 +33,13 @@ pub(crate) struct ReachIndex {
 #[derive(Debug, Clone)]
 struct File {
     text: Arc<str>,
-    /// By line, from 0.
+    /// Sequences by 0-based line.
     lines: BTreeMap<u32, Arc<Sequence>>,
 }
 
 impl ReachIndex {
-    /// Records the sequence of a call for the lines of production code that it is the first to reach, or to pass.
+    /// Records a call's sequence for each production line that the call is the first to reach, or the first to run
+    /// without reverting.
     pub(crate) fn add(&mut self, harness: &Harness, observation: &Observation, succeeded: bool, sequence: Sequence) {
         let (lines, sequence) = (Lines::of(&harness.build, &harness.programs), Arc::new(sequence));
         for visit in &observation.blocks {

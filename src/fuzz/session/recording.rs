@@ -1,5 +1,5 @@
-//! A [`Recording`] holds what a test does to the contracts under test, as transactions of another harness: its calls, with the sender
-//! that was pranked, the ether that was sent and the time that was warped; its deployments; and the cheatcodes that change state.
+//! A [`Recording`] holds a test's actions as transactions of another harness: calls (with pranked sender, value and
+//! warped time), deployments, and state-changing cheatcodes.
 
 use crate::{
     evm::{CHEATCODE_ADDRESS, CallKind, CallNode, Constructor, Moment, TEST_ADDRESS},
@@ -13,15 +13,15 @@ use std::{collections::BTreeMap, sync::Arc};
 /// `warp(uint256)` and `roll(uint256)`.
 const WARP: [u8; 4] = [0xe5, 0xd6, 0xbf, 0x02];
 const ROLL: [u8; 4] = [0x1f, 0x7b, 0x4f, 0x30];
-/// The calls of one view function that are kept of a test. Heuristic.
+/// The maximum number of calls of one view function recorded per test. Heuristic.
 const MAX_VIEWS: usize = 3;
 
-/// A call of a test, and how it ended there.
+/// A call that a test made, with its outcome in the test.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct RecordedCall {
     pub(crate) transaction: Transaction,
     pub(crate) succeeded: bool,
-    /// Whether only a test can make it: it calls a cheatcode, or its sender is a contract.
+    /// Whether only a test can make this call: it uses a cheatcode, or its sender is a contract.
     pub(crate) is_cheat: bool,
     /// The contracts that it created, each with the length of its code.
     pub(crate) creates: Vec<(Address, usize)>,
@@ -37,8 +37,8 @@ pub(crate) struct Recording {
     /// The block of the last recorded call.
     pub(super) last: Moment,
     pub(crate) calls: Vec<RecordedCall>,
-    /// Whether the test overwrote the contract's storage or code, or called as an account that cannot send transactions.
-    /// What fails after the whole test is then no bug.
+    /// Whether the test overwrote the contract's storage or code, or called as an account that cannot send
+    /// transactions. A failure from the test's final state is then not a bug.
     pub(super) is_unrealistic: bool,
 }
 
@@ -174,7 +174,7 @@ impl Recording {
         self.calls.push(RecordedCall { transaction, succeeded: node.success, is_cheat, creates });
     }
 
-    /// Whether a view call was recorded on the same state, or its function often enough.
+    /// Whether this view call was already recorded on the same state, or its function has reached `MAX_VIEWS`.
     fn repeats_view(&self, to: &Harness, view: &Transaction) -> bool {
         let known = || self.calls.iter().rev().map(|it| &it.transaction);
         known().take_while(|it| !to.calls.can_change_state(it.call)).any(|it| it == view)

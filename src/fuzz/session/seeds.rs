@@ -11,9 +11,9 @@ use crate::{
 use rand::Rng;
 use std::{collections::BTreeMap, sync::Arc};
 
-/// Passes over the tests that take every other step of the fuzzer. Heuristic.
+/// The number of initial passes over the tests, which get every second fuzzer step. Heuristic.
 const EAGER_PASSES: usize = 3;
-/// After them, one step in this many runs a fuzz test. Heuristic.
+/// After the initial passes, one step in this many runs a fuzz test. Heuristic.
 const INTERVAL: u64 = 24;
 /// Handler calls in the seed of an invariant. Heuristic.
 const HANDLER_CALLS: usize = 8;
@@ -23,7 +23,7 @@ pub(crate) struct Seed {
     pub(crate) suite: Key,
     /// The name of the test.
     pub(crate) name: String,
-    /// What the `setUp()` of its contract does beyond that of the world.
+    /// The calls of the test's `setUp()` that the world's own setup does not make.
     pub(crate) set_up: Arc<[RecordedCall]>,
     pub(crate) calls: Vec<RecordedCall>,
     /// The test itself as a transaction, if it passed and its final state may be fuzzed.
@@ -40,7 +40,7 @@ pub(crate) struct Seeds {
 
 struct Suite {
     harness: Arc<Harness>,
-    /// The tests that the current pass has left.
+    /// The tests that remain in the current pass.
     left: Vec<Property>,
     passes: usize,
     set_up: Option<SetUp>,
@@ -50,13 +50,13 @@ struct Suite {
 #[derive(Clone)]
 struct SetUp {
     state: Snapshot,
-    /// Knows its contracts, and has no calls yet.
+    /// A recording with the contracts mapped, and no calls yet.
     recording: Recording,
     calls: Arc<[RecordedCall]>,
 }
 
 impl Seeds {
-    /// Uses these test contracts from now on. Those that did not change keep their progress.
+    /// Sets the test contracts. Unchanged test contracts keep their progress.
     pub(crate) fn set_suites(&mut self, suites: &[Arc<Harness>]) {
         let mut known = std::mem::take(&mut self.suites);
         for harness in suites.iter().cloned() {
@@ -68,7 +68,7 @@ impl Seeds {
         }
     }
 
-    /// Counts a step of the fuzzer, and says whether it is one for a seed.
+    /// Counts a fuzzer step, and returns whether that step should run a seed.
     pub(crate) fn is_due(&mut self) -> bool {
         self.steps += 1;
         let passes = self.suites.values().filter(|suite| !suite.left.is_empty()).map(|suite| suite.passes).min();
@@ -137,7 +137,8 @@ impl Suite {
     }
 }
 
-/// The tests of one pass. A unit test does the same each time, and all invariants have the same handlers.
+/// The tests of one pass. Unit tests are deterministic, so they run only in the first pass. One invariant is enough,
+/// since all share their handlers.
 fn tests(suite: &Harness, is_first_pass: bool) -> Vec<Property> {
     let of_kind = |kind| suite.calls.rules().properties.iter().copied().filter(move |test| test.kind == kind);
     let units = of_kind(PropertyKind::UnitTest).filter(|_| is_first_pass);

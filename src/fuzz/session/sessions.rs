@@ -14,7 +14,7 @@ use std::{
 /// Sessions by the key of their harness.
 pub(crate) type Sessions = BTreeMap<Key, Arc<Session>>;
 
-/// Whether it is a production contract, and not a test, mock or example.
+/// Whether a contract is production code rather than a test, mock or example.
 pub(crate) fn is_product(build: &Build, products: &Products, id: ContractId) -> bool {
     let (file, name) = build.qualified_name(id);
     HarnessKind::of(build, id) == HarnessKind::Contract && products.support(file, name).is_none()

@@ -33,7 +33,7 @@ const PATH: u64 = 24;
 /// State that the sessions on the same code share.
 #[derive(Debug)]
 pub(crate) struct SessionShared {
-    /// The number of fuzzers that were ever created for it.
+    /// The total number of fuzzers ever created.
     fuzzers: AtomicUsize,
     paths: DashMap<u64, ()>,
     corpus: RwLock<SharedCorpus>,
@@ -114,17 +114,17 @@ impl SessionShared {
         self.tallies.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// What functions add to the contract's sums and assets.
+    /// Samples of how each function changes the contract's sums and assets.
     pub(super) fn bookkeeping(&self) -> MutexGuard<'_, Bookkeeping> {
         self.bookkeeping.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Counts new fuzzers, and returns the number of those before.
+    /// Adds to the fuzzer count, and returns the previous count.
     pub(crate) fn add_fuzzers(&self, count: usize) -> usize {
         self.fuzzers.fetch_add(count, Ordering::Relaxed)
     }
 
-    /// The number of fuzzers that were ever created for it.
+    /// The total number of fuzzers ever created.
     pub(crate) fn fuzzers(&self) -> usize {
         self.fuzzers.load(Ordering::Relaxed)
     }
@@ -161,8 +161,8 @@ impl SessionShared {
         self.novelty.store(self.executions(), Ordering::Relaxed);
     }
 
-    /// Whether more than `quiet_after` transactions in a row showed nothing new, or the contract cannot be deployed. After a long
-    /// search it takes more of them: see [`QUIET_FACTOR`].
+    /// Whether more than `quiet_after` consecutive transactions found nothing new, or the contract cannot be deployed.
+    /// The threshold grows after a long search: see [`QUIET_FACTOR`].
     pub(crate) fn is_quiet(&self, quiet_after: u64) -> bool {
         let novelty = self.novelty.load(Ordering::Relaxed);
         let enough = novelty.saturating_mul(QUIET_FACTOR).max(novelty.saturating_add(quiet_after));
@@ -253,7 +253,7 @@ impl SessionShared {
         !self.knows_path(path) && memory.charge_fixed_if_light(PATH) && self.paths.insert(path, ()).is_none()
     }
 
-    /// Adds an entry or a state of a fuzzer, and returns those that are evicted for it.
+    /// Adds a fuzzer's entry or state, and returns the items evicted to make room.
     pub(crate) fn share(&self, fuzzer: usize, shared: Shared, memory: &MemoryAccount) -> Vec<Shared> {
         let mut corpus = self.corpus.write().unwrap_or_else(PoisonError::into_inner);
         corpus.add(fuzzer, shared);
@@ -273,7 +273,7 @@ impl SessionShared {
         corpus.evict(memory.room())
     }
 
-    /// The number of evictions so far: after one, fuzzers drop everything that is not in [`kept`](Self::kept).
+    /// The number of evictions so far. After an eviction, fuzzers drop everything that is not in [`kept`](Self::kept).
     pub(crate) fn evictions(&self) -> u64 {
         self.evictions.load(Ordering::Relaxed)
     }
@@ -295,7 +295,7 @@ impl SessionShared {
         shared
     }
 
-    /// The entry of the shared corpus that came closest to an edge; of those that came as close, one with the fewest calls before.
+    /// The shared corpus entry that came closest to an edge. The shortest sequence wins a tie.
     pub(crate) fn closest(&self, edge: Edge) -> Option<Arc<Entry>> {
         let objective = Objective::Edge(edge);
         let distance =

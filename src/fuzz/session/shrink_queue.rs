@@ -21,7 +21,7 @@ pub(crate) struct ShrinkQueue(Mutex<Jobs>);
 struct Jobs {
     waiting: VecDeque<Job>,
     rechecks: VecDeque<Arc<Finding>>,
-    /// Whether a task works on them.
+    /// Whether a task has claimed the queue.
     taken: bool,
 }
 
@@ -36,10 +36,10 @@ pub(crate) struct Job {
 /// The condition under which the shrinker keeps a candidate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Condition {
-    /// It reproduces the violation.
+    /// The candidate reproduces the violation.
     Shown,
-    /// Triage also accepts it, at the same level. That takes many runs, so it is used only if triage rejects the
-    /// shortest reproducing sequence.
+    /// Triage also accepts the candidate, at the same level. Triage takes many runs, so this condition is used only if
+    /// triage rejects the shortest reproducing sequence.
     Claimed,
 }
 
@@ -74,7 +74,7 @@ impl ShrinkQueue {
         std::mem::take(&mut self.lock().waiting)
     }
 
-    /// Puts an unfinished job back. One that has been expensive goes behind the others.
+    /// Requeues an unfinished job: at the back if it has been expensive, or else at the front.
     pub(crate) fn put_back(&self, job: Job) {
         let waiting = &mut self.lock().waiting;
         if job.gas < EXPENSIVE { waiting.push_front(job) } else { waiting.push_back(job) }
@@ -85,12 +85,12 @@ impl ShrinkQueue {
         self.lock().rechecks.push_back(finding);
     }
 
-    /// The findings of earlier builds that are still to be replayed. One that is being replayed is among them.
+    /// The findings of earlier builds that await a replay, including any replay in progress.
     pub(crate) fn rechecks(&self) -> Vec<Arc<Finding>> {
         self.lock().rechecks.iter().cloned().collect()
     }
 
-    /// Removes the first of them.
+    /// Removes the first finding that awaits a replay.
     pub(super) fn finish_recheck(&self) {
         self.lock().rechecks.pop_front();
     }

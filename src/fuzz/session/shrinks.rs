@@ -45,7 +45,7 @@ pub(crate) struct Slice {
 }
 
 impl Slice {
-    /// Counts a transaction. Breaks if no other one may follow in the same candidate.
+    /// Counts a transaction. Breaks if the candidate's replay must stop.
     fn count(&mut self, gas: u64, stop: &dyn Fn() -> bool) -> ControlFlow<()> {
         self.transactions += 1;
         self.gas += gas;

@@ -6,10 +6,10 @@ use crate::{
 };
 use std::collections::BTreeSet;
 
-/// The successful calls of a session, by who made them.
+/// The successful calls of a session, by caller.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Successes {
-    /// The fuzzer's own calls and deployments: no test, and no call that is copied from one.
+    /// The fuzzer's own calls and deployments, excluding tests and calls copied from tests.
     pub(crate) own: Ran,
     /// The calls of a test's `setUp()`.
     pub(crate) in_set_up: Ran,

@@ -12,7 +12,7 @@ pub(crate) struct Tallies(pub(crate) BTreeMap<AnnotationId, Tally>);
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Tally {
     pub(crate) held: u64,
-    /// Those of them after a change of the state that it reads.
+    /// The checks that held after a change to state that the annotation reads.
     pub(crate) changed: u64,
     pub(crate) vacuous: u64,
     pub(crate) broken: u64,

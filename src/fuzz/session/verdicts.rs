@@ -23,7 +23,7 @@ use std::{
 
 const TOO_SHORT: &str = "the run ended before its turn; allow more `--executions` or `--seconds`";
 const INTERRUPTED: &str = "a call was still running when the run ended; bound its loops, or allow more `--seconds`";
-/// The finished runs with which a fuzz test passes although another was interrupted. Heuristic.
+/// A fuzz test with this many finished runs passes even if another run was interrupted. Heuristic.
 const ENOUGH_RUNS: u64 = 8;
 const UNDECIDED: &str =
     "it fails before forge 1.8 and passes since, and the project pins no version; set `isolate` in foundry.toml";
@@ -33,9 +33,9 @@ const UNDECIDED: &str =
 pub struct TestVerdict {
     /// The function's signature, prefixed with the instance's name unless that is the harness.
     pub signature: String,
-    /// How it ended.
+    /// The test's outcome.
     pub status: TestStatus,
-    /// Its calls whose inputs it did not reject.
+    /// The number of runs, excluding rejected inputs.
     pub runs: u64,
 }
 
@@ -43,27 +43,27 @@ pub struct TestVerdict {
 pub(in crate::fuzz) struct TestRun {
     pub(in crate::fuzz) call: CallId,
     pub(in crate::fuzz) verdict: TestVerdict,
-    /// The finding that it fails with.
+    /// The finding that the test fails with.
     pub(in crate::fuzz) finding: Option<Arc<Finding>>,
-    /// The blocks that it entered when it failed, or else when it passed.
+    /// The blocks covered by the test's failing runs, or else by its passing runs.
     pub(in crate::fuzz) blocks: BlockSet,
 }
 
 /// How a test ended.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum TestStatus {
-    /// It ran and held.
+    /// The test ran and held.
     Passed,
-    /// It has a finding.
+    /// The test has a finding.
     Failed {
         /// The finding's id.
         finding: String,
-        /// Its message.
+        /// The finding's message.
         message: String,
     },
-    /// Its author switched it off.
+    /// The test's author disabled it.
     Skipped(String),
-    /// It could not run, for this reason.
+    /// The test could not run, for this reason.
     NotRun(String),
 }
 
@@ -73,7 +73,7 @@ impl TestVerdict {
         self.signature.split_once('(').map_or(&self.signature, |(name, _)| name)
     }
 
-    /// Whether it only waits for its turn.
+    /// Whether the test is only waiting to be scheduled.
     pub fn is_queued(&self) -> bool {
         matches!(&self.status, TestStatus::NotRun(why) if why.ends_with(TOO_SHORT))
     }
@@ -108,7 +108,7 @@ impl TestVerdict {
     }
 }
 
-/// What a session has seen so far.
+/// A session's results so far.
 struct Results<'a> {
     session: &'a Session,
     records: CallRecords,
@@ -160,8 +160,8 @@ pub(in crate::fuzz) fn verdicts(session: &Session, reported: &[Arc<Finding>]) ->
 }
 
 impl Results<'_> {
-    /// In assertion mode, each function of the harness is a test, but for getters and those of forge-std.
-    /// Those of other contracts are listed if they fail.
+    /// In assertion mode, each harness function is a test, except getters and forge-std functions. Functions of other
+    /// contracts are listed only if they fail.
     fn is_assertion_test(&self, call: CallId) -> bool {
         let harness = &self.session.harness;
         let is_getter = || {

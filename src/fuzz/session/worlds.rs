@@ -33,13 +33,13 @@ impl<'a> Worlds<'a> {
         self.0[0]
     }
 
-    /// The session that reached most of the contract, the first one of several.
+    /// The session with the highest branch coverage. The first wins a tie.
     pub(crate) fn farthest(&self) -> &'a Arc<Session> {
         let reached = |session: &&&Arc<Session>| session.branches().covered;
         self.0.iter().rev().max_by_key(reached).copied().unwrap_or(self.0[0])
     }
 
-    /// Their combined coverage.
+    /// The sessions' combined coverage.
     pub(crate) fn reached(&self) -> ReachedBy<'a> {
         let (first, others) = (self.0[0], &self.0[1..]);
         first.coverage.alone().with(others.iter().map(|session| &session.coverage))
@@ -50,12 +50,12 @@ impl<'a> Worlds<'a> {
         self.sum(|session| session.executions())
     }
 
-    /// Those of them that succeeded.
+    /// Transactions that succeeded.
     pub(crate) fn succeeded(&self) -> u64 {
         self.sum(|session| session.succeeded())
     }
 
-    /// Why the contract is no longer fuzzed in any of them, if so.
+    /// Why fuzzing was abandoned, if it was abandoned in every world.
     pub(crate) fn given_up(&self) -> Option<String> {
         let reasons: Option<Vec<String>> = self.0.iter().map(|session| session.given_up()).collect();
         reasons?.into_iter().next()
@@ -66,7 +66,7 @@ impl<'a> Worlds<'a> {
         self.0.iter().all(|session| session.shared.unreachable().is_some_and(|blocks| blocks.contains(&at)))
     }
 
-    /// The state of fuzzing it.
+    /// The contract's fuzzing progress.
     pub(crate) fn progress(&self) -> Progress {
         let (first, reached) = (self.first(), self.reached());
         let contract = first.harness.contract;
@@ -91,7 +91,7 @@ impl<'a> Worlds<'a> {
         }
     }
 
-    /// Its targets with their states. A target is proved unreachable if it is in all worlds.
+    /// The contract's targets with their states. A target is unreachable only if proved so in every world.
     pub(crate) fn targets(&self) -> TargetReport {
         let of = |session: &Session| session.targets.list().iter().cloned().zip(session.targets.states()).collect();
         let mut targets: Vec<(Target, TargetState)> = of(self.first());

@@ -1,4 +1,4 @@
-//! The same targets on a build with the same code: their blocks stay the same, only their lines move.
+//! Migrates targets to a build with unchanged code: their blocks stay, and only their lines move.
 
 use super::{Target, Targets};
 use crate::{code::Lines, compile::SourceId, harness::Harness};

@@ -13,8 +13,8 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The offset in memory from which constructors keep the values of immutables.
 const RESERVED: u64 = 0x80;
 
-/// The blocks of deployed code that read the slots, or any immutable, that these blocks of creation code set. Immutables are
-/// not told apart.
+/// The runtime blocks that read slots or immutables set by the given creation-code blocks. All immutables are treated
+/// as one.
 pub(super) fn of(harness: &Harness, blocks: &BTreeSet<(ProgramId, BlockId)>) -> Vec<(ProgramId, BlockId)> {
     let mut set: BTreeMap<ProgramId, (BTreeSet<U256>, bool)> = BTreeMap::new();
     for (id, block) in blocks {
@@ -43,7 +43,7 @@ pub(super) fn of(harness: &Harness, blocks: &BTreeSet<(ProgramId, BlockId)>) -> 
     readers
 }
 
-/// The top of the stack before each of these instructions of a block, if the block itself pushed it.
+/// The top stack operand of each instruction with opcode `of` in a block, if the block itself pushed that operand.
 fn operands(program: &Program, block: &Block, of: u8) -> impl Iterator<Item = U256> {
     let mut stack: Vec<Option<U256>> = Vec::new();
     let mut found = Vec::new();
@@ -53,7 +53,7 @@ fn operands(program: &Program, block: &Block, of: u8) -> impl Iterator<Item = U2
             found.extend(stack.last().copied().flatten());
         }
         let (inputs, outputs) = (instruction.inputs(), instruction.outputs());
-        // Words below, from before the block, are unknown.
+        // Stack words pushed before the block are unknown.
         while stack.len() < inputs {
             stack.insert(0, None);
         }

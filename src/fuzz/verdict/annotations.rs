@@ -8,20 +8,20 @@ use crate::{
     spec::Kind,
 };
 
-/// The verdict on an annotation. Those of one `#macro` count as one, with the worst verdict.
+/// The verdict on an annotation. All annotations from one `#macro` are merged, keeping the worst verdict.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct AnnotationVerdict {
     /// The annotation's text.
     pub range: SourceRange,
     /// The first character of the annotated code.
     pub subject: Span,
-    /// Whether it holds.
+    /// Whether the annotation holds.
     pub verdict: Verdict,
-    /// How often it held, in all sessions. Vacuous checks do not count.
+    /// The number of non-vacuous checks that held, in all sessions.
     pub checks: u64,
-    /// Those of them after a change of the state that it reads.
+    /// The checks that held after a change to state that the annotation reads.
     pub changed: u64,
-    /// Whether it is invalid, or could not always be evaluated.
+    /// Whether the annotation is invalid, or could not always be evaluated.
     pub(crate) has_error: bool,
 }
 
@@ -59,7 +59,7 @@ impl ContractSurvey {
         judged
     }
 
-    /// The doubt about the first of the wanted annotations that neither holds nor is broken.
+    /// The verdict on the first inconclusive annotation that `is_wanted` accepts.
     pub(super) fn unchecked_annotation(&self, is_wanted: impl Fn(&AnnotationVerdict) -> bool) -> Option<Verdict> {
         self.annotations().into_iter().filter(is_wanted).find_map(|it| {
             let Verdict::Inconclusive(doubt) = it.verdict else { return None };

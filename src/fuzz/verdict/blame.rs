@@ -25,7 +25,7 @@ use std::{
 
 type Functions = BTreeSet<SourceRange>;
 
-/// The tests of these sessions and of the contracts without one. Records the passing ones in the history.
+/// The test results of these sessions and of contracts without a session. Records passing tests in the history.
 pub(in crate::fuzz) fn judge_tests(
     sessions: &[Arc<Session>],
     reported: &[Arc<Finding>],
@@ -84,7 +84,7 @@ fn suspect(test: &mut Test, run: Option<&(&Session, TestRun)>, history: &mut His
     let edited = history.edited_since_pass(&test.id()).unwrap_or_default();
     let failing = run.filter(|(_, run)| run.finding.is_some() && !test.is_stale);
     let Some((session, run)) = failing else {
-        // It has not run, so any edit may break it.
+        // The test has not run, so any edit may break it.
         return test.suspects.edited.clone_from(&edited);
     };
     if run.finding.as_ref().is_some_and(|finding| finding.ignored.is_some()) {

@@ -32,7 +32,7 @@ impl ContractSurvey {
         failed.or_else(|| self.unchecked_annotation(|_| true)).unwrap_or(Verdict::Holds)
     }
 
-    /// The same for one of its functions.
+    /// The verdict on one of the contract's functions.
     #[doc(hidden)]
     pub fn function_verdict(&self, function: &FunctionSurvey, findings: usize, tests: &Tests) -> Verdict {
         let blame = Blame { contract: self, tests, functions: BTreeSet::from([function.definition]) };
@@ -45,7 +45,7 @@ impl ContractSurvey {
         }
     }
 
-    /// Whether a call of the fuzzer succeeded in one of its functions.
+    /// Whether the function ran in a successful fuzzed call.
     #[doc(hidden)]
     pub fn has_passed(&self, function: &FunctionSurvey) -> bool {
         self.passed.contains(&function.definition)
@@ -106,7 +106,7 @@ impl ContractSurvey {
     }
 }
 
-/// What tests and judges say about some functions of a contract.
+/// The test and oracle results that concern a set of a contract's functions.
 struct Blame<'a> {
     contract: &'a ContractSurvey,
     tests: &'a Tests,
@@ -114,7 +114,7 @@ struct Blame<'a> {
 }
 
 impl Blame<'_> {
-    /// The tests that have one of the functions among these suspects.
+    /// The tests whose `suspects` include any of the functions.
     fn tests(&self, suspects: fn(&Suspects) -> &BTreeSet<SourceRange>) -> Vec<&Test> {
         let tests = self.tests.on(&self.contract.harness.build).iter();
         tests.filter(|test| suspects(&test.suspects).iter().any(|it| self.functions.contains(it))).collect()

@@ -13,13 +13,13 @@ type Texts = HashMap<String, Arc<str>>;
 pub(in crate::fuzz) struct History {
     /// The build that the campaign is on.
     pub(super) build: Option<Arc<Build>>,
-    /// Its contracts without a world, each with the reason.
+    /// That build's contracts without a world, each with the reason.
     pub(super) worldless: Vec<(ContractId, String)>,
-    /// By test id.
+    /// The sources on which each test last passed, by test id.
     passed_on: HashMap<String, Arc<Texts>>,
     /// The texts of the builds that are still in use.
     texts: Vec<(Weak<Build>, Arc<Texts>)>,
-    /// The functions of the build that differ from such texts.
+    /// A cache of the current build's functions that differ from each earlier set of sources.
     edits: Vec<(Arc<Texts>, Arc<BTreeSet<SourceRange>>)>,
 }
 

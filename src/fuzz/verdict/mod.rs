@@ -1,6 +1,6 @@
-//! A [`Verdict`] is what is known of a function or a contract. Lenses, the status and every report render it, and only
-//! [`Verdict::Holds`] gets a check mark. [`Tests`] are the project's own tests with their results, and with the functions that
-//! the failing ones point to.
+//! A [`Verdict`] is the result of fuzzing a function or a contract. Lenses, the status and every report render it, and
+//! only [`Verdict::Holds`] gets a check mark. [`Tests`] holds the results of the project's own tests, and the functions
+//! suspected of causing their failures.
 //!
 //! This module is internal to Bellwether's own programs, and may change in any release.
 

@@ -5,11 +5,11 @@ use std::fmt;
 /// The result of fuzzing a function or a contract.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Verdict {
-    /// The fuzzer's own calls succeeded in it, and nothing fails because of it.
+    /// The code ran in successful fuzzed calls, and causes no failure.
     Holds,
-    /// What fails, in a few words: `1 finding`, `breaks 13 tests`.
+    /// A short summary of the failures: `1 finding`, `breaks 13 tests`.
     Violated(String),
-    /// Neither is known.
+    /// The evidence supports neither `Holds` nor `Violated`.
     Inconclusive(Doubt),
 }
 
@@ -20,7 +20,7 @@ pub struct Doubt {
     pub label: String,
     /// The reason, with code in backticks.
     pub reason: String,
-    /// What the user can do; empty if the reason says so.
+    /// The suggested fix; empty if `reason` already includes it.
     pub remedy: &'static str,
 }
 

@@ -19,7 +19,7 @@ pub struct Test {
     pub contract: ContractId,
     /// Its result.
     pub verdict: TestVerdict,
-    /// Whether its file is not compiled for the newest build, so that the result is that of older code.
+    /// Whether the result is from older code, because the test's file is not compiled in the newest build.
     pub is_stale: bool,
     pub(super) definition: SourceRange,
     pub(super) suspects: Suspects,
@@ -28,11 +28,11 @@ pub struct Test {
 /// The production functions that keep a test from passing, by their definitions in the newest build.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Suspects {
-    /// Those that were edited since it last passed.
+    /// The functions edited since the test last passed.
     pub(super) edited: BTreeSet<SourceRange>,
-    /// If none was: those that it runs.
+    /// The functions that the test runs. Set only if `edited` is empty.
     pub(super) run: BTreeSet<SourceRange>,
-    /// Of those, the ones that most failing and fewest passing tests run.
+    /// The functions in `run` that the most failing and the fewest passing tests execute.
     pub(super) likely: BTreeSet<SourceRange>,
 }
 
@@ -43,12 +43,12 @@ impl Test {
         format!("{file}:{name}:{}", self.verdict.signature)
     }
 
-    /// Its definition, which may be in a base contract; the name of its contract if that is not known.
+    /// The test's definition, which may be in a base contract. Falls back to the location of its contract.
     pub fn location(&self) -> (&Source, Span) {
         (self.build.source(self.definition.0), self.definition.1)
     }
 
-    /// The id of the finding that it fails with.
+    /// The id of the finding that the test fails with.
     pub fn finding(&self) -> Option<&str> {
         match &self.verdict.status {
             TestStatus::Failed { finding, .. } => Some(finding),
@@ -56,7 +56,7 @@ impl Test {
         }
     }
 
-    /// Whether it has yet to run on the newest build.
+    /// Whether the test has yet to run on the newest build.
     pub fn is_pending(&self) -> bool {
         self.is_stale || self.verdict.is_queued()
     }
@@ -65,7 +65,7 @@ impl Test {
 /// The tests of a campaign.
 #[derive(Debug, Clone, Default)]
 pub struct Tests {
-    /// In the order of files, contracts and functions.
+    /// The tests, sorted by file, contract and function.
     pub list: Vec<Test>,
     /// The newest build.
     pub(super) build: Option<Arc<Build>>,
@@ -74,7 +74,7 @@ pub struct Tests {
 /// Failing tests that point to the same functions.
 #[derive(Debug)]
 pub struct Cause<'a> {
-    /// `Vault.withdraw`, in order.
+    /// The suspected functions, such as `Vault.withdraw`, in source order.
     pub functions: Vec<String>,
     /// The tests.
     pub tests: Vec<&'a Test>,
@@ -119,7 +119,7 @@ impl Tests {
     }
 }
 
-/// `Vault.withdraw`.
+/// A function's qualified name, such as `Vault.withdraw`.
 pub(super) fn function_name(build: &Build, (source, span): SourceRange) -> String {
     let ast = &build.source(source).ast;
     let name = ast.function_at(span).map(|it| it.name.as_str()).filter(|it| !it.is_empty()).unwrap_or("constructor");

@@ -65,7 +65,7 @@ fn finding(reported: &ReportedFinding, is_open: bool) -> Markup {
     }
 }
 
-/// Which oracle, when it was found, and its id.
+/// A finding's oracle, discovery time and id.
 fn facts(finding: &Finding) -> Markup {
     let Discovery { executions, elapsed, .. } = finding.discovery;
     let when = elapsed.map_or(" of an earlier run".to_owned(), |time| format!(", {:.3} s", time.as_secs_f64()));
@@ -77,7 +77,7 @@ fn facts(finding: &Finding) -> Markup {
     }
 }
 
-/// One call, with what it changed.
+/// One call, with its state changes.
 fn step(step: &Step) -> Markup {
     let class = step.failed.then_some("failed").or(step.is_setup.then_some("setup"));
     let changes: Vec<_> = step.told_changes().collect();

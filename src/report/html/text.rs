@@ -2,7 +2,7 @@
 
 use maud::{Markup, html};
 
-/// The page with such characters written as their code points.
+/// Replaces invisible and bidirectional characters with their code points.
 pub(super) fn visible(page: &str) -> String {
     let mut shown = String::with_capacity(page.len());
     for letter in page.chars() {

@@ -1,4 +1,4 @@
-//! A finding as a result of SARIF.
+//! Converts a finding to a SARIF result.
 
 use super::{
     super::{Report, ReportedFinding},
@@ -69,7 +69,7 @@ fn markdown(finding: &Finding) -> String {
     )
 }
 
-/// The calls in their order, each at the function that it calls, and the place that fails.
+/// The code flow: each call, located at the called function, and then the failing location.
 fn code_flow(project: &str, finding: &Finding) -> Value {
     let contract = finding.harness.compiled();
     let outer = (contract.source, contract.span);

@@ -1,4 +1,4 @@
-//! An oracle as a rule of SARIF, with its page as the help.
+//! Converts an oracle to a SARIF rule, with its documentation page as the help text.
 
 use crate::{oracle::OracleMeta, project::Level};
 use serde_json::{Value, json};

@@ -1,5 +1,5 @@
-//! Looks for the state that a missed branch on the way to a target needs. Lookahead ends with the transaction, so without this stage
-//! the calls before it would be drawn as if there were no target.
+//! Searches for a state that flips a missed branch on the way to a target. Lookahead covers only one transaction, so
+//! without this stage the earlier calls would be generated without regard to the target.
 
 use super::stage::Stage;
 use crate::{
@@ -12,21 +12,22 @@ use crate::{
 use alloy_primitives::{Address, U256};
 use rand::{RngExt, seq::IndexedRandom};
 
-/// The stage gets half of this many first transactions, and an eighth of the rest: a correct assertion stays a target. Heuristic.
+/// The stage gets half of the first `EARLY` transactions and an eighth afterwards, since a correct assertion stays a
+/// target forever. Heuristic.
 const EARLY: u64 = 40_000;
 /// The minimum cost of a step, in transactions, which limits unproductive scans of the queue.
 const LEAST: u64 = 8;
-/// The last reads of a call whose writers are tried. Heuristic.
+/// Writers are tried for this many of a call's last storage reads. Heuristic.
 const MAX_READS: usize = 16;
 
 #[derive(Default)]
 pub(super) struct Aim {
-    /// The transactions that it has spent.
+    /// The transactions that this stage has spent.
     spent: u64,
 }
 
 impl Stage for Aim {
-    /// The first attempt at a branch near a target comes before this stage: most need no other state.
+    /// Waits for the search's first attempt at a branch near a target, since most branches need no other state.
     fn is_due(&mut self, cx: &mut Context) -> bool {
         cx.sync_targets();
         let share = (cx.clock + 3 * cx.clock.min(EARLY)) / 8;
@@ -45,7 +46,7 @@ impl Stage for Aim {
     }
 }
 
-/// A walk of calls that write what the entry's call reads. That call is tried after each of them.
+/// Runs a chain of calls that write slots which the entry's call reads, and retries the entry's call after each.
 fn try_other_states(cx: &mut Context, executor: &mut Executor, entry: &Entry, budget: &mut TransactionBudget<'_>) {
     let mut state = if cx.rng.random_ratio(1, 4) { cx.pick_state() } else { entry.state.clone() };
     let mut last = entry.transaction.clone();

@@ -17,13 +17,14 @@ use std::sync::Arc;
 /// The ways in which a callee can fail, the cheapest first.
 const FAILING: [Deed; 3] = [Deed::Refuse, Deed::BurnGas, Deed::Bomb];
 
-/// The first calls of each function that try every way to fail, whatever a plain revert does. Heuristic.
+/// This many first calls of each function try every failure mode, regardless of the result of a plain revert.
+/// Heuristic.
 const ALL_WAYS: u64 = 2;
 
 /// The most callbacks tried for one call. Heuristic: a contract has about a dozen state-changing functions.
 const MAX_CALLS: usize = 24;
 
-/// Earlier calls that a user repeats at most. Heuristic.
+/// The maximum number of the deployer's earlier calls that a user repeats. Heuristic.
 const MAX_FOLLOWED: usize = 8;
 
 /// The most return values tried for one call. Heuristic: a return value is validated for its type, and then compared.
@@ -156,7 +157,7 @@ fn call_back(
 }
 
 /// Adds a reentrant transaction to the corpus if it covers code that needs reentrancy, so that the search mutates the
-/// callback's arguments too. The callback first runs alone, to cover the code that does not.
+/// callback's arguments too. The callback first runs alone, to cover the code that is reachable without reentrancy.
 fn search_call_back(
     cx: &mut Context,
     executor: &mut Executor,
@@ -195,8 +196,8 @@ fn accept(
         let accepted = Transaction { reaction, ..transaction.clone() };
         budget.spend();
         if cx.run_and_judge(executor, state, &accepted).status == Status::Success {
-            // A contract of the world may have taken the same path, but the state with the attacker's contract is another one.
-            // A try that fails is no entry to mutate, so it is not executed.
+            // Keep the state even on a known path, since it now includes the attacker's contract. Failed attempts are
+            // not worth mutating, so they skip `execute`.
             if !budget.is_spent() {
                 cx.execute(executor, state, accepted, KeepState::Yes, budget);
             }

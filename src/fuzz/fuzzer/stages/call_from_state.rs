@@ -35,7 +35,7 @@ impl Stage for CallFromState {
     }
 }
 
-/// The call as a user's contract makes it, so that `msg.sender` is not `tx.origin`.
+/// Routes the call through a user's contract, so that `msg.sender` is not `tx.origin`.
 fn through_contract(call: Transaction) -> Transaction {
     let Some(contract) = users().rfind(|user| *user != call.sender).filter(|_| call.value.is_zero()) else {
         return call;

@@ -13,7 +13,7 @@ use rand::RngExt;
 const HEADS: usize = 8;
 /// The maximum number of calls of the tail before its last one. Heuristic.
 const MAX_TAIL: usize = 4;
-/// Reads that are compared at most. Heuristic.
+/// The maximum number of storage reads compared. Heuristic.
 const MAX_READS: usize = 32;
 
 pub(super) struct Crossover;

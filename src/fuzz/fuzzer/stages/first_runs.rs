@@ -1,4 +1,4 @@
-//! Runs the fuzz tests in turn until each has had every value of its fixtures, and some inputs that it accepts.
+//! Runs the fuzz tests round-robin until each has run on all its fixture values and on some accepted inputs.
 
 use super::{invert::invert, stage::Stage};
 use crate::{
@@ -16,7 +16,7 @@ const FIRST_INPUTS: u32 = 4;
 const RUNS: u32 = 8;
 /// The rejected inputs after which a test is left to the other stages: forge's `max_test_rejects`.
 const MAX_REJECTS: u32 = 65_536;
-/// The same for a symbolic test, whose `require`s the search solves. Heuristic.
+/// The rejection limit for a symbolic test, whose `require`s the search solves. Heuristic.
 const MAX_SYMBOLIC_REJECTS: u32 = 256;
 /// Calls in one step, about as many as another stage makes.
 const BATCH: usize = 8;
@@ -32,7 +32,7 @@ struct Inputs {
     test: CallId,
     accepted: u32,
     rejected: u32,
-    /// Those that hit the gas cap, and were not judged.
+    /// Inputs that hit the gas cap, so that the oracles skipped them.
     capped: u32,
 }
 
@@ -69,7 +69,7 @@ impl Stage for FirstRuns {
     }
 }
 
-/// Runs a test on one more input. Returns its counts, unless it has had enough.
+/// Runs a test on one more input. Returns the updated counts, or `None` if the test needs no more inputs.
 fn run_next(
     cx: &mut Context,
     executor: &mut Executor,
@@ -85,7 +85,7 @@ fn run_next(
         calls.draw_fixtures(&mut cx.rng, &mut transaction);
     }
     let rejected = cx.records.rejected(test);
-    // The author chose a fixture's value, so it is judged whatever it costs.
+    // The test's author chose the fixture values, so they run without a gas cap.
     cx.is_uncapped = row < rows && !cx.has_untried_tests;
     let executed = cx.execute(executor, &root, transaction.clone(), KeepState::IfNewPath, budget);
     cx.is_uncapped = false;

@@ -10,9 +10,9 @@ use crate::{
 };
 use std::sync::Arc;
 
-/// The maximum number of earlier calls whose numbers are inputs. Heuristic.
+/// The maximum number of earlier calls whose arguments the solver may change. Heuristic.
 const EARLIER_CALLS: usize = 3;
-/// Nodes that the solver evaluates at the first attempt. Later ones get more. Heuristic.
+/// The nodes that the solver may evaluate in the first attempt. Later attempts get more. Heuristic.
 const WORK: usize = 16_000;
 
 /// Traces a call and runs the solution for `edge`, or for a failed `vm.assume`. Returns whether that call succeeded.

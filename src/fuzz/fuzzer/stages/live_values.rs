@@ -15,7 +15,7 @@ use std::sync::Arc;
 
 /// Values that are tried for one call. Heuristic.
 const TRIES: usize = 3;
-/// Words that are taken from one run at most. Heuristic.
+/// The maximum number of words taken from one run. Heuristic.
 const MAX_WORDS: usize = 32;
 
 pub(super) struct LiveValues;

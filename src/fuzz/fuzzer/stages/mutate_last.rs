@@ -24,7 +24,7 @@ impl Stage for MutateLast {
             }
             let Some(entry) = entry.clone().filter(|_| !budget.is_spent()) else { return };
             if cx.session.harness.calls.property(entry.transaction.call).is_some_and(|kind| !kind.is_drawn()) {
-                // It has no arguments to mutate: its result depends on the earlier calls.
+                // This property has no arguments to mutate: its result depends on the earlier calls.
                 mutate_sequence_of(cx, executor, &entry, budget);
                 continue;
             }

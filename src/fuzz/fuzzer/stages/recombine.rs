@@ -1,4 +1,5 @@
-//! Chains calls that have succeeded before, with other amounts. One that reverts is tried again after the calls that led to its success.
+//! Chains previously successful calls, with different amounts. A call that reverts is retried after the calls that
+//! originally enabled it.
 
 use super::stage::Stage;
 use crate::{
@@ -13,7 +14,7 @@ use std::sync::Arc;
 
 /// The weight of the stage. Heuristic.
 const WEIGHT: u32 = 50;
-/// The most calls before an example that are repeated for it. Heuristic.
+/// The maximum number of earlier calls replayed to enable an example. Heuristic.
 const MAX_ENABLERS: usize = 3;
 /// Examples that are drawn for the next call. Heuristic.
 const CANDIDATES: usize = 3;
@@ -38,7 +39,7 @@ impl Stage for Recombine {
             let next = cx.execute(executor, &state, call, KeepState::Yes, budget).next;
             state = next.or_else(|| enabled(cx, executor, &state, &example, budget)).unwrap_or(state);
             if !cx.rng.random_ratio(1, 6) {
-                // One of the same deployment is more likely to succeed.
+                // An example from the same deployment is more likely to succeed.
                 let others = Vec::from_iter((0..CANDIDATES).filter_map(|_| cx.successes.any_writer(&mut cx.rng)));
                 let other = others.iter().find(|it| Arc::ptr_eq(&it.state.setup, &state.setup)).or(others.first());
                 example = other.cloned().unwrap_or(example);
@@ -47,7 +48,7 @@ impl Stage for Recombine {
     }
 }
 
-/// The same call, one with an amount scaled, or a mutation.
+/// The example call: unchanged, mutated, or with an amount scaled.
 fn varied(cx: &mut Context, example: &Transaction) -> Transaction {
     let mut call = cx.again(example.clone());
     match cx.rng.random_range(0..4_u32) {
@@ -58,7 +59,7 @@ fn varied(cx: &mut Context, example: &Transaction) -> Transaction {
     call
 }
 
-/// Gives a call the structs that the last call took, which often name a market or an order.
+/// Copies struct arguments from the previous call, since they often identify a market or an order.
 fn follow_structs(cx: &Context, state: &State, call: &mut Transaction) {
     let (calls, Some((_, last))) = (&cx.generator.calls, &state.from) else { return };
     let passed = || calls.function(last.call).inputs.iter().zip(&last.arguments).filter(|_| last.call != call.call);
@@ -70,7 +71,8 @@ fn follow_structs(cx: &Context, state: &State, call: &mut Transaction) {
     }
 }
 
-/// The state after the last calls that led to an example, and the example itself, if that succeeds.
+/// Replays the last calls that enabled an example, then the example. Returns the resulting state if the example
+/// succeeds.
 fn enabled(
     cx: &mut Context,
     executor: &mut Executor,

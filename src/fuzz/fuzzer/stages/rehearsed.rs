@@ -12,9 +12,9 @@ use std::sync::Arc;
 
 #[derive(Default)]
 pub(super) struct Rehearsed {
-    /// How many seeds it has run.
+    /// The number of seeds run so far.
     done: usize,
-    /// The state after the last of them, while more follow.
+    /// The state after the previous seed, kept while more seeds remain.
     last: Option<Arc<State>>,
 }
 
@@ -34,7 +34,7 @@ impl Stage for Rehearsed {
         if *cx.roots[0].setup != harness.setup {
             return;
         }
-        // Seeds often begin alike, so each resumes from the one before.
+        // Seeds often share a prefix, so resume from the previous seed's states.
         let last = self.last.take().unwrap_or_else(|| cx.roots[0].clone());
         let common = last.last_calls(last.depth).into_iter().zip(seed).take_while(|(ran, next)| ran == next).count();
         let mut state = last.ancestor(common);

@@ -1,4 +1,5 @@
-//! Pays a contract in its callback: each token whose balance it checks, with the amount that it passes to the callback.
+//! Repays a contract during its callback. Transfers the amount passed to the callback, in each token whose balance the
+//! contract checks.
 
 use crate::{
     corpus::State,
@@ -10,7 +11,7 @@ use crate::{
 use alloy_primitives::{Address, U256};
 use std::{collections::BTreeSet, sync::Arc};
 
-/// Tokens that one callback pays at most. Heuristic.
+/// The maximum number of tokens that one callback pays. Heuristic.
 const MAX_TOKENS: usize = 3;
 /// Wider words are taken for addresses, hashes or negative numbers.
 const AMOUNT_BITS: usize = 128;

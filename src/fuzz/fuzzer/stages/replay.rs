@@ -14,13 +14,13 @@ use std::sync::Arc;
 
 #[derive(Default)]
 pub(super) struct Replay {
-    /// Whether the last step was its turn.
+    /// Whether this stage had the last turn.
     had_turn: bool,
     next: Option<Sequence>,
 }
 
 impl Stage for Replay {
-    /// After the first ones, replayed sequences alternate with all other stages.
+    /// After an initial batch, replayed sequences alternate with the other stages.
     fn is_due(&mut self, cx: &mut Context) -> bool {
         let (replays, only) = (&cx.session.shared.replays, cx.session.replays_only);
         self.had_turn = only || !self.had_turn || !replays.may_wait() || cx.roots.is_empty();
@@ -81,7 +81,7 @@ fn replay(cx: &mut Context, executor: &mut Executor, sequence: Sequence, budget:
     }
 }
 
-/// The state after a setup of an earlier build, or after another setup if a constructor fails with that one now.
+/// The state after a setup from an earlier build. Falls back to the first root if a constructor now fails.
 fn deploy_again(
     cx: &mut Context,
     executor: &mut Executor,

@@ -13,7 +13,7 @@ use crate::{
 };
 use std::sync::Arc;
 
-/// Attempts at a branch that all begin with an inversion. Later, only those at powers of two do. Heuristic.
+/// This many first attempts at a branch begin with an inversion; later attempts do so only at powers of two. Heuristic.
 const EAGER_INVERSIONS: u32 = 6;
 
 pub(super) struct JustMissed {
@@ -104,7 +104,8 @@ impl Runner for Running<'_, '_> {
         self.cx.session.count();
         let Context { session, cost, .. } = &mut *self.cx;
         let call = session.harness.call(Action::Call(transaction), snapshot.moment());
-        // A probe changes stored addresses too, and no input will need those accounts.
+        // A probe also mutates stored addresses. No real input needs those accounts, so do not fetch them from the
+        // fork.
         let run = || self.executor.run_with_gas(snapshot, &call, cost.probe_cap(transaction.call));
         let (outcome, _) = reads::with_policy(OnMiss::Drop, run);
         cost.total += gas_of(&outcome, self.executor.observation());

@@ -18,7 +18,7 @@ const CALLS_BEYOND: usize = 8;
 #[derive(Default)]
 pub(super) struct FromTests {
     seeds: Seeds,
-    /// Where the `setUp()` of each test contract leads in this world.
+    /// The result of replaying each test contract's `setUp()` in this world.
     set_up: BTreeMap<Key, Repetition>,
 }
 
@@ -50,7 +50,7 @@ impl Stage for FromTests {
             return;
         }
         let mut state = repetition.state;
-        // Its calls depend on something that is not repeated, such as the test contract's own storage.
+        // The test's calls depend on state that is not replayed, such as the test contract's own storage.
         if let Some(test) = seed.test.filter(|_| !repetition.is_faithful && !budget.is_spent())
             && let Some(after) = cx.execute(executor, &root, test, KeepState::Yes, budget).next
         {

@@ -1,6 +1,7 @@
-//! Calls each function that takes a signature in the planned world with a signer as its owner. Among random setups, that one is
-//! rarely picked and soon replaced. A call that gets past `ecrecover` and then reverts often asks for more than the contract has, so it is
-//! repeated with each number at zero. The oracle then attacks it with real amounts.
+//! Calls each function that takes a signature, in the planned world with a known signer as the owner. Random setups
+//! rarely produce that world and soon replace it. A call that passes `ecrecover` and then reverts often requests more
+//! funds than the contract has, so it is retried with each integer argument zeroed in turn. The oracle then attacks the
+//! call with real amounts.
 
 use super::stage::Stage;
 use crate::{
@@ -15,11 +16,11 @@ use crate::{
 use alloy_primitives::U256;
 use std::{collections::BTreeMap, sync::Arc};
 
-/// The calls of each function. Heuristic.
+/// The number of calls per function. Heuristic.
 const CALLS: usize = 48;
-/// The numbers of a call that are tried at zero. Heuristic.
+/// The maximum number of integer arguments that are zeroed in turn. Heuristic.
 const MAX_NUMBERS: usize = 4;
-/// The successful calls of each function that no oracle skips. Heuristic.
+/// The number of successful calls per function that bypass oracle sampling. Heuristic.
 const JUDGED: u32 = 3;
 
 pub(super) struct Sign {
@@ -46,7 +47,8 @@ impl Stage for Sign {
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
         let Some(call) = self.left.pop() else { return };
         self.root = self.root.take().or_else(|| {
-            // The first root may have drawn arguments, which name no owner. It stands in if the plan cannot be deployed.
+            // The first root may have random arguments without the owner's address, so it is only a fallback for the
+            // plan.
             let bases = [&cx.session.harness.setup, &*cx.roots[0].setup];
             let mut setups = bases.map(|it| it.with_signers(World::owner(), &World::senders())).into_iter().flatten();
             setups.find_map(|it| Some(Arc::new(State::root(cx.set_up(executor, &it).1?, it, &cx.session.meter))))

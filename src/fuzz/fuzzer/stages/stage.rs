@@ -8,14 +8,14 @@ use crate::{
     },
 };
 
-/// One way to spend transactions. It either says when it is due, or has a weight.
+/// One way to spend transactions. A stage implements either `is_due` or `weight`.
 pub(super) trait Stage: Send + Sync {
-    /// Whether it takes this step. It is asked once in each step that no earlier stage of the table takes.
+    /// Whether this stage runs next. Called once per step, unless an earlier stage in the table is due.
     fn is_due(&mut self, _: &mut Context) -> bool {
         false
     }
 
-    /// Its weight in the draw for a step in which no stage is due.
+    /// The stage's weight in the random choice that is made when no stage is due.
     fn weight(&self, _: &Context) -> u32 {
         0
     }
@@ -26,6 +26,6 @@ pub(super) trait Stage: Send + Sync {
     /// Receives the transaction count of each step, whichever stage ran it.
     fn count(&mut self, _transactions: u64) {}
 
-    /// Receives the session: the first one, and that of each later build with the same code.
+    /// Called with the initial session, and with the session of each later build that has the same code.
     fn join(&mut self, _: &Session) {}
 }

@@ -1,4 +1,5 @@
-//! Works on the functions that have not succeeded, in turn: calls each after a call that did, with that call's sender and arguments.
+//! Cycles through the functions that have never succeeded. Calls each after a successful call, reusing that call's
+//! sender and arguments.
 
 use super::stage::Stage;
 use crate::{
@@ -16,20 +17,20 @@ use std::{collections::VecDeque, sync::Arc};
 const WEIGHT: u32 = 40;
 /// Calls of one function in one step. Heuristic.
 const TRIES: usize = 4;
-/// The stage's weight halves after this many turns for each function, and again after as many more. Heuristic.
+/// The number of failed turns per blocked function between halvings of the stage's weight. Heuristic.
 const PATIENCE: usize = 64;
-/// Waits that outlast usual periods, in seconds: an hour, a day, a week, a month and a year.
+/// Delays, in seconds, that just exceed an hour, a day, a week, a month and a year.
 const WAITS: [u64; 5] = [3_601, 86_401, 604_801, 2_678_401, 31_622_401];
 
 pub(super) struct Unblock {
     /// The functions that had not succeeded at their last turn, the next one first.
     blocked: VecDeque<CallId>,
-    /// Steps since one of them succeeded.
+    /// Steps since a blocked function last succeeded.
     failed_steps: usize,
 }
 
 impl Unblock {
-    /// For the functions of the main instance. Those of its dependencies have sessions of their own.
+    /// Covers only the main instance's functions, since dependencies have their own sessions.
     pub(super) fn of(cx: &Context) -> Self {
         let calls = &cx.session.harness.calls;
         let is_wanted = |call: &CallId| call.target == InstanceId::MAIN && calls.property(*call).is_none();
@@ -63,7 +64,7 @@ impl Stage for Unblock {
                 return;
             }
             if let Some(furthest) = furthest.as_ref().filter(|_| cx.rng.random_ratio(1, 4)) {
-                // It may lack only a smaller amount, or a caller that answers its callback.
+                // The call may only need a smaller amount, or a caller that implements the callback.
                 let mut call = cx.again(furthest.transaction.clone());
                 cx.scale_amount(&mut call);
                 let call = routed(cx, &call).unwrap_or(call);
@@ -89,7 +90,8 @@ impl Stage for Unblock {
     }
 }
 
-/// The same call through another instance that takes most of its parameters, as a router does. Half of the time there is none.
+/// Routes the call through another instance's function that takes most of the same parameters. Returns `None` at least
+/// half of the time.
 fn routed(cx: &mut Context, inner: &Transaction) -> Option<Transaction> {
     let calls = cx.generator.calls.clone();
     let shared = |call: CallId| in_common(&calls.function(call).inputs, &calls.function(inner.call).inputs);
@@ -127,7 +129,7 @@ fn forwarded(cx: &mut Context, inner: &Transaction) -> Option<(Arc<State>, Trans
     Some((example.state.clone(), call))
 }
 
-/// Gives a call the sender of the last call or another one, a wait, and arguments of the calls that led to a state.
+/// Randomly changes a call's sender and delay, and copies arguments from the calls that led to `state`.
 fn borrow(cx: &mut Context, state: &State, call: &mut Transaction) {
     let (calls, rng) = (&cx.generator.calls, &mut cx.rng);
     let earlier = state.last_calls(cx.tuning.related_calls);

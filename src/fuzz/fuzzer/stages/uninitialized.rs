@@ -1,4 +1,5 @@
-//! Tries the state before the planned setup calls an initializer: a user calls it first, and then each function.
+//! Front-runs the planned setup's initializer: an attacker calls the initializer, and then each state-changing
+//! function.
 
 use super::stage::Stage;
 use crate::{

@@ -1,4 +1,4 @@
-//! Runs each unit test, table row and invariant once, right after the setup. Slow ones wait for the other tests.
+//! Runs each unit test, table row and invariant once, right after the setup. Slow tests are deferred.
 
 use super::stage::Stage;
 use crate::{
@@ -12,7 +12,7 @@ use std::collections::VecDeque;
 pub(super) struct UnitTests {
     /// The properties and table rows that were not run yet, the next one last.
     unrun: Vec<(CallId, usize)>,
-    /// Those that took too long at their first try.
+    /// The properties and table rows whose first run took too long.
     slow: VecDeque<(CallId, usize)>,
 }
 

@@ -18,11 +18,11 @@ use alloy_primitives::U256;
 use rand::{RngExt, seq::IndexedRandom};
 use std::{collections::BTreeSet, sync::Arc};
 
-/// Functions that are tried from one state at most. Heuristic.
+/// The maximum number of functions tried from one state. Heuristic.
 const MAX_FUNCTIONS: usize = 4;
 /// The most amounts tried from one state. Heuristic.
 const MAX_AMOUNTS: usize = 3;
-/// Withdrawals in a row at most. Heuristic.
+/// The maximum number of consecutive withdrawals. Heuristic.
 const MAX_IN_TURN: usize = 3;
 
 pub(super) enum Withdraw {
