@@ -8,7 +8,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// How long findings are still shrunk after fuzzing has ended.
+/// How long shrinking may continue after fuzzing has ended.
 const OVERTIME: Duration = Duration::from_millis(750);
 
 /// The end of a run.
@@ -27,19 +27,19 @@ impl Deadline {
     /// How often a run checks the deadline.
     pub(crate) const TICK: Duration = Duration::from_millis(100);
 
-    /// A deadline this long after the clock starts, or none.
+    /// A deadline `time` after the clock starts; `None` means no time limit.
     pub(crate) fn new(time: Option<Duration>, interrupted: &Arc<AtomicBool>) -> Self {
         Self { time, at: None, interrupted: interrupted.clone() }
     }
 
-    /// Starts the clock if everything `is_ready`, unless it runs already.
+    /// Starts the clock if `is_ready` is true and the clock is not running yet.
     pub(crate) fn start_if(&mut self, is_ready: bool) {
         if is_ready && self.at.is_none() {
             self.at = self.time.and_then(|time| Instant::now().checked_add(time));
         }
     }
 
-    /// Keeps the deadline from passing while the run `waits` for something.
+    /// Postpones the deadline if `waits` is true.
     pub(crate) fn extend_if(&mut self, waits: bool) {
         if waits {
             self.at = self.at.map(|at| at.max(Instant::now() + OVERTIME));
@@ -51,7 +51,7 @@ impl Deadline {
         self.at.is_some_and(|at| Instant::now() >= at)
     }
 
-    /// Whether all work has to end, shrinking too.
+    /// Whether all work must stop, including shrinking.
     pub(crate) fn is_final(&self) -> bool {
         self.interrupted.load(Ordering::SeqCst) || self.at.is_some_and(|at| at.elapsed() >= OVERTIME)
     }

@@ -91,7 +91,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     let toolchain = Toolchain::waiting(Timeouts::default());
     let interrupted = crate::fuzz::on_interrupt(&toolchain)?;
     let mut project = without_via_ir(&trust::open(&arguments.path, arguments.trust)?);
-    // The fuzzers only supply sequences.
+    // Disable the oracles: the fuzzers only supply call sequences for the comparison.
     let oracles = OracleMeta::ids().map(|id| (id.to_owned(), Level::Off)).collect();
     arguments.fork.configure(&mut project);
     project.configure(Config { solc: arguments.solc.clone(), oracles, levels: Some(Vec::new()), ..Config::default() });
@@ -147,7 +147,7 @@ fn has_deployable(build: &Build, file: &Path) -> bool {
     build.source_at(file).is_some_and(|source| build.contracts_in(source).any(|contract| contract.is_deployable()))
 }
 
-/// The files whose contracts are compared for a file: itself, or those that import it if it has no deployable contract.
+/// The files whose contracts are compared: `file` itself, or its importers if it has no deployable contract.
 fn compared_for<'a>(build: &'a Build, file: &Path) -> Vec<&'a str> {
     let Some(asked) = build.source_at(file) else { return Vec::new() };
     if has_deployable(build, file) {
@@ -183,7 +183,7 @@ fn compare(
     // The receiver is gone once the run is over.
     let campaign = Campaign::start(options, Arc::new(move |event| drop(send.send(event))));
     let campaign = campaign.context("cannot start the fuzzing threads")?;
-    // All tasks start together, so that one seed gives one result.
+    // Start all tasks together, so that the result is deterministic for a seed.
     campaign.set_paused(true);
     let is_counted = arguments.executions.is_some() || arguments.until_quiet.is_some();
     let seconds = arguments.seconds.or((!is_counted).then_some(60)).filter(|seconds| *seconds > 0);

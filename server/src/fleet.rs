@@ -154,13 +154,13 @@ type Contracts<'a> = BTreeMap<(&'a str, &'a str, &'a str), ContractTotals>;
 /// The combined progress of several machines on one contract.
 #[derive(Debug, Default)]
 struct ContractTotals {
-    /// Their numbers.
+    /// The numbers of the machines that fuzz the contract.
     machines: BTreeSet<u32>,
     executions: u64,
     /// The most branch edges that any one machine has covered.
     covered: u32,
     known: u32,
-    /// The union of their covered blocks, and the number of blocks.
+    /// The blocks covered by any machine, and the total number of blocks.
     reached: Blocks,
     blocks: u32,
 }
@@ -432,7 +432,7 @@ mod tests {
     }
 
     #[test]
-    fn code_that_differs_is_another_contract() {
+    fn contracts_with_different_code_are_counted_separately() {
         let mut fleet = fleet();
         fleet.machines[1].1.contracts[0].code = "fedcba9876543210".to_owned();
         let counted: Vec<_> = contracts(&fleet).values().map(|it| (it.reached(), it.machines.len())).collect();
@@ -467,7 +467,7 @@ mod tests {
     }
 
     #[test]
-    fn json_has_the_same_figures() {
+    fn json_reports_fleet_totals() {
         let json = json(&fleet());
         assert_eq!(json["machines"][1]["number"], 2);
         assert_eq!(json["machines"][0]["executions_per_second"], 50_000);

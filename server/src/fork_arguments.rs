@@ -26,7 +26,7 @@ impl ForkArguments {
     }
 }
 
-/// Leaves out the URL, which may hold a key.
+/// Omits the URL, which may contain an API key.
 impl std::fmt::Debug for ForkArguments {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         self.settings().fmt(f)

@@ -45,7 +45,7 @@ use std::{
 /// How long a contract waits for the fleet's corpus before fuzzing starts. Heuristic.
 const CORPUS_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// A flag that Ctrl-C and SIGTERM set. They also stop the compilers.
+/// Returns a flag that is set on Ctrl-C or SIGTERM. The signal handler also stops the compilers.
 pub(crate) fn on_interrupt(toolchain: &Toolchain) -> Result<Arc<AtomicBool>> {
     let interrupted = Arc::new(AtomicBool::new(false));
     let flag = interrupted.clone();
@@ -135,7 +135,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     Ok(exit_code(&report))
 }
 
-/// Checks that each `--contract` matches something. Where files do not compile, the report says that instead.
+/// Checks that each `--contract` matches a contract. If any file fails to compile, that error is reported instead.
 fn check_contracts(arguments: &Arguments, projects: &[Prepared]) -> Result<()> {
     for name in &arguments.contract {
         let options = Options { contracts: vec![name.clone()], ..Options::default() };

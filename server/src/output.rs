@@ -21,18 +21,18 @@ pub(crate) enum Format {
 /// The text of the live line; empty if there is none.
 static LIVE: Mutex<String> = Mutex::new(String::new());
 
-/// A line for standard output, with its control characters escaped.
+/// Prints a line to standard output, escaping control characters.
 pub(crate) fn line(text: &str) {
     verbatim(&escape_terminal(text));
 }
 
-/// Output that does its own escaping: JSON, or text with colours.
+/// Prints text that is already escaped, such as JSON or coloured text.
 pub(crate) fn verbatim(text: &str) {
     rewrite("");
     let _ = writeln!(std::io::stdout().lock(), "{text}");
 }
 
-/// A line for standard error, above the live line.
+/// Prints a line to standard error, above the live line.
 pub(crate) fn note(text: &str) {
     let live = LIVE.lock().unwrap_or_else(PoisonError::into_inner).clone();
     rewrite("");
@@ -57,7 +57,7 @@ fn width() -> usize {
     usize::from(Term::stderr().size().1)
 }
 
-/// The text on one line that does not wrap: the last column stays free, since terminals wrap there.
+/// Truncates text to one line. The last column stays free, since terminals wrap there.
 fn fitted(text: &str, width: usize) -> String {
     match width.saturating_sub(1) {
         0 => String::new(),
@@ -75,7 +75,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_live_line_is_cut_by_columns_and_not_by_letters() {
+    fn live_line_is_truncated_by_display_width() {
         assert_eq!(fitted("src: 3 contracts", 80), "src: 3 contracts");
         assert_eq!(fitted("src: 3 contracts", 10), "src: 3 c…");
         assert_eq!(fitted("\u{5408}\u{7d04}\u{5408}\u{7d04}", 7), "\u{5408}\u{7d04}…", "two columns each");

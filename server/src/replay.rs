@@ -250,7 +250,8 @@ pub(crate) fn write_test(arguments: &TestArguments) -> Result<ExitCode> {
     Ok(if failed { ExitCode::from(2) } else { ExitCode::SUCCESS })
 }
 
-/// The files of a folder that may be findings, in order. Of a corpus or a fleet's folder, one for each id, shrunk if possible.
+/// The candidate finding files in a folder, in a stable order. For a corpus or fleet folder, returns one file per
+/// finding id, preferring a shrunk record.
 fn findings_in(folder: &Path) -> std::io::Result<Vec<PathBuf>> {
     let mut files = json_files(folder)?;
     let contracts = std::fs::read_dir(folder.join(FORM)).into_iter().flatten().flatten();
@@ -259,7 +260,7 @@ fn findings_in(folder: &Path) -> std::io::Result<Vec<PathBuf>> {
     for file in folders.map(|folder| json_files(&folder)).collect::<Result<Vec<_>, _>>()?.concat() {
         match read(&file) {
             Ok(saved) => by_id.entry(saved.id).or_default().push((saved.shrunk, file)),
-            // It is reported when it is replayed.
+            // Keep the unreadable file, so that its replay reports the error.
             Err(_) => files.push(file),
         }
     }
@@ -279,7 +280,7 @@ fn json_files(folder: &Path) -> std::io::Result<Vec<PathBuf>> {
     Ok(files)
 }
 
-/// Adds the test of a finding to a file: to this one, or else to that of the project's tests.
+/// Adds a finding's regression test to `out` or, by default, to a file in the project's test folder.
 fn write_test_of(finding: &Finding, project: &Project, out: Option<&Path>, trusted: bool) -> Result<()> {
     let path = match out {
         Some(path) => std::path::absolute(path)?,

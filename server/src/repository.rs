@@ -24,7 +24,7 @@ pub(crate) struct Repository<'a> {
     untrusted: Option<&'a Path>,
 }
 
-/// Some files of a commit, and its submodules with their commits, by their paths from the folder.
+/// Selected files of a commit and its submodules' pinned commits, keyed by path relative to the folder.
 pub(crate) struct Tree {
     pub(crate) files: BTreeMap<String, Vec<u8>>,
     pub(crate) submodules: BTreeMap<String, String>,
@@ -51,7 +51,7 @@ impl<'a> Repository<'a> {
         self.hash(&["rev-parse", "--verify", "--quiet", &format!("{revision}^{{commit}}")])
     }
 
-    /// The commit at which `HEAD` branched off a revision, or else the revision's own, as in a shallow clone.
+    /// The merge base of `HEAD` and a revision. Falls back to the revision's commit, as in a shallow clone.
     pub(crate) fn merge_base(self, revision: &str) -> Result<String> {
         let commit = self.commit(revision)?;
         Ok(if revision == "HEAD" { commit } else { self.hash(&["merge-base", &commit, "HEAD"]).unwrap_or(commit) })
@@ -61,7 +61,7 @@ impl<'a> Repository<'a> {
         Ok(String::from_utf8_lossy(&self.ask(arguments)?).trim().to_owned())
     }
 
-    /// The wanted files of a commit below the folder. Links are left out.
+    /// A commit's files under the folder that satisfy `is_wanted`. Symlinks are skipped.
     pub(crate) fn tree(self, commit: &str, is_wanted: impl Fn(&str) -> bool) -> Result<Tree> {
         let listed = self.ask(&["ls-tree", "-r", "-z", commit])?;
         let mut blobs = hashes(&listed, &["100644 blob ", "100755 blob "]);
@@ -105,7 +105,7 @@ impl<'a> Repository<'a> {
         let output = HOOK_VARIABLES
             .iter()
             .fold(&mut git, |git, variable| git.env_remove(variable))
-            // The one program of the repository's configuration that listing files would run.
+            // The file system monitor is the only configured program that listing files would run.
             .args(["--no-pager", "-c", "core.fsmonitor=false"])
             .args(arguments)
             // Disable fetching, which could run configured programs too.
@@ -124,7 +124,7 @@ impl<'a> Repository<'a> {
     }
 }
 
-/// The hashes of the entries of these kinds that `git ls-tree` lists, by their paths.
+/// Parses `git ls-tree` output into hashes by path, keeping only entries of the given `kinds`.
 fn hashes(tree: &[u8], kinds: &[&str]) -> BTreeMap<String, String> {
     let file = |entry: String| {
         let (facts, path) = entry.split_once('\t')?;

@@ -29,7 +29,7 @@ pub(crate) fn roots(given: &[PathBuf]) -> Result<Vec<PathBuf>> {
     Ok(roots)
 }
 
-/// The path by which a project knows the `.sol` file that was given; `None` for a folder.
+/// The project's own path for a `.sol` file given on the command line; `None` for a folder.
 ///
 /// # Errors
 ///

@@ -28,13 +28,13 @@ pub(crate) struct SuggestionSearch {
     pub(crate) workers: usize,
     pub(crate) seed: u64,
     pub(crate) time: Duration,
-    /// A number of transactions in place of the time.
+    /// A transaction limit that replaces the time limit.
     pub(crate) executions: Option<u64>,
     pub(crate) interrupted: Arc<AtomicBool>,
 }
 
 impl SuggestionSearch {
-    /// Switches off all oracles but `annotation`, and compiles the files as they are saved.
+    /// Disables all oracles except `annotation`, and compiles the files on disk.
     pub(crate) fn build(&mut self) -> Build {
         let level = |id| if id == "annotation" { Level::Error } else { Level::Off };
         let oracles = OracleMeta::ids().map(|id| (id.to_owned(), level(id))).collect();
@@ -42,7 +42,7 @@ impl SuggestionSearch {
         self.compiler.build_overlaid(&self.project, self.files.clone(), &BTreeMap::new())
     }
 
-    /// The suggestions for some contracts of that build. `begins` gets the number of each round.
+    /// Finds suggestions for `contracts`. Calls `begins` with the round number at the start of each round.
     pub(crate) fn run(&mut self, build: &Build, contracts: &[ContractId], begins: impl Fn(u64)) -> Result<Suggestions> {
         let mut found = suggest(build, contracts, |round| {
             begins(round.number);

@@ -30,7 +30,7 @@ pub(crate) fn open(path: &Path, trusted: bool) -> Result<Project> {
     Ok(project)
 }
 
-/// Warns of mistakes in a project's configuration, of settings that are not followed, and of a cache that cannot be written.
+/// Warns about invalid or ignored settings, and about an unwritable cache.
 pub(crate) fn print_warnings(project: &Project) {
     project.warnings.iter().for_each(print_warning);
     let cache = project_folder(&cache_folder(project), &project.root);

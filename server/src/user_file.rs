@@ -49,11 +49,11 @@ pub(crate) fn check_output(option: &str, path: &Path) -> anyhow::Result<()> {
 /// If the file cannot be written. The old text is then intact.
 pub(crate) fn write(path: &Path, text: &str) -> io::Result<()> {
     let Ok(path) = path.canonicalize() else { return std::fs::write(path, text) };
-    // A file that is protected from writing must not be replaced either.
+    // Fail for a read-only file, which the rename below would otherwise replace.
     let mut there = File::options().write(true).open(&path)?;
     let old = there.metadata()?;
     if !old.is_file() {
-        // A pipe or a terminal: there is nothing to lose.
+        // A pipe or a terminal has no contents to protect, so write directly.
         return there.write_all(text.as_bytes());
     }
     let folder = path.parent().unwrap_or(Path::new("."));
@@ -106,7 +106,7 @@ mod tests {
 
     #[cfg(unix)]
     #[test]
-    fn permissions_and_links_stay_and_a_protected_file_is_not_replaced() {
+    fn write_keeps_permissions_and_symlinks_and_respects_read_only() {
         use std::os::unix::fs::{PermissionsExt, symlink};
         let folder = tempfile::tempdir().unwrap();
         let (file, link) = (folder.path().join("A.t.sol"), folder.path().join("link"));

@@ -18,17 +18,17 @@ fn run(folder: &str, program: &str, arguments: &[&str]) {
 }
 
 #[test]
-fn the_solc_worker() {
+fn solc_worker_tests_pass() {
     run(".", "node", &["--test", "tests/solc_worker.test.js"]);
 }
 
 #[test]
-fn the_links_of_all_pages() {
+fn doc_links_resolve() {
     run(".", "node", &["--test", "tests/links.test.js"]);
 }
 
 #[test]
-fn the_vs_code_client() {
+fn vs_code_client_builds_and_passes_its_tests() {
     run("vscode-extension", "npm", &["ci", "--no-audit", "--no-fund"]);
     for script in ["build", "test"] {
         run("vscode-extension", "npm", &["run", script]);

@@ -1,5 +1,5 @@
-//! The engine's modules form layers, and the files of one module form layers of their own. Nothing here is built or run: the imports are
-//! read off the source text.
+//! Checks that the engine's modules form layers and that their files have no import cycles. Imports are read from the
+//! source text, without compiling it.
 
 #[path = "../../server/tests/imports/mod.rs"]
 mod imports;
@@ -7,7 +7,7 @@ mod imports;
 use imports::Imports;
 use std::{collections::BTreeSet, path::Path};
 
-/// The modules of the engine, the lowest layer first. A module imports only from itself and from those before it.
+/// The engine's modules, lowest layer first. A module may import only from itself and from earlier modules.
 const LAYERS: [&str; 27] = [
     "budget",
     "fork",
@@ -40,7 +40,7 @@ const LAYERS: [&str; 27] = [
 
 fn imports() -> Imports {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    // Each crate imports the modules of lower crates at its root, so together they read as one.
+    // Each crate imports the modules of lower crates at its root, so all crates can be analysed as a single crate.
     let crates = std::fs::read_dir(root.join("crates")).unwrap().map(|entry| entry.unwrap().path());
     let folders = Vec::from_iter(crates.chain([root.to_owned()]).map(|folder| folder.join("src")));
     // Re-exports and aliases cross layers. The `deprecated` lint keeps the engine from using the aliases.

@@ -14,7 +14,7 @@ const BEGIN: &str = "<!-- settings: written by `BELLWETHER_UPDATE=1 cargo test -
 const END: &str = "<!-- settings end -->";
 
 #[test]
-fn the_extensions_manifest_declares_the_table() {
+fn extension_manifest_matches_the_settings_table() {
     let text = std::fs::read_to_string(path(MANIFEST)).unwrap();
     let mut manifest: Value = serde_json::from_str(&text).unwrap();
     let declared = manifest.pointer_mut("/contributes/configuration/properties").unwrap();
@@ -40,14 +40,14 @@ fn the_settings_page_is_up_to_date() {
 }
 
 #[test]
-fn something_reads_each_setting() {
+fn every_setting_is_used() {
     let code = code();
     for setting in SETTINGS.iter().filter(|setting| !setting.key.starts_with("oracles.")) {
         let read = match setting.scope {
             _ if setting.key.starts_with("diff.") => format!(".{}", setting.key),
             _ if setting.key.starts_with("fork.") => snake_case(setting.key).replace("fork_", "self."),
             Scope::Everywhere | Scope::User => format!(".{}", snake_case(setting.key)),
-            // The client reads its own by name, without the prefix; the library that it uses reads the trace.
+            // The extension reads editor settings by unprefixed name. Its LSP client library reads `trace.server`.
             Scope::Editor if setting.key == "trace.server" => continue,
             Scope::Editor => format!("\"{}\"", setting.key),
         };
@@ -55,7 +55,7 @@ fn something_reads_each_setting() {
     }
 }
 
-/// `budget.seconds` as `budget_seconds`, the name of its field.
+/// Converts a setting's key to its field name: `budget.seconds` becomes `budget_seconds`.
 fn snake_case(key: &str) -> String {
     let mut name = String::new();
     for letter in key.chars() {
@@ -68,7 +68,7 @@ fn snake_case(key: &str) -> String {
     name
 }
 
-/// All source code except the parsing of settings and unit tests.
+/// All source code except unit tests and the settings parser.
 fn code() -> String {
     let mut folders: Vec<PathBuf> =
         ["src", "crates", "server/src", "vscode-extension/src"].iter().map(|it| path(it)).collect();
@@ -110,7 +110,7 @@ fn property(order: usize, setting: &Setting, declared: &Value) -> Value {
         }
         SettingKind::Text | SettingKind::Path => {
             add("type", json!("string"));
-            // The settings page shows a field to type in, and an empty one is unset.
+            // VS Code's settings page shows a text field, where empty means unset.
             default = json!("");
         }
         SettingKind::Globs => {

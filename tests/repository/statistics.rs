@@ -1,5 +1,5 @@
-//! The statistics of the benchmarks, against what others compute: R's documentation, and SciPy 1.17
-//! (`mannwhitneyu(…, alternative="two-sided", method="asymptotic")`, `numpy.percentile`).
+//! Checks the benchmark statistics against reference values from R's documentation and SciPy 1.17 (`mannwhitneyu(…,
+//! alternative="two-sided", method="asymptotic")`, `numpy.percentile`).
 
 #[allow(unreachable_pub, reason = "benchmarks use it as a module of theirs")]
 #[path = "../../benches/support/statistics.rs"]
@@ -7,7 +7,7 @@ mod functions;
 
 use functions::{a12, mann_whitney, median, quartiles};
 
-/// Two samples, p, and A12 of the first over the second.
+/// Asserts the Mann-Whitney p-value and the A12 effect size of `left` over `right`.
 fn check(left: &[f64], right: &[f64], p: f64, effect: f64) {
     for (p, value) in [(p, mann_whitney(left, right)), (p, mann_whitney(right, left))] {
         assert!((value - p).abs() <= p * 1e-9, "p of {left:?}, {right:?}: {value:e}, not {p:e}");
@@ -18,7 +18,7 @@ fn check(left: &[f64], right: &[f64], p: f64, effect: f64) {
 }
 
 #[test]
-fn permeability_of_membranes() {
+fn matches_the_r_example() {
     // Hollander and Wolfe's example, in R's page on `wilcox.test`: U is 35.
     let term = [0.80, 0.83, 1.89, 1.04, 1.45, 1.38, 1.91, 1.64, 0.73, 1.46];
     let early = [1.15, 0.88, 0.90, 0.74, 1.21];
@@ -26,13 +26,13 @@ fn permeability_of_membranes() {
 }
 
 #[test]
-fn ages_at_diagnosis() {
+fn matches_the_scipy_example() {
     // The example in SciPy's page on `mannwhitneyu`: U is 17.
     check(&[19.0, 22.0, 16.0, 29.0, 24.0], &[20.0, 11.0, 17.0, 12.0], 0.111_346_886_533_141_1, 0.85);
 }
 
 #[test]
-fn ties_within_and_between() {
+fn handles_ties_within_and_between_samples() {
     let left = [1.0, 2.0, 2.0, 3.0, 3.0, 3.0, 4.0];
     check(&left, &[2.0, 3.0, 4.0, 4.0, 5.0, 5.0], 0.078_262_429_477_146_17, 8.5 / 42.0);
     let capped = [1000.0, 1000.0, 1000.0, 1000.0, 1000.0, 1000.0, 800.0, 950.0];
@@ -40,13 +40,13 @@ fn ties_within_and_between() {
 }
 
 #[test]
-fn nothing_but_one_value() {
+fn constant_samples_show_no_difference() {
     check(&[5.0; 3], &[5.0; 3], 1.0, 0.5);
     check(&[1_000_000.0; 24], &[1_000_000.0; 24], 1.0, 0.5);
 }
 
 #[test]
-fn samples_of_twenty_four() {
+fn matches_scipy_for_samples_of_24() {
     let numbers = |factor: u32, modulus: u32, shift: u32| -> Vec<f64> {
         (1..=24).map(|number| f64::from(factor * number % modulus + shift)).collect()
     };

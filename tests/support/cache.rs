@@ -3,7 +3,7 @@
 use bellwether::compile::default_cache;
 use std::{fs::File, path::PathBuf};
 
-/// The folder.
+/// The cache folder, created if it is missing.
 pub fn cache() -> PathBuf {
     let cache = std::env::var_os("BELLWETHER_TEST_CACHE").map_or_else(|| default_cache().join("tests"), PathBuf::from);
     std::fs::create_dir_all(&cache).unwrap();

@@ -35,7 +35,7 @@ pub fn assert_compiles(build: &Build) {
     assert!(!build.has_errors(), "the sources do not compile: {:#?}", build.diagnostics);
 }
 
-/// The events of a campaign. `Event::Panicked` fails the test when it is read, or else when this is dropped.
+/// A campaign's events. `Event::Panicked` fails the test when it is received or, if unread, on drop.
 pub struct Events(mpsc::Receiver<Event>);
 
 impl Events {
@@ -49,7 +49,7 @@ impl Events {
         self.iter().next().expect("the campaign is running")
     }
 
-    /// Waits for one event after another.
+    /// A blocking iterator over the events.
     pub fn iter(&self) -> impl Iterator<Item = Event> {
         self.0.iter().inspect(assert_no_panic)
     }
@@ -84,7 +84,7 @@ pub fn start(options: Options) -> (Campaign, Events) {
 /// since fixtures must show every finding.
 const QUIET_AFTER: u64 = 100_000;
 
-/// Seeds that thresholds are measured with: one alone may be lucky, or unlucky.
+/// The seeds for threshold tests. A single seed may be an outlier.
 pub const SEEDS: std::ops::RangeInclusive<u64> = 1..=5;
 
 /// The median over [`SEEDS`].

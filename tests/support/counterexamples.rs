@@ -14,14 +14,14 @@ use std::{
     sync::Arc,
 };
 
-/// Runs the fixture's sequences on a build of it, then fuzzes up to a total of `executions` transactions per contract.
+/// Replays a fixture's recorded sequences, then fuzzes up to a total of `executions` transactions per contract.
 pub fn replay(fixture: &str, build: &Arc<Build>, config: &Config, executions: u64) -> Ended {
     // A fixture without bugs has no file.
     let text = std::fs::read_to_string(file(fixture)).unwrap_or_default();
     run_from(&Vec::from_iter(text.lines().map(|line| serde_json::from_str(line).unwrap())), build, config, executions)
 }
 
-/// A run whose corpus folder starts with these files, each of which names its `path`.
+/// Runs a campaign on a corpus seeded with `files`. Each entry's `path` field gives its location in the corpus.
 pub(super) fn run_from(files: &[Value], build: &Arc<Build>, config: &Config, executions: u64) -> Ended {
     let corpus = tempfile::tempdir().unwrap();
     for file in files {
@@ -33,7 +33,7 @@ pub(super) fn run_from(files: &[Value], build: &Arc<Build>, config: &Config, exe
         .checked()
 }
 
-/// Replaces the fixture's sequences with those of the findings.
+/// Replaces a fixture's recording with the findings' call sequences.
 pub fn record(fixture: &str, findings: &[Arc<Finding>]) {
     let files = stored(|store| {
         findings.iter().for_each(|it| store.keep(&it.harness.key(), &it.harness.calls, &it.sequence));

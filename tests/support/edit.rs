@@ -1,4 +1,4 @@
-//! [`Edit`] is two builds and what changed between them, in one of the [`PIPELINES`] of the compiler.
+//! An [`Edit`] holds two builds and their bytecode diff, for one of the compiler [`PIPELINES`].
 
 use super::sandbox::Sandbox;
 use bellwether::{

@@ -18,7 +18,7 @@ use std::{
     process::Command,
 };
 
-/// The release that tests run with.
+/// The forge version that tests use.
 const FORGE: &str = "1.7.1";
 
 /// The results of `forge test`.
@@ -28,11 +28,11 @@ pub struct ForgeOutcome {
     pub passed: Vec<String>,
     /// Tests that failed, with the reason, sorted.
     pub failed: Vec<(String, String)>,
-    /// All that was printed.
+    /// Standard output followed by standard error.
     pub output: String,
 }
 
-/// Runs `forge test` in a project, offline, with these releases of solc and no other. Its configuration stays as it is.
+/// Runs `forge test` offline with only the given solc versions. The project's configuration is not changed.
 pub fn forge_test(root: &Path, solc: &[&str], options: &[&str]) -> ForgeOutcome {
     let mut command = forge_command(root, solc);
     let output = command.args(["test", "--color", "never"]).args(options).output().unwrap();
@@ -61,7 +61,7 @@ pub fn forge_fmt(file: &Path) -> String {
     String::from_utf8_lossy(&output.stdout).into_owned()
 }
 
-/// Forge in a project, offline, with these releases of solc and no other.
+/// A command that runs forge in a project, offline, with only the given solc versions.
 pub fn forge_command(root: &Path, solc: &[&str]) -> Command {
     let home = cache().join(format!("home-{}", solc.join("-")));
     let cached = cache().join("cached_solc.sh");
@@ -84,7 +84,7 @@ pub fn forge() -> PathBuf {
     if !folder.is_dir() {
         let staging = tempfile::tempdir_in(cache()).unwrap();
         std::fs::write(staging.path().join("package.json"), "{\"private\":true}").unwrap();
-        // The package's own script would fetch what npm has fetched already: one optional dependency for each platform.
+        // Skip the install script: npm already fetches the platform's binary as an optional dependency.
         let output = Command::new("npm")
             .args(["install", "--ignore-scripts", "--no-audit", "--no-fund", "--no-save", "--loglevel=error"])
             .arg(format!("@foundry-rs/forge@{FORGE}"))
@@ -99,7 +99,7 @@ pub fn forge() -> PathBuf {
     executable.expect("npm has a forge for this platform")
 }
 
-/// An executable that is this release of solc: the one that the engine finds, native or an npm package.
+/// An executable for this solc version: the native binary or a wrapper for the npm package, whichever the engine uses.
 pub fn solc_executable(version: &str) -> PathBuf {
     let native = svm::version_binary(version);
     let package = default_cache().join("solc").join(version).join("node_modules/solc");
@@ -109,7 +109,7 @@ pub fn solc_executable(version: &str) -> PathBuf {
     if native.is_file() {
         return native;
     }
-    // The server's tests use this file as well, from one folder further down.
+    // Search upwards, since the server crate's tests also include this file.
     let folders = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors();
     let script = folders
         .map(|folder| folder.join("crates/source/src/compile/solc_worker.js"))

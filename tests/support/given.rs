@@ -20,7 +20,7 @@ pub fn findings(build: &Arc<Build>, contract: &str, calls: &str) -> Vec<Arc<Find
     findings_after(build, contract, calls, |call| call)
 }
 
-/// The same after an edit of each call that the text cannot express.
+/// Like `findings`, but applies `edit` to each call, for details that the call syntax cannot express.
 pub fn findings_after(
     build: &Arc<Build>,
     contract: &str,
@@ -66,7 +66,7 @@ pub fn findings_after(
     finding::distinct(&described.map(Arc::new).collect::<Vec<_>>()).into_iter().cloned().collect()
 }
 
-/// Compares the findings of these calls on the last contract of a source.
+/// Runs `calls` on the last contract in `source` and compares the findings with `expected`.
 pub fn check(calls: &str, source: &str, expected: Expect) {
     let build = Sandbox::new(&format!("//- src/A.sol\npragma solidity ^0.8.0;\n{source}")).build();
     assert_compiles(&build);
@@ -74,12 +74,12 @@ pub fn check(calls: &str, source: &str, expected: Expect) {
     expected.assert_eq(&told::text(&findings(&build, &last.name, calls)));
 }
 
-/// Their levels and oracles: `error[overflow]`.
+/// The level and oracle of each finding, such as `error[overflow]`.
 pub fn verdict(build: &Arc<Build>, contract: &str, calls: &str) -> String {
     findings(build, contract, calls).iter().map(|it| format!("{}[{}]", it.level, it.violation.oracle)).collect()
 }
 
-/// The same with their explanations, one on each line.
+/// Like `verdict`, with each finding's explanation, one finding per line.
 pub fn explained(build: &Arc<Build>, contract: &str, calls: &str) -> String {
     findings(build, contract, calls)
         .iter()

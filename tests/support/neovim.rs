@@ -1,10 +1,10 @@
-//! The real Neovim: the one on PATH, if it is new enough, or else that of Debian's newest packages. Those are unpacked, not
-//! installed: nothing of the system changes, and no rights are needed. They are kept between runs:
+//! Provides Neovim from PATH if it is new enough, or else from Debian sid. The packages are unpacked, not installed, so
+//! root is not needed and the system is unchanged. They are cached between runs:
 //!
 //! ```text
 //! <cache>/
 //!   neovim/
-//!     usr/bin/nvim, usr/lib/…        the package with all that it depends on, its own libc included
+//!     usr/bin/nvim, usr/lib/…        the package and its dependencies, including libc
 //! ```
 
 use super::cache::{cache, lock};
@@ -16,7 +16,7 @@ use std::{
 
 /// The first release with `vim.lsp.config`.
 const OLDEST: (u32, u32) = (0, 11);
-/// The advice for when it cannot be fetched.
+/// The advice shown if Neovim cannot be downloaded.
 const REMEDY: &str = "put Neovim 0.11 or newer on PATH";
 
 /// A command that starts Neovim.
@@ -65,7 +65,7 @@ fn find(folder: &Path, start: &str) -> PathBuf {
     found.unwrap_or_else(|| panic!("no {start}* in {}: remove it, or {REMEDY}", folder.display()))
 }
 
-/// Fetches the packages and unpacks them, all or nothing.
+/// Downloads the packages and unpacks them into `folder` atomically.
 fn fetch(folder: &Path) {
     let staging = tempfile::tempdir_in(cache()).unwrap();
     let archives = archives();

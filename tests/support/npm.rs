@@ -1,5 +1,4 @@
-//! Packages from npm that tests compile, at fixed versions, each in a folder of its own in the cache of tests. Nothing of a package is
-//! executed.
+//! Pinned npm packages that tests compile, each in its own folder in the test cache. No package scripts are run.
 
 use super::forge::{cache, lock};
 use std::{path::PathBuf, process::Command};

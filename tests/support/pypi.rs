@@ -1,4 +1,4 @@
-//! Packages from PyPI that tests run, at fixed versions, each in an environment of its own in the cache of tests.
+//! Pinned PyPI packages that tests run, each in its own virtual environment in the test cache.
 
 use super::cache::{cache, lock};
 use std::{path::PathBuf, process::Command};

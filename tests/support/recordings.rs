@@ -1,7 +1,8 @@
-//! The call sequences on which the tests in `tests/oracles` judge their contracts, so that they do not depend on the search.
+//! Recorded call sequences for the tests in `tests/oracles`, so that the tests do not depend on the search.
 //!
-//! `tests/counterexamples/oracles/FILE.jsonl` has one saved finding on each line, with a hash of its test's sources. With
-//! `BELLWETHER_UPDATE=1`, a test without a recording searches for its findings and records them, if their replay gives the same report.
+//! `tests/counterexamples/oracles/FILE.jsonl` has one saved finding per line, keyed by a hash of its test's sources.
+//! With `BELLWETHER_UPDATE=1`, a test without a recording fuzzes for findings and records them if replaying them gives
+//! the same report.
 
 use super::{
     campaign::fuzz_build,
@@ -38,7 +39,7 @@ const FIELDS: [&str; 12] = [
 /// Held while a recording is read or written.
 static FILES: Mutex<()> = Mutex::new(());
 
-/// The findings of a build in a test of this file.
+/// A build's findings, replayed from the recording for `test_file`, or found by fuzzing if there is no recording.
 pub fn findings(test_file: &str, build: &Arc<Build>, config: &Config) -> Vec<Arc<Finding>> {
     let name = test_file.trim_start_matches("tests/oracles/").trim_end_matches(".rs").replace('/', "-");
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/counterexamples/oracles/{name}.jsonl"));
@@ -59,7 +60,7 @@ pub fn findings(test_file: &str, build: &Arc<Build>, config: &Config) -> Vec<Arc
     found
 }
 
-/// The findings of a short run that starts with these saved ones.
+/// The findings of a short run seeded with the `saved` findings.
 fn replay(saved: &[Value], build: &Arc<Build>, config: &Config) -> Vec<Arc<Finding>> {
     run_from(saved, build, config, EXECUTIONS[0]).findings
 }

@@ -8,7 +8,7 @@ use std::path::Path;
 const MEASURED: [(&str, &str); 4] =
     [("found after ", "; id"), ("Found after ", " with seed"), (" transactions in ", " ·"), ("lookahead ", "\n")];
 
-/// The text with `$ROOT` for a folder, `$CACHE` for the user's cache, and `…` for what is measured.
+/// Replaces `root` with `$ROOT`, the user's cache with `$CACHE`, and measurements with `…`.
 pub fn redact(text: &str, root: &Path) -> String {
     let text = text.replace(&*root.to_string_lossy(), "$ROOT").replace(&*default_cache().to_string_lossy(), "$CACHE");
     MEASURED.iter().fold(text, |text, (start, end)| cut(&text, start, end))

@@ -86,7 +86,7 @@ impl Running {
         of_name.next().unwrap_or_else(|| panic!("{contract} is not fuzzed"))
     }
 
-    /// Its executions, paths, covered branches and covered instructions.
+    /// A contract's executions, paths, covered branches and covered instructions.
     pub fn numbers(&self, contract: &str) -> (u64, usize, u32, u32) {
         let progress = self.progress(contract);
         (progress.executions, progress.paths, progress.branches.covered, progress.instructions.covered)

@@ -1,4 +1,4 @@
-//! A temporary project made of text. It shares solc processes with other tests, but no compiled files.
+//! A temporary project built from an inline fixture. It shares solc processes with other tests, but no compiled files.
 
 use super::compilers::compiler;
 use bellwether::{
@@ -7,7 +7,7 @@ use bellwether::{
 };
 use std::{path::PathBuf, sync::Arc};
 
-/// A project that is gone when this is dropped.
+/// A temporary project, deleted on drop.
 pub struct Sandbox {
     folder: tempfile::TempDir,
     compiler: Compiler,
@@ -21,7 +21,7 @@ impl Drop for Sandbox {
 }
 
 impl Sandbox {
-    /// Makes the files of a text in which `//- path` starts each file.
+    /// Creates the files of a fixture, in which a `//- path` line starts each file.
     pub fn new(tree: &str) -> Self {
         let folder = tempfile::tempdir().unwrap();
         let solc = default_cache().join("solc");
@@ -44,12 +44,12 @@ impl Sandbox {
         Self::new(&format!("//- A.sol\n// SPDX-License-Identifier: MIT\npragma solidity ^0.8.20;\n{contract}"))
     }
 
-    /// Another compiler on the same cache, as after a restart.
+    /// Simulates a restart: a new compiler with the same cache.
     pub fn restart(&mut self) {
         self.compiler = compiler(&self.root(), true);
     }
 
-    /// As after a restart in a workspace that nobody trusts.
+    /// Simulates a restart in an untrusted workspace.
     pub fn distrust(&mut self) {
         self.compiler = compiler(&self.root(), false);
     }
@@ -78,13 +78,13 @@ impl Sandbox {
         Project::load(&self.root()).unwrap()
     }
 
-    /// Compiles what is there now, but for the tests that a change concerns.
+    /// Compiles the current files, except the tests affected by a change.
     pub fn build_before_tests(&mut self) -> Arc<Build> {
         let project = self.project();
         Arc::new(self.compiler.build_before_tests(&project))
     }
 
-    /// Compiles what is there now.
+    /// Compiles the current files.
     pub fn build(&mut self) -> Arc<Build> {
         let project = self.project();
         Arc::new(self.compiler.build(&project))

@@ -16,7 +16,7 @@ use std::{
     sync::{Arc, Mutex},
 };
 
-/// The compiler.
+/// The solc version.
 pub const SOLC: &str = "0.8.30";
 
 /// The files that `Files.t.sol` reads.
@@ -33,7 +33,7 @@ pub struct Tests {
     pub sandbox: Mutex<Sandbox>,
     pub build: Arc<Build>,
     pub programs: Arc<Programs>,
-    /// The world that the project's settings give. Without one, tests run as in an untrusted workspace.
+    /// The test environment from the project's settings. If `None`, tests run as in an untrusted workspace.
     world: Option<World>,
 }
 
@@ -49,7 +49,7 @@ impl Tests {
         Self { world: None, ..Self::configured("", sources) }
     }
 
-    /// The same in a trusted project, with these lines in its `foundry.toml`.
+    /// Like `of`, but for a trusted project with `settings` added to its `foundry.toml`.
     pub fn configured(settings: &str, sources: &[(String, String)]) -> Self {
         let mut tree = format!(
             "//- foundry.toml\n[profile.default]\nsrc = \"src\"\ntest = \"test\"\nlibs = [\"lib\"]\nsolc = \"{SOLC}\"\nbytecode_hash = \"none\"\n{settings}\n"
@@ -145,7 +145,7 @@ impl Tests {
 }
 
 impl Ready {
-    /// The reason for which a test fails.
+    /// Runs a test and returns its failure reason, if any.
     fn fails(&mut self, test: &str) -> Option<String> {
         let outcome = self.call(&format!("{test}()"));
         if outcome.status != Status::Success {
@@ -175,7 +175,7 @@ pub fn reason(outcome: &Outcome) -> String {
     }
     let told = outcome.told(|_| None);
     let text = told.strip_prefix("revert \"").and_then(|rest| rest.strip_suffix('"'));
-    // Quotes within are escaped.
+    // Unescape the inner quotes.
     text.map_or(told.clone(), |text| text.replace("\\\"", "\""))
 }
 

@@ -10,14 +10,14 @@ pub fn findings(sandbox: &mut Sandbox) -> String {
     findings_under(sandbox, &Config::default())
 }
 
-/// The same with these settings.
+/// Like `findings`, with a custom configuration.
 #[track_caller]
 pub fn findings_under(sandbox: &mut Sandbox, config: &Config) -> String {
     let build = sandbox.build();
     text(&recordings::findings(Location::caller().file(), &build, config))
 }
 
-/// The findings of the recorded sequences of this name.
+/// The findings from replaying the recording `name`.
 pub fn findings_of_recording(sandbox: &mut Sandbox, name: &str) -> String {
     text(&super::counterexamples::replay(name, &sandbox.build(), &Config::default(), 1_000).findings)
 }

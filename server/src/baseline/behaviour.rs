@@ -15,8 +15,8 @@ use std::{
 };
 
 impl Baseline {
-    /// Notes on what the diff leaves out: files that only one version has, and parts of the baseline that cannot be
-    /// reconstructed. `only` restricts the files to that one.
+    /// Notes on gaps in the diff: files that exist in only one version, and parts of the baseline that cannot be
+    /// reconstructed. If `only` is set, other files are not listed.
     pub(crate) fn other_files(&self, project: &Project, build: &Build, only: Option<&Path>) -> Vec<String> {
         let is_asked = |path: &Path| only.is_none_or(|only| only == path);
         let sources = build.sources.iter().filter(|source| is_asked(&source.path));
@@ -48,7 +48,7 @@ impl Baseline {
             }
             return Ok(None);
         }
-        // Both sides use the current tests.
+        // Both builds use the current tests.
         let mut texts = self.overlay(build);
         let current = build.sources.iter().filter(|it| it.is_test);
         texts.extend(current.map(|source| (source.path.clone(), source.text.clone())));

@@ -19,7 +19,7 @@ use std::{
 
 type Compiled = (Arc<Build>, Arc<Programs>);
 
-/// The base revision of one project, compiled as far as findings need it.
+/// A project's base revision. Only the files needed to replay findings are compiled.
 pub(crate) struct OldFindings {
     baseline: Baseline,
     project: Project,
@@ -42,7 +42,7 @@ impl OldFindings {
         })
     }
 
-    /// Whether a finding fails on the base revision too. One that cannot be replayed there is new.
+    /// Whether a finding also reproduces on the base revision. A finding that cannot be replayed there counts as new.
     pub(crate) fn has(&self, finding: &Finding) -> bool {
         let Self { baseline, project, toolchain, trusted, builds } = self;
         let Some(job) = baseline.job(project, &finding.harness.build, &files_of(&finding.harness)) else { return true };
@@ -63,7 +63,7 @@ impl OldFindings {
     }
 }
 
-/// The files of the contracts of a world.
+/// The source files of the contracts in a harness.
 fn files_of(harness: &Harness) -> BTreeSet<SourceId> {
     let contracts =
         harness.code().iter().map(|program| harness.build.contract(harness.programs.get(*program).contract));

@@ -1,4 +1,4 @@
-//! The base revision, and what is compared with it: behaviour, storage layouts and findings.
+//! Compares behaviour, storage layouts and findings with a base revision.
 
 mod behaviour;
 mod findings;

@@ -17,7 +17,7 @@ use std::{
 /// Source texts by absolute path.
 pub(crate) type Texts = BTreeMap<PathBuf, Arc<str>>;
 
-/// The sources of an earlier version, and as much of its build as was needed.
+/// The sources of an earlier version, compiled on demand.
 #[derive(Debug, Default)]
 pub(crate) struct Baseline {
     /// The display name.
@@ -111,7 +111,7 @@ impl Baseline {
         })
     }
 
-    /// Its production files that no longer exist.
+    /// The baseline's production files that no longer exist.
     pub(super) fn removed(&self, project: &Project) -> impl Iterator<Item = &PathBuf> {
         self.texts.keys().filter(|path| project.role(path) == FileRole::Contract && !path.exists())
     }
@@ -150,7 +150,7 @@ impl Baseline {
         }
         let (texts, asked) = (self.overlay(build), files.iter().map(|id| build.source(*id)));
         let existed = asked.clone().filter(|it| !is_new(it)).map(|it| it.path.clone());
-        // A new file may be a moved one.
+        // A new file may be a removed file under a new path.
         let removed = self.removed(project).filter(|_| asked.clone().any(|it| is_new(it))).cloned();
         Some(Job { files: existed.chain(removed).collect(), project: earlier, texts })
     }
@@ -174,14 +174,14 @@ pub(super) fn is_written(source: &Source) -> bool {
     source.name.ends_with(".sol")
 }
 
-/// The project with the fast pipeline. The compiler falls back to via-IR where the stack is too deep.
+/// The project with via-IR disabled, for speed. The compiler falls back to via-IR on "stack too deep".
 pub(crate) fn without_via_ir(project: &Project) -> Project {
     let mut project = project.clone();
     project.compiler.via_ir = false;
     project
 }
 
-/// Why a file of a build was not compiled.
+/// The first reason why a file in `build` failed to compile.
 pub(crate) fn first_error(project: &Project, build: &Build) -> String {
     let errors = build.diagnostics.iter().filter(|it| it.severity == Severity::Error).map(|it| (&it.file, &it.message));
     let mut errors = errors.chain(build.left_out.iter().map(|it| (&it.file, &it.message)));

@@ -14,7 +14,7 @@ pub(super) const FILES: [&str; 7] = [
     "package.json",
 ];
 
-/// The texts of those files, by name.
+/// The contents of the configuration files, by file name.
 pub(super) type Configuration = BTreeMap<String, String>;
 
 /// The project with the `earlier` configuration applied. A solc path in that configuration is never used.
@@ -26,7 +26,7 @@ pub(super) fn with_configuration(project: &Project, earlier: &Configuration) -> 
     if earlier.is_empty() || FILES.iter().all(is_same) {
         return project;
     }
-    // Both are read without the project's files, so that only the configuration makes a difference.
+    // Load both configurations without the project's sources, so that any difference comes from the settings.
     let (Some(then), Some(now)) = (load(earlier, &project.root), load(&current, &project.root)) else { return project };
     project.remappings.retain(|it| {
         !now.remappings.contains(it)

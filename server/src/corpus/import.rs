@@ -77,7 +77,7 @@ pub(super) fn run(Arguments { from, corpus, subject }: &Arguments) -> Result<()>
 
 /// A contract that an imported sequence may belong to.
 struct Candidate<'a> {
-    /// The corpus of its project.
+    /// The corpus of the contract's project.
     store: Arc<CorpusStore>,
     harness: &'a Harness,
     adoption: Adoption<'a>,
@@ -86,7 +86,7 @@ struct Candidate<'a> {
 /// The totals of an import.
 #[derive(Default)]
 struct ImportSummary {
-    /// Sequences, by contract.
+    /// The number of imported sequences per contract.
     kept: BTreeMap<String, u64>,
     /// Sequences that match no contract.
     unmatched: usize,

@@ -19,9 +19,9 @@ use std::{
 /// A project whose corpus is read or written.
 pub(super) struct CorpusProject {
     pub(super) project: Project,
-    /// Its root as it is written into findings.
+    /// The project root, as recorded in findings.
     pub(super) name: String,
-    /// Its folder in a corpus folder.
+    /// The project's subfolder in a corpus.
     pub(super) folder: PathBuf,
     /// Whether this is the only selected project.
     alone: bool,

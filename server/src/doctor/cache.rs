@@ -25,7 +25,7 @@ fn try_to_write(folder: &Path) -> io::Result<()> {
     tempfile::Builder::new().prefix(".tmp").tempfile_in(folder).map(drop)
 }
 
-/// The bytes of all files below a folder. Links are not followed.
+/// The total size in bytes of the files under a folder. Symlinks are not followed.
 fn size_of(folder: &Path) -> u64 {
     let (mut bytes, mut folders) = (0, vec![folder.to_owned()]);
     while let Some(folder) = folders.pop() {
@@ -54,7 +54,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn sizes_have_few_digits() {
+    fn sizes_are_rounded_to_binary_units() {
         assert_eq!([0, 1, 0x10_0000, 3 << 30].map(format_size), ["0 KiB", "1 KiB", "1.0 MiB", "3.0 GiB"]);
     }
 }

@@ -24,7 +24,7 @@ pub(super) struct Check {
     pub(super) state: State,
     /// The message, printed after the name.
     pub(super) message: String,
-    /// What to do; empty where nothing is to be done.
+    /// The suggested fix; empty if no action is needed.
     pub(super) remedy: String,
 }
 

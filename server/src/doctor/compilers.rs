@@ -1,4 +1,4 @@
-//! Checks the compilers that a project needs, and Node and npm, which fetch and run missing ones.
+//! Checks the compilers that a project needs. Also checks npm and Node, which fetch and run missing compilers.
 
 use super::{
     check::Check,
@@ -66,7 +66,7 @@ fn of_compiler(needed: &NeededCompiler, on_path: Option<&[u32]>, programs: &Prog
     false
 }
 
-/// Node runs compilers that come from npm.
+/// Checks Node and npm, which are needed for compilers from npm.
 fn of_node(is_needed: bool, programs: &Programs, checks: &mut Vec<Check>) {
     let remedy = "install Node 20 or newer, with npm: compilers that svm does not have are fetched and run with them";
     for name in ["node", "npm"] {

@@ -1,4 +1,4 @@
-//! Whether the project's nodes answer. They are contacted only with `--trust`.
+//! Checks that the project's RPC endpoints respond. They are contacted only with `--trust`.
 
 use super::check::Check;
 use bellwether::{compile::cache_folder, project::Project};

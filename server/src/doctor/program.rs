@@ -20,7 +20,7 @@ pub(super) struct Programs {
 }
 
 impl Programs {
-    /// The programs on PATH, without those in a folder that is not trusted.
+    /// The programs on PATH, excluding any in the `untrusted` folder.
     pub(super) fn outside_of(untrusted: Option<PathBuf>) -> Self {
         Self { untrusted }
     }

@@ -23,7 +23,7 @@ impl Account {
         Self { id, price, since, bill: Bill::default(), settled: since, machines: 1 }
     }
 
-    /// What this machine has cost so far.
+    /// This machine's cost so far.
     fn own(&self, now: Instant) -> f64 {
         self.price.of(now.saturating_duration_since(self.since))
     }
@@ -41,7 +41,7 @@ impl Account {
         self.price.time_for(left / self.machines.max(1) as f64).unwrap_or(Duration::MAX)
     }
 
-    /// The bill as far as this machine knows it.
+    /// This machine's copy of the bill, with its own cost updated.
     pub(super) fn bill(&mut self, now: Instant) -> Bill {
         let own = self.own(now);
         self.bill.enter(&self.id, own);
@@ -83,7 +83,7 @@ mod tests {
         assert_eq!(account.total(start + HOUR + HOUR / 2), 3.25);
         // The two machines share the remaining budget.
         assert_eq!(account.time_until(3.75, start + HOUR), HOUR);
-        // Its own part is not counted twice.
+        // This machine's cost is not counted twice.
         account.settle(&bill, 1, start + 2 * HOUR);
         assert_eq!(account.total(start + 2 * HOUR), 3.25);
     }

@@ -90,7 +90,7 @@ impl fmt::Display for Address {
 fn is_like_a_server(text: &str) -> bool {
     let first = text.split(['/', '\\']).next().unwrap_or(text);
     let host = first.rsplit('@').next().unwrap_or(first);
-    // Smaller numbers are the minutes or seconds in a folder's name.
+    // A number below 80 is more likely part of a timestamp in a folder name than a port.
     let has_port = host.rsplit_once(':').is_some_and(|(_, port)| port.parse::<u16>().is_ok_and(|port| port >= 80));
     let is_scheme = |scheme| matches!(scheme, "nats" | "tls") || Provider::of(scheme).is_some();
     has_port || host.parse::<IpAddr>().is_ok() || first.split_once(':').is_some_and(|(scheme, _)| is_scheme(scheme))

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 #[serde(into = "String", from = "String")]
 pub(crate) struct Blocks(Vec<u8>);
 
-/// Bits of a digit.
+/// Bits per hex digit.
 const BITS: usize = 4;
 
 impl Blocks {

@@ -1,8 +1,8 @@
-//! An error of a store in one line.
+//! Formats store errors on one line.
 
 use std::error::Error;
 
-/// An error in one line, with its causes.
+/// Formats an error and its causes on one line.
 pub(super) fn error_chain(error: &dyn Error) -> String {
     let mut text = error.to_string();
     let mut cause = error.source();

@@ -1,5 +1,5 @@
-//! A [`Follower`] syncs records for an editor without joining the fleet, so it takes no share of the fleet's contracts.
-//! It retries until the address is reachable, and creates nothing there unless it shares.
+//! A [`Follower`] syncs records for an editor without joining the fleet, so it is assigned none of the fleet's
+//! contracts. It retries until the store is reachable, and writes to the store only if sharing is enabled.
 
 use super::{
     address::Address,
@@ -9,7 +9,7 @@ use bellwether::corpus::exchange::Mailbox;
 use std::{sync::Arc, thread::JoinHandle};
 use tokio::sync::watch;
 
-/// The handle of the thread, which ends when this is dropped.
+/// A handle to the sync thread. Dropping the handle stops the thread.
 #[derive(Debug)]
 pub(crate) struct Follower {
     closing: watch::Sender<bool>,
@@ -17,7 +17,7 @@ pub(crate) struct Follower {
 }
 
 impl Follower {
-    /// Starts receiving records from an address, and sending them too if it `shares`.
+    /// Starts receiving records from `address`. Also sends records if `shares` is true.
     ///
     /// # Errors
     ///

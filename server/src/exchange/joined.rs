@@ -78,7 +78,7 @@ impl Joined {
         Ok(Self { mailbox, machine, account, place, closing, thread: Some(thread) })
     }
 
-    /// The exchange, for the campaign of the next project.
+    /// Prepares the mailbox for the next project's campaign and returns it.
     pub(crate) fn begin_project(&self) -> Arc<dyn Exchange> {
         self.mailbox.begin_project();
         self.mailbox.clone()

@@ -24,17 +24,17 @@ pub(crate) struct Machine {
     pub(crate) seed: u64,
     /// The number of worker threads.
     pub(crate) workers: usize,
-    /// Seconds since it began to fuzz.
+    /// Seconds since the machine started fuzzing.
     pub(crate) seconds: u64,
-    /// Transactions that it ran.
+    /// The number of executed transactions.
     pub(crate) executions: u64,
-    /// How many of those transactions replayed stored or shared sequences.
+    /// The number of transactions spent replaying stored or shared sequences.
     pub(crate) replayed: u64,
-    /// The contracts that it fuzzes.
+    /// The contracts being fuzzed.
     pub(crate) contracts: Vec<MachineContract>,
-    /// The ids of its findings.
+    /// The ids of the machine's findings.
     pub(crate) findings: Vec<String>,
-    /// Its progress since it started.
+    /// The machine's progress history.
     pub(crate) growth: Growth,
 }
 
@@ -46,7 +46,7 @@ pub(crate) struct Growth(Vec<GrowthPoint>);
 /// One sample of a machine's progress.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct GrowthPoint {
-    /// Seconds since it began to fuzz.
+    /// Seconds since the machine started fuzzing.
     pub(crate) seconds: u64,
     /// Covered branch edges, summed over all contracts.
     pub(crate) covered: u32,
@@ -211,7 +211,7 @@ mod tests {
     }
 
     #[test]
-    fn machines_that_start_together_try_other_numbers_after_the_first() {
+    fn concurrent_machines_try_different_fallback_numbers() {
         let [one, other] = ["3f2a9c01d4e5", "94760c5fd09d"].map(|id| numbers_to_try(&[0, 2], id).collect::<Vec<u32>>());
         assert_eq!((one[0], other[0]), (1, 1));
         let first = |numbers: &[u32]| numbers[1..6].to_vec();
@@ -231,7 +231,7 @@ mod tests {
     }
 
     #[test]
-    fn growth_keeps_its_beginning_and_its_end_and_thins_out_between() {
+    fn downsampling_keeps_first_and_last_points() {
         let mut growth = Growth::default();
         for seconds in 0..1000 {
             growth.add(GrowthPoint { seconds, covered: seconds as u32 / 2, findings: 0 });

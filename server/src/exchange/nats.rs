@@ -51,7 +51,8 @@ const MAX_MESSAGES: i64 = 1_000_000;
 const MAX_BYTES: i64 = 1 << 30;
 /// The allowance for a message's headers, in bytes.
 const HEADERS: usize = 1 << 10;
-/// The server's deduplication window. After it, receivers drop duplicates, and a copy lists the stored ids first.
+/// The server's deduplication window. Later duplicates are dropped by receivers; a corpus copy avoids them by listing
+/// the stored ids first.
 const DUPLICATE_WINDOW: Duration = Duration::from_secs(60 * 60);
 /// The server removes a consumer that is inactive for this long.
 const CONSUMER_TTL: Duration = Duration::from_secs(60);
@@ -133,8 +134,8 @@ impl Nats {
         }
     }
 
-    /// Recovers after a failure. If the server has lost its store, a machine that shares creates the stream again and
-    /// publishes the records that are missing, and the new stream is read from its start.
+    /// Recovers after a failure. If the server has lost its data, a writable connection recreates the stream and
+    /// republishes the missing records. Reading then restarts at the beginning of the new stream.
     pub(super) async fn recover(&mut self) -> Result<(), String> {
         self.check()?;
         let stream = match self.history {
@@ -176,7 +177,7 @@ impl Nats {
         (INTERVAL_PER_MACHINE * self.leases.machines() as u32).max(INTERVAL)
     }
 
-    /// Publishes records. Returns those that were not acknowledged, and the first reason.
+    /// Publishes records. The result includes the unacknowledged records and the first error.
     pub(super) async fn send(&mut self, records: Vec<Record>) -> Sent {
         let (sent, arrived) = self.publish(records).await;
         if let Some(history) = &mut self.history {
@@ -185,7 +186,7 @@ impl Nats {
         sent
     }
 
-    /// Publishes records, and also returns those that arrived.
+    /// Publishes records. Also returns the acknowledged records.
     async fn publish(&self, records: Vec<Record>) -> (Sent, Vec<Record>) {
         let publish = |record: Record| async move {
             let message = PublishMessage::build().payload(record.text.clone().into()).message_id(&record.id);
@@ -361,7 +362,7 @@ impl Nats {
     }
 }
 
-/// The stream and the bucket of a campaign, which are created if they are missing.
+/// Opens a campaign's stream and key-value bucket, creating them if they are missing.
 async fn create(
     context: &Context,
     campaign: &str,
@@ -496,7 +497,7 @@ fn readable(variable: &str, remedy: &'static str) -> Result<Option<PathBuf>, Sto
     Ok(Some(file.into()))
 }
 
-/// Connects to a server. The last value records its later errors.
+/// Connects to a server. The returned `LastServerError` records later server errors.
 async fn reach(server: &str) -> Result<(Client, Context, LastServerError), StoreError> {
     let server_error = LastServerError::default();
     let options = server_error.listen(options(server).await?);

@@ -1,9 +1,9 @@
-//! The records that a machine knows to be in a stream, so that it can publish them again if the server loses its store.
+//! A local copy of a stream's recent records, for republishing if the server loses its data.
 
 use bellwether::corpus::{exchange::Record, store::Kind};
 use std::collections::VecDeque;
 
-/// The bytes that are kept of each kind. Heuristic.
+/// The size limit per record kind, in bytes. Heuristic.
 const MAX_BYTES: usize = 16 << 20;
 
 /// The latest records. Sequences never displace findings.

@@ -39,7 +39,7 @@ pub(super) struct NatsLeases {
 /// The live machines.
 #[derive(Debug, Default)]
 struct Living {
-    /// Their numbers.
+    /// The leased machine numbers.
     numbers: Vec<u32>,
     markers: Vec<SetMarker>,
 }

@@ -7,13 +7,13 @@ use async_nats::jetstream::{
 };
 use std::time::Duration;
 
-/// Attempts in all. Heuristic.
+/// The maximum number of attempts. Heuristic.
 const ATTEMPTS: u32 = 4;
 /// The wait before the next attempt. Heuristic.
 const PAUSE: Duration = Duration::from_millis(100);
 
-/// The stream of this configuration's name. The server rejects the loser of a race to create it, because its subjects
-/// overlap with the winner's, so the lookup is repeated.
+/// Gets or creates the stream. If two machines race to create it, the server rejects the loser for overlapping
+/// subjects, so that error is retried.
 pub(super) async fn open(context: &Context, config: Config) -> Result<Stream, CreateStreamError> {
     for _ in 1..ATTEMPTS {
         match context.get_or_create_stream(config.clone()).await {

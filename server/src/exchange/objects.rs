@@ -133,7 +133,7 @@ impl Objects {
         self.interval
     }
 
-    /// Writes records that are not there yet. Returns those that were not written, and the first reason.
+    /// Writes the records that the store lacks. The result includes the failed records and the first error.
     pub(super) async fn send(&self, records: Vec<Record>) -> Sent {
         let write = |record: Record| async move {
             let location = location(&RecordName::of(&record));
@@ -281,13 +281,13 @@ impl Objects {
     }
 }
 
-/// Records are created by a hard link, which some network and FUSE file systems lack.
+/// Checks for hard link support, which creating a record requires. Some network and FUSE file systems lack it.
 fn try_hard_link(folder: &std::path::Path) -> std::io::Result<()> {
     let file = tempfile::NamedTempFile::new_in(folder)?;
     tempfile::Builder::new().make_in(folder, |link| std::fs::hard_link(file.path(), link)).map(drop)
 }
 
-/// Keeps the latest objects, the oldest of them first.
+/// Keeps the latest `MAX_FETCHED` objects, sorted oldest first.
 fn keep_latest(objects: &mut Vec<Wanted>) {
     objects.sort_by_key(|(_, meta)| meta.last_modified);
     objects.drain(..objects.len().saturating_sub(MAX_FETCHED));

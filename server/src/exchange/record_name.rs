@@ -14,7 +14,7 @@ const MAX_FORMAT_DIGITS: usize = 9;
 pub(super) struct RecordName {
     pub(super) topic: Topic,
     pub(super) kind: Kind,
-    /// The hash of its content.
+    /// The hash of the record's content.
     pub(super) id: String,
 }
 
@@ -37,7 +37,7 @@ impl RecordName {
     }
 }
 
-/// Remembers the first format version seen that is not ours.
+/// Remembers the first unsupported format version seen.
 #[derive(Debug, Default)]
 pub(super) struct OtherFormats {
     first: Option<String>,

@@ -6,11 +6,11 @@ use bellwether::corpus::exchange::Record;
 /// The result of sending records.
 #[derive(Debug, Default)]
 pub(super) struct Sent {
-    /// How many arrived.
+    /// The number of delivered records.
     pub(super) count: u64,
-    /// How many of those were duplicates.
+    /// The number of delivered records that the store already had.
     pub(super) known_there: u64,
-    /// Those that did not arrive.
+    /// The undelivered records.
     pub(super) failed: Vec<Record>,
     /// The first error.
     pub(super) why: Option<String>,
@@ -33,6 +33,6 @@ impl Sent {
 pub(super) struct Stored {
     /// The number of sequences.
     pub(super) entries: u64,
-    /// The finding records. A finding has one for each time it was updated.
+    /// The finding records. Each update of a finding adds a record.
     pub(super) findings: Vec<RecordName>,
 }

@@ -7,7 +7,7 @@ use serde::Deserialize;
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Default, Deserialize)]
 #[serde(default)]
 pub(crate) struct SharedFinding {
-    /// Where it fails.
+    /// The source location of the failure.
     pub(crate) file: String,
     pub(crate) line: u64,
     pub(crate) oracle: String,

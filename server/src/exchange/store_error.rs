@@ -1,4 +1,4 @@
-//! The error for a shared store, or records in it, that cannot be used.
+//! The error for an unusable shared store or unusable records.
 
 /// The remedy for a failure on the remote side.
 pub(super) const TRY_AGAIN: &str = "try again, or leave the option out";

@@ -85,7 +85,7 @@ impl Transport {
         Ok((link, place))
     }
 
-    /// Retries until the link opens; `None` on shutdown. Creates nothing in the store unless it `shares`.
+    /// Retries until the link opens; `None` on shutdown. Creates nothing in the store unless `shares` is true.
     pub(super) async fn reach(&mut self, shares: bool, closes: &mut watch::Receiver<bool>) -> Option<Link> {
         while !*closes.borrow() {
             let opened = if shares { Link::open(&self.address).await } else { Link::visit(&self.address).await };

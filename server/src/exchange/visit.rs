@@ -24,7 +24,7 @@ pub(crate) struct Fleet {
     pub(crate) machines: Vec<(u32, Machine)>,
     /// The number of shared sequences.
     pub(crate) entries: u64,
-    /// The number of finding records. A finding has one for each time it was updated.
+    /// The number of finding records. Each update of a finding adds a record.
     pub(crate) findings: u64,
     /// The findings whose records have been read.
     pub(crate) found: BTreeSet<SharedFinding>,

@@ -183,7 +183,7 @@ pub(crate) struct Arguments {
 }
 
 impl Arguments {
-    /// Checks what clap does not: names of techniques, oracles, levels and EVM versions, and the form of targets.
+    /// Validates the values that clap does not check: techniques, oracles, levels, EVM versions and target syntax.
     pub(crate) fn check(&self) -> Result<()> {
         self.options(0, None)?;
         self.wanted()?;
@@ -252,8 +252,8 @@ impl Arguments {
         seconds.map(Duration::from_secs).into_iter().chain(paid_for).min()
     }
 
-    /// Whether fuzzing may begin before everything is compiled. A run that is counted in transactions, aimed at lines, or
-    /// shared with other machines needs one build from start to end.
+    /// Whether fuzzing may start before compilation has finished. A run with a transaction limit, target lines or a
+    /// fleet needs a single build throughout.
     pub(super) fn starts_early(&self) -> Result<bool> {
         Ok(self.executions.is_none()
             && self.contract.len() <= 1

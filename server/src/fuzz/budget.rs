@@ -10,7 +10,7 @@ pub(super) struct Budget {
 }
 
 impl Budget {
-    /// The share of `contracts` contracts out of `all`.
+    /// The fraction `contracts / all` of the budget.
     pub(super) fn share(&self, contracts: u64, all: u64) -> Self {
         let of = |whole: u64| (u128::from(whole) * u128::from(contracts) / u128::from(all.max(1))) as u64;
         Self {

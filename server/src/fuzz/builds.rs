@@ -17,14 +17,14 @@ use std::{
 pub(super) struct Builds {
     compiler: IncrementalCompiler,
     ready: mpsc::Receiver<()>,
-    /// The files with findings on a fast build.
+    /// The files whose findings need confirmation on a via-IR build.
     to_confirm: BTreeSet<String>,
     /// Whether `to_confirm` has grown since the last build.
     has_more_to_confirm: bool,
 }
 
 impl Builds {
-    /// Makes the first build, which has this `file` in it.
+    /// Runs the first build, which includes `file` if given.
     pub(super) fn start(compiler: Compiler, project: &Project, file: Option<PathBuf>) -> Result<(Self, Arc<Build>)> {
         let (send, ready) = mpsc::channel();
         let listener = move |event| {
@@ -50,7 +50,7 @@ impl Builds {
         self.compiler.in_background()
     }
 
-    /// Requests the via-IR build that a finding needs. Returns true if it needs none.
+    /// Requests a via-IR build to confirm a finding. Returns true if no confirmation is needed.
     pub(super) fn confirm(&mut self, finding: &Finding, project: &Project) -> bool {
         let files = finding.awaits_via_ir(project);
         self.has_more_to_confirm |= !files.is_subset(&self.to_confirm);

@@ -21,7 +21,7 @@ pub(super) fn changed(root: &Path, trusted: bool) -> Result<Vec<(PathBuf, RangeI
     let mut changed = Vec::new();
     for (file, text) in &committed {
         let path = root.join(file);
-        // A file that is gone has no lines.
+        // Skip deleted files.
         if path.is_file() {
             let now = std::fs::read(&path).with_context(|| format!("{} cannot be read", path.display()))?;
             changed.extend(hunks(text, &now).into_iter().map(|lines| (path.clone(), lines)));
@@ -53,7 +53,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn hunks_are_new_lines_and_both_sides_of_a_gap() {
+    fn hunks_cover_added_lines_and_neighbours_of_deletions() {
         let old = "a\nb\nc\nd\ne\n";
         for (new, lines) in [
             (old, vec![]),

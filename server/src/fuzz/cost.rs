@@ -10,7 +10,7 @@ pub(crate) struct CostLimit {
     /// The amount, in any currency.
     pub(crate) amount: f64,
     pub(crate) price: Price,
-    /// The time after which this machine alone has cost the amount.
+    /// The time that `amount` pays for on this machine alone.
     pub(crate) time: Duration,
 }
 

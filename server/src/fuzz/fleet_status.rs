@@ -128,7 +128,7 @@ mod tests {
     }
 
     #[test]
-    fn a_run_over_several_projects_counts_them_together() {
+    fn status_sums_all_projects() {
         let mut machine = Machine::default();
         reached("First", 1000, 20).enter(Duration::from_secs(10), &mut machine);
         let before = reached("First", 3000, 30);

@@ -1,5 +1,5 @@
-//! Known findings: those of an earlier run (`--baseline`), and those that also fail on a base revision (`--new-since`).
-//! They are reported separately and do not affect the exit code.
+//! A finding is known if an earlier run reported it (`--baseline`) or it reproduces on a base revision (`--new-since`).
+//! Known findings are reported separately and do not affect the exit code.
 
 use super::arguments::Arguments;
 use crate::baseline::OldFindings;
@@ -16,7 +16,7 @@ use std::{
 pub(super) struct Baseline(BTreeSet<String>);
 
 impl Baseline {
-    /// Reads the file or folder that was given, if one was.
+    /// Reads the `--baseline` file or folder, if given.
     pub(super) fn read(arguments: &Arguments) -> Result<Option<Self>> {
         let Some(path) = &arguments.baseline else { return Ok(None) };
         let shown = || format!("--baseline {}", path.display());
@@ -40,7 +40,7 @@ impl Baseline {
     }
 }
 
-/// The files of a folder of findings.
+/// The JSON files in a findings folder.
 fn saved_findings(folder: &Path) -> std::io::Result<Vec<PathBuf>> {
     let files = folder.read_dir()?.map(|entry| Ok(entry?.path())).collect::<std::io::Result<Vec<_>>>()?;
     Ok(files.into_iter().filter(|file| file.extension().is_some_and(|extension| extension == "json")).collect())
@@ -61,7 +61,7 @@ fn ids_of(json: &Value) -> Option<Vec<String>> {
     }
 }
 
-/// Why a finding is known, if it is.
+/// The reason why a finding counts as known; `None` if it is new.
 pub(super) fn known(baseline: Option<&Baseline>, old: Option<&OldFindings>, finding: &Finding) -> Option<Known> {
     if baseline.is_some_and(|Baseline(ids)| ids.contains(&finding.id)) {
         return Some(Known::Baseline);
@@ -75,7 +75,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn a_report_and_a_finding_have_ids_and_other_json_has_none() {
+    fn ids_are_read_only_from_reports_and_findings() {
         let finding = |id: &str| json!({ "oracle": "assertion", "id": id });
         let report = json!({ "findings": [finding("a"), finding("b")], "ignored": [finding("c")] });
         for (json, ids) in [

@@ -32,20 +32,20 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// The stack of a main thread, in bytes.
+/// The stack size of a main thread, in bytes.
 const MAIN_STACK: usize = 8 << 20;
 /// The default reason why a contract was not fuzzed.
 const TOO_LITTLE: &str = "the run ended before its turn; allow more `--executions` or `--seconds`";
 
 /// A project that was compiled.
 pub(super) struct Prepared {
-    /// Its root as it was given.
+    /// The project root, as given on the command line.
     name: String,
     /// Whether there is no other project in this run.
     alone: bool,
     pub(super) project: Project,
     pub(super) build: Arc<Build>,
-    /// The builds that follow, in a run that starts early.
+    /// The later builds, if fuzzing starts before compilation has finished.
     builds: Option<Builds>,
     /// The number of contracts that are to be fuzzed.
     pub(super) contracts: u64,
@@ -60,7 +60,7 @@ pub(super) struct Run<'a> {
     pub(super) arguments: &'a Arguments,
     pub(super) seed: u64,
     pub(super) interrupted: &'a Arc<AtomicBool>,
-    /// Why a finding is known, if it is.
+    /// Returns the reason why a finding counts as known; `None` if it is new.
     pub(super) known: &'a dyn Fn(&Finding) -> Option<Known>,
     /// The fleet, with `--join`.
     pub(super) joined: Option<&'a Joined>,
@@ -141,7 +141,7 @@ impl Prepared {
         self.builds.as_ref().is_some_and(Builds::is_pending)
     }
 
-    /// Reports what the build leaves out.
+    /// Reports files missing from the build, and unknown names in the settings.
     fn report_build(&self, report: &mut Report) {
         let Self { name, project, build, .. } = self;
         unknown_contracts(build, &project.config).iter().for_each(trust::print_warning);
@@ -155,7 +155,7 @@ impl Prepared {
         }
     }
 
-    /// Whether it has contracts, and none that can be deployed.
+    /// Whether the project has contracts but none is deployable.
     pub(super) fn has_only_parts(&self) -> bool {
         let build = &self.build;
         let mut own =
@@ -163,7 +163,7 @@ impl Prepared {
         own.peek().is_some() && !own.any(|contract| contract.is_deployable())
     }
 
-    /// Fuzzes until the share is spent, and returns what was spent: transactions and time.
+    /// Fuzzes until the budget `share` is exhausted. Returns the transactions and time used.
     pub(super) fn fuzz(
         &mut self,
         run: &Run<'_>,
@@ -207,7 +207,7 @@ impl Prepared {
                 Err(mpsc::RecvTimeoutError::Timeout) => {}
             }
             let next = self.builds.as_mut().and_then(|builds| builds.next(&self.project, Duration::ZERO));
-            // An interrupt stops the compilers, and the build after it would blame them.
+            // An interrupt kills the compilers, so a later build would report spurious compiler failures.
             if let Some(build) = next.filter(|_| !interrupted.load(Ordering::SeqCst)) {
                 deadline.start_if(!self.is_compiling());
                 let compiling = self.builds.as_ref().and_then(Builds::compiling);
@@ -220,7 +220,7 @@ impl Prepared {
             if let Some(joined) = run.joined {
                 fleet_status.publish_if_due(joined, &campaign);
             }
-            // A finding that waits for its via-IR build is still confirmed.
+            // Extend the deadline so that findings awaiting a via-IR build can be confirmed.
             deadline.extend_if(self.is_compiling());
             if has_failed || deadline.has_passed() || run.has_spent_all() {
                 campaign.end();
@@ -300,8 +300,8 @@ impl Prepared {
     }
 }
 
-/// Moves a campaign to a build on another thread, since its fuzzers run while worlds are planned: `tick` shows their progress, and
-/// the deadline ends them. Returns whether the campaign has moved.
+/// Switches a campaign to a new build, and returns whether it switched. Fuzzers run while deployments are planned, so
+/// the switch runs on another thread while this thread calls `tick` and enforces the deadline.
 fn rebase(
     campaign: &Campaign,
     (build, project, generation): (&Arc<Build>, &Project, u64),

@@ -21,7 +21,7 @@ pub(super) struct Progress {
     /// The prefix of progress lines, such as `vault: `. Empty if there is only one project.
     label: String,
     shown: Option<Instant>,
-    /// The location and oracle of each printed finding, since several contracts may hit the same one.
+    /// The location and oracle of each printed finding, to deduplicate findings across contracts.
     printed: BTreeSet<(PathBuf, Span, &'static str)>,
 }
 

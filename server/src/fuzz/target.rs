@@ -57,7 +57,7 @@ fn name(harness: &Harness) -> String {
     format!("{file}:{name}")
 }
 
-/// Adds lines of a file to the projects that have it.
+/// Adds target lines to each project that contains `file`.
 fn line(file: &str, lines: &RangeInclusive<usize>, projects: &mut [Prepared], all: &[Vec<Harness>]) -> Result<()> {
     let shown = if lines.start() == lines.end() {
         format!("--target {file}:{}", lines.start())

@@ -5,21 +5,21 @@ use bellwether::{diff::Change, finding::BEHAVIOUR, project::Level};
 use std::{path::Path, sync::Arc};
 use tower_lsp_server::ls_types::{Diagnostic, DiagnosticSeverity, NumberOrString, Range};
 
-/// Changes that one hover shows in full.
+/// The maximum number of changes that a hover shows in full.
 const MAX_IN_HOVER: usize = 3;
 
-/// The changes of one edit, at their place in the document.
+/// The behaviour changes caused by one edit, located in the current document.
 pub(super) struct Shown<'a> {
     /// The first changed line.
     pub(super) range: Range,
     /// The first line of the function.
     pub(super) head: Range,
-    /// At least one, the most serious first.
+    /// The changes, most severe first. Never empty.
     pub(super) changes: Vec<&'a Change>,
     baseline: &'a str,
 }
 
-/// The edits of a file that change behaviour, except those that are being edited again.
+/// A file's behaviour-changing edits, except where the text has been edited again since.
 pub(super) fn shown<'a>(results: &'a Results, documents: &Documents, path: &Path) -> Vec<Shown<'a>> {
     let Some((baseline, report)) = results.behaviour.as_deref() else { return Vec::new() };
     let shown = report.edits.iter().filter(|it| it.edit.source.path == path).filter_map(|it| {
@@ -32,12 +32,12 @@ pub(super) fn shown<'a>(results: &'a Results, documents: &Documents, path: &Path
 }
 
 impl Shown<'_> {
-    /// Whether these lines include the changed line or the function's first one.
+    /// Whether `lines` includes the changed line or the function's first line.
     pub(super) fn is_on(&self, lines: Range) -> bool {
         [self.range, self.head].iter().any(|own| (lines.start.line..=lines.end.line).contains(&own.start.line))
     }
 
-    /// Its diagnostic, for the most serious change.
+    /// The diagnostic for the most severe change.
     pub(super) fn diagnostic(&self) -> Diagnostic {
         let change = self.changes[0];
         Diagnostic {

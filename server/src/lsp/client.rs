@@ -1,5 +1,5 @@
-//! The client is the editor. This module knows its capabilities, its settings and the commands that it may send, and sends
-//! messages to it. It knows nothing of projects, and does not read the client's messages.
+//! The LSP client's capabilities, settings and commands, and the messages sent to it. This module does not depend on
+//! projects or read incoming messages.
 
 pub(super) mod capabilities;
 pub(super) mod command;

@@ -90,18 +90,18 @@ fn is_own(results: &Results, path: &Path) -> bool {
     project.is_some_and(|project| project.role(path) != FileRole::Dependency)
 }
 
-/// A line that no run reached.
+/// An uncovered line.
 #[derive(Debug)]
 pub(super) struct UnreachedLine<'a> {
-    /// The results of its project.
+    /// The results of the line's project.
     pub(super) results: &'a Results,
     /// The 1-based line in the compiled text.
     pub(super) line: u32,
-    /// The current range of its code.
+    /// The current range of the line's code.
     pub(super) range: Range,
 }
 
-/// The line now at 0-based line `place`, if it is unedited and no project covers it.
+/// Looks up the document's 0-based line `place`; `None` if it was edited or any project covers it.
 pub(super) fn unreached_at<'a>(
     projects: &'a [Arc<Results>],
     documents: &Documents,

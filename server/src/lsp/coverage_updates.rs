@@ -15,7 +15,7 @@ use std::{collections::BTreeMap, path::PathBuf, sync::Arc, time::Instant};
 pub(super) struct CoverageUpdates {
     /// The last coverage sent for each file.
     last_sent: BTreeMap<PathBuf, FileCoverage>,
-    /// The results and documents that it was computed from.
+    /// The results and documents that `last_sent` was computed from.
     seen: (Vec<Arc<Results>>, Arc<Documents>),
     /// The rate limit.
     throttle: Throttle,

@@ -1,5 +1,4 @@
-//! Delivers the messages in the outbox to the client. A task of its own does it for as long as the server runs, and answers of
-//! the client come back as events.
+//! The task that sends the outbox's messages to the client. The client's responses come back as events.
 
 use super::{
     client::{
@@ -20,7 +19,7 @@ use tower_lsp_server::{
     },
 };
 
-/// How long work waits for the client's settings. Heuristic.
+/// How long the first build waits for the client's settings. Heuristic.
 const SETTINGS_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Sends every message to the client, for as long as the server runs.
@@ -37,13 +36,13 @@ pub(crate) async fn deliver(deliveries: Deliveries, client: Client, events: Send
                 let params = ProgressParams { token: token(number), value: ProgressParamsValue::WorkDone(progress) };
                 client.send_notification::<notification::Progress>(params).await;
             }
-            // A client may take long to answer; further messages do not wait for that.
+            // Send requests on their own tasks, so that a slow response does not delay later messages.
             request => drop(tokio::spawn(ask(request, client.clone(), events.clone()))),
         }
     }
 }
 
-/// Sends a request to the client, and its answer to the state.
+/// Sends a request to the client and forwards the response to the state thread.
 async fn ask(request: Outgoing, client: Client, events: Sender<ServerEvent>) {
     let answer = match request {
         Outgoing::Register(registrations) => {
@@ -115,7 +114,7 @@ async fn ask(request: Outgoing, client: Client, events: Sender<ServerEvent>) {
     let _ = events.send(answer);
 }
 
-/// Asks the client to open a document. If it does not, the user still can.
+/// Asks the client to open a document. A failure is only logged, since the user can open it manually.
 async fn show(client: &Client, document: ShowDocumentParams) {
     if let Err(error) = client.show_document(document).await {
         tracing::info!("the client did not open the test: {error}");

@@ -41,23 +41,23 @@ const NOT_FUZZED: &str = "not-fuzzed";
 /// The suffix for a finding that is still being shrunk.
 const NOT_SHRUNK: &str = " (not shortened yet)";
 
-/// The data that diagnostics are made of.
+/// The inputs for building diagnostics.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct DiagnosticsContext<'a> {
     pub(super) documents: &'a Documents,
     pub(super) capabilities: &'a Capabilities,
-    /// Whether the client shows diagnostics inside hovers. They then carry the compared values and state changes, and
-    /// the hover omits them.
+    /// Whether the client shows diagnostics inside hovers. If so, the compared values and state changes go in the
+    /// diagnostic instead of the hover.
     pub(super) is_beside_hover: bool,
 }
 
-/// Whether it is a finding, perhaps a stale one. Problems of the configuration have our source too, but no oracle.
+/// Whether a diagnostic is a finding, possibly stale. Configuration problems have the same `source` but no oracle code.
 pub(super) fn is_finding(diagnostic: &Diagnostic) -> bool {
     let is_oracle = |code: &NumberOrString| matches!(code, NumberOrString::String(code) if ![TARGET, NOT_FUZZED, BEHAVIOUR].contains(&code.as_str()));
     diagnostic.source.as_deref() == Some(OURS) && diagnostic.code.as_ref().is_some_and(is_oracle)
 }
 
-/// The files with diagnostics of a project.
+/// The project's files that have diagnostics.
 pub(super) fn files(project: &FuzzedProject) -> BTreeSet<PathBuf> {
     let results = project.results();
     let mut files: BTreeSet<PathBuf> = results.findings().map(|finding| finding.path.clone()).collect();
@@ -194,7 +194,7 @@ impl DiagnosticsContext<'_> {
             let steps = check.into_iter().chain(self.related_dependency(finding)).chain(steps).chain(causes);
             steps.chain(copies.iter().filter_map(|copy| self.related_copy(results, copy))).collect()
         };
-        // Such a client shows the diagnostic first, so it has the cause and the fix.
+        // Inside a hover the diagnostic comes first, so include the cause and the fix in it.
         let details = finding.comparison.told().into_iter().chain(finding.fix().map(|fix| format!("Fix: {fix}")));
         let details = details.filter(|_| self.is_beside_hover).map(|line| format!("\n{}", line.replace('`', "")));
         Some(Diagnostic {
@@ -205,7 +205,7 @@ impl DiagnosticsContext<'_> {
         })
     }
 
-    /// A diagnostic on a line of a file, counted from 1; `None` while that line of a source is being edited.
+    /// A diagnostic on a 1-based line; `None` if that source line was edited since the build.
     fn on_line(
         self,
         compiled: &Compiled,
@@ -225,7 +225,7 @@ impl DiagnosticsContext<'_> {
         Some(Diagnostic { range, ..shown })
     }
 
-    /// The errors in a file's annotations, except in those that are being edited.
+    /// The errors in a file's annotations, skipping annotations edited since the build.
     fn of_invalid_annotations(self, compiled: &Compiled, path: &Path) -> impl Iterator<Item = Diagnostic> {
         compiled.build.annotation_errors().into_iter().filter_map(move |((source, span), message)| {
             let source = Some(compiled.build.source(source)).filter(|it| it.path == path)?;
@@ -264,7 +264,7 @@ impl DiagnosticsContext<'_> {
         })
     }
 
-    /// One call, placed at the function that it calls, or for the deployment at the contract.
+    /// Related information for one call, located at the called function or, for a deployment, at the contract.
     fn related(self, finding: &Finding, index: usize, step: &Step) -> Option<DiagnosticRelatedInformation> {
         let contract = finding.harness.compiled();
         let deployment = (index == 0).then_some((contract.source, contract.span));
@@ -284,7 +284,7 @@ impl DiagnosticsContext<'_> {
         Some(DiagnosticRelatedInformation { location, message: "fails here, in a dependency".to_owned() })
     }
 
-    /// The write after which a property does not hold any more.
+    /// Related information for the storage write that broke a property.
     fn related_write(self, finding: &Finding, point: &TurningPoint) -> Option<DiagnosticRelatedInformation> {
         let location = self.location(finding, point.write?)?;
         let call = &finding.story.steps.get(point.step)?.call;
@@ -292,14 +292,14 @@ impl DiagnosticsContext<'_> {
         Some(DiagnosticRelatedInformation { location, message })
     }
 
-    /// The same code in another contract.
+    /// Related information for a duplicate of the finding in another contract.
     fn related_copy(self, results: &Results, copy: &Finding) -> Option<DiagnosticRelatedInformation> {
         let range = results.locate(copy, self.documents)?.range;
         let location = Location::new(self.documents.uri(&copy.path)?, range);
         Some(DiagnosticRelatedInformation { location, message: format!("the same in {}", copy.contract) })
     }
 
-    /// The first line of a definition; while it is being edited, its last known place.
+    /// The location of a definition's first line, or its compiled location if the line was edited.
     fn location(self, finding: &Finding, (source, span): (SourceId, Span)) -> Option<Location> {
         let source = finding.harness.build.source(source);
         let line = span.text(&source.text).split(['\n', '\r']).next().unwrap_or("").trim_end();
@@ -367,7 +367,7 @@ fn place_of_failure(failure: &BuildFailure) -> Option<(&Path, Option<usize>)> {
     }
 }
 
-/// A diagnostic on a line of a configuration file, counted from 1.
+/// A diagnostic on a 1-based line of a configuration file.
 fn ours(line: Option<usize>, severity: DiagnosticSeverity, message: String) -> Diagnostic {
     let line = line.map_or(0, |line| line.saturating_sub(1)) as u32;
     let range = Range::new(Position::new(line, 0), Position::new(line + 1, 0));

@@ -24,9 +24,9 @@ const MAX_BASES: usize = 8;
 /// The current range of a span from an earlier version of a text.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct TrackedRange {
-    /// The range. If its lines were edited, what is left of them.
+    /// The span's range, or the remainder of its lines if they were edited.
     pub(super) range: Range,
-    /// Whether its lines were edited, which makes a finding there stale.
+    /// Whether the span's lines were edited, which makes a finding there stale.
     pub(super) edited: bool,
 }
 
@@ -37,7 +37,7 @@ impl TrackedRange {
     }
 }
 
-/// One open text.
+/// An open document.
 #[derive(Debug, Clone)]
 pub(super) struct Document {
     /// The URI, as the client spells it.
@@ -45,12 +45,12 @@ pub(super) struct Document {
     /// The client's document version.
     pub(super) version: i32,
     text: Rope,
-    /// Whether it was edited since it was opened or saved.
+    /// Whether the document was edited since it was opened or saved.
     is_unsaved: bool,
     /// All edits, the oldest first.
     edits: Vec<Edit>,
-    /// The texts that were opened or saved, the oldest first, each with the number of edits before it. A build was made of one
-    /// of these.
+    /// Snapshots of the text that a build may have compiled, oldest first. Each is paired with the number of edits that
+    /// precede it.
     bases: Vec<(Arc<str>, usize)>,
 }
 
@@ -114,7 +114,7 @@ impl Document {
         }
         let known = self.bases.iter().rfind(|(base, _)| **base == *text);
         known.or(self.bases.last()).map_or_else(Vec::new, |(base, edits)| {
-            // Not what was opened or saved: another program wrote the file.
+            // If `text` matches no snapshot, another program wrote the file, so diff it against the latest snapshot.
             Edit::between(text, base).into_iter().chain(self.edits[*edits..].iter().copied()).collect()
         })
     }
@@ -138,7 +138,8 @@ impl Tracker<'_> {
     }
 }
 
-/// The range of an anchor of the text `before` in the text `now`, given the edits between.
+/// The range of an anchor in the text `now`. `found` is the anchor in `before`, and `anchor` is `found` mapped through
+/// the edits.
 fn place(encoding: Encoding, now: &Rope, before: &str, found: Anchor, anchor: Anchor) -> Option<TrackedRange> {
     if !anchor.edited {
         return Some(TrackedRange { range: encoding.range(now, anchor.span), edited: false });
@@ -169,12 +170,12 @@ pub(super) struct Documents {
 }
 
 impl Documents {
-    /// Opens a text.
+    /// Opens a document.
     pub(super) fn open(&mut self, path: PathBuf, uri: Uri, version: i32, text: String) {
         self.open.insert(path, Arc::new(Document::new(uri, version, text)));
     }
 
-    /// Applies the client's changes. False if it is not open.
+    /// Applies the client's changes. Returns false if the document is not open.
     pub(super) fn change(&mut self, path: &Path, version: i32, changes: &[TextDocumentContentChangeEvent]) -> bool {
         let Some(document) = self.open.get_mut(path).map(Arc::make_mut) else { return false };
         for change in changes {
@@ -210,7 +211,7 @@ impl Documents {
         self.open.remove(path);
     }
 
-    /// The text at this path, if it is open.
+    /// The open document at this path, if any.
     pub(super) fn get(&self, path: &Path) -> Option<&Document> {
         self.open.get(path).map(|document| &**document)
     }
@@ -232,8 +233,8 @@ impl Documents {
         self.open.keys()
     }
 
-    /// The current range of a span of `text`, which was compiled from this path; `None` if its lines are gone. A file that is
-    /// not open is taken as it is on disk, where that is known to differ.
+    /// The current range of a span in the compiled `text`; `None` if its lines were deleted. For a closed file, the
+    /// current text is `on_disk`, if given.
     pub(super) fn locate(&self, path: &Path, text: &str, span: Span, on_disk: Option<&str>) -> Option<TrackedRange> {
         self.tracker(path, text, on_disk).locate(span)
     }

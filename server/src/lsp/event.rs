@@ -1,5 +1,5 @@
-//! A [`ServerEvent`] is a cause of work. The list is closed: the server does nothing without one of these, and handles them on
-//! the one thread that owns the state. Requests that only read are no events: a view answers them.
+//! [`ServerEvent`] lists everything that makes the server do work. Events are handled on the thread that owns the
+//! state. Read-only requests are not events: they are answered from a view.
 
 use super::{
     client::command::Control,
@@ -17,39 +17,40 @@ use tower_lsp_server::{
     },
 };
 
-/// Takes the answer to a request. If it is dropped, the client gets an internal error.
+/// The channel for a request's response. If it is dropped, the client gets an internal error.
 pub(super) type Reply<T> = oneshot::Sender<jsonrpc::Result<T>>;
 
-/// A cause of work.
+/// An input to the event loop.
 #[derive(Debug)]
 pub(super) enum ServerEvent {
-    /// A message of the client. Sender and receiver count these, because a later request may depend on them.
+    /// A client message. Both sender and receiver count these messages, so that later requests can wait for them.
     Client(ClientMessage),
-    /// A request concerns this file. No answer depends on it.
+    /// A request referred to this file. Only used to infer the active editor.
     Looked(PathBuf),
-    /// A request begins, or has ended, that may compile and run code. The text describes its work.
+    /// A request that may compile and run code has started (`true`) or ended (`false`). The string is the progress
+    /// title.
     Generating(&'static str, bool),
-    /// The server has to end.
+    /// Shuts the server down.
     Shutdown { reply: Reply<()> },
 
-    // Answers of the client.
-    /// Settings, pulled; null where the client gives none.
+    // Responses from the client.
+    /// The response to `workspace/configuration`; null if the client has no settings.
     Pulled(Value),
-    /// Whether the progress with this number may be shown.
+    /// Whether the client accepted the progress token with this number.
     ProgressAllowed { number: u32, allowed: bool },
-    /// Whether the user trusts a workspace; nothing where the question was not answered.
+    /// Whether the user trusts a workspace; `None` if the prompt was not answered.
     TrustAnswered { workspace: PathBuf, answer: Option<bool> },
 
-    // Events of our own threads.
+    // Events from the server's own threads.
     /// The projects in a folder of the workspace.
     Discovered { folder: PathBuf, roots: Vec<PathBuf> },
-    /// A compiler was fetched, or could not be.
+    /// A compiler download finished or failed.
     Fetched,
-    /// Other machines shared something.
+    /// Records arrived from other machines.
     Received,
     /// A user-facing message: the shared store is unreachable, or some of its records are unusable.
     ExchangeWarning(String),
-    /// Something happened to a project.
+    /// An event from a project's threads.
     Project { project: ProjectId, event: ProjectEvent },
 
     /// Triggers a panic, to test recovery.
@@ -57,7 +58,7 @@ pub(super) enum ServerEvent {
     TriggerPanic,
 }
 
-/// Sends [`ServerEvent::Generating`] when it is made and when it is dropped.
+/// A guard that sends [`ServerEvent::Generating`] on creation and on drop.
 pub(super) struct Generating(Sender<ServerEvent>, &'static str);
 
 impl Generating {
@@ -74,7 +75,7 @@ impl Drop for Generating {
     }
 }
 
-/// A notification of the client, or a request that changes the state.
+/// A client notification, or a request that changes the state.
 #[derive(Debug)]
 pub(super) enum ClientMessage {
     Initialize {
@@ -93,7 +94,7 @@ pub(super) enum ClientMessage {
         added: Vec<WorkspaceFolder>,
         removed: Vec<WorkspaceFolder>,
     },
-    /// Settings, pushed.
+    /// Settings from `workspace/didChangeConfiguration`.
     Configured(Value),
     Control {
         control: Control,

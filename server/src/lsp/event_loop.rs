@@ -1,5 +1,5 @@
-//! The event loop is the thread that owns the state. It handles events in batches: first all waiting events, then it publishes
-//! a view of the result, and only then the messages to the client that follow from it.
+//! The event loop is the thread that owns the state. Each iteration handles a batch of queued events, publishes a view
+//! of the new state, and only then sends the resulting messages to the client.
 
 use super::{event::ServerEvent, panics::PanicReporter, state::GlobalState, view::ViewSender};
 use std::{

@@ -14,7 +14,7 @@ use std::{
     time::Duration,
 };
 
-/// The exchange of all projects.
+/// The corpus sync shared by all projects.
 #[derive(Debug)]
 pub(super) struct EditorExchange {
     mailbox: Arc<Mailbox>,
@@ -26,7 +26,7 @@ pub(super) struct EditorExchange {
 /// An address in the settings.
 #[derive(Debug)]
 struct Following {
-    /// The setting's text, and whether local results are sent there.
+    /// The address as written in the settings, and whether local results are sent to it.
     written: String,
     shares: bool,
     /// The sync thread, if the address is valid.
@@ -47,7 +47,7 @@ impl EditorExchange {
         self.mailbox.clone()
     }
 
-    /// Follows the address in the settings. Returns a warning if it is invalid.
+    /// Starts syncing with the configured address. Returns a warning if the address is invalid.
     pub(super) fn configure(&mut self, config: &Config) -> Option<String> {
         let shares = config.share_findings.unwrap_or(false) && config.exchange.is_some();
         self.mailbox.set_shares(shares);

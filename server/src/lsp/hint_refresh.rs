@@ -1,5 +1,5 @@
-//! [`HintRefresh`] requests an inlay hint refresh when the findings or the setting for values change, at most once a
-//! second. After an edit the client refreshes by itself.
+//! [`HintRefresh`] requests an inlay hint refresh when the findings or `inlayValues` change, at most once a second.
+//! After an edit the client refreshes by itself.
 
 use super::{
     project::results::Results,

@@ -52,7 +52,7 @@ impl LensRefresh {
         self.seen = results;
         let now = titles(&self.seen, documents);
         self.known.retain(|path, _| now.contains_key(path));
-        // A client that opens a file asks by itself.
+        // The client requests lenses for a newly opened file without a refresh.
         for path in opened {
             self.known.extend(now.get(path).map(|titles| (path.clone(), titles.clone())));
         }

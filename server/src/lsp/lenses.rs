@@ -21,22 +21,22 @@ use std::{
 };
 pub(super) use words::stale;
 
-/// A lens, in the text that was compiled.
+/// A code lens, with spans in the compiled text.
 #[derive(Debug)]
 pub(super) struct Lens<'a> {
     /// The source.
     pub(super) source: &'a Source,
-    /// The range above which it is shown.
+    /// The span above which the lens is shown.
     pub(super) span: Span,
-    /// The code that it is about. An edit there makes it stale.
+    /// The code that the lens describes. Editing this code makes the lens stale.
     pub(super) subject: Span,
     /// The displayed text.
     pub(super) title: String,
     /// The id of the finding that a click shows.
     pub(super) finding: Option<&'a str>,
-    /// What a click shows if there is no finding.
+    /// The message shown on click if there is no finding.
     pub(super) explanation: String,
-    /// Whether the code on disk has changed since.
+    /// Whether the code on disk has changed since the measurement.
     pub(super) is_stale: bool,
 }
 
@@ -47,7 +47,7 @@ impl<'a> Lens<'a> {
     }
 }
 
-/// All lenses of a file; none where they are switched off.
+/// All lenses of a file; empty if lenses are disabled.
 pub(super) fn of_file<'a>(results: &'a Results, path: &'a Path) -> Vec<Lens<'a>> {
     let config = results.compiled.as_ref().map(|compiled| &compiled.project.config);
     if config.is_none_or(|config| config.code_lens == Some(false)) || results.is_deleted(path) {
@@ -69,7 +69,7 @@ pub(super) fn of_file<'a>(results: &'a Results, path: &'a Path) -> Vec<Lens<'a>>
     let is_test = |lens: &Lens<'_>| tests.iter().any(|test| test.subject == lens.subject);
     let functions = Vec::from_iter(file.of_functions().into_iter().filter(|lens| !is_test(lens)));
     let lenses = lenses.chain(file.of_annotations());
-    // The summary of an edit is long, and would push the verdict out of the window.
+    // Edit summaries go last: they are long and would push the verdict off screen.
     lenses
         .chain(functions)
         .chain(tests)
@@ -78,7 +78,7 @@ pub(super) fn of_file<'a>(results: &'a Results, path: &'a Path) -> Vec<Lens<'a>>
         .collect()
 }
 
-/// The contracts of a file that are not fuzzed.
+/// The lenses for a file's unfuzzed contracts.
 fn not_fuzzed<'a>(results: &'a Results, path: &Path) -> impl Iterator<Item = Lens<'a>> {
     results.not_fuzzed().filter(move |contract| contract.source().path == path).map(|contract| {
         let name = contract.build.shown_at(contract.contract).1;
@@ -134,13 +134,13 @@ impl<'a> File<'a> {
         [first].into_iter().chain(never).chain(proof).collect()
     }
 
-    /// The finding of the first failing test that points to a function.
+    /// The finding id of the first failing test that is blamed on a function.
     fn broken_test(&self, contract: &'a ContractSurvey, function: &FunctionSurvey) -> Option<&'a str> {
         let pointing = self.measured.tests.pointing_to(&contract.harness.build, function.definition);
         pointing.filter_map(Test::finding).find(|id| self.findings.iter().any(|finding| finding.id == *id))
     }
 
-    /// The lenses above the functions and modifiers. In a test file, only those with findings have one.
+    /// The lenses above functions and modifiers. In a test file, only functions with findings get a lens.
     fn of_functions(&self) -> Vec<Lens<'a>> {
         let mut functions: BTreeMap<Span, (&Source, InContracts<'_>)> = BTreeMap::new();
         for contract in &self.measured.survey.contracts {
@@ -185,7 +185,7 @@ impl<'a> File<'a> {
                     self.findings.iter().filter(|it| it.path == self.path && span.contains(it.span)).copied(),
                 );
                 let (title, explanation) = words::of_annotation(&annotation, found.serious);
-                // It is stale once the annotated function or contract is edited.
+                // The lens becomes stale once the annotated function or contract is edited.
                 let code =
                     source.ast.function_at(annotation.subject).or_else(|| source.ast.contract_at(annotation.subject));
                 let subject = code.map_or(span, |it| Span::new(span.start.min(it.span.start), it.span.end));
@@ -205,7 +205,7 @@ impl<'a> File<'a> {
             let known = worst.entry(test.location().1).or_insert(test);
             *known = std::cmp::min_by_key(*known, test, |test| state(test));
         }
-        // A test whose definition is not known is at the name of its contract.
+        // Skip tests without a known definition, whose location falls back to the contract's name.
         let placed = worst.into_values().filter(|test| test.location().1 != test.build.shown_at(test.contract).1);
         let lens = |test: &'a Test| {
             let ((source, span), (title, explanation)) = (test.location(), words::of_test(test));
@@ -218,10 +218,10 @@ impl<'a> File<'a> {
 
 /// The findings of a contract or a function.
 struct Found<'a> {
-    /// The number at level warning or above, and that of the others.
+    /// The number of findings at warning level or above; `minor` counts the rest.
     serious: usize,
     minor: usize,
-    /// The id of the most serious one.
+    /// The id of the first serious finding, or else of the first minor finding.
     first: Option<&'a str>,
 }
 
@@ -236,8 +236,7 @@ impl<'a> Found<'a> {
     }
 }
 
-/// Among the contracts that contain a function, the one that covers it best, as in the gutter. Ties go to the defining
-/// contract.
+/// The contract with the best coverage of a function, matching the gutter. Ties go to the defining contract.
 fn best_covered<'a>(
     span: Span,
     source: &Source,

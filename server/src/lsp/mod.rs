@@ -91,7 +91,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     let (showing, views) = Views::new();
     let panics = PanicReporter::new(outbox.clone());
     let event_loop = EventLoop::new(GlobalState::new(events.clone(), outbox.clone()), showing, panics.clone());
-    // Dropped with the thread, however that ends.
+    // `alive` is dropped when the state thread ends, even by a panic.
     let (alive, state_ended) = oneshot::channel::<Infallible>();
     std::thread::Builder::new().name("state".to_owned()).spawn(move || {
         event_loop.run(&received);
@@ -132,7 +132,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         }
         close(&events).await;
     });
-    // Standard input may stay open for ever, and is still being read.
+    // Do not wait for the pending read: standard input may never close.
     runtime.shutdown_background();
     log.flush(SHUTDOWN_TIMEOUT);
     Ok(ExitCode::from(u8::from(!shut_down.load(Ordering::SeqCst))))

@@ -9,7 +9,7 @@ use std::{
 };
 use tower_lsp_server::ls_types::Uri;
 
-/// The pages by their paths below `docs`: those of the oracles, and those that they link to.
+/// The oracle pages and the pages that they link to, by path relative to `docs`.
 const PAGES: &[(&str, &str)] = &[
     ("annotations.md", include_str!("../../../docs/annotations.md")),
     ("experiments.md", include_str!("../../../docs/experiments.md")),

@@ -1,12 +1,12 @@
-//! Watches the client process named in `initialize`. The server exits when it ends, even if another process still holds
-//! standard input open.
+//! Watches the client process named in `initialize`. The server exits when the client does, even if another process
+//! still holds standard input open.
 
 use tokio::sync::oneshot::Sender;
 
 /// Notifies `ended` when the process exits. An invisible process is not watched: a PID from another container means
 /// nothing here.
 pub(super) fn watch(process: u32, ended: Sender<()>) {
-    // Look it up now, before the PID can be reused.
+    // Look the process up now, before its PID can be reused.
     let Some(seen) = WatchedProcess::find(process) else { return };
     let watching = move || {
         if seen.wait_for_end() {

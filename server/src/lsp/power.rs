@@ -57,7 +57,7 @@ mod linux {
             std::fs::read_to_string(supply.join(what)).is_ok_and(|text| text.trim() == value)
         };
         let is_battery = |supply: &Path| has_value(supply, "type", "Battery");
-        // A mouse has a battery, too.
+        // Ignore the batteries of peripherals, such as a mouse.
         let empties =
             |supply: &Path| has_value(supply, "status", "Discharging") && !has_value(supply, "scope", "Device");
         supplies.iter().any(|supply| is_battery(supply) && empties(supply))

@@ -38,7 +38,7 @@ use std::{
 };
 use targets::TargetLines;
 
-/// The reason of a build without a change of a file.
+/// The reason for a build triggered by a settings change.
 pub(super) const SETTINGS_CHANGED: &str = "the settings changed";
 
 /// One project.
@@ -54,12 +54,12 @@ pub(super) struct FuzzedProject {
     /// Descriptions of the foreground and background compilations.
     compiling: Option<String>,
     in_background: Option<String>,
-    /// The files whose via-IR build was last ordered to confirm findings.
+    /// The files for which a via-IR build was last requested, to confirm findings.
     to_confirm: BTreeSet<String>,
     /// Shared with the views that requests read.
     results: Arc<Results>,
     campaign: Option<Arc<Campaign>>,
-    /// The generation of the build that is fuzzed. Results of another one are stale.
+    /// The generation of the build being fuzzed. Results from other generations are stale.
     generation: u64,
     quiet: bool,
     /// Whether, in manual mode, fuzzing was requested since the last save.
@@ -80,7 +80,7 @@ pub(super) struct FuzzedProject {
     /// The campaign's version number for `targets`.
     targets_version: Option<u64>,
     shows_targets: bool,
-    /// The last complete texts of its files that have unsaved edits.
+    /// The last parseable text of each file with unsaved edits.
     unsaved: Unsaved,
     /// Whether the rebase onto the last build is unfinished.
     is_rebasing: bool,
@@ -100,7 +100,7 @@ pub(super) struct Throughput {
     executions: u64,
 }
 
-/// The time for fuzzing after a save, where it is limited.
+/// The time budget for fuzzing after a save.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum FuzzingTime {
     Unlimited,
@@ -158,7 +158,7 @@ impl FuzzedProject {
         self.extent == *extent
     }
 
-    /// Its results.
+    /// The project's results.
     pub(super) fn results(&self) -> &Arc<Results> {
         &self.results
     }
@@ -182,7 +182,7 @@ impl FuzzedProject {
         Arc::make_mut(&mut self.results)
     }
 
-    /// Requests a build: now, or after the one that is being made.
+    /// Requests a build, which is queued if another build is running.
     pub(super) fn request(&mut self, reason: &'static str, settings: &ClientSettings, paused: bool) {
         let now = Instant::now();
         self.queue.ask(reason, now);
@@ -193,7 +193,7 @@ impl FuzzedProject {
         }
     }
 
-    /// Starts the requested build, if it is time.
+    /// Starts the pending build if it is due.
     pub(super) fn order(&mut self, settings: &ClientSettings, paused: bool, now: Instant) {
         if let Some((generation, reason)) = self.queue.begin(now) {
             // A manual request to fuzz does not outlive an edit.
@@ -223,7 +223,7 @@ impl FuzzedProject {
         std::mem::replace(&mut self.trusted, trusted) != trusted
     }
 
-    /// Whether a compiler that was just fetched may be one that it waits for.
+    /// Whether the project may be waiting for a compiler download.
     pub(super) fn awaits_compiler(&self) -> bool {
         self.queue.busy() || self.results.awaits_compiler()
     }
@@ -233,13 +233,13 @@ impl FuzzedProject {
         self.queue.due()
     }
 
-    /// What is being compiled, for the status.
+    /// A status message that describes the current compilation.
     pub(super) fn compiling(&self) -> Option<String> {
         let in_background = self.in_background.as_ref().map(|files| format!("compiling {files} in the background"));
         self.compiling.as_ref().map(|files| format!("compiling {files}")).or(in_background)
     }
 
-    /// Whether a change of this file can change what is built.
+    /// Whether this file is an input of the build.
     pub(super) fn builds(&self, path: &Path) -> bool {
         self.path() == path || self.results.has_source(path)
     }
@@ -266,19 +266,19 @@ impl FuzzedProject {
         self.forgets = true;
     }
 
-    /// Makes the next build the baseline, or the git revision again.
+    /// Makes the next build the baseline or, if `accepts` is false, restores the git revision as the baseline.
     pub(super) fn accept_behaviour(&mut self, accepts: bool) {
         self.accepts = Some(accepts);
     }
 
-    /// Takes the current state of the behaviour diff, if one runs for this build.
+    /// Refreshes the behaviour diff report, if a diff is running for this build.
     fn update_behaviour(&mut self) {
         if let (Some(campaign), Some((baseline, _))) = (&self.campaign, self.results.behaviour.as_deref()) {
             self.results_mut().behaviour = Some(Arc::new((baseline.clone(), campaign.diff_report())));
         }
     }
 
-    /// Pauses or resumes the campaign, as all conditions together require.
+    /// Pauses or resumes the campaign, depending on `paused`, manual mode and the time budget.
     pub(super) fn set_paused(&mut self, paused: bool) {
         let halted = paused || self.waits_to_be_asked() || self.budget == FuzzingTime::Spent;
         if let Some(campaign) = self.campaign.as_ref().filter(|_| self.halted != Some(halted)) {
@@ -287,7 +287,8 @@ impl FuzzedProject {
         }
     }
 
-    /// Hands the campaign the files that the user works on. An open file that waits for the background is compiled at once.
+    /// Passes the user's active files to the campaign. An open file that is queued for background compilation is
+    /// compiled immediately.
     pub(super) fn focus(&mut self, focus: &Focus, now: Instant) {
         self.open.clone_from(&focus.looked);
         let waits = |file: &Path| {
@@ -308,7 +309,7 @@ impl FuzzedProject {
         }
     }
 
-    /// Whether it pauses while the machine is on battery.
+    /// Whether fuzzing pauses while the machine is on battery.
     pub(super) fn pauses_on_battery(&self) -> bool {
         self.config().is_some_and(|config| config.pause_on_battery == Some(true))
     }
@@ -356,7 +357,7 @@ impl FuzzedProject {
         self.is_rebasing && self.queue.busy()
     }
 
-    /// Whether it is fuzzed now, unless fuzzing is paused.
+    /// Whether the project has fuzzing left to do, regardless of any pause.
     pub(super) fn is_active(&self) -> bool {
         self.campaign.is_some() && !self.quiet && self.budget != FuzzingTime::Spent && !self.waits_to_be_asked()
     }
@@ -410,7 +411,7 @@ impl FuzzedProject {
         self.throughput
     }
 
-    /// Ends the campaign at once, and the builder when its current work is done, for which the handle waits.
+    /// Stops the campaign immediately. Returns the builder's join handle; the builder exits after its current work.
     pub(super) fn close(self) -> JoinHandle<()> {
         tracing::debug!(project = self.id.0, "closed");
         if let Some(campaign) = &self.campaign {

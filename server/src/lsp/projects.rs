@@ -1,5 +1,5 @@
-//! [`Projects`] holds all open projects, and what they share: the threads and the memory for fuzzing, the compilers, the
-//! settings, and the conditions to pause. Which folders and files are projects is decided elsewhere.
+//! [`Projects`] holds the open projects and their shared resources: fuzzing threads and memory, compilers, settings and
+//! pause state. Project discovery happens elsewhere.
 
 use super::{
     client::{
@@ -81,7 +81,7 @@ impl Projects {
         self.open.get(&id)
     }
 
-    /// The current results of each.
+    /// The current results of each project.
     pub(super) fn results(&self) -> Vec<Arc<Results>> {
         self.iter().map(|project| project.results().clone()).collect()
     }
@@ -117,7 +117,7 @@ impl Projects {
         }
     }
 
-    /// Ends all threads, and waits for them for a while.
+    /// Stops all threads, and waits up to `CLOSING_TIMEOUT` for them to exit.
     pub(super) fn close(&mut self) {
         // This also stops unresponsive compilers, which unblocks the builders.
         self.toolchain.stop();
@@ -165,19 +165,19 @@ impl Projects {
         self.rebuild("a compiler was fetched", |_, project| project.awaits_compiler());
     }
 
-    /// Requests a build of the projects that depend on this file: the innermost around it, and all that were built from it.
+    /// Rebuilds the innermost project that contains this file, and every project that compiled it.
     pub(super) fn rebuild_for(&mut self, path: &Path, reason: &'static str) {
         let around = self.open.iter().filter(|(_, project)| path.starts_with(project.path()));
         let innermost = around.max_by_key(|(_, project)| project.path().components().count()).map(|(id, _)| *id);
         self.rebuild(reason, |id, project| Some(id) == innermost || project.builds(path));
     }
 
-    /// Requests a build of the projects that were built from files in a folder that is gone.
+    /// Rebuilds the projects that had sources in a deleted folder.
     pub(super) fn rebuild_without(&mut self, folder: &Path) {
         self.rebuild("a folder is gone", |_, project| project.builds_below(folder));
     }
 
-    /// Hands the unsaved texts to the projects. Returns whether one of them fuzzes such texts.
+    /// Passes the unsaved texts to the projects. Returns whether any project fuzzes unsaved text.
     pub(super) fn typed(&mut self, documents: &Documents) -> bool {
         for project in self.open.values_mut() {
             project.typed(documents, &self.settings, self.paused || self.on_battery);
@@ -265,7 +265,7 @@ impl Projects {
         new
     }
 
-    /// Does everything that is due. Returns whether any project was measured.
+    /// Runs all scheduled work that is due. Returns whether any project was measured.
     pub(super) fn settle(&mut self, now: Instant) -> bool {
         // Check the battery only if it could pause a project.
         let asks = !self.paused && self.iter().any(|project| project.is_active() && project.pauses_on_battery());
@@ -289,7 +289,7 @@ impl Projects {
         measured
     }
 
-    /// The next time at which something is due.
+    /// The time of the next scheduled work.
     pub(super) fn due(&self) -> Option<Instant> {
         let projects = self.iter().flat_map(|project| {
             let measured = project.measured_again_at().filter(|_| !self.is_project_paused(project));

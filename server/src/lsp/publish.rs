@@ -1,5 +1,5 @@
-//! The [`Publisher`] sends diagnostics to the client: only for files that may have changed, and only if they differ from what
-//! the client shows. So nothing flickers, and nothing that is fixed stays.
+//! The [`Publisher`] sends diagnostics to the client. It recomputes them for files that may have changed and sends them
+//! only if they differ, which avoids flicker and clears fixed findings.
 
 use super::{
     client::outbox::{Outbox, Outgoing},
@@ -33,7 +33,7 @@ impl Publisher {
         self.all = true;
     }
 
-    /// Sends what changed.
+    /// Sends the diagnostics that changed.
     pub(super) fn publish(&mut self, projects: &Projects, context: DiagnosticsContext<'_>, outbox: &Outbox) {
         let mut files = std::mem::take(&mut self.files);
         if std::mem::take(&mut self.all) {
@@ -67,8 +67,8 @@ struct Published {
 }
 
 impl Published {
-    /// The messages after which the client shows exactly these diagnostics for a file. `uri` is the address as the client
-    /// writes it now.
+    /// Returns the notifications that replace a file's published diagnostics. `uri` is the client's current spelling of
+    /// the file's URI.
     fn update(
         &mut self,
         path: &Path,
@@ -107,7 +107,7 @@ impl Published {
         sending
     }
 
-    /// The files for which the client shows anything.
+    /// The files with published diagnostics.
     fn paths(&self) -> impl Iterator<Item = &PathBuf> {
         self.files.keys()
     }
@@ -133,7 +133,7 @@ mod tests {
         }
     }
 
-    /// What is sent, as `uri: line message, ...`, when these are to be shown one after the other.
+    /// The notifications sent for each of `steps`, formatted as `uri: line message, ...`.
     fn sent(steps: &[(&str, &[(u32, &str)])]) -> Vec<Vec<String>> {
         let mut published = Published::default();
         let send = |(uri, shown): &(&str, &[(u32, &str)])| {
@@ -173,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_that_is_opened_under_another_spelling_is_not_shown_twice() {
+    fn respelled_uri_does_not_duplicate_diagnostics() {
         assert_eq!(
             sent(&[("file:///p/A.sol", &[(1, "a")]), ("file:///p/%41.sol", &[(2, "a")]), ("file:///p/%41.sol", &[])]),
             [

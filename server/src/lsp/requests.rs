@@ -1,5 +1,5 @@
-//! Requests that only read: each is a function from the newest view to its answer, in a file of its own. It changes nothing,
-//! sends nothing, and knows neither the events nor the state.
+//! Read-only request handlers, one per file. Each computes its response from the newest view, sends no messages, and
+//! has no access to events or mutable state.
 
 mod behaviour_actions;
 pub(super) mod code_action;

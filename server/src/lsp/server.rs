@@ -51,11 +51,11 @@ use tower_lsp_server::{
 
 const TESTING: &str = "Compiling and running the generated test";
 
-/// The protocol's side of the server.
+/// The LSP request and notification handlers.
 #[derive(Debug)]
 pub(super) struct Server {
     events: Sender<ServerEvent>,
-    /// The number of the client's messages that were sent to the state.
+    /// The number of client messages sent to the state thread.
     messages_sent: AtomicU64,
     views: Views,
     outbox: Outbox,
@@ -83,7 +83,7 @@ impl Server {
         }
     }
 
-    /// Answers the message that the wire put in the place of an unreadable one.
+    /// Responds to the placeholder that the wire layer substitutes for a malformed message.
     pub(super) async fn malformed(&self, params: Value) -> Result<()> {
         let error = if params["isJson"] == true { Error::invalid_request() } else { Error::parse_error() };
         Err(Error { data: params.get("reason").cloned(), ..error })
@@ -139,19 +139,19 @@ impl Server {
         Ok(())
     }
 
-    /// Sends a message of the client to the state.
+    /// Sends a client message to the state thread.
     fn forward(&self, message: ClientMessage) {
-        // Counted first: a reader may wait for one message too many, but never for one too few.
+        // Count before sending: a reader may wait for an extra message, but never misses one.
         self.messages_sent.fetch_add(1, Ordering::SeqCst);
         self.send(ServerEvent::Client(message));
     }
 
     fn send(&self, event: ServerEvent) {
-        // The state's thread ends with the shutdown, after which there is nothing to do.
+        // The receiver is gone once the server has shut down.
         let _ = self.events.send(event);
     }
 
-    /// Sends a message of the client to the state, and waits for the answer.
+    /// Sends a client message to the state thread and waits for the reply.
     async fn ask<T>(&self, message: impl FnOnce(Reply<T>) -> ClientMessage) -> Result<T> {
         let (reply, answer) = oneshot::channel();
         self.forward(message(reply));

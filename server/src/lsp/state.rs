@@ -1,5 +1,5 @@
-//! The [`GlobalState`] is everything that changes while the server runs. One thread owns it, and only events change it: each is
-//! handled completely before the next. It knows neither that thread nor the requests, which read a [`View`] of it.
+//! [`GlobalState`] is the server's mutable state. One thread owns it and changes it only by handling events, one at a
+//! time. This module depends on neither the event loop nor the request handlers, which read a [`View`].
 
 use super::{
     client::{
@@ -42,17 +42,17 @@ use tower_lsp_server::ls_types::{
     WorkspaceFolder,
 };
 
-/// The time without an edit after which unsaved text is compiled. Heuristic: longer than the gap between two keys.
+/// The idle time after which unsaved text is compiled. Heuristic: longer than the gap between keystrokes.
 const TYPING_PAUSE: Duration = Duration::from_millis(400);
 
 /// The mutable state of the server.
 #[derive(Debug)]
 pub(super) struct GlobalState {
-    /// Takes events of the threads that are started here.
+    /// The event sender for threads spawned here.
     events: Sender<ServerEvent>,
     outbox: Outbox,
     capabilities: Capabilities,
-    /// Mistakes in the settings that were last shown, or are still to be shown.
+    /// The latest settings warnings, whether already shown or pending.
     settings_warnings: Vec<String>,
     documents: Arc<Documents>,
     workspace: Workspace,
@@ -66,9 +66,9 @@ pub(super) struct GlobalState {
     hints: HintRefresh,
     coverage: CoverageUpdates,
     tests: TestUpdates,
-    /// When typing counts as paused, if it has not yet.
+    /// The time at which typing will count as paused, while the user is typing.
     pause: Option<Instant>,
-    /// The work of the requests that may be compiling and running code.
+    /// The progress titles of in-flight requests that may compile and run code.
     generating: Vec<&'static str>,
 }
 
@@ -100,7 +100,7 @@ impl GlobalState {
         }
     }
 
-    /// A view of the current state, after this number of the client's messages. It shares the data.
+    /// A snapshot of the state after `messages_handled` client messages. The data is shared, not copied.
     pub(super) fn view(&self, messages_handled: u64) -> View {
         View {
             messages_handled,
@@ -112,7 +112,8 @@ impl GlobalState {
         }
     }
 
-    /// Handles an event. Its consequences follow in [`Self::settle`], and for the client in [`Self::notify_client`].
+    /// Handles an event. Follow-up work runs in [`Self::settle`], and client updates are sent in
+    /// [`Self::notify_client`].
     pub(super) fn handle(&mut self, event: ServerEvent) {
         match event {
             ServerEvent::Client(message) => self.handle_client_message(message),
@@ -187,7 +188,7 @@ impl GlobalState {
         }
     }
 
-    /// The next time at which something is due.
+    /// The time of the next scheduled work.
     pub(super) fn due(&self) -> Option<Instant> {
         let status = self.status().and_then(|status| self.throttle.due(&status));
         [self.projects.due(), status, self.progress.due(), self.lenses.due(), self.hints.due(), self.coverage.due()]
@@ -260,7 +261,7 @@ impl GlobalState {
         }
     }
 
-    /// Applies settings. If a push does not mention us, they are requested.
+    /// Applies settings. If pushed settings have no section for this server, pulls them instead.
     fn configure(&mut self, options: &Value, pushed: bool) {
         let mut settings = self.projects.settings().clone();
         match settings.update(options) {
@@ -298,7 +299,7 @@ impl GlobalState {
         self.publisher.touch(path);
     }
 
-    /// Typing moves the places of diagnostics. The text is compiled once it pauses.
+    /// Applies an edit and moves the diagnostics with it. The text is compiled once typing pauses.
     fn changed(&mut self, params: DidChangeTextDocumentParams) {
         let document = params.text_document;
         let Some(path) = path_of(&document.uri) else { return };
@@ -359,7 +360,7 @@ impl GlobalState {
         }
     }
 
-    /// Shows or hides targets. If no file has any to show, a message says why.
+    /// Shows or hides targets. If there are none to show, a message explains why.
     fn toggle_targets(&mut self) {
         let shows = !self.projects.iter().any(|project| project.shown_targets().is_some());
         self.show_targets(shows);
@@ -380,7 +381,7 @@ impl GlobalState {
         }
     }
 
-    /// Looks for projects in all folders, and for those of the open files.
+    /// Discovers projects in all workspace folders, and opens the projects of open files.
     fn discover_all(&mut self) {
         self.workspace.discover_all(&self.events);
         self.ensure_projects();
@@ -442,8 +443,8 @@ impl GlobalState {
         }
     }
 
-    /// Asks whether a project's workspace is trusted, if its last build left something out for lack of trust. If the client
-    /// cannot ask, it shows a message.
+    /// Prompts for workspace trust if the project's last build blocked a program or setting. Shows a warning instead if
+    /// the client does not support prompts.
     fn ask_for_trust(&mut self, id: ProjectId) {
         let Some(project) = self.projects.get(id) else { return };
         let held_back = project.results().held_back();

@@ -1,4 +1,4 @@
-//! The tests of all projects at their current places, and [`TestUpdates`], which decides when the client gets them.
+//! Lists all projects' tests with their current locations. [`TestUpdates`] decides when to send the list to the client.
 
 use super::{
     client::test_item::{TestItem, TestItems, TestState},
@@ -14,7 +14,7 @@ use bellwether::{
 use std::{collections::HashMap, sync::Arc, time::Instant};
 use tower_lsp_server::ls_types::Location;
 
-/// The tests of these projects. One whose file has changed since it ran is pending.
+/// The tests of these projects. A test is pending if its file has changed since it ran.
 pub(super) fn of_projects(projects: &[Arc<Results>], documents: &Documents) -> TestItems {
     TestItems { tests: projects.iter().flat_map(|results| of_project(results, documents)).collect() }
 }
@@ -61,7 +61,8 @@ fn of_project(results: &Results, documents: &Documents) -> Vec<TestItem> {
     items
 }
 
-/// Why a test does not pass: how it ends, what it compared, the functions that are the likely `cause`, and for an invariant the calls before.
+/// Explains why a test did not pass: its outcome, the compared values, the functions that are the likely `cause` and,
+/// for an invariant, the call sequence.
 fn message(test: &Test, finding: Option<&Finding>, cause: Option<&String>) -> Option<String> {
     match &test.verdict.status {
         TestStatus::Passed => None,
@@ -82,7 +83,7 @@ fn message(test: &Test, finding: Option<&Finding>, cause: Option<&String>) -> Op
 #[derive(Debug, Default)]
 pub(super) struct TestUpdates {
     sent: TestItems,
-    /// The results and documents that this was made of.
+    /// The results and documents that `sent` was computed from.
     seen: (Vec<Arc<Results>>, Arc<Documents>),
     throttle: Throttle,
 }

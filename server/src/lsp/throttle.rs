@@ -1,4 +1,4 @@
-//! A [`Throttle`] limits one kind of update to the client to once a second.
+//! A [`Throttle`] rate-limits one kind of client update to one per second.
 
 use super::project::results::Results;
 use std::{
@@ -37,7 +37,7 @@ impl Throttle {
     }
 }
 
-/// Whether these are the same results, unchanged.
+/// Whether both lists hold identical results, compared by pointer.
 pub(super) fn are_same(before: &[Arc<Results>], now: &[Arc<Results>]) -> bool {
     before.len() == now.len() && before.iter().zip(now).all(|(before, now)| Arc::ptr_eq(before, now))
 }

@@ -17,7 +17,7 @@ pub(super) const REMEDY: &str = "To allow it, trust the workspace in the editor 
 pub(super) const YES: &str = "Trust";
 pub(super) const NO: &str = "Don't Trust";
 
-/// The trust in workspaces.
+/// The trust decisions for all workspaces.
 #[derive(Debug)]
 pub(super) struct Trust {
     /// The client's `trusted` option, which applies to all workspaces.
@@ -51,7 +51,7 @@ impl Trust {
         self.client_trust.or_else(|| self.answer_of(workspace)) == Some(true)
     }
 
-    /// Whether to ask the user about a workspace. True at most once for each.
+    /// Whether to prompt the user about a workspace. True at most once per workspace.
     pub(super) fn raise(&mut self, workspace: &Path) -> bool {
         let is_open = self.client_trust.is_none() && self.answer_of(workspace).is_none();
         is_open && self.raised.insert(workspace.to_owned())
@@ -77,7 +77,7 @@ impl Trust {
         Some(answer)
     }
 
-    /// One file for each workspace, so that several servers can answer at the same time.
+    /// The file for a workspace's answer. Separate files let several servers store answers concurrently.
     fn file_of(&self, workspace: &Path) -> PathBuf {
         let key = compile::project_folder(Path::new(""), workspace);
         self.folder.join(key.file_name().unwrap_or_default()).with_extension("json")

@@ -5,7 +5,7 @@ use serde_json::Value;
 use std::path::{Path, PathBuf};
 use tower_lsp_server::ls_types::Uri;
 
-/// What a URI's path cannot hold, beside `%`, `?` and `#`.
+/// The characters that must be escaped in a URI path, besides `%`, `?` and `#`.
 const ILLEGAL: &AsciiSet = &CONTROLS
     .add(b' ')
     .add(b'"')
@@ -47,13 +47,13 @@ fn unc_uri(path: &str) -> Option<Uri> {
     format!("file://{}", utf8_percent_encode(&share.replace('\\', "/"), RESERVED)).parse().ok()
 }
 
-/// The message with its malformed file URIs escaped; `None` if it has none. Some clients leave `[` or a space as it is.
+/// Escapes the malformed file URIs in a message; `None` if there are none. Some clients do not escape `[` or spaces.
 pub(super) fn with_valid_uris(body: &[u8]) -> Option<Vec<u8>> {
     let mut message = serde_json::from_slice(body).ok()?;
     (repair("", &mut message) > 0).then(|| message.to_string().into_bytes())
 }
 
-/// Returns the number of URIs that it changed.
+/// Escapes malformed file URIs in `value` recursively, and returns how many changed.
 fn repair(key: &str, value: &mut Value) -> usize {
     match value {
         Value::Object(entries) => entries.iter_mut().map(|(key, value)| repair(key, value)).sum(),

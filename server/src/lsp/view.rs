@@ -16,7 +16,7 @@ use tokio::sync::watch;
 /// A snapshot of the state.
 #[derive(Debug, Default)]
 pub(super) struct View {
-    /// The number of the client's messages that it reflects.
+    /// The number of client messages that this view reflects.
     pub(super) messages_handled: u64,
     /// The client's capabilities.
     pub(super) capabilities: Capabilities,
@@ -38,7 +38,7 @@ pub(super) type ViewSender = watch::Sender<Arc<View>>;
 pub(super) struct Views(watch::Receiver<Arc<View>>);
 
 impl Views {
-    /// Both ends. The first view is empty.
+    /// Creates the sender and the receiver. The initial view is empty.
     pub(super) fn new() -> (ViewSender, Self) {
         let (showing, seen) = watch::channel(Arc::default());
         (showing, Self(seen))

@@ -1,5 +1,5 @@
-//! The wire is standard input in front of the protocol's codec, which gives up at the first unreadable frame. Each frame is
-//! checked here first: a malformed one is skipped, or answered with an error, and the following ones are read all the same.
+//! Validates frames from standard input before they reach the LSP codec, which would stop at the first malformed frame.
+//! Malformed frames are skipped or answered with an error, and reading continues.
 
 mod abandoned;
 mod frames;
@@ -27,8 +27,8 @@ const UNKNOWN: &str = "$bellwether/unknown";
 /// of the largest frame.
 const MAX_BACKLOG_BYTES: usize = 64 << 20;
 
-/// The queue of messages that were read and not yet taken by the codec. Reading goes on while they wait, so that the end of the
-/// input and an `exit` are noticed even if nobody reads the output.
+/// Creates the queue of messages waiting for the codec. Input is still read while messages wait, so EOF and `exit` are
+/// detected even if the client does not read the output.
 pub(super) fn backlog() -> (Reader, Feeder) {
     let (sender, messages) = mpsc::unbounded_channel();
     let room = Arc::new(Semaphore::new(MAX_BACKLOG_BYTES));
@@ -41,7 +41,7 @@ pub(super) struct Reader {
     room: Arc<Semaphore>,
 }
 
-/// Hands messages of the backlog to the codec.
+/// Forwards messages from the backlog to the codec.
 pub(super) struct Feeder {
     messages: mpsc::UnboundedReceiver<Vec<u8>>,
     room: Arc<Semaphore>,
@@ -93,7 +93,7 @@ impl Reader {
     }
 
     async fn put(&self, body: Vec<u8>) {
-        // These fail only once the feeder is gone, when the message no longer matters.
+        // Both calls fail only after the feeder is dropped, when the message no longer matters.
         if let Ok(room) = self.room.acquire_many(weight(&body)).await {
             room.forget();
             let _ = self.messages.send(body);
@@ -102,11 +102,11 @@ impl Reader {
 }
 
 impl Feeder {
-    /// Hands on all messages, until the reader has ended and the queue is empty.
+    /// Forwards messages until the reader has ended and the queue is empty.
     ///
     /// # Errors
     ///
-    /// If the codec does not read any more.
+    /// If the codec has closed its input.
     pub(super) async fn feed(mut self, mut codec: impl AsyncWrite + Unpin) -> std::io::Result<()> {
         while let Some(body) = self.messages.recv().await {
             codec.write_all(format!("Content-Length: {}\r\n\r\n", body.len()).as_bytes()).await?;

@@ -1,5 +1,5 @@
-//! The [`Workspace`] holds the folders that the client has open. It finds the projects in them, and the project of a file;
-//! opening them is decided elsewhere. Walking through folders may take long, so it is done on threads of its own.
+//! The [`Workspace`] holds the client's open folders. It discovers their projects and maps files to projects, but does
+//! not open projects. Discovery can be slow, so it runs on separate threads.
 
 use super::{
     event::ServerEvent,
@@ -18,17 +18,17 @@ use tower_lsp_server::ls_types::{
     notification::{DidChangeWatchedFiles, Notification},
 };
 
-/// Files other than contracts that change what is built.
+/// The configuration files that affect a build.
 const CONFIGURATION: [&str; 3] = ["foundry.toml", "remappings.txt", CONFIG_FILE];
 
 /// The client's folders.
 #[derive(Debug, Default)]
 pub(super) struct Workspace {
     folders: Vec<PathBuf>,
-    /// Whether `initializationOptions` hold any settings. An empty object, which Emacs always sends, holds none, and neither
-    /// does trust alone.
+    /// Whether `initializationOptions` has any settings. Neither an empty object, which Emacs always sends, nor
+    /// `trusted` alone counts.
     pub(super) has_options: bool,
-    /// Whether the first settings were requested and have not come yet. No project is opened before.
+    /// Whether the initial settings request is pending. No project is opened until it completes.
     pub(super) awaits_settings: bool,
     /// The number of folders that are being searched.
     searching: usize,
@@ -76,14 +76,15 @@ impl Workspace {
         }
     }
 
-    /// Searches for projects around a file again: a new configuration file makes another project.
+    /// Searches the workspace folder that contains `path` again, since a new configuration file may define a new
+    /// project.
     pub(super) fn discover_around(&mut self, path: &Path, events: &Sender<ServerEvent>) {
         if let Some(folder) = self.around(path).cloned() {
             self.discover(folder, events);
         }
     }
 
-    /// Records that a folder's search has finished. Returns whether it is still open.
+    /// Records that a folder's search has finished. Returns whether the folder is still open.
     pub(super) fn discovered(&mut self, folder: &Path) -> bool {
         self.searching -= 1;
         self.folders.iter().any(|open| open == folder)
@@ -106,7 +107,7 @@ impl Workspace {
         move |path: &Path| removed.iter().any(|folder| path.starts_with(folder)) && self.around(path).is_none()
     }
 
-    /// The project of a file, as its extent; `None` if that is not known yet, or if it is not ours.
+    /// The extent of a file's project; `None` during discovery, or if the file is not a project's own Solidity source.
     pub(super) fn extent_of(&self, path: &Path) -> Option<Extent> {
         let is_dependency = path.components().any(|part| part.as_os_str() == "node_modules");
         let is_searching = self.awaits_settings || self.searching > 0;
@@ -137,7 +138,7 @@ impl Workspace {
         Enclosing { folder, trusted_as }
     }
 
-    /// The innermost folder around a path.
+    /// The innermost workspace folder that contains a path.
     fn around(&self, path: &Path) -> Option<&PathBuf> {
         self.folders.iter().filter(|folder| path.starts_with(folder)).max_by_key(|folder| folder.components().count())
     }
@@ -147,7 +148,7 @@ fn paths_of(folders: &[WorkspaceFolder]) -> Vec<PathBuf> {
     folders.iter().filter_map(|folder| path_of(&folder.uri)).collect()
 }
 
-/// Asks the client to report changes that no editor makes, such as a checkout.
+/// The file watcher registration, for changes made outside the editor, such as a checkout.
 pub(super) fn watchers() -> Registration {
     let watcher = |glob, kind| FileSystemWatcher { glob_pattern: GlobPattern::String(glob), kind };
     let watchers = vec![
@@ -227,7 +228,7 @@ mod tests {
     }
 
     #[test]
-    fn the_innermost_folder_counts() {
+    fn path_resolves_to_the_innermost_folder() {
         let workspace = Workspace { folders: vec!["/a".into(), "/a/b".into()], ..Workspace::default() };
         assert_eq!(workspace.around(Path::new("/a/b/C.sol")), Some(&"/a/b".into()));
         assert_eq!(workspace.around(Path::new("/a/bc/C.sol")), Some(&"/a".into()));

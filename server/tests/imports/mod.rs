@@ -1,8 +1,10 @@
-//! [`Imports`] lists which modules of a crate name which others. It reads the text of the files: `use`, and any other path, also within
-//! macros and tests. A path leads to the innermost module with a file of its own that it names. No other crate is known here.
+//! [`Imports`] is a crate's module dependency graph, read from the source text: `use` declarations and all other paths,
+//! including paths in macros and tests. A path resolves to its innermost module that has its own file. External crates
+//! are ignored.
 //!
-//! A crate is a tree, and at each module of it a level: that module's own file, and each module below it with all that is in it. A cycle
-//! of files is a cycle of some level, and so is a cycle of folders in which no single file takes part twice.
+//! Cycles are detected per level of the module tree. A level's nodes are a module's own file and each child module's
+//! whole subtree. This finds cycles between files, and also cycles between folders whose individual files form no
+//! cycle.
 
 mod tokens;
 
@@ -13,10 +15,10 @@ use std::{
 };
 use tokens::{Token, tokens};
 
-/// A module, by the names from the root of the crate to it.
+/// A module's path from the crate root.
 type Module = Vec<String>;
 
-/// One module names another.
+/// A reference from one module to another.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Import {
     pub(crate) from: Module,
@@ -56,14 +58,14 @@ impl Imports {
         Self::of_files(&files)
     }
 
-    /// Reads files, each with its path from the folder of the crate's root.
+    /// Reads files whose paths are relative to the crate's source folder.
     pub(crate) fn of_files(files: &[(PathBuf, String)]) -> Self {
         let modules: BTreeSet<Module> = files.iter().map(|(path, _)| module_of(path)).collect();
         let read = |(path, text): &(PathBuf, String)| Reader::new(&modules, path).read(&tokens(text));
         Self { all: files.iter().flat_map(read).collect() }
     }
 
-    /// Leaves out the imports from and of a top-level module.
+    /// Removes all imports to or from a top-level module.
     #[allow(dead_code, reason = "only the engine has such a module")]
     pub(crate) fn without(mut self, module: &str) -> Self {
         self.all
@@ -76,7 +78,7 @@ impl Imports {
         self.all.iter()
     }
 
-    /// The shortest cycle of each level, with a line for each import that it is made of.
+    /// The shortest cycle at each level, formatted with one line per import.
     pub(crate) fn cycles(&self) -> Vec<String> {
         let mut levels: BTreeMap<&[String], Level<'_>> = BTreeMap::new();
         for import in &self.all {
@@ -93,14 +95,14 @@ fn describe(cycle: &[&Import]) -> String {
     cycle.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n")
 }
 
-/// What imports what at one level: a module below, or else the level's own file.
+/// The import graph of one level. A node is a child module's name, or `None` for the level's own file.
 type Level<'a> = BTreeMap<Option<&'a String>, BTreeMap<Option<&'a String>, &'a Import>>;
 
 fn shortest_cycle<'a>(level: &Level<'a>) -> Option<Vec<&'a Import>> {
     level.keys().filter_map(|start| cycle_through(level, *start)).min_by_key(Vec::len)
 }
 
-/// The shortest way from one back to itself.
+/// The shortest cycle through `start`.
 fn cycle_through<'a>(level: &Level<'a>, start: Option<&'a String>) -> Option<Vec<&'a Import>> {
     let mut ways = VecDeque::from([(start, Vec::new())]);
     let mut seen = BTreeSet::new();
@@ -118,7 +120,7 @@ fn cycle_through<'a>(level: &Level<'a>, start: Option<&'a String>) -> Option<Vec
     None
 }
 
-/// The module that a file is.
+/// The module that a file defines.
 fn module_of(path: &Path) -> Module {
     let mut module: Module = path.with_extension("").iter().map(|name| name.to_string_lossy().into_owned()).collect();
     let is_root = module.len() == 1 && matches!(module[0].as_str(), "lib" | "main");
@@ -134,7 +136,7 @@ struct Reader<'a> {
     file: &'a Path,
     /// The module of the file.
     own: Module,
-    /// The modules within it in which what is read stands, each with the depth of its braces.
+    /// The enclosing inline modules at the current token, each with its brace depth.
     inline: Vec<(String, usize)>,
 }
 
@@ -169,7 +171,7 @@ impl<'a> Reader<'a> {
         imports
     }
 
-    /// The module in which what is read stands.
+    /// The module that contains the current token.
     fn here(&self) -> Module {
         self.own.iter().cloned().chain(self.inline.iter().map(|(name, _)| name.clone())).collect()
     }
@@ -190,7 +192,7 @@ impl<'a> Reader<'a> {
         matches!(name, "crate" | "self" | "super") || is_child()
     }
 
-    /// The module with a file that a path leads to, if that is another one.
+    /// Resolves a path to a module with its own file; `None` for the current file.
     fn resolve(&self, path: &[&str]) -> Option<Module> {
         let mut module = if path.first() == Some(&"crate") { Vec::new() } else { self.here() };
         for name in path {
@@ -211,7 +213,8 @@ fn text<'a>(tokens: &[Token<'a>], at: usize) -> &'a str {
     tokens.get(at).map_or("", |token| token.text)
 }
 
-/// Reads all paths that begin with `before` and go on here, as in `a::{b, c::*}`. Where they end.
+/// Expands a use tree such as `a::{b, c::*}` into `paths`, each prefixed with `before`. Returns the index of the next
+/// token.
 fn read_tree<'a>(tokens: &[Token<'a>], mut at: usize, before: &[&'a str], paths: &mut Vec<Vec<&'a str>>) -> usize {
     let mut path = before.to_vec();
     loop {
@@ -226,7 +229,7 @@ fn read_tree<'a>(tokens: &[Token<'a>], mut at: usize, before: &[&'a str], paths:
             at += 1;
             while !matches!(text(tokens, at), "}" | "") {
                 at = read_tree(tokens, at, &path, paths);
-                // A new name, and what stands between two paths.
+                // Skip any `as` alias and the comma.
                 while !matches!(text(tokens, at), "," | "}" | "") {
                     at += 1;
                 }

@@ -1,10 +1,11 @@
-//! [`Token`]s are the words and signs of a Rust file, without comments, literals of text, and lifetimes. That is enough to read paths.
+//! A minimal Rust lexer, sufficient for reading paths. [`Token`]s exclude comments, string and character literals, and
+//! lifetimes.
 
-/// A word, `::`, or any other single sign.
+/// An identifier, keyword or number, `::`, or a single punctuation character.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Token<'a> {
     pub(crate) text: &'a str,
-    /// Its line, counted from 1.
+    /// The 1-based line number.
     pub(crate) line: usize,
 }
 
@@ -27,7 +28,7 @@ fn is_word(character: char) -> bool {
     character.is_alphanumeric() || character == '_'
 }
 
-/// How many bytes belong to what begins a text, and whether they are a token.
+/// The byte length of the first lexeme in `text`, and whether it is kept as a token.
 fn next(text: &str, first: char) -> (usize, bool) {
     if let Some(length) = text_literal(text) {
         return (length, false);
@@ -47,7 +48,7 @@ fn next(text: &str, first: char) -> (usize, bool) {
     (if text.starts_with("::") { 2 } else { first.len_utf8() }, !first.is_whitespace())
 }
 
-/// The length of a string, with whatever prefix.
+/// The length of a leading string literal, including any prefix.
 fn text_literal(text: &str) -> Option<usize> {
     let prefix = text.find(|character: char| !matches!(character, 'b' | 'c' | 'r'))?;
     let hashes = text[prefix..].find(|character| character != '#')?;
@@ -62,7 +63,7 @@ fn text_literal(text: &str) -> Option<usize> {
     (hashes == 0).then(|| start + quoted(&text[start..], '"'))
 }
 
-/// The length of what is quoted, its closing quote included.
+/// The length of a literal's contents, including the closing quote.
 fn quoted(text: &str, quote: char) -> usize {
     let mut escaped = false;
     for (at, character) in text.char_indices() {
@@ -76,7 +77,7 @@ fn quoted(text: &str, quote: char) -> usize {
     text.len()
 }
 
-/// The length of a comment, which may hold others.
+/// The length of a block comment, which may be nested.
 fn block_comment(text: &str) -> usize {
     let (mut depth, mut at) = (0, 0);
     while at < text.len() {
@@ -95,7 +96,7 @@ fn block_comment(text: &str) -> usize {
     at
 }
 
-/// The length of what begins with a single quote.
+/// The length of a character literal or a lifetime.
 fn character_or_lifetime(text: &str) -> usize {
     let mut inside = text[1..].chars();
     let (first, second) = (inside.next(), inside.next());

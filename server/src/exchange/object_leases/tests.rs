@@ -44,13 +44,13 @@ fn written(times: &[i64]) -> Listed {
 #[test]
 fn liveness_uses_the_clock_of_the_store() {
     let leases = leases(&store());
-    // The store's clock may differ from that of each machine: only its own times are compared.
+    // The store's clock may differ from the machines' clocks, so only store timestamps are compared.
     for now in [HOUR, 24 * HOUR, 1_000_000 * HOUR] {
         let times = [now, now - 29, now - 30, now - 31, now - HOUR];
         assert_eq!(leases.living(&written(&times), Some(now)), [0, 1, 2], "{now}");
         assert_eq!(leases.living(&written(&times), None), [0, 1, 2], "the latest news are new");
     }
-    // With several file servers, one whose clock is ahead must not expire the leases on the others.
+    // A file server whose clock is ahead must not expire the leases on other file servers.
     let ahead = [2 * HOUR + 40, 2 * HOUR, 2 * HOUR - 31];
     assert_eq!(leases.living(&written(&ahead), Some(2 * HOUR)), [0, 1]);
     assert!(leases.living(&Listed::default(), None).is_empty());
@@ -107,7 +107,7 @@ async fn one_of_two_gets_the_number_of_a_dead_machine_in_a_folder() {
 #[ignore = "slow"]
 async fn one_of_two_gets_the_number_of_a_dead_machine_on_an_s3_server() {
     let server = servers::s3("corpora");
-    // Another test may have installed it.
+    // Another test may have installed the provider already.
     let _ = rustls::crypto::ring::default_provider().install_default();
     let store = AmazonS3Builder::new()
         .with_endpoint(format!("http://127.0.0.1:{}", server.port()))
@@ -120,7 +120,7 @@ async fn one_of_two_gets_the_number_of_a_dead_machine_on_an_s3_server() {
     one_of_two_gets_the_number_of_a_dead_machine(Arc::new(store.unwrap())).await;
 }
 
-/// If an expired lease is renewed just as another machine takes it over, both lose it.
+/// If an expired lease is renewed during a takeover, both machines lose that lease.
 #[tokio::test]
 async fn takeover_fails_if_the_lease_is_renewed_meanwhile() {
     let store = store();

@@ -1,5 +1,5 @@
-//! [`Capabilities`] resolves the client's capabilities once into flags, and builds the server's. Nothing else reads the
-//! raw client capabilities.
+//! [`Capabilities`] resolves the client's capabilities into flags once, and builds the server's capabilities. Nothing
+//! else reads the raw client capabilities.
 
 use super::command::{
     Control, EXPLAIN, IGNORE_CHANGE, PIN_BEHAVIOUR, SHOW_FINDING, SHOW_TEST, SUGGEST, WRITE_IGNORE, WRITE_TEST,
@@ -16,7 +16,7 @@ use tower_lsp_server::ls_types::{
 /// The features that the client supports.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Capabilities {
-    /// The encoding in which it counts columns.
+    /// The negotiated position encoding.
     pub(crate) encoding: Encoding,
     /// Shows related information, which holds the call sequence.
     pub(crate) related_information: bool,
@@ -26,7 +26,7 @@ pub(crate) struct Capabilities {
     pub(crate) code_description: bool,
     /// Renders Markdown in a hover.
     pub(crate) hover_markdown: bool,
-    /// Takes code actions with an edit, not only commands.
+    /// Supports code action literals, not only commands.
     pub(crate) code_action_literals: bool,
     /// Shows disabled code actions with their reason.
     pub(crate) disabled_actions: bool,
@@ -52,7 +52,7 @@ pub(crate) struct Capabilities {
     pub(crate) progress: bool,
     /// Supports `window/showMessageRequest`.
     pub(crate) questions: bool,
-    /// Watches files for us.
+    /// Supports dynamic registration of file watchers.
     pub(crate) watched_files: bool,
     /// Answers `workspace/configuration`.
     pub(crate) configuration: bool,

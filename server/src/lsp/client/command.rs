@@ -49,11 +49,11 @@ pub(crate) enum Control {
 }
 
 impl Control {
-    /// All of them, in the order in which they are offered.
+    /// All control commands, in the order advertised to the client.
     pub(crate) const ALL: [Self; 6] =
         [Self::Pause, Self::Resume, Self::Clear, Self::ShowTargets, Self::AcceptBehaviour, Self::UndoAcceptance];
 
-    /// Its name in the protocol.
+    /// The command's name in the protocol.
     pub(crate) fn name(self) -> &'static str {
         match self {
             Self::Pause => "bellwether.pause",

@@ -1,6 +1,6 @@
-//! The log goes to standard error, filtered by `--log`. Warnings and errors for the user also go to the client. Standard output
-//! belongs to the protocol. A thread of its own writes to standard error, so that a client that does not read it blocks
-//! nothing.
+//! Logs to standard error, filtered by `--log`; standard output is reserved for the protocol. User-facing warnings and
+//! errors also go to the client. A dedicated thread does the writing, so the server does not block if the client never
+//! reads standard error.
 
 use super::outbox::{Outbox, Outgoing};
 use std::{
@@ -53,7 +53,7 @@ pub(crate) struct Log {
 
 enum LogEntry {
     Line(Vec<u8>),
-    /// Answers when everything before it is written.
+    /// Acknowledged once all earlier entries are written.
     Flush(SyncSender<()>),
 }
 
@@ -99,7 +99,7 @@ fn write(waiting: &Receiver<LogEntry>) {
     }
 }
 
-/// Sends warnings and errors of our own to the client.
+/// Forwards Bellwether's own warnings and errors to the client.
 struct ToClient {
     outbox: Outbox,
 }

@@ -1,8 +1,8 @@
-//! The [`Outbox`] is the queue of all messages that the server sends of its own accord. Adding one never blocks. [`Deliveries`]
-//! is its other end, from which a task sends them to the client.
+//! The [`Outbox`] queues all server-initiated messages and never blocks. A task drains the receiving end,
+//! [`Deliveries`], and sends the messages to the client.
 //!
-//! The queue stays small even if the client reads slowly or not at all: once it is long, it keeps only the newest diagnostics
-//! of each file, the newest status, and a bounded number of log messages.
+//! The queue stays small even if the client reads slowly or not at all: once it is long, it keeps only the newest
+//! diagnostics of each file, the newest status, and a bounded number of log messages.
 
 use super::{coverage::FileCoverage, status::StatusParams, test_item::TestItems};
 use std::{
@@ -40,7 +40,7 @@ pub(crate) enum Outgoing {
     RefreshHints,
     /// Asks for settings.
     PullConfiguration,
-    /// Asks whether the progress with this number may be shown.
+    /// Asks the client to create the progress token with this number.
     CreateProgress(u32),
     Progress(u32, WorkDoneProgress),
     /// Asks whether a workspace is trusted.
@@ -60,7 +60,7 @@ impl Outgoing {
         matches!(self, Self::Log(..) | Self::Show(..))
     }
 
-    /// Whether `newer` makes it superfluous.
+    /// Whether `newer` supersedes this message.
     fn is_outdated_by(&self, newer: &Self) -> bool {
         match (self, newer) {
             (Self::Diagnostics(old), Self::Diagnostics(new)) => old.uri == new.uri,
@@ -140,7 +140,7 @@ impl Waiting {
 }
 
 impl Outbox {
-    /// An outbox, and its other end.
+    /// Creates an outbox and its receiving end.
     pub(crate) fn new() -> (Self, Deliveries) {
         let shared = Arc::<Shared>::default();
         (Self { shared: shared.clone() }, Deliveries { shared })

@@ -15,7 +15,7 @@ enum ProgressState {
     Waiting {
         since: Instant,
     },
-    /// The client was asked.
+    /// A progress token has been requested.
     Asked,
     /// Work ended before the client answered. No further request is sent until it does.
     Unanswered,
@@ -24,7 +24,7 @@ enum ProgressState {
     Shown,
 }
 
-/// The progress of all work together.
+/// A single progress indicator for all work.
 #[derive(Debug)]
 pub(crate) struct WorkProgress {
     supported: bool,
@@ -100,7 +100,7 @@ impl WorkProgress {
 mod tests {
     use super::*;
 
-    /// The messages for work of this many milliseconds and this answer of the client.
+    /// The messages sent for work that lasts `milliseconds`. `allowed` is the client's response to the token request.
     fn sent_messages(supported: bool, milliseconds: u64, allowed: bool) -> Vec<&'static str> {
         let (outbox, outgoing) = Outbox::new();
         let mut progress = WorkProgress::new(supported);
@@ -130,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn work_that_ended_before_the_answer_is_not_begun() {
+    fn progress_is_not_shown_if_work_ends_before_the_response() {
         let (outbox, outgoing) = Outbox::new();
         let mut progress = WorkProgress::new(true);
         let start = Instant::now();

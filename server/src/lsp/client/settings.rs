@@ -1,11 +1,11 @@
-//! [`ClientSettings`] holds the settings of the editor's user, as the client sends them: in `initializationOptions`, pushed
-//! with `workspace/didChangeConfiguration`, or pulled with `workspace/configuration`. The engine's table defines each key, and
-//! a project's `bellwether.toml` is read with the project.
+//! [`ClientSettings`] holds the user's editor settings, which arrive in `initializationOptions`,
+//! `workspace/didChangeConfiguration` or `workspace/configuration`. The engine's settings table defines the keys. A
+//! project's `bellwether.toml` is loaded separately, with the project.
 
 use bellwether::project::UserSettings;
 use serde_json::Value;
 
-/// The section of the client's settings that is ours.
+/// This server's section in the client's settings.
 pub(crate) const SECTION: &str = "bellwether";
 
 /// The settings of the editor.
@@ -42,8 +42,8 @@ impl ClientSettings {
         )
     }
 
-    /// Replaces the settings with pushed or pulled ones, and returns warnings. Returns `None` if they hold nothing for
-    /// this server, so that they have to be pulled. Trust and the client's display flags never change here.
+    /// Replaces the user settings and returns any warnings. Returns `None` if `settings` has nothing for this server,
+    /// in which case the caller must pull them. Trust and the client's display flags never change here.
     pub(crate) fn update(&mut self, settings: &Value) -> Option<Vec<String>> {
         let ours = settings.get(SECTION).unwrap_or(settings);
         if ours.as_object().is_none_or(|object| object.is_empty() && settings.get(SECTION).is_none()) {
@@ -92,7 +92,7 @@ mod tests {
     }
 
     #[test]
-    fn a_mistake_is_a_warning_that_names_the_key() {
+    fn invalid_setting_warns_with_its_key() {
         let (settings, warnings) = ClientSettings::from_options(Some(json!({ "workers": 0, "seeed": 1, "seed": 7 })));
         assert_eq!(settings.user.config.seed, Some(7));
         assert!(warnings[0].contains("`workers`") && warnings[1].contains("`seeed`"), "{warnings:?}");

@@ -1,15 +1,15 @@
-//! [`StatusParams`] is the status of the server for an editor's status bar: the notification `bellwether/status`, which the VS
-//! Code client knows. It is sent when it changes, and at most once a second.
+//! [`StatusParams`] is the payload of `bellwether/status`, which the VS Code client shows in its status bar. The
+//! notification is sent when the status changes, at most once a second.
 
 use super::test_item::TestCounts;
 use serde::{Deserialize, Serialize};
 use std::time::{Duration, Instant};
 use tower_lsp_server::ls_types::notification;
 
-/// The least time between two notifications.
+/// The minimum interval between notifications.
 const MIN_INTERVAL: Duration = Duration::from_secs(1);
 
-/// The state of the server; with several projects, the first of their states in this order.
+/// The server's state. With several projects, earlier variants take precedence.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum ServerState {
@@ -29,7 +29,7 @@ pub(crate) struct Counts {
 }
 
 impl Counts {
-    /// The sum of two.
+    /// Adds the counts field by field.
     pub(crate) fn with(self, other: Self) -> Self {
         Self {
             reached: self.reached + other.reached,
@@ -89,7 +89,7 @@ impl StatusThrottle {
         Some(status)
     }
 
-    /// The time at which this status can be sent, if it has to be.
+    /// The earliest time to send `status`, if it differs from the last status sent.
     pub(crate) fn due(&self, status: &StatusParams) -> Option<Instant> {
         let (at, last) = self.last_sent.as_ref()?;
         (last != status).then(|| *at + MIN_INTERVAL)
@@ -131,7 +131,7 @@ mod tests {
 
     use crate::lsp::{client::capabilities::Capabilities, focus_tracker};
 
-    /// The first cells of the table that follows a heading cell, without their quotes.
+    /// The first column of the docs table headed `heading`, without backticks.
     fn cells(heading: &str) -> Vec<&'static str> {
         let page = include_str!("../../../../docs/protocol.md");
         let (_, table) =

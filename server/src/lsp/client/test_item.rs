@@ -6,13 +6,13 @@ use tower_lsp_server::ls_types::{Location, notification};
 /// The name of the request, and of the notification.
 pub(crate) const METHOD: &str = "bellwether/tests";
 
-/// The state of a test on the current code, the worst first.
+/// A test's state on the current code. Variants are ordered worst first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) enum TestState {
     Failed,
     NotRun,
-    /// It has yet to run on the current code.
+    /// The test has not run on the current code yet.
     Pending,
     Skipped,
     Passed,

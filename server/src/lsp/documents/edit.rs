@@ -1,21 +1,21 @@
-//! An [`Edit`] is the effect of one change on the positions in a text, without the text. An [`Anchor`] is a span that moves
-//! with edits. Once an edit touches its lines, only the lines are known, and that they were edited.
+//! An [`Edit`] records how a change shifts positions, without storing the text. An [`Anchor`] is a span that moves with
+//! edits. If an edit touches an anchor's lines, the anchor widens to those lines and is marked as edited.
 
 use super::position::is_line_end;
 use std::ops::Range;
 
-/// `old` bytes at `start` became `new` bytes.
+/// The replacement of `old` bytes at `start` with `new` bytes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Edit {
     /// First byte that is replaced.
     pub(crate) start: usize,
     /// The number of replaced bytes.
     pub(crate) old: usize,
-    /// The number of bytes that replace them.
+    /// The number of inserted bytes.
     pub(crate) new: usize,
-    /// Whether what follows still starts a line, if it did.
+    /// Whether a line start directly after the edit remains a line start.
     pub(crate) keeps_line_start: bool,
-    /// Whether what goes before still ends a line, if it did.
+    /// Whether a line end directly before the edit remains a line end.
     pub(crate) keeps_line_end: bool,
 }
 
@@ -31,8 +31,8 @@ impl Edit {
         }
     }
 
-    /// The single edit that turns `before` into `after`: everything between their common beginning and end. `None` if they are
-    /// equal.
+    /// The single edit that turns `before` into `after`, found by trimming the common prefix and suffix. `None` if the
+    /// texts are equal.
     pub(crate) fn between(before: &str, after: &str) -> Option<Self> {
         if before == after {
             return None;
@@ -68,7 +68,7 @@ fn ends_line(text: &str, at: usize) -> bool {
 pub(crate) struct Anchor {
     /// The span.
     pub(crate) span: Range<usize>,
-    /// From the start of its first line to the end of its last, line end not included.
+    /// The byte range of the span's lines, excluding the final line ending.
     pub(crate) lines: Range<usize>,
     /// Whether the lines were edited. If so, the span covers them all.
     pub(crate) edited: bool,
@@ -84,7 +84,7 @@ impl Anchor {
         Self { span, lines: start..end, edited: false }
     }
 
-    /// Its place after an edit; `None` if the edit removes its lines, with text left on both sides of them.
+    /// Maps the anchor through an edit; `None` if the edit extends past both ends of the anchor's lines.
     pub(crate) fn after(self, edit: &Edit) -> Option<Self> {
         let end = edit.start + edit.old;
         let above = end < self.lines.start || end == self.lines.start && edit.keeps_line_start;
@@ -112,7 +112,7 @@ impl Anchor {
 mod tests {
     use super::*;
 
-    /// Where `x` of `before` is in `after`, if they differ by one edit that does not touch its line.
+    /// The offset in `after` of the `x` in `before`; `None` if its line was edited.
     fn moved(before: &str, after: &str) -> Option<usize> {
         let anchor = anchor(before, after).filter(|anchor| !anchor.edited)?;
         Some(anchor.span.start)
@@ -135,9 +135,9 @@ mod tests {
             ("a\n  x;\nb", "a\n  x; // why\nb", Some("  x; // why")),
             ("a\n  x;\nb", "a\n  y;\n  z;\nb", Some("  y;\n  z;")),
             ("a\n  x;\nb", "a  x;\nb", Some("  x;")), // joined with the line above
-            ("a\n  x;\nb", "a\n  x;b", Some("  x;")), // and with the one below
+            ("a\n  x;\nb", "a\n  x;b", Some("  x;")), // joined with the next line
             ("a\n  x;\nb", "a\n\nb", Some("")),
-            ("a\n  x;\nb", "c\n  y;\nd", None), // all is new
+            ("a\n  x;\nb", "c\n  y;\nd", None), // full replacement
         ] {
             let anchor = anchor(before, after);
             assert!(anchor.as_ref().is_none_or(|anchor| anchor.edited && anchor.span == anchor.lines));
@@ -150,20 +150,20 @@ mod tests {
         for (before, after, found) in [
             ("a\n  x;\nb", "a\n  x;\nb", Some(4)),
             ("a\n  x;\nb", "aaa\n  x;\nb", Some(6)),   // a longer line above
-            ("a\n  x;\nb", "a\n\n\n  x;\nb", Some(6)), // lines more
-            ("a\nc\n  x;\nb", "a\n  x;\nb", Some(4)),  // a line less
-            ("a\n  x;\nb", "  x;\nb", Some(2)),        // the first line less
+            ("a\n  x;\nb", "a\n\n\n  x;\nb", Some(6)), // lines added above
+            ("a\nc\n  x;\nb", "a\n  x;\nb", Some(4)),  // a line removed above
+            ("a\n  x;\nb", "  x;\nb", Some(2)),        // the first line removed
             ("a\n  x;\nb", "a\n  x;\nbbb\n", Some(4)), // below
-            ("a\n  x;\nb", "a\n  x;", Some(4)),        // the last line less
-            ("a\n  x;\nb", "a\n  x;\nc\nb", Some(4)),  // a line more right below
+            ("a\n  x;\nb", "a\n  x;", Some(4)),        // the last line removed
+            ("a\n  x;\nb", "a\n  x;\nc\nb", Some(4)),  // a line added directly below
             ("a\r\n  x;\r\nb", "a\r\n\r\n  x;\r\nb", Some(7)), // CRLF
             ("a\r\n  x;\r\nb", "a\r\n  x;\r\n\r\nb", Some(5)),
             ("\u{e9}\n  x;", "\u{e8}\n  x;", Some(5)), // within a character's bytes
-            ("a\n  x;\nb", "a\n   x;\nb", None),       // its indentation
-            ("a\n  x;\nb", "a\n  x; // why\nb", None), // its end
+            ("a\n  x;\nb", "a\n   x;\nb", None),       // indentation changed
+            ("a\n  x;\nb", "a\n  x; // why\nb", None), // text appended
             ("a\n  x;\nb", "a  x;\nb", None),          // joined with the line above
-            ("a\n  x;\nb", "a\n  x;b", None),          // and with the one below
-            ("a\n  x;\nb", "a\n  ;\nb", None),         // itself
+            ("a\n  x;\nb", "a\n  x;b", None),          // joined with the next line
+            ("a\n  x;\nb", "a\n  ;\nb", None),         // the span deleted
         ] {
             assert_eq!(moved(before, after), found, "{before:?} became {after:?}");
         }

@@ -25,7 +25,7 @@ impl Encoding {
         offered.iter().find_map(encoding).unwrap_or_default()
     }
 
-    /// Its name in the protocol.
+    /// The encoding's name in the protocol.
     pub(crate) fn kind(self) -> PositionEncodingKind {
         match self {
             Self::Utf8 => PositionEncodingKind::UTF8,
@@ -83,7 +83,7 @@ impl Encoding {
     }
 }
 
-/// Whether it ends a line in the protocol: `\n`, `\r\n` and `\r` do, nothing else.
+/// Whether a character ends a line. LSP recognizes only `\n`, `\r\n` and `\r`.
 pub(crate) fn is_line_end(character: char) -> bool {
     matches!(character, '\n' | '\r')
 }
@@ -123,11 +123,11 @@ mod tests {
     fn out_of_range_positions_are_clamped() {
         let text = Rope::from_str(TEXT);
         for (encoding, line, column, byte) in [
-            (Encoding::Utf16, 0, 99, 6), // behind the line's end
-            (Encoding::Utf16, 0, 2, 1),  // between the halves
-            (Encoding::Utf8, 0, 3, 1),   // between the bytes
-            (Encoding::Utf16, 9, 9, 16), // behind the last line
-            (Encoding::Utf32, 3, 1, 16), // behind the end of the last, empty one
+            (Encoding::Utf16, 0, 99, 6), // past the line's end
+            (Encoding::Utf16, 0, 2, 1),  // inside a surrogate pair
+            (Encoding::Utf8, 0, 3, 1),   // inside a multi-byte character
+            (Encoding::Utf16, 9, 9, 16), // past the last line
+            (Encoding::Utf32, 3, 1, 16), // past the end of the empty last line
         ] {
             assert_eq!(encoding.offset(&text, Position::new(line, column)), byte, "{encoding:?} at {line}:{column}");
         }

@@ -29,7 +29,7 @@ fn text(documents: &Documents) -> String {
 }
 
 #[test]
-fn changes_are_made_in_order_and_in_the_clients_columns() {
+fn changes_apply_in_order_in_the_negotiated_encoding() {
     for (encoding, before, changes, after) in [
         (Encoding::Utf16, "a\u{1F600}b", vec![change((0, 3), (0, 4), "c")], "a\u{1F600}c"),
         (Encoding::Utf8, "a\u{1F600}b", vec![change((0, 5), (0, 6), "c")], "a\u{1F600}c"),
@@ -47,7 +47,7 @@ fn changes_are_made_in_order_and_in_the_clients_columns() {
 }
 
 #[test]
-fn a_text_that_is_not_open_cannot_change() {
+fn change_to_a_closed_document_is_rejected() {
     assert!(!Documents::default().change(Path::new(PATH), 1, &[whole("a")]));
 }
 
@@ -57,7 +57,7 @@ fn shown(documents: &Documents, saved: &str) -> Option<(u32, u32)> {
     Some((range.start.line, range.start.character))
 }
 
-/// Where `x` of the saved text is.
+/// The current range of the `x` in the saved text.
 fn located(documents: &Documents, saved: &str, on_disk: Option<&str>) -> Option<TrackedRange> {
     let at = saved.find('x').unwrap() as u32;
     documents.locate(Path::new(PATH), saved, Span::new(at, at + 1), on_disk)
@@ -73,8 +73,8 @@ fn span_moves_with_edits_and_is_stale_when_its_line_is_edited() {
         (vec![change((0, 0), (1, 0), "")], Some((0, 3))),
         (vec![change((0, 1), (0, 1), "\n\n"), change((4, 0), (4, 0), "c")], Some((3, 3))),
         (vec![change((1, 0), (1, 0), " ")], None),
-        (vec![change((1, 0), (1, 0), " "), change((1, 0), (1, 1), "")], Some((1, 3))), // and back
-        // And back, beside another edit.
+        (vec![change((1, 0), (1, 0), " "), change((1, 0), (1, 1), "")], Some((1, 3))), // undone
+        // An undone edit, with an unrelated edit in between.
         (vec![change((1, 0), (1, 0), " "), change((0, 0), (0, 0), "\n"), change((2, 0), (2, 1), "")], Some((2, 3))),
         (vec![whole("new\na\n\u{1F600} x\nb\n")], Some((2, 3))),
     ] {
@@ -94,8 +94,8 @@ fn stale_span_covers_the_rest_of_its_lines() {
         (vec![change((1, 0), (1, 0), "  ")], all((1, 2), (1, 6))),
         (vec![change((1, 3), (1, 4), "y + z")], all((1, 0), (1, 8))),
         (vec![change((1, 3), (1, 4), "y;\nz")], all((1, 0), (1, 5))), // as many lines as before
-        (vec![change((1, 0), (2, 0), "  y\n")], all((1, 2), (1, 3))), // the line with its end
-        (vec![change((1, 0), (1, 4), "")], None),                     // taken away
+        (vec![change((1, 0), (2, 0), "  y\n")], all((1, 2), (1, 3))), // including the line ending
+        (vec![change((1, 0), (1, 4), "")], None),                     // deleted
         (vec![change((0, 0), (2, 1), "all is new")], None),
     ] {
         let mut documents = opened(Encoding::Utf16, SAVED);

@@ -18,7 +18,7 @@ pub(super) const PROOF: &str =
 pub(super) const QUICK_FIX: &str =
     "A quick fix on the contract's name writes a `setUp()` or a `[world]` entry to fill in.";
 
-/// A title as it is shown for code that has changed since.
+/// Marks a title as stale, for code edited since the result.
 pub(in crate::lsp) fn stale(title: &str) -> String {
     format!("stale: {}", title.trim_start_matches(['✓', '✗', ' ']))
 }
@@ -51,7 +51,7 @@ pub(super) fn of_contract(contract: &ContractSurvey, verdict: &Verdict, tests: T
     )
 }
 
-/// The title for a contract with functions that never succeeded: the first one's revert, and the remedy.
+/// The title for a contract with functions that never succeeded: the first function's revert, and the remedy.
 pub(super) fn never_succeeded(functions: &[NeverSucceeded]) -> Option<String> {
     let (first, others) = functions.split_first()?;
     let more = if others.is_empty() { String::new() } else { format!(", nor did {} more", others.len()) };
@@ -131,12 +131,12 @@ fn joined<const N: usize>(verdict: &Verdict, known: [Option<String>; N]) -> Stri
     format!("{mark}{}", Vec::from_iter(words.into_iter().chain(known.into_iter().flatten())).join(" · "))
 }
 
-/// The share of branches, rounded down: `97 % of branches`; `None` where there are none.
+/// Branch coverage, rounded down: `97 % of branches`. `None` if there are no branches.
 fn covered(share: Share) -> Option<String> {
     (share.known > 0).then(|| format!("{} % of branches", u64::from(share.covered) * 100 / u64::from(share.known)))
 }
 
-/// Rounds numbers from 1,000 up down to two significant digits, so that titles seldom change.
+/// Truncates numbers of 1,000 or more to two significant digits, so that titles seldom change.
 fn rounded(number: u64) -> u64 {
     let unit = if number < 1_000 { 1 } else { 10_u64.pow(number.ilog10() - 1) };
     number / unit * unit
@@ -159,7 +159,7 @@ mod tests {
     }
 
     #[test]
-    fn large_numbers_have_two_digits() {
+    fn large_numbers_keep_two_significant_digits() {
         assert_eq!([0, 999, 1_299, 41_022, 999_999].map(rounded), [0, 999, 1_200, 41_000, 990_000]);
     }
 

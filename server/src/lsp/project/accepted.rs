@@ -10,7 +10,7 @@ use std::{collections::BTreeMap, fs, path::PathBuf};
 
 #[derive(Serialize, Deserialize)]
 struct Accepted {
-    /// The commit that they replace as the baseline.
+    /// The commit that the accepted sources replace as the baseline.
     commit: String,
     texts: BTreeMap<PathBuf, String>,
 }
@@ -19,7 +19,7 @@ fn file(project: &Project) -> PathBuf {
     project_folder(&cache_folder(project), &project.root).join("accepted-1.json")
 }
 
-/// Stores the project's own sources of a build. A failure is logged, and costs only the acceptance after a restart.
+/// Stores a build's sources, excluding dependencies. A failure is only logged: the acceptance is then lost on restart.
 pub(super) fn store(project: &Project, commit: &str, build: &Build) {
     let own = build.sources.iter().filter(|source| !source.foreign && source.path.is_file());
     let texts = own.map(|source| (source.path.clone(), source.text.to_string())).collect();
@@ -33,12 +33,12 @@ pub(super) fn store(project: &Project, commit: &str, build: &Build) {
     }
 }
 
-/// Deletes what was accepted, if anything was.
+/// Deletes the accepted sources, if any.
 pub(super) fn forget(project: &Project) {
     let _ = fs::remove_file(file(project));
 }
 
-/// The sources that were accepted in place of this commit. Those of another commit are deleted.
+/// Loads the sources accepted in place of `commit`. Deletes sources that were accepted for a different commit.
 pub(super) fn load(project: &Project, commit: &str) -> Option<Texts> {
     let file = file(project);
     let accepted: Accepted = serde_json::from_slice(&fs::read(&file).ok()?)

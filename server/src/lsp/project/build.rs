@@ -1,5 +1,5 @@
-//! The messages between the thread that makes builds and the thread that owns the state: a [`BuildOrder`] goes to the former, a
-//! [`Built`] comes back.
+//! Messages between the state thread and a builder thread. The builder receives a [`BuildOrder`] and replies with a
+//! [`Built`].
 
 use super::test_verifier::TestVerifier;
 use crate::lsp::client::settings::ClientSettings;
@@ -15,10 +15,10 @@ use std::{
     time::Duration,
 };
 
-/// The extent of a project.
+/// A project's scope: a folder or a single file.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Extent {
-    /// All of a folder.
+    /// A whole folder.
     Folder(PathBuf),
     /// One file that belongs to no project.
     File(PathBuf),
@@ -36,16 +36,16 @@ impl Extent {
 /// The workspace around a project.
 #[derive(Debug, Clone)]
 pub(crate) struct Enclosing {
-    /// The client's folder around it, if there is one.
+    /// The workspace folder that contains the project, if any.
     pub(crate) folder: Option<PathBuf>,
-    /// The folder that trust applies to: `folder` or the project's own, whichever contains the other.
+    /// The folder that trust applies to: `folder` or the project root, whichever contains the other.
     pub(crate) trusted_as: PathBuf,
 }
 
-/// An order to make a build.
+/// A build request.
 #[derive(Debug)]
 pub(crate) struct BuildOrder {
-    /// The number of the build: greater than any before.
+    /// The build's generation, which strictly increases.
     pub(crate) generation: u64,
     /// The editor's settings, which override the project's.
     pub(crate) settings: ClientSettings,
@@ -59,20 +59,20 @@ pub(crate) struct BuildOrder {
     pub(crate) accept: Option<bool>,
     /// The open file, which is compiled first.
     pub(crate) open: Option<PathBuf>,
-    /// The files whose fast build has findings.
+    /// The files whose findings need confirmation on a via-IR build.
     pub(crate) to_confirm: BTreeSet<String>,
-    /// The texts that are compiled in place of what is on disk, if `run` is `onType`.
+    /// Unsaved texts that override the files on disk if `run` is `onType`.
     pub(crate) unsaved: Unsaved,
 }
 
-/// The result of an order.
+/// The result of a build request.
 #[derive(Debug)]
 pub(crate) struct Built {
-    /// The number of the build.
+    /// The build's generation.
     pub(crate) generation: u64,
     /// The build, or why there is none.
     pub(crate) outcome: Result<Success, BuildFailure>,
-    /// The time it took.
+    /// The duration of the build.
     pub(crate) took: Duration,
 }
 
@@ -89,21 +89,20 @@ pub(crate) struct Success {
     pub(crate) in_background: Option<String>,
 }
 
-/// A build and everything that it was made of. It is immutable and keeps nothing running, so a reader may hold it for as long
-/// as it likes.
+/// A build and its inputs. It is immutable and owns no threads, so readers may hold it indefinitely.
 #[derive(Debug)]
 pub(crate) struct Compiled {
     /// The project, as it was read for this build.
     pub(crate) project: Arc<Project>,
-    /// The result of compiling it.
+    /// The compiler's output.
     pub(crate) build: Arc<Build>,
-    /// Texts of files that did not make it into the build, because they have errors.
+    /// The texts of files that failed to compile.
     pub(crate) texts: BTreeMap<PathBuf, String>,
-    /// Programs and folders that were not used because the workspace is not trusted, each with how to allow it.
+    /// Messages about programs and folders that were blocked because the workspace is untrusted, each with a remedy.
     pub(crate) held_back: Vec<String>,
     /// Whether `run` is `onType`.
     pub(crate) runs_on_type: bool,
-    /// Runs generated tests on it.
+    /// Runs generated tests against this build.
     pub(crate) verifier: TestVerifier,
 }
 
@@ -114,6 +113,6 @@ pub(crate) enum BuildFailure {
     Project(ProjectError),
     /// An internal error.
     Panic(String),
-    /// Files changed during the build, which may have read a partly written one. Another build follows.
+    /// Files changed during the build, so it may have read a partly written file. Another build follows.
     Superseded,
 }

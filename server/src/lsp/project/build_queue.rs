@@ -1,6 +1,6 @@
-//! A [`BuildQueue`] decides when builds start. A request after a quiet period starts one at once. All requests that follow
-//! soon, or while a build is made, are merged into one more build, which starts once no further request comes for a moment:
-//! saving many files, or a formatter that saves again, costs one build.
+//! A [`BuildQueue`] debounces builds. The first request after a quiet period starts a build immediately. Requests that
+//! follow soon after, or during a build, are coalesced into one more build. Saving many files, or a formatter that
+//! saves again, thus costs only one extra build.
 
 use std::time::{Duration, Instant};
 
@@ -35,11 +35,11 @@ enum QueueState {
 /// A build that has not started.
 #[derive(Debug, Clone, Copy)]
 struct PendingBuild {
-    /// The reason of the first request that is not for the background.
+    /// The reason given by the first non-background request.
     reason: &'static str,
-    /// The time at which it starts, if the builder is idle.
+    /// The start time, provided that the builder is idle.
     due: Instant,
-    /// The latest value of `due`.
+    /// The upper bound on `due`.
     latest: Instant,
 }
 
@@ -86,7 +86,7 @@ impl BuildQueue {
         self.state != QueueState::Idle
     }
 
-    /// Whether it is making a build.
+    /// Whether the builder is compiling.
     pub(crate) fn compiling(&self) -> bool {
         self.state == QueueState::Compiling
     }
@@ -106,7 +106,7 @@ impl BuildQueue {
 mod tests {
     use super::*;
 
-    /// The start times of builds, in milliseconds, if one is requested at each of these times and each takes `build`.
+    /// The start times of builds that are requested at the times `asked` and each take `build`, all in milliseconds.
     fn begun(asked: impl IntoIterator<Item = u64>, build: u64) -> Vec<u64> {
         let (start, mut queue, mut begun, mut ends) = (Instant::now(), BuildQueue::default(), Vec::new(), None);
         let asked: Vec<u64> = asked.into_iter().collect();

@@ -1,4 +1,4 @@
-//! A [`Builder`] is the thread that loads and compiles one project and rebases its campaign, one order at a time. It
+//! A [`Builder`] is the thread that loads and compiles one project and rebases its campaign, one request at a time. It
 //! does not schedule builds or present their results.
 
 use super::{
@@ -34,7 +34,8 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// How long worlds are still planned for a build that a save has outdated. Heuristic: the next build reuses them.
+/// How long deployment planning may run for a build that a save has outdated. Heuristic: the next build reuses the
+/// plans.
 const STALE_REBASE_GRACE: Duration = Duration::from_secs(1);
 
 /// The minimum interval between polls of the files on disk, and its minimum ratio to the duration of a poll.
@@ -43,11 +44,11 @@ const POLL_RATIO: u32 = 50;
 
 enum Order {
     Build(Box<BuildOrder>),
-    /// Compiles these texts ahead of their save.
+    /// Compiles unsaved texts before they are saved.
     Draft(Unsaved),
 }
 
-/// The handle of the thread. The thread ends when this is dropped, once its current work is done.
+/// A handle to the builder thread. After the handle is dropped, the thread finishes its current work and exits.
 #[derive(Debug)]
 pub(crate) struct Builder {
     orders: Sender<Order>,
@@ -98,7 +99,7 @@ impl Builder {
     /// Queues a build.
     pub(crate) fn order(&self, order: BuildOrder) {
         self.stale.store(false, Ordering::SeqCst);
-        // The thread ends only with the last sender.
+        // The thread runs until the last sender is dropped.
         let _ = self.orders.send(Order::Build(Box::new(order)));
     }
 
@@ -112,13 +113,13 @@ impl Builder {
         self.stale.store(true, Ordering::SeqCst);
     }
 
-    /// Lets the thread end, and returns its handle to wait for that.
+    /// Asks the thread to exit and returns its join handle.
     pub(crate) fn dismiss(self) -> JoinHandle<()> {
         self.thread
     }
 }
 
-/// The parameters of a compiler. It is recreated when they change.
+/// The compiler's parameters. The compiler is recreated when they change.
 #[derive(PartialEq, Eq)]
 struct CompilerKey {
     cache: PathBuf,
@@ -137,12 +138,13 @@ struct BuildLoop {
     exchange: Arc<dyn Exchange>,
     events: EventSink,
     stale: Arc<AtomicBool>,
-    /// Whether the last build was abandoned. Never two in a row, so that continuous saving still gets results.
+    /// Whether the last build was abandoned. Two builds in a row are never abandoned, so continuous saving still gets
+    /// results.
     superseded: bool,
     /// Whether the findings and the corpus still have to be cleared.
     forgets: bool,
     compiler: Option<(CompilerKey, IncrementalCompiler)>,
-    /// The campaign, and the seed in the settings for it.
+    /// The configured seed and the campaign that uses it.
     campaign: Option<(Option<u64>, Arc<Campaign>)>,
     /// Id and settings of the build that the campaign runs.
     last: Option<(String, Config)>,
@@ -151,12 +153,12 @@ struct BuildLoop {
     comparer: Sender<Job>,
     /// The project, as it was last read.
     project: Option<Arc<Project>>,
-    /// The state of its files, if the client does not watch them.
+    /// The timestamps of the project's files, if the client does not watch them.
     stamps: Option<Stamps>,
 }
 
 impl BuildLoop {
-    /// Waits for the order of a build. Meanwhile it compiles drafts, and looks for changes on disk.
+    /// Waits for the next build request, meanwhile compiling unsaved texts and polling for changes on disk.
     fn next_order(&mut self, orders: &Receiver<Order>) -> Option<Box<BuildOrder>> {
         let mut interval = POLL_INTERVAL;
         loop {
@@ -220,7 +222,7 @@ impl BuildLoop {
             let built = Built { generation, outcome, took: started.elapsed() };
             self.events.emit(ProjectEvent::Built(Box::new(built)));
             if let Some((campaign, build, project)) = rebase {
-                // Sent first, so that all events of this generation come later.
+                // `Built` was sent above, so it precedes all campaign events of this generation.
                 let started = Instant::now();
                 let (stale, may_stop) = (self.stale.clone(), !was_superseded);
                 let stop = Arc::new(move || {
@@ -228,7 +230,7 @@ impl BuildLoop {
                 });
                 let turned = guarded(|| campaign.rebase_until(&build, &project.config, generation, stop.clone()));
                 if stop() {
-                    // The next build plans what this one did not, even if its code is the same.
+                    // Force the next build to finish the interrupted planning, even if the code is unchanged.
                     (self.last, self.superseded) = (None, true);
                 }
                 match turned {
@@ -245,7 +247,7 @@ impl BuildLoop {
                 }
             }
             if let Some(job) = job.filter(|_| !self.superseded) {
-                // That thread ends only with its sender.
+                // The comparer thread runs until this sender is dropped.
                 let _ = self.comparer.send(job);
             }
             self.events.emit(ProjectEvent::BuilderIdle);
@@ -319,7 +321,7 @@ impl BuildLoop {
     fn committed(&mut self, project: &Project, build: &Arc<Build>, trusted: bool) -> Option<Arc<Build>> {
         let cache = compile::cache_folder(project);
         let (root, trusted_as, events) = (project.root.clone(), self.enclosing.trusted_as.clone(), self.events.clone());
-        // With its own solc and thread, so that no save waits for it.
+        // Use a separate solc and thread, so that builds on save are not delayed.
         let compiler =
             move || Compiler::sharing(&Toolchain::waiting(Timeouts::default()), &cache, &root, &trusted_as, trusted);
         self.committed.of(project, build, trusted, compiler, |compile| {
@@ -364,7 +366,7 @@ impl BuildLoop {
     /// Applies the settings to the campaign. Returns whether the settings or the build require a rebase.
     fn apply_config(&mut self, campaign: &Campaign, build: &Build, config: &Config) -> bool {
         let now = (build.id.clone(), config.clone());
-        // A node that failed may be back.
+        // Force a rebase after an RPC failure, since the endpoint may have recovered.
         let last = self.last.replace(now).filter(|_| bellwether::fork::usage().iter().all(|it| it.failure.is_none()));
         match last {
             Some((id, before)) if id == build.id && !Campaign::needs_rebase(&before, config) => {
@@ -375,7 +377,7 @@ impl BuildLoop {
         }
     }
 
-    /// A campaign for these settings: the running one, if it fits.
+    /// Returns a campaign for these settings, reusing the running campaign if there is one.
     fn campaign(&mut self, project: &Project, paused: bool) -> Option<Arc<Campaign>> {
         let run = project.config.run.unwrap_or(Run::OnSave);
         if run == Run::Off {
@@ -400,7 +402,7 @@ impl BuildLoop {
                 archive.move_to(&cache, &project.root);
             }
             if options.workers != workers {
-                // On failure it continues with its current workers.
+                // On failure the campaign keeps its current workers.
                 campaign.set_workers(workers).unwrap_or_else(no_threads);
             }
             if *of_seed != seed {
@@ -417,7 +419,7 @@ impl BuildLoop {
             seed: seed.unwrap_or_else(random_seed),
             until_quiet: true,
             techniques: techniques(),
-            // A quarter of the default: an editor shares the machine, and the next save resumes.
+            // A quarter of the default: the editor shares the machine, and the next save resumes fuzzing.
             quiet_after: Options::default().quiet_after / 4,
             archive: archive(&cache, &project.root),
             exchange: Some(self.exchange.clone()),
@@ -439,7 +441,7 @@ impl BuildLoop {
     }
 }
 
-/// The store in which corpus and findings outlive the server.
+/// The store that persists the corpus and findings across restarts.
 fn archive(cache: &Path, root: &Path) -> Option<Arc<CorpusStore>> {
     let archive = CorpusStore::in_cache(cache, root, Box::new(|words| tracing::warn!("{words}")));
     archive
@@ -448,7 +450,7 @@ fn archive(cache: &Path, root: &Path) -> Option<Arc<CorpusStore>> {
         .map(Arc::new)
 }
 
-/// Texts of files that are not in the build, but have findings of an earlier one or diagnostics with a place.
+/// The texts of files missing from the build, which are needed to locate their diagnostics and earlier findings.
 fn texts_outside(build: &Build, unsaved: &Unsaved) -> BTreeMap<PathBuf, String> {
     let placed = build.diagnostics.iter().filter(|diagnostic| diagnostic.span.is_some());
     let failed = build.failed.iter().map(|name| build.root.join(name));

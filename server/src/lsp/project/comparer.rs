@@ -22,7 +22,7 @@ use std::{
     time::Duration,
 };
 
-/// How often it looks for a new commit while there are edits. A commit changes no watched file.
+/// How often to poll for a new commit while there are edits. Committing changes no watched file.
 const POLL: Duration = Duration::from_secs(3);
 
 const ACCEPTED: &str = "the accepted behaviour";
@@ -36,23 +36,23 @@ pub(super) struct Job {
     pub(super) trusted: bool,
     /// Whether the campaign was rebased, which ends its comparison.
     pub(super) rebased: bool,
-    /// Whether this build becomes the baseline, or an accepted one no longer is.
+    /// `Some(true)` makes this build the baseline; `Some(false)` discards the accepted baseline.
     pub(super) accept: Option<bool>,
 }
 
 /// The state of the thread.
 pub(super) struct Comparer {
-    /// The folder that is trusted or not.
+    /// The folder that trust applies to.
     workspace: PathBuf,
     events: EventSink,
-    /// The baseline, and the commit that the revision named when it was chosen.
+    /// The baseline, with the commit that the revision resolved to at the time.
     baseline: Option<(Option<String>, Baseline)>,
-    /// The id of the build that is being compared with, or why there is none.
+    /// The id of the baseline build in use, or the error that prevents comparison.
     current: Result<Option<String>, String>,
 }
 
 impl Comparer {
-    /// Starts the thread, which ends with the sender.
+    /// Starts the thread, which exits when the returned sender is dropped.
     pub(super) fn start(workspace: PathBuf, events: EventSink) -> std::io::Result<Sender<Job>> {
         let (send, jobs) = channel();
         let comparer = Self { workspace, events, baseline: None, current: Ok(None) };
@@ -95,7 +95,8 @@ impl Comparer {
         self.current = now;
     }
 
-    /// Starts a comparison unless the right one is running. Returns the id of its baseline, if anything was edited.
+    /// Starts a comparison unless an up-to-date one is running. Returns the baseline build's id; `None` if nothing was
+    /// edited.
     fn restart(&mut self, job: &Job) -> Result<Option<String>> {
         if job.diff.enabled == Some(false) {
             return Ok(None);
@@ -112,7 +113,8 @@ impl Comparer {
         Ok(id)
     }
 
-    /// The baseline: the accepted build until the revision moves, else the revision, else the first build.
+    /// Chooses the baseline. In order of preference: the accepted build (until the revision moves), the revision, the
+    /// first build.
     fn choose(&mut self, job: &Job) -> Result<&mut Baseline> {
         let Job { project, build, trusted, accept, .. } = job;
         let revision = job.diff.base.as_deref().unwrap_or("HEAD");

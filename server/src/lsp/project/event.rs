@@ -1,24 +1,24 @@
-//! A [`ProjectEvent`] is an event of a project's own threads: its builder, and those that fuzz it.
+//! A [`ProjectEvent`] comes from a project's builder thread or fuzzing threads.
 
 use super::build::Built;
 use bellwether::{compile::CompilerEvent, finding::Finding, fuzz, harness::Harness};
 use std::sync::Arc;
 
-/// The number of a project, by the order of opening. It is never used again.
+/// A project's id, assigned in order of opening and never reused.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct ProjectId(pub(crate) usize);
 
-/// Something that happened to a project.
+/// An event from a project's threads.
 #[derive(Debug)]
 pub(crate) enum ProjectEvent {
-    /// A build is done; if it differs from the last, its findings are being replayed now.
+    /// A build has finished. If it differs from the previous build, the findings are replayed next.
     Built(Box<Built>),
-    /// The findings of the last build were replayed. These still fail, and include those found since. The contracts are fuzzed
-    /// in these worlds.
+    /// The previous build's findings were replayed. `findings` holds the findings that still fail plus any new ones,
+    /// and `harnesses` the contracts now being fuzzed.
     Replayed { generation: u64, findings: Vec<Arc<Finding>>, harnesses: Vec<Arc<Harness>> },
-    /// The compiler begins a build, or has results from the background.
+    /// The compiler started a build or finished a background compilation.
     Compiler(CompilerEvent),
-    /// The build with this id is compared with the baseline of this name, or with none.
+    /// The build with id `build` is compared with the named `baseline`; `None` means no comparison.
     Comparing { build: String, baseline: Option<String> },
     /// The comparison found or shrank a change.
     BehaviourChanged,
@@ -26,7 +26,7 @@ pub(crate) enum ProjectEvent {
     FilesChanged,
     /// The builder is idle again.
     BuilderIdle,
-    /// Something happened while fuzzing.
+    /// An event from the campaign.
     Fuzzed(fuzz::Event),
 }
 

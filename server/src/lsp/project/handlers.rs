@@ -13,7 +13,7 @@ use bellwether::{compile::CompilerEvent, diff::DiffReport, finding::Finding, fuz
 use std::{sync::Arc, time::Instant};
 
 impl FuzzedProject {
-    /// Handles an event of its threads. Returns whether the shown results may have changed.
+    /// Handles an event from the project's threads. Returns whether the displayed results may have changed.
     pub(in crate::lsp) fn handle(&mut self, event: ProjectEvent, now: Instant) -> bool {
         match event {
             ProjectEvent::Built(built) => self.built(*built, now),
@@ -120,7 +120,7 @@ impl FuzzedProject {
         }
     }
 
-    /// Ends the stale state of the results, unless another build is to come.
+    /// Marks the results as current, unless another build is pending.
     fn mark_current(&mut self) {
         let is_current = !self.queue.has_edit() && !self.is_rebasing && self.results.failure.is_none();
         if is_current && self.results.measured().1 {
@@ -217,14 +217,14 @@ fn budget(compiled: &Compiled) -> u64 {
     compiled.project.config.budget_seconds.unwrap_or(0)
 }
 
-/// Logs the files that a build leaves out, and its notes, unless the previous build had the same.
+/// Logs a build's skipped files and notes, unless they are unchanged since the previous build.
 fn log_notes(place: std::path::Display<'_>, before: Option<&Compiled>, compiled: &Compiled) {
     let (reasons, notes) = (&compiled.build.left_out, &compiled.build.notes);
     if before.is_some_and(|before| (&before.build.left_out, &before.build.notes) == (reasons, notes)) {
         return;
     }
     for reason in reasons {
-        // A reason with a place is shown there as a diagnostic; one without is shown nowhere else.
+        // A reason with a location also appears as a diagnostic. Other reasons appear only here, so log them as errors.
         if reason.file == compiled.project.root {
             tracing::error!("{place}: {}", reason.message);
         } else {

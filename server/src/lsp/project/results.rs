@@ -24,7 +24,7 @@ use std::{
     sync::Arc,
 };
 
-/// The results of a project. A copy costs a copy of the two maps; their values are shared.
+/// A project's results. Cloning copies the maps but shares their values.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Results {
     /// The last build, once there is one.
@@ -36,7 +36,7 @@ pub(crate) struct Results {
     pub(super) typed_ignores: BTreeSet<String>,
     /// The ids of findings that were confirmed on this build.
     confirmed: BTreeSet<String>,
-    /// The contracts that are fuzzed, with their worlds.
+    /// The harnesses of the fuzzed contracts.
     fuzzed: Arc<[Arc<Harness>]>,
     /// Suppressions that were unused at the last coverage plateau.
     unused_suppressions: Arc<[IdleIgnore]>,
@@ -44,7 +44,7 @@ pub(crate) struct Results {
     remarks: Arc<[(Remark, Level)]>,
     /// The last measurement.
     measured: Arc<Measured>,
-    /// For each file that has no code in the last build, the last measurement from before.
+    /// The last good measurement of each file that failed to compile in the last build.
     last_good: BTreeMap<PathBuf, Arc<Measured>>,
     /// Whether files have changed since the last measurement.
     is_stale: bool,
@@ -59,16 +59,16 @@ pub(crate) struct Results {
 /// A contract that cannot be fuzzed.
 #[derive(Debug, Clone)]
 pub(crate) struct NotFuzzed {
-    /// Its build.
+    /// The build that contains the contract.
     pub(crate) build: Arc<Build>,
-    /// Its id in that build.
+    /// The contract's id in `build`.
     pub(crate) contract: ContractId,
     /// The reason.
     pub(crate) why: String,
 }
 
 impl NotFuzzed {
-    /// The file that defines it.
+    /// The file that defines the contract.
     pub(crate) fn source(&self) -> &Source {
         self.build.source(self.build.shown_at(self.contract).0)
     }
@@ -80,7 +80,7 @@ impl std::fmt::Display for NotFuzzed {
     }
 }
 
-/// The place of a finding, in a form that holds across builds.
+/// A finding's oracle, file and source text, which identify its location across builds.
 fn place(finding: &Finding) -> (&str, &str, &str) {
     let source = finding.harness.build.source(finding.violation.place.source);
     (finding.violation.oracle, &finding.file, finding.span.text(&source.text))
@@ -92,7 +92,7 @@ impl Results {
         self.fuzzed = harnesses.into();
     }
 
-    /// The contracts of a file that are fuzzed, each with the current place of its name.
+    /// A file's fuzzed contracts, each with the current range of its name.
     pub(crate) fn fuzzed_in<'a>(
         &'a self,
         path: &'a Path,
@@ -126,7 +126,7 @@ impl Results {
         self.failure = Some(Arc::new(failure));
     }
 
-    /// Forgets the results of the campaign, which is gone.
+    /// Clears the results of a campaign that has ended.
     pub(crate) fn forget_campaign(&mut self) {
         self.behaviour = None;
         self.findings.clear();
@@ -179,7 +179,7 @@ impl Results {
         (&self.measured, self.is_stale)
     }
 
-    /// The same for one file. If the file does not compile, the measurement is the last one that had its code.
+    /// Like `measured`, for one file. If the file does not compile, returns its last good measurement.
     pub(crate) fn measured_in(&self, path: &Path) -> (&Measured, bool) {
         self.last_good.get(path).map_or(self.measured(), |measured| (measured, true))
     }
@@ -211,7 +211,7 @@ impl Results {
         self.unused_suppressions.iter().filter(move |idle| is_own(&idle.path))
     }
 
-    /// Sets the findings of the new build: these, those that were confirmed on it meanwhile, and no others.
+    /// Replaces the findings with the replayed `findings`, keeping any already confirmed on the new build.
     pub(crate) fn replayed(&mut self, findings: Vec<Arc<Finding>>) {
         self.findings.retain(|id, _| self.confirmed.contains(id));
         for finding in findings {
@@ -274,12 +274,12 @@ impl Results {
         self.findings.values().filter(|finding| finding.ignored.is_none())
     }
 
-    /// The findings, with those in duplicated code grouped per file, so that each affected file shows one.
+    /// The findings, with duplicates in copied code grouped into one pattern per file.
     pub(crate) fn patterns(&self) -> Vec<Pattern<'_>> {
         patterns(self.findings()).iter().flat_map(Pattern::in_each_file).collect()
     }
 
-    /// The current place of a finding; `None` if its lines are gone.
+    /// The current range of a finding; `None` if its lines were deleted.
     pub(crate) fn locate(&self, finding: &Finding, documents: &Documents) -> Option<TrackedRange> {
         let source = finding.harness.build.source(finding.place().source);
         documents.locate(&finding.path, &source.text, finding.span, self.text_on_disk(&finding.path))
@@ -290,7 +290,7 @@ impl Results {
         self.compiled.as_ref().is_some_and(|compiled| compiled.project.config.inlay_values == Some(true))
     }
 
-    /// The contracts that are not fuzzed although they should be.
+    /// The selected contracts that could not be fuzzed.
     pub(crate) fn not_fuzzed(&self) -> impl ExactSizeIterator<Item = &NotFuzzed> {
         self.not_fuzzed.values()
     }
@@ -300,7 +300,7 @@ impl Results {
         self.compiled.as_ref()?.texts.get(path).map(String::as_str)
     }
 
-    /// Descriptions of what the last build left out because the workspace is not trusted.
+    /// Messages about the programs and settings that the last build blocked because the workspace is untrusted.
     pub(crate) fn held_back(&self) -> &[String] {
         self.compiled.as_ref().map_or(&[], |compiled| &compiled.held_back)
     }
@@ -329,7 +329,7 @@ impl Results {
         sources.any(|source| source.path.starts_with(folder))
     }
 
-    /// Whether nothing of the project can be fuzzed.
+    /// Whether errors prevent all fuzzing of the project.
     pub(crate) fn is_broken(&self) -> bool {
         let has_only_errors = |build: &Build| build.contracts.is_empty() && build.has_errors();
         self.failure.is_some() || self.compiled.as_ref().is_some_and(|compiled| has_only_errors(&compiled.build))

@@ -27,7 +27,7 @@ pub(super) struct Stamps {
 }
 
 impl Stamps {
-    /// Taken before a build reads anything, so that a change during the build is noticed.
+    /// Call this before a build reads any file, so that changes during the build are detected.
     pub(super) fn of(project: &Project) -> Self {
         let packages = project.libraries.iter().flat_map(|folder| fs::read_dir(folder).into_iter().flatten().flatten());
         let configuration = CONFIGURATION.iter().map(|name| project.root.join(name));

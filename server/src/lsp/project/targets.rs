@@ -17,9 +17,9 @@ use std::{
 pub(crate) enum TargetOutcome {
     /// Reached in at least one contract.
     Reached,
-    /// Not reached in any, and not proved unreachable in all of them.
+    /// Not reached in any contract, and not proved unreachable in all contracts.
     Open,
-    /// Proved unreachable in all contracts that have it.
+    /// Proved unreachable in every contract that contains the line.
     Unreachable,
 }
 
@@ -32,7 +32,7 @@ impl TargetOutcome {
         }
     }
 
-    /// The message about it; `None` for a line that was reached.
+    /// The hint for this outcome; `None` if the line was reached.
     pub(crate) fn words(self, fails: bool) -> Option<&'static str> {
         match (self, fails) {
             (Self::Reached, _) => None,
@@ -44,10 +44,10 @@ impl TargetOutcome {
     }
 }
 
-/// The lines of one file.
+/// The target lines of one file.
 #[derive(Debug)]
 struct FileTargets {
-    /// Its whole text, as it was compiled.
+    /// The file's compiled text.
     text: Arc<str>,
     /// The outcomes by line, and by whether the target is a failure on the line.
     lines: BTreeMap<(u32, bool), TargetOutcome>,
@@ -58,7 +58,7 @@ struct FileTargets {
 pub(crate) struct UnreachedLine<'a> {
     /// The whole text.
     pub(crate) text: &'a str,
-    /// The range of the line in it, without its indentation.
+    /// The line's span in `text`, without indentation.
     pub(crate) span: Span,
     /// The message.
     pub(crate) words: &'static str,
@@ -121,7 +121,7 @@ impl TargetLines {
     }
 }
 
-/// A line, counted from 1, without the space around it.
+/// The span of a 1-based line, without surrounding whitespace.
 fn line_of(text: &str, line: u32) -> Span {
     let start = bellwether::compile::LineIndex::new(text).start(line.max(1)).map_or(text.len(), |start| start as usize);
     let line = text[start..].split(['\n', '\r']).next().unwrap_or_default();
@@ -176,7 +176,7 @@ mod tests {
     }
 
     #[test]
-    fn a_line_that_is_not_there_is_empty() {
+    fn out_of_range_line_has_an_empty_span() {
         assert_eq!(line_of(TEXT, 99), Span::new(TEXT.len() as u32, TEXT.len() as u32));
     }
 }

@@ -1,4 +1,5 @@
-//! Runs generated tests before the editor writes them. It starts its own compiler, so that a save never waits for it.
+//! Runs generated tests before the editor writes them. A separate compiler is used, so that builds on save are not
+//! delayed.
 
 use bellwether::{
     compile::{Compiler, Timeouts, Toolchain, cache_folder},
@@ -14,7 +15,7 @@ use std::{
 /// Verifies the generated tests of one build.
 #[derive(Debug)]
 pub(crate) struct TestVerifier {
-    /// The folder that is trusted or not.
+    /// The folder that trust applies to.
     workspace: PathBuf,
     trusted: bool,
     /// The last drafts and verdict for each finding. A client without `codeAction/resolve` asks on every cursor move.
@@ -45,7 +46,7 @@ impl TestVerifier {
         verdict
     }
 
-    /// A compiler that no save waits for.
+    /// A separate compiler, which does not delay builds on save.
     pub(crate) fn compiler(&self, project: &Project) -> Compiler {
         let toolchain = Toolchain::waiting(Timeouts::default());
         Compiler::sharing(&toolchain, &cache_folder(project), &project.root, &self.workspace, self.trusted)

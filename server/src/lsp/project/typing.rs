@@ -6,7 +6,8 @@ use bellwether::{compile::is_complete, project::Run};
 use std::path::Path;
 
 impl FuzzedProject {
-    /// Takes the unsaved texts of its files, after typing has paused. A text that does not parse leaves the last one in place.
+    /// Updates the project's unsaved texts after a pause in typing. If a text does not parse, its previous version is
+    /// kept.
     pub(in crate::lsp) fn typed(&mut self, documents: &Documents, settings: &ClientSettings, paused: bool) {
         let Some(compiled) = self.results.compiled.clone() else { return };
         let before = self.unsaved.clone();

@@ -1,4 +1,5 @@
-//! The code actions on a change of behaviour: pin either side in a test, accept it, or ignore its warning.
+//! Code actions for a behaviour change: write a test for the old or new behaviour, accept the change, or suppress its
+//! warning.
 
 use super::{
     ignore::{WrittenIgnore, ignore_at},
@@ -61,7 +62,7 @@ fn find<'a>(view: &'a View, arguments: &[Value]) -> Result<(&'a Results, &'a Cha
     found.ok_or_else(|| format!("the current build has no change {id}; ask for the code actions again"))
 }
 
-/// Asks the client to write a test that pins one side of a change, after the test was compiled and run.
+/// Compiles and runs a test for the old or new behaviour, then asks the client to write it.
 pub(super) fn pin(view: &View, arguments: &[Value]) -> Result<Outgoing, String> {
     let (results, change) = find(view, arguments)?;
     let version = match arguments.get(1).and_then(Value::as_str) {

@@ -1,5 +1,7 @@
-//! `textDocument/codeAction`: on a finding, *Generate regression test*, *Ignore this finding…*, and for clients that can *Replay and show
-//! trace* and *Copy as JSON*. Only the client writes the file, and opens a test afterwards if it supports that. A client that knows only commands gets one, and gets the edit when it sends the command.
+//! `textDocument/codeAction`. A finding offers *Generate regression test* and *Ignore this finding…*, plus *Replay and
+//! show trace* and *Copy as JSON* if the client supports them. The client writes the files, and opens the new test if
+//! it can. A client without code action literals gets a command instead, and receives the edit when it executes the
+//! command.
 
 use super::{
     behaviour_actions,
@@ -22,7 +24,7 @@ use tower_lsp_server::ls_types::{
     Command, Diagnostic, Range,
 };
 
-/// The actions on the findings that touch a range, or whose diagnostics were sent along.
+/// The actions for findings that overlap `range` or whose diagnostics are in `context`.
 pub(crate) fn code_actions(
     view: &View,
     path: &Path,
@@ -70,13 +72,14 @@ pub(crate) fn code_actions(
 
 fn wants(context: &CodeActionContext, kind: &CodeActionKind) -> bool {
     let Some(only) = &context.only else { return true };
-    // A kind stands for all kinds below it; the empty one for all.
+    // A kind matches all of its subkinds, and the empty kind matches everything.
     only.iter().any(|it| {
         *it == CodeActionKind::EMPTY || format!("{}.", kind.as_str()).starts_with(&format!("{}.", it.as_str()))
     })
 }
 
-/// The action that writes the regression test. Where it cannot be written, or is already, the action says so.
+/// The action that writes a regression test. If the test exists or cannot be written, the action is disabled with a
+/// reason.
 fn generate_test(
     view: &View,
     finding: &Finding,
@@ -85,7 +88,7 @@ fn generate_test(
 ) -> Option<CodeActionOrCommand> {
     let capabilities = view.capabilities;
     let title = "Generate regression test".to_owned();
-    // The test is compiled and run when the action is chosen, if the client asks again then.
+    // If the client supports it, defer compiling and running the test until the action is chosen.
     let is_lazy = capabilities.resolve_edits || capabilities.actions_are_commands();
     let written = if is_lazy { draft_test(view, finding, project) } else { write_test(view, &finding.id) };
     let (written, disabled) = match written {
@@ -111,7 +114,7 @@ fn generate_test(
     }))
 }
 
-/// The diagnostic of a finding, if it has one of its own.
+/// A finding's diagnostic, unless the finding is grouped under a duplicate.
 fn shown(view: &View, results: &Results, finding: &Finding) -> Option<Vec<Diagnostic>> {
     let context = DiagnosticsContext {
         documents: &view.documents,

@@ -14,7 +14,7 @@ use tower_lsp_server::ls_types::{CodeLens, Command};
 const STALE: &str =
     "This result is for an earlier version of the code. It is updated once the code is saved and compiles.";
 
-/// The lenses of a file, at their current places.
+/// A file's lenses, at their current ranges.
 pub(crate) fn code_lenses(view: &View, path: &Path) -> Vec<CodeLens> {
     let mut placed = Vec::new();
     for results in &view.projects {

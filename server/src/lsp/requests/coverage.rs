@@ -1,4 +1,4 @@
-//! `bellwether/coverage`: which lines were reached, of one file or of all.
+//! `bellwether/coverage`: line coverage for one file or all files.
 
 use crate::lsp::{client::coverage::FileCoverage, coverage, uri::path_of, view::View};
 use serde::Deserialize;

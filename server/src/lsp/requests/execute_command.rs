@@ -1,5 +1,6 @@
-//! `workspace/executeCommand`, for commands of code actions and lenses: asks the client to write a regression test or an ignore, or
-//! to show a test or a finding. A command that changes what the server does is a `Control`, and an event.
+//! `workspace/executeCommand` for code actions and lenses: asks the client to write a regression test or a suppression
+//! comment, or to show a test or a finding. Commands that change the server's state are `Control`s, which are handled
+//! as events.
 
 use super::{
     behaviour_actions, finding,
@@ -20,7 +21,7 @@ use serde::Deserialize;
 use serde_json::Value;
 use tower_lsp_server::ls_types::{ExecuteCommandParams, MessageType, Range, Uri};
 
-/// The message to the client for a command, or the reason why there is none.
+/// Returns the message that a command sends to the client.
 pub(crate) fn execute_command(view: &View, params: &ExecuteCommandParams) -> Result<Outgoing, String> {
     match params.command.as_str() {
         WRITE_TEST => write(view, &params.arguments),
@@ -64,7 +65,7 @@ fn show_finding(view: &View, arguments: &[Value]) -> Result<Outgoing, String> {
     Ok(Outgoing::ShowDocument(shown(uri, range)))
 }
 
-/// The finding whose id is the one argument, for a client that applies edits.
+/// Like `find`, but fails if the client cannot apply edits.
 fn find_for_edit<'a>(view: &'a View, arguments: &[Value]) -> Result<(&'a Results, &'a Finding, &'a Project), String> {
     if !view.capabilities.apply_edit {
         return Err("the client did not say that it applies edits".to_owned());
@@ -72,13 +73,13 @@ fn find_for_edit<'a>(view: &'a View, arguments: &[Value]) -> Result<(&'a Results
     find(view, arguments)
 }
 
-/// The finding whose id is the one argument.
+/// The finding whose id is the only argument.
 fn find<'a>(view: &'a View, arguments: &[Value]) -> Result<(&'a Results, &'a Finding, &'a Project), String> {
     let [Value::String(id)] = arguments else { return Err("the argument must be the id of one finding".to_owned()) };
     finding::find(view, id)
 }
 
-/// Asks the client to select what it has just written: a regression test, or an ignore's reason.
+/// Asks the client to select newly inserted text: a regression test, or the reason in a suppression comment.
 fn show(arguments: &[Value]) -> Result<Outgoing, String> {
     let [uri, function] = arguments else { return Err("the arguments must be a file and a position".to_owned()) };
     let read = |error: serde_json::Error| format!("the arguments must be a file and a position: {error}");

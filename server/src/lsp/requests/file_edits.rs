@@ -12,7 +12,7 @@ use tower_lsp_server::ls_types::{
     TextDocumentEdit, TextEdit, Uri, WorkspaceEdit,
 };
 
-/// An edit of one file, which `creates` it if it does not exist.
+/// An edit to one file. `creates` is true if the file does not exist yet.
 struct FileEdit {
     uri: Uri,
     version: Option<i32>,

@@ -11,7 +11,7 @@ pub(crate) const TRACE: &str = "bellwether/trace";
 /// The name of the request for JSON.
 pub(crate) const FINDING: &str = "bellwether/finding";
 
-/// The parameters of both.
+/// The parameters of both requests.
 #[derive(Debug, Deserialize)]
 pub(crate) struct FindingParams {
     id: String,
@@ -41,7 +41,7 @@ pub(crate) fn json(view: &View, params: &FindingParams) -> Result<Value, String>
     Ok(finding.to_json(&project.root.to_string_lossy()))
 }
 
-/// A finding by its id, with the results that have it, and its project.
+/// Looks up a finding by id. Also returns its project and that project's results.
 pub(super) fn find<'a>(view: &'a View, id: &str) -> Result<(&'a Results, &'a Finding, &'a Project), String> {
     let found = view.projects.iter().find_map(|results| {
         let compiled = results.compiled.as_ref()?;

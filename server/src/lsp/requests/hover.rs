@@ -1,5 +1,5 @@
-//! `textDocument/hover`: the counterexample on a finding, the world on a fuzzed contract's name, and the blocking
-//! branch on an uncovered line. Everything else is left to other language servers.
+//! `textDocument/hover`: shows the counterexample for a finding, the deployment for a fuzzed contract's name, and the
+//! blocking branch for an uncovered line. Everything else is left to other language servers.
 
 use crate::lsp::{
     behaviour,
@@ -15,7 +15,7 @@ use bellwether::{
 use std::{fmt::Write, path::Path};
 use tower_lsp_server::ls_types::{Hover, HoverContents, MarkupContent, MarkupKind, Position, Range};
 
-/// The note on a finding that may no longer be true.
+/// The note on a stale finding.
 const STALE: &str = "Edited since this was found: the next build shows whether it still fails.";
 
 /// The hover at a position.
@@ -49,7 +49,7 @@ fn shown(markdown: bool, value: String, range: Range) -> Hover {
     Hover { contents: HoverContents::Markup(MarkupContent { kind, value }), range: Some(range) }
 }
 
-/// The hover on the name of a contract: the worlds that it is fuzzed in.
+/// The hover on a contract's name: the deployments that it is fuzzed in.
 fn worlds(view: &View, path: &Path, position: Position, markdown: bool) -> Option<Hover> {
     let fuzzed = view.projects.iter().flat_map(|results| results.fuzzed_in(path, &view.documents));
     let here = fuzzed.filter(|(_, place)| (place.range.start..=place.range.end).contains(&position));
@@ -62,7 +62,7 @@ fn worlds(view: &View, path: &Path, position: Position, markdown: bool) -> Optio
     range.map(|range| shown(markdown, text, range))
 }
 
-/// One world: the contract, the other instances, and the calls that connect them.
+/// Describes one deployment: the contract, the other instances, and the setup calls.
 fn write_world(harness: &Harness, start: &str, markdown: bool, text: &mut String) {
     let quote = if markdown { "`" } else { "" };
     // Writing to a string cannot fail.
@@ -87,7 +87,7 @@ fn unreached(view: &View, path: &Path, position: Position, markdown: bool) -> Op
     Some(shown(markdown, if markdown { escape_markdown(&why) } else { why.replace('`', "") }, range))
 }
 
-/// The shown findings of a file, with their current places.
+/// A file's displayed findings, with their current ranges.
 fn findings_in<'a>(view: &'a View, path: &'a Path) -> impl Iterator<Item = (&'a Finding, TrackedRange)> {
     let findings = view.projects.iter().flat_map(|results| results.findings().map(move |finding| (results, finding)));
     findings
@@ -98,7 +98,7 @@ fn findings_in<'a>(view: &'a View, path: &'a Path) -> impl Iterator<Item = (&'a 
 /// How much of a finding the hover shows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Detail {
-    /// All of it; its lines may have been edited since.
+    /// The whole finding. `edited` is true if its lines were edited since the build.
     Whole { edited: bool },
     /// Only the parts missing from its diagnostic, which the client shows in the same pop-up.
     Beside,

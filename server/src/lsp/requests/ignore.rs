@@ -21,7 +21,7 @@ pub(crate) struct WrittenIgnore {
     pub(crate) reason: Range,
 }
 
-/// The edit, or the reason why there is none.
+/// Builds the edit that suppresses a finding.
 pub(crate) fn ignore(
     documents: &Documents,
     capabilities: Capabilities,

@@ -6,7 +6,7 @@ use bellwether::finding::Finding;
 use std::{collections::BTreeMap, path::Path};
 use tower_lsp_server::ls_types::{InlayHint, InlayHintLabel, Position, Range};
 
-/// The hints on these lines of a file. A line that was edited has none until the next build.
+/// The inlay hints in a range. Edited lines have no hints until the next build.
 pub(crate) fn inlay_hints(view: &View, path: &Path, range: Range) -> Vec<InlayHint> {
     let mut by_position: BTreeMap<Position, Vec<String>> = BTreeMap::new();
     for results in &view.projects {
@@ -32,7 +32,7 @@ pub(crate) fn inlay_hints(view: &View, path: &Path, range: Range) -> Vec<InlayHi
     by_position.into_iter().map(|(at, values)| hint(at, &values)).collect()
 }
 
-/// The lines of a file with the values that a finding had there.
+/// The values observed in a finding's failing call, by line of this file.
 fn values_in(finding: &Finding, path: &Path, shows_all: bool) -> Vec<(u32, Vec<String>)> {
     let build = &finding.harness.build;
     // The values of a failing test belong to its assertion.

@@ -17,17 +17,17 @@ use tower_lsp_server::ls_types::{CodeAction, Command, Range, ShowDocumentParams,
 
 const NO_URI: &str = "the test file has no URI";
 
-/// The edit that writes a test, and its place.
+/// The edit that writes a test, and the test's location.
 pub(crate) struct WrittenTest {
     pub(crate) edit: WorkspaceEdit,
     /// The file.
     pub(crate) uri: Uri,
-    /// The range of the name of the test's function after the edit.
+    /// The range of the test function's name after the edit.
     pub(crate) function: Range,
 }
 
 impl WrittenTest {
-    /// The command that opens it. A client runs that after it applied the edit.
+    /// The command that opens the test. The client runs it after applying the edit.
     pub(super) fn show(&self) -> Command {
         let arguments = Some(vec![json!(self.uri), json!(self.function)]);
         Command { title: "Open regression test".to_owned(), command: SHOW_TEST.to_owned(), arguments }
@@ -39,7 +39,7 @@ pub(crate) fn shown(uri: Uri, selection: Range) -> ShowDocumentParams {
     ShowDocumentParams { uri, external: None, take_focus: Some(true), selection: Some(selection) }
 }
 
-/// The text of a file that a test goes in, if it exists.
+/// The text of a test file, if the file exists.
 fn read(view: &View, path: &Path, project: &Project) -> Result<Option<String>, String> {
     file_edits::text(&view.documents, path).map_err(|why| {
         format!("{} {why}, so no test can be added to it; repair it, or move it away", project.relative(path))
@@ -87,7 +87,7 @@ pub(super) fn verified(
     written(view, &GeneratedTest { name: test.name, changes: vec![FileChange { path: test.path, before, after }] })
 }
 
-/// The edit that writes the regression test of the finding with this id, after the test was compiled and run, or why there is none.
+/// Compiles and runs the regression test for finding `id`, then returns the edit that writes it.
 pub(super) fn write_test(view: &View, id: &str) -> Result<WrittenTest, String> {
     let (results, finding, project) = super::finding::find(view, id)?;
     let verifier = &results.compiled.as_ref().ok_or("the project is not compiled")?.verifier;

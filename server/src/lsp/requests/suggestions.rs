@@ -36,7 +36,7 @@ use tower_lsp_server::ls_types::{
 /// The command's time budget. Heuristic: the user is waiting.
 const TIME: Duration = Duration::from_secs(30);
 
-/// Ends a search when it is dropped, as it is when the client cancels the request.
+/// A guard that stops the search on drop, such as when the client cancels the request.
 #[derive(Debug, Default)]
 pub(crate) struct Interrupt(pub(crate) Arc<AtomicBool>);
 

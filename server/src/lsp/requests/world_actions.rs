@@ -1,4 +1,4 @@
-//! Quick fixes that scaffold a world for a contract that is not fuzzed or has functions that never succeed.
+//! Quick fixes that scaffold a deployment for a contract that is not fuzzed or has functions that never succeed.
 
 use super::file_edits;
 use crate::lsp::{client::command::SHOW_TEST, lenses::head, project::results::Results, view::View};

@@ -1,7 +1,7 @@
-//! Detects that standard input is abandoned: that no process can write to it any more. That is known before the input is read
-//! to its end, so that a server with a full backlog, which does not read, notices it too.
+//! Detects a hangup on standard input, meaning that no writer remains. This works without reading to EOF, so the server
+//! notices even when a full backlog has stopped it from reading.
 
-/// Ends when standard input is abandoned; never where that cannot be detected, as on Windows.
+/// Resolves when standard input hangs up. Never resolves if hangups cannot be detected, as on Windows.
 pub(in crate::lsp) async fn abandoned() {
     #[cfg(unix)]
     {
@@ -21,7 +21,7 @@ pub(in crate::lsp) async fn abandoned() {
     std::future::pending::<()>().await;
 }
 
-/// Waits until it is abandoned; false if that cannot be detected.
+/// Blocks until standard input hangs up; false if hangups cannot be detected.
 #[cfg(unix)]
 fn wait_for_hangup() -> bool {
     use rustix::{

@@ -19,7 +19,7 @@ pub(super) const MAX_HEADERS: usize = 8 << 10;
 const LENGTH: &[u8] = b"content-length:";
 /// The maximum number of blanks before a length's digits when resynchronizing. Heuristic.
 const MAX_BLANKS: usize = 16;
-/// Digits of a length, at most: those of 2^64.
+/// The maximum number of digits in a length, enough for 2^64.
 const MAX_DIGITS: usize = 20;
 /// The longest length header that is recognised when resynchronizing.
 const MAX_LENGTH: usize = LENGTH.len() + MAX_BLANKS + MAX_DIGITS + 2;
@@ -44,7 +44,7 @@ pub enum Frame {
         id: Option<Id>,
         /// Whether the body is valid JSON.
         is_json: bool,
-        /// The reason why it is not a message.
+        /// Why the body is not a valid message.
         why: String,
     },
 }
@@ -53,22 +53,22 @@ pub enum Frame {
 #[derive(Debug, Default)]
 pub struct Frames {
     received: Vec<u8>,
-    /// The number of these bytes that were consumed.
+    /// The number of bytes of `received` already consumed.
     done: usize,
     at: ReadState,
 }
 
-/// The meaning of the next bytes.
+/// The parser's state.
 #[derive(Debug, Default, Clone, Copy)]
 enum ReadState {
     /// The headers of a frame.
     #[default]
     Headers,
-    /// The body of a frame, and how much of it is known to hold no other frame.
+    /// A frame's body. The first `searched` bytes are known to contain no frame header.
     Body { length: usize, searched: usize },
     /// An invalid body, in which another frame may begin.
     BadBody { length: usize },
-    /// Anything, until a frame begins.
+    /// Bytes to skip until the next frame.
     Garbage,
 }
 
@@ -83,7 +83,7 @@ impl Frames {
         self.received.extend_from_slice(bytes);
     }
 
-    /// The number of bytes that wait for the rest of their frame.
+    /// The number of buffered bytes that do not form a complete frame yet.
     pub fn held(&self) -> usize {
         self.received.len() - self.done
     }
@@ -194,7 +194,7 @@ impl Frames {
         }
     }
 
-    /// Another frame begins in the body.
+    /// Rejects a truncated body and resumes at offset `at`, where the next frame starts.
     fn cut_short(&mut self, at: usize) -> Frame {
         self.done += at;
         self.at = ReadState::Headers;
@@ -216,7 +216,7 @@ fn read(body: &[u8]) -> Result<Option<String>, Frame> {
     let unreadable = |why: String| Frame::Unreadable { id: None, is_json: false, why };
     let text = std::str::from_utf8(body).map_err(|error| unreadable(error.to_string()))?;
     match serde_json::from_str::<Message>(text) {
-        // The codec takes a missing method for an empty one.
+        // The codec parses a missing method as an empty string.
         Ok(Message::Request(request)) if !request.method().is_empty() => return Ok(Some(request.method().to_owned())),
         Ok(Message::Response(_)) => return Ok(None),
         Ok(Message::Request(_)) | Err(_) => {}
@@ -273,7 +273,7 @@ enum Recognised {
     Maybe,
 }
 
-/// Whether `Content-Length: <digits>\r\n` stands at the beginning.
+/// Whether `bytes` starts with `Content-Length: <digits>\r\n`.
 fn length_at(bytes: &[u8]) -> Recognised {
     let name = &bytes[..bytes.len().min(LENGTH.len())];
     if !name.eq_ignore_ascii_case(&LENGTH[..name.len()]) {

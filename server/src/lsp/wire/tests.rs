@@ -55,7 +55,7 @@ fn parser_recovers_after_invalid_input() {
         (format!("{}{two}", frame("7")), "! m2"),
         (format!("{}{two}", frame(r#"{"jsonrpc":"1.0","method":"m"}"#)), "! m2"),
         (format!("{}{two}", frame(&"[".repeat(10_000))), "! m2"),
-        // Lengths that are wrong: too long by some bytes of the next frame, and too short.
+        // Wrong lengths: one that overlaps the next frame, and one that is too short.
         (format!("Content-Length: {}\r\n\r\n{}{two}", request(1).len() + 30, request(1)), "! m2"),
         (format!("Content-Length: {}\r\n\r\n{}{two}", request(1).len() - 5, request(1)), "! ? m2"),
     ] {
@@ -135,7 +135,7 @@ async fn end_of_input_is_detected_while_the_codec_is_stalled() {
         let (reader, feeder) = backlog();
         let shut_down = AtomicBool::new(false);
         let input = frame(&request(1)).repeat(20_000) + &end;
-        // Nobody reads the other end of this pipe.
+        // The other end of this pipe is never read.
         let (pipe, _codec) = tokio::io::duplex(1 << 10);
         let feeding = feeder.feed(pipe);
         tokio::pin!(feeding);
@@ -230,7 +230,7 @@ fn invalid_request_keeps_its_id_and_invalid_response_is_skipped() {
     }
 }
 
-/// Pieces of frames, good and bad ones.
+/// Fragments of valid and invalid frames.
 fn any_piece() -> impl Strategy<Value = Vec<u8>> {
     prop_oneof![
         (0..9u32).prop_map(|id| frame(&request(id)).into_bytes()),
