@@ -29,6 +29,24 @@ fn an_open_sweep_is_theft() {
 }
 
 #[test]
+fn a_theft_that_needs_a_wait_is_a_warning() {
+    let build = Sandbox::single(
+        "contract A { uint256 end = block.timestamp + 1 days;
+            function deposit() external payable {}
+            function settle() external {
+                require(block.timestamp > end);
+                payable(msg.sender).transfer(address(this).balance); } }",
+    )
+    .build();
+    let findings = given::findings_after(&build, "A", "deposit{value: 1}(); alice: settle()", |mut call| {
+        call.env.seconds = 100_000;
+        call
+    });
+    let text = told::text(&findings);
+    assert!(text.contains("warning[ether-theft]") && text.contains("only after a wait"), "{text}");
+}
+
+#[test]
 fn an_unclaimed_owner_role_is_a_warning() {
     given::check(
         "receive{value: 1}(); alice: claim(); alice: take()",
