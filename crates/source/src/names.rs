@@ -2,7 +2,7 @@
 
 use heck::ToSnakeCase;
 
-/// Words in lower case, separated by spaces.
+/// Words, separated by spaces.
 pub struct Words(&'static str);
 
 macro_rules! table {
@@ -68,11 +68,22 @@ table! {
         "fee fees bps bips percent percentage ratio rate share penalty commission tax royalty";
     FEW: "The last word of a number of the setup", "It is 1.",
         "threshold quorum required confirmations signatures id version index";
+    FUZZER_TOOLS: "Any part of a contract, case-sensitive", "It can be a harness of those tools, even with a `setUp()` or a derived contract.",
+        "Echidna Medusa Crytic";
+    FORGE_TOOLS: "Any part of such a harness, case-sensitive", "It needs its `setUp()`, so it is a Foundry test.",
+        "Foundry Forge";
+    HARNESS_PARTS: "Any part of another contract, case-sensitive", "It is no harness by itself.",
+        "Mock Handler";
 }
 
 impl Words {
     pub fn has(&self, word: &str) -> bool {
         self.0.split(' ').any(|it| it.eq_ignore_ascii_case(word))
+    }
+
+    /// Whether `text` contains one of these words as a case-sensitive substring.
+    pub fn is_part_of(&self, text: &str) -> bool {
+        self.0.split(' ').any(|word| text.contains(word))
     }
 
     /// Whether `text` contains one of these words as a whole word.

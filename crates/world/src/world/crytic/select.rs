@@ -4,6 +4,7 @@ use crate::{
     code::Lineage,
     compile::{Build, Contract, ContractId, NodeKind},
     input::PropertyKind,
+    names::{FORGE_TOOLS, FUZZER_TOOLS, HARNESS_PARTS},
     project::{
         Config, ProjectWarning,
         crytic::{CryticConfig, Tool},
@@ -111,9 +112,8 @@ fn is_support(build: &Build, id: ContractId) -> bool {
 
 /// Whether a contract needs forge to call `setUp()`. A harness sets itself up in its constructor, and may only inherit the function.
 fn relies_on_set_up(contract: &Contract) -> bool {
-    let is_harness = is_named_after_tool(contract)
-        && contract.abi.constructor.is_some()
-        && !["Foundry", "Forge"].iter().any(|tool| contract.name.contains(tool));
+    let is_harness =
+        is_named_after_tool(contract) && contract.abi.constructor.is_some() && !FORGE_TOOLS.is_part_of(&contract.name);
     contract.abi.function("setUp").is_some() && !is_harness
 }
 
@@ -123,7 +123,7 @@ fn is_for_forge(build: &Build, id: ContractId) -> bool {
 }
 
 fn is_named_after_tool(contract: &Contract) -> bool {
-    ["Echidna", "Medusa", "Crytic"].iter().any(|tool| contract.name.contains(tool))
+    FUZZER_TOOLS.is_part_of(&contract.name)
 }
 
 /// Whether the file is `VaultEchidna.yaml` or `Vault.echidna.yaml` for a contract of that name.
@@ -153,7 +153,7 @@ fn has_properties(config: &CryticConfig, contract: &Contract) -> bool {
 fn stands_alone(build: &Build, id: ContractId) -> bool {
     let contract = build.contract(id);
     let source = build.source(contract.source);
-    let is_part = ["Mock", "Handler"].iter().any(|word| contract.name.contains(word));
+    let is_part = HARNESS_PARTS.is_part_of(&contract.name);
     let is_forge_file = source.name.ends_with(".t.sol") && is_suite(build, id);
     let mut declared = build.sources.iter().flat_map(|source| &source.ast.declarations.contracts);
     (source.is_test || !source.foreign)
