@@ -1,5 +1,4 @@
-//! A [`Level`] is the severity of an oracle's findings. The oracles and their default levels are not known here: each oracle
-//! declares its own (`src/oracle/`).
+//! A [`Level`] is the severity of an oracle's findings. The default levels are in `oracle_settings.rs`.
 
 use super::names::names;
 

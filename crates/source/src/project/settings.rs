@@ -1,5 +1,5 @@
 //! A [`Setting`] is one configuration key, and [`Settings`] is the table of all keys. The table drives parsing and
-//! validation, and the extension's `package.json` and the docs are checked against it. `oracle/settings.rs` adds the
+//! validation, and the extension's `package.json` and the docs are checked against it. `oracle_settings.rs` adds the
 //! oracle levels. The values are in a [`Config`](super::Config).
 
 use super::{
