@@ -59,7 +59,13 @@ fn path() -> std::ffi::OsString {
 }
 
 fn shell(folder: &Path, command: &str) -> Output {
-    Command::new("bash").args(["-c", command]).current_dir(folder).env("PATH", path()).output().unwrap()
+    Command::new("bash")
+        .args(["-c", command])
+        .current_dir(folder)
+        .env("PATH", path())
+        .env("BELLWETHER_SOLC_OUTPUTS", crate::support::cache::solc_outputs())
+        .output()
+        .unwrap()
 }
 
 /// Each line of a page's shell blocks, and the `bellwether` commands of its other blocks.
@@ -124,6 +130,7 @@ fn act(folder: &Path, inputs: &[(&str, &str)]) -> (Option<i32>, String, String) 
     let output = Command::new(clone().join(".github/actions/fuzz/fuzz.sh"))
         .current_dir(folder)
         .env("PATH", path())
+        .env("BELLWETHER_SOLC_OUTPUTS", crate::support::cache::solc_outputs())
         .env("GITHUB_OUTPUT", &outputs)
         .env("GITHUB_STEP_SUMMARY", folder.join(".bellwether/summary.md"))
         .envs([("BELLWETHER_PATH", "."), ("BELLWETHER_SECONDS", "60"), ("BELLWETHER_MODE", "code-change")])
@@ -325,7 +332,12 @@ fn pre_commit_rejects_a_commit_with_a_bug() {
         let identity = ["AUTHOR", "COMMITTER"]
             .map(|who| [(format!("GIT_{who}_NAME"), "A"), (format!("GIT_{who}_EMAIL"), "a@example.org")]);
         let mut command = Command::new(program);
-        command.args(arguments).current_dir(folder.path()).env("PATH", path()).envs(identity.into_iter().flatten());
+        command
+            .args(arguments)
+            .current_dir(folder.path())
+            .env("PATH", path())
+            .env("BELLWETHER_SOLC_OUTPUTS", crate::support::cache::solc_outputs())
+            .envs(identity.into_iter().flatten());
         command.env("PRE_COMMIT_HOME", folder.path().join(".git/pre-commit")).output().unwrap()
     };
     let installed = run(&pre_commit, &["install"]);
