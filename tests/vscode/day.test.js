@@ -1,5 +1,5 @@
 // A day with the extension in a real workbench: a defect is typed in, underlined, told on hover, written as a test by the light bulb, mended, and gone;
-// servers crash and come back; one cannot be found. Run by `server/tests/vscode.rs`, which says where things are:
+// servers crash and come back; one cannot be found. Run by `server/tests/lsp/browser.rs`, which says where things are:
 //
 //   BELLWETHER_SERVER       the executable to put inside the extension
 //   BELLWETHER_COMPILERS    a folder of compilers, so that none is fetched again

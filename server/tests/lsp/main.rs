@@ -9,6 +9,8 @@ mod support;
 
 mod annotations;
 mod behaviour;
+// VS Code in a browser is the longest test. Tests start in alphabetical order, so the others run beside it.
+mod browser;
 mod clients;
 mod compilers;
 mod coverage;
@@ -29,6 +31,5 @@ mod trust;
 mod unreached;
 mod upgrades;
 mod views;
-mod vscode;
 mod wire;
 mod wrappers;
