@@ -2,6 +2,7 @@
 //! caveats. Every finding has one, from which its level, its explanation and its regression test follow.
 
 mod annotation;
+mod checked;
 mod counterfactual;
 mod evidence;
 mod getter;
@@ -13,6 +14,7 @@ mod violation;
 
 pub use self::{annotation::BrokenAnnotation, counterfactual::Counterfactual, model::Witness};
 pub use self::{
+    checked::{Checked, Skip},
     evidence::{Compared, Evidence, Expected, Getter, Replay, StoredRead, StoredWord},
     operands::ComparedWord,
     sentinel::SENTINEL_SLOT,

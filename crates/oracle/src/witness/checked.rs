@@ -1,0 +1,69 @@
+//! The result of a check. Judges, replays, tests, annotations, layouts and the behaviour diff all end in a [`Checked`].
+
+use std::fmt;
+
+/// The result of a check, with evidence `E` for a pass and `V` for a failure. Seeing no failure is not a pass.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Checked<E, V> {
+    /// The check ran on the code that it is about, and passed.
+    Held(E),
+    /// The check failed.
+    Violated(V),
+    /// There is nothing to check.
+    NotApplicable,
+    /// The check did not run to its end. This neither clears nor lowers a finding.
+    Skipped(Skip),
+}
+
+/// Why a check is inconclusive.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Skip {
+    /// A few words for a lens: `partly fuzzed`.
+    pub label: String,
+    /// The reason, with code in backticks.
+    pub reason: String,
+    /// The suggested fix; empty if `reason` already includes it.
+    pub remedy: &'static str,
+}
+
+impl Skip {
+    /// A reason with its label and remedy.
+    pub fn new(label: impl Into<String>, reason: impl Into<String>, remedy: &'static str) -> Self {
+        Self { label: label.into(), reason: reason.into(), remedy }
+    }
+}
+
+/// The reason and the remedy.
+impl fmt::Display for Skip {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let separator = if self.remedy.is_empty() { "" } else { ": " };
+        write!(f, "{}{separator}{}", self.reason, self.remedy)
+    }
+}
+
+impl<E, V> Checked<E, V> {
+    /// An inconclusive result.
+    pub fn skipped(label: impl Into<String>, reason: impl Into<String>, remedy: &'static str) -> Self {
+        Self::Skipped(Skip::new(label, reason, remedy))
+    }
+
+    /// Whether the check ran and passed.
+    pub fn is_held(&self) -> bool {
+        matches!(self, Self::Held(_))
+    }
+
+    /// Whether the check failed.
+    pub fn is_violated(&self) -> bool {
+        matches!(self, Self::Violated(_))
+    }
+
+    /// The evidence of a failure.
+    pub fn violation(self) -> Option<V> {
+        if let Self::Violated(violation) = self { Some(violation) } else { None }
+    }
+
+    /// The reason for an inconclusive result.
+    pub fn skip(&self) -> Option<&Skip> {
+        if let Self::Skipped(skip) = self { Some(skip) } else { None }
+    }
+}
