@@ -46,6 +46,10 @@ pub struct ChainConfig {
     pub resets_failure_flag: bool,
     /// `isolate` for single tests, by selector.
     pub isolate_overrides: BTreeMap<[u8; 4], bool>,
+    /// `fuzz.runs`: the runs after which a fuzz test has passed.
+    pub fuzz_runs: u64,
+    /// `fuzz.runs` for single tests, by selector.
+    pub fuzz_runs_overrides: BTreeMap<[u8; 4], u64>,
     /// Whether a failed `vm.assert*` reverts. Otherwise it records the failure and the test continues.
     pub assertions_revert: bool,
     /// Implies that assertions do not revert.
@@ -88,6 +92,8 @@ impl ChainConfig {
         forge_version: None,
         resets_failure_flag: false,
         isolate_overrides: BTreeMap::new(),
+        fuzz_runs: 256,
+        fuzz_runs_overrides: BTreeMap::new(),
         assertions_revert: true,
         legacy_assertions: false,
         keeps_reverted_events: false,

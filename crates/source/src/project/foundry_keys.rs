@@ -40,7 +40,7 @@ pub(super) const KEYS: KeyTable = KeyTable {
             Kind::ListOf(&Kind::Checked("like `{ access = \"read\", path = \"data\" }`", |node| permission(node).is_some())),
         ),
         Keys::honoured("eth_rpc_url", Kind::Text),
-        Keys::honoured("fork_block_number", Kind::U64),
+        Keys::honoured("fork_block_number fuzz.runs", Kind::U64),
         Keys::honoured("sender block_coinbase", Kind::Address),
         Keys::honoured("initial_balance block_prevrandao", Kind::Uint),
         Keys::honoured(
@@ -76,7 +76,7 @@ pub(super) const KEYS: KeyTable = KeyTable {
             script_execution_protection rpc_storage_caching no_storage_caching no_rpc_rate_limit
             eth_rpc_accept_invalid_certs eth_rpc_no_proxy eth_rpc_timeout eth_rpc_curl etherscan
             etherscan_api_key fmt lint doc bind_json.include bind_json.exclude dependencies soldeer
-            fuzz.runs fuzz.timeout fuzz.max_test_rejects fuzz.dictionary_weight fuzz.include_storage fuzz.include_push_bytes
+            fuzz.timeout fuzz.max_test_rejects fuzz.dictionary_weight fuzz.include_storage fuzz.include_push_bytes
             fuzz.max_fuzz_dictionary_addresses fuzz.max_fuzz_dictionary_values fuzz.max_fuzz_dictionary_literals
             fuzz.gas_report_samples fuzz.corpus_dir fuzz.corpus_gzip fuzz.corpus_min_mutations fuzz.corpus_min_size
             fuzz.show_edge_coverage fuzz.sancov_edges fuzz.sancov_trace_cmp fuzz.failure_persist_dir fuzz.failure_persist_file

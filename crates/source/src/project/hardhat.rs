@@ -94,6 +94,7 @@ fn configure_tests(project: &mut Project, tests: &DocumentNode) {
     let by_foundry_key = |key: &str| {
         tests.at(match key {
             "isolate" => "isolate",
+            "fuzz.runs" => "fuzz.runs",
             "sender" => "from",
             "initial_balance" => "initialBalance",
             "block_base_fee_per_gas" => "blockBaseFeePerGas",

@@ -33,6 +33,10 @@ impl InlineConfig {
         self.get("isolate")?.boolean()
     }
 
+    pub fn fuzz_runs(&self) -> Option<u64> {
+        self.get("fuzz.runs")?.u64()
+    }
+
     /// Applies a contract's comments. As in forge, they cannot change the block.
     pub fn apply(&self, chain: &mut ChainConfig) {
         let flag = |key| self.get(key).and_then(DocumentNode::boolean);
@@ -40,6 +44,7 @@ impl InlineConfig {
             (chain.isolate, chain.isolate_source) = (isolate, None);
         }
         chain.assertions_revert = flag("assertions_revert").unwrap_or(chain.assertions_revert);
+        chain.fuzz_runs = self.fuzz_runs().unwrap_or(chain.fuzz_runs);
         chain.seed = self.get("fuzz.seed").and_then(DocumentNode::uint).unwrap_or(chain.seed);
         chain.legacy_assertions = flag("legacy_assertions").unwrap_or(chain.legacy_assertions);
         chain.set_sender(self.get("sender").and_then(DocumentNode::address).unwrap_or(chain.sender));

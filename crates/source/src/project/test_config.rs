@@ -1,5 +1,5 @@
 //! A [`TestConfig`] holds the forge settings that affect a test's verdict, from `foundry.toml` and `forge-config:`
-//! comments. Run counts and depths are ignored, since fuzzing is continuous.
+//! comments. The runs and depth of invariants are ignored, since fuzzing is continuous.
 
 use super::{document::DocumentNode, inline::InlineConfig};
 

@@ -115,7 +115,7 @@ fn a_value_that_is_not_understood_is_one_warning_with_its_line() {
         ),
     ] {
         let (tree, project) =
-            with(&format!("module.exports = {{\n{config},\ntest: {{ solidity: {{ fuzz: {{ runs: n() }} }} }} }}"));
+            with(&format!("module.exports = {{\n{config},\ntest: {{ solidity: {{ fuzz: {{ timeout: n() }} }} }} }}"));
         assert_eq!(tree.show_warnings(&project), [format!("hardhat.config.ts:2: {warning}")]);
     }
 }

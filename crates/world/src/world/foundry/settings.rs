@@ -37,6 +37,7 @@ pub(super) fn of_suite(build: &Build, main: ContractId, tests: &[[u8; 4]]) -> (T
             let of_test = inline_at(node.span.start);
             config = config.with_inline(&of_test);
             chain.isolate_overrides.extend(of_test.isolate().map(|isolate| (selector, isolate)));
+            chain.fuzz_runs_overrides.extend(of_test.fuzz_runs().map(|runs| (selector, runs)));
         }
     }
     (config, chain)
