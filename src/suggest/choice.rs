@@ -8,7 +8,7 @@ use super::{
 };
 use crate::{
     compile::{Build, SourceRange},
-    spec::Expression,
+    spec::{Expression, parse_expression},
     syntax::tokens::tokens,
 };
 use serde::Serialize;
@@ -102,7 +102,7 @@ fn of_contracts(build: &Build, held: &[Candidate], facts: &[Fact], results: &Res
     let (mut subjects, mut texts, written) = (BTreeSet::new(), BTreeSet::new(), build.annotations());
     let distinct = held.iter().filter(|it| {
         subjects.insert((&it.tried.place, it.kind, &it.subject)) & texts.insert(&it.tried)
-            && !written.state(it.tried.place.range, it.tried.condition())
+            && !parse_expression(it.tried.condition()).is_ok_and(|parsed| written.states(it.tried.place.range, &parsed))
     });
     let offer = |Candidate { kind, tried, .. }: &Candidate| {
         let words = tokens(&tried.text);
@@ -131,7 +131,7 @@ fn of_functions(build: &Build, held: &[Clause], results: &Results) -> Vec<Offer>
     let (mut by_function, mut subjects, written) =
         (BTreeMap::<_, Vec<&Clause>>::new(), BTreeSet::new(), build.annotations());
     for clause in held.iter().filter(|it| subjects.insert((&it.function, &it.subject))) {
-        if !written.state(clause.function.range, &clause.expression().to_string()) {
+        if !written.states(clause.function.range, &clause.expression()) {
             by_function.entry(&clause.function).or_default().push(clause);
         }
     }

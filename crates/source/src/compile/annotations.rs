@@ -9,7 +9,7 @@ use super::{
     graph::Graph,
 };
 use crate::{
-    spec::{Annotation, AnnotationId, Expression, Operand, parse_expression},
+    spec::{Annotation, AnnotationId, Expression, Operand},
     syntax::tokens::tokens,
 };
 use alloy_primitives::{U256, keccak256};
@@ -40,12 +40,11 @@ impl Compiled {
 }
 
 impl Annotations {
-    /// Whether an annotation of this contract or function has a condition, or a clause, with this text.
-    pub fn state(&self, (source, definition): SourceRange, condition: &str) -> bool {
+    /// Whether an annotation of this contract or function has each clause of a condition.
+    pub fn states(&self, (source, definition): SourceRange, condition: &Expression) -> bool {
         let own = self.all.values().filter(|it| (it.source, it.written.anchor) == (source, definition.start));
-        let Ok(wanted) = parse_expression(condition).map(|it| it.clauses()) else { return false };
         let written = Vec::from_iter(own.filter_map(|it| it.written.kind.condition()).flat_map(Expression::clauses));
-        wanted.iter().all(|clause| written.contains(clause))
+        condition.clauses().iter().all(|clause| written.contains(clause))
     }
 
     /// `compiled` are the build's sources, in order.
