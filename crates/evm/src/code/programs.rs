@@ -3,6 +3,7 @@
 
 use super::{
     arithmetic::Arithmetic,
+    block::BlockId,
     claims::Contests,
     contract_types::ContractTypes,
     definitions::Definitions,
@@ -53,6 +54,7 @@ pub struct Programs {
     contests: OnceLock<Arc<Contests>>,
     /// The cached results of `may_send_ether`.
     ether_senders: Memo<ProgramId, bool>,
+    sending_blocks: Memo<(ProgramId, BlockId, bool), Option<Vec<BlockId>>>,
     /// The creation code that each stub stands for.
     stubs: Memo<Stub, Option<ProgramId>>,
     annotations: Arc<Annotations>,
@@ -111,6 +113,7 @@ impl Programs {
             arithmetic: OnceLock::new(),
             contests: OnceLock::new(),
             ether_senders: Memo::default(),
+            sending_blocks: Memo::default(),
             stubs: Memo::default(),
         }
     }
@@ -212,6 +215,17 @@ impl Programs {
     /// Whether a program may send ether. Caches the result of the analysis `compute`.
     pub fn may_send_ether(&self, id: ProgramId, compute: impl FnOnce(&ProgramId) -> bool) -> bool {
         self.ether_senders.get(id, compute)
+    }
+
+    /// The blocks after a block that may send ether, or else tokens. `compute` runs on the first request.
+    #[doc(hidden)]
+    pub fn sending_blocks(
+        &self,
+        (id, block): (ProgramId, BlockId),
+        is_ether: bool,
+        compute: impl FnOnce() -> Option<Vec<BlockId>>,
+    ) -> Option<Vec<BlockId>> {
+        self.sending_blocks.get((id, block, is_ether), |_| compute())
     }
 
     /// One more than the last id.
