@@ -45,6 +45,6 @@ pub use schedule::Configuration;
 pub use session::Session;
 pub(crate) use session::callers::Callers;
 pub use session::remarks::Remark;
-pub(crate) use session::verdicts::{TestStatus, TestVerdict};
+pub(crate) use session::verdicts::TestVerdict;
 pub use target::{Target, TargetState, Targets};
 pub use techniques::Techniques;

@@ -62,8 +62,9 @@ pub(super) fn of_file<'a>(results: &'a Results, path: &'a Path) -> Vec<Lens<'a>>
     };
     let fuzzed = measured.survey.contracts.iter().filter(|contract| !is_left_out(contract));
     let edits = results.behaviour.iter().flat_map(|it| &it.1.edits).filter(|it| it.edit.source.path == path);
-    let edits = edits
-        .map(|it| Lens::above(&it.edit.source, it.edit.head, it.summary.replace('`', ""), words::of_edit(&it.summary)));
+    let edits = edits.map(|it| {
+        Lens::above(&it.edit.source, it.edit.head, it.summary.replace('`', ""), words::of_edit(&it.explanation()))
+    });
     let lenses = not_fuzzed(results, path).chain(fuzzed.flat_map(|contract| file.of_contract(contract)));
     let tests = file.of_tests();
     let is_test = |lens: &Lens<'_>| tests.iter().any(|test| test.subject == lens.subject);
@@ -166,7 +167,7 @@ impl<'a> File<'a> {
             let (contract, function) =
                 best_covered(span, source, surveys).filter(|_| !source.is_test || here.first.is_some())?;
             let verdict = contract.function_verdict(function, here.serious, &self.measured.tests);
-            let title = words::of_function(function, &verdict, here.minor)?;
+            let title = words::of_function(function, &verdict, here.minor);
             let finding = here.first.or_else(|| self.broken_test(contract, function));
             Some(Lens { finding, ..Lens::above(source, span, title, words::explanation(&verdict)) })
         };

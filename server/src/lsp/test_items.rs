@@ -9,7 +9,7 @@ use super::{
 };
 use bellwether::{
     finding::Finding,
-    fuzz::verdict::{Test, TestStatus},
+    fuzz::verdict::{Test, TestFailure, TestStatus},
 };
 use std::{collections::HashMap, sync::Arc, time::Instant};
 use tower_lsp_server::ls_types::Location;
@@ -65,9 +65,9 @@ fn of_project(results: &Results, documents: &Documents) -> Vec<TestItem> {
 /// for an invariant, the call sequence.
 fn message(test: &Test, finding: Option<&Finding>, cause: Option<&String>) -> Option<String> {
     match &test.verdict.status {
-        TestStatus::Passed => None,
-        TestStatus::Skipped(why) | TestStatus::NotRun(why) => Some(why.clone()),
-        TestStatus::Failed { message, .. } => {
+        TestStatus::Held(()) | TestStatus::NotApplicable => None,
+        TestStatus::Skipped(skip) => Some(skip.to_string()),
+        TestStatus::Violated(TestFailure { message, .. }) => {
             let ending = finding.and_then(|finding| finding.summary().steps.last()).map(|last| last.ending.clone());
             let cause = cause.map(|functions| format!("Likely cause: {functions}"));
             let compared =

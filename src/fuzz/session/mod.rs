@@ -7,6 +7,7 @@ mod confirm;
 mod edit_constants;
 mod exchange_handle;
 pub(super) mod findings;
+pub(super) mod fuzz_runs;
 mod hints;
 mod load;
 mod model;

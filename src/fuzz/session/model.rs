@@ -3,8 +3,8 @@
 //! one, which shares everything but the findings.
 
 use super::{
-    exchange_handle::ExchangeHandle, findings::Findings, shared::SessionShared, shrink_queue::ShrinkQueue,
-    store_handle::StoreHandle,
+    call_records::CallRecords, exchange_handle::ExchangeHandle, findings::Findings, fuzz_runs, shared::SessionShared,
+    shrink_queue::ShrinkQueue, store_handle::StoreHandle,
 };
 use crate::{
     code::{CodeChange, Stage},
@@ -19,7 +19,7 @@ use crate::{
         techniques::Techniques,
     },
     harness::{Harness, HarnessKind},
-    input::{Adaptation, Sequence},
+    input::{Adaptation, CallId, Sequence},
     lookahead::Lookahead,
     oracle::{self, OracleSet, Violation},
     project::{Config, Level},
@@ -27,7 +27,7 @@ use crate::{
 };
 use std::{
     sync::{
-        Arc, Mutex, OnceLock, PoisonError, RwLock,
+        Arc, Mutex, MutexGuard, OnceLock, PoisonError, RwLock,
         atomic::{AtomicBool, AtomicU64, Ordering},
     },
     time::{Duration, Instant},
@@ -358,7 +358,21 @@ impl Session {
         let is_sooner = || {
             self.shared.is_quiet(self.quiet_after / QUIET_SHARE) && (self.is_minor() || self.has_reached_everything())
         };
-        self.shared.is_quiet(self.quiet_after) || is_sooner()
+        (self.shared.is_quiet(self.quiet_after) || is_sooner()) && !self.has_runs_due()
+    }
+
+    /// Whether the fuzzer is still working toward the required runs of a fuzz test.
+    pub(super) fn has_runs_due(&self) -> bool {
+        self.given_up().is_none() && fuzz_runs::are_due(&self.harness, &self.call_records(), self.executions())
+    }
+
+    /// Whether a fuzz test needs more runs in order to pass.
+    pub(crate) fn lacks_runs(&self, test: CallId) -> bool {
+        fuzz_runs::is_short(&self.harness, &self.call_records(), test)
+    }
+
+    pub(super) fn call_records(&self) -> MutexGuard<'_, CallRecords> {
+        self.shared.call_records.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Whether the contract is a mock, or a test contract without call sequences.

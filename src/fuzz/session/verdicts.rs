@@ -2,6 +2,7 @@
 
 use super::{
     call_records::{CallRecord, CallRecords},
+    fuzz_runs,
     model::Session,
 };
 use crate::{
@@ -9,8 +10,12 @@ use crate::{
     evm::BlockSet,
     finding::Finding,
     harness::HarnessKind,
-    input::{CallId, Function, Interface, Omission, PropertyKind, print::listed},
+    input::{
+        CallId, Function, Interface, Omission, PropertyKind,
+        print::{counted, listed},
+    },
     oracle::fails_tests,
+    witness::{Checked, Skip},
     world::{
         crytic::{config_of, property_kind},
         foundry::symbolic_tests,
@@ -18,13 +23,19 @@ use crate::{
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
-    sync::{Arc, PoisonError},
+    sync::Arc,
 };
 
+/// The label of a test that only needs more time.
+const PENDING: &str = "pending";
+/// The label of a test that cannot run to its end.
+const NOT_RUN: &str = "not run";
+/// The label of a test that its author disabled.
+const DISABLED: &str = "skipped";
 const TOO_SHORT: &str = "the run ended before its turn; allow more `--executions` or `--seconds`";
 const INTERRUPTED: &str = "a call was still running when the run ended; bound its loops, or allow more `--seconds`";
-/// A fuzz test with this many finished runs passes even if another run was interrupted. Heuristic.
-const ENOUGH_RUNS: u64 = 8;
+/// An interrupted fuzz test with fewer finished runs is reported as too slow. Heuristic.
+const SLOW_RUNS: u64 = 8;
 const UNDECIDED: &str =
     "it fails before forge 1.8 and passes since, and the project pins no version; set `isolate` in foundry.toml";
 
@@ -50,21 +61,15 @@ pub(in crate::fuzz) struct TestRun {
 }
 
 /// How a test ended.
+pub type TestStatus = Checked<(), TestFailure>;
+
+/// The finding that a test fails with.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum TestStatus {
-    /// The test ran and held.
-    Passed,
-    /// The test has a finding.
-    Failed {
-        /// The finding's id.
-        finding: String,
-        /// The finding's message.
-        message: String,
-    },
-    /// The test's author disabled it.
-    Skipped(String),
-    /// The test could not run, for this reason.
-    NotRun(String),
+pub struct TestFailure {
+    /// The finding's id.
+    pub finding: String,
+    /// The finding's message.
+    pub message: String,
 }
 
 impl TestVerdict {
@@ -73,17 +78,32 @@ impl TestVerdict {
         self.signature.split_once('(').map_or(&self.signature, |(name, _)| name)
     }
 
-    /// Whether the test is only waiting to be scheduled.
+    /// Whether the test only needs more time.
     pub fn is_queued(&self) -> bool {
-        matches!(&self.status, TestStatus::NotRun(why) if why.ends_with(TOO_SHORT))
+        self.status.skip().is_some_and(|skip| skip.label == PENDING)
+    }
+
+    /// Whether the test's author disabled it.
+    pub fn is_disabled(&self) -> bool {
+        self.status.skip().is_some_and(|skip| skip.label == DISABLED)
+    }
+
+    /// Why an enabled test has neither passed nor failed.
+    pub fn gap(&self) -> Option<&Skip> {
+        self.status.skip().filter(|_| !self.is_disabled())
+    }
+
+    /// The finding that the test fails with.
+    pub fn failure(&self) -> Option<&TestFailure> {
+        if let Checked::Violated(failure) = &self.status { Some(failure) } else { None }
     }
 
     /// The tests that could not run, one sentence for each reason.
     pub(crate) fn not_run_reasons<'a>(tests: impl IntoIterator<Item = &'a Self>) -> Vec<String> {
         let mut names: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
         for test in tests {
-            if let TestStatus::NotRun(why) = &test.status {
-                names.entry(why).or_default().push(test.name());
+            if let Some(skip) = test.gap() {
+                names.entry(&skip.reason).or_default().push(test.name());
             }
         }
         names.into_iter().map(|(why, names)| format!("{} could not run: {why}", listed(&names))).collect()
@@ -102,10 +122,16 @@ impl TestVerdict {
             }
         };
         let tests = Interface::new(&build.contract(contract).abi, &|_| None).functions.into_iter().filter(is_test);
-        tests
-            .map(|test| Self { signature: test.signature, status: TestStatus::NotRun(why.to_owned()), runs: 0 })
-            .collect()
+        let status = match build.awaited_by_setup(contract, why).is_empty() {
+            true => not_run(why.to_owned()),
+            false => Checked::skipped(PENDING, why, ""),
+        };
+        tests.map(|test| Self { signature: test.signature, status: status.clone(), runs: 0 }).collect()
     }
+}
+
+fn not_run(why: String) -> TestStatus {
+    Checked::skipped(if why.ends_with(TOO_SHORT) { PENDING } else { NOT_RUN }, why, "")
 }
 
 /// A session's results so far.
@@ -121,7 +147,7 @@ struct Results<'a> {
 pub(in crate::fuzz) fn verdicts(session: &Session, reported: &[Arc<Finding>]) -> Vec<TestRun> {
     let calls = &session.harness.calls;
     let Some(rules) = calls.test_rules() else { return Vec::new() };
-    let records = session.shared.call_records.lock().unwrap_or_else(PoisonError::into_inner).clone();
+    let records = session.call_records().clone();
     let mut findings = session.findings();
     findings.retain(|finding| fails_tests(finding.violation.oracle));
     let results = Results { session, records, findings, reported };
@@ -136,16 +162,16 @@ pub(in crate::fuzz) fn verdicts(session: &Session, reported: &[Arc<Finding>]) ->
         let record = results.records.0.get(&test).unwrap_or(&unseen);
         let is_own = test == CallId::main(test.function);
         let status = match rules.omitted.get(&test.function).filter(|_| is_own) {
-            Some(Omission::Skipped(why)) => TestStatus::Skipped(why.clone()),
-            Some(Omission::Invalid(why)) => TestStatus::NotRun(why.clone()),
+            Some(Omission::Skipped(why)) => Checked::skipped(DISABLED, why, ""),
+            Some(Omission::Invalid(why)) => not_run(why.clone()),
             None => results.status(test, record),
         };
         let owner = if is_own { String::new() } else { format!("{}.", calls.instance(test.target).name) };
         let runs = match status {
-            TestStatus::Passed | TestStatus::NotRun(_) if calls.is_symbolic_test(test) => record.succeeded,
+            Checked::Held(()) | Checked::Skipped(_) if calls.is_symbolic_test(test) => record.succeeded,
             _ => record.calls - record.given_up,
         };
-        let finding = results.failure(test).filter(|_| matches!(status, TestStatus::Failed { .. })).cloned();
+        let finding = results.failure(test).filter(|_| status.is_violated()).cloned();
         // An invariant is broken by the calls before it. Unit tests that share a finding each run their own code.
         let is_unit = calls.property(test).is_some_and(|kind| !kind.holds_in_all_states());
         let blocks = match &finding {
@@ -205,17 +231,35 @@ impl Results<'_> {
 
     fn status(&self, test: CallId, record: &CallRecord) -> TestStatus {
         if let Some(finding) = self.failure(test) {
+            if let Some(skip) = finding.pending() {
+                return Checked::skipped(PENDING, skip.reason, skip.remedy);
+            }
             if finding.witness.is_undecided {
-                return TestStatus::NotRun(UNDECIDED.to_owned());
+                return not_run(UNDECIDED.to_owned());
             }
             let location = |it: &Finding| (it.violation.oracle, it.violation.place);
             let reported = self.reported.iter().find(|it| location(it) == location(finding)).unwrap_or(finding);
-            return TestStatus::Failed { finding: reported.id.clone(), message: finding.message.clone() };
+            return Checked::Violated(TestFailure { finding: reported.id.clone(), message: finding.message.clone() });
         }
         if record.succeeded == 0 && record.reverted.as_ref().is_some_and(|outcome| outcome.is_skipped()) {
-            return TestStatus::Skipped("it calls `vm.skip`".to_owned());
+            return Checked::skipped(DISABLED, "it calls `vm.skip`", "");
         }
-        self.obstacle(test, record).map_or(TestStatus::Passed, TestStatus::NotRun)
+        if let Some(why) = self.obstacle(test, record) {
+            return not_run(why);
+        }
+        let required = fuzz_runs::required(&self.session.harness, test);
+        if record.calls - record.given_up >= required {
+            return Checked::Held(());
+        }
+        let (label, remedy) = match self.session.has_runs_due() {
+            true => (PENDING, "allow more `--executions` or `--seconds`"),
+            false => (NOT_RUN, "use `bound` on inputs that are rejected or need much gas"),
+        };
+        Checked::skipped(
+            label,
+            format!("fewer than {} have finished (`fuzz.runs`); {remedy}", counted(required, "run")),
+            "",
+        )
     }
 
     /// Why a test without a finding has not passed.
@@ -228,8 +272,7 @@ impl Results<'_> {
             .filter(|_| record.succeeded == 0 && !kind.is_some_and(PropertyKind::is_of_failure));
         if let Some(why) = record.unsupported.clone().or_else(|| record.fork_gap()) {
             Some(why)
-        } else if record.interrupted
-            && record.calls < if kind.is_some_and(PropertyKind::is_drawn) { ENOUGH_RUNS } else { 1 }
+        } else if record.interrupted && record.calls < SLOW_RUNS.min(fuzz_runs::required(&session.harness, test)).max(1)
         {
             Some(INTERRUPTED.to_owned())
         } else if record.calls == 0 && calls.is_created(test.target) {

@@ -4,7 +4,7 @@
 
 use super::{
     history::{History, is_production},
-    test_list::{Test, Tests},
+    test_list::{CheckedCode, Test, Tests},
 };
 use crate::{
     compile::{Build, ContractId, NodeKind, SourceRange},
@@ -14,11 +14,12 @@ use crate::{
         coverage::outlines::Outlines,
         session::{
             Session,
-            verdicts::{TestRun, TestStatus, TestVerdict, verdicts},
+            verdicts::{TestRun, TestVerdict, verdicts},
         },
     },
 };
 use std::{
+    cell::LazyCell,
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
 };
@@ -36,10 +37,23 @@ pub(in crate::fuzz) fn judge_tests(
     let (mut list, mut runs) = (Vec::new(), Vec::new());
     for session in sessions {
         let harness = &session.harness;
+        let of_sequences = LazyCell::new(|| {
+            let blocks = session.shared.successes().own.blocks.clone();
+            checked_code(session, &blocks, outlines)
+        });
         for run in verdicts(session, reported) {
             let definition = harness.definition(run.call);
             let mut test = test(&harness.build, harness.contract, run.verdict.clone(), definition);
             test.is_stale = !Arc::ptr_eq(&harness.build, &build);
+            let kind = harness.calls.property(run.call);
+            test.is_invariant = kind.is_some_and(|kind| kind.holds_in_all_states());
+            if test.verdict.status.is_held() && !test.is_stale {
+                test.checked = match test.is_invariant {
+                    true => Arc::clone(&of_sequences),
+                    false => history
+                        .checked_code(test.id(), test.verdict.runs, || checked_code(session, &run.blocks, outlines)),
+                };
+            }
             list.push(test);
             runs.push(Some((&**session, run)));
         }
@@ -52,14 +66,14 @@ pub(in crate::fuzz) fn judge_tests(
         }
     }
     for (test, run) in list.iter_mut().zip(&runs) {
-        match test.verdict.status {
-            TestStatus::Passed if !test.is_stale => history.record_pass(test.id(), &build),
-            TestStatus::Skipped(_) => {}
-            _ => suspect(test, run.as_ref(), history, outlines),
+        if test.verdict.status.is_held() && !test.is_stale {
+            history.record_pass(test.id(), &build);
+        } else if !test.verdict.is_disabled() {
+            suspect(test, run.as_ref(), history, outlines);
         }
     }
     if list.iter().any(|test| !test.suspects.run.is_empty()) {
-        let passing = runs.iter().zip(&list).filter(|(_, it)| it.verdict.status == TestStatus::Passed && !it.is_stale);
+        let passing = runs.iter().zip(&list).filter(|(_, it)| it.verdict.status.is_held() && !it.is_stale);
         let passing = passing.filter_map(|(run, _)| run.as_ref());
         let passing = Vec::from_iter(passing.map(|(session, run)| with_set_up(session, run, outlines)));
         rank(&mut list, &passing);
@@ -69,7 +83,16 @@ pub(in crate::fuzz) fn judge_tests(
 
 fn test(build: &Arc<Build>, contract: ContractId, verdict: TestVerdict, definition: Option<SourceRange>) -> Test {
     let definition = definition.unwrap_or_else(|| build.shown_at(contract));
-    Test { build: build.clone(), contract, verdict, is_stale: false, definition, suspects: Default::default() }
+    Test {
+        build: build.clone(),
+        contract,
+        verdict,
+        is_stale: false,
+        definition,
+        suspects: Default::default(),
+        is_invariant: false,
+        checked: Arc::default(),
+    }
 }
 
 fn own_function(build: &Build, contract: ContractId, name: &str) -> Option<SourceRange> {
@@ -104,6 +127,12 @@ fn with_set_up(session: &Session, run: &TestRun, outlines: &Outlines) -> Functio
     let mut blocks = session.shared.successes().in_set_up.blocks.clone();
     blocks.merge(&run.blocks);
     functions(session, &blocks, outlines)
+}
+
+fn checked_code(session: &Session, blocks: &BlockSet, outlines: &Outlines) -> Arc<CheckedCode> {
+    let programs = blocks.programs().filter(|id| session.harness.code().contains(id));
+    let programs = programs.map(|id| session.harness.programs.first_like(id)).collect();
+    Arc::new(CheckedCode { programs, functions: functions(session, blocks, outlines) })
 }
 
 /// The production functions that ran in these blocks.

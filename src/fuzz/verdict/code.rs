@@ -14,6 +14,7 @@ use crate::{
         session::{call_records::MANY_CALLS, verdicts::TestVerdict},
     },
     input::print::{counted, listed},
+    witness::Skip,
 };
 use std::collections::BTreeSet;
 
@@ -22,6 +23,11 @@ pub(crate) const PARTLY_FUZZED: &str = "partly fuzzed";
 const WAIT: &str = "let the fuzzer run longer";
 const FIX_TESTS: &str = "fix the code or the tests";
 
+/// Whether code is inconclusive because a test fails, and not because a check is missing.
+pub(crate) fn is_blame(skip: &Skip) -> bool {
+    skip.remedy == FIX_TESTS
+}
+
 impl ContractSurvey {
     /// The verdict on the contract, which has this number of findings at level warning or above.
     #[doc(hidden)]
@@ -29,7 +35,13 @@ impl ContractSurvey {
         let functions = self.functions.iter().map(|function| function.definition).collect();
         let blame = Blame { contract: self, tests, functions };
         let failed = blame.violation(findings).or_else(|| self.gap(tests)).or_else(|| blame.doubt());
-        failed.or_else(|| self.unchecked_annotation(|_| true)).unwrap_or(Verdict::Holds)
+        // A test can fail with a finding that is suppressed or known.
+        let failing = self.own_tests(tests).filter(|test| test.failure().is_some()).count() as u64;
+        failed
+            .or_else(|| (failing > 0).then(|| Verdict::Violated(counted(failing, "failing test"))))
+            .or_else(|| self.unchecked_annotation(|_| true))
+            .or_else(|| self.skipped_oracles.clone().map(Verdict::Skipped))
+            .unwrap_or_else(|| self.checks(tests).verdict())
     }
 
     /// The verdict on one of the contract's functions.
@@ -37,12 +49,31 @@ impl ContractSurvey {
     pub fn function_verdict(&self, function: &FunctionSurvey, findings: usize, tests: &Tests) -> Verdict {
         let blame = Blame { contract: self, tests, functions: BTreeSet::from([function.definition]) };
         let (source, span) = function.definition;
-        match blame.violation(findings).or_else(|| blame.doubt()).unwrap_or_else(|| self.exercise(function)) {
-            Verdict::Holds => self
-                .unchecked_annotation(|it| it.range.0 == source && span.contains(it.subject))
-                .unwrap_or(Verdict::Holds),
-            other => other,
-        }
+        blame
+            .violation(findings)
+            .or_else(|| blame.doubt())
+            .or_else(|| (!self.has_passed(function)).then(|| self.why_not_passed(function)))
+            .or_else(|| self.unchecked_annotation(|it| it.range.0 == source && span.contains(it.subject)))
+            .or_else(|| self.skipped_oracles.clone().map(Verdict::Skipped))
+            .unwrap_or_else(|| self.function_checks(function.definition, tests).verdict())
+    }
+
+    /// The functions that were not checked to the end, each with its name and the reason.
+    pub(crate) fn unchecked_functions(&self) -> Vec<(String, String)> {
+        let name = |function: &SourceRange| function_name(&self.harness.build, *function);
+        let own = |function: &str| format!("{}.{function}", self.harness.compiled().name);
+        let never =
+            self.never_succeeded.iter().map(|it| (own(&it.function), format!("{it}: {}", NeverSucceeded::REMEDY)));
+        never
+            .chain(self.untried.iter().map(|it| (own(it), format!("no call has succeeded yet: {WAIT}"))))
+            .chain(self.fork_gaps.iter().map(|(it, why)| (name(it), why.clone())))
+            .chain(self.unjudged.iter().map(|(it, skip)| (name(it), skip.to_string())))
+            .collect()
+    }
+
+    fn own_tests<'a>(&'a self, tests: &'a Tests) -> impl Iterator<Item = &'a TestVerdict> {
+        let name = self.harness.build.qualified_name(self.harness.contract);
+        tests.list.iter().filter(move |test| test.build.qualified_name(test.contract) == name).map(|test| &test.verdict)
     }
 
     /// Whether the function ran in a successful fuzzed call.
@@ -51,56 +82,49 @@ impl ContractSurvey {
         self.passed.contains(&function.definition)
     }
 
-    fn exercise(&self, function: &FunctionSurvey) -> Verdict {
+    fn why_not_passed(&self, function: &FunctionSurvey) -> Verdict {
         let remedy = NeverSucceeded::REMEDY;
         match (function.state, &function.always_reverted) {
-            _ if self.has_passed(function) => Verdict::Holds,
             (BlockState::Unreachable, _) => {
-                Verdict::inconclusive("cannot be reached (proved)", "no call of the contract leads here", "")
+                Verdict::skipped("cannot be reached (proved)", "no call of the contract leads here", "")
             }
-            (BlockState::Open, _) => Verdict::inconclusive("not reached yet", "no call has entered it", remedy),
-            _ if self.set_up.contains(&function.definition) => Verdict::inconclusive(
+            (BlockState::Open, _) => Verdict::skipped("not reached yet", "no call has entered it", remedy),
+            _ if self.set_up.contains(&function.definition) => Verdict::skipped(
                 "ran only in setUp()",
                 "a test's `setUp()` runs it, and no call of the fuzzer got through it",
                 "",
             ),
             (_, Some(reverted)) => {
                 let reason = format!("no call succeeded, and the first ended with {}", reverted.first);
-                Verdict::inconclusive("every call reverted", reason, remedy)
+                Verdict::skipped("every call reverted", reason, remedy)
             }
-            (_, None) => {
-                Verdict::inconclusive("no successful call yet", "no call of the fuzzer got through it", remedy)
-            }
+            (_, None) => Verdict::skipped("no successful call yet", "no call of the fuzzer got through it", remedy),
         }
     }
 
     /// An inconclusive verdict, if part of the contract was not exercised.
     fn gap(&self, tests: &Tests) -> Option<Verdict> {
-        let name = self.harness.build.qualified_name(self.harness.contract);
-        let own = tests.list.iter().filter(|test| test.build.qualified_name(test.contract) == name);
-        let not_run = TestVerdict::not_run_reasons(own.map(|test| &test.verdict));
+        let not_run = TestVerdict::not_run_reasons(self.own_tests(tests));
         let never = Vec::from_iter(self.never_succeeded.iter().map(ToString::to_string)).join(", ");
         let fork_gap = self.functions.iter().find_map(|it| self.fork_gaps.get(&it.definition));
         Some(match &self.given_up {
-            Some(why) if self.executions == 0 || self.succeeded == 0 => Verdict::inconclusive("not fuzzed", why, ""),
-            _ if self.executions == 0 => Verdict::inconclusive("not fuzzed yet", "it waits for its turn", WAIT),
-            _ if !not_run.is_empty() => Verdict::inconclusive(PARTLY_FUZZED, not_run.join(". "), ""),
-            _ if fork_gap.is_some() => Verdict::inconclusive(PARTLY_FUZZED, fork_gap?, ""),
-            _ if !never.is_empty() => Verdict::inconclusive(PARTLY_FUZZED, never, NeverSucceeded::REMEDY),
-            _ if !self.untried.is_empty() => Verdict::inconclusive(
-                PARTLY_FUZZED,
-                format!("no call of {} has succeeded yet", listed(&self.untried)),
-                WAIT,
-            ),
-            _ if self.succeeded == 0 && self.executions >= MANY_CALLS => {
-                Verdict::inconclusive(PARTLY_FUZZED, "every call reverted", NeverSucceeded::REMEDY)
+            Some(why) if self.executions == 0 || self.succeeded == 0 => Verdict::skipped("not fuzzed", why, ""),
+            _ if self.executions == 0 => Verdict::skipped("not fuzzed yet", "it waits for its turn", WAIT),
+            _ if !not_run.is_empty() => Verdict::skipped(PARTLY_FUZZED, not_run.join(". "), ""),
+            _ if fork_gap.is_some() => Verdict::skipped(PARTLY_FUZZED, fork_gap?, ""),
+            _ if !never.is_empty() => Verdict::skipped(PARTLY_FUZZED, never, NeverSucceeded::REMEDY),
+            _ if !self.untried.is_empty() => {
+                Verdict::skipped(PARTLY_FUZZED, format!("no call of {} has succeeded yet", listed(&self.untried)), WAIT)
             }
-            None if !self.is_entered && self.executions >= MANY_CALLS => Verdict::inconclusive(
+            _ if self.succeeded == 0 && self.executions >= MANY_CALLS => {
+                Verdict::skipped(PARTLY_FUZZED, "every call reverted", NeverSucceeded::REMEDY)
+            }
+            None if !self.is_entered && self.executions >= MANY_CALLS => Verdict::skipped(
                 "not fuzzed",
                 "its address has other code, so no call ran its own",
                 "deploy it in a test's `setUp()`",
             ),
-            Some(why) => Verdict::inconclusive(PARTLY_FUZZED, why, ""),
+            Some(why) => Verdict::skipped(PARTLY_FUZZED, why, ""),
             None => return None,
         })
     }
@@ -137,20 +161,18 @@ impl Blame<'_> {
                 likely.iter().flat_map(|test| &test.suspects.likely & &self.functions).collect();
             let suspects = Vec::from_iter(suspects.iter().map(|it| function_name(&self.contract.harness.build, *it)));
             let label = format!("likely cause of {}", counted(likely.len() as u64, "failing test"));
-            Some(Verdict::inconclusive(label, format!("{}, in {}", listed(&suspects), names(&likely)), FIX_TESTS))
+            Some(Verdict::skipped(label, format!("{}, in {}", listed(&suspects), names(&likely)), FIX_TESTS))
         } else if !run.is_empty() {
             let label = format!("runs in {}", counted(run.len() as u64, "failing test"));
-            Some(Verdict::inconclusive(label, names(&run), FIX_TESTS))
+            Some(Verdict::skipped(label, names(&run), FIX_TESTS))
         } else if !pending.is_empty() {
             let label = format!("waiting for {}", counted(pending.len() as u64, "test"));
-            Some(Verdict::inconclusive(label, format!("{} last passed before the edit", names(&pending)), ""))
+            Some(Verdict::skipped(label, format!("{} last passed before the edit", names(&pending)), ""))
         } else if let Some((_, why)) = self.contract.fork_gaps.iter().find(|it| self.functions.contains(it.0)) {
-            Some(Verdict::inconclusive("not fully run", why, ""))
+            Some(Verdict::skipped("not fully run", why, ""))
         } else {
-            let (function, oracle) = self.contract.unjudged.iter().find(|it| self.functions.contains(it.0))?;
-            let name = function_name(&self.contract.harness.build, *function);
-            let reason = format!("the attacks of `{oracle}` on `{name}` ran out of budget");
-            Some(Verdict::inconclusive("not fully checked", reason, "review it by hand, or switch that oracle off"))
+            let (_, skip) = self.contract.unjudged.iter().find(|it| self.functions.contains(it.0))?;
+            Some(Verdict::Skipped(skip.clone()))
         }
     }
 }

@@ -1,5 +1,6 @@
 //! The [`History`] of a campaign's tests: the sources on which each one last passed, and the contracts that have no session now.
 
+use super::test_list::CheckedCode;
 use crate::compile::{Build, ContractId, NodeKind, Source, SourceId, SourceRange};
 use std::{
     collections::{BTreeSet, HashMap},
@@ -21,6 +22,8 @@ pub(in crate::fuzz) struct History {
     texts: Vec<(Weak<Build>, Arc<Texts>)>,
     /// A cache of the current build's functions that differ from each earlier set of sources.
     edits: Vec<(Arc<Texts>, Arc<BTreeSet<SourceRange>>)>,
+    /// A cache of the code that each passing test has run on the current build, with the number of its runs then.
+    checked: HashMap<String, (u64, Arc<CheckedCode>)>,
 }
 
 impl History {
@@ -28,6 +31,7 @@ impl History {
         self.build = Some(build.clone());
         self.worldless.clear();
         self.edits.clear();
+        self.checked.clear();
         self.texts.retain(|(build, _)| build.strong_count() > 0);
     }
 
@@ -44,6 +48,20 @@ impl History {
             texts
         });
         self.passed_on.insert(test, texts);
+    }
+
+    /// The code that a passing test has run. It is found again whenever the test's runs have doubled.
+    pub(super) fn checked_code(
+        &mut self,
+        test: String,
+        runs: u64,
+        find: impl FnOnce() -> Arc<CheckedCode>,
+    ) -> Arc<CheckedCode> {
+        let known = self.checked.entry(test).or_default();
+        if runs >= 2 * known.0 {
+            *known = (runs, find());
+        }
+        known.1.clone()
     }
 
     /// The production functions that were edited or added since a test last passed; `None` if it never did.

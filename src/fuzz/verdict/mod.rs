@@ -1,20 +1,22 @@
 //! A [`Verdict`] is the result of fuzzing a function or a contract. Lenses, the status and every report render it, and
-//! only [`Verdict::Holds`] gets a check mark. [`Tests`] holds the results of the project's own tests, and the functions
+//! only [`Checked::Held`] gets a check mark. [`Tests`] holds the results of the project's own tests, and the functions
 //! suspected of causing their failures.
 //!
 //! This module is internal to Bellwether's own programs, and may change in any release.
 
 mod annotations;
 mod blame;
+mod checks;
 mod code;
 mod history;
 mod model;
 mod test_list;
 
-pub use super::session::verdicts::{TestStatus, TestVerdict};
+pub use super::session::verdicts::{TestFailure, TestStatus, TestVerdict};
+pub use crate::witness::{Checked, Skip};
 pub use annotations::AnnotationVerdict;
 pub(super) use blame::judge_tests;
-pub(crate) use code::PARTLY_FUZZED;
+pub(crate) use code::{PARTLY_FUZZED, is_blame};
 pub(super) use history::History;
-pub use model::{Doubt, Verdict};
+pub use model::{Checks, Verdict, summary};
 pub use test_list::{Cause, Test, Tests};

@@ -1,39 +1,52 @@
 //! The types of a verdict.
 
+use crate::{input::print::counted, witness::Checked};
 use std::fmt;
 
-/// The result of fuzzing a function or a contract.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Verdict {
-    /// The code ran in successful fuzzed calls, and causes no failure.
-    Holds,
-    /// A short summary of the failures: `1 finding`, `breaks 13 tests`.
-    Violated(String),
-    /// The evidence supports neither `Holds` nor `Violated`.
-    Inconclusive(Doubt),
+/// The result of fuzzing a function or a contract. A violation is a short summary: `1 finding`, `breaks 13 tests`.
+/// Code that ran without a finding, but has no [`Checks`], is `NotApplicable`.
+pub type Verdict = Checked<Checks, String>;
+
+/// The checks that ran on some code and held.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Checks {
+    pub(super) tests: usize,
+    /// Invariant tests, and properties of Echidna and Medusa.
+    pub(super) invariants: usize,
+    pub(super) annotations: usize,
+    pub(super) assertions: usize,
+    pub(super) token_standard: bool,
 }
 
-/// Why a verdict is inconclusive.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Doubt {
-    /// A few words for a lens: `partly fuzzed`.
-    pub label: String,
-    /// The reason, with code in backticks.
-    pub reason: String,
-    /// The suggested fix; empty if `reason` already includes it.
-    pub remedy: &'static str,
-}
-
-impl Verdict {
-    pub(super) fn inconclusive(label: impl Into<String>, reason: impl Into<String>, remedy: &'static str) -> Self {
-        Self::Inconclusive(Doubt { label: label.into(), reason: reason.into(), remedy })
+impl Checks {
+    /// The verdict on code that ran without a failure.
+    pub(super) fn verdict(self) -> Verdict {
+        if self == Self::default() { Verdict::NotApplicable } else { Verdict::Held(self) }
     }
 }
 
-/// The reason and the remedy.
-impl fmt::Display for Doubt {
+/// `3 tests, 1 invariant`.
+impl fmt::Display for Checks {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let separator = if self.remedy.is_empty() { "" } else { ": " };
-        write!(f, "{}{separator}{}", self.reason, self.remedy)
+        let counts = [
+            (self.tests, "test"),
+            (self.invariants, "invariant"),
+            (self.annotations, "annotation"),
+            (self.assertions, "assertion"),
+        ];
+        let counts =
+            counts.into_iter().filter(|(count, _)| *count > 0).map(|(count, noun)| counted(count as u64, noun));
+        let standard = self.token_standard.then(|| "token standard".to_owned());
+        f.write_str(&Vec::from_iter(counts.chain(standard)).join(", "))
+    }
+}
+
+/// A verdict in a few words, without its mark.
+pub fn summary(verdict: &Verdict) -> String {
+    match verdict {
+        Verdict::Held(checks) => checks.to_string(),
+        Verdict::Violated(what) => what.clone(),
+        Verdict::NotApplicable => "no findings".to_owned(),
+        Verdict::Skipped(skip) => skip.label.clone(),
     }
 }

@@ -1,8 +1,9 @@
 //! [`Tests`] lists the tests, invariants and properties of a campaign at one moment.
 
 use crate::{
+    code::ProgramId,
     compile::{Build, ContractId, Source, SourceRange, Span},
-    fuzz::session::verdicts::{TestStatus, TestVerdict},
+    fuzz::session::verdicts::TestVerdict,
     input::print::{counted, listed},
 };
 use std::{
@@ -23,6 +24,15 @@ pub struct Test {
     pub is_stale: bool,
     pub(super) definition: SourceRange,
     pub(super) suspects: Suspects,
+    pub(super) is_invariant: bool,
+    pub(super) checked: Arc<CheckedCode>,
+}
+
+/// The code that a passing test ran, apart from its `setUp()`. For an invariant, the code of the calls before it.
+#[derive(Debug, Default)]
+pub(super) struct CheckedCode {
+    pub(super) programs: BTreeSet<ProgramId>,
+    pub(super) functions: BTreeSet<SourceRange>,
 }
 
 /// The production functions that keep a test from passing, by their definitions in the newest build.
@@ -50,10 +60,7 @@ impl Test {
 
     /// The id of the finding that the test fails with.
     pub fn finding(&self) -> Option<&str> {
-        match &self.verdict.status {
-            TestStatus::Failed { finding, .. } => Some(finding),
-            _ => None,
-        }
+        self.verdict.failure().map(|it| it.finding.as_str())
     }
 
     /// Whether the test has yet to run on the newest build.

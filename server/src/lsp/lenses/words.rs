@@ -4,7 +4,7 @@ use crate::lsp::client::test_item::TestCounts;
 use bellwether::{
     fuzz::{
         ContractSurvey, FunctionSurvey, NeverSucceeded, Share,
-        verdict::{AnnotationVerdict, Test, TestStatus, Verdict},
+        verdict::{AnnotationVerdict, Test, TestStatus, Verdict, summary},
     },
     harness::HarnessKind,
     input::print::grouped,
@@ -15,6 +15,8 @@ use bellwether::{
 pub(super) const PROVED: &str = "proved: no assertion here can fail within this world";
 pub(super) const PROOF: &str =
     "Static analysis shows that no call, in any state, reaches a failing assertion of this contract.";
+const UNCHECKED: &str = "This code ran, and no oracle reports an error or a warning. Nothing checks its logic yet: \
+                         add a test, an assertion or an annotation.";
 pub(super) const QUICK_FIX: &str =
     "A quick fix on the contract's name writes a `setUp()` or a `[world]` entry to fill in.";
 
@@ -36,18 +38,19 @@ fn first_clause(why: &str) -> &str {
 /// The title for a fuzzed contract. `minor` counts its findings below warning level.
 pub(super) fn of_contract(contract: &ContractSurvey, verdict: &Verdict, tests: TestCounts, minor: usize) -> String {
     match (verdict, &contract.given_up) {
-        (Verdict::Inconclusive(doubt), Some(why)) if doubt.reason == *why => return not_fuzzed(why),
-        (Verdict::Inconclusive(doubt), _) if contract.executions == 0 => return doubt.label.clone(),
+        (Verdict::Skipped(doubt), Some(why)) if doubt.reason == *why => return not_fuzzed(why),
+        (Verdict::Skipped(doubt), _) if contract.executions == 0 => return doubt.label.clone(),
         _ => {}
     }
-    let passed =
-        (tests.all() > 0).then(|| format!("{} of {} passed", tests.passed, counted(tests.all() as u64, "test")));
+    let passed = (tests.all() > 0 && !(verdict.is_held() && tests.passed == tests.all()))
+        .then(|| format!("{} of {} passed", tests.passed, counted(tests.all() as u64, "test")));
     if contract.harness.kind() == HarnessKind::Test {
-        return joined(verdict, [passed, notes(minor)]);
+        return joined(verdict, minor, [passed]);
     }
     joined(
         verdict,
-        [passed, covered(contract.branches), notes(minor), Some(counted(rounded(contract.executions), "transaction"))],
+        minor,
+        [passed, covered(contract.branches), Some(counted(rounded(contract.executions), "transaction"))],
     )
 }
 
@@ -58,42 +61,41 @@ pub(super) fn never_succeeded(functions: &[NeverSucceeded]) -> Option<String> {
     Some(format!("{first}{more}: {}", NeverSucceeded::REMEDY).replace('`', ""))
 }
 
-/// The title for a function, if it needs one. `minor` counts its findings below warning level.
-pub(super) fn of_function(function: &FunctionSurvey, verdict: &Verdict, minor: usize) -> Option<String> {
-    let covered = covered(function.branches).filter(|_| function.branches.covered > 0);
-    let is_silent = *verdict == Verdict::Holds && covered.is_none() && minor == 0;
-    (!is_silent).then(|| joined(verdict, [covered, notes(minor)]))
+/// The title for a function. `minor` counts its findings below warning level.
+pub(super) fn of_function(function: &FunctionSurvey, verdict: &Verdict, minor: usize) -> String {
+    joined(verdict, minor, [covered(function.branches).filter(|_| function.branches.covered > 0)])
 }
 
 /// The title and explanation for a test.
 pub(super) fn of_test(test: &Test) -> (String, String) {
-    let name = test.verdict.name();
+    let (name, runs) = (test.verdict.name(), test.verdict.runs);
+    let why = test.verdict.status.skip().map(ToString::to_string).unwrap_or_default();
     match &test.verdict.status {
-        _ if test.verdict.is_queued() => {
+        TestStatus::Held(()) => ("✓ passed".to_owned(), format!("`{name}` held in {}.", counted(runs, "run"))),
+        TestStatus::Violated(failure) => ("✗ failed".to_owned(), failure.message.clone()),
+        _ if test.verdict.is_queued() && runs == 0 => {
             ("waiting to run".to_owned(), format!("`{name}` has not run on this code yet."))
         }
-        TestStatus::Passed => {
-            ("✓ passed".to_owned(), format!("`{name}` held in {}.", counted(test.verdict.runs, "run")))
+        // The remedy after the semicolon is for the command line.
+        _ if test.verdict.is_queued() => {
+            ("pending".to_owned(), format!("`{name}` is pending: {}.", why.split(';').next().unwrap_or_default()))
         }
-        TestStatus::Failed { message, .. } => ("✗ failed".to_owned(), message.clone()),
-        TestStatus::Skipped(why) => ("skipped".to_owned(), format!("`{name}` is skipped: {why}.")),
-        TestStatus::NotRun(why) => {
-            (format!("not run: {}", first_clause(why).replace('`', "")), format!("`{name}` could not run: {why}."))
-        }
+        _ if test.verdict.is_disabled() => ("skipped".to_owned(), format!("`{name}` is skipped: {why}.")),
+        _ => (format!("not run: {}", first_clause(&why).replace('`', "")), format!("`{name}` could not run: {why}.")),
     }
 }
 
 /// The title and explanation for an annotation with this number of findings.
 pub(super) fn of_annotation(annotation: &AnnotationVerdict, findings: usize) -> (String, String) {
     match &annotation.verdict {
-        Verdict::Holds if findings == 0 => {
+        Verdict::Held(_) if findings == 0 => {
             let changed = (annotation.changed > 0)
                 .then(|| format!(", {} on changed state", grouped(&rounded(annotation.changed).to_string(), ',')));
             let title =
                 format!("✓ held in {}{}", counted(rounded(annotation.checks), "check"), changed.unwrap_or_default());
             (title, "No call has broken this annotation. State is changed if the call wrote something that the annotation reads.".to_owned())
         }
-        Verdict::Inconclusive(doubt) if findings == 0 => (doubt.label.clone(), format!("{}: {doubt}.", doubt.label)),
+        Verdict::Skipped(doubt) if findings == 0 => (doubt.label.clone(), format!("{}: {doubt}.", doubt.label)),
         _ => ("✗ broken".to_owned(), "A call sequence makes this annotation false.".to_owned()),
     }
 }
@@ -106,29 +108,28 @@ pub(super) fn of_edit(summary: &str) -> String {
 /// The explanation for a verdict's lens.
 pub(super) fn explanation(verdict: &Verdict) -> String {
     match verdict {
-        Verdict::Holds => {
-            "The fuzzer's own calls succeed here, it has found no bug, and no failing test points here.".to_owned()
+        Verdict::Held(checks) => {
+            format!("These checks ran on this code and held: {checks}. The fuzzer has found no bug here.")
         }
+        Verdict::NotApplicable => UNCHECKED.to_owned(),
         Verdict::Violated(what) => format!("This code fails: {what}. The list of tests has the details."),
-        Verdict::Inconclusive(doubt) if doubt.remedy == NeverSucceeded::REMEDY => {
+        Verdict::Skipped(doubt) if doubt.remedy == NeverSucceeded::REMEDY => {
             format!("{}: {doubt}. {QUICK_FIX}", doubt.label)
         }
-        Verdict::Inconclusive(doubt) => format!("{}: {doubt}.", doubt.label),
+        Verdict::Skipped(doubt) => format!("{}: {doubt}.", doubt.label),
     }
 }
 
-fn notes(minor: usize) -> Option<String> {
-    (minor > 0).then(|| counted(minor as u64, "minor finding"))
-}
-
-/// Joins a verdict and its details into a title.
-fn joined<const N: usize>(verdict: &Verdict, known: [Option<String>; N]) -> String {
-    let (mark, words) = match verdict {
-        Verdict::Holds => ("✓ ", None),
-        Verdict::Violated(what) => ("✗ ", Some(what.clone())),
-        Verdict::Inconclusive(doubt) => ("", Some(doubt.label.clone())),
+/// Joins a verdict, the number of minor findings and other details into a title.
+fn joined<const N: usize>(verdict: &Verdict, minor: usize, details: [Option<String>; N]) -> String {
+    let mark = match verdict {
+        Verdict::Held(_) => "✓ ",
+        Verdict::Violated(_) => "✗ ",
+        Verdict::NotApplicable | Verdict::Skipped(_) => "",
     };
-    format!("{mark}{}", Vec::from_iter(words.into_iter().chain(known.into_iter().flatten())).join(" · "))
+    let words = (minor == 0 || *verdict != Verdict::NotApplicable).then(|| summary(verdict));
+    let minor = (minor > 0).then(|| counted(minor as u64, "minor finding"));
+    format!("{mark}{}", Vec::from_iter([words, minor].into_iter().chain(details).flatten()).join(" · "))
 }
 
 /// Branch coverage, rounded down: `97 % of branches`. `None` if there are no branches.

@@ -24,9 +24,9 @@ impl Measured {
 pub(crate) fn state(test: &Test) -> TestState {
     match test.verdict.status {
         _ if test.is_pending() => TestState::Pending,
-        TestStatus::Passed => TestState::Passed,
-        TestStatus::Failed { .. } => TestState::Failed,
-        TestStatus::Skipped(_) => TestState::Skipped,
-        TestStatus::NotRun(_) => TestState::NotRun,
+        TestStatus::Held(()) => TestState::Passed,
+        TestStatus::Violated(_) => TestState::Failed,
+        _ if test.verdict.is_disabled() => TestState::Skipped,
+        _ => TestState::NotRun,
     }
 }

@@ -1,9 +1,12 @@
-//! Runs the fuzz tests round-robin until each has run on all its fixture values and on some accepted inputs.
+//! Runs the fuzz tests round-robin until each has run on all its fixture values and has had the project's number of runs.
 
 use super::{invert::invert, stage::Stage};
 use crate::{
     evm::Executor,
-    fuzz::fuzzer::{budget::TransactionBudget, context::Context},
+    fuzz::{
+        fuzzer::{budget::TransactionBudget, context::Context},
+        session::fuzz_runs::MAX_REJECTS,
+    },
     input::{CallId, CallTable},
     search::KeepState,
 };
@@ -12,10 +15,8 @@ use std::collections::VecDeque;
 
 /// The inputs that each fuzz test gets before another test of its contract may run long. Heuristic.
 const FIRST_INPUTS: u32 = 4;
-/// The accepted inputs that each test gets. Heuristic.
+/// The fewest accepted inputs that a test gets. Heuristic.
 const RUNS: u32 = 8;
-/// The rejected inputs after which a test is left to the other stages: forge's `max_test_rejects`.
-const MAX_REJECTS: u32 = 65_536;
 /// The rejection limit for a symbolic test, whose `require`s the search solves. Heuristic.
 const MAX_SYMBOLIC_REJECTS: u32 = 256;
 /// Calls in one step, about as many as another stage makes.
@@ -103,5 +104,8 @@ fn run_next(
     }
     let max_rejects = if is_symbolic { MAX_SYMBOLIC_REJECTS } else { MAX_REJECTS };
     let has_rows = ((inputs.accepted + inputs.rejected) as usize) < rows;
-    (has_rows || inputs.accepted + inputs.capped < RUNS && inputs.rejected < max_rejects).then_some(inputs)
+    // A test whose inputs mostly hit the gas cap is left to the other stages.
+    let lacks_runs =
+        inputs.accepted + inputs.capped < RUNS || inputs.capped <= inputs.accepted && cx.session.lacks_runs(test);
+    (has_rows || lacks_runs && inputs.rejected < max_rejects).then_some(inputs)
 }

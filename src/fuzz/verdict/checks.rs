@@ -1,0 +1,57 @@
+//! Counts the tests, invariants, annotations and assertions that ran on a contract or a function, and held.
+
+use super::{
+    model::Checks,
+    test_list::{Test, Tests},
+};
+use crate::{code::Stage, compile::SourceRange, fuzz::coverage::survey::ContractSurvey};
+
+impl ContractSurvey {
+    /// A test checks a contract if it runs its bytecode or a function in its body. A shared base is not enough.
+    pub(super) fn checks(&self, tests: &Tests) -> Checks {
+        let (build, programs, id) = (&self.harness.build, &self.harness.programs, self.harness.contract);
+        let runtime = programs.first_like(programs.id(id, Stage::Runtime));
+        let (source, name) = build.shown_at(id);
+        let ast = &build.source(source).ast;
+        let body = ast.contract_at(name).or_else(|| ast.function_at(name)).map_or(name, |node| node.span);
+        let runs_it = |test: &&Test| {
+            test.contract == id
+                || test.checked.programs.contains(&runtime)
+                || test.checked.functions.iter().any(|it| it.0 == source && body.contains(it.1))
+        };
+        Checks {
+            annotations: self.annotations().iter().filter(|it| it.verdict.is_held()).count(),
+            assertions: self.held_assertions.len(),
+            token_standard: !self.held_standard.is_empty(),
+            ..of_tests(tests.on(build).iter().filter(runs_it))
+        }
+    }
+
+    /// The annotations of a contract check each of its state-changing external functions.
+    pub(super) fn function_checks(&self, function @ (source, span): SourceRange, tests: &Tests) -> Checks {
+        let build = &self.harness.build;
+        let is_inside = |(of, inner): SourceRange| of == source && span.contains(inner);
+        let is_on_contract = |(of, subject): SourceRange| {
+            build.source(of).ast.contract_at(subject).is_some_and(|node| node.span.start == subject.start)
+        };
+        let is_entry = || {
+            let selector = build.source(source).ast.function_at(span).and_then(|node| node.selector);
+            selector.and_then(|it| self.harness.interface().by_selector(it)).is_some_and(|it| it.can_change_state())
+        };
+        let held = self.annotations().into_iter().filter(|it| it.verdict.is_held()).map(|it| (it.range.0, it.subject));
+        Checks {
+            annotations: held.filter(|it| is_inside(*it) || is_on_contract(*it) && is_entry()).count(),
+            assertions: self.held_assertions.iter().filter(|it| is_inside(**it)).count(),
+            token_standard: self.held_standard.contains(&function),
+            ..of_tests(tests.on(build).iter().filter(|test| test.checked.functions.contains(&function)))
+        }
+    }
+}
+
+fn of_tests<'a>(tests: impl Iterator<Item = &'a Test>) -> Checks {
+    let mut checks = Checks::default();
+    for test in tests.filter(|test| test.verdict.status.is_held() && !test.is_stale) {
+        *(if test.is_invariant { &mut checks.invariants } else { &mut checks.tests }) += 1;
+    }
+    checks
+}
