@@ -132,7 +132,11 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
         );
     }
     write(arguments, &report)?;
-    Ok(exit_code(&report))
+    let unchecked = report.unchecked().filter(|_| arguments.strict);
+    if let Some(lines) = &unchecked {
+        output::note(&format!("error: --strict: {}", lines.join("\n")));
+    }
+    Ok(exit_code(&report, unchecked.is_some()))
 }
 
 /// Checks that each `--contract` matches a contract. If any file fails to compile, that error is reported instead.
@@ -198,14 +202,16 @@ fn write_findings(findings: &[ReportedFinding], folder: &Path) -> Result<()> {
     Ok(())
 }
 
-/// 0 nothing found, 1 something found, 2 nothing that was asked for could be fuzzed, 130 interrupted.
-fn exit_code(report: &Report) -> ExitCode {
+/// 0 nothing found, 1 something found or `--strict` failed, 2 nothing that was asked for could be fuzzed, 130 interrupted.
+fn exit_code(report: &Report, fails_strict: bool) -> ExitCode {
     if report.interrupted {
         ExitCode::from(130)
     } else if report.found_something() {
         ExitCode::from(1)
     } else if report.nothing_ran() {
         ExitCode::from(2)
+    } else if fails_strict {
+        ExitCode::from(1)
     } else {
         ExitCode::SUCCESS
     }

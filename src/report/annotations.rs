@@ -8,9 +8,9 @@ use serde_json::{Value, json};
 
 #[derive(Debug)]
 pub(super) struct ReportedAnnotation {
-    file: String,
-    line: u32,
-    judged: AnnotationVerdict,
+    pub(super) file: String,
+    pub(super) line: u32,
+    pub(super) judged: AnnotationVerdict,
 }
 
 impl ReportedAnnotation {
@@ -25,9 +25,9 @@ impl ReportedAnnotation {
     pub(super) fn to_json(&self) -> Value {
         let AnnotationVerdict { verdict, checks, changed, .. } = &self.judged;
         let (status, reason) = match verdict {
-            Verdict::Holds => ("holds", None),
+            Verdict::Held(_) => ("holds", None),
             Verdict::Violated(_) => ("broken", None),
-            Verdict::Inconclusive(doubt) => ("inconclusive", Some(format!("{}: {doubt}", doubt.label))),
+            other => ("inconclusive", other.skip().map(|skip| format!("{}: {skip}", skip.label))),
         };
         let mut json =
             json!({ "file": self.file, "line": self.line, "status": status, "checks": checks, "changed": changed });
@@ -42,9 +42,9 @@ impl ReportedAnnotation {
         if all.is_empty() {
             return String::new();
         }
-        let holding = all.iter().filter(|it| it.judged.verdict == Verdict::Holds).count();
+        let holding = all.iter().filter(|it| it.judged.verdict.is_held()).count();
         let doubts = all.iter().filter_map(|Self { file, line, judged }| match &judged.verdict {
-            Verdict::Inconclusive(doubt) => Some(format!("    {file}:{line}: {}: {doubt}\n", doubt.label)),
+            Verdict::Skipped(doubt) => Some(format!("    {file}:{line}: {}: {doubt}\n", doubt.label)),
             _ => None,
         });
         format!("  annotations: {holding} of {} held\n{}", all.len(), String::from_iter(doubts))

@@ -61,7 +61,7 @@ impl Report {
     }
 }
 
-/// The overall result and its headline. A run is good only if it fuzzed every selected contract and found nothing new.
+/// The overall result and its headline. A run is good only if it checked everything selected and found nothing new.
 fn verdict(report: &Report) -> (Verdict, String) {
     let new = report.findings.iter().filter(|reported| reported.known.is_none()).count() as u64;
     let not_fuzzed = report.contracts.iter().filter(|contract| contract.not_fuzzed.is_some()).count() as u64;
@@ -84,7 +84,7 @@ fn verdict(report: &Report) -> (Verdict, String) {
     ] {
         headline.push_str(if is_so { words } else { "" });
     }
-    let is_whole = not_fuzzed == 0 && !not_compiled && !report.has_internal_errors() && !report.interrupted;
+    let is_whole = not_fuzzed == 0 && report.gaps().summary().is_none() && !report.interrupted;
     let verdict = match (report.findings.iter().any(ReportedFinding::counts), is_whole && new == 0) {
         (true, _) => Verdict::Bad,
         (false, true) => Verdict::Good,
@@ -103,6 +103,7 @@ fn facts(report: &Report) -> Markup {
         format!("version {}", report.version),
     ];
     html! {
+        @if let Some(gaps) = report.gaps().summary() { p.unsure { (gaps) } }
         p.facts { (facts.join(" · ")) }
         nav {
             a href="#findings" { "Findings" }

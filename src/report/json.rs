@@ -3,9 +3,15 @@
 
 use super::{
     ContractResult, Problem, Report, ReportedFinding, TargetResult,
+    functions::state,
     verdicts::{self, TestCounts},
 };
-use crate::{corpus::exchange::Counts, finding::Finding, fuzz::TargetState, harness::Member};
+use crate::{
+    corpus::exchange::Counts,
+    finding::Finding,
+    fuzz::{TargetState, verdict::summary},
+    harness::Member,
+};
 use serde_json::{Value, json};
 use std::time::Duration;
 
@@ -23,6 +29,7 @@ impl Report {
             "findings": self.findings.iter().map(ReportedFinding::to_json).collect::<Vec<_>>(),
             "ignored": self.ignored.iter().map(ReportedFinding::to_json).collect::<Vec<_>>(),
             "errors": self.errors.iter().map(problem).collect::<Vec<_>>(),
+            "not_checked": self.gaps().to_json(),
         });
         if let Some(counts) = TestCounts::of(self.tests.values().flatten()) {
             json["tests"] = json!(counts);
@@ -45,6 +52,11 @@ impl Report {
 
     fn contract_json(&self, result: &ContractResult) -> Value {
         let (mut json, functions) = (contract(result), self.never_succeeded(result));
+        let verdict = self.verdict(result);
+        json["verdict"] = json!({ "state": state(&verdict), "summary": summary(&verdict) });
+        if let Some(functions) = self.functions.get(&result.key()).filter(|it| !it.is_empty()) {
+            json["functions"] = functions.iter().map(|it| it.to_json()).collect();
+        }
         if !self.tests(result).is_empty() {
             json["tests"] = self.tests(result).iter().map(verdicts::to_json).collect();
         }
@@ -168,7 +180,7 @@ mod tests {
                         "name": "Token", "state": "not-fuzzed", "kind": "contract", "world": [], "project": "vault", "file": "src/Token.sol", "solc": "0.8.37",
                         "executions": 0, "trial_runs": 0, "paths": 0, "branches": { "covered": 0, "known": 0 },
                         "instructions": { "covered": 0, "total": 0 }, "targets": [], "lookahead_ms": 0,
-                        "reason": "its constructor refuses",
+                        "reason": "its constructor refuses", "verdict": { "state": "inconclusive", "summary": "not fuzzed" },
                     },
                     {
                         "name": "Vault", "state": "fuzzed", "kind": "contract", "world": [], "project": "vault", "file": "src/Vault.sol", "solc": "0.8.37",
@@ -180,11 +192,16 @@ mod tests {
                               "elapsed_ms": null },
                             { "file": "src/Vault.sol", "line": 41, "kind": "line", "state": "open", "executions": null, "elapsed_ms": null },
                         ],
-                        "lookahead_ms": 14,
+                        "lookahead_ms": 14, "verdict": { "state": "no-findings", "summary": "no findings" },
                     },
                 ],
                 "findings": [],
                 "ignored": [],
+                "not_checked": [
+                    { "kind": "file", "subject": "vault/src/Broken.sol", "reason": "expected `;`" },
+                    { "kind": "contract", "subject": "vault/", "reason": "internal error while fuzzing Vault" },
+                    { "kind": "contract", "subject": "vault/src/Token.sol:Token", "reason": report.contracts[0].told_not_fuzzed() },
+                ],
                 "errors": [
                     { "project": "vault", "file": "src/Broken.sol", "line": 3, "message": "expected `;`" },
                     { "project": "vault", "file": "src/Token.sol", "line": 1, "message": "Token cannot be fuzzed: its constructor refuses" },

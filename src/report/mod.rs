@@ -8,6 +8,7 @@ mod contract;
 mod count;
 mod coverage;
 mod diff;
+mod functions;
 mod groups;
 mod html;
 mod json;
@@ -22,6 +23,7 @@ mod sample;
 mod sarif;
 mod support;
 mod text;
+mod unchecked;
 mod verdicts;
 
 pub use contract::{ContractResult, TargetResult};
@@ -30,6 +32,8 @@ pub use coverage::{BranchCoverage, FileCoverage, FunctionCoverage};
 
 pub use known::Known;
 pub use problem::{Problem, ProblemKind};
+#[doc(hidden)]
+pub use unchecked::Unchecked;
 
 use crate::{
     compile::{Build, ContractId},
@@ -37,12 +41,18 @@ use crate::{
     diff::DiffReport,
     finding::{Finding, ignore_mistakes, patterns},
     fuzz::{
-        Callers, Campaign, Event, NeverSucceeded, TestStatus, TestVerdict,
-        verdict::{Doubt, PARTLY_FUZZED, Verdict},
+        Callers, Campaign, Event, NeverSucceeded, TestVerdict,
+        verdict::{PARTLY_FUZZED, Skip, Verdict, is_blame, summary},
     },
+    harness::HarnessKind,
     project::{FileRole, Products, Project},
 };
-use std::{collections::BTreeMap, path::Path, sync::Arc, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    path::Path,
+    sync::Arc,
+    time::Duration,
+};
 
 /// The result of a fuzzing run over one project or several.
 #[derive(Debug)]
@@ -86,6 +96,13 @@ pub struct Report {
     /// The verdict on each fuzzed contract apart from its findings, by project, file and contract.
     verdicts: BTreeMap<[String; 3], Verdict>,
     annotations: BTreeMap<[String; 3], Vec<annotations::ReportedAnnotation>>,
+    functions: BTreeMap<[String; 3], Vec<functions::ReportedFunction>>,
+    /// The names of the functions that were not checked, each with the reason.
+    unchecked_functions: BTreeMap<[String; 3], Vec<(String, String)>>,
+    /// The mocks and handlers in test files. Their gaps are shown, but not counted.
+    test_helpers: BTreeSet<[String; 3]>,
+    /// The gaps that do not follow from the contracts and the errors.
+    skipped: unchecked::Gaps,
     causes: Vec<causes::Cause>,
 }
 
@@ -142,6 +159,10 @@ impl Report {
             tests: BTreeMap::new(),
             verdicts: BTreeMap::new(),
             annotations: BTreeMap::new(),
+            functions: BTreeMap::new(),
+            unchecked_functions: BTreeMap::new(),
+            test_helpers: BTreeSet::new(),
+            skipped: unchecked::Gaps::default(),
             causes: Vec::new(),
         }
     }
@@ -149,8 +170,20 @@ impl Report {
     /// Adds the files that are not part of a build, one problem for each reason, and its invalid annotations.
     pub fn add_left_out(&mut self, name: &str, project: &Project, build: &Build) {
         self.errors.extend(build.left_out.iter().map(|reason| Problem::of_left_out(name, project, reason)));
-        self.errors
-            .extend(build.annotation_errors().into_iter().map(|error| Problem::of_annotation(name, build, error)));
+        for problem in build.annotation_errors().into_iter().map(|error| Problem::of_annotation(name, build, error)) {
+            self.skipped.add_problem(Unchecked::Annotation, &problem);
+            self.errors.push(problem);
+        }
+        for file in &build.later {
+            let reason = "the run ended before it was compiled and deployed; allow more `--seconds`";
+            self.skipped.add(Unchecked::File, path::path(name, file), reason);
+        }
+        for id in build.contract_ids().filter(|id| build.source(build.contract(*id).source).is_test) {
+            if HarnessKind::of(build, id) == HarnessKind::Contract {
+                let (file, contract) = build.shown_name(id);
+                self.test_helpers.insert([name, file, contract].map(str::to_owned));
+            }
+        }
     }
 
     /// Adds a contract on which no transaction was run.
@@ -185,14 +218,19 @@ impl Report {
         let progress = campaign.progress();
         let remarks = campaign.remarks().into_iter().chain(campaign.hints());
         self.errors.extend(remarks.map(|remark| Problem::of_remark(project, remark)));
+        self.add_skipped_checks(project, campaign);
         self.replayed += progress.iter().map(|progress| progress.rerun).sum::<u64>();
         self.notes.extend(support::note(project, products, &progress));
         let tests = campaign.tests();
+        let (ignored, findings): (Vec<_>, Vec<_>) =
+            campaign.findings().into_iter().partition(|finding| finding.ignored.is_some());
         for survey in campaign.survey().contracts {
             let (file, name) = survey.harness.build.shown_name(survey.harness.contract);
             let key = [project, file, name].map(str::to_owned);
             self.verdicts.insert(key.clone(), survey.verdict(0, &tests));
             self.annotations.insert(key.clone(), annotations::ReportedAnnotation::all(&survey));
+            self.functions.insert(key.clone(), functions::ReportedFunction::all(&survey, &tests, &findings));
+            self.unchecked_functions.insert(key.clone(), survey.unchecked_functions());
             self.never_succeeded.insert(key, survey.never_succeeded);
         }
         for of_contract in tests.list.chunk_by(|one, next| one.contract == next.contract) {
@@ -205,8 +243,6 @@ impl Report {
         self.contracts.extend(
             contracts.map(|(progress, reaching)| ContractResult::of_session(project, progress, &reaching, waited)),
         );
-        let (ignored, findings): (Vec<_>, Vec<_>) =
-            campaign.findings().into_iter().partition(|finding| finding.ignored.is_some());
         let reported = |finding: &Arc<Finding>, copies: &[&Arc<Finding>]| ReportedFinding {
             project: project.to_owned(),
             finding: finding.clone(),
@@ -283,9 +319,7 @@ impl Report {
 
     /// Whether a test of a contract fails with a finding, which may have been made through another contract.
     fn fails_with(&self, contract: &ContractResult, found: &Finding) -> bool {
-        self.tests(contract)
-            .iter()
-            .any(|test| matches!(&test.status, TestStatus::Failed { finding, .. } if *finding == found.id))
+        self.tests(contract).iter().any(|test| test.failure().is_some_and(|it| it.finding == found.id))
     }
 
     /// A contract's state-changing functions whose every call reverted.
@@ -294,26 +328,45 @@ impl Report {
     }
 
     /// Why a fuzzed contract has no check mark, apart from its findings. A finding may be the reason why a function never succeeds.
-    fn doubt(&self, contract: &ContractResult) -> Option<&Doubt> {
-        let Verdict::Inconclusive(doubt) = self.verdicts.get(&contract.key())? else { return None };
+    fn doubt(&self, contract: &ContractResult) -> Option<&Skip> {
+        let doubt = self.verdicts.get(&contract.key())?.skip()?;
         let is_explained = self.findings_of(contract).any(ReportedFinding::counts) && !doubt.remedy.is_empty();
         (contract.not_fuzzed.is_none() && !is_explained).then_some(doubt)
     }
 
-    /// The mark of a contract: `✗` if something fails, `–` if it was not fuzzed, `!` if its verdict is inconclusive, or else `✓`.
-    fn mark(&self, contract: &ContractResult) -> &'static str {
-        match self.verdicts.get(&contract.key()) {
-            _ if self.findings_of(contract).any(ReportedFinding::counts) => "✗",
-            _ if contract.not_fuzzed.is_some() => "–",
-            Some(Verdict::Violated(_)) => "✗",
-            Some(Verdict::Inconclusive(_)) => "!",
-            Some(Verdict::Holds) | None => "✓",
+    /// The verdict on a contract. A known finding does not fail the run, but the contract still fails.
+    fn verdict(&self, contract: &ContractResult) -> Verdict {
+        let found = self.findings_of(contract).filter(|it| it.finding.is_serious()).count() as u64;
+        match &contract.not_fuzzed {
+            _ if found > 0 => Verdict::Violated(counted(found, "finding")),
+            Some(why) => Verdict::skipped("not fuzzed", why, ""),
+            None => self.verdicts.get(&contract.key()).cloned().unwrap_or_else(|| {
+                Verdict::skipped("no verdict", "it did not run on the newest build", "let the fuzzer run longer")
+            }),
         }
     }
 
-    /// Why a contract was only partly fuzzed, with the remedy.
+    fn mark(&self, contract: &ContractResult) -> &'static str {
+        match self.verdict(contract) {
+            Verdict::Violated(_) => "✗",
+            _ if contract.not_fuzzed.is_some() => "–",
+            Verdict::Skipped(_) => "!",
+            Verdict::NotApplicable => "○",
+            Verdict::Held(_) => "✓",
+        }
+    }
+
+    /// The checks that held on a contract, or `no findings` if it has none.
+    fn checked_by(&self, contract: &ContractResult) -> Option<String> {
+        let verdict = self.verdict(contract);
+        let is_clean = verdict == Verdict::NotApplicable && self.findings_of(contract).next().is_none();
+        (verdict.is_held() || is_clean).then(|| summary(&verdict))
+    }
+
+    /// Why a contract was only partly fuzzed or checked, with the remedy.
     fn partly_fuzzed(&self, contract: &ContractResult) -> Option<String> {
-        self.doubt(contract).filter(|doubt| doubt.label == PARTLY_FUZZED).map(ToString::to_string)
+        let skip = self.doubt(contract).filter(|it| !is_blame(it))?;
+        Some(if skip.label == PARTLY_FUZZED { skip.to_string() } else { format!("{}: {skip}", skip.label) })
     }
 
     /// The number of transactions of all contracts.

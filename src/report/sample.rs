@@ -2,7 +2,7 @@
 
 use super::{ContractResult, Problem, ProblemKind, Report, TargetResult};
 use crate::{
-    fuzz::{Share, TargetState},
+    fuzz::{Share, TargetState, verdict::Verdict},
     harness::HarnessKind,
 };
 use std::time::Duration;
@@ -59,6 +59,7 @@ pub(super) fn report() -> Report {
     };
     Report {
         elapsed: Duration::from_millis(500),
+        verdicts: [(fuzzed.key(), Verdict::NotApplicable)].into(),
         contracts: vec![not_fuzzed, fuzzed],
         errors: vec![
             problem(ProblemKind::Compiling, "src/Broken.sol", 3, "expected `;`"),

@@ -133,18 +133,20 @@ fn finding(text: &mut String, paint: Paint, ReportedFinding { project, finding, 
     let _ = writeln!(text, "  {}\n", paint.on(Paint::DIM, &found));
 }
 
-/// The line of a contract; only a fuzzed contract has a check mark.
+/// The line of a contract.
 fn contract(text: &mut String, paint: Paint, report: &Report, contract: &ContractResult) {
     let found = report.findings_of(contract).count();
     let mark = match report.mark(contract) {
         mark @ "✗" => paint.on(Paint::RED, mark),
         mark @ "✓" => paint.on(Paint::GREEN, mark),
+        mark @ "○" => mark.to_owned(),
         mark => paint.on(Paint::YELLOW, mark),
     };
     let mut parts = vec![format!("{mark} {}/{}:{}", contract.project, contract.file, contract.name)];
     match &contract.not_fuzzed {
         Some(reason) => parts.push(format!("not fuzzed: {reason}")),
         None => {
+            parts.extend(report.checked_by(contract));
             parts.push(contract.branch_summary());
             parts.push(counted(contract.executions, "transaction"));
             parts.extend(
@@ -201,6 +203,7 @@ fn sum(report: &Report) -> String {
             parts.push(format!("{count} {what}"));
         }
     }
+    parts.extend(report.gaps().summary());
     parts.extend([
         format!(
             "{} in {:.1} s ({})",
@@ -237,7 +240,7 @@ mod tests {
         assert_eq!(
             sample::report().to_text(false),
             "\
-✓ vault/src/Vault.sol:Vault · 75 % of branches · 1,200 transactions
+○ vault/src/Vault.sol:Vault · no findings · 75 % of branches · 1,200 transactions
   targets: 1 reached, 1 unreachable, 1 open
 – vault/src/Token.sol:Token · not fuzzed: its constructor refuses
 error: vault/src/Broken.sol:3: expected `;`
@@ -245,7 +248,7 @@ internal error: internal error while fuzzing Vault
 note: vault: 2 contracts
 
 1 of 2 contracts was not fuzzed
-0 findings · 1,200 transactions in 0.5 s (2,400/s) · 1 worker · seed 7 · interrupted
+0 findings · not checked: 1 file, 2 contracts · 1,200 transactions in 0.5 s (2,400/s) · 1 worker · seed 7 · interrupted
 "
         );
     }
@@ -253,7 +256,7 @@ note: vault: 2 contracts
     #[test]
     fn colours_only_add_escape_sequences() {
         let (plain, mut colored) = (sample::report().to_text(false), sample::report().to_text(true));
-        assert!(colored.starts_with("\x1b[32m✓\x1b[0m vault/src/Vault.sol:Vault"), "{colored:?}");
+        assert!(colored.contains("\x1b[33m–\x1b[0m vault/src/Token.sol:Token"), "{colored:?}");
         for code in ["31", "32", "33", "1;31", "1;36", "0"] {
             colored = colored.replace(&format!("\x1b[{code}m"), "");
         }

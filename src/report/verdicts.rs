@@ -1,6 +1,6 @@
 //! The verdicts on a project's own tests, in the text and JSON reports.
 
-use crate::fuzz::{TestStatus, TestVerdict};
+use crate::{fuzz::TestVerdict, witness::Checked};
 use serde::Serialize;
 use serde_json::{Value, json};
 use std::fmt;
@@ -20,10 +20,10 @@ impl TestCounts {
         let mut counts = Self::default();
         for test in tests {
             match test.status {
-                TestStatus::Passed => counts.passed += 1,
-                TestStatus::Failed { .. } => counts.failed += 1,
-                TestStatus::Skipped(_) => counts.skipped += 1,
-                TestStatus::NotRun(_) => counts.not_run += 1,
+                Checked::Held(()) => counts.passed += 1,
+                Checked::Violated(_) => counts.failed += 1,
+                _ if test.is_disabled() => counts.skipped += 1,
+                _ => counts.not_run += 1,
             }
         }
         (counts != Self::default()).then_some(counts)
@@ -42,17 +42,16 @@ impl fmt::Display for TestCounts {
 
 pub(super) fn to_json(test: &TestVerdict) -> Value {
     let (status, reason) = match &test.status {
-        TestStatus::Passed => ("passed", None),
-        TestStatus::Failed { message, .. } => ("failed", Some(message)),
-        TestStatus::Skipped(why) => ("skipped", Some(why)),
-        TestStatus::NotRun(why) => ("not-run", Some(why)),
+        Checked::Held(()) => ("passed", None),
+        Checked::Violated(failure) => ("failed", Some(failure.message.clone())),
+        other => (if test.is_disabled() { "skipped" } else { "not-run" }, other.skip().map(ToString::to_string)),
     };
     let mut json = json!({ "name": test.name(), "signature": test.signature, "status": status, "runs": test.runs });
     if let Some(reason) = reason {
         json["reason"] = json!(reason);
     }
-    if let TestStatus::Failed { finding, .. } = &test.status {
-        json["finding"] = json!(finding);
+    if let Some(failure) = test.failure() {
+        json["finding"] = json!(failure.finding);
     }
     json
 }

@@ -17,6 +17,9 @@ inputs:
   base:
     description: The revision that a change is compared with, in `code-change`. By default the branch that a pull request goes to, or the commit before a push.
     default: ""
+  strict:
+    description: Whether the job also fails if something was not checked, such as a test that could not run or an invalid annotation.
+    default: "false"
   trust:
     description: Whether programs that the project itself names may be run. Never set this for pull requests from forks.
     default: "false"
@@ -78,6 +81,7 @@ runs:
         BELLWETHER_SECONDS: ${{ inputs.seconds }}
         BELLWETHER_BASE: ${{ inputs.base || (github.base_ref && format('origin/{0}', github.base_ref)) }}
         BELLWETHER_BEFORE_PUSH: ${{ github.event.before }}
+        BELLWETHER_STRICT: ${{ inputs.strict }}
         BELLWETHER_TRUST: ${{ inputs.trust }}
       run: '"$GITHUB_ACTION_PATH/fuzz.sh"'
     - name: Keep the corpus

@@ -31,6 +31,11 @@ case "$BELLWETHER_MODE" in
     ;;
 esac
 if [ "${BELLWETHER_TRUST:-false}" = true ]; then options+=(--trust); fi
+found="found something"
+if [ "${BELLWETHER_STRICT:-false}" = true ]; then
+  options+=(--strict)
+  found+=", or could not check everything"
+fi
 
 bellwether fuzz "$BELLWETHER_PATH" "${options[@]}" --progress plain
 code=$?
@@ -52,7 +57,7 @@ if grep -qs '"suppressions"' "$out/bellwether.sarif"; then
 fi
 case $code in
   0) echo "Nothing was found that counts." ;;
-  1) echo "::error::Bellwether found something: see .bellwether/report.html, or the alerts of code scanning" ;;
+  1) echo "::error::Bellwether $found: see .bellwether/report.html, or the alerts of code scanning" ;;
   2) echo "::error::Bellwether could not run, or could fuzz nothing that was asked for: the reason is above" ;;
   *) echo "::error::Bellwether was interrupted" ;;
 esac

@@ -170,6 +170,9 @@ pub(crate) struct Arguments {
     /// Do not fail on findings that also fail where the work branched off this git revision
     #[arg(long, value_name = "REV", help_heading = RESULTS)]
     pub(crate) new_since: Option<String>,
+    /// Also exit with 1 if something was not checked, such as a test that could not run or an invalid annotation
+    #[arg(long, help_heading = RESULTS)]
+    pub(crate) strict: bool,
 
     /// Show the result only
     #[arg(long, help_heading = SHOWN)]

@@ -182,7 +182,9 @@ impl Prepared {
         options.exchange = run.joined.map(Joined::begin_project);
         let campaign = Campaign::start(options.clone(), listener).context("cannot start the fuzzing threads")?;
         let mut progress = Progress::new(arguments, &self.name, self.alone);
-        self.set_base(&campaign, arguments);
+        let configured = || self.project.diff_settings().base.clone();
+        let mut base = LayoutBaseline::at(arguments.new_since.clone().or_else(configured));
+        self.set_base(&campaign, &mut base, &self.build, arguments.trust);
         let started = Instant::now();
         let (mut generation, mut is_quiet, mut has_failed) = (1, false, false);
         // The time counts from the first complete build.
@@ -203,16 +205,24 @@ impl Prepared {
                         has_failed |= arguments.fail_fast && finding.is_serious() && known(&finding).is_none();
                     }
                 }
-                Ok(event) => problems.push(event),
+                Ok(event) => {
+                    if let (Event::Worldless { build, contract, why, .. }, Some(builds)) = (&event, &mut self.builds) {
+                        builds.finalize(&build.awaited_by_setup(*contract, why));
+                    }
+                    problems.push(event);
+                }
                 Err(mpsc::RecvTimeoutError::Timeout) => {}
             }
             let next = self.builds.as_mut().and_then(|builds| builds.next(&self.project, Duration::ZERO));
             // An interrupt kills the compilers, so a later build would report spurious compiler failures.
             if let Some(build) = next.filter(|_| !interrupted.load(Ordering::SeqCst)) {
+                // A script or a test of this build may put more contracts behind a proxy.
+                self.set_base(&campaign, &mut base, &build, arguments.trust);
                 deadline.start_if(!self.is_compiling());
                 let compiling = self.builds.as_ref().and_then(Builds::compiling);
                 let tick = || progress.tick(&campaign, report, started, compiling);
-                if rebase(&campaign, (&build, &self.project, generation + 1), &deadline, tick)? {
+                if rebase(&campaign, (&build, &self.project, generation + 1), &deadline.for_rebase(), tick)? {
+                    deadline.extend_if(true);
                     (self.build, generation, is_quiet) = (build, generation + 1, false);
                 }
             }
@@ -238,6 +248,9 @@ impl Prepared {
             }
         }
         progress.end();
+        for missing in base.missing().iter().filter(|_| arguments.new_since.is_none()) {
+            output::note(&format!("warning: in {}, {missing}", base.name()));
+        }
         let waited = run.why_ended(report).unwrap_or(TOO_LITTLE);
         let products = self.project.config.products();
         let executions = report.add_campaign(&self.name, &campaign, &products, elapsed, waited);
@@ -280,16 +293,12 @@ impl Prepared {
     }
 
     /// Gives the campaign the base revision's build, for storage layout comparison.
-    fn set_base(&self, campaign: &Campaign, arguments: &Arguments) {
-        let (root, cache, trusted) = (self.project.root.clone(), cache_folder(&self.project), arguments.trust);
-        let configured = || self.project.diff_settings().base.clone();
-        let mut base = LayoutBaseline::at(arguments.new_since.clone().or_else(configured));
+    fn set_base(&self, campaign: &Campaign, base: &mut LayoutBaseline, build: &Arc<Build>, trusted: bool) {
+        let (root, cache) = (self.project.root.clone(), cache_folder(&self.project));
         let compiler =
             move || Compiler::sharing(&Toolchain::waiting(Timeouts::default()), &cache, &root, &root, trusted);
-        campaign.set_base(base.of(&self.project, &self.build, trusted, compiler, |compile| compile()), base.name());
-        for missing in base.missing().iter().filter(|_| arguments.new_since.is_none()) {
-            output::note(&format!("warning: in {}, {missing}", base.name()));
-        }
+        campaign.set_base(base.of(&self.project, build, trusted, compiler, |compile| compile()), base.name());
+        campaign.set_base_gap(base.gap());
     }
 
     /// The corpus store, with `--corpus`.

@@ -51,21 +51,16 @@ fn repository() -> tempfile::TempDir {
     folder
 }
 
-/// PATH with this build's executable first.
-fn path() -> std::ffi::OsString {
+/// PATH with this build's executable first, and the store of solc's outputs.
+fn environment() -> [(&'static str, std::ffi::OsString); 2] {
     let own = Path::new(env!("CARGO_BIN_EXE_bellwether")).parent().unwrap().to_owned();
     let others = std::env::var_os("PATH").unwrap_or_default();
-    std::env::join_paths(std::iter::once(own).chain(std::env::split_paths(&others))).unwrap()
+    let path = std::env::join_paths(std::iter::once(own).chain(std::env::split_paths(&others))).unwrap();
+    [("PATH", path), ("BELLWETHER_SOLC_OUTPUTS", crate::support::cache::solc_outputs().into())]
 }
 
 fn shell(folder: &Path, command: &str) -> Output {
-    Command::new("bash")
-        .args(["-c", command])
-        .current_dir(folder)
-        .env("PATH", path())
-        .env("BELLWETHER_SOLC_OUTPUTS", crate::support::cache::solc_outputs())
-        .output()
-        .unwrap()
+    Command::new("bash").args(["-c", command]).current_dir(folder).envs(environment()).output().unwrap()
 }
 
 /// Each line of a page's shell blocks, and the `bellwether` commands of its other blocks.
@@ -107,17 +102,17 @@ fn documented_ci_commands_work() {
         }
     }
     expect![[r#"
-        1 bellwether fuzz --seconds 600 --until-quiet
-        1 bellwether fuzz --seconds 600 --until-quiet --format sarif --out bellwether.sarif
-        1 bellwether fuzz --seconds 600 --until-quiet --format junit --out junit.xml
-        1 bellwether fuzz --seconds 600 --until-quiet --lcov lcov.info --html report.html --findings findings
-        1 bellwether fuzz --seconds 600 --until-quiet --new-since origin/main
+        1 bellwether fuzz --strict --seconds 600 --until-quiet
+        1 bellwether fuzz --strict --seconds 600 --until-quiet --format sarif --out bellwether.sarif
+        1 bellwether fuzz --strict --seconds 600 --until-quiet --format junit --out junit.xml
+        1 bellwether fuzz --strict --seconds 600 --until-quiet --lcov lcov.info --html report.html --findings findings
+        1 bellwether fuzz --strict --seconds 600 --until-quiet --new-since origin/main
         1 bellwether fuzz --seconds 600 --until-quiet --format json --out baseline.json
-        0 bellwether fuzz --seconds 600 --until-quiet --baseline baseline.json
-        1 bellwether fuzz --seconds 600 --until-quiet --corpus corpus
+        0 bellwether fuzz --strict --seconds 600 --until-quiet --baseline baseline.json
+        1 bellwether fuzz --strict --seconds 600 --until-quiet --corpus corpus
         0 bellwether corpus minimise corpus
         1 bellwether fuzz --workers 1 --seed 1 --executions 100000
-        1 bellwether fuzz --seconds 600 --until-quiet --corpus corpus --format junit --out junit.xml --html report.html
+        1 bellwether fuzz --strict --seconds 600 --until-quiet --corpus corpus --format junit --out junit.xml --html report.html
         1 bellwether fuzz --target changed --seconds 20 --until-quiet --quiet
         0 bellwether doctor
     "#]]
@@ -129,8 +124,7 @@ fn act(folder: &Path, inputs: &[(&str, &str)]) -> (Option<i32>, String, String) 
     let outputs = folder.join("outputs");
     let output = Command::new(clone().join(".github/actions/fuzz/fuzz.sh"))
         .current_dir(folder)
-        .env("PATH", path())
-        .env("BELLWETHER_SOLC_OUTPUTS", crate::support::cache::solc_outputs())
+        .envs(environment())
         .env("GITHUB_OUTPUT", &outputs)
         .env("GITHUB_STEP_SUMMARY", folder.join(".bellwether/summary.md"))
         .envs([("BELLWETHER_PATH", "."), ("BELLWETHER_SECONDS", "60"), ("BELLWETHER_MODE", "code-change")])
@@ -142,6 +136,15 @@ fn act(folder: &Path, inputs: &[(&str, &str)]) -> (Option<i32>, String, String) 
     let said = String::from_utf8_lossy(&output.stdout).into_owned();
     let last = said.lines().last().unwrap_or_default().to_owned();
     (output.status.code(), told, last)
+}
+
+#[test]
+fn a_strict_action_fails_for_a_file_that_does_not_compile() {
+    let folder = repository();
+    std::fs::write(folder.path().join("src/Counter.sol"), SOUND).unwrap();
+    std::fs::write(folder.path().join("src/Broken.sol"), "pragma solidity ^0.8.20; contract {").unwrap();
+    let codes = ["false", "true"].map(|strict| act(folder.path(), &[("BELLWETHER_STRICT", strict)]).0);
+    assert_eq!(codes, [Some(0), Some(1)]);
 }
 
 #[test]
@@ -332,12 +335,7 @@ fn pre_commit_rejects_a_commit_with_a_bug() {
         let identity = ["AUTHOR", "COMMITTER"]
             .map(|who| [(format!("GIT_{who}_NAME"), "A"), (format!("GIT_{who}_EMAIL"), "a@example.org")]);
         let mut command = Command::new(program);
-        command
-            .args(arguments)
-            .current_dir(folder.path())
-            .env("PATH", path())
-            .env("BELLWETHER_SOLC_OUTPUTS", crate::support::cache::solc_outputs())
-            .envs(identity.into_iter().flatten());
+        command.args(arguments).current_dir(folder.path()).envs(environment()).envs(identity.into_iter().flatten());
         command.env("PRE_COMMIT_HOME", folder.path().join(".git/pre-commit")).output().unwrap()
     };
     let installed = run(&pre_commit, &["install"]);

@@ -26,3 +26,4 @@ mod replay;
 mod report_schema;
 mod reports;
 mod suggest;
+mod verdicts;

@@ -37,6 +37,7 @@ fn contract(report: &Report, contract: &ContractResult) -> Markup {
                     p.unsure { "Not fuzzed: " (with_code(&reason)) }
                 } @else {
                     p {
+                        @if let Some(checks) = report.checked_by(contract) { (checks) " · " }
                         (bar(contract.branches.covered as usize, contract.branches.known as usize, "branches"))
                         " · " (counted(contract.executions, "transaction"))
                         @if let Some(suite) = &contract.suite { " · also in the world that setUp() of " (suite) " makes" }

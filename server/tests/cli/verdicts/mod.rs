@@ -1,0 +1,11 @@
+//! Seeing no failure is not a pass: each verdict needs its evidence.
+
+mod builds;
+mod calls;
+mod diffs;
+mod files;
+mod judges;
+mod marks;
+mod namesakes;
+mod replays;
+mod upgrades;
