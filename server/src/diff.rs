@@ -13,7 +13,7 @@ use anyhow::{Context, Result, bail};
 use bellwether::{
     compile::{Build, Compiler, Timeouts, Toolchain, cache_folder},
     diff::{DiffReport, focus_on_edits},
-    fuzz::{Campaign, Event, Lines, Options},
+    fuzz::{Campaign, Event, Lines, Options, verdict::Skip},
     oracle::OracleMeta,
     project::{Config, Level, Project},
     report::DiffOutput,
@@ -61,6 +61,9 @@ pub(crate) struct Arguments {
     /// Stop at the first difference
     #[arg(long)]
     fail_fast: bool,
+    /// Also exit with 1 if something was not checked, such as an edit with an inconclusive result
+    #[arg(long)]
+    strict: bool,
     /// Use this many threads [default: all cores]
     #[arg(long, value_name = "N")]
     workers: Option<usize>,
@@ -113,9 +116,11 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
         None => bail!("the project does not compile: {}; fix that first", first_error(&project, &build)),
     };
     report.not_compared.extend(baseline.other_files(&project, &build, file.as_deref()));
-    for (of, version) in before.iter().map(|it| (it, " in the baseline")).chain([(&build, "")]) {
-        report.not_compared.extend(of.failed.iter().map(|file| format!("{file} does not compile{version}")));
+    baseline.missing.iter().for_each(|note| report.skip(Skip::new("package", note, "")));
+    for file in &build.failed {
+        report.skip(Skip::new("file", format!("{file} does not compile"), "fix its errors"));
     }
+    let lacks_base = report.edits.is_empty() && before.is_some_and(|it| !it.failed.is_empty());
 
     let name = project_name(&arguments.path, &project);
     let output = DiffOutput::new(&report, &name, &base, seed);
@@ -137,8 +142,9 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     Ok(ExitCode::from(match () {
         () if interrupted.load(Ordering::SeqCst) => 130,
         () if report.changes.iter().any(|change| change.ignored.is_none()) => 1,
-        () if output.has_run() => 0,
-        () => 2,
+        () if !output.has_run() || lacks_base => 2,
+        () if arguments.strict && !report.not_checked().is_empty() => 1,
+        () => 0,
     }))
 }
 
@@ -212,6 +218,6 @@ fn compare(
     }
     campaign.wind_up(Deadline::WIND_UP);
     let mut report = campaign.diff_report();
-    report.not_compared.extend(problems);
+    problems.into_iter().for_each(|why| report.skip(Skip::new("contract", why, "")));
     Ok(report)
 }

@@ -1,7 +1,7 @@
 //! Moves one number in a sequence to a condition's boundary, where `<` and `<=` disagree, and to the values on either
 //! side.
 
-use crate::evm::Branch;
+use crate::evm::{Branch, Operator};
 use alloy_primitives::{U256, U512};
 
 /// Secant steps before bisection takes over. Heuristic: one solves a linear condition, the others absorb rounding.
@@ -12,6 +12,14 @@ const BISECTIONS: usize = 128;
 /// Calls `run` with values that approach the boundary of a branch, which was observed with the value `start`. `run` returns the
 /// branch as it was taken with a value, or `None` if it was not reached.
 pub(super) fn approach(start: U256, branch: Branch, mut run: impl FnMut(U256) -> Option<Branch>) {
+    // Signed order is unsigned order with the sign bit flipped.
+    let is_signed = matches!(branch.operator, Operator::SignedLess | Operator::SignedGreater);
+    let sign = if is_signed { U256::ONE << 255_usize } else { U256::ZERO };
+    let unsigned = |it: Branch| Branch { left: it.left ^ sign, right: it.right ^ sign, ..it };
+    approach_unsigned(start ^ sign, unsigned(branch), |value| run(value ^ sign).map(unsigned));
+}
+
+fn approach_unsigned(start: U256, branch: Branch, mut run: impl FnMut(U256) -> Option<Branch>) {
     let distance = branch.left.abs_diff(branch.right).max(U256::ONE);
     let guesses = [start.saturating_add(distance), start.saturating_sub(distance), start << 1, start >> 1];
     let mut answers = guesses.into_iter().filter(|guess| *guess != start).filter_map(|it| Some((it, run(it)?)));
@@ -62,7 +70,7 @@ fn secant((x0, first): (U256, Branch), (x1, second): (U256, Branch)) -> Option<U
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{code::ProgramId, evm::Operator};
+    use crate::code::ProgramId;
     use rand::{RngExt, SeedableRng};
 
     #[test]

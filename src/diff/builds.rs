@@ -1,13 +1,15 @@
 //! A [`BuildPair`] is the current build and its baseline: the edits between them, and the code that belongs to each edit.
 
 use super::{
-    edits::{Edit, Edits, is_in},
+    conditions::Conditions,
+    constants,
+    edits::{Edit, EditId, Edits, is_in},
     substitution::Substitution,
 };
 use crate::{
     code::{Lines, ProgramId, Programs, Stage},
-    compile::{Build, Span},
-    evm::{Branch, Observation},
+    compile::{Build, SourceId},
+    evm::{BlockVisit, Branch},
     harness::Harness,
 };
 use std::{
@@ -15,17 +17,22 @@ use std::{
     sync::Arc,
 };
 
-/// The index of an edit.
-pub(super) type EditId = usize;
+/// A line that uses a value which an edit changes.
+type Use = (EditId, (SourceId, u32));
 
-/// A condition on a line that an edit changed, added or removed.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Condition {
-    pub(super) edit: EditId,
-    pub(super) in_baseline: bool,
-    pub(super) line: u32,
-    /// Distinguishes the conditions on one line.
-    span: Span,
+/// Lines that depend on edits.
+#[derive(Debug, Default)]
+pub(super) struct Reached {
+    /// Lines of edited functions.
+    pub(super) lines: BTreeSet<(EditId, u32)>,
+    pub(super) uses: BTreeSet<Use>,
+}
+
+impl Reached {
+    pub(super) fn extend(&mut self, more: Self) {
+        self.lines.extend(more.lines);
+        self.uses.extend(more.uses);
+    }
 }
 
 /// The edits in one program.
@@ -33,6 +40,8 @@ pub(super) struct Condition {
 struct EditedCode {
     /// For each basic block, the edits and source lines that it contains code from.
     blocks: Vec<Vec<(EditId, u32)>>,
+    /// For each basic block, its uses of changed values.
+    uses: Vec<Vec<Use>>,
     /// The edits that can affect the whole program.
     global: Vec<EditId>,
 }
@@ -44,6 +53,9 @@ pub(super) struct BuildPair {
     programs: Arc<Programs>,
     pub(super) edits: Vec<Edit>,
     pub(super) baseline: Arc<Substitution>,
+    pub(super) conditions: Conditions,
+    /// The lines that have code.
+    pub(super) reachable: Reached,
     code: BTreeMap<ProgramId, EditedCode>,
 }
 
@@ -60,42 +72,60 @@ impl BuildPair {
             };
             Some((edits.iter().position(has)?, line))
         };
+        let used =
+            edits.iter().zip(&dependents).map(|(edit, files)| constants::uses(edit, &baseline.build, &build, files));
+        let used: Vec<Use> =
+            used.enumerate().flat_map(|(id, lines)| lines.into_iter().map(move |line| (id, line))).collect();
+        let mut reachable = Reached::default();
         for (contract, replaced) in &baseline.contracts {
             let affects = |id: &EditId| edits[*id].is_global() && dependents[*id][replaced.new.source.0 as usize];
             for id in [Stage::Creation, Stage::Runtime].map(|stage| programs.id(*contract, stage)) {
-                let blocks = programs.get(id).block_ids();
-                let blocks = blocks.map(|block| lines.of_block(id, block).into_iter().filter_map(edit_at).collect());
-                code.insert(
-                    id,
-                    EditedCode { blocks: blocks.collect(), global: (0..edits.len()).filter(affects).collect() },
-                );
+                let blocks = programs.get(id).block_ids().map(|block| {
+                    let lines = lines.of_block(id, block);
+                    let uses = Vec::from_iter(used.iter().filter(|(_, line)| lines.contains(line)).copied());
+                    (Vec::from_iter(lines.into_iter().filter_map(edit_at)), uses)
+                });
+                let (blocks, uses): (Vec<_>, Vec<_>) = blocks.unzip();
+                reachable.lines.extend(blocks.iter().flatten());
+                reachable.uses.extend(uses.iter().flatten());
+                code.insert(id, EditedCode { blocks, uses, global: (0..edits.len()).filter(affects).collect() });
             }
         }
-        Self { build, programs, edits, baseline, code }
+        let contracts = Vec::from_iter(baseline.contracts.iter().map(|(id, replaced)| [replaced.old_id, *id]));
+        let conditions =
+            Conditions::new([(&*baseline.build, &*baseline.programs), (&*build, &*programs)], &contracts, &edits);
+        Self { build, programs, edits, baseline, conditions, reachable, code }
     }
 
-    /// Whether a world has edited code.
-    pub(super) fn affects(&self, harness: &Harness) -> bool {
-        let mut code = harness.code().iter().filter_map(|id| self.code.get(id));
-        code.any(|code| !code.global.is_empty() || code.blocks.iter().any(|edits| !edits.is_empty()))
+    /// The edits in the code of a world.
+    pub(super) fn edits_in(&self, harness: &Harness) -> BTreeSet<EditId> {
+        let code = harness.code().iter().filter_map(|id| self.code.get(id));
+        code.flat_map(|code| code.blocks.iter().flatten().map(|(edit, _)| edit).chain(&code.global)).copied().collect()
     }
 
-    /// The lines of edited functions that have code.
-    pub(super) fn lines(&self) -> BTreeSet<(EditId, u32)> {
-        self.code.values().flat_map(|code| code.blocks.iter().flatten().copied()).collect()
+    /// The edits that ran in frames that were not rolled back. A deployment alone does not exercise edited declarations.
+    pub(super) fn kept(&self, blocks: &[BlockVisit], reached: &mut Reached) -> Vec<EditId> {
+        let is_called = |edit: &EditId| {
+            let mut runtime = blocks.iter().filter(|it| self.programs.get(it.program).stage == Stage::Runtime);
+            runtime.any(|it| self.code.get(&it.program).is_some_and(|code| code.global.contains(edit)))
+        };
+        let mut edits = self.touched(blocks, reached);
+        edits.retain(|edit| !self.edits[*edit].function.is_empty() || is_called(edit));
+        edits
     }
 
     /// The edits that a call on the current build depends on: executed edits first, then global ones. Adds the executed
     /// lines to `reached`.
-    pub(super) fn touched(&self, observation: &Observation, reached: &mut BTreeSet<(EditId, u32)>) -> Vec<EditId> {
+    pub(super) fn touched(&self, blocks: &[BlockVisit], reached: &mut Reached) -> Vec<EditId> {
         let (mut entered, mut global) = (Vec::new(), BTreeSet::new());
-        for visits in observation.blocks.chunk_by(|one, next| one.program == next.program) {
+        for visits in blocks.chunk_by(|one, next| one.program == next.program) {
             let Some(code) = self.code.get(&visits[0].program) else { continue };
             global.extend(&code.global);
             let program = self.programs.get(visits[0].program);
             for visit in visits {
+                reached.uses.extend(&code.uses[visit.block.0 as usize]);
                 for &(edit, line) in &code.blocks[visit.block.0 as usize] {
-                    reached.insert((edit, line));
+                    reached.lines.insert((edit, line));
                     // The optimizer shares reverting blocks between functions.
                     if !entered.contains(&edit) && !program.fails(program.block(visit.block)) {
                         entered.push(edit);
@@ -105,32 +135,6 @@ impl BuildPair {
         }
         global.retain(|edit| !entered.contains(edit));
         entered.into_iter().chain(global).collect()
-    }
-
-    /// The branches on changed conditions, from the baseline and then from the current build.
-    pub(super) fn changed_conditions<'a>(
-        &'a self,
-        branches: &'a [Vec<Branch>; 2],
-    ) -> impl Iterator<Item = (Condition, &'a Branch)> {
-        let all = [true, false].into_iter().zip(branches).flat_map(|(side, all)| all.iter().map(move |it| (side, it)));
-        all.filter_map(|(in_baseline, branch)| Some((self.condition(branch, in_baseline)?, branch)))
-    }
-
-    fn condition(&self, branch: &Branch, in_baseline: bool) -> Option<Condition> {
-        let (build, programs) =
-            if in_baseline { (&self.baseline.build, &self.baseline.programs) } else { (&self.build, &self.programs) };
-        let (source, span) = programs.get(branch.program).range(branch.pc)?;
-        let edit = self.edits.iter().position(|edit| {
-            let place = if in_baseline { edit.before } else { Some(edit.place) };
-            !edit.function.is_empty() && place.is_some_and(|(of, whole)| of == source && whole.contains(span))
-        })?;
-        let file = build.source(source);
-        // The branch of an `if` is mapped to the whole statement.
-        let condition = file.ast.decision_at(span).map_or(Span::new(span.start, span.start), |it| it.condition);
-        let lines = file.lines.line(span.start.min(condition.start))..=file.lines.line(condition.end);
-        let changed = if in_baseline { &self.edits[edit].removed } else { &self.edits[edit].lines };
-        let line = *changed.iter().find(|line| lines.contains(line))?;
-        Some(Condition { edit, in_baseline, line, span })
     }
 
     /// Whether a branch of the baseline or of the current build is in an edited function.

@@ -1,6 +1,6 @@
 //! A [`Change`] is a difference in behaviour, with a sequence that shows it.
 
-use super::{builds::EditId, edits::Edit};
+use super::edits::{Edit, EditId};
 use crate::{
     compile::Compiler,
     finding::{

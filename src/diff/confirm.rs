@@ -1,9 +1,9 @@
 //! Turns a difference that the search saw into a [`Change`], by a replay from a fresh deployment of each build.
 
 use super::{
-    builds::EditId,
     cause::differing_call,
     change::{Change, ChangeKind},
+    edits::EditId,
     effects::gains,
     lockstep::{Lockstep, Prefixes, Step},
     risk, rules,

@@ -11,6 +11,9 @@ use std::{
     sync::Arc,
 };
 
+/// The index of an edit.
+pub(super) type EditId = usize;
+
 /// An edited function or modifier, or the other declarations of a contract or file.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
@@ -49,6 +52,24 @@ impl Edit {
         self.source.lines.line(self.changed.start)
     }
 
+    /// Stands for the unknown edits of a file that does not compile in the baseline.
+    pub(super) fn of_file(id: SourceId, source: &Arc<Source>) -> Self {
+        let span = scopes(source).next().map(|(_, span)| span).unwrap_or_default();
+        let head = source.code_on(source.lines.line(span.start)).unwrap_or(span);
+        let (contract, function, lines, removed) = Default::default();
+        Self {
+            source: source.clone(),
+            contract,
+            function,
+            head,
+            changed: head,
+            place: (id, span),
+            lines,
+            removed,
+            before: None,
+        }
+    }
+
     /// Whether the edit can affect calls that run none of its code, as an edited constant or constructor can.
     pub(super) fn is_global(&self) -> bool {
         matches!(self.function.as_str(), "" | "constructor")
@@ -71,6 +92,9 @@ impl Edits {
                 continue;
             };
             let old = before.source(old_id);
+            if before.failed.contains(&old.name) {
+                continue;
+            }
             if old.text == source.text || !source.is_test {
                 files.insert(id, old_id);
             }
@@ -191,13 +215,13 @@ fn current_name<'a>(name: &'a str, old: &'a Source, new: &'a Source) -> &'a str 
 }
 
 /// The contracts of a file, followed by the file scope with an empty name.
-fn scopes(source: &Source) -> impl Iterator<Item = (&str, Span)> {
+pub(super) fn scopes(source: &Source) -> impl Iterator<Item = (&str, Span)> {
     let contracts = source.ast.nodes.iter().filter(|node| node.kind == NodeKind::Contract);
     contracts.map(|node| (node.name.as_str(), node.span)).chain([("", Span::new(0, source.text.len() as u32))])
 }
 
 /// The code of a scope without its functions and contracts.
-fn declarations(source: &Source, name: &str, scope: Span) -> String {
+pub(super) fn declarations(source: &Source, name: &str, scope: Span) -> String {
     let contracts = scopes(source).filter(|(inner, _)| name.is_empty() && !inner.is_empty()).map(|(_, span)| span);
     let inner = functions(source).filter(|(of, _)| *of == name).map(|(_, node)| node.span).chain(contracts);
     let (mut text, mut at) = (String::new(), scope.start);

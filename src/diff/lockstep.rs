@@ -1,9 +1,13 @@
 //! [`Lockstep`] runs a sequence on both builds, call by call.
 
 use super::{
-    builds::{BuildPair, Condition, EditId},
+    builds::{BuildPair, Reached},
     change::ChangeKind,
+    edits::EditId,
     effects::{Comparison, Effects},
+    needs::{Matched, Matcher, Need},
+    substitution::OTHER_BASE,
+    tally::Tally,
 };
 use crate::{
     budget::catch,
@@ -14,14 +18,11 @@ use crate::{
     },
     harness::{Action, Harness},
     input::{Sequence, Setup, Transaction},
+    witness::Skip,
 };
-use alloy_primitives::Address;
+use alloy_primitives::{Address, U256};
 use revm::{bytecode::opcode, context::result::HaltReason};
-use std::{
-    borrow::Cow,
-    collections::{BTreeMap, BTreeSet},
-    sync::Arc,
-};
+use std::{borrow::Cow, sync::Arc};
 
 /// The maximum number of setups with cached states.
 const MAX_SETUPS: usize = 8;
@@ -38,6 +39,8 @@ pub(super) struct Step {
     pub(super) kinds: Vec<ChangeKind>,
     /// The source-level branches, if the call ran an edit.
     pub(super) branches: [Vec<Branch>; 2],
+    /// The evaluations of the conditions that the edits change.
+    pub(super) changed: Vec<Matched>,
     /// Identifies the edges taken on both sides.
     pub(super) path: u64,
     /// The states that the next call starts from; `None` if nothing can be compared after this one.
@@ -60,21 +63,6 @@ impl Prefixes {
     }
 }
 
-/// Statistics on the compared calls.
-#[derive(Debug, Default)]
-pub(super) struct Tally {
-    /// Calls that ran each edit.
-    pub(super) calls: BTreeMap<EditId, u64>,
-    /// The edits in which a call succeeded.
-    pub(super) succeeded: BTreeSet<EditId>,
-    pub(super) reached: BTreeSet<(EditId, u32)>,
-    /// The outcomes of the conditions that were changed, added or removed.
-    pub(super) outcomes: BTreeSet<(Condition, bool)>,
-    /// The edits with a difference that went away once `gasleft()` was constant.
-    pub(super) depend_on_gas: BTreeSet<EditId>,
-    pub(super) notes: BTreeSet<String>,
-}
-
 /// The executors of both builds in one world.
 pub(super) struct Lockstep<'a> {
     pub(super) builds: &'a BuildPair,
@@ -93,6 +81,7 @@ impl<'a> Lockstep<'a> {
         let is_aligned = builds.baseline.contracts.values().all(|it| it.layouts.is_same());
         let (mut executors, genesis) = ([executor, harness.executor()], [genesis, harness.world.genesis.clone()]);
         executors.iter_mut().for_each(Executor::skip_annotations);
+        (0..2).for_each(|side| executors[side].watch_comparisons(builds.conditions.comparisons(side)));
         let mut this = Self { builds, harness, executors, genesis, is_aligned, tally: Tally::default(), gas: 0 };
         this.name_slots(false);
         this
@@ -129,7 +118,7 @@ impl<'a> Lockstep<'a> {
     /// Whether a transaction runs an edit.
     pub(super) fn runs_an_edit(&mut self, state: &Snapshot, transaction: &Transaction) -> bool {
         self.gas += self.executors[1].run(state, &self.harness.call(Action::Call(transaction), state.moment())).gas;
-        !self.builds.touched(self.executors[1].observation(), &mut BTreeSet::new()).is_empty()
+        !self.builds.touched(&self.executors[1].observation().blocks, &mut Reached::default()).is_empty()
     }
 
     /// The steps of a sequence, its setup first, as far as they can be compared.
@@ -163,17 +152,32 @@ impl<'a> Lockstep<'a> {
         let (mut steps, mut states) = (Vec::new(), Some(self.genesis.clone()));
         for action in setup.steps().iter().map(Action::of) {
             let Some(before) = &states else { break };
+            let differed = self.tally.differed.clone();
             let mut step = self.step(action, before, realigns, OnMiss::Wait);
-            let is_written = self.harness.has_fixed_setup();
+            let harness = self.harness;
+            let (is_written, name) = (harness.has_fixed_setup(), &harness.suite().unwrap_or(harness.compiled()).name);
+            let mut obstacle = missing_state(&step.sides).map(|(skip, _)| skip);
             if (is_written || action.transaction().is_none()) && !step.sides.iter().all(Effects::succeeded) {
                 step.next = None;
+                if step.sides[1].succeeded() && *setup == harness.setup {
+                    obstacle.get_or_insert(Skip::new(
+                        "setup",
+                        format!("{name} cannot be deployed on the baseline"),
+                        OTHER_BASE,
+                    ));
+                }
             }
             let is_unfit = is_written && !self.builds.baseline.suits_tests() && !step.kinds.is_empty();
             if is_unfit || action.transaction().is_some_and(|it| self.has_unshared_selector(it)) {
-                let name = &self.harness.suite().unwrap_or(self.harness.compiled()).name;
-                self.tally.notes.insert(format!("the setup of {name} does not run the same way on the baseline"));
+                let reason = format!("the setup of {name} does not run the same way on the baseline");
+                obstacle = Some(Skip::new("setup", reason, OTHER_BASE));
+                self.tally.differed = differed;
                 step.kinds.clear();
                 step.next = None;
+            }
+            if let Some(skip) = obstacle {
+                self.tally.obstacles.extend(self.builds.edits_in(harness).into_iter().map(|edit| (edit, skip.clone())));
+                self.tally.skipped.insert(skip);
             }
             states.clone_from(&step.next);
             steps.push(Arc::new(step));
@@ -206,18 +210,20 @@ impl<'a> Lockstep<'a> {
             let on_miss = if old.outcome.is_void() { OnMiss::Drop } else { OnMiss::Wait };
             [old, reads::with_policy(on_miss, || self.effects(1, &states[1], &call)).0]
         });
-        if missing.is_some() {
-            let reasons = sides
-                .iter()
-                .filter(|side| side.outcome.is_void())
-                .map(|side| String::from_utf8_lossy(&side.outcome.output));
-            let lasting = reasons.filter(|reason| *reason != Missing::Deferred.to_string());
-            self.tally.notes.extend(lasting.map(|reason| format!("some calls were not compared: {reason}")));
-            let (edits, kinds, branches) = Default::default();
-            return Step { call, sides, edits, kinds, branches, path: 0, next: None };
-        }
         let observations = self.executors.each_ref().map(Executor::observation);
-        let mut edits = self.builds.touched(observations[1], &mut self.tally.reached);
+        let (mut reached, mut kept) = (Reached::default(), Reached::default());
+        let mut edits = self.builds.touched(&observations[1].blocks, &mut reached);
+        if missing.is_some() {
+            if let Some((skip, is_lasting)) = missing_state(&sides) {
+                let affected = if is_lasting { &mut self.tally.lack_state } else { &mut self.tally.obstacles };
+                affected.extend(edits.iter().map(|edit| (*edit, skip.clone())));
+                self.tally.skipped.extend(is_lasting.then_some(skip));
+            }
+            let (edits, kinds, branches, changed) = Default::default();
+            return Step { call, sides, edits, kinds, branches, changed, path: 0, next: None };
+        }
+        let succeeded = self.builds.kept(self.executors[1].kept_blocks(), &mut kept);
+        let mut changed = self.evaluations(&edits, !succeeded.is_empty());
         let runs_baseline = observations[0].blocks.iter().any(|it| self.builds.baseline.is_old_code(it.program));
         let branches: [Vec<Branch>; 2] =
             observations.map(|it| it.branches.iter().filter(|it| it.in_source && !edits.is_empty()).copied().collect());
@@ -234,17 +240,47 @@ impl<'a> Lockstep<'a> {
             (edits, kinds) = Default::default();
         } else if !kinds.is_empty() {
             self.drop_noise(&mut kinds, &call, &sides, &edits);
+        } else if changed.iter().any(|it| it.need == Need::Boundary) && self.measures_gas() {
+            // Any edit moves the operands of a condition on `gasleft()`.
+            self.kinds_with_steady_gas(&call, sides.each_ref());
+            changed = self.evaluations(&edits, !succeeded.is_empty());
         }
-        edits.iter().for_each(|edit| *self.tally.calls.entry(*edit).or_default() += 1);
-        let conditions = self.builds.changed_conditions(&branches).filter(|_| !edits.is_empty());
-        self.tally.outcomes.extend(conditions.map(|(condition, branch)| (condition, branch.taken)));
-        self.tally.succeeded.extend(edits.iter().filter(|_| sides[1].succeeded()));
+        if !edits.is_empty() {
+            self.tally.reached.extend(reached);
+            self.tally.kept.extend(kept);
+            self.tally.succeeded.extend(&succeeded);
+        }
+        for edit in &edits {
+            *self.tally.calls.entry(*edit).or_default() += 1;
+            // Without realignment, the states may differ because of another edit.
+            if realigns && kinds.is_empty() {
+                let all = &self.builds.conditions.all;
+                let own = changed.iter().filter(|it| all[it.condition].edit.is_none_or(|of| of == *edit));
+                self.tally.evidence.entry(*edit).or_default().record(all, own, succeeded.contains(edit));
+            } else if realigns {
+                self.tally.differed.insert(*edit);
+            }
+        }
+        changed.retain(|it| it.need > Need::Nothing);
         let [old, new] = sides.each_ref().map(|side| side.after.clone());
         let next = match realigns && has_diverged {
             true => self.is_aligned.then(|| [self.with_code_of(&new, &old), new]),
             false => Some([old, new]),
         };
-        Step { call, sides, edits, kinds, branches, path, next }
+        Step { call, sides, edits, kinds, branches, changed, path, next }
+    }
+
+    /// The conditions that the last call evaluated on both builds, if it ran an edit.
+    fn evaluations(&self, edits: &[EditId], succeeded: bool) -> Vec<Matched> {
+        if edits.is_empty() {
+            return Vec::new();
+        }
+        let BuildPair { conditions, baseline, .. } = self.builds;
+        let sizes =
+            baseline.contracts.values().map(|it| [&it.old, &it.new].map(|it| U256::from(it.runtime.code.len())));
+        let has_global_edit = edits.iter().any(|edit| self.builds.edits[*edit].is_global());
+        Matcher { conditions: &conditions.all, succeeded, has_global_edit, code_sizes: &Vec::from_iter(sizes) }
+            .run(&[0, 1].map(|side| conditions.evaluations(side, self.executors[side].observation())))
     }
 
     pub(super) fn comparison<'s>(&'s self, call: &'s Call, sides: [&'s Effects; 2]) -> Comparison<'s> {
@@ -303,4 +339,11 @@ impl<'a> Lockstep<'a> {
     fn with_code_of(&self, state: &Snapshot, other: &Snapshot) -> Snapshot {
         self.replaced(state, other).fold(state.clone(), |state, at| state.with_code(at, other.code(at)))
     }
+}
+
+/// Why a call lacked state of a fork, and whether waiting would not help.
+fn missing_state(sides: &[Effects; 2]) -> Option<(Skip, bool)> {
+    let reasons = sides.iter().filter(|it| it.outcome.is_void()).map(|it| String::from_utf8_lossy(&it.outcome.output));
+    let (is_lasting, reason) = reasons.map(|reason| (reason != Missing::Deferred.to_string(), reason)).max()?;
+    Some((Skip::new("fork read", format!("some calls were not compared: {reason}"), ""), is_lasting))
 }

@@ -1,21 +1,24 @@
 //! A [`Diff`] collects the search results of all worlds. A [`DiffReport`] is a snapshot of those results.
 
 use super::{
-    builds::{BuildPair, Condition, EditId},
+    builds::BuildPair,
     change::{Change, ChangeKind},
     confirm::Group,
-    edits::{Edit, has_code_of},
-    lockstep::Tally,
+    edits::{Edit, EditId},
     ordinary::is_ordinary,
+    substitution::OTHER_BASE,
+    tally::Tally,
+    verdict::{Compared, NEW, Verdict},
 };
 use crate::{
     code::Programs,
-    compile::Build,
+    compile::{Build, Severity, SourceId, wrapped_file},
     harness::{Harness, HarnessKind},
     input::{Transaction, print::counted},
+    witness::{Checked, Skip},
 };
 use std::{
-    collections::{BTreeMap, BTreeSet},
+    collections::BTreeMap,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
@@ -32,6 +35,30 @@ pub struct DiffReport {
     pub edits: Vec<EditReport>,
     /// Notes on the code and calls that were left out of the comparison.
     pub not_compared: Vec<String>,
+    /// The part of `not_compared` that both builds have. Each label is a noun to count by: `file`.
+    pub(crate) skipped: Vec<Skip>,
+}
+
+impl DiffReport {
+    /// Records something that should have been compared. Its label is a noun to count by.
+    #[doc(hidden)]
+    pub fn skip(&mut self, skip: Skip) {
+        if !self.skipped.contains(&skip) {
+            self.not_compared.push(skip.to_string());
+            self.skipped.push(skip);
+        }
+    }
+
+    /// The number of things that were not checked, by noun.
+    #[doc(hidden)]
+    pub fn not_checked(&self) -> BTreeMap<&str, u64> {
+        let edits = self.edits.iter().filter(|it| it.verdict.skip().is_some()).map(|_| "edit");
+        let mut counts = BTreeMap::new();
+        edits
+            .chain(self.skipped.iter().map(|it| it.label.as_str()))
+            .for_each(|noun| *counts.entry(noun).or_default() += 1);
+        counts
+    }
 }
 
 /// The result for one edit.
@@ -50,13 +77,41 @@ pub struct EditReport {
     pub summary: String,
     /// Whether a change was found, or the calls covered the edit well enough to reveal one.
     pub is_conclusive: bool,
+    /// The result, of which `summary` and `is_conclusive` are views.
+    pub(crate) verdict: Verdict,
+}
+
+impl EditReport {
+    /// The summary, with the remedy if there is one.
+    #[doc(hidden)]
+    pub fn explanation(&self) -> String {
+        self.remedy().map_or_else(|| self.summary.clone(), |remedy| format!("{}; {remedy}", self.summary))
+    }
+
+    pub(crate) fn remedy(&self) -> Option<&'static str> {
+        self.verdict.skip().map(|it| it.remedy).filter(|it| !it.is_empty())
+    }
+
+    fn new(edit: Edit, verdict: Verdict, changes: Vec<Arc<Change>>, sequences: u64, unreached: Vec<u32>) -> Self {
+        let reach = if edit.lines.is_empty() { "" } else { "; all changed lines reached" };
+        let summary = match &verdict {
+            Checked::Held(sequences) => format!("no difference in {}{reach}", counted(*sequences, "sequence")),
+            Checked::Violated(change) if changes.len() == 1 => format!("behaviour changed: {}", change.message),
+            Checked::Violated(change) => {
+                format!("behaviour changed: {} (and {} more)", change.message, changes.len() - 1)
+            }
+            Checked::NotApplicable => format!("not compared: {NEW}"),
+            Checked::Skipped(skip) if sequences == 0 => format!("not compared: {}", skip.reason),
+            Checked::Skipped(skip) => format!("inconclusive after {}: {}", counted(sequences, "sequence"), skip.reason),
+        };
+        let is_conclusive = verdict.is_held() || verdict.is_violated();
+        Self { edit, changes, sequences, unreached, summary, is_conclusive, verdict }
+    }
 }
 
 /// The comparison of one build with a baseline.
 pub(crate) struct Diff {
     pub(super) builds: BuildPair,
-    /// The lines of edited functions that have code.
-    lines: BTreeSet<(EditId, u32)>,
     found: Mutex<Found>,
     on_change: Box<dyn Fn() + Send + Sync>,
 }
@@ -75,19 +130,20 @@ impl Diff {
         on_change: Box<dyn Fn() + Send + Sync>,
     ) -> Self {
         let builds = BuildPair::new(before, build, programs);
-        Self { lines: builds.lines(), builds, found: Mutex::default(), on_change }
+        Self { builds, found: Mutex::default(), on_change }
     }
 
     /// Whether a world has anything to compare.
     pub(crate) fn applies_to(&self, harness: &Harness) -> bool {
         Arc::ptr_eq(&harness.build, &self.builds.build)
-            && self.builds.affects(harness)
+            && !self.builds.edits_in(harness).is_empty()
             && (harness.kind() != HarnessKind::Test || self.builds.baseline.suits_tests())
     }
 
     /// The lines of the edited functions with their file's name, the changed ones first.
     pub(crate) fn lines(&self) -> Vec<(&str, u32)> {
-        let mut lines = Vec::from_iter(self.lines.iter().map(|(id, line)| (&self.builds.edits[*id], *line)));
+        let mut lines =
+            Vec::from_iter(self.builds.reachable.lines.iter().map(|(id, line)| (&self.builds.edits[*id], *line)));
         lines.sort_by_key(|(edit, line)| !edit.lines.contains(line));
         lines.into_iter().map(|(edit, line)| (edit.source.name.as_str(), line)).collect()
     }
@@ -126,13 +182,7 @@ impl Diff {
     }
 
     pub(super) fn count(&self, more: Tally) {
-        let tally = &mut self.found().tally;
-        more.calls.into_iter().for_each(|(edit, calls)| *tally.calls.entry(edit).or_default() += calls);
-        tally.succeeded.extend(more.succeeded);
-        tally.reached.extend(more.reached);
-        tally.outcomes.extend(more.outcomes);
-        tally.depend_on_gas.extend(more.depend_on_gas);
-        tally.notes.extend(more.notes);
+        self.found().tally.merge(more);
     }
 
     pub(crate) fn report(&self) -> DiffReport {
@@ -152,62 +202,39 @@ impl Diff {
         let edits = (0..self.builds.edits.len()).map(|id| self.edit_report(id, &changes, tally)).collect();
         let BuildPair { baseline, build, .. } = &self.builds;
         let refused = baseline.refused.iter().filter(|(id, _)| !build.source(build.contract(**id).source).foreign);
-        let not_compared = refused.map(|(_, why)| why).chain(&baseline.notes).chain(&tally.notes).cloned().collect();
-        DiffReport { changes, edits, not_compared }
+        let mut report = DiffReport { changes, edits, not_compared: baseline.notes.clone(), skipped: Vec::new() };
+        refused.map(|(_, why)| why).chain(&tally.skipped).for_each(|skip| report.skip(skip.clone()));
+        self.add_uncompiled(&mut report);
+        report
     }
 
     fn edit_report(&self, id: EditId, changes: &[Arc<Change>], tally: &Tally) -> EditReport {
-        let (edit, sequences) = (self.builds.edits[id].clone(), tally.calls.get(&id).copied().unwrap_or(0));
+        let (edit, compared) = (self.builds.edits[id].clone(), Compared { id, builds: &self.builds, tally });
         let changes: Vec<_> = changes.iter().filter(|change| change.edits.contains(&id)).cloned().collect();
-        let has_code = self.lines.iter().any(|(of, _)| *of == id);
-        // The optimizer leaves some lines without code. Such a line counts as part of the nearest earlier line with
-        // code.
-        let with_code = |line: u32| self.lines.range((id, 0)..=(id, line)).next_back();
-        let is_open =
-            |line: &u32| with_code(*line).map_or(sequences == 0 || !has_code, |it| !tally.reached.contains(it));
-        let unreached: Vec<u32> = edit.lines.iter().copied().filter(is_open).collect();
-        let doubt = doubt(id, &unreached, tally);
-        let (count, reach) =
-            (counted(sequences, "sequence"), if edit.lines.is_empty() { "" } else { "; all changed lines reached" });
         let shown = changes.iter().find(|change| change.function == edit.function).or(changes.first());
-        let summary = match (shown, sequences) {
-            (Some(change), _) if changes.len() == 1 => format!("behaviour changed: {}", change.message),
-            (Some(change), _) => format!("behaviour changed: {} (and {} more)", change.message, changes.len() - 1),
-            (None, 0) => format!("not compared: {}", self.why_not_compared(&edit, has_code)),
-            (None, _) => match &doubt {
-                Some(doubt) => format!("inconclusive after {count}: {doubt}"),
-                None => format!("no difference in {count}{reach}"),
-            },
-        };
-        let is_conclusive = !changes.is_empty() || sequences > 0 && doubt.is_none();
-        EditReport { edit, changes, sequences, unreached, summary, is_conclusive }
+        let verdict = shown.cloned().map_or_else(|| compared.verdict(), Checked::Violated);
+        EditReport::new(edit, verdict, changes, compared.sequences(), compared.unreached())
     }
 
-    fn why_not_compared(&self, edit: &Edit, has_code: bool) -> &str {
-        let (BuildPair { baseline, build, .. }, file) = (&self.builds, BTreeSet::from([edit.place.0]));
-        match baseline.refused.iter().find(|(id, _)| has_code_of(build.contract(**id), &file)) {
-            Some((_, why)) if !has_code => why,
-            _ if edit.before.is_none() => "it is new, and no call that the baseline accepts has reached it",
-            _ if !has_code && !edit.is_global() => "no deployable contract uses it; call it from a contract or a test",
-            _ => "no call that both builds accept has reached it; a test that calls it would be used as a seed",
+    /// Adds the files that do not compile in the baseline. Their edits are unknown, so each counts as one.
+    fn add_uncompiled(&self, report: &mut DiffReport) {
+        let (before, build) = (&self.builds.baseline.build, &self.builds.build);
+        let errors =
+            before.diagnostics.iter().filter(|it| it.severity == Severity::Error).map(|it| (&it.file, &it.message));
+        let errors = errors.chain(before.left_out.iter().map(|it| (&it.file, &it.message)));
+        for name in before.failed.iter().filter(|name| wrapped_file(name) == name.as_str()) {
+            let error = errors.clone().min_by_key(|(file, _)| !file.ends_with(name));
+            let error = error.and_then(|(_, message)| message.lines().next()).unwrap_or("solc gave no answer");
+            let reason = format!("{name} does not compile in the baseline ({})", error.trim_end_matches('.'));
+            let skip = Skip::new("file", reason, OTHER_BASE);
+            match (0..).map(SourceId).zip(&build.sources).find(|(_, it)| it.name == *name && !it.is_test) {
+                Some((id, source)) => {
+                    report.not_compared.push(skip.to_string());
+                    let edit = Edit::of_file(id, source);
+                    report.edits.push(EditReport::new(edit, Checked::Skipped(skip), Vec::new(), 0, Vec::new()));
+                }
+                None => report.skip(skip),
+            }
         }
     }
-}
-
-/// Why a difference in an edit could have gone unseen.
-fn doubt(id: EditId, unreached: &[u32], tally: &Tally) -> Option<String> {
-    let one_sided = tally.outcomes.iter().find(|(it, taken)| it.edit == id && !tally.outcomes.contains(&(*it, !taken)));
-    Some(match (unreached, one_sided) {
-        ([line], _) => format!("changed line {line} not reached"),
-        ([_, _, ..], _) => {
-            format!("changed lines {} not reached", Vec::from_iter(unreached.iter().map(u32::to_string)).join(", "))
-        }
-        _ if !tally.succeeded.contains(&id) => "every call reverted".to_owned(),
-        (_, Some((Condition { line, in_baseline, .. }, _))) => {
-            let side = if *in_baseline { " of the baseline" } else { "" };
-            format!("the condition on line {line}{side} always had the same outcome")
-        }
-        _ if tally.depend_on_gas.contains(&id) => "values that depend on `gasleft()` differ".to_owned(),
-        _ => return None,
-    })
 }

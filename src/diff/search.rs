@@ -3,10 +3,11 @@
 
 use super::{
     boundary,
-    builds::Condition,
     change::ChangeKind,
+    conditions::ConditionId,
     confirm::{Group, confirm},
     lockstep::{Lockstep, Prefixes, Step},
+    needs::{Matched, Need},
     report::Diff,
 };
 use crate::{
@@ -63,7 +64,7 @@ pub(crate) struct DiffSearch {
     pool: Vec<Sequence>,
     paths: HashSet<u64>,
     /// For each changed condition, the sequence that came closest to flipping it; `None` once both outcomes were seen.
-    closest: BTreeMap<Condition, Option<Approach>>,
+    closest: BTreeMap<ConditionId, Option<Approach>>,
     /// Sequences that lead to states of the corpus.
     starts: Vec<Sequence>,
     realigned: Prefixes,
@@ -183,7 +184,7 @@ impl DiffSearch {
 
     /// Keeps a sequence whose last call comes at least as close as any to the other outcome of a changed condition.
     fn record_conditions(&mut self, step: &Step, sequence: impl Fn() -> Sequence) {
-        for (condition, branch) in self.diff.builds.changed_conditions(&step.branches) {
+        for &Matched { condition, branch, .. } in &step.changed {
             let (taken, distance) = (branch.taken, branch.left.abs_diff(branch.right).bit_len());
             let approach = || Some(Approach { taken, distance, sequence: sequence() });
             let known = self.closest.entry(condition).or_insert_with(approach);
@@ -365,15 +366,25 @@ impl DiffSearch {
         let step = self.compare(lockstep, &sequence)?;
         let key = |it: &Branch| (it.operator as u8, it.negated, it.left, it.right);
         let known = step.branches.each_ref().map(|branches| branches.iter().map(key).collect::<HashSet<_>>());
-        let all: Vec<(usize, Branch)> =
-            (0..2).flat_map(|side| step.branches[side].iter().map(move |it| (side, *it))).collect();
-        let weight = |(side, it): &(usize, Branch)| match known[1 - side].contains(&key(it)) {
-            true => u32::from(lockstep.builds.is_edited(it, *side == 0)),
-            false => 16,
+        let (builds, weighted) = (lockstep.builds, &mut Vec::new());
+        let side_of = |it: &Matched| usize::from(!builds.conditions.all[it.condition].in_baseline);
+        for (side, branches) in step.branches.iter().enumerate() {
+            weighted.extend(branches.iter().map(|it| match known[1 - side].contains(&key(it)) {
+                true => (side, *it, u32::from(builds.is_edited(it, side == 0))),
+                false => (side, *it, 16),
+            }));
+        }
+        // A comparison whose result is stored or returned has no branch.
+        let comparisons = step.changed.iter().filter(|it| !builds.conditions.all[it.condition].is_branch);
+        weighted.extend(comparisons.map(|it| (side_of(it), it.branch, if it.need == Need::Boundary { 16 } else { 4 })));
+        let (side, branch, _) = *weighted.choose_weighted(&mut self.rng, |(.., weight)| *weight).ok()?;
+        let visits = |step: &Step| {
+            let comparisons =
+                step.changed.iter().filter(|it| side_of(it) == side && !builds.conditions.all[it.condition].is_branch);
+            let all = step.branches[side].iter().copied().chain(comparisons.map(|it| it.branch));
+            Vec::from_iter(all.filter(|it| (it.program, it.pc) == (branch.program, branch.pc)))
         };
-        let (side, branch) = *all.choose_weighted(&mut self.rng, weight).ok()?;
-        let is_same = |it: &&Branch| (it.program, it.pc) == (branch.program, branch.pc);
-        let visit = step.branches[side].iter().filter(is_same).position(|it| *it == branch)?;
+        let visit = visits(&step).iter().position(|it| *it == branch)?;
         let count = sequence.transactions.len();
         let at = if self.rng.random_ratio(2, 3) { count - 1 } else { self.rng.random_range(0..count) };
         let words = sequence.transactions[at].words(&self.harness.calls);
@@ -386,7 +397,7 @@ impl DiffSearch {
         let (field, start) = words.choose_weighted(&mut self.rng, weight).ok()?;
         boundary::approach(*start, branch, |word| {
             (!stop() && self.generator.set_word(&mut sequence.transactions[at], field, word)).then_some(())?;
-            self.compare(lockstep, &sequence)?.branches[side].iter().filter(is_same).nth(visit).copied()
+            visits(&*self.compare(lockstep, &sequence)?).get(visit).copied()
         });
         Some(())
     }

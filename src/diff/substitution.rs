@@ -10,12 +10,15 @@ use crate::{
     evm::{Creation, Executor, Snapshot},
     harness::Harness,
     input::InstanceId,
+    witness::Skip,
 };
 use alloy_primitives::{Address, Bytes};
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
 };
+
+pub(super) const OTHER_BASE: &str = "choose another revision with `--base` or `diff.base`";
 
 /// The address of each library, by file and name.
 type Libraries = BTreeMap<(String, String), Address>;
@@ -38,8 +41,8 @@ pub(super) struct Substitution {
     pub(super) programs: Arc<Programs>,
     pub(super) contracts: BTreeMap<ContractId, Replaced>,
     /// Contracts that cannot be compared at all, and why.
-    pub(super) refused: BTreeMap<ContractId, String>,
-    /// Notes on the functions and variables that are left out of the comparison.
+    pub(super) refused: BTreeMap<ContractId, Skip>,
+    /// Notes on the contracts, functions and variables that only one build has.
     pub(super) notes: Vec<String>,
 }
 
@@ -62,13 +65,19 @@ impl Substitution {
             let old_id =
                 file.and_then(|file| before.find_contract(file, &new.name).or_else(|| predecessor(&before, after, id)));
             let Some(old_id) = old_id.filter(|id| !before.contract(*id).creation.code.is_empty()) else {
-                refused.insert(id, format!("the baseline has no deployable {}", new.name));
+                let reason = format!("the baseline has no deployable {}", new.name);
+                if old_id.is_some() || before.failed.contains(&after.source(new.source).name) {
+                    refused.insert(id, Skip::new("contract", reason, OTHER_BASE));
+                } else if is_own {
+                    notes.push(reason);
+                }
                 continue;
             };
             let old = before.contract(old_id).clone();
             // The old constructor ignores arguments that were appended.
             if !constructor(new).starts_with(&constructor(&old)) {
-                refused.insert(id, format!("the constructor of {} has other parameters in the baseline", new.name));
+                let reason = format!("the constructor of {} has other parameters in the baseline", new.name);
+                refused.insert(id, Skip::new("contract", reason, OTHER_BASE));
                 continue;
             }
             let layouts = LayoutPair::of(&old, new, edits.list.iter().all(|edit| !edit.function.is_empty()));

@@ -5,7 +5,10 @@ use super::{
     path::path,
     sarif::{SCHEMA, of_line},
 };
-use crate::diff::{Change, DiffReport, Edit, EditReport};
+use crate::{
+    diff::{Change, DiffReport, Edit, EditReport},
+    input::print::counted,
+};
 use serde_json::{Value, json};
 use std::{collections::BTreeSet, fmt::Write, sync::Arc};
 
@@ -22,18 +25,21 @@ impl<'a> DiffOutput<'a> {
 
     fn verdict(&self) -> String {
         let Self { base, seed, .. } = self;
-        match self.report.changes.len() {
+        let open = Vec::from_iter(self.report.not_checked().into_iter().map(|(noun, count)| counted(count, noun)));
+        let verdict = match self.report.changes.len() {
+            0 if !open.is_empty() && self.report.edits.iter().all(|edit| edit.sequences == 0) => {
+                format!("Inconclusive: no edit could be compared with {base}.")
+            }
+            0 if !open.is_empty() => {
+                format!("Inconclusive: some edits were not fully compared with {base} (seed {seed}).")
+            }
             0 if self.report.edits.is_empty() => format!("No existing function was edited since {base}."),
             0 if !self.has_run() => format!("No edit could be compared with {base}."),
-            0 if self.report.edits.iter().any(|edit| !edit.is_conclusive) => {
-                format!(
-                    "Inconclusive: some edits were not fully compared with {base} (seed {seed}). Run longer, or add a test that reaches them."
-                )
-            }
             0 => format!("No difference from {base} found (seed {seed}). This is not a proof of equivalence."),
             1 => format!("1 change in behaviour since {base} (seed {seed})."),
             count => format!("{count} changes in behaviour since {base} (seed {seed})."),
-        }
+        };
+        if open.is_empty() { verdict } else { format!("{verdict} Not checked: {}.", open.join(", ")) }
     }
 
     fn place(&self, edit: &Edit) -> String {
@@ -42,15 +48,24 @@ impl<'a> DiffOutput<'a> {
 
     /// Notes on edits with no behaviour change, on unreached lines, and on code that was not compared.
     fn notes(&self) -> Vec<String> {
-        let edits = self.report.edits.iter().filter_map(|EditReport { edit, changes, unreached, summary, .. }| {
+        let edits = self.report.edits.iter().filter_map(|report @ EditReport { edit, changes, unreached, .. }| {
             let note = match (changes.is_empty(), unreached.is_empty()) {
-                (true, _) => summary.clone(),
+                (true, _) => report.explanation(),
                 (false, false) => format!("changed lines not reached: {unreached:?}"),
                 (false, true) => return None,
             };
             Some(format!("{} {}: {note}", self.place(edit), edit.name()))
         });
-        edits.chain(self.report.not_compared.iter().map(|note| format!("not compared: {note}"))).collect()
+        let shown = BTreeSet::from_iter(self.report.edits.iter().filter_map(|it| Some(it.verdict.skip()?.to_string())));
+        edits
+            .chain(
+                self.report
+                    .not_compared
+                    .iter()
+                    .filter(|note| !shown.contains(*note))
+                    .map(|note| format!("not compared: {note}")),
+            )
+            .collect()
     }
 
     /// The diff as plain text, for terminals.
@@ -92,7 +107,17 @@ impl<'a> DiffOutput<'a> {
                 "after": change.after.join("; "),
             })
         };
-        let edit = |EditReport { edit, sequences, summary, is_conclusive, .. }: &EditReport| json!({ "name": edit.name(), "file": edit.source.name, "line": edit.line(), "sequences": sequences, "summary": summary, "conclusive": is_conclusive });
+        let edit = |report: &EditReport| {
+            json!({
+                "name": report.edit.name(),
+                "file": report.edit.source.name,
+                "line": report.edit.line(),
+                "sequences": report.sequences,
+                "summary": report.summary,
+                "conclusive": report.is_conclusive,
+                "remedy": report.remedy(),
+            })
+        };
         let edits = self.report.edits.iter();
         let unreached =
             edits.flat_map(|it| it.unreached.iter().map(|line| json!({ "file": it.edit.source.name, "line": line })));
@@ -103,6 +128,7 @@ impl<'a> DiffOutput<'a> {
             "edits": Value::from_iter(self.report.edits.iter().map(edit)),
             "unreached": Value::from_iter(unreached),
             "not_compared": self.report.not_compared,
+            "not_checked": self.report.not_checked().values().sum::<u64>(),
         })
     }
 

@@ -15,8 +15,7 @@ use std::{
 };
 
 impl Baseline {
-    /// Notes on gaps in the diff: files that exist in only one version, and parts of the baseline that cannot be
-    /// reconstructed. If `only` is set, other files are not listed.
+    /// Notes on the files that exist in only one version. If `only` is set, other files are not listed.
     pub(crate) fn other_files(&self, project: &Project, build: &Build, only: Option<&Path>) -> Vec<String> {
         let is_asked = |path: &Path| only.is_none_or(|only| only == path);
         let sources = build.sources.iter().filter(|source| is_asked(&source.path));
@@ -24,7 +23,7 @@ impl Baseline {
         let added = added.map(|source| format!("{} is new, except for contracts that moved there", source.name));
         let removed = self.removed(project).filter(|path| is_asked(path));
         let removed = removed.map(|path| format!("{} was removed or renamed", project.relative(path)));
-        added.chain(removed).chain(self.missing.iter().cloned()).collect()
+        added.chain(removed).collect()
     }
 
     /// The build to compare `build` with; `None` if no production file differs. Reuses the last build if it has the
@@ -69,7 +68,8 @@ impl Baseline {
             (Arc::new(compiler().build_overlaid(&without_via_ir(&earlier), roots, &texts)), files)
         };
         let (before, _) = self.built.get_or_insert_with(compile);
-        if edited.iter().all(|id| before.failed.contains(&build.source(*id).name)) {
+        // The diff reports each file that fails. Without any, it would see no edit.
+        if before.sources.is_empty() && before.failed.is_empty() && before.has_errors() {
             bail!(
                 "the baseline ({}) does not compile: {}; choose another revision",
                 self.name,

@@ -104,3 +104,18 @@ fn accepted_behaviour_is_the_baseline_after_a_restart_until_it_is_undone() {
     client.diagnostics_with(&file, "no difference from the commit", <[Value]>::is_empty);
     client.shut_down_while_fuzzing();
 }
+
+#[test]
+fn a_base_that_does_not_compile_is_named_in_a_lens() {
+    let project = Project::files(&[("Fees.sol", &SOURCE.replace("= to;", "= two;")), ("bellwether.toml", "")]);
+    ["init", "add .", "commit -m first"].into_iter().for_each(|words| git(&project, words));
+    project.write("Fees.sol", SOURCE);
+    let (mut client, file) = (open(&project), project.path("Fees.sol"));
+    let is_shown = (0..1200).any(|_| {
+        std::thread::sleep(std::time::Duration::from_millis(50));
+        let lenses = client.request("textDocument/codeLens", json!({ "textDocument": { "uri": uri(&file) } }));
+        lenses.to_string().contains("not compared: Fees.sol does not compile in the baseline")
+    });
+    assert!(is_shown);
+    client.shut_down_while_fuzzing();
+}

@@ -310,4 +310,9 @@ fn the_behaviour_diff_runs_on_the_fork() {
     workspace.write("src/Buyer.sol", &fixed_buyer().replace("997", "999"));
     let run = workspace.run("diff --trust --workers 1 --seed 1 --executions 4000");
     assert!(run.code == 1 && run.text.contains("UniswapV2: K"), "{}", run.text);
+
+    workspace.clear_cache();
+    node.fail(STORAGE, Fault::Error("missing trie node"), usize::MAX);
+    let run = workspace.run("diff --trust --strict --workers 1 --seed 1 --executions 1000");
+    assert!(run.code != 0 && run.text.contains("archive node") && run.text.contains("Not checked"), "{}", run.text);
 }

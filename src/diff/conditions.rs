@@ -1,0 +1,244 @@
+//! A [`Condition`] is a branch or a comparison in the source of either build. [`Conditions`] finds their instructions, and
+//! reads their evaluations from a call.
+
+use super::edits::{Edit, EditId};
+use crate::{
+    code::{Program, ProgramId, Programs, Stage, without_comments},
+    compile::{Build, ContractId, NodeKind, Source, SourceRange, Span},
+    evm::{Branch, Observation, Operator},
+    syntax::{Decider, tokens::tokens},
+};
+use revm::bytecode::opcode;
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+
+/// The index of a condition.
+pub(super) type ConditionId = usize;
+
+/// Who wrote a condition.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Origin {
+    Solidity,
+    Assembly,
+    /// A check that solc adds, such as that of an index.
+    Compiler,
+}
+
+#[derive(Debug)]
+pub(super) struct Condition {
+    pub(super) in_baseline: bool,
+    pub(super) source: Arc<Source>,
+    pub(super) line: u32,
+    /// The edit that changed, added or removed its line.
+    pub(super) edit: Option<EditId>,
+    /// Equal for conditions with the same text in the same function, on both builds.
+    pub(super) key: usize,
+    pub(super) origin: Origin,
+    pub(super) is_branch: bool,
+    range: SourceRange,
+}
+
+/// One evaluation of a condition. A comparison is given as a branch that is taken if it holds.
+pub(super) type Evaluation = (ConditionId, Branch);
+
+/// An instruction that evaluates a condition.
+#[derive(Debug, Clone, Copy)]
+struct Site {
+    condition: ConditionId,
+    /// `None` for a JUMPI.
+    operator: Option<Operator>,
+    /// Whether the jump skips the right operand of `&&` or `||`.
+    short_circuits: bool,
+}
+
+/// The conditions of the contracts that are compared. Pairs have the baseline first.
+#[derive(Debug, Default)]
+pub(super) struct Conditions {
+    pub(super) all: Vec<Condition>,
+    sites: [BTreeMap<(ProgramId, u32), Site>; 2],
+    keys: BTreeMap<(String, String, bool), usize>,
+}
+
+impl Conditions {
+    pub(super) fn new(builds: [(&Build, &Programs); 2], contracts: &[[ContractId; 2]], edits: &[Edit]) -> Self {
+        let mut this = Self::default();
+        let compiled = [0, 1].map(|side| {
+            let (build, programs) = builds[side];
+            let ids =
+                contracts.iter().flat_map(|it| [Stage::Creation, Stage::Runtime].map(|at| programs.id(it[side], at)));
+            let (mut known, mut ranges) = (BTreeMap::new(), BTreeSet::new());
+            for id in ids {
+                let program = programs.get(id);
+                ranges.extend(program.instructions.iter().filter_map(|it| program.range(it.pc)));
+                for (pc, range, operator) in candidates(program) {
+                    let add = || this.add(build, range, operator.is_none(), side == 0, edits);
+                    let Some(condition) = *known.entry((range, operator.is_none())).or_insert_with(add) else {
+                        continue;
+                    };
+                    let short_circuits = operator.is_none()
+                        && program.code.get(pc as usize + 1) == Some(&opcode::POP)
+                        && build
+                            .source(range.0)
+                            .ast
+                            .decision_at(range.1)
+                            .is_some_and(|it| it.decider == Decider::FirstOfTwo);
+                    this.sites[side].insert((id, pc), Site { condition, operator, short_circuits });
+                }
+            }
+            functions_with_code(build, &ranges)
+        });
+        // The optimizer may compile an unchanged function differently. That adds or removes no check.
+        let keys = BTreeSet::from_iter(this.all.iter().map(|it| (it.in_baseline, it.key)));
+        for (side, sites) in this.sites.iter_mut().enumerate() {
+            sites.retain(|_, site| {
+                let Condition { in_baseline, key, source, range, edit, .. } = &this.all[site.condition];
+                let function = || source.ast.function_at(range.1).map_or("", |it| it.span.text(&source.text));
+                edit.is_some() || keys.contains(&(!in_baseline, *key)) || !compiled[1 - side].contains(function())
+            });
+        }
+        this
+    }
+
+    /// The instructions whose operands an executor has to record, sorted.
+    pub(super) fn comparisons(&self, side: usize) -> Arc<[(ProgramId, u32)]> {
+        self.sites[side].iter().filter(|(_, site)| site.operator.is_some()).map(|(at, _)| *at).collect()
+    }
+
+    /// The branches of a call in order, followed by its comparisons in order.
+    pub(super) fn evaluations(&self, side: usize, observation: &Observation) -> Vec<Evaluation> {
+        let (sites, mut skipped) = (&self.sites[side], None::<SourceRange>);
+        let branches = observation.branches.iter().filter(|it| it.in_source).filter_map(|branch| {
+            let site = sites.get(&(branch.program, branch.pc))?;
+            let (source, span) = self.all[site.condition].range;
+            // After a short circuit, the enclosing branch repeats the left operand and says nothing about the right one.
+            let repeats = skipped.is_some_and(|(of, inner)| of == source && span != inner && span.contains(inner));
+            skipped = (site.short_circuits && branch.taken).then_some((source, span));
+            (!repeats).then_some((site.condition, *branch))
+        });
+        let comparisons = observation.comparisons.iter().filter_map(|it| {
+            let site = sites.get(&(it.program, it.pc))?;
+            let (program, pc, left, right, operator) = (it.program, it.pc, it.left, it.right, site.operator?);
+            let taken = operator.holds(left, right);
+            Some((
+                site.condition,
+                Branch { program, pc, taken, operator, negated: false, in_source: true, left, right },
+            ))
+        });
+        branches.chain(comparisons).collect()
+    }
+
+    fn add(
+        &mut self,
+        build: &Build,
+        range: SourceRange,
+        is_branch: bool,
+        in_baseline: bool,
+        edits: &[Edit],
+    ) -> Option<ConditionId> {
+        let (source, span) = (build.source(range.0), range.1);
+        let (origin, written) =
+            if is_branch { branch_at(source, span) } else { (comparison(span.text(&source.text))?, span) };
+        let lines = source.lines.line(span.start.min(written.start))..=source.lines.line(written.end);
+        let changed = edits.iter().enumerate().filter(|(_, edit)| !edit.function.is_empty()).find_map(|(id, edit)| {
+            let ((of, whole), changed) =
+                if in_baseline { (edit.before?, &edit.removed) } else { (edit.place, &edit.lines) };
+            (of == range.0 && whole.contains(span)).then_some(())?;
+            Some((id, *changed.iter().find(|line| lines.contains(line))?))
+        });
+        let function = source.ast.function_at(span);
+        // The checks of `msg.value` and of the calldata are mapped to the whole function.
+        if origin == Origin::Compiler && (changed.is_none() || function.is_some_and(|it| it.span == span)) {
+            return None;
+        }
+        let (name, next) = (function.map(|it| it.name.clone()).unwrap_or_default(), self.keys.len());
+        let key = *self.keys.entry((name, without_comments(written.text(&source.text)), is_branch)).or_insert(next);
+        let (edit, line) = changed.unzip();
+        let line = line.unwrap_or_else(|| source.lines.line(written.start));
+        self.all.push(Condition { in_baseline, source: source.clone(), line, edit, key, origin, is_branch, range });
+        Some(self.all.len() - 1)
+    }
+}
+
+/// The JUMPIs and comparing instructions that map to source code.
+fn candidates(program: &Program) -> impl Iterator<Item = (u32, SourceRange, Option<Operator>)> {
+    program.blocks.iter().flat_map(move |block| {
+        let mut last = None;
+        program.instructions_of(block).iter().filter_map(move |instruction| {
+            let operator = match instruction.opcode {
+                opcode::JUMPI => None,
+                opcode::LT => Some(Operator::Less),
+                opcode::GT => Some(Operator::Greater),
+                opcode::SLT => Some(Operator::SignedLess),
+                opcode::SGT => Some(Operator::SignedGreater),
+                opcode::EQ | opcode::ISZERO => Some(Operator::Equal),
+                _ => return None,
+            };
+            let range = program.range(instruction.pc).filter(|_| program.is_in_source(instruction.pc))?;
+            // `a >= b` is LT and ISZERO.
+            let negates = last.replace(range) == Some(range) && instruction.opcode == opcode::ISZERO;
+            (!negates).then_some((instruction.pc, range, operator))
+        })
+    })
+}
+
+/// The texts of the functions and modifiers in which one of the ranges starts.
+fn functions_with_code<'a>(build: &'a Build, ranges: &BTreeSet<SourceRange>) -> BTreeSet<&'a str> {
+    let mut texts = BTreeSet::new();
+    for id in BTreeSet::from_iter(ranges.iter().map(|(id, _)| *id)) {
+        let (source, at) = (build.source(id), |offset| (id, Span::new(offset, offset)));
+        let functions = source.ast.nodes.iter().filter(|it| matches!(it.kind, NodeKind::Function | NodeKind::Modifier));
+        let compiled = functions.filter(|it| ranges.range(at(it.span.start)..at(it.span.end)).next().is_some());
+        texts.extend(compiled.map(|it| it.span.text(&source.text)));
+    }
+    texts
+}
+
+/// The condition of a JUMPI, which is mapped to its whole statement.
+fn branch_at(source: &Source, span: Span) -> (Origin, Span) {
+    let head = span.text(&source.text).split_once('{').map_or("", |(head, _)| head);
+    match source.ast.decision_at(span) {
+        Some(decision) => (Origin::Solidity, decision.condition),
+        None if head.starts_with("if ") => (Origin::Assembly, Span::new(span.start, span.start + head.len() as u32)),
+        None => (Origin::Compiler, Span::new(span.start, span.start)),
+    }
+}
+
+/// `None` unless the code is an expression whose outermost operation is a comparison.
+fn comparison(code: &str) -> Option<Origin> {
+    let (tokens, mut depth, mut operators) = (tokens(code), 0_usize, String::new());
+    for token in &tokens {
+        match token.text {
+            "(" | "[" | "{" => depth += 1,
+            ")" | "]" | "}" => depth = depth.checked_sub(1)?,
+            _ if depth > 0 => {}
+            "?" | ";" | "return" | "if" | "for" | "while" => return None,
+            "<" | ">" | "=" | "!" | "&" | "|" => operators += token.text,
+            _ => operators.push(' '),
+        }
+    }
+    let has = |wanted: &[&str]| operators.split(' ').any(|it| wanted.contains(&it.trim_end_matches('!')));
+    if has(&["<", ">", "<=", ">=", "==", "!="]) {
+        return (!has(&["&&", "||", "="])).then_some(Origin::Solidity);
+    }
+    let is_builtin = matches!(tokens.first()?.text, "lt" | "gt" | "slt" | "sgt" | "eq" | "iszero");
+    (is_builtin && tokens.get(1)?.text == "(").then_some(Origin::Assembly)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_comparison_is_recognised_by_its_outermost_operator() {
+        for code in ["a > b", "(a) <= (b)", "f(a && b) != c[d]", "a >> 1 == b & 3", "a /* = */ < h('?')"] {
+            assert_eq!(comparison(code), Some(Origin::Solidity), "{code}");
+        }
+        for code in ["", "a >> b", "x = a > b", "a > b && c", "!(a > b)", "a[i]", "a > b ? c : d", "return a > b", ")"]
+        {
+            assert_eq!(comparison(code), None, "{code}");
+        }
+        assert_eq!(comparison("lt(a, b)"), Some(Origin::Assembly));
+    }
+}
