@@ -109,8 +109,10 @@ test('the end of stdin ends it in the middle of a compilation', async (t) => {
   const worker = startWorker(folder);
   await worker.next();
   worker.send(JSON.stringify({ id: 1, input: inputOf(COUNTER) }));
-  while (!fs.existsSync(started)) await new Promise((resolve) => setTimeout(resolve, 5));
+  const deadline = Date.now() + 30_000;
+  while (!fs.existsSync(started) && Date.now() < deadline) await new Promise((resolve) => setTimeout(resolve, 5));
   const { code, unread } = await worker.end();
+  assert.ok(fs.existsSync(started), 'the compilation did not start within 30 s');
   assert.equal(code, 0);
   assert.deepEqual(unread, []);
 });
