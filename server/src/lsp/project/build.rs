@@ -100,8 +100,6 @@ pub(crate) struct Compiled {
     pub(crate) texts: BTreeMap<PathBuf, String>,
     /// Messages about programs and folders that were blocked because the workspace is untrusted, each with a remedy.
     pub(crate) held_back: Vec<String>,
-    /// Whether `run` is `onType`.
-    pub(crate) runs_on_type: bool,
     /// Runs generated tests against this build.
     pub(crate) verifier: TestVerifier,
 }

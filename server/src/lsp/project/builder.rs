@@ -213,7 +213,6 @@ impl BuildLoop {
                     project: compiled.project.clone(),
                     build: compiled.build.clone(),
                     campaign: Arc::downgrade(campaign.as_ref()?),
-                    diff: compiled.project.diff_settings().clone(),
                     trusted: order.trusted,
                     rebased: *rebases,
                     accept: order.accept,
@@ -265,8 +264,7 @@ impl BuildLoop {
         project.configure_all(order.settings.user.clone());
 
         self.stamps = (!order.settings.watches_files).then(|| Stamps::of(&project));
-        let runs_on_type = project.runs_on_type();
-        let unsaved = if runs_on_type { order.unsaved.clone() } else { Unsaved::new() };
+        let unsaved = if project.runs_on_type() { order.unsaved.clone() } else { Unsaved::new() };
 
         let cache = compile::cache_folder(&project);
         let key = CompilerKey { cache, root: project.root.clone(), trusted: order.trusted };
@@ -302,10 +300,11 @@ impl BuildLoop {
         if let Some(campaign) = campaign.as_ref().filter(|_| rebases) {
             self.committed.revision = project.diff_settings().base.clone();
             campaign.set_base(self.committed(&project, &build, order.trusted), self.committed.name());
+            campaign.set_base_gap(self.committed.gap());
         }
         let verifier = TestVerifier::new(self.enclosing.trusted_as.clone(), order.trusted);
         let project = self.project.insert(Arc::new(project)).clone();
-        let compiled = Compiled { project, build, texts, held_back, runs_on_type, verifier };
+        let compiled = Compiled { project, build, texts, held_back, verifier };
         Ok(Success { compiled, campaign, rebases, in_background })
     }
 

@@ -10,7 +10,7 @@ use anyhow::{Result, anyhow};
 use bellwether::{
     compile::{Build, Compiler, Timeouts, Toolchain, cache_folder},
     fuzz::Campaign,
-    project::{DiffSettings, Project},
+    project::Project,
 };
 use std::{
     panic::{AssertUnwindSafe, catch_unwind},
@@ -32,7 +32,6 @@ pub(super) struct Job {
     pub(super) project: Arc<Project>,
     pub(super) build: Arc<Build>,
     pub(super) campaign: Weak<Campaign>,
-    pub(super) diff: DiffSettings,
     pub(super) trusted: bool,
     /// Whether the campaign was rebased, which ends its comparison.
     pub(super) rebased: bool,
@@ -98,7 +97,7 @@ impl Comparer {
     /// Starts a comparison unless an up-to-date one is running. Returns the baseline build's id; `None` if nothing was
     /// edited.
     fn restart(&mut self, job: &Job) -> Result<Option<String>> {
-        if job.diff.enabled == Some(false) {
+        if job.project.diff_settings().enabled == Some(false) {
             return Ok(None);
         }
         let (Job { project, build, trusted, .. }, workspace) = (job, self.workspace.clone());
@@ -117,7 +116,7 @@ impl Comparer {
     /// first build.
     fn choose(&mut self, job: &Job) -> Result<&mut Baseline> {
         let Job { project, build, trusted, accept, .. } = job;
-        let revision = job.diff.base.as_deref().unwrap_or("HEAD");
+        let revision = project.diff_settings().base.as_deref().unwrap_or("HEAD");
         let commit = baseline::commit(project, revision, *trusted);
         let key = commit.as_ref().ok().cloned();
         let read = |commit: String| match accepted::load(project, &commit) {
