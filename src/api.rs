@@ -18,6 +18,8 @@ pub mod code {
 
 /// Compiler selection, builds and their cache.
 pub mod compile {
+    #[doc(hidden)]
+    pub use bellwether_source::compile::folder_of_spelling;
     pub(crate) use bellwether_source::compile::*;
     pub use bellwether_source::compile::{
         AddressFlow, Ast, Build, Bytecode, Comments, CompileStage, Compiler, CompilerEvent, Contract,
@@ -119,6 +121,8 @@ pub mod project {
         Settings, SolcChoice, TestConfig, TestMode, UserSettings, WorldConfig, Written, check_glob, read_any_encoding,
         read_bytes, read_text,
     };
+    #[doc(hidden)]
+    pub use bellwether_source::project::{FileIdentity, FileMap};
 }
 
 /// Arithmetic for input prediction.

@@ -36,8 +36,8 @@ impl<'a> Repository<'a> {
         Self { folder, untrusted: (!trusted).then_some(work_tree) }
     }
 
-    /// The submodule in this folder, if it is checked out.
-    pub(crate) fn submodule(self, folder: &'a Path) -> Option<Self> {
+    /// The submodule or enclosing work tree whose top is this folder, if there is one.
+    pub(crate) fn checked_out(self, folder: &'a Path) -> Option<Self> {
         folder.join(".git").exists().then_some(Self { folder, ..self })
     }
 

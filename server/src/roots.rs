@@ -1,7 +1,10 @@
 //! Resolves command line paths to projects, and projects to their folders in a corpus.
 
 use anyhow::{Result, bail};
-use bellwether::{compile::project_folder, project::Project};
+use bellwether::{
+    compile::folder_of_spelling,
+    project::{FileIdentity, Project},
+};
 use std::path::{Path, PathBuf};
 
 /// The project roots for the given paths. A folder expands to all projects under it; a `.sol` file is its own root.
@@ -35,9 +38,9 @@ pub(crate) fn roots(given: &[PathBuf]) -> Result<Vec<PathBuf>> {
 ///
 /// If the file is neither a source nor a test of the project.
 pub(crate) fn given_file(given: &Path, project: &Project) -> Result<Option<PathBuf>> {
-    let Some(real) = given.canonicalize().ok().filter(|real| real.is_file()) else { return Ok(None) };
+    let Some(identity) = given.is_file().then(|| FileIdentity::of(given)) else { return Ok(None) };
     let mut own = project.files_and_tests().into_iter();
-    match own.find(|file| file.canonicalize().is_ok_and(|file| file == real)) {
+    match own.find(|file| identity.is(file)) {
         Some(file) => Ok(Some(file)),
         None => bail!(
             "{}: not among the sources and tests of its project; check `exclude`, or give the project's folder",
@@ -49,7 +52,7 @@ pub(crate) fn given_file(given: &Path, project: &Project) -> Result<Option<PathB
 /// The root of a project as it was given: `fixtures/vault`.
 pub(crate) fn project_name(given: &Path, project: &Project) -> String {
     let folder = if given.is_file() { given.parent().unwrap_or(Path::new(".")) } else { given };
-    let same = std::fs::canonicalize(folder).ok() == std::fs::canonicalize(&project.root).ok();
+    let same = FileIdentity::of(folder).is(&project.root);
     let shown =
         if same && !folder.as_os_str().is_empty() { folder.to_owned() } else { relative_to_here(&project.root) };
     shown.to_string_lossy().replace('\\', "/")
@@ -66,11 +69,10 @@ fn relative_to_here(path: &Path) -> PathBuf {
 
 /// A project's subfolder in a corpus: its path relative to the current folder, which is the same on every machine.
 pub(crate) fn folder_in_corpus(project: &Project, name: &str) -> PathBuf {
-    let whole = |path: &Path| std::fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());
-    let (here, root) = (std::env::current_dir().unwrap_or_default(), whole(&project.root));
-    match root.strip_prefix(whole(&here)) {
+    let [here, root] = [Path::new("."), &project.root].map(FileIdentity::of);
+    match root.path().strip_prefix(here.path()) {
         Ok(inside) => inside.to_owned(),
         // Projects outside the current folder may share a name.
-        Err(_) => project_folder(Path::new(""), Path::new(name)),
+        Err(_) => folder_of_spelling(Path::new(""), Path::new(name)),
     }
 }

@@ -3,6 +3,7 @@
 mod behaviour;
 mod findings;
 mod layouts;
+mod outer;
 mod revision;
 mod settings;
 

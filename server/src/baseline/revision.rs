@@ -1,16 +1,19 @@
 //! A [`Baseline`] is the earlier version of a project that behaviour, storage layouts and findings are compared with. Its sources and
 //! settings are read from git's object store and compiled in memory, so the work tree and the index are never touched.
 
-use super::settings::{self, Configuration};
+use super::{
+    outer,
+    settings::{self, Configuration},
+};
 use crate::repository::Repository;
 use anyhow::{Result, anyhow, bail};
 use bellwether::{
     compile::{Build, Compiler, Severity, Source, SourceId},
-    project::{FileRole, Project, read_text},
+    project::{FileIdentity, FileMap, FileRole, Project, read_text},
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
-    path::PathBuf,
+    path::{Path, PathBuf},
     sync::Arc,
 };
 
@@ -24,7 +27,7 @@ pub(crate) struct Baseline {
     pub(crate) name: String,
     /// Notes on the parts that could not be reconstructed. Their current versions are used.
     pub(crate) missing: Vec<String>,
-    pub(super) texts: Texts,
+    pub(super) texts: FileMap<Arc<str>>,
     configuration: Configuration,
     /// The last build for the behaviour diff, and its root files.
     pub(super) built: Option<(Arc<Build>, BTreeSet<PathBuf>)>,
@@ -43,7 +46,7 @@ pub(crate) fn commit(project: &Project, revision: &str, trusted: bool) -> Result
 impl Baseline {
     pub(crate) fn of_commit(project: &Project, revision: &str, commit: &str, trusted: bool) -> Result<Self> {
         let baseline = Self::read(project, revision, commit, trusted)?;
-        if baseline.texts.is_empty() {
+        if !baseline.texts.keys().any(|it| it.starts_with(&project.root) || project.role(it) == FileRole::Contract) {
             bail!("revision `{revision}` has no Solidity file in {}; commit the project first", project.root.display());
         }
         Ok(baseline)
@@ -52,16 +55,39 @@ impl Baseline {
     /// Like `of_commit`, but accepts a commit without sources.
     pub(super) fn read(project: &Project, revision: &str, commit: &str, trusted: bool) -> Result<Self> {
         let mut baseline = Self { name: revision.to_owned(), ..Self::default() };
-        baseline.add(project, Repository::at(&project.root, trusted), commit)?;
+        let repository = Repository::at(&project.root, trusted);
+        baseline.add(project, repository, commit, &|_| true)?;
+        if let Err(error) = baseline.add_outer(project, repository, commit) {
+            baseline.missing.push(format!("the current files outside of the project stand in: {error:#}"));
+        }
         baseline.missing.extend(settings::other_packages(&project.root, &baseline.configuration));
         Ok(baseline)
     }
 
-    /// Adds the files of a commit, and those of its submodules.
-    fn add(&mut self, project: &Project, repository: Repository<'_>, commit: &str) -> Result<()> {
+    /// Adds the files that the project can import from the rest of its repository.
+    fn add_outer(&mut self, project: &Project, repository: Repository<'_>, commit: &str) -> Result<()> {
+        let root = FileIdentity::of(&project.root);
+        let whole = root.path().ancestors().find_map(|folder| repository.checked_out(folder));
+        let Some(whole) = whole.filter(|it| it.folder() != root.path()) else { return Ok(()) };
+        let folders = &outer::folders(project) | &outer::folders(&self.project(project));
+        let is_wanted = |path: &Path| {
+            !path.starts_with(root.path()) && folders.iter().any(|it| path.starts_with(it) || it.starts_with(path))
+        };
+        if folders.is_empty() { Ok(()) } else { self.add(project, whole, commit, &is_wanted) }
+    }
+
+    /// Adds the wanted files of a commit, and those of its wanted submodules.
+    fn add(
+        &mut self,
+        project: &Project,
+        repository: Repository<'_>,
+        commit: &str,
+        is_wanted: &dyn Fn(&Path) -> bool,
+    ) -> Result<()> {
         let is_root = repository.folder() == project.root;
+        let is_source = |file: &str| file.ends_with(".sol") && is_wanted(&repository.folder().join(file));
         let tree =
-            repository.tree(commit, |file| file.ends_with(".sol") || is_root && settings::FILES.contains(&file))?;
+            repository.tree(commit, |file| is_source(file) || is_root && settings::files().any(|it| it == file))?;
         for (file, text) in
             tree.files.into_iter().filter_map(|(file, bytes)| Some((file, String::from_utf8(bytes).ok()?)))
         {
@@ -73,8 +99,8 @@ impl Baseline {
         }
         for (name, pinned) in tree.submodules {
             let folder = repository.folder().join(name);
-            let Some(submodule) = repository.submodule(&folder) else { continue };
-            if self.add(project, submodule, &pinned).is_err() {
+            let Some(submodule) = repository.checked_out(&folder).filter(|_| is_wanted(&folder)) else { continue };
+            if self.add(project, submodule, &pinned, is_wanted).is_err() {
                 let name = project.relative(&folder);
                 self.missing.push(format!(
                     "{name} lacks commit {pinned:.8}, so its current files stand in; run `git fetch` there"
@@ -95,7 +121,7 @@ impl Baseline {
     }
 
     pub(crate) fn of_texts(name: &str, texts: Texts) -> Self {
-        Self { name: name.to_owned(), texts, ..Self::default() }
+        Self { name: name.to_owned(), texts: texts.into(), ..Self::default() }
     }
 
     /// Whether a file differs from the baseline. Ignores line endings, which git may change on checkout.
@@ -127,11 +153,11 @@ impl Baseline {
             && project.remappings.iter().any(|it| source.path.starts_with(&it.path) && !earlier.remappings.contains(it))
     }
 
-    /// The baseline's texts, except those that are unchanged in `build` and so already compiled.
+    /// The baseline's texts. Unchanged files have the line endings of `build`, so that they are already compiled.
     pub(super) fn overlay(&self, build: &Build) -> Texts {
-        let mut texts = self.texts.clone();
-        build.sources.iter().filter(|source| !self.differs(source)).for_each(|source| drop(texts.remove(&source.path)));
-        texts
+        let unchanged = build.sources.iter().filter(|it| self.texts.contains_key(&it.path) && !self.differs(it));
+        let texts = self.texts.iter().chain(unchanged.map(|it| (&it.path, &it.text)));
+        texts.map(|(path, text)| (path.clone(), text.clone())).collect()
     }
 
     /// The job that compiles the baseline versions of `files`; `None` if they and their imports are unchanged.

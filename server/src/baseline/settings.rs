@@ -1,18 +1,12 @@
 //! Reconstructs a project's remappings and compiler settings from its earlier configuration files.
 
-use bellwether::project::{Project, SolcChoice, read_any_encoding};
+use bellwether::project::{FileIdentity, Project, SolcChoice, read_any_encoding};
 use std::{collections::BTreeMap, fs, path::Path};
 
 /// The files that decide how sources are compiled.
-pub(super) const FILES: [&str; 7] = [
-    "foundry.toml",
-    "remappings.txt",
-    "hardhat.config.ts",
-    "hardhat.config.js",
-    "hardhat.config.cjs",
-    "hardhat.config.mjs",
-    "package.json",
-];
+pub(super) fn files() -> impl Iterator<Item = &'static str> {
+    ["foundry.toml", "remappings.txt", "package.json"].into_iter().chain(Project::HARDHAT_CONFIGS)
+}
 
 /// The contents of the configuration files, by file name.
 pub(super) type Configuration = BTreeMap<String, String>;
@@ -20,10 +14,10 @@ pub(super) type Configuration = BTreeMap<String, String>;
 /// The project with the `earlier` configuration applied. A solc path in that configuration is never used.
 pub(super) fn with_configuration(project: &Project, earlier: &Configuration) -> Project {
     let (mut project, current) = (project.clone(), current(&project.root));
-    let is_same = |name: &&str| {
-        earlier.get(*name).map(|it| it.replace('\r', "")) == current.get(*name).map(|it| it.replace('\r', ""))
+    let is_same = |name: &str| {
+        earlier.get(name).map(|it| it.replace('\r', "")) == current.get(name).map(|it| it.replace('\r', ""))
     };
-    if earlier.is_empty() || FILES.iter().all(is_same) {
+    if earlier.is_empty() || files().all(is_same) {
         return project;
     }
     // Load both configurations without the project's sources, so that any difference comes from the settings.
@@ -42,16 +36,19 @@ pub(super) fn with_configuration(project: &Project, earlier: &Configuration) -> 
 }
 
 fn current(root: &Path) -> Configuration {
-    FILES.iter().filter_map(|name| Some(((*name).to_owned(), read_any_encoding(&root.join(name)).ok()?))).collect()
+    files().filter_map(|name| Some((name.to_owned(), read_any_encoding(&root.join(name)).ok()?))).collect()
 }
 
-/// The project that a configuration describes, with its remappings below `root`.
+/// The project that a configuration describes, with its remappings as seen from `root`.
 fn load(configuration: &Configuration, root: &Path) -> Option<Project> {
-    let folder = tempfile::tempdir().ok()?;
-    configuration.iter().try_for_each(|(name, text)| fs::write(folder.path().join(name), text)).ok()?;
-    let mut project = Project::load(folder.path()).ok()?;
-    let (from, to) = (project.root.to_string_lossy().into_owned(), root.to_string_lossy());
-    project.remappings.iter_mut().for_each(|it| it.path = it.path.replacen(&from, &to, 1));
+    let temporary = tempfile::tempdir().ok()?;
+    let scratch = FileIdentity::of(temporary.path());
+    // As deep as the root, so that no `..` leaves the scratch folder.
+    let folder = FileIdentity::of(root).path().iter().fold(scratch.path().to_owned(), |folder, _| folder.join("_"));
+    fs::create_dir_all(&folder).ok()?;
+    configuration.iter().try_for_each(|(name, text)| fs::write(folder.join(name), text)).ok()?;
+    let mut project = Project::load(&folder).ok()?;
+    project.remappings = project.remappings_at(root, scratch.path());
     Some(project)
 }
 

@@ -7,7 +7,7 @@ use bellwether::{
     compile::{Build, Source},
     fuzz::{Lines, Options, Targets},
     harness::Harness,
-    project::Config,
+    project::{Config, FileIdentity},
 };
 use std::{ops::RangeInclusive, path::Path, sync::Arc};
 
@@ -70,7 +70,11 @@ fn line(file: &str, lines: &RangeInclusive<usize>, projects: &mut [Prepared], al
         let relative = project.project.root.join(file);
         let source = [Path::new(file), &relative].into_iter().find_map(|path| source_at(&project.build, path));
         let Some(source) = source else {
-            if project.build.failed.iter().any(|failed| same_file(&project.project.root.join(failed), Path::new(file)))
+            if project
+                .build
+                .failed
+                .iter()
+                .any(|failed| FileIdentity::of(Path::new(file)).is(&project.project.root.join(failed)))
             {
                 bail!("{shown}: the file, or one that it imports, does not compile; repair that first");
             }
@@ -106,9 +110,6 @@ fn line(file: &str, lines: &RangeInclusive<usize>, projects: &mut [Prepared], al
 }
 
 fn source_at<'a>(build: &'a Build, path: &Path) -> Option<&'a Arc<Source>> {
-    build.sources.iter().find(|source| same_file(&source.path, path))
-}
-
-pub(super) fn same_file(one: &Path, other: &Path) -> bool {
-    matches!((one.canonicalize(), other.canonicalize()), (Ok(one), Ok(other)) if one == other)
+    let identity = FileIdentity::of(path);
+    build.sources.iter().find(|source| identity.is(&source.path))
 }

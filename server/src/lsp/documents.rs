@@ -10,7 +10,7 @@ use position::{Encoding, is_line_end};
 use ropey::Rope;
 use std::{
     borrow::Cow,
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     path::{Path, PathBuf},
     sync::Arc,
 };
@@ -42,6 +42,8 @@ impl TrackedRange {
 pub(super) struct Document {
     /// The URI, as the client spells it.
     pub(super) uri: Uri,
+    /// The path, as the client spells it.
+    opened_as: PathBuf,
     /// The client's document version.
     pub(super) version: i32,
     text: Rope,
@@ -55,9 +57,10 @@ pub(super) struct Document {
 }
 
 impl Document {
-    fn new(uri: Uri, version: i32, text: String) -> Self {
+    fn new(opened_as: PathBuf, uri: Uri, version: i32, text: String) -> Self {
         Self {
             uri,
+            opened_as,
             version,
             text: Rope::from_str(&text),
             is_unsaved: false,
@@ -170,9 +173,34 @@ pub(super) struct Documents {
 }
 
 impl Documents {
-    /// Opens a document.
+    /// Opens a document under the client's path. Another spelling of the file that was kept there makes way.
     pub(super) fn open(&mut self, path: PathBuf, uri: Uri, version: i32, text: String) {
-        self.open.insert(path, Arc::new(Document::new(uri, version, text)));
+        self.open.retain(|_, document| document.opened_as != path);
+        if let Some(other) = self.open.insert(path.clone(), Arc::new(Document::new(path, uri, version, text))) {
+            self.open.insert(other.opened_as.clone(), other);
+        }
+    }
+
+    /// The path under which the document that the client opened as `path` is kept.
+    pub(super) fn key(&self, path: &Path) -> Option<PathBuf> {
+        self.open.iter().find(|(_, document)| document.opened_as == path).map(|(key, _)| key.clone())
+    }
+
+    /// Keeps each document under the path that `spelling` gives for the client's. If a file is open under two spellings, only one
+    /// gets that path, since their texts can differ. Returns the paths that documents have left.
+    pub(super) fn respell(&mut self, spelling: impl Fn(&Path) -> PathBuf) -> Vec<PathBuf> {
+        let mut taken = BTreeSet::from_iter(self.open.values().map(|it| it.opened_as.clone()));
+        let mut documents = Vec::from_iter(std::mem::take(&mut self.open));
+        // A document that has its project's path keeps it.
+        documents.sort_by_key(|(key, document)| *key == document.opened_as);
+        let mut left = Vec::new();
+        for (old, document) in documents {
+            let wanted = spelling(&document.opened_as);
+            let new = if taken.insert(wanted.clone()) { wanted } else { document.opened_as.clone() };
+            left.extend((old != new).then_some(old));
+            self.open.insert(new, document);
+        }
+        left
     }
 
     /// Applies the client's changes. Returns false if the document is not open.

@@ -45,6 +45,11 @@ impl FocusTracker {
         }
     }
 
+    /// Replaces the path of the active editor's file with another spelling of it.
+    pub(super) fn respell(&mut self, spelling: impl Fn(&Path) -> PathBuf) {
+        self.focus.looked = self.focus.looked.as_deref().map(spelling);
+    }
+
     /// Records that a file was closed.
     pub(super) fn closed(&mut self, path: &Path) {
         if !self.is_reported && self.focus.looked.as_deref() == Some(path) {

@@ -35,6 +35,7 @@ mod projects;
 mod publish;
 mod requests;
 mod server;
+mod spelling;
 mod state;
 mod test_items;
 mod throttle;

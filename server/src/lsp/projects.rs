@@ -18,14 +18,16 @@ use super::{
         event::{EventSink, ProjectEvent, ProjectId},
         results::Results,
     },
+    spelling,
 };
 use bellwether::{
     compile::Toolchain,
     fuzz::{Focus, Pool},
+    project::FileIdentity,
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
-    path::Path,
+    path::{Path, PathBuf},
     sync::{Arc, mpsc::Sender},
     time::{Duration, Instant},
 };
@@ -86,9 +88,18 @@ impl Projects {
         self.iter().map(|project| project.results().clone()).collect()
     }
 
-    /// Opens a project and requests a build. Its events go to `events`.
+    /// The path that the projects use for the client's `path`, or will use once one is opened in the `workspace` folders.
+    pub(super) fn spelling(&self, workspace: &[PathBuf], path: &Path) -> PathBuf {
+        let folders = self.iter().map(FuzzedProject::path).chain(workspace.iter().map(PathBuf::as_path));
+        spelling::in_builds(&self.results(), path)
+            .or_else(|| spelling::in_folders(&Vec::from_iter(folders), path))
+            .unwrap_or_else(|| path.to_owned())
+    }
+
+    /// Opens a project, unless it is open under any spelling, and requests a build. Its events go to `events`.
     pub(super) fn open(&mut self, extent: Extent, enclosing: Enclosing, trusted: bool, events: &Sender<ServerEvent>) {
-        if self.iter().any(|project| project.is(&extent)) {
+        let identity = FileIdentity::of(extent.path());
+        if self.iter().any(|project| project.is(&extent) || identity.is(project.path())) {
             return;
         }
         let id = ProjectId(self.next);
@@ -169,7 +180,8 @@ impl Projects {
     pub(super) fn rebuild_for(&mut self, path: &Path, reason: &'static str) {
         let around = self.open.iter().filter(|(_, project)| path.starts_with(project.path()));
         let innermost = around.max_by_key(|(_, project)| project.path().components().count()).map(|(id, _)| *id);
-        self.rebuild(reason, |id, project| Some(id) == innermost || project.builds(path));
+        let compiles = |it: &FuzzedProject| spelling::in_builds(std::slice::from_ref(it.results()), path).is_some();
+        self.rebuild(reason, |id, project| Some(id) == innermost || compiles(project));
     }
 
     /// Rebuilds the projects that had sources in a deleted folder.

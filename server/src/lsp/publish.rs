@@ -5,6 +5,7 @@ use super::{
     client::outbox::{Outbox, Outgoing},
     diagnostics::{self, ByFile, DiagnosticsContext},
     projects::Projects,
+    uri::path_of,
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -91,7 +92,7 @@ impl Published {
         diagnostics.dedup();
         let mut sending = Vec::new();
         match self.files.get(path) {
-            Some((_, last)) if *last == diagnostics => return sending,
+            Some((last_uri, last)) if *last == diagnostics && path_of(last_uri) == path_of(&uri) => return sending,
             None if diagnostics.is_empty() => return sending,
             Some((last_uri, last)) if *last_uri != uri && !last.is_empty() => {
                 sending.push(PublishDiagnosticsParams::new(last_uri.clone(), Vec::new(), None));

@@ -229,18 +229,18 @@ impl LanguageServer for Server {
     async fn hover(&self, params: HoverParams) -> Result<Option<Hover>> {
         let at = params.text_document_position_params;
         self.look(&at.text_document.uri);
-        self.read(move |view| hover(view, &path_of(&at.text_document.uri)?, at.position)).await
+        self.read(move |view| hover(view, &view.path(&at.text_document.uri)?, at.position)).await
     }
 
     async fn completion(&self, params: CompletionParams) -> Result<Option<CompletionResponse>> {
         let at = params.text_document_position;
-        self.read(move |view| completions(view, &path_of(&at.text_document.uri)?, at.position)).await
+        self.read(move |view| completions(view, &view.path(&at.text_document.uri)?, at.position)).await
     }
 
     async fn code_action(&self, params: CodeActionParams) -> Result<Option<CodeActionResponse>> {
         let uri = params.text_document.uri;
         self.look(&uri);
-        self.read(move |view| code_actions(view, &path_of(&uri)?, params.range, &params.context)).await
+        self.read(move |view| code_actions(view, &view.path(&uri)?, params.range, &params.context)).await
     }
 
     async fn code_action_resolve(&self, action: CodeAction) -> Result<CodeAction> {
@@ -249,12 +249,12 @@ impl LanguageServer for Server {
 
     async fn code_lens(&self, params: CodeLensParams) -> Result<Option<Vec<CodeLens>>> {
         let uri = params.text_document.uri;
-        self.read(move |view| Some(code_lenses(view, &path_of(&uri)?))).await
+        self.read(move |view| Some(code_lenses(view, &view.path(&uri)?))).await
     }
 
     async fn inlay_hint(&self, params: InlayHintParams) -> Result<Option<Vec<InlayHint>>> {
         let uri = params.text_document.uri;
-        self.read(move |view| Some(inlay_hints(view, &path_of(&uri)?, params.range))).await
+        self.read(move |view| Some(inlay_hints(view, &view.path(&uri)?, params.range))).await
     }
 
     async fn execute_command(&self, params: ExecuteCommandParams) -> Result<Option<Value>> {

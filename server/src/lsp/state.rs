@@ -117,7 +117,7 @@ impl GlobalState {
     pub(super) fn handle(&mut self, event: ServerEvent) {
         match event {
             ServerEvent::Client(message) => self.handle_client_message(message),
-            ServerEvent::Looked(path) => self.focus_tracker.notice(&path),
+            ServerEvent::Looked(path) => self.focus_tracker.notice(&self.spelling(&path)),
             ServerEvent::Generating(work, true) => self.generating.push(work),
             ServerEvent::Generating(work, false) => {
                 if let Some(at) = self.generating.iter().position(|it| *it == work) {
@@ -211,7 +211,10 @@ impl GlobalState {
             ClientMessage::Changed(params) => self.changed(params),
             ClientMessage::Saved(document) => self.saved(&document.uri),
             ClientMessage::Closed(document) => self.closed(&document.uri),
-            ClientMessage::ActiveEditor(editor) => self.focus_tracker.set_active(&editor),
+            ClientMessage::ActiveEditor(editor) => {
+                self.focus_tracker.set_active(&editor);
+                self.respell();
+            }
             ClientMessage::FilesChanged(uris) => self.files_changed(&uris),
             ClientMessage::FoldersChanged { added, removed } => self.folders_changed(&added, &removed),
             ClientMessage::Configured(settings) => self.configure(&settings, true),
@@ -288,12 +291,29 @@ impl GlobalState {
         }
     }
 
+    /// The path that the projects use for the client's `path`.
+    fn spelling(&self, path: &Path) -> PathBuf {
+        self.projects.spelling(self.workspace.folders(), path)
+    }
+
+    /// Gives the open documents the paths that the projects use. Needed whenever either has changed.
+    fn respell(&mut self) {
+        let spelling = |path: &Path| self.projects.spelling(self.workspace.folders(), path);
+        self.focus_tracker.respell(spelling);
+        for left in Arc::make_mut(&mut self.documents).respell(spelling) {
+            self.projects.forget_unsaved(&left);
+            self.publisher.touch_all();
+        }
+    }
+
     fn opened(&mut self, params: DidOpenTextDocumentParams) {
         let document = params.text_document;
         let Some(path) = path_of(&document.uri) else { return };
-        self.focus_tracker.notice(&path);
         let documents = Arc::make_mut(&mut self.documents);
         documents.open(path.clone(), document.uri, document.version, document.text);
+        self.respell();
+        let path = self.spelling(&path);
+        self.focus_tracker.notice(&path);
         self.projects.focus(self.focus_tracker.focus());
         self.ensure_project(&path);
         self.publisher.touch(path);
@@ -303,6 +323,7 @@ impl GlobalState {
     fn changed(&mut self, params: DidChangeTextDocumentParams) {
         let document = params.text_document;
         let Some(path) = path_of(&document.uri) else { return };
+        let path = self.documents.key(&path).unwrap_or(path);
         self.focus_tracker.notice(&path);
         let documents = Arc::make_mut(&mut self.documents);
         if !documents.change(&path, document.version, &params.content_changes) {
@@ -314,7 +335,11 @@ impl GlobalState {
 
     fn saved(&mut self, uri: &Uri) {
         let Some(path) = path_of(uri) else { return };
-        Arc::make_mut(&mut self.documents).save(&path);
+        if let Some(key) = self.documents.key(&path) {
+            Arc::make_mut(&mut self.documents).save(&key);
+            self.projects.forget_unsaved(&key);
+        }
+        let path = self.spelling(&path);
         self.focus_tracker.notice(&path);
         self.focus_tracker.changed(path.clone());
         self.projects.forget_power();
@@ -328,7 +353,9 @@ impl GlobalState {
 
     fn closed(&mut self, uri: &Uri) {
         let Some(path) = path_of(uri) else { return };
+        let path = self.documents.key(&path).unwrap_or(path);
         Arc::make_mut(&mut self.documents).close(&path);
+        self.respell();
         self.focus_tracker.closed(&path);
         if self.projects.forget_unsaved(&path) {
             self.rebuild_for(&path, "unsaved text was discarded");
@@ -338,6 +365,9 @@ impl GlobalState {
 
     fn files_changed(&mut self, uris: &[Uri]) {
         for path in uris.iter().filter_map(path_of) {
+            // An install changes thousands of files, so the usual case takes no system call.
+            let is_in_project = self.projects.iter().any(|project| path.starts_with(project.path()));
+            let path = if is_in_project { path } else { self.spelling(&path) };
             self.rebuild_for(&path, "a file changed on disk");
             self.focus_tracker.changed(path);
         }
@@ -345,7 +375,9 @@ impl GlobalState {
 
     fn folders_changed(&mut self, added: &[WorkspaceFolder], removed: &[WorkspaceFolder]) {
         self.projects.close_gone(self.workspace.remove(removed));
+        self.workspace.discover_aliases(removed, &self.events);
         self.workspace.add(added, &self.events);
+        self.respell();
         self.publisher.touch_all();
     }
 
@@ -396,6 +428,7 @@ impl GlobalState {
 
     /// Opens the projects of all open files.
     fn ensure_projects(&mut self) {
+        self.respell();
         let open: Vec<PathBuf> = self.documents.paths().cloned().collect();
         open.iter().for_each(|path| self.ensure_project(path));
     }
@@ -436,6 +469,7 @@ impl GlobalState {
             self.publisher.touch_all();
         }
         if is_build {
+            self.respell();
             self.ask_for_trust(id);
             for words in self.projects.newly_unanswered() {
                 self.show(MessageType::ERROR, format!("Bellwether: {words}"));

@@ -79,7 +79,8 @@ impl Trust {
 
     /// The file for a workspace's answer. Separate files let several servers store answers concurrently.
     fn file_of(&self, workspace: &Path) -> PathBuf {
-        let key = compile::project_folder(Path::new(""), workspace);
+        // An answer covers only the path that the question named.
+        let key = compile::folder_of_spelling(Path::new(""), workspace);
         self.folder.join(key.file_name().unwrap_or_default()).with_extension("json")
     }
 }

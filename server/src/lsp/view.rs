@@ -9,9 +9,12 @@
 //! - **A view is at least as new as the diagnostics.** It is published before the diagnostics from its events are sent.
 //! - **A view keeps nothing running.** It holds plain data, without threads or campaigns.
 
-use super::{client::capabilities::Capabilities, documents::Documents, project::results::Results};
-use std::sync::Arc;
+use super::{
+    client::capabilities::Capabilities, documents::Documents, project::results::Results, spelling, uri::path_of,
+};
+use std::{path::PathBuf, sync::Arc};
 use tokio::sync::watch;
+use tower_lsp_server::ls_types::Uri;
 
 /// A snapshot of the state.
 #[derive(Debug, Default)]
@@ -28,6 +31,14 @@ pub(super) struct View {
     pub(super) documents: Arc<Documents>,
     /// The results of each project.
     pub(super) projects: Vec<Arc<Results>>,
+}
+
+impl View {
+    /// The path that documents and results use for the client's file; `None` if the URI is not a file's.
+    pub(super) fn path(&self, uri: &Uri) -> Option<PathBuf> {
+        let path = path_of(uri)?;
+        Some(self.documents.key(&path).or_else(|| spelling::in_builds(&self.projects, &path)).unwrap_or(path))
+    }
 }
 
 /// Publishes views. Dropping it ends all requests.

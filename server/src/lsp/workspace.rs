@@ -6,7 +6,7 @@ use super::{
     project::build::{Enclosing, Extent},
     uri::path_of,
 };
-use bellwether::project::{CONFIG_FILE, Project};
+use bellwether::project::{CONFIG_FILE, FileIdentity, Project};
 use serde_json::{Value, json};
 use std::{
     path::{Path, PathBuf},
@@ -49,6 +49,11 @@ impl Workspace {
         };
         let has_options = params.initialization_options.as_ref().is_some_and(has_settings);
         Self { folders, has_options, ..Self::default() }
+    }
+
+    /// The open folders, as the client spells them.
+    pub(super) fn folders(&self) -> &[PathBuf] {
+        &self.folders
     }
 
     /// Searches all folders for projects. The results come as events.
@@ -105,6 +110,17 @@ impl Workspace {
         let removed = paths_of(folders);
         self.folders.retain(|folder| !removed.contains(folder));
         move |path: &Path| removed.iter().any(|folder| path.starts_with(folder)) && self.around(path).is_none()
+    }
+
+    /// Searches the open folders that overlap a `removed` one under another spelling, since their projects were closed with it.
+    pub(super) fn discover_aliases(&mut self, removed: &[WorkspaceFolder], events: &Sender<ServerEvent>) {
+        let is_linked_into =
+            |inner: &Path, outer: &Path| FileIdentity::of(inner).under(outer).is_some_and(|it| it != inner);
+        for folder in self.folders.clone() {
+            if paths_of(removed).iter().any(|it| is_linked_into(it, &folder) || is_linked_into(&folder, it)) {
+                self.discover(folder, events);
+            }
+        }
     }
 
     /// The extent of a file's project; `None` during discovery, or if the file is not a project's own Solidity source.

@@ -6,10 +6,10 @@ use serde_json::Value;
 use std::{collections::BTreeSet, fs, process::Command};
 
 /// A project in a repository, whose first commit has these files.
-struct Repository(Project);
+pub(crate) struct Repository(pub(crate) Project);
 
 impl Repository {
-    fn of(files: &[(&str, &str)]) -> Self {
+    pub(crate) fn of(files: &[(&str, &str)]) -> Self {
         let this = Self(Project::files(&[("foundry.toml", "")]));
         files.iter().for_each(|(name, text)| this.write(name, text));
         this.git("init --quiet --initial-branch main");
@@ -22,7 +22,7 @@ impl Repository {
             .write(name, &format!("{}{text}", if name.ends_with(".sol") { "pragma solidity ^0.8.20;\n" } else { "" }));
     }
 
-    fn edit(&self, name: &str, old: &str, new: &str) {
+    pub(crate) fn edit(&self, name: &str, old: &str, new: &str) {
         let text = fs::read_to_string(self.0.path(name)).unwrap();
         assert!(text.contains(old), "{old}");
         self.0.write(name, &text.replace(old, new));
@@ -36,7 +36,7 @@ impl Repository {
         assert!(done.status.success(), "{arguments}: {done:?}");
     }
 
-    fn commit(&self, folder: &str) {
+    pub(crate) fn commit(&self, folder: &str) {
         self.git(&format!("-C ./{folder} add --all"));
         self.git(&format!("-C ./{folder} commit --quiet --message change"));
     }
@@ -50,7 +50,7 @@ impl Repository {
     }
 
     /// The oracle of each error and warning, and its `known` reason or `new`.
-    fn findings(&self, options: &str) -> Vec<String> {
+    pub(crate) fn findings(&self, options: &str) -> Vec<String> {
         let report = self.run(format!("fuzz {options}").trim());
         assert_fuzzed(&report);
         let serious = report["findings"].as_array().unwrap().iter().filter(|it| it["severity"] != "information");
@@ -59,7 +59,7 @@ impl Repository {
             .collect()
     }
 
-    fn summaries(&self, options: &str) -> Vec<String> {
+    pub(crate) fn summaries(&self, options: &str) -> Vec<String> {
         let report = self.run(format!("diff {options}").trim());
         report["edits"].as_array().unwrap().iter().map(|edit| edit["summary"].as_str().unwrap().to_owned()).collect()
     }

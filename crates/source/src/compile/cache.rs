@@ -5,7 +5,7 @@ use super::{
     compiled::CompiledFile,
     evict::{self, StoredFile},
 };
-use crate::project::read_text;
+use crate::project::{FileIdentity, drive_spellings, read_text};
 use alloy_primitives::keccak256;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -178,8 +178,19 @@ pub fn hash<'a>(parts: impl IntoIterator<Item = &'a str>) -> String {
     keccak256(bytes).to_string().trim_start_matches("0x").get(..32).unwrap_or_default().to_owned()
 }
 
-/// The folder of a project in the cache: its name and a hash of its path.
+/// The folder of a project in the cache: its name and a hash of its real path, so that all spellings of a root share it.
+/// The corpus and findings that an earlier release stored for this spelling are moved there.
 pub fn project_folder(cache: &Path, root: &Path) -> PathBuf {
+    let folder = folder_of_spelling(cache, FileIdentity::of(root).path());
+    let drives = root.to_str().and_then(drive_spellings).into_iter().flatten().map(PathBuf::from);
+    for earlier in drives.chain([root.to_owned()]).map(|it| folder_of_spelling(cache, &it)).filter(|it| *it != folder) {
+        super::cache_merge::merge(&earlier, &folder);
+    }
+    folder
+}
+
+/// Like [`project_folder`], by the text of `root` alone.
+pub fn folder_of_spelling(cache: &Path, root: &Path) -> PathBuf {
     let name = root.file_name().map_or_else(|| "root".into(), |name| name.to_string_lossy().into_owned());
     cache.join("projects").join(tagged(&name, [root.to_string_lossy().as_ref()]))
 }

@@ -7,12 +7,12 @@ use super::{
     closures::{Closures, FileId},
     file::File,
     header::Header,
-    imports::{add_remappings, paths_config, relative_remappings, resolve, source_name},
+    imports::{add_remappings, in_stored_case, paths_config, relative_remappings, resolve, source_name},
     optional,
     wrapped_files::{self, Wrapped},
     wrappers,
 };
-use crate::project::{FileRole, MAX_MIB, Project, read_bytes};
+use crate::project::{FileMap, FileRole, MAX_MIB, Project, read_bytes};
 use crate::spec::{self, Macros};
 use crate::syntax::Span;
 use foundry_compilers::{ProjectPathsConfig, artifacts::remappings::Remapping};
@@ -168,6 +168,8 @@ impl Graph {
         let (paths, macros) = (paths_config(project), Macros::of(project));
         let bounds = (!trusted).then(|| project.own_folders());
         let mut graph = Self { remappings: relative_remappings(project), ..Self::default() };
+        let texts = FileMap::from(texts.clone());
+        let mut stored = BTreeMap::from_iter(files.iter().map(|path| (path.clone(), path.clone())));
         let mut queue: Vec<(PathBuf, bool)> = files.into_iter().map(|path| (path, false)).collect();
         let mut edges: Vec<(MissingImport, String)> = Vec::new();
         let mut unreadable: BTreeMap<String, Diagnostic> = BTreeMap::new();
@@ -194,7 +196,7 @@ impl Graph {
                     Ok(source) => {
                         graph.add(
                             (project, &paths, &macros),
-                            texts,
+                            (&texts, &mut stored),
                             (name, path, foreign),
                             source,
                             &mut queue,
@@ -220,11 +222,11 @@ impl Graph {
         graph
     }
 
-    /// Adds a file and queues its imports.
+    /// Adds a file and queues its imports. `stored` caches [`in_stored_case`].
     fn add(
         &mut self,
         (project, paths, macros): (&Project, &ProjectPathsConfig, &Macros<'_>),
-        texts: &BTreeMap<PathBuf, Arc<str>>,
+        (texts, stored): (&FileMap<Arc<str>>, &mut BTreeMap<PathBuf, PathBuf>),
         (name, path, foreign): (String, PathBuf, bool),
         (text, header): (String, Header),
         queue: &mut Vec<(PathBuf, bool)>,
@@ -240,6 +242,7 @@ impl Graph {
                 self.missing.push(statement);
                 continue;
             };
+            let found = stored.entry(found).or_insert_with_key(|it| in_stored_case(project, it.clone())).clone();
             let found_name = source_name(&project.root, &found);
             edges.push((statement, found_name.clone()));
             imports.insert(found_name);
@@ -299,7 +302,8 @@ impl Graph {
     pub(super) fn deployed_dependencies(&self, project: &Project) -> Vec<&str> {
         let tests =
             self.files.values().filter(|file| matches!(project.role(&file.path), FileRole::Test | FileRole::Script));
-        let deployed: BTreeSet<&String> = tests.flat_map(|file| &file.header.deploys).collect();
+        let named = self.files.values().flat_map(|file| &file.header.artifacts);
+        let deployed: BTreeSet<&String> = tests.flat_map(|file| &file.header.deploys).chain(named).collect();
         let is_deployed = |file: &File| {
             file.foreign
                 && file.header.contracts.iter().any(|name| deployed.contains(name))

@@ -1,6 +1,6 @@
 //! Resolves imports to files, and generates remappings so that solc resolves them the same way.
 
-use crate::project::{Layout, Project};
+use crate::project::{FileIdentity, Layout, Project, clean};
 use foundry_compilers::{ProjectPathsConfig, artifacts::remappings::Remapping};
 use std::{
     collections::BTreeSet,
@@ -11,7 +11,14 @@ use std::{
 /// source that it leads to.
 pub(super) fn add_remappings(remappings: &mut Vec<Remapping>, imports: &[(&str, &str, &str)]) {
     let sources: BTreeSet<&str> = imports.iter().map(|(.., found)| *found).collect();
-    let mut imports: Vec<_> = imports.iter().copied().filter(|(_, import, _)| !import.starts_with('.')).collect();
+    let (relative, mut imports): (Vec<_>, Vec<_>) =
+        imports.iter().copied().partition(|(_, import, _)| import.starts_with('.'));
+    for (importer, import, found) in relative {
+        let name = source_name(Path::new(""), &clean(&Path::new(importer).with_file_name(import)));
+        if differs_in_case(&name, found) && apply_remappings(remappings, importer, &name) != found {
+            remappings.push(Remapping { context: None, name, path: found.to_owned() });
+        }
+    }
     imports.sort_by_key(|import| (import.2.matches('/').count(), *import));
     // One remapping for a whole package stays the same as imports come and go, which keeps the cache valid.
     for &(importer, import, found) in &imports {
@@ -61,7 +68,7 @@ pub(super) fn resolve(
     let by_rules = || paths.resolve_import(folder, import).ok().map(|found| project.root.join(found));
     // A pipe or device resolves too, so that reading it gives a precise error.
     let is_there =
-        |path: &PathBuf| path.metadata().is_ok_and(|metadata| !metadata.is_dir()) || is_overlaid(&normalize(path));
+        |path: &PathBuf| path.metadata().is_ok_and(|metadata| !metadata.is_dir()) || is_overlaid(&clean(path));
     let in_library = || project.libraries.iter().map(|library| library.join(import)).find(is_there);
     let found = if relative {
         Some(beside()).filter(is_there).or_else(by_rules)
@@ -78,39 +85,41 @@ pub(super) fn resolve(
         let nearest = (project.layout == Layout::Hardhat && !project.is_hardhat_2).then(by_node).flatten();
         nearest
             .or_else(|| by_rules().filter(is_there))
-            .or_else(|| Some(project.root.join(&remapped)).filter(|path| is_overlaid(&normalize(path))))
+            .or_else(|| Some(project.root.join(&remapped)).filter(|path| is_overlaid(&clean(path))))
             .or_else(|| Some(in_root()).filter(is_there))
             .or_else(in_library)
             .or_else(by_node)
     }?;
-    is_there(&found).then(|| std::path::absolute(normalize(&found)).unwrap_or(found))
+    is_there(&found).then(|| std::path::absolute(clean(&found)).unwrap_or(found))
 }
 
-/// Removes `.` and `..` without following links, as the compiler does with names.
-fn normalize(path: &Path) -> PathBuf {
-    let mut parts = PathBuf::new();
-    for part in path.components() {
-        match part {
-            std::path::Component::CurDir => {}
-            std::path::Component::ParentDir => {
-                parts.pop();
-            }
-            other => parts.push(other),
-        }
+/// A file of the project in the case that it has on disk. On macOS and Windows an import finds it in any case, and it would
+/// be compiled once for each.
+pub(super) fn in_stored_case(project: &Project, found: PathBuf) -> PathBuf {
+    if project.libraries.iter().any(|library| found.starts_with(library)) {
+        return found;
     }
-    parts
+    let stored = FileIdentity::of(&found).under(&project.root);
+    let name = |path: &Path| source_name(&project.root, path);
+    stored.filter(|stored| differs_in_case(&name(stored), &name(&found))).unwrap_or(found)
+}
+
+fn differs_in_case(one: &str, other: &str) -> bool {
+    one != other && one.to_lowercase() == other.to_lowercase()
 }
 
 pub(super) fn paths_config(project: &Project) -> ProjectPathsConfig {
     let sources = project.sources.first().cloned().unwrap_or_else(|| project.root.clone());
     let sources = if sources.is_file() { project.root.clone() } else { sources };
-    ProjectPathsConfig::builder()
-        .sources(sources)
-        .tests(&project.tests)
-        .libs(project.libraries.iter())
+    let mut paths: ProjectPathsConfig = ProjectPathsConfig::builder()
         .remappings(project.remappings.iter().cloned())
         .include_paths(project.include_paths.iter())
-        .build_with_root(&project.root)
+        .build_with_root(&project.root);
+    // The builder resolves links, but these folders are compared with importers, which keep the root's spelling.
+    paths.root.clone_from(&project.root);
+    paths.libraries.clone_from(&project.libraries);
+    (paths.sources, paths.tests, paths.scripts) = (sources, project.tests.clone(), project.root.join("script"));
+    paths
 }
 
 /// A source's name in the compiler's input: the same on every machine for files below the root.

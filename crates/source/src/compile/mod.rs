@@ -8,6 +8,7 @@ mod batch;
 mod build;
 mod cache;
 mod cache_files;
+mod cache_merge;
 mod closures;
 mod compilation;
 mod compiled;
@@ -34,6 +35,7 @@ mod optional;
 mod output_store;
 mod pragma;
 mod process;
+mod production;
 mod progress;
 mod published;
 mod releases;
@@ -64,7 +66,7 @@ pub use build::{
     SourceRange,
 };
 pub use cache::project_folder;
-pub use cache::{hash, tagged};
+pub use cache::{folder_of_spelling, hash, tagged};
 pub use cache_files::{sweep, write_atomically};
 pub use compiler::Compiler;
 pub use evict::{StoredFile, folders, surplus};

@@ -8,6 +8,7 @@ use std::{
 
 use super::{
     exclude::Globs,
+    identity::FileIdentity,
     model::{FileRole, Project},
     paths::{absolute, is_in_node_modules, slashed},
     root::{is_hidden, is_root},
@@ -98,10 +99,7 @@ impl Project {
         if file.starts_with(&self.root) {
             return file;
         }
-        let folder_and_name = || {
-            let (folder, root) = (fs::canonicalize(file.parent()?).ok()?, fs::canonicalize(&self.root).ok()?);
-            Some(self.root.join(folder.strip_prefix(root).ok()?).join(file.file_name()?))
-        };
+        let folder_and_name = || Some(FileIdentity::of(file.parent()?).under(&self.root)?.join(file.file_name()?));
         folder_and_name().unwrap_or(file)
     }
 

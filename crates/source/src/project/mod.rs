@@ -23,6 +23,7 @@ mod foundry_toml;
 mod hardhat;
 mod harness_configs;
 mod hints;
+mod identity;
 mod inline;
 mod javascript;
 mod keys;
@@ -78,6 +79,7 @@ pub use self::{
     error::ProjectError,
     exclude::check as check_glob,
     fork_settings::ForkSettings,
+    identity::{FileIdentity, FileMap},
     level::Level,
     model::{CONFIG_FILE, CompilerConfig, FileRole, Layout, Project},
     products::Products,
@@ -93,7 +95,9 @@ pub use self::{
 };
 pub(crate) use self::{
     document::DocumentNode,
+    identity::drive_spellings,
     model::ToolSettings,
+    paths::clean,
     profiles::{CodeOptions, ProfileId},
 };
 pub use self::{inline::InlineConfig, nearest::suggestion, oracle_settings::OracleSetting};
@@ -182,6 +186,14 @@ impl Project {
     pub fn configure_all(&mut self, stronger: UserSettings) {
         self.extra = stronger.extra.over(&self.extra);
         self.configure(stronger.config);
+    }
+
+    /// The remappings that this project's configuration would give at `root`. Paths outside of `scratch`, a folder around
+    /// this project, were written as absolute ones and stay.
+    #[doc(hidden)]
+    pub fn remappings_at(&self, root: &Path, scratch: &Path) -> Vec<Remapping> {
+        let anchored = Remappings::new(root);
+        self.remappings.iter().map(|it| anchored.moved(it, &self.root, scratch)).collect()
     }
 
     /// The `diff.*` settings.

@@ -1,6 +1,7 @@
 //! Lexical path normalization: absolute, without `.` and `..`. Symbolic links are not resolved, because editors and
 //! compiler messages use paths as the user wrote them.
 
+use super::identity::FileIdentity;
 use std::path::{Component, MAIN_SEPARATOR, Path, PathBuf};
 
 /// The normalized absolute path. A relative path starts at the current directory.
@@ -9,7 +10,7 @@ pub(super) fn absolute(path: &Path) -> PathBuf {
 }
 
 /// Removes `.` and resolves `..` lexically. A `..` above the file system's root is dropped.
-pub(super) fn clean(path: &Path) -> PathBuf {
+pub(crate) fn clean(path: &Path) -> PathBuf {
     let mut cleaned = PathBuf::new();
     for component in path.components() {
         match component {
@@ -27,9 +28,21 @@ pub(super) fn clean(path: &Path) -> PathBuf {
     cleaned
 }
 
-/// `path` as seen from `base`: absolute paths stay, relative ones are joined; cleaned either way.
+/// `path` as seen from `base`: absolute paths stay, relative ones are joined; cleaned either way. A leading `..`
+/// leaves the target of a linked `base`, as it does for a tool that runs there.
 pub(super) fn resolve(base: &Path, path: impl AsRef<Path>) -> PathBuf {
-    clean(&base.join(path))
+    let path = clean(path.as_ref());
+    let lexical = clean(&base.join(&path));
+    let real = path.starts_with("..").then(|| clean(&FileIdentity::of(base).path().join(&path)));
+    real.filter(|real| !FileIdentity::of(real).is(&lexical)).unwrap_or(lexical)
+}
+
+/// The way from `base` to `path`, with forward slashes; `None` unless both are in the folder `within`. Either separator is read.
+pub(super) fn relative_text(path: &str, base: &str, within: &str) -> Option<String> {
+    let [path, base, within] = [path, base, within].map(|it| Vec::from_iter(it.split(['/', '\\'])));
+    let (path, base) = (path.strip_prefix(&within[..])?, base.strip_prefix(&within[..])?);
+    let shared = path.iter().zip(base).take_while(|(one, other)| one == other).count();
+    Some("../".repeat(base.len() - shared) + &path[shared..].join("/"))
 }
 
 /// The path with forward slashes on every system.
@@ -60,6 +73,20 @@ mod tests {
     fn absolute_targets_stay_and_relative_ones_are_joined() {
         assert_eq!(resolve(Path::new("/p"), "lib/x/../y"), Path::new("/p/lib/y"));
         assert_eq!(resolve(Path::new("/p"), "/q/./x"), Path::new("/q/x"));
+    }
+
+    #[test]
+    fn a_relative_path_does_not_depend_on_separators() {
+        for (path, relative) in [
+            ("C:/t/a/b/lib/x/", Some("lib/x/")),
+            ("C:/t/a/b/", Some("")),
+            ("C:/t/a/bc/X.sol", Some("../bc/X.sol")),
+            ("C:/t/", Some("../../")),
+            ("C:/tools/x/", None),
+            ("lib/x/", None),
+        ] {
+            assert_eq!(relative_text(path, r"C:\t\a\b", r"C:\t").as_deref(), relative, "{path}");
+        }
     }
 
     #[test]

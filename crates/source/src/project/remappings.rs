@@ -13,7 +13,7 @@ use foundry_compilers::artifacts::remappings::Remapping;
 use super::{
     document,
     foundry_toml::{self, FoundryToml},
-    paths::{clean, slashed},
+    paths::{relative_text, resolve, slashed},
     warning::ProjectWarning,
 };
 
@@ -59,7 +59,8 @@ impl Remappings {
         };
         match document::read(&file) {
             Ok(text) => {
-                for (index, line) in text.lines().enumerate().filter(|(_, line)| !line.trim().is_empty()) {
+                let lines = text.lines().flat_map(|line| line.split('\r'));
+                for (index, line) in lines.enumerate().filter(|(_, line)| !line.trim().is_empty()) {
                     if let Err(message) = self.add(line) {
                         warn(Some(index + 1), message);
                     }
@@ -118,6 +119,14 @@ impl Remappings {
         kept
     }
 
+    /// A remapping of the root `from`, moved to this root. Paths outside of `scratch` stay.
+    pub(super) fn moved(&self, remapping: &Remapping, from: &Path, scratch: &Path) -> Remapping {
+        let (from, scratch) = (from.to_string_lossy(), scratch.to_string_lossy());
+        let written = |path: &String| relative_text(path, &from, &scratch).unwrap_or_else(|| path.clone());
+        let Remapping { context, name, path } = remapping;
+        self.anchor(Remapping { context: context.as_ref().map(written), name: name.clone(), path: written(path) })
+    }
+
     /// Whether an existing remapping has the candidate's name or a prefix of it.
     fn is_covered(&self, candidate: &Remapping) -> bool {
         self.found.iter().any(|present| {
@@ -167,12 +176,12 @@ impl Remappings {
 
     /// Normalizes a remapping: an absolute target, a root-relative context, and trailing slashes on folders.
     fn anchor(&self, remapping: Remapping) -> Remapping {
-        let target = clean(&self.root.join(remapping.path.trim()));
+        let target = resolve(&self.root, remapping.path.trim());
         let folder = |path: &str| {
             if path.ends_with(".sol") { path.to_owned() } else { with_slash(path) }
         };
         let context = remapping.context.map(|context| {
-            let inside = clean(&self.root.join(context.trim()));
+            let inside = resolve(&self.root, context.trim());
             let ends_in_slash = context.ends_with('/');
             let relative = inside.strip_prefix(&self.root).map_or_else(|_| slashed(&inside), slashed);
             if ends_in_slash { with_slash(&relative) } else { relative }

@@ -48,5 +48,12 @@ pub(super) fn load(project: &Project, commit: &str) -> Option<Texts> {
         forget(project);
         return None;
     }
-    Some(accepted.texts.into_iter().map(|(path, text)| (path, text.into())).collect())
+    // The root may have had another spelling.
+    Some(
+        accepted
+            .texts
+            .into_iter()
+            .map(|(path, text)| (project.root.join(project.relative(&path)), text.into()))
+            .collect(),
+    )
 }

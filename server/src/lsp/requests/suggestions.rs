@@ -5,7 +5,6 @@ use crate::{
     lsp::{
         client::{command::SUGGEST, outbox::Outgoing},
         lenses::head,
-        uri::path_of,
         view::View,
     },
     seed::random_seed,
@@ -79,7 +78,7 @@ pub(crate) fn search(
 ) -> Result<(Build, Suggestions), String> {
     let (uri, name) = <(Uri, String)>::deserialize(Value::Array(arguments))
         .map_err(|_| "the arguments must be a file and the name of a contract".to_owned())?;
-    let path = path_of(&uri).ok_or_else(|| format!("{} is not a file", uri.as_str()))?;
+    let path = view.path(&uri).ok_or_else(|| format!("{} is not a file", uri.as_str()))?;
     let mut builds = view.projects.iter().filter_map(|results| results.compiled.as_ref());
     let compiled = builds.find(|it| it.build.source_at(&path).is_some());
     let compiled = compiled.ok_or_else(|| format!("{} is not compiled; fix its errors and save it", path.display()))?;
