@@ -4,7 +4,9 @@ use super::model::Session;
 use crate::{
     compile::{Build, ContractId},
     harness::{HarnessKind, Key},
+    oracle::SAMPLED,
     project::{Config, Products},
+    witness::Skip,
 };
 use std::{
     collections::BTreeMap,
@@ -20,9 +22,23 @@ pub(crate) fn is_product(build: &Build, products: &Products, id: ContractId) -> 
     HarnessKind::of(build, id) == HarnessKind::Contract && products.support(file, name).is_none()
 }
 
+impl Session {
+    /// The oracles that are off because a name or folder marks the contract as support code.
+    pub(crate) fn skipped_oracles(&self) -> Option<Skip> {
+        let config = self.is_support().then(|| self.config())?;
+        let (file, name) = self.harness.build.qualified_name(self.harness.contract);
+        let marker = config.products().support(file, name).unwrap_or(name);
+        let off = Vec::from_iter(SAMPLED.into_iter().filter(|it| config.looks_for(it))).join("`, `");
+        let reason = format!("`{marker}` suggests a test, a mock or an example, so `{off}` did not run");
+        (!off.is_empty())
+            .then(|| Skip::new("taken for a mock", reason, "add its file to `include` if it is production code"))
+    }
+}
+
 /// Marks the sessions on support code, such as mocks and examples, unless a project has nothing else. Gives tests their share.
 pub(crate) fn rank_support(sessions: &Sessions, config: &Config) {
-    let products = config.products();
+    let Some(newest) = sessions.values().max_by_key(|it| it.generation) else { return };
+    let products = newest.harness.build.products(config);
     let is_support = |key: &Key, session: &Session| {
         session.harness.kind() == HarnessKind::Contract && products.support(&key.file, &key.name).is_some()
     };

@@ -9,12 +9,18 @@ use crate::names;
 #[derive(Debug, Clone)]
 pub struct Products {
     include: Globs,
+    /// The file and name of each production contract that is named like support code.
+    misnamed: Vec<(String, String)>,
 }
 
 impl Products {
     /// Files that `include` matches are production code, whatever their names.
     pub(super) fn new(include: &[String]) -> Self {
-        Self { include: Globs::new(include) }
+        Self { include: Globs::new(include), misnamed: Vec::new() }
+    }
+
+    pub(crate) fn with_misnamed(self, misnamed: Vec<(String, String)>) -> Self {
+        Self { misnamed, ..self }
     }
 
     /// The folder, file or contract name that marks a contract as support code; `None` for a production contract.
@@ -34,6 +40,9 @@ impl Products {
         let name = file.rsplit('/').next().unwrap_or(file);
         if name.ends_with(".t.sol") || name.ends_with(".s.sol") {
             return Some(file);
+        }
+        if self.misnamed.iter().any(|it| it.0 == file && it.1 == contract) {
+            return None;
         }
         let words = names::words(contract);
         let is_support = |word: Option<&String>| word.is_some_and(|word| names::SUPPORT_CONTRACTS.has(word));

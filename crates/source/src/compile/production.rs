@@ -1,0 +1,36 @@
+//! Finds the contracts whose structure shows production code, although their name suggests a mock.
+
+use super::build::{Build, Contract};
+use crate::{
+    project::{Config, Products},
+    syntax::{ContractKind, Definition},
+};
+
+impl Build {
+    /// Like [`Config::products`], but a contract's structure overrides its name.
+    #[doc(hidden)]
+    pub fn products(&self, config: &Config) -> Products {
+        let products = config.products();
+        let misnamed = Vec::from_iter(self.contracts.iter().filter_map(|contract| {
+            let source = self.source(contract.source);
+            let is_named = !source.foreign && products.support(&source.name, &contract.name) == Some(&*contract.name);
+            (is_named && is_original(self, contract)).then(|| (source.name.clone(), contract.name.clone()))
+        }));
+        products.with_misnamed(misnamed)
+    }
+}
+
+/// Whether a contract has its own access control, and imitates no base contract, token or interface.
+fn is_original(build: &Build, contract: &Contract) -> bool {
+    let definition = Definition::at(&build.source(contract.source).text, contract.span);
+    let checks_sender = Vec::from_iter(definition.words())
+        .windows(5)
+        .any(|it| matches!(it, ["msg", ".", "sender", "=" | "!", "="] | ["=" | "!", "=", "msg", ".", "sender"]));
+    let has = |name: &str| contract.abi.function(name).is_some();
+    let mut interfaces =
+        build.contracts.iter().filter(|it| it.kind == ContractKind::Interface).map(|it| &it.abi.functions);
+    checks_sender
+        && !definition.is("is")
+        && !has("balanceOf")
+        && !interfaces.any(|functions| 2 * functions.keys().filter(|name| has(name)).count() > functions.len())
+}
