@@ -11,7 +11,7 @@ use crate::{
     harness::Harness,
     input::{MadeCalls, Sequence, Setup, Transaction, Value},
     project::{Level, Products},
-    witness::{Counterfactual, Violation, Witness},
+    witness::{Checked, Counterfactual, Violation, Witness},
     world::is_deployer,
 };
 use alloy_primitives::Address;
@@ -49,6 +49,12 @@ pub struct Lab<'a> {
     pub(crate) witness: Witness,
     /// Whether attacks may be built around the sequence. A shrunk sequence must be the attack itself.
     pub(crate) may_search: bool,
+    /// The result of the judges, if they found no exploit.
+    pub(crate) judgement: Checked<(), Witness>,
+    /// Whether an experiment needed one of the [starts](Self::starts), and there was none.
+    pub(crate) is_undeployed: bool,
+    /// The runs that are not charged to the search.
+    pub(crate) free_runs: u64,
     /// The state after the sequence's own setup.
     start: Option<Rc<Snapshot>>,
     /// The state after the planned setup, computed on first use.
@@ -83,6 +89,9 @@ impl<'a> Lab<'a> {
             last,
             witness,
             may_search: true,
+            judgement: Checked::NotApplicable,
+            is_undeployed: false,
+            free_runs: 0,
             start,
             planned: None,
         }
@@ -132,7 +141,9 @@ impl<'a> Lab<'a> {
             self.planned = self.harness.set_up(&mut self.runner.executor, planned, |_| ()).1.map(Rc::new);
         }
         let whole = self.start.iter().filter(|_| own.steps().len() >= planned.steps().len());
-        self.planned.iter().chain(whole).cloned().collect()
+        let starts = Vec::from_iter(self.planned.iter().chain(whole).cloned());
+        self.is_undeployed = starts.is_empty() && self.start.is_some();
+        starts
     }
 
     pub(crate) fn name(&self, account: Address) -> String {

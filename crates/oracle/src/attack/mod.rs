@@ -5,6 +5,7 @@ pub(crate) mod account_storage;
 pub(crate) mod arguments;
 pub mod callbacks;
 pub mod calls;
+mod control;
 pub mod effects;
 pub(crate) mod exits;
 pub(crate) mod flatten;
@@ -22,6 +23,7 @@ pub(crate) mod trades;
 
 pub use self::lab::LastCall;
 pub(crate) use self::{
+    control::NOT_CHECKED,
     ordinary::{Ordinary, UNIT},
     roles::{Roles, numbers},
     sighting::Sighting,

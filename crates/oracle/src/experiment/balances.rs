@@ -20,6 +20,8 @@ const MAX_READS: usize = 32;
 /// A reader of balances in one world.
 #[derive(Debug, Default)]
 pub struct Balances {
+    /// The number of times that `fund` found no slot for a balance.
+    pub(super) unfunded: u64,
     /// A separate executor, so that the caller's keeps its observation. Created on the first token read.
     executor: Option<Executor>,
     unreliable: BTreeSet<Address>,
@@ -89,7 +91,9 @@ impl Balances {
         if asset == Asset::Ether {
             return Some(state.with_balance(holder, funded));
         }
-        let (account, slot, _) = self.known.get(&(asset, holder))?.words.iter().rfind(|it| it.2 == balance)?;
+        let stored = self.known.get(&(asset, holder))?.words.iter().rfind(|it| it.2 == balance);
+        self.unfunded += u64::from(stored.is_none() && matches!(asset, Asset::Erc20(_)));
+        let (account, slot, _) = stored?;
         Some(state.with_slot(*account, *slot, funded))
     }
 

@@ -26,6 +26,8 @@ pub(crate) struct Conformance<'a, 'h> {
     /// The variable of `forall`.
     index: Option<(String, usize)>,
     is_old: bool,
+    /// Whether a demand on a successful call was evaluated and met.
+    pub(crate) has_held: bool,
 }
 
 impl<'a, 'h> Conformance<'a, 'h> {
@@ -35,7 +37,17 @@ impl<'a, 'h> Conformance<'a, 'h> {
         record: &'a Record,
         digest: Option<B256>,
     ) -> Self {
-        Self { runner, standard, function, record, digest, original_digest: None, index: None, is_old: false }
+        Self {
+            runner,
+            standard,
+            function,
+            record,
+            digest,
+            original_digest: None,
+            index: None,
+            is_old: false,
+            has_held: false,
+        }
     }
 
     /// The first rule that the call breaks, with its law and how it is broken. A rule whose getter fails is skipped.
@@ -88,7 +100,10 @@ impl<'a, 'h> Conformance<'a, 'h> {
                 let law = Law::Answers(query);
                 law.breach(self.runner, self.record).map(|_| law)
             }
-            _ if self.holds(condition)? => None,
+            _ if self.holds(condition)? => {
+                self.has_held = true;
+                None
+            }
             Expression::Call(callee, event) if callee.name() == Some("emits") => self.event(&event[0]).map(Law::Emits),
             // If the condition is about the arguments alone, the call must not succeed.
             _ => self.comparison(condition).or(Some(Law::Reverts)),

@@ -42,6 +42,11 @@ impl<'a> Runner<'a> {
         self.executor.runs() + self.balances.runs()
     }
 
+    /// The runs that were not made because a token balance could not be raised.
+    pub(crate) fn unfunded(&self) -> u64 {
+        self.balances.unfunded
+    }
+
     pub(crate) fn is_exhausted(&self) -> bool {
         self.runs().max(self.gas / TRANSACTION_GAS) >= self.budget
     }

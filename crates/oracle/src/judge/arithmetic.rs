@@ -79,8 +79,18 @@ pub(crate) fn survives_capping(lab: &mut Lab<'_>, bits: usize, calls: Vec<Transa
     for call in capped.iter_mut().filter(|call| is_deployer(call.sender)) {
         map_amounts(&lab.harness.calls, call, |amount| amount.min(most));
     }
-    capped == calls
-        || lab.starts().into_iter().any(|start| lab.shows(&Scenario::new(start, capped.clone()), &[], violation))
+    if capped == calls {
+        return true;
+    }
+    let mut is_gone = false;
+    for start in lab.starts() {
+        let control = lab.control(&Scenario::new(start, capped.clone()), &[], violation);
+        if control.is_violated() {
+            return true;
+        }
+        is_gone |= control.is_held();
+    }
+    !is_gone
 }
 
 /// Whether the operation is an unsigned subtraction in a check such as `a - b >= 0`, which always holds.

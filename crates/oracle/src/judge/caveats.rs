@@ -52,7 +52,7 @@ pub(crate) fn impossible_answers(lab: &mut Lab<'_>, calls: &[Transaction], viola
         }
     }
     if !corrections.is_empty()
-        && lab.scenario_of(calls.to_vec()).is_some_and(|it| !lab.shows(&it, &corrections, violation))
+        && lab.scenario_of(calls.to_vec()).is_some_and(|it| lab.control(&it, &corrections, violation).is_held())
     {
         lab.lower(
             Level::Information,
@@ -79,7 +79,8 @@ pub(crate) fn arbitrary_numbers(lab: &mut Lab<'_>, violation: &Violation) -> boo
     let mut calls: Vec<Transaction> = answers.collect();
     let has_stand_in = !calls.is_empty();
     calls.extend(lab.sequence.transactions.iter().filter(|it| !is_number(&it.call)).cloned());
-    let needs_them = has_stand_in && lab.scenario_of(calls).is_some_and(|it| !lab.shows(&it, &[], violation));
+    let needs_them =
+        has_stand_in && lab.scenario_of(calls).is_some_and(|it| lab.control(&it, &[], violation).is_held());
     if needs_them {
         lab.lower(
             Level::Information,
@@ -164,7 +165,9 @@ pub(crate) fn needs_drawn_setup(lab: &mut Lab<'_>, violation: &Violation) -> boo
     let is_drawn =
         setup != lab.harness.planned_setup(setup) && setup.deployments().any(|it| it.arguments.iter().any(is_extreme));
     let planned = is_drawn.then(|| lab.starts().into_iter().next()).flatten();
-    planned.is_some_and(|start| !lab.shows(&Scenario::new(start, lab.sequence.transactions.clone()), &[], violation))
+    planned.is_some_and(|start| {
+        lab.control(&Scenario::new(start, lab.sequence.transactions.clone()), &[], violation).is_held()
+    })
 }
 
 fn is_extreme(value: &Value) -> bool {

@@ -2,7 +2,7 @@
 
 use super::caveats::is_division;
 use crate::{
-    attack::{Lab, arguments::others, numbers},
+    attack::{Lab, UNIT, arguments::others, numbers},
     code::{BlockId, Exit, ProgramId},
     compile::{Node, SourceRange},
     evm::{Branch, Failure, FailureKind, Outcome, SlotAccess, Snapshot},
@@ -84,7 +84,8 @@ pub(crate) fn has_untouched_operand(lab: &mut Lab<'_>, violation: &Violation) ->
     let is_given = other.is_zero() || given.iter().any(|it| it.1 == other);
     let mut passes_above = |number: U256| {
         let larger = Override::Store(address, slot, number.saturating_add(U256::ONE));
-        number == U256::MAX || !lab.shows(&scenario, &[Intervention::Override(scenario.last(), larger)], violation)
+        number == U256::MAX
+            || lab.control(&scenario, &[Intervention::Override(scenario.last(), larger)], violation).is_held()
     };
     // The next entry of a batch would fail the same check.
     let is_batch = run.last().transaction.arguments.iter().any(|it| it.as_array().is_some_and(|items| items.len() > 1));
@@ -124,6 +125,26 @@ pub(crate) fn other_arguments(lab: &mut Lab<'_>, violation: &Violation) -> Resul
     let others = others(lab, &transaction, check.sides);
     let tried = others.len();
     others.into_iter().find(|other| passes(lab, &before, other, violation, &check)).ok_or(tried)
+}
+
+/// The slots in which another value lets a failing call pass its check.
+pub(super) fn deciding_slots(
+    lab: &mut Lab<'_>,
+    state: &Snapshot,
+    call: &Transaction,
+    violation: &Violation,
+) -> Option<Vec<SlotAccess>> {
+    let check = failed_check(lab, state, call, violation)?;
+    let block = (check.program, check.block?);
+    // The third word changes every variable of a packed slot.
+    let words = [U256::ONE, UNIT, U256::from_be_bytes([1; 32]), U256::MAX];
+    let decides = |read: &SlotAccess| {
+        words.iter().any(|word| {
+            lab.run(&state.with_slot(read.address, read.slot, *word), call).iter().all(|(_, shown)| shown != violation)
+                && lab.runner.executor.observation().blocks.iter().any(|it| (it.program, it.block) == block)
+        })
+    };
+    Some(check.reads.into_iter().filter(decides).collect())
 }
 
 /// The two sides of the comparison in the failing expression; none if it is not one comparison of the called contract itself.

@@ -1,14 +1,16 @@
 //! Whether a test's failure depends on the forge version: since 1.8, `isolate` is on by default.
 
 use crate::{
-    attack::Lab,
-    evm::Status,
+    attack::{Lab, effects::callee},
+    evm::{CallKind, Outcome, Snapshot, Status},
+    experiment::map_accounts,
     harness::{Action, HarnessKind},
     project::{ChainConfig, Level},
     witness::Violation,
 };
+use alloy_primitives::Address;
 use revm::context::result::HaltReason;
-use std::sync::Arc;
+use std::{collections::BTreeMap, sync::Arc};
 
 /// If the project does not set `isolate` and the sequence passes with the other value, adds a hint. If the project does
 /// not pin forge either, the test may pass with the user's forge, so the finding is lowered.
@@ -36,22 +38,50 @@ pub(crate) fn triage(lab: &mut Lab<'_>, violation: &Violation, ended: Option<&St
     }
 }
 
-/// Whether the setup and the last call succeed on another chain, without the violation.
+/// Whether the same calls reach the same code on another chain, and the last one succeeds without a violation. An isolated
+/// call raises its sender's nonce, so later contracts get other addresses, to which the calls are redirected.
 fn passes_on(lab: &mut Lab<'_>, violation: &Violation, chain: ChainConfig) -> bool {
-    let (harness, sequence) = (lab.harness, lab.sequence);
-    let mut state = harness.world.genesis.clone().with_chain(Arc::new(chain));
+    let (table, genesis, sequence) = (&lab.harness.calls, &lab.harness.world.genesis, lab.sequence);
+    let (mut own, mut other) = (genesis.clone(), genesis.clone().with_chain(Arc::new(chain)));
     let setup = sequence.setup.steps();
     let actions = setup.iter().map(Action::of).chain(sequence.transactions.iter().map(Action::Call));
-    let mut last = None;
+    let (mut moved, mut last) = (BTreeMap::new(), None);
     for (at, action) in actions.enumerate() {
-        let (outcome, after) = harness.world.act(&mut lab.runner.executor, &harness.calls, action, &state);
-        if at < setup.len() && outcome.status != Status::Success {
+        let mut redirected = action.transaction().cloned();
+        if let Some(call) = &mut redirected {
+            let there = |account: Address| moved.get(&account).copied().unwrap_or(account);
+            let to = callee(table, call);
+            let is_lost = |it: Address| {
+                (it == to || call.names(it, table)) && !lab.is_same_code(&own.code(it), &other.code(there(it)))
+            };
+            if own.contracts().any(is_lost) {
+                return false;
+            }
+            map_accounts(table, call, &there);
+            call.at = Some(there(to)).filter(|it| *it != to).or(call.at);
+        }
+        let (_, created) = act(lab, action, &mut own);
+        lab.free_runs += 1;
+        let (outcome, twins) = act(lab, redirected.as_ref().map_or(action, Action::Call), &mut other);
+        if outcome.is_void() || at < setup.len() && outcome.status != Status::Success {
             return false;
         }
-        (last, state) = (Some(outcome), after);
+        moved.extend(created.into_iter().zip(twins));
+        last = Some(outcome);
     }
     last.is_some_and(|outcome| {
         outcome.status == Status::Success
-            && (lab.detect)(&lab.runner.executor, &outcome).iter().all(|(_, other)| other != violation)
+            && (lab.detect)(&lab.runner.executor, &outcome).iter().all(|(_, other)| other.oracle != violation.oracle)
     })
+}
+
+/// Applies an action to a state. Returns its outcome, and the contracts that it creates, in order.
+fn act(lab: &mut Lab<'_>, action: Action<'_>, state: &mut Snapshot) -> (Outcome, Vec<Address>) {
+    let executor = &mut lab.runner.executor;
+    executor.set_detailed(true);
+    let (outcome, after) = lab.harness.world.act(executor, &lab.harness.calls, action, state);
+    executor.set_detailed(false);
+    *state = after;
+    let created = executor.observation().calls.nodes().iter().filter(|it| it.kind == CallKind::Create && it.success);
+    (outcome, created.map(|it| it.target).collect())
 }

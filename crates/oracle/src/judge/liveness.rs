@@ -1,6 +1,10 @@
 //! Liveness: after an unprivileged account's calls, a call that worked reverts or pays less, however long its sender waits.
 
-use super::{interference::Interference, privilege::asks_mock_authority};
+use super::{
+    interference::Interference,
+    judgement::{HELD, Judgement, judged},
+    privilege::asks_mock_authority,
+};
 use crate::{
     attack::{
         Lab, account_storage,
@@ -16,7 +20,7 @@ use crate::{
         Law, Override, Run, Scenario, Select,
     },
     input::{Deed, EnvStep, InstanceId, Transaction},
-    witness::Witness,
+    witness::{Checked::Violated, Witness},
     world::users,
 };
 use alloy_primitives::U256;
@@ -25,23 +29,31 @@ const DONATION: &str = "a donation blocks this function";
 const NO_EXACT_BALANCE: &str = "Anyone can raise a balance, so do not require an exact one.";
 
 /// The last call reverts or pays less because of calls that cost the attacker next to nothing.
-pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Witness> {
-    let table = &lab.harness.calls;
-    let is_harmed = |lab: &mut Lab<'_>, it: &Interference| !it.run.succeeded() || it.shortfall(lab).is_some();
-    let found = Interference::of(lab, scenario).filter(|it| is_harmed(lab, it))?;
-    if found.attack().any(|it| lab.moves_assets(it)) {
-        return donation(lab, scenario, &found);
-    }
-    // Neither time nor a setting has changed what the victim may expect.
-    let is_fair = is_user(found.attacker)
-        && found.attack().all(|it| it.transaction.call.target == InstanceId::MAIN && !asks_mock_authority(lab, it))
-        && found.run.records.iter().all(|it| it.transaction.env == EnvStep::default() && !lab.is_setting(it));
-    let (law, title, loss) =
-        is_fair.then(|| lost_deposit(lab, &found).or_else(|| shutdown(lab, scenario, &found)))??;
-    let anyone =
-        Vec::from_iter(found.positions.iter().map(|at| Replace(*at, vec![by_outsider(table, &scenario.calls[*at])])));
-    Interference::as_planned(lab, &lab.vary(scenario, &anyone), is_harmed).then(|| {
-        Witness::new(scenario.clone(), law, title, loss, "Restrict this function.").blaming(found.positions[0])
+pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
+    judged(lab, |lab| {
+        let table = &lab.harness.calls;
+        let is_harmed = |lab: &mut Lab<'_>, it: &Interference| !it.run.succeeded() || it.shortfall(lab).is_some();
+        let found = Interference::of(lab, scenario)?;
+        if !is_harmed(lab, &found) {
+            return HELD;
+        }
+        if found.attack().any(|it| lab.moves_assets(it)) {
+            return Some(donation(lab, scenario, &found));
+        }
+        // Neither time nor a setting has changed what the victim may expect.
+        let is_fair = is_user(found.attacker)
+            && found.attack().all(|it| it.transaction.call.target == InstanceId::MAIN && !asks_mock_authority(lab, it))
+            && found.run.records.iter().all(|it| it.transaction.env == EnvStep::default() && !lab.is_setting(it));
+        let (law, title, loss) =
+            is_fair.then(|| lost_deposit(lab, &found).or_else(|| shutdown(lab, scenario, &found)))??;
+        let anyone = Vec::from_iter(
+            found.positions.iter().map(|at| Replace(*at, vec![by_outsider(table, &scenario.calls[*at])])),
+        );
+        Interference::as_planned(lab, &lab.vary(scenario, &anyone), is_harmed).then(|| {
+            Violated(
+                Witness::new(scenario.clone(), law, title, loss, "Restrict this function.").blaming(found.positions[0]),
+            )
+        })
     })
 }
 
@@ -107,81 +119,96 @@ fn shutdown(lab: &mut Lab<'_>, scenario: &Scenario, found: &Interference) -> Opt
 
 /// A withdrawal or a transfer panics in the contract, for any amount and however late, because of the calls of a user who took nothing
 /// and left the victim's own entries alone. Those calls have broken a total that both share.
-pub(crate) fn broken_total(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Witness> {
-    let (table, call) = (&lab.harness.calls, &run.last().transaction);
-    let (victim, contract) = (call.sender, table.main().address);
-    let is_fair = panics(&run.last().outcome)
-        && run.calls.iter().all(|it| it.success || it.target == contract)
-        && scenario.calls.iter().all(|it| is_plain(table, it));
-    let (attacker, fault) = users().filter(|it| is_fair && *it != victim).find_map(|attacker| {
-        let is_own = |it: &Transaction| {
-            it.sender == attacker && it.call.target == InstanceId::MAIN && it.env == EnvStep::default()
-        };
-        let own = Vec::from_iter((0..scenario.last()).filter(|at| is_own(&scenario.calls[*at])));
-        let (fault, honest) = (*own.last()?, lab.success(scenario, &[Drop(Select::At(own))])?);
-        let (due, taken) = (lab.runner.ledger(honest.last()), lab.ledger_of(run, attacker));
-        let is_exit = spent(due, victim).map_or(received(due, victim).is_some(), |it| it.0.token() == Some(contract));
-        let mut differences = honest.last().before.changes(&run.last().before).into_iter();
-        (is_exit
-            && account_storage::is_debited(victim, &honest)
-            && taken.entries().all(|it| it.1 != victim && (it.1 != contract || it.2.is_positive()))
-            && differences.all(|it| account_storage::times_keyed(victim, it.1, &honest.preimages) == 0))
-        .then_some((attacker, fault))
-    })?;
-    let retries = variants(table, call).chain([sized(lab, call, U256::ONE), call.clone()]);
-    let mut retries = retries.flat_map(|it| waits().map(|env| Transaction { env, ..it.clone() }));
-    let is_final = run.records[..scenario.last()].iter().all(|it| !lab.is_setting(it))
-        && !retries.any(|it| lab.after(run, &it).is_some_and(|it| lab.moves_assets(it.last())))
-        && lab.as_planned(scenario, |lab, it| lab.runner.run(it).is_some_and(|it| panics(&it.last().outcome)));
-    let name = &table.function(call.call).name;
-    let loss = format!(
-        "After {}'s calls, `{name}` panics for {}, whose own balance is unchanged.",
-        lab.name(attacker),
-        lab.name(victim)
-    );
-    let remedy = "Keep each total equal to the sum of its parts.";
-    is_final.then(|| {
-        Witness::new(scenario.clone(), Law::Succeeds, "one user can lock the funds of another", loss, remedy)
-            .blaming(fault)
+pub(crate) fn broken_total(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Judgement {
+    judged(lab, |lab| {
+        let (table, call) = (&lab.harness.calls, &run.last().transaction);
+        let (victim, contract) = (call.sender, table.main().address);
+        let is_fair = panics(&run.last().outcome)
+            && run.calls.iter().all(|it| it.success || it.target == contract)
+            && scenario.calls.iter().all(|it| is_plain(table, it));
+        let (attacker, fault) = users().filter(|it| is_fair && *it != victim).find_map(|attacker| {
+            let is_own = |it: &Transaction| {
+                it.sender == attacker && it.call.target == InstanceId::MAIN && it.env == EnvStep::default()
+            };
+            let own = Vec::from_iter((0..scenario.last()).filter(|at| is_own(&scenario.calls[*at])));
+            let (fault, honest) = (*own.last()?, lab.success(scenario, &[Drop(Select::At(own))])?);
+            let (due, taken) = (lab.runner.ledger(honest.last()), lab.ledger_of(run, attacker));
+            let is_exit =
+                spent(due, victim).map_or(received(due, victim).is_some(), |it| it.0.token() == Some(contract));
+            let mut differences = honest.last().before.changes(&run.last().before).into_iter();
+            (is_exit
+                && account_storage::is_debited(victim, &honest)
+                && taken.entries().all(|it| it.1 != victim && (it.1 != contract || it.2.is_positive()))
+                && differences.all(|it| account_storage::times_keyed(victim, it.1, &honest.preimages) == 0))
+            .then_some((attacker, fault))
+        })?;
+        let retries = variants(table, call).chain([sized(lab, call, U256::ONE), call.clone()]);
+        let mut retries = retries.flat_map(|it| waits().map(|env| Transaction { env, ..it.clone() }));
+        let is_final = run.records[..scenario.last()].iter().all(|it| !lab.is_setting(it))
+            && !retries.any(|it| lab.after(run, &it).is_some_and(|it| lab.moves_assets(it.last())))
+            && lab.as_planned(scenario, |lab, it| lab.runner.run(it).is_some_and(|it| panics(&it.last().outcome)));
+        let name = &table.function(call.call).name;
+        let loss = format!(
+            "After {}'s calls, `{name}` panics for {}, whose own balance is unchanged.",
+            lab.name(attacker),
+            lab.name(victim)
+        );
+        let remedy = "Keep each total equal to the sum of its parts.";
+        is_final.then(|| {
+            Violated(
+                Witness::new(scenario.clone(), Law::Succeeds, "one user can lock the funds of another", loss, remedy)
+                    .blaming(fault),
+            )
+        })
     })
 }
 
 /// The attacker only gives an asset away, and an equality then fails.
-fn donation(lab: &mut Lab<'_>, scenario: &Scenario, found: &Interference) -> Option<Witness> {
-    let (asset, amount) = spent(&lab.ledger_of(&found.run, found.attacker), found.attacker)?;
-    // A call that writes other storage makes a deposit or a bid.
-    let is_gift = found.attack().all(|it| {
-        asset.token().is_none_or(|token| token == callee(&lab.harness.calls, &it.transaction))
-            && !account_storage::is_booked(it, asset)
-            && lab.runner.ledger(it).entries().any(|(_, to, change)| change.is_positive() && it.after.has_code(to))
-    });
-    let loss = format!(
-        "After {} sends the contract {}, {}'s call reverts.",
-        lab.name(found.attacker),
-        asset.text(lab.harness, amount),
-        lab.name(found.victim)
-    );
-    (is_gift && !found.run.succeeded() && is_final(lab, scenario, &found.run, &found.honest))
-        .then(|| Witness::new(scenario.clone(), Law::Succeeds, DONATION, loss, NO_EXACT_BALANCE))
+fn donation(lab: &mut Lab<'_>, scenario: &Scenario, found: &Interference) -> Judgement {
+    judged(lab, |lab| {
+        let (asset, amount) = spent(&lab.ledger_of(&found.run, found.attacker), found.attacker)?;
+        // A call that writes other storage makes a deposit or a bid.
+        let is_gift = found.attack().all(|it| {
+            asset.token().is_none_or(|token| token == callee(&lab.harness.calls, &it.transaction))
+                && !account_storage::is_booked(it, asset)
+                && lab.runner.ledger(it).entries().any(|(_, to, change)| change.is_positive() && it.after.has_code(to))
+        });
+        let loss = format!(
+            "After {} sends the contract {}, {}'s call reverts.",
+            lab.name(found.attacker),
+            asset.text(lab.harness, amount),
+            lab.name(found.victim)
+        );
+        is_gift.then_some(())?;
+        (!found.run.succeeded() && is_final(lab, scenario, &found.run, &found.honest))
+            .then(|| Violated(Witness::new(scenario.clone(), Law::Succeeds, DONATION, loss, NO_EXACT_BALANCE)))
+            .or(HELD)
+    })
 }
 
 /// The exploit in which force-sent ether blocks the final withdrawal of `honest`. An `assert` about the balance is left
 /// to the `assertion` oracle.
-pub(crate) fn forced_ether(lab: &mut Lab<'_>, scenario: &Scenario, honest: &Run) -> Option<Witness> {
-    let (table, call) = (&lab.harness.calls, &honest.last().transaction);
-    received(lab.runner.ledger(honest.last()), call.sender).filter(|_| is_plain(table, call))?;
-    let contract = callee(table, call);
-    let gift = Intervention::Override(scenario.last(), Override::Fund(Asset::Ether, contract, U256::ONE));
-    let attack = lab.vary(scenario, &[gift]);
-    let run = lab.runner.run(&attack)?;
-    let outcome = &run.last().outcome;
-    let is_refused = outcome.status == Status::Revert && !outcome.output.starts_with(&PANIC_SELECTOR.to_be_bytes());
-    let loss = format!(
-        "After anyone forces 1 wei into the contract with `selfdestruct`, {}'s last call reverts.",
-        lab.name(call.sender)
-    );
-    (is_refused && is_final(lab, &attack, &run, honest))
-        .then(|| Witness::new(scenario.clone(), Law::SurvivesGift(contract), DONATION, loss, NO_EXACT_BALANCE))
+pub(crate) fn forced_ether(lab: &mut Lab<'_>, scenario: &Scenario, honest: &Run) -> Judgement {
+    judged(lab, |lab| {
+        let (table, call) = (&lab.harness.calls, &honest.last().transaction);
+        received(lab.runner.ledger(honest.last()), call.sender).filter(|_| is_plain(table, call))?;
+        let contract = callee(table, call);
+        let gift = Intervention::Override(scenario.last(), Override::Fund(Asset::Ether, contract, U256::ONE));
+        let attack = lab.vary(scenario, &[gift]);
+        let run = lab.runner.run(&attack)?;
+        if run.succeeded() {
+            return HELD;
+        }
+        let outcome = &run.last().outcome;
+        let is_refused = outcome.status == Status::Revert && !outcome.output.starts_with(&PANIC_SELECTOR.to_be_bytes());
+        let loss = format!(
+            "After anyone forces 1 wei into the contract with `selfdestruct`, {}'s last call reverts.",
+            lab.name(call.sender)
+        );
+        (is_refused && is_final(lab, &attack, &run, honest)).then(|| {
+            Violated(Witness::new(scenario.clone(), Law::SurvivesGift(contract), DONATION, loss, NO_EXACT_BALANCE))
+        })
+    })
 }
 
 /// Whether the attack's last call fails at an equality that `honest` passes, whichever call the victim makes first.
@@ -199,26 +226,37 @@ fn is_final(lab: &mut Lab<'_>, attack: &Scenario, run: &Run, honest: &Run) -> bo
 }
 
 /// The attacker made itself a recipient of the victim's call, and rejects the payment.
-pub(crate) fn refusal(lab: &mut Lab<'_>, attack: &Scenario) -> Option<Witness> {
-    let (table, call) = (&lab.harness.calls, attack.calls.last()?);
-    let attacker = call.reaction.as_ref().filter(|it| it.deed == Deed::Refuse)?.account;
-    if attack.calls.iter().any(|it| it.sender != attacker && it.names(attacker, table)) || attacker == call.sender {
-        return None;
-    }
-    let blocks = |lab: &mut Lab<'_>, it: &Scenario| {
-        lab.success(it, &[]).is_none() && lab.success(it, &[React(it.last(), None)]).is_some()
-    };
-    // Without the attacker the call must still matter: a purchase from the attacker, or a payout of its prize, does not.
-    let without = lab.success(attack, &[Drop(Select::SentBy(attacker))])?;
-    lab.runner.ledger(without.last()).entries().next()?;
-    let is_open = blocks(lab, attack) && lab.as_planned(attack, blocks);
-    let loss = format!(
-        "{} becomes a recipient and reverts when paid, so {}'s call reverts too.",
-        lab.name(attacker),
-        lab.name(call.sender)
-    );
-    let remedy = "Let each recipient withdraw in a call of its own.";
-    is_open.then(|| {
-        Witness::new(attack.clone(), Law::Succeeds, "a recipient that reverts blocks this function", loss, remedy)
+pub(crate) fn refusal(lab: &mut Lab<'_>, attack: &Scenario) -> Judgement {
+    judged(lab, |lab| {
+        let (table, call) = (&lab.harness.calls, attack.calls.last()?);
+        let attacker = call.reaction.as_ref().filter(|it| it.deed == Deed::Refuse)?.account;
+        if attack.calls.iter().any(|it| it.sender != attacker && it.names(attacker, table)) || attacker == call.sender {
+            return None;
+        }
+        let blocks = |lab: &mut Lab<'_>, it: &Scenario| {
+            lab.success(it, &[]).is_none() && lab.success(it, &[React(it.last(), None)]).is_some()
+        };
+        // Without the attacker the call must still matter: a purchase from the attacker, or a payout of its prize, does not.
+        let without = lab.success(attack, &[Drop(Select::SentBy(attacker))])?;
+        lab.runner.ledger(without.last()).entries().next()?;
+        if lab.success(attack, &[]).is_some() {
+            return HELD;
+        }
+        let is_open = lab.success(attack, &[React(attack.last(), None)]).is_some() && lab.as_planned(attack, blocks);
+        let loss = format!(
+            "{} becomes a recipient and reverts when paid, so {}'s call reverts too.",
+            lab.name(attacker),
+            lab.name(call.sender)
+        );
+        let remedy = "Let each recipient withdraw in a call of its own.";
+        is_open.then(|| {
+            Violated(Witness::new(
+                attack.clone(),
+                Law::Succeeds,
+                "a recipient that reverts blocks this function",
+                loss,
+                remedy,
+            ))
+        })
     })
 }

@@ -1,7 +1,10 @@
 //! Privilege: an attacker gains a role if its own calls get it past a `msg.sender` check, without any call by a role
 //! holder.
 
-use super::caveats::is_mock;
+use super::{
+    caveats::is_mock,
+    judgement::{HELD, Judgement, judged},
+};
 use crate::{
     attack::{
         Lab,
@@ -18,7 +21,7 @@ use crate::{
     input::{Deed, EnvStep, FunctionKind, InstanceId, Origin, Reaction, Transaction},
     names::is_called_initializer,
     project::Level,
-    witness::Witness,
+    witness::{Checked::Violated, Witness},
     world::{World, attacker, is_deployer, users},
 };
 use alloy_primitives::{Address, U256, uint};
@@ -33,8 +36,8 @@ const PROXY_SLOTS: [U256; 3] = uint!([
 const REMEDY: &str = "Restrict this function to the role's holder.";
 
 /// The last sender takes a role, or uses one that it took.
-pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Witness> {
-    standard_role(lab, scenario, run).or_else(|| guarded_call(lab, scenario, run))
+pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Judgement {
+    standard_role(lab, scenario, run).or_try(|| guarded_call(lab, scenario, run))
 }
 
 /// Whether only a privileged account can make a call.
@@ -45,65 +48,76 @@ pub(crate) fn is_restricted(lab: &mut Lab<'_>, record: &Record) -> bool {
 }
 
 /// The last call changes the owner of ERC-173 or a slot of ERC-1967.
-fn standard_role(lab: &mut Lab<'_>, whole: &Scenario, last: &Run) -> Option<Witness> {
-    let (harness, contract) = (lab.harness, lab.harness.calls.main().address);
-    // A proxy may also write its own default to these slots.
-    let upgrades = |run: &Run| {
-        let Record { transaction, before, after, .. } = run.last();
-        PROXY_SLOTS.into_iter().any(|slot| {
-            let chosen = Address::from_word(after.slot(contract, slot).into());
-            before.slot(contract, slot) != after.slot(contract, slot)
-                && (chosen == transaction.sender || transaction.names(chosen, &harness.calls))
-        })
-    };
-    if upgrades(last) {
-        let scenario = alone(lab, whole, &|_, run| upgrades(run))?;
-        let loss = "The attacker then controls the proxy's code, and all that it holds.".to_owned();
-        let exploit = Witness::new(scenario, Law::Reverts, "anyone can upgrade the contract", loss, REMEDY);
-        return rated(lab, exploit, &|_, run| upgrades(run));
-    }
-    harness.interface().by_signature("owner()")?;
-    let owner = Query { contract, signature: "owner()", arguments: Vec::new() };
-    let law = Law::Equal(Term::After(owner.clone()), Term::Before(owner.clone()));
-    let changes = |lab: &mut Lab<'_>, run: &Run| {
-        let was = Term::Before(owner.clone()).value(&mut lab.runner, run.last());
-        was != Some(run.last().transaction.sender.into_word().into())
-            && law.breach(&mut lab.runner, run.last()).is_some()
-    };
-    let scenario = changes(lab, last).then(|| alone(lab, whole, &changes))??;
-    let loss = "`owner()` changes, although the owner made no call.".to_owned();
-    rated(lab, Witness::new(scenario, law.clone(), "anyone can change the owner", loss, REMEDY), &changes)
+fn standard_role(lab: &mut Lab<'_>, whole: &Scenario, last: &Run) -> Judgement {
+    judged(lab, |lab| {
+        let (harness, contract) = (lab.harness, lab.harness.calls.main().address);
+        // A proxy may also write its own default to these slots.
+        let upgrades = |run: &Run| {
+            let Record { transaction, before, after, .. } = run.last();
+            PROXY_SLOTS.into_iter().any(|slot| {
+                let chosen = Address::from_word(after.slot(contract, slot).into());
+                before.slot(contract, slot) != after.slot(contract, slot)
+                    && (chosen == transaction.sender || transaction.names(chosen, &harness.calls))
+            })
+        };
+        if upgrades(last) {
+            let Some(scenario) = alone(lab, whole, &|_, run| upgrades(run)) else { return HELD };
+            let loss = "The attacker then controls the proxy's code, and all that it holds.".to_owned();
+            let exploit = Witness::new(scenario, Law::Reverts, "anyone can upgrade the contract", loss, REMEDY);
+            return Some(rated(lab, exploit, &|_, run| upgrades(run)));
+        }
+        harness.interface().by_signature("owner()")?;
+        let owner = Query { contract, signature: "owner()", arguments: Vec::new() };
+        let law = Law::Equal(Term::After(owner.clone()), Term::Before(owner.clone()));
+        let changes = |lab: &mut Lab<'_>, run: &Run| {
+            let was = Term::Before(owner.clone()).value(&mut lab.runner, run.last());
+            was != Some(run.last().transaction.sender.into_word().into())
+                && law.breach(&mut lab.runner, run.last()).is_some()
+        };
+        let Some(scenario) = changes(lab, last).then(|| alone(lab, whole, &changes)).flatten() else { return HELD };
+        let loss = "`owner()` changes, although the owner made no call.".to_owned();
+        Some(rated(lab, Witness::new(scenario, law.clone(), "anyone can change the owner", loss, REMEDY), &changes))
+    })
 }
 
 /// The last call passes a check that, after setup, only a privileged account passes.
-fn guarded_call(lab: &mut Lab<'_>, whole: &Scenario, last: &Run) -> Option<Witness> {
-    let call = Transaction { env: EnvStep::default(), ..last.last().transaction.clone() };
-    let at_start = lab.scenario_of(vec![call.clone()]).filter(|_| call.reaction.is_none() && whole.calls.len() > 1)?;
-    let denied = lab.runner.run(&at_start).filter(|run| !has_effect(run.last()))?;
-    if denied.succeeded() && !has_effect(last.last()) {
-        return None;
-    }
-    let is_bare = lab.sequence.setup.steps().len() < lab.harness.setup.steps().len();
-    let start = if is_bare { lab.starts().into_iter().next()? } else { at_start.start };
-    let held = guard(lab, &start, &call);
-    let (holder, guard) = held.or_else(|| vacant_guard(lab, whole, &start, &call))?;
-    let is_exclusive = guard.left == U256::from_be_slice(&holder[..]);
-    let passes = |lab: &mut Lab<'_>, run: &Run| {
-        // The author of a new record passes the same check as the author of an old one, and has taken nothing.
-        let is_taken = is_exclusive && (is_bare || held.is_none() || replaces(run, holder));
-        run.branches.iter().any(|it| Edge::of(it) == Edge::of(&guard)) && (is_taken || has_power(lab, run))
-    };
-    let scenario = alone(lab, whole, &passes).filter(|it| it.calls.len() > 1)?;
-    let (function, holder) = (&lab.harness.calls.function(call.call).name, lab.name(holder));
-    let loss = format!(
-        "`{function}` is reserved for {holder}, but then succeeds for {}. No holder of the role granted it.",
-        lab.name(call.sender)
-    );
-    let mut exploit = Witness::new(scenario, Law::Reverts, "anyone can take a privileged role", loss, REMEDY);
-    // A guard that returns without reverting gives a test nothing to observe.
-    exploit.law = exploit.law.filter(|_| !denied.succeeded());
-    let rated = rated(lab, exploit, &passes)?;
-    Some(Witness { level: if is_exclusive && held.is_some() { rated.level } else { Level::Warning }, ..rated })
+fn guarded_call(lab: &mut Lab<'_>, whole: &Scenario, last: &Run) -> Judgement {
+    judged(lab, |lab| {
+        let call = Transaction { env: EnvStep::default(), ..last.last().transaction.clone() };
+        let at_start =
+            lab.scenario_of(vec![call.clone()]).filter(|_| call.reaction.is_none() && whole.calls.len() > 1)?;
+        let denied = lab.runner.run(&at_start).filter(|run| !has_effect(run.last()))?;
+        if denied.succeeded() && !has_effect(last.last()) {
+            return None;
+        }
+        let is_bare = lab.sequence.setup.steps().len() < lab.harness.setup.steps().len();
+        let start = if is_bare { lab.starts().into_iter().next()? } else { at_start.start };
+        let held = guard(lab, &start, &call);
+        let (holder, guard) = held.or_else(|| vacant_guard(lab, whole, &start, &call))?;
+        let is_exclusive = guard.left == U256::from_be_slice(&holder[..]);
+        let passes = |lab: &mut Lab<'_>, run: &Run| {
+            // The author of a new record passes the same check as the author of an old one, and has taken nothing.
+            let is_taken = is_exclusive && (is_bare || held.is_none() || replaces(run, holder));
+            run.branches.iter().any(|it| Edge::of(it) == Edge::of(&guard)) && (is_taken || has_power(lab, run))
+        };
+        let Some(scenario) = alone(lab, whole, &passes).filter(|it| it.calls.len() > 1) else { return HELD };
+        let (function, holder) = (&lab.harness.calls.function(call.call).name, lab.name(holder));
+        let loss = format!(
+            "`{function}` is reserved for {holder}, but then succeeds for {}. No holder of the role granted it.",
+            lab.name(call.sender)
+        );
+        let mut exploit = Witness::new(scenario, Law::Reverts, "anyone can take a privileged role", loss, REMEDY);
+        // A guard that returns without reverting gives a test nothing to observe.
+        exploit.law = exploit.law.filter(|_| !denied.succeeded());
+        let rated = match rated(lab, exploit, &passes) {
+            Violated(rated) => rated,
+            other => return Some(other),
+        };
+        Some(Violated(Witness {
+            level: if is_exclusive && held.is_some() { rated.level } else { Level::Warning },
+            ..rated
+        }))
+    })
 }
 
 /// Whether the calls before the last one overwrite a stored copy of an account's address.
@@ -176,25 +190,30 @@ fn vacant_guard(
 }
 
 /// A call that only a privileged account may make also works from a contract that this account calls.
-pub(crate) fn origin_check(lab: &mut Lab<'_>, last: &Run) -> Option<Witness> {
-    let (table, outer) = (&lab.harness.calls, &last.last().transaction);
-    let inner = outer.call_back().filter(|_| outer.at.is_some_and(is_user)).unwrap_or(outer);
-    let direct = Transaction { sender: outer.sender, reaction: None, value: U256::ZERO, ..inner.clone() };
-    let attacker = users().find(|it| !direct.names(*it, table)).filter(|_| lab.harness.reads_origin())?;
-    let scenario = lab.scenario()?;
-    let mut instead = |call: Transaction| lab.success(&scenario, &[Replace(scenario.last(), vec![call])]);
-    instead(direct.clone()).filter(|_| is_deployer(direct.sender))?;
-    if users().any(|sender| instead(Transaction { sender, ..direct.clone() }).is_some()) {
-        return None;
-    }
-    let callback = Transaction { sender: attacker, env: EnvStep::default(), ..direct.clone() };
-    let reaction = Some(Box::new(Reaction::new(attacker, Deed::Call(Box::new(callback)))));
-    let relayed = Transaction { at: Some(attacker), reaction, ..direct };
-    instead(relayed.clone()).filter(|run| attacker::has_succeeded(run.end(), attacker))?;
-    let loss = format!("Any contract that {} calls can make this call in its name.", lab.name(relayed.sender));
-    let law = Law::AtMost(Term::Stored(attacker, attacker::SUCCESS_SLOT).plus(1), Term::Number(attacker::SUCCEEDED));
-    let attack = lab.vary(&scenario, &[Replace(scenario.last(), vec![relayed])]);
-    Some(Witness::new(attack, law, "`tx.origin` is used for authorisation", loss, "Check `msg.sender`."))
+pub(crate) fn origin_check(lab: &mut Lab<'_>, last: &Run) -> Judgement {
+    judged(lab, |lab| {
+        let (table, outer) = (&lab.harness.calls, &last.last().transaction);
+        let inner = outer.call_back().filter(|_| outer.at.is_some_and(is_user)).unwrap_or(outer);
+        let direct = Transaction { sender: outer.sender, reaction: None, value: U256::ZERO, ..inner.clone() };
+        let attacker = users().find(|it| !direct.names(*it, table)).filter(|_| lab.harness.reads_origin())?;
+        let scenario = lab.scenario()?;
+        let mut instead = |call: Transaction| lab.success(&scenario, &[Replace(scenario.last(), vec![call])]);
+        instead(direct.clone()).filter(|_| is_deployer(direct.sender))?;
+        if users().any(|sender| instead(Transaction { sender, ..direct.clone() }).is_some()) {
+            return None;
+        }
+        let callback = Transaction { sender: attacker, env: EnvStep::default(), ..direct.clone() };
+        let reaction = Some(Box::new(Reaction::new(attacker, Deed::Call(Box::new(callback)))));
+        let relayed = Transaction { at: Some(attacker), reaction, ..direct };
+        if !instead(relayed.clone()).is_some_and(|run| attacker::has_succeeded(run.end(), attacker)) {
+            return HELD;
+        }
+        let loss = format!("Any contract that {} calls can make this call in its name.", lab.name(relayed.sender));
+        let law =
+            Law::AtMost(Term::Stored(attacker, attacker::SUCCESS_SLOT).plus(1), Term::Number(attacker::SUCCEEDED));
+        let attack = lab.vary(&scenario, &[Replace(scenario.last(), vec![relayed])]);
+        Some(Violated(Witness::new(attack, law, "`tx.origin` is used for authorisation", loss, "Check `msg.sender`.")))
+    })
 }
 
 /// Whether the last call affects others: it takes funds, destroys the contract, sets a parameter or edits another account.
@@ -233,49 +252,52 @@ pub(super) fn asks_mock_authority(lab: &mut Lab<'_>, record: &Record) -> bool {
 }
 
 /// Blames the call that first writes the attacker's address, and sets the level by what the attack needs.
-fn rated(lab: &mut Lab<'_>, exploit: Witness, goal: Goal<'_>) -> Option<Witness> {
-    let (harness, scenario) = (lab.harness, &lab.scenario_of(exploit.sequence.clone()?)?);
-    let run = lab.runner.run(scenario)?;
-    let attacker = run.last().transaction.sender;
-    let ledger = lab.ledger_of(&run, attacker);
-    // A role that is bought with tokens is for sale.
-    if ledger.entries().any(|(asset, account, it)| {
-        account == attacker
-            && it.is_negative()
-            && (asset != Asset::Ether || magnitude(it) > U256::from(run.records.len()))
-    }) {
-        return None;
-    }
-    if run.records.iter().any(|record| asks_mock_authority(lab, record)) {
-        return None;
-    }
-    let fault = run
-        .records
-        .iter()
-        .position(|it| it.before.changes(&it.after).iter().any(|change| holds(change.3, attacker)))
-        .unwrap_or(0);
+fn rated(lab: &mut Lab<'_>, exploit: Witness, goal: Goal<'_>) -> Judgement {
+    judged(lab, |lab| {
+        let (harness, scenario) = (lab.harness, &lab.scenario_of(exploit.sequence.clone()?)?);
+        let run = lab.runner.run(scenario)?;
+        let attacker = run.last().transaction.sender;
+        let ledger = lab.ledger_of(&run, attacker);
+        // A role that is bought with tokens is for sale.
+        if ledger.entries().any(|(asset, account, it)| {
+            account == attacker
+                && it.is_negative()
+                && (asset != Asset::Ether || magnitude(it) > U256::from(run.records.len()))
+        }) {
+            return None;
+        }
+        if run.records.iter().any(|record| asks_mock_authority(lab, record)) {
+            return None;
+        }
+        let fault = run
+            .records
+            .iter()
+            .position(|it| it.before.changes(&it.after).iter().any(|change| holds(change.3, attacker)))
+            .unwrap_or(0);
 
-    let first = &scenario.calls[0];
-    // A transparent proxy does not forward the calls of its admin.
-    let rivals = [World::owner()].into_iter().chain(users().find(|it| *it != attacker));
-    let name = &harness.calls.function(first.call).name;
-    let mut is_initializer = false;
-    for sender in rivals.filter(|_| is_called_initializer(name)) {
-        let twice = vec![Transaction { sender, ..first.clone() }, first.clone()];
-        is_initializer = is_initializer || !lab.runner.run(&Scenario::new(scenario.start.clone(), twice))?.succeeded();
-    }
-    let works_as_planned = lab.as_planned(scenario, |lab, it| reaches(lab, it, goal));
-    if !is_initializer && !works_as_planned {
-        return None;
-    }
-    let caveat = (is_initializer && harness.suite().is_none()).then(|| {
+        let first = &scenario.calls[0];
+        // A transparent proxy does not forward the calls of its admin.
+        let rivals = [World::owner()].into_iter().chain(users().find(|it| *it != attacker));
+        let name = &harness.calls.function(first.call).name;
+        let mut is_initializer = false;
+        for sender in rivals.filter(|_| is_called_initializer(name)) {
+            let twice = vec![Transaction { sender, ..first.clone() }, first.clone()];
+            is_initializer =
+                is_initializer || !lab.runner.run(&Scenario::new(scenario.start.clone(), twice))?.succeeded();
+        }
+        let works_as_planned = lab.as_planned(scenario, |lab, it| reaches(lab, it, goal));
+        if !is_initializer && !works_as_planned {
+            return HELD;
+        }
+        let caveat = (is_initializer && harness.suite().is_none()).then(|| {
         let level = if destroys(lab, &run) { Level::Warning } else { Level::Information };
         (level, format!("it works only until the first `{name}`, so call that in the deploying transaction, and disable it on an implementation"))
     });
-    let is_free = scenario.calls.iter().all(|call| call.value.is_zero());
-    Some(Witness {
-        caveats: Vec::from_iter(caveat),
-        level: if is_free && !is_initializer { Level::Error } else { Level::Warning },
-        ..exploit.blaming(fault).starting(0)
+        let is_free = scenario.calls.iter().all(|call| call.value.is_zero());
+        Some(Violated(Witness {
+            caveats: Vec::from_iter(caveat),
+            level: if is_free && !is_initializer { Level::Error } else { Level::Warning },
+            ..exploit.blaming(fault).starting(0)
+        }))
     })
 }

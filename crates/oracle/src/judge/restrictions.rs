@@ -1,5 +1,6 @@
 //! Restrictions that a token declares but does not enforce: a lock that `transferFrom` bypasses, and a pause that stops nothing.
 
+use super::judgement::{HELD, Judgement, judged};
 use crate::{
     attack::{
         Lab,
@@ -8,74 +9,91 @@ use crate::{
     },
     experiment::{Intervention::Insert, Law, OUTSIDER, Query, Record, Run, Scenario, Term, Transfer},
     input::{FunctionKind, Transaction, takes_signature},
-    witness::Witness,
+    witness::{Checked::Violated, Witness},
     world::{World, is_actor},
 };
 use alloy_primitives::{Address, U256};
 use std::rc::Rc;
 
 /// The last call moves tokens with an allowance, although their owner cannot `transfer` them.
-pub(crate) fn bypassed_lock(lab: &mut Lab<'_>, last: &Run) -> Option<Witness> {
-    let (table, call) = (&lab.harness.calls, &last.last().transaction);
-    let token = table.main().address;
-    let moved = moved(last, token).filter(|it| it.from != call.sender && is_user(call.sender))?;
-    let [from, to, amount] = &call.arguments[..] else { return None };
-    let by = |sender, signature, arguments| call_of(table, (sender, token), signature, arguments);
-    let direct = by(moved.from, "transfer(address,uint256)", vec![to.clone(), amount.clone()])?;
-    // An allowlisted operator may be exempt, so the spender is a fresh account.
-    let approve = by(moved.from, "approve(address,uint256)", vec![OUTSIDER.into(), amount.clone()])?;
-    let spend = by(OUTSIDER, "transferFrom(address,address,uint256)", vec![from.clone(), to.clone(), amount.clone()])?;
-    let mut succeeds = |mut calls: Vec<Transaction>| {
-        calls[0].env = call.env;
-        lab.success(&Scenario::new(last.last().scenario().start, calls), &[]).is_some()
-    };
-    if succeeds(vec![direct]) || !succeeds(vec![approve, spend]) {
-        return None;
-    }
-    let loss =
-        format!("`transfer` reverts for {}, but any approved account can move the same tokens.", lab.name(moved.from));
-    let remedy = "Put the restriction in the function that both share.";
-    Some(Witness::new(
-        lab.scenario()?,
-        Law::Reverts,
-        "`transferFrom` bypasses a restriction of `transfer`",
-        loss,
-        remedy,
-    ))
+pub(crate) fn bypassed_lock(lab: &mut Lab<'_>, last: &Run) -> Judgement {
+    judged(lab, |lab| {
+        let (table, call) = (&lab.harness.calls, &last.last().transaction);
+        let token = table.main().address;
+        let moved = moved(last, token).filter(|it| it.from != call.sender && is_user(call.sender))?;
+        let [from, to, amount] = &call.arguments[..] else { return None };
+        let by = |sender, signature, arguments| call_of(table, (sender, token), signature, arguments);
+        let direct = by(moved.from, "transfer(address,uint256)", vec![to.clone(), amount.clone()])?;
+        // An allowlisted operator may be exempt, so the spender is a fresh account.
+        let approve = by(moved.from, "approve(address,uint256)", vec![OUTSIDER.into(), amount.clone()])?;
+        let spend =
+            by(OUTSIDER, "transferFrom(address,address,uint256)", vec![from.clone(), to.clone(), amount.clone()])?;
+        let mut succeeds = |mut calls: Vec<Transaction>| {
+            calls[0].env = call.env;
+            lab.success(&Scenario::new(last.last().scenario().start, calls), &[]).is_some()
+        };
+        if succeeds(vec![direct]) || !succeeds(vec![approve, spend]) {
+            return HELD;
+        }
+        let loss = format!(
+            "`transfer` reverts for {}, but any approved account can move the same tokens.",
+            lab.name(moved.from)
+        );
+        let remedy = "Put the restriction in the function that both share.";
+        Some(Violated(Witness::new(
+            lab.scenario()?,
+            Law::Reverts,
+            "`transferFrom` bypasses a restriction of `transfer`",
+            loss,
+            remedy,
+        )))
+    })
 }
 
 /// The last call also moves tokens while `paused()` is true, and every other function works as well.
-pub(crate) fn idle_pause(lab: &mut Lab<'_>, last: &Run) -> Option<Witness> {
-    let (table, interface) = (&lab.harness.calls, lab.harness.interface());
-    let token = table.main().address;
-    interface.by_signature("paused()").and(moved(last, token))?;
-    let query = Query { contract: token, signature: "paused()", arguments: Vec::new() };
-    let is_paused = |lab: &mut Lab<'_>, record: &Record| {
-        Term::After(query.clone()).value(&mut lab.runner, record) == Some(U256::ONE)
-    };
-    let mut scenario = lab.scenario()?;
-    if !is_paused(lab, last.last()) {
-        let switches = table.of_main(table.state_changing()).iter().filter(|id| table.function(**id).inputs.is_empty());
-        let mut switches = switches.map(|id| Transaction::with_nothing(*id, World::owner(), table));
-        scenario = switches.find_map(|switch| {
-            let paused = lab.vary(&scenario, &[Insert(scenario.last(), vec![switch])]);
-            lab.success(&paused, &[]).is_some_and(|run| is_paused(lab, run.last())).then_some(paused)
-        })?;
-    }
-    let run = lab.runner.run(&scenario).filter(|run| moved(run, token).is_some())?;
-    let pause = &run.records.iter().rev().take_while(|it| is_paused(lab, it)).last()?.transaction;
-    let paused = Rc::new(run.end().clone());
-    let others = table.of_main(table.state_changing()).iter().filter(|id| {
-        let function = table.function(**id);
-        **id != pause.call && function.kind == FunctionKind::Function && !takes_signature(&function.inputs)
-    });
-    for id in others {
-        let calls = [pause.sender, last.last().transaction.sender].into_iter().map(|it| template(lab, *id, it));
-        let calls = Vec::from_iter(calls.flat_map(|it| [sized(lab, &it, U256::ZERO), it]));
-        calls.into_iter().find_map(|call| lab.success(&Scenario::new(paused.clone(), vec![call]), &[]))?;
-    }
-    let loss = "Every function still succeeds while `paused()` is true, so a pause protects no holder.".to_owned();
-    Some(Witness::new(scenario, Law::Reverts, "pausing the token has no effect", loss, "Check the flag in transfers."))
+pub(crate) fn idle_pause(lab: &mut Lab<'_>, last: &Run) -> Judgement {
+    judged(lab, |lab| {
+        let (table, interface) = (&lab.harness.calls, lab.harness.interface());
+        let token = table.main().address;
+        interface.by_signature("paused()").and(moved(last, token))?;
+        let query = Query { contract: token, signature: "paused()", arguments: Vec::new() };
+        let is_paused = |lab: &mut Lab<'_>, record: &Record| {
+            Term::After(query.clone()).value(&mut lab.runner, record) == Some(U256::ONE)
+        };
+        let mut scenario = lab.scenario()?;
+        if !is_paused(lab, last.last()) {
+            let switches =
+                table.of_main(table.state_changing()).iter().filter(|id| table.function(**id).inputs.is_empty());
+            let mut switches = switches.map(|id| Transaction::with_nothing(*id, World::owner(), table));
+            scenario = switches.find_map(|switch| {
+                let paused = lab.vary(&scenario, &[Insert(scenario.last(), vec![switch])]);
+                lab.success(&paused, &[]).is_some_and(|run| is_paused(lab, run.last())).then_some(paused)
+            })?;
+        }
+        let run = lab.runner.run(&scenario)?;
+        if moved(&run, token).is_none() {
+            return HELD;
+        }
+        let pause = &run.records.iter().rev().take_while(|it| is_paused(lab, it)).last()?.transaction;
+        let paused = Rc::new(run.end().clone());
+        let others = table.of_main(table.state_changing()).iter().filter(|id| {
+            let function = table.function(**id);
+            **id != pause.call && function.kind == FunctionKind::Function && !takes_signature(&function.inputs)
+        });
+        for id in others {
+            let calls = [pause.sender, last.last().transaction.sender].into_iter().map(|it| template(lab, *id, it));
+            let calls = Vec::from_iter(calls.flat_map(|it| [sized(lab, &it, U256::ZERO), it]));
+            calls.into_iter().find_map(|call| lab.success(&Scenario::new(paused.clone(), vec![call]), &[]))?;
+        }
+        let loss = "Every function still succeeds while `paused()` is true, so a pause protects no holder.".to_owned();
+        Some(Violated(Witness::new(
+            scenario,
+            Law::Reverts,
+            "pausing the token has no effect",
+            loss,
+            "Check the flag in transfers.",
+        )))
+    })
 }
 
 /// The transfer of a token between two actors that a successful call logs.

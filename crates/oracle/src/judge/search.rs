@@ -1,25 +1,25 @@
 //! Passes the attacks of an operator to a judge.
 
+use super::judgement::{Judgement, first_violation, judged};
 use crate::{
     attack::Lab,
     experiment::{Run, Scenario},
-    witness::Witness,
 };
 
-pub(crate) type Judge = fn(&mut Lab<'_>, &Scenario) -> Option<Witness>;
+pub(crate) type Judge = fn(&mut Lab<'_>, &Scenario) -> Judgement;
 
 /// Adapts a judge that needs a successful run to one that takes a scenario.
 pub(crate) fn if_succeeds(
-    judge: fn(&mut Lab<'_>, &Scenario, &Run) -> Option<Witness>,
-) -> impl Fn(&mut Lab<'_>, &Scenario) -> Option<Witness> {
-    move |lab, scenario| lab.success(scenario, &[]).and_then(|run| judge(lab, scenario, &run))
+    judge: fn(&mut Lab<'_>, &Scenario, &Run) -> Judgement,
+) -> impl Fn(&mut Lab<'_>, &Scenario) -> Judgement {
+    move |lab, scenario| judged(lab, |lab| lab.success(scenario, &[]).map(|run| judge(lab, scenario, &run)))
 }
 
 /// The first of these attacks that a judge accepts.
 pub(crate) fn first_exploit(
     lab: &mut Lab<'_>,
     attacks: impl FnOnce(&mut Lab<'_>) -> Vec<Scenario>,
-    judge: impl Fn(&mut Lab<'_>, &Scenario) -> Option<Witness>,
-) -> Option<Witness> {
-    attacks(lab).iter().find_map(|attack| judge(lab, attack))
+    judge: impl Fn(&mut Lab<'_>, &Scenario) -> Judgement,
+) -> Judgement {
+    first_violation(attacks(lab), |attack| judge(lab, &attack))
 }

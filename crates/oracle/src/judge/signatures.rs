@@ -1,7 +1,10 @@
 //! Signatures: one approval takes effect twice, or for values that it does not cover. Two calls carry the same approval exactly if
 //! they pass the same digest to `ecrecover`, however the signature is encoded.
 
-use super::privilege::asks_mock_authority;
+use super::{
+    judgement::{HELD, Judgement, judged},
+    privilege::asks_mock_authority,
+};
 use crate::{
     attack::{
         Lab,
@@ -16,7 +19,7 @@ use crate::{
     },
     experiment::{Intervention::Replace, Law, OUTSIDER, Run, Scenario, magnitude},
     input::{Field, Transaction, Type},
-    witness::Witness,
+    witness::{Checked::Violated, Witness},
     world::users,
 };
 use alloy_primitives::{Address, B256, U256};
@@ -74,143 +77,172 @@ impl SignedRun {
 }
 
 /// Signature replay: the last call reuses the approval of an earlier call of the same function.
-pub(crate) fn twice(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Witness> {
-    let second = SignedRun::of(lab, scenario)?;
-    let (last, earlier) = second.run.records.split_last()?;
-    let from = earlier.iter().rposition(|it| {
-        (it.transaction.call, it.transaction.sender) == (last.transaction.call, last.transaction.sender)
-            && SignedRun::of(lab, &it.scenario()).is_some_and(|it| it.approvals == second.approvals)
-    })?;
-    let remedy = match earlier[from].transaction.arguments == last.transaction.arguments {
-        true => "Sign a nonce, and mark it as used.",
-        false => "Mark the digest or a signed nonce as used, and not the signature: that has several encodings.",
-    };
-    let exploit = |loss| {
-        Witness::new(scenario.clone(), Law::Reverts, "a signature can be used twice", loss, remedy).starting(from)
-    };
-    Some(match second.payout(lab) {
-        Some(payout) => exploit(format!("With the same signature, {payout} again.")),
-        None => exploit("The second call changes the state again.".to_owned())
-            .lowered("the second call gives no asset away"),
+pub(crate) fn twice(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
+    judged(lab, |lab| {
+        let Some(second) = SignedRun::of(lab, scenario) else {
+            let (last, earlier) = scenario.calls.split_last()?;
+            return HELD.filter(|_| earlier.iter().any(|it| it.call == last.call));
+        };
+        let (last, earlier) = second.run.records.split_last()?;
+        let from = earlier.iter().rposition(|it| {
+            (it.transaction.call, it.transaction.sender) == (last.transaction.call, last.transaction.sender)
+                && SignedRun::of(lab, &it.scenario()).is_some_and(|it| it.approvals == second.approvals)
+        })?;
+        let remedy = match earlier[from].transaction.arguments == last.transaction.arguments {
+            true => "Sign a nonce, and mark it as used.",
+            false => "Mark the digest or a signed nonce as used, and not the signature: that has several encodings.",
+        };
+        let exploit = |loss| {
+            Witness::new(scenario.clone(), Law::Reverts, "a signature can be used twice", loss, remedy).starting(from)
+        };
+        Some(Violated(match second.payout(lab) {
+            Some(payout) => exploit(format!("With the same signature, {payout} again.")),
+            None => exploit("The second call changes the state again.".to_owned())
+                .lowered("the second call gives no asset away"),
+        }))
     })
 }
 
 /// An unsigned argument: changing it under the same approval changes the payout or grant, or moves a deadline.
-pub(crate) fn uncovered(lab: &mut Lab<'_>, scenario: &Scenario, first: &SignedRun) -> Option<Witness> {
-    let (table, call) = (&lab.harness.calls, scenario.calls.last()?);
-    let (function, payout) = (table.function(call.call), first.payout(lab)?);
-    // The account that the signature names may choose the unsigned arguments.
-    let rival = users().find(|user| *user != call.sender && !call.names(*user, table))?;
-    let mut rerun = |changed| {
-        let other = SignedRun::of(lab, &lab.vary(scenario, &[Replace(scenario.last(), vec![changed])]))?;
-        (other.approvals == first.approvals).then(|| (lab.runner.ledger(other.run.last()).clone(), other.grants()))
-    };
-    let (original, is_open) = (rerun(call.clone())?, rerun(Transaction { sender: rival, ..call.clone() }).is_some());
-    let now = U256::from(first.run.end().moment().timestamp);
-    let (field, _) = call.words(table).into_iter().take(MAX_ARGUMENTS).find(|(field, word)| {
-        let mut with = |other| rerun(with_word(table, call, field, other)?);
-        let other = match field.leaf(function) {
-            Some(Type::Uint(9..)) => word.saturating_add(*word),
-            Some(Type::Address) if is_open => rival.into_word().into(),
-            Some(Type::Bool) if is_open => *word ^ U256::ONE,
-            _ => return false,
+pub(crate) fn uncovered(lab: &mut Lab<'_>, scenario: &Scenario, first: &SignedRun) -> Judgement {
+    judged(lab, |lab| {
+        let (table, call) = (&lab.harness.calls, scenario.calls.last()?);
+        let (function, payout) = (table.function(call.call), first.payout(lab)?);
+        // The account that the signature names may choose the unsigned arguments.
+        let rival = users().find(|user| *user != call.sender && !call.names(*user, table))?;
+        let mut rerun = |changed| {
+            let other = SignedRun::of(lab, &lab.vary(scenario, &[Replace(scenario.last(), vec![changed])]))?;
+            (other.approvals == first.approvals).then(|| (lab.runner.ledger(other.run.last()).clone(), other.grants()))
         };
-        with(other).is_some_and(|it| {
-            it != original
-                || is_open && with(now + U256::ONE).is_some() && with(now.saturating_sub(U256::ONE)).is_none()
-        })
-    })?;
-    let Field::Argument { index, .. } = field else { return None };
-    let loss = format!(
-        "Here {payout}, and the same signature is valid for another `{}`.",
-        function.inputs[usize::from(index)].name
-    );
-    Some(Witness::new(scenario.clone(), Law::Reverts, "an argument is not signed", loss, "Include it in the digest."))
+        let (original, is_open) =
+            (rerun(call.clone())?, rerun(Transaction { sender: rival, ..call.clone() }).is_some());
+        let now = U256::from(first.run.end().moment().timestamp);
+        let unsigned = call.words(table).into_iter().take(MAX_ARGUMENTS).find(|(field, word)| {
+            let mut with = |other| rerun(with_word(table, call, field, other)?);
+            let other = match field.leaf(function) {
+                Some(Type::Uint(9..)) => word.saturating_add(*word),
+                Some(Type::Address) if is_open => rival.into_word().into(),
+                Some(Type::Bool) if is_open => *word ^ U256::ONE,
+                _ => return false,
+            };
+            with(other).is_some_and(|it| {
+                it != original
+                    || is_open && with(now + U256::ONE).is_some() && with(now.saturating_sub(U256::ONE)).is_none()
+            })
+        });
+        let Some((field, _)) = unsigned else { return HELD };
+        let Field::Argument { index, .. } = field else { return None };
+        let loss = format!(
+            "Here {payout}, and the same signature is valid for another `{}`.",
+            function.inputs[usize::from(index)].name
+        );
+        Some(Violated(Witness::new(
+            scenario.clone(),
+            Law::Reverts,
+            "an argument is not signed",
+            loss,
+            "Include it in the digest.",
+        )))
+    })
 }
 
 /// The digest does not include the contract's address. A domain separator computed at deployment is assumed to include
 /// it.
-pub(crate) fn unbound(lab: &mut Lab<'_>, scenario: &Scenario, signed: &SignedRun) -> Option<Witness> {
-    let (run, contract) = (&signed.run, callee(&lab.harness.calls, scenario.calls.last()?));
-    let mut parts = vec![run.preimages.iter().find(|it| it.hash == signed.approvals[0].1)?];
-    for preimage in run.preimages.iter().rev() {
-        if parts.iter().any(|it| has_part(&it.bytes, &preimage.hash[..])) {
-            parts.push(preimage);
+pub(crate) fn unbound(lab: &mut Lab<'_>, scenario: &Scenario, signed: &SignedRun) -> Judgement {
+    judged(lab, |lab| {
+        let (run, contract) = (&signed.run, callee(&lab.harness.calls, scenario.calls.last()?));
+        let mut parts = vec![run.preimages.iter().find(|it| it.hash == signed.approvals[0].1)?];
+        for preimage in run.preimages.iter().rev() {
+            if parts.iter().any(|it| has_part(&it.bytes, &preimage.hash[..])) {
+                parts.push(preimage);
+            }
         }
-    }
-    let mut domains = parts.iter().filter_map(|it| it.bytes.strip_prefix(b"\x19\x01")?.get(..32));
-    let verifiers =
-        Vec::from_iter(run.calls.iter().filter(|it| it.code == ECRECOVER).map(|it| it.caller).chain([contract]));
-    let is_bound = domains.any(|domain| parts.iter().all(|it| it.hash[..] != *domain))
-        || parts.iter().any(|it| verifiers.iter().any(|verifier| has_part(&it.bytes, &verifier[..])));
-    let loss = format!("On each instance that trusts this signer, {}.", signed.payout(lab).filter(|_| !is_bound)?);
-    let remedy = "Include `address(this)` and `block.chainid` in the digest.";
-    Some(
-        Witness::new(scenario.clone(), Law::Reverts, "a signature is valid on other instances", loss, remedy)
-            .lowered("it needs a second deployment"),
-    )
+        let mut domains = parts.iter().filter_map(|it| it.bytes.strip_prefix(b"\x19\x01")?.get(..32));
+        let verifiers =
+            Vec::from_iter(run.calls.iter().filter(|it| it.code == ECRECOVER).map(|it| it.caller).chain([contract]));
+        let is_bound = domains.any(|domain| parts.iter().all(|it| it.hash[..] != *domain))
+            || parts.iter().any(|it| verifiers.iter().any(|verifier| has_part(&it.bytes, &verifier[..])));
+        let payout = signed.payout(lab)?;
+        if is_bound {
+            return HELD;
+        }
+        let loss = format!("On each instance that trusts this signer, {payout}.");
+        let remedy = "Include `address(this)` and `block.chainid` in the digest.";
+        Some(Violated(
+            Witness::new(scenario.clone(), Law::Reverts, "a signature is valid on other instances", loss, remedy)
+                .lowered("it needs a second deployment"),
+        ))
+    })
 }
 
 /// An invalid signature is accepted as signed by the zero address.
-pub(crate) fn zero_signer(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Witness> {
-    let (table, signer) = (&lab.harness.calls, SIGNERS[0].address);
-    let mut invalid = invalid(table, scenario.calls.last()?);
-    invalid.put_in_place(signer, Address::ZERO, table);
-    let attack = lab.vary(scenario, &[Replace(scenario.last(), vec![invalid.clone()])]);
-    let run = lab.success(&attack, &[]).filter(|run| has_effect(run.last()))?;
-    run.calls
-        .iter()
-        .find(|node| node.code == ECRECOVER && node.input.len() == ECRECOVER_INPUT && node.output.is_empty())?;
-    let function = table.function(invalid.call);
-    invalid.replace_words(table, |field, word| {
-        (word.is_zero() && field.leaf(function) == Some(&Type::Address)).then(|| signer.into_word().into())
-    });
-    let named =
-        lab.runner.run(&lab.vary(scenario, &[Replace(scenario.last(), vec![invalid])])).filter(|it| !it.succeeded())?;
-    let (check, _) = run.branches.iter().zip(&named.branches).find(|(a, b)| Edge::of(a) != Edge::of(b))?;
-    let loss =
-        "`ecrecover` returns zero for it, so anyone can act as the zero address and take what that holds.".to_owned();
-    (check.left.is_zero() && check.right.is_zero()).then(|| {
-        Witness::new(
-            attack,
-            Law::Reverts,
-            "an invalid signature is accepted",
-            loss,
-            "Reject a recovered address of zero.",
-        )
+pub(crate) fn zero_signer(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
+    judged(lab, |lab| {
+        let (table, signer) = (&lab.harness.calls, SIGNERS[0].address);
+        let mut invalid = invalid(table, scenario.calls.last()?);
+        invalid.put_in_place(signer, Address::ZERO, table);
+        let attack = lab.vary(scenario, &[Replace(scenario.last(), vec![invalid.clone()])]);
+        let Some(run) = lab.success(&attack, &[]).filter(|run| has_effect(run.last())) else { return HELD };
+        run.calls
+            .iter()
+            .find(|node| node.code == ECRECOVER && node.input.len() == ECRECOVER_INPUT && node.output.is_empty())?;
+        let function = table.function(invalid.call);
+        invalid.replace_words(table, |field, word| {
+            (word.is_zero() && field.leaf(function) == Some(&Type::Address)).then(|| signer.into_word().into())
+        });
+        let named = lab
+            .runner
+            .run(&lab.vary(scenario, &[Replace(scenario.last(), vec![invalid])]))
+            .filter(|it| !it.succeeded())?;
+        let (check, _) = run.branches.iter().zip(&named.branches).find(|(a, b)| Edge::of(a) != Edge::of(b))?;
+        let loss = "`ecrecover` returns zero for it, so anyone can act as the zero address and take what that holds."
+            .to_owned();
+        (check.left.is_zero() && check.right.is_zero()).then(|| {
+            Violated(Witness::new(
+                attack,
+                Law::Reverts,
+                "an invalid signature is accepted",
+                loss,
+                "Reject a recovered address of zero.",
+            ))
+        })
     })
 }
 
 /// A forged signature has the effect of a real one, for every sender. Either the recovered address is unused, or the
 /// run takes another path and still ends in the same state. An optional signature does neither.
-pub(crate) fn any_signer(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Witness> {
-    let real =
-        lab.success(scenario, &[]).filter(|it| has_effect(it.last()) && it.last().transaction.reaction.is_none())?;
-    let signer_of = |run: &Run| {
-        let mut recoveries = run.calls.iter().filter(|it| it.code == ECRECOVER && it.output.len() == 32);
-        recoveries.next().map(|it| Address::from_slice(&it.output[12..]))
-    };
-    let [forged, other] = signer_of(&real).map(|_| forgeries(&lab.harness.calls, &real))?;
-    let attack = lab.vary(scenario, &[Replace(scenario.last(), vec![forged])]);
-    let is_same = |it: &Run| it.end().changes(real.end()).is_empty() && it.calls.iter().all(|it| it.success);
-    let run = lab.success(&attack, &[]).filter(is_same)?;
-    let (signer, outcome) = (signer_of(&run)?, &run.last().outcome);
-    let word = U256::from_be_slice(&signer[..]);
-    let compared = lab.runner.executor.observation().comparisons.iter().map(|it| [it.left, it.right]);
-    let mut compared = compared.chain(run.branches.iter().map(|it| [it.left, it.right]));
-    let data = run.preimages.iter().map(|it| &it.bytes[..]).chain(run.calls.iter().map(|it| &it.input[..]));
-    let is_used = compared.any(|it| it.contains(&word) && !it.contains(&U256::ZERO) && it[0] != it[1])
-        || data.chain([&outcome.output[..]]).any(|it| has_part(it, &signer[..]));
-    let takes_other_path = run.branches.iter().map(Edge::of).ne(real.branches.iter().map(Edge::of));
-    (!is_used || takes_other_path).then_some(())?;
+pub(crate) fn any_signer(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
+    judged(lab, |lab| {
+        let real = lab
+            .success(scenario, &[])
+            .filter(|it| has_effect(it.last()) && it.last().transaction.reaction.is_none())?;
+        let signer_of = |run: &Run| {
+            let mut recoveries = run.calls.iter().filter(|it| it.code == ECRECOVER && it.output.len() == 32);
+            recoveries.next().map(|it| Address::from_slice(&it.output[12..]))
+        };
+        let [forged, other] = signer_of(&real).map(|_| forgeries(&lab.harness.calls, &real))?;
+        let attack = lab.vary(scenario, &[Replace(scenario.last(), vec![forged])]);
+        let is_same = |it: &Run| it.end().changes(real.end()).is_empty() && it.calls.iter().all(|it| it.success);
+        let Some(run) = lab.success(&attack, &[]).filter(is_same) else { return HELD };
+        let (signer, outcome) = (signer_of(&run)?, &run.last().outcome);
+        let word = U256::from_be_slice(&signer[..]);
+        let compared = lab.runner.executor.observation().comparisons.iter().map(|it| [it.left, it.right]);
+        let mut compared = compared.chain(run.branches.iter().map(|it| [it.left, it.right]));
+        let data = run.preimages.iter().map(|it| &it.bytes[..]).chain(run.calls.iter().map(|it| &it.input[..]));
+        let is_used = compared.any(|it| it.contains(&word) && !it.contains(&U256::ZERO) && it[0] != it[1])
+            || data.chain([&outcome.output[..]]).any(|it| has_part(it, &signer[..]));
+        let takes_other_path = run.branches.iter().map(Edge::of).ne(real.branches.iter().map(Edge::of));
+        (!is_used || takes_other_path).then_some(())?;
 
-    let by_outsider = Transaction { sender: OUTSIDER, value: U256::ZERO, ..other.clone() };
-    let mut instead = |call| lab.success(scenario, &[Replace(scenario.last(), vec![call])]).filter(is_same);
-    instead(other).filter(|it| [it, &real].iter().all(|it| it.last().outcome.logs == outcome.logs))?;
-    instead(by_outsider)?;
-    let is_real =
-        lab.runner.ledger(run.last()) == lab.runner.ledger(real.last()) && !asks_mock_authority(lab, run.last());
-    let loss = "A made-up signature has the same effect as a real one, whoever sends it.".to_owned();
-    let witness = Witness::new(attack, Law::Reverts, "any signature is accepted", loss, "Check the recovered address.");
-    is_real.then_some(witness)
+        let by_outsider = Transaction { sender: OUTSIDER, value: U256::ZERO, ..other.clone() };
+        let mut instead = |call| lab.success(scenario, &[Replace(scenario.last(), vec![call])]).filter(is_same);
+        instead(other).filter(|it| [it, &real].iter().all(|it| it.last().outcome.logs == outcome.logs))?;
+        instead(by_outsider)?;
+        let is_real =
+            lab.runner.ledger(run.last()) == lab.runner.ledger(real.last()) && !asks_mock_authority(lab, run.last());
+        let loss = "A made-up signature has the same effect as a real one, whoever sends it.".to_owned();
+        let witness =
+            Witness::new(attack, Law::Reverts, "any signature is accepted", loss, "Check the recovered address.");
+        is_real.then_some(Violated(witness))
+    })
 }

@@ -1,5 +1,6 @@
 //! Solvency: the contract has paid out only valid claims, yet lacks the funds for the next claim.
 
+use super::judgement::{HELD, Judgement, judged};
 use crate::{
     attack::{
         Lab, account_storage,
@@ -7,54 +8,60 @@ use crate::{
     },
     experiment::{Intervention, Law, Override, Scenario, Select},
     input::EnvStep,
-    witness::Witness,
+    witness::{Checked::Violated, Witness},
 };
 
 /// The last call is a depositor's withdrawal. It reverts after the withdrawals of others, and succeeds with more funds.
-pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Witness> {
-    let (table, victim) = (&lab.harness.calls, scenario.calls.last()?.sender);
-    // Interest over time explains a shortfall, and so does an owner's setting.
-    let is_fair = scenario.calls.iter().all(|it| is_plain(table, it) && it.env == EnvStep::default());
-    let run = is_fair.then(|| lab.runner.run(scenario))?.filter(|it| !it.succeeded())?;
-    let paid = run.records.iter().map(|it| (it.transaction.sender, lab.runner.ledger(it)));
-    let others =
-        Vec::from_iter(paid.filter(|(sender, it)| *sender != victim && received(it, *sender).is_some()).map(|it| it.0));
-    let first = *others.first()?;
-    let alone = Vec::from_iter(others.iter().map(|it| Intervention::Drop(Select::SentBy(*it))));
-    let alone = lab.success(scenario, &alone).filter(|it| account_storage::is_debited(victim, it))?;
-    let ledger = lab.runner.ledger(alone.last());
-    let (asset, due) = received(ledger, victim)?;
-    let contract = payer(ledger, asset)?;
-
-    let (mut has_deposit, mut from) = (false, scenario.last());
-    for (at, record) in run.records.iter().enumerate().filter(|it| it.1.succeeded()) {
-        let (call, ledger) = (&record.transaction, lab.runner.ledger(record));
-        has_deposit |= call.sender == victim
-            && !is_of_token(table, call.call)
-            && ledger.change(asset, contract).is_positive()
-            && spent(ledger, victim).is_some_and(|it| it.0 == asset);
-        let is_payout = ledger.change(asset, contract).is_negative();
-        if lab.is_setting(record) && !is_payout || is_payout && !lab.pays_claim(record, asset) {
-            return None;
+pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
+    judged(lab, |lab| {
+        let (table, victim) = (&lab.harness.calls, scenario.calls.last()?.sender);
+        // Interest over time explains a shortfall, and so does an owner's setting.
+        let is_fair = scenario.calls.iter().all(|it| is_plain(table, it) && it.env == EnvStep::default());
+        let run = is_fair.then(|| lab.runner.run(scenario))??;
+        if run.succeeded() {
+            return HELD;
         }
-        from = if is_payout { from.min(at) } else { from };
-    }
-    // An account that gave up another asset has traded.
-    let has_traded = others.iter().any(|other| {
-        lab.ledger_of(&run, *other).entries().any(|it| it.0 != asset && it.1 == *other && it.2.is_negative())
-    });
-    let lacks_funds = |lab: &mut Lab<'_>, it: &Scenario| {
-        let funded = |amount| [Intervention::Override(it.last(), Override::Fund(asset, contract, amount))];
-        lab.success(it, &funded(dust(due))).is_none() && lab.success(it, &funded(due)).is_some()
-    };
-    let loss = format!(
-        "After {} withdraws, the contract cannot pay the {} that it owes {}.",
-        lab.name(first),
-        asset.text(lab.harness, due),
-        lab.name(victim)
-    );
-    let remedy = "The contract credits more than it receives.";
-    let exploit = Witness::new(scenario.clone(), Law::Succeeds, "not all users can withdraw", loss, remedy);
-    (has_deposit && !has_traded && lacks_funds(lab, scenario) && lab.as_planned(scenario, lacks_funds))
-        .then_some(exploit.starting(from))
+        let paid = run.records.iter().map(|it| (it.transaction.sender, lab.runner.ledger(it)));
+        let others = Vec::from_iter(
+            paid.filter(|(sender, it)| *sender != victim && received(it, *sender).is_some()).map(|it| it.0),
+        );
+        let first = *others.first()?;
+        let alone = Vec::from_iter(others.iter().map(|it| Intervention::Drop(Select::SentBy(*it))));
+        let alone = lab.success(scenario, &alone).filter(|it| account_storage::is_debited(victim, it))?;
+        let ledger = lab.runner.ledger(alone.last());
+        let (asset, due) = received(ledger, victim)?;
+        let contract = payer(ledger, asset)?;
+
+        let (mut has_deposit, mut from) = (false, scenario.last());
+        for (at, record) in run.records.iter().enumerate().filter(|it| it.1.succeeded()) {
+            let (call, ledger) = (&record.transaction, lab.runner.ledger(record));
+            has_deposit |= call.sender == victim
+                && !is_of_token(table, call.call)
+                && ledger.change(asset, contract).is_positive()
+                && spent(ledger, victim).is_some_and(|it| it.0 == asset);
+            let is_payout = ledger.change(asset, contract).is_negative();
+            if lab.is_setting(record) && !is_payout || is_payout && !lab.pays_claim(record, asset) {
+                return None;
+            }
+            from = if is_payout { from.min(at) } else { from };
+        }
+        // An account that gave up another asset has traded.
+        let has_traded = others.iter().any(|other| {
+            lab.ledger_of(&run, *other).entries().any(|it| it.0 != asset && it.1 == *other && it.2.is_negative())
+        });
+        let lacks_funds = |lab: &mut Lab<'_>, it: &Scenario| {
+            let funded = |amount| [Intervention::Override(it.last(), Override::Fund(asset, contract, amount))];
+            lab.success(it, &funded(dust(due))).is_none() && lab.success(it, &funded(due)).is_some()
+        };
+        let loss = format!(
+            "After {} withdraws, the contract cannot pay the {} that it owes {}.",
+            lab.name(first),
+            asset.text(lab.harness, due),
+            lab.name(victim)
+        );
+        let remedy = "The contract credits more than it receives.";
+        let exploit = Witness::new(scenario.clone(), Law::Succeeds, "not all users can withdraw", loss, remedy);
+        (has_deposit && !has_traded && lacks_funds(lab, scenario) && lab.as_planned(scenario, lacks_funds))
+            .then_some(Violated(exploit.starting(from)))
+    })
 }

@@ -1,5 +1,6 @@
 //! Solvency: a call passes on a part of its ether or tokens, and no code can ever send the rest.
 
+use super::judgement::{HELD, Judgement, judged};
 use crate::{
     attack::{
         Lab,
@@ -17,7 +18,7 @@ use crate::{
     },
     input::{CallId, InstanceId, Transaction},
     lookahead::Lookahead,
-    witness::Witness,
+    witness::{Checked::Violated, Witness},
 };
 use alloy_primitives::Address;
 
@@ -26,44 +27,61 @@ const REPETITIONS: usize = 8;
 
 /// Each payment leaves the same remainder in the contract, whatever its balance. The last call runs every instruction
 /// of its function that can send the asset, and no other function reaches such an instruction.
-pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Witness> {
-    let (table, last) = (&lab.harness.calls, run.last());
-    let (call, contract) = (&last.transaction, table.main().address);
-    (call.call.target == InstanceId::MAIN && is_plain(table, call)).then_some(())?;
-    let ledger = lab.runner.ledger(last);
-    let (asset, paid) = spent(ledger, call.sender)?;
-    let kept = magnitude(Some(ledger.change(asset, contract)).filter(|it| it.is_positive())?);
-    (kept > dust(paid) && kept < paid).then_some(())?;
-    let (after, before) = match asset {
-        Asset::Ether => (Term::Ether(contract), Term::Number(last.before.balance(contract))),
-        Asset::Erc20(token) if token != contract && only_transfers(run, contract) => {
-            let held =
-                Query { contract: token, signature: "balanceOf(address)", arguments: vec![Term::Account(contract)] };
-            (Term::After(held.clone()), Term::Before(held))
-        }
-        _ => return None,
-    };
-    let richer = Intervention::Override(0, Override::Fund(asset, contract, paid << 8));
-    let again = lab.success(&last.scenario(), &[Repeat(0..1, REPETITIONS), richer])?;
-    again.records.iter().all(|it| magnitude(lab.runner.ledger(it).change(asset, contract)) == kept).then_some(())?;
-
-    let visited = lab.runner.executor.observation().blocks.clone();
-    let mut lookahead = Lookahead::new(lab.harness.programs.clone(), []);
-    let senders = if asset == Asset::Ether { Lookahead::ether_senders } else { Lookahead::token_senders };
-    // A constructor may have approved a spender.
-    let constructor = lab.harness.programs.id(lab.harness.contract, Stage::Creation);
-    (asset == Asset::Ether || senders(&mut lookahead, constructor, BlockId(0))?.is_empty()).then_some(())?;
-    for function in table.main().interface.state_changing().iter().copied().map(CallId::main) {
-        let (program, block) = entry(lab, run, function)?;
-        let is_known = |it: &BlockId| {
-            function == call.call && visited.iter().any(|seen| (seen.program, seen.block) == (program, *it))
+pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Judgement {
+    judged(lab, |lab| {
+        let (table, last) = (&lab.harness.calls, run.last());
+        let (call, contract) = (&last.transaction, table.main().address);
+        (call.call.target == InstanceId::MAIN && is_plain(table, call)).then_some(())?;
+        let ledger = lab.runner.ledger(last);
+        let (asset, paid) = spent(ledger, call.sender)?;
+        let kept = magnitude(Some(ledger.change(asset, contract)).filter(|it| it.is_positive())?);
+        (kept > dust(paid) && kept < paid).then_some(())?;
+        let (after, before) = match asset {
+            Asset::Ether => (Term::Ether(contract), Term::Number(last.before.balance(contract))),
+            Asset::Erc20(token) if token != contract && only_transfers(run, contract) => {
+                let held = Query {
+                    contract: token,
+                    signature: "balanceOf(address)",
+                    arguments: vec![Term::Account(contract)],
+                };
+                (Term::After(held.clone()), Term::Before(held))
+            }
+            _ => return None,
         };
-        senders(&mut lookahead, program, block)?.iter().all(is_known).then_some(())?;
-    }
-    let law = Law::AtMost(after, Term::Sum(vec![before, Term::Number(dust(paid))]));
-    let [kept, paid] = [kept, paid].map(|it| asset.text(lab.harness, it));
-    let loss = format!("Of {paid}, {kept} stay in the contract, and no function can send them.");
-    Some(Witness::new(scenario.clone(), law, "a part of each payment is locked", loss, "Pass on or refund all of it."))
+        let richer = Intervention::Override(0, Override::Fund(asset, contract, paid << 8));
+        let again = lab.success(&last.scenario(), &[Repeat(0..1, REPETITIONS), richer])?;
+        if again.records.iter().any(|it| magnitude(lab.runner.ledger(it).change(asset, contract)) != kept) {
+            return HELD;
+        }
+
+        let visited = lab.runner.executor.observation().blocks.clone();
+        let programs = &lab.harness.programs;
+        let mut lookahead = Lookahead::new(programs.clone(), []);
+        let find = if asset == Asset::Ether { Lookahead::ether_senders } else { Lookahead::token_senders };
+        let mut senders = |program, block| {
+            programs.sending_blocks((program, block), asset == Asset::Ether, || find(&mut lookahead, program, block))
+        };
+        // A constructor may have approved a spender.
+        let constructor = lab.harness.programs.id(lab.harness.contract, Stage::Creation);
+        (asset == Asset::Ether || senders(constructor, BlockId(0))?.is_empty()).then_some(())?;
+        for function in table.main().interface.state_changing().iter().copied().map(CallId::main) {
+            let (program, block) = entry(lab, run, function)?;
+            let is_known = |it: &BlockId| {
+                function == call.call && visited.iter().any(|seen| (seen.program, seen.block) == (program, *it))
+            };
+            senders(program, block)?.iter().all(is_known).then_some(())?;
+        }
+        let law = Law::AtMost(after, Term::Sum(vec![before, Term::Number(dust(paid))]));
+        let [kept, paid] = [kept, paid].map(|it| asset.text(lab.harness, it));
+        let loss = format!("Of {paid}, {kept} stay in the contract, and no function can send them.");
+        Some(Violated(Witness::new(
+            scenario.clone(),
+            law,
+            "a part of each payment is locked",
+            loss,
+            "Pass on or refund all of it.",
+        )))
+    })
 }
 
 /// Whether the contract changes other accounts only by transfers. Any other call may let them take the tokens later.

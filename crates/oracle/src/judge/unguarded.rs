@@ -2,6 +2,7 @@
 
 use super::{
     caveats::has_unseen_payment,
+    judgement::{HELD, Judgement, first_violation, judged},
     privilege::{asks_mock_authority, guard},
     settings::{REMEDY, open_settings, overwritten},
 };
@@ -20,30 +21,35 @@ use crate::{
         Law, OUTSIDER, Run, Scenario, Term, magnitude,
     },
     input::{EnvStep, InstanceId, Transaction},
-    witness::Witness,
+    witness::{Checked::Violated, Witness},
     world::{ACTORS, World, is_actor},
 };
 use alloy_primitives::{Address, U256};
 use std::rc::Rc;
 
 /// The last call mints, sets a value, flips a switch or revokes a role, for anyone.
-pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Witness> {
-    let (table, call) = (&lab.harness.calls, &run.last().transaction);
-    let is_free = call.call.target == InstanceId::MAIN && is_plain(table, call) && call.value.is_zero();
-    // A static call to a wallet, as in ERC-1271, may be an approval check.
-    let asks_wallet =
-        run.calls.iter().any(|it| it.kind == CallKind::Static && is_actor(it.target) && run.end().has_code(it.target));
-    (is_free && !asks_wallet && has_effect(run.last()) && ignores_value(lab, run)).then_some(())?;
-    let exploit = match lab.moves_assets(run.last()) {
-        true => mint(lab, run),
-        false if ignores_sender(lab, run) => {
-            [setting, switch, revocation].into_iter().find_map(|judge| judge(lab, scenario, run))
-        }
-        false => None,
-    }?;
-    let attack = lab.scenario_of(exploit.sequence.clone()?)?;
-    let is_real = !asks_mock_authority(lab, run.last()) && !has_unseen_payment(lab, run.last());
-    (is_real && lab.as_planned(&attack, |lab, it| lab.success(it, &[]).is_some())).then_some(exploit)
+pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Judgement {
+    judged(lab, |lab| {
+        let (table, call) = (&lab.harness.calls, &run.last().transaction);
+        let is_free = call.call.target == InstanceId::MAIN && is_plain(table, call) && call.value.is_zero();
+        // A static call to a wallet, as in ERC-1271, may be an approval check.
+        let asks_wallet = run
+            .calls
+            .iter()
+            .any(|it| it.kind == CallKind::Static && is_actor(it.target) && run.end().has_code(it.target));
+        (is_free && !asks_wallet && has_effect(run.last()) && ignores_value(lab, run)).then_some(())?;
+        let judgement = match lab.moves_assets(run.last()) {
+            true => mint(lab, run),
+            false if ignores_sender(lab, run) => {
+                first_violation([setting, switch, revocation], |judge| judge(lab, scenario, run))
+            }
+            false => return HELD,
+        };
+        let Violated(exploit) = judgement else { return Some(judgement) };
+        let attack = lab.scenario_of(exploit.sequence.clone()?)?;
+        let is_real = !asks_mock_authority(lab, run.last()) && !has_unseen_payment(lab, run.last());
+        (is_real && lab.as_planned(&attack, |lab, it| lab.success(it, &[]).is_some())).then_some(Violated(exploit))
+    })
 }
 
 /// Whether the last call neither checks nor stores its ether. A function may be `payable` only to save gas.
@@ -94,70 +100,87 @@ fn appointment(lab: &mut Lab<'_>, run: &Run) -> Option<String> {
 }
 
 /// Right after the setup, an outsider can repeatedly mint any amount of the contract's token.
-fn mint(lab: &mut Lab<'_>, run: &Run) -> Option<Witness> {
-    let (table, token) = (&lab.harness.calls, lab.harness.calls.main().address);
-    let minted = |lab: &mut Lab<'_>, run: &Run| {
-        let [(asset, to, amount)] = Vec::from_iter(lab.runner.ledger(run.last()).entries())[..] else { return None };
-        let is_alone = run.calls.iter().all(|it| it.kind == CallKind::Static || it.target == token);
-        (is_alone && amount.is_positive() && asset.token() == Some(token) && asset != Asset::Erc721(token)).then_some((
-            asset,
-            to,
-            magnitude(amount),
-        ))
-    };
-    let ((asset, to, amount), call) = (minted(lab, run)?, &run.last().transaction);
-    let (plenty, at_once) = (UNIT * U256::from(1_000_000), Transaction { env: EnvStep::default(), ..call.clone() });
-    let mut larger = numbers(table, call).into_iter().filter_map(|it| with_word(table, &at_once, &it.0, plenty));
-    larger.find(|call| {
-        let again = lab.scenario_of(vec![by_outsider(table, call)]).and_then(|it| lab.success(&it, &[Repeat(0..1, 2)]));
-        again.and_then(|it| minted(lab, &it)).is_some_and(|it| it.2 == plenty)
-    })?;
-    let loss = format!(
-        "{} gets {} for nothing, and may ask for any amount. `{}` is restricted, so the contract has roles.",
-        lab.name(to),
-        asset.text(lab.harness, amount),
-        appointment(lab, run)?
-    );
-    Some(Witness::new(lab.scenario_of(vec![at_once])?, Law::Reverts, "anyone can mint", loss, REMEDY))
+fn mint(lab: &mut Lab<'_>, run: &Run) -> Judgement {
+    judged(lab, |lab| {
+        let (table, token) = (&lab.harness.calls, lab.harness.calls.main().address);
+        let minted = |lab: &mut Lab<'_>, run: &Run| {
+            let [(asset, to, amount)] = Vec::from_iter(lab.runner.ledger(run.last()).entries())[..] else {
+                return None;
+            };
+            let is_alone = run.calls.iter().all(|it| it.kind == CallKind::Static || it.target == token);
+            (is_alone && amount.is_positive() && asset.token() == Some(token) && asset != Asset::Erc721(token))
+                .then_some((asset, to, magnitude(amount)))
+        };
+        let ((asset, to, amount), call) = (minted(lab, run)?, &run.last().transaction);
+        let (plenty, at_once) = (UNIT * U256::from(1_000_000), Transaction { env: EnvStep::default(), ..call.clone() });
+        let mut larger =
+            numbers(table, call).into_iter().filter_map(|it| with_word(table, &at_once, &it.0, plenty)).peekable();
+        larger.peek()?;
+        let is_unlimited = larger.any(|call| {
+            let again =
+                lab.scenario_of(vec![by_outsider(table, &call)]).and_then(|it| lab.success(&it, &[Repeat(0..1, 2)]));
+            again.and_then(|it| minted(lab, &it)).is_some_and(|it| it.2 == plenty)
+        });
+        if !is_unlimited {
+            return HELD;
+        }
+        let loss = format!(
+            "{} gets {} for nothing, and may ask for any amount. `{}` is restricted, so the contract has roles.",
+            lab.name(to),
+            asset.text(lab.harness, amount),
+            appointment(lab, run)?
+        );
+        Some(Violated(Witness::new(lab.scenario_of(vec![at_once])?, Law::Reverts, "anyone can mint", loss, REMEDY)))
+    })
 }
 
 /// The call overwrites an open setting with its argument.
-fn setting(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Witness> {
-    let (table, last) = (&lab.harness.calls, run.last());
-    let open = Some(open_settings(lab, last)).filter(|it| !it.is_empty())?;
-    let mut chosen = variants(table, &last.transaction).flat_map(|other| overwritten(lab, last, other));
-    let (contract, slot) = chosen.find(|it| open.contains(it))?;
-    let law = Law::Equal(Term::Stored(contract, slot), Term::Number(last.before.slot(contract, slot)));
-    if let Some(author) = author(run, contract, slot) {
+fn setting(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Judgement {
+    judged(lab, |lab| {
+        let (table, last) = (&lab.harness.calls, run.last());
+        let open = Some(open_settings(lab, last)).filter(|it| !it.is_empty())?;
+        let mut chosen = variants(table, &last.transaction).flat_map(|other| overwritten(lab, last, other));
+        let (contract, slot) = chosen.find(|it| open.contains(it))?;
+        let law = Law::Equal(Term::Stored(contract, slot), Term::Number(last.before.slot(contract, slot)));
+        if let Some(author) = author(run, contract, slot) {
+            let loss = format!(
+                "The record names {}, who made it. Any account can put a value of its choice there.",
+                lab.name(author)
+            );
+            let remedy = "Check that the caller owns the record.";
+            return Some(Violated(Witness::new(
+                scenario.clone(),
+                law,
+                "anyone can edit another account's record",
+                loss,
+                remedy,
+            )));
+        }
+        // A mapping or array indexed by a numeric argument may be shared on purpose.
+        let written = last.before.changes(&last.after);
+        let mut others = numbers(table, &last.transaction)
+            .into_iter()
+            .filter_map(|it| with_word(table, &last.transaction, &it.0, it.1 ^ U256::ONE));
+        let is_table = others.any(|call| {
+            let other =
+                lab.after(run, &call).filter(|it| it.end().slot(contract, slot) == run.end().slot(contract, slot));
+            other.is_some_and(|other| {
+                run.end().changes(other.end()).iter().any(|it| written.iter().all(|own| (own.0, own.1) != (it.0, it.1)))
+            })
+        });
+        if is_table {
+            return None;
+        }
+        let holder = ACTORS
+            .iter()
+            .find(|it| it.address != last.transaction.sender && is_keyed_by(it.address, slot, &run.preimages));
         let loss = format!(
-            "The record names {}, who made it. Any account can put a value of its choice there.",
-            lab.name(author)
+            "Any account can replace {} with a value of its choice. `{}` is restricted, so the contract has roles.",
+            holder.map_or("it".to_owned(), |it| format!("{}'s entry", it.name)),
+            appointment(lab, run)?
         );
-        let remedy = "Check that the caller owns the record.";
-        return Some(Witness::new(scenario.clone(), law, "anyone can edit another account's record", loss, remedy));
-    }
-    // A mapping or array indexed by a numeric argument may be shared on purpose.
-    let written = last.before.changes(&last.after);
-    let mut others = numbers(table, &last.transaction)
-        .into_iter()
-        .filter_map(|it| with_word(table, &last.transaction, &it.0, it.1 ^ U256::ONE));
-    let is_table = others.any(|call| {
-        let other = lab.after(run, &call).filter(|it| it.end().slot(contract, slot) == run.end().slot(contract, slot));
-        other.is_some_and(|other| {
-            run.end().changes(other.end()).iter().any(|it| written.iter().all(|own| (own.0, own.1) != (it.0, it.1)))
-        })
-    });
-    if is_table {
-        return None;
-    }
-    let holder =
-        ACTORS.iter().find(|it| it.address != last.transaction.sender && is_keyed_by(it.address, slot, &run.preimages));
-    let loss = format!(
-        "Any account can replace {} with a value of its choice. `{}` is restricted, so the contract has roles.",
-        holder.map_or("it".to_owned(), |it| format!("{}'s entry", it.name)),
-        appointment(lab, run)?
-    );
-    Some(Witness::new(scenario.clone(), law, "anyone can overwrite a setting", loss, REMEDY))
+        Some(Violated(Witness::new(scenario.clone(), law, "anyone can overwrite a setting", loss, REMEDY)))
+    })
 }
 
 /// The account that created the struct containing this slot through another function, if the struct still stores its
@@ -180,56 +203,63 @@ fn author(run: &Run, contract: Address, slot: U256) -> Option<Address> {
 }
 
 /// Right after the setup, the call erases a role: its holder then fails the check that it passed.
-fn revocation(lab: &mut Lab<'_>, _: &Scenario, run: &Run) -> Option<Witness> {
-    let erases =
-        |run: &Run| run.last().before.changes(run.end()).into_iter().find(|it| it.3 < it.2 && it.3 & it.2 == it.3);
-    let call = erases(run).map(|_| Transaction { env: EnvStep::default(), ..run.last().transaction.clone() })?;
-    let scenario = lab.scenario_of(vec![call])?;
-    let run = lab.success(&scenario, &[])?;
-    let (contract, slot, old, _) = erases(&run)?;
-    let calls = moves(lab, World::owner()).into_iter().map(|it| sent_by(&lab.harness.calls, &it, OUTSIDER));
-    let lost = restricted(lab, &scenario.start, calls).into_iter().filter(|call| {
-        let holder = call.sender;
-        (holds(old, holder) || is_keyed_by(holder, slot, &run.preimages))
-            && lab.success(&scenario, &[Replace(0, vec![call.clone()])]).is_some()
-            && lab.after(&run, call).is_none()
-    });
-    let lost = lost.min_by_key(|it| it.call)?;
-    let loss =
-        format!("{} can no longer call `{}`.", lab.name(lost.sender), lab.harness.calls.function(lost.call).name);
-    let law = Law::Equal(Term::Stored(contract, slot), Term::Number(old));
-    Some(Witness::new(scenario, law, "anyone can revoke a role", loss, REMEDY))
+fn revocation(lab: &mut Lab<'_>, _: &Scenario, run: &Run) -> Judgement {
+    judged(lab, |lab| {
+        let erases =
+            |run: &Run| run.last().before.changes(run.end()).into_iter().find(|it| it.3 < it.2 && it.3 & it.2 == it.3);
+        let call = erases(run).map(|_| Transaction { env: EnvStep::default(), ..run.last().transaction.clone() })?;
+        let scenario = lab.scenario_of(vec![call])?;
+        let run = lab.success(&scenario, &[])?;
+        let (contract, slot, old, _) = erases(&run)?;
+        let calls = moves(lab, World::owner()).into_iter().map(|it| sent_by(&lab.harness.calls, &it, OUTSIDER));
+        let lost = restricted(lab, &scenario.start, calls).into_iter().filter(|call| {
+            let holder = call.sender;
+            (holds(old, holder) || is_keyed_by(holder, slot, &run.preimages))
+                && lab.success(&scenario, &[Replace(0, vec![call.clone()])]).is_some()
+                && lab.after(&run, call).is_none()
+        });
+        let lost = lost.min_by_key(|it| it.call)?;
+        let loss =
+            format!("{} can no longer call `{}`.", lab.name(lost.sender), lab.harness.calls.function(lost.call).name);
+        let law = Law::Equal(Term::Stored(contract, slot), Term::Number(old));
+        Some(Violated(Witness::new(scenario, law, "anyone can revoke a role", loss, REMEDY)))
+    })
 }
 
 /// An unguarded switch: the call takes only addresses, needs no wait or payment, and a restricted call undoes it
 /// exactly.
-fn switch(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Witness> {
-    let (table, last) = (&lab.harness.calls, run.last());
-    let changes = last.before.changes(&last.after);
-    let arguments = &last.transaction.arguments;
-    let named = arguments.iter().map(|it| it.as_address()).collect::<Option<Vec<_>>>()?;
-    // In per-account storage, only a flag counts as a switch. Reward checkpoints are permissionless on purpose.
-    let is_flag = match changes[..] {
-        _ if named.is_empty() => changes.iter().all(|it| !is_entry(it.1) || run.preimages.is_empty()),
-        [(_, slot, old, new)] => {
-            (old ^ new).is_power_of_two() && named.iter().any(|it| is_keyed_by(*it, slot, &run.preimages))
-        }
-        _ => false,
-    };
-    let is_switch = is_flag
-        && run.records.iter().all(|it| it.transaction.env == EnvStep::default() && !lab.moves_assets(it))
-        && lab.after(run, &last.transaction).is_none_or(|it| !has_effect(it.last()));
-    let &(contract, slot, old, _) = changes.first().filter(|_| is_switch)?;
-    let opposites = moves(lab, World::owner()).into_iter().map(|mut call| {
-        let accounts = call.arguments.iter_mut().filter(|it| it.as_address().is_some());
-        accounts.zip(arguments).for_each(|(own, named)| own.clone_from(named));
-        call
-    });
-    let undoing = restricted(lab, run.end(), scenario.calls.iter().cloned().chain(opposites))
-        .into_iter()
-        .find(|it| lab.after(run, it).is_some_and(|it| it.end().changes(&last.before).is_empty()))?;
-    let loss =
-        format!("Its opposite, `{}`, is reserved for {}.", table.function(undoing.call).name, lab.name(undoing.sender));
-    let law = Law::Equal(Term::Stored(contract, slot), Term::Number(old));
-    Some(Witness::new(scenario.clone(), law, "anyone can undo a restricted call", loss, REMEDY))
+fn switch(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Judgement {
+    judged(lab, |lab| {
+        let (table, last) = (&lab.harness.calls, run.last());
+        let changes = last.before.changes(&last.after);
+        let arguments = &last.transaction.arguments;
+        let named = arguments.iter().map(|it| it.as_address()).collect::<Option<Vec<_>>>()?;
+        // In per-account storage, only a flag counts as a switch. Reward checkpoints are permissionless on purpose.
+        let is_flag = match changes[..] {
+            _ if named.is_empty() => changes.iter().all(|it| !is_entry(it.1) || run.preimages.is_empty()),
+            [(_, slot, old, new)] => {
+                (old ^ new).is_power_of_two() && named.iter().any(|it| is_keyed_by(*it, slot, &run.preimages))
+            }
+            _ => false,
+        };
+        let is_switch = is_flag
+            && run.records.iter().all(|it| it.transaction.env == EnvStep::default() && !lab.moves_assets(it))
+            && lab.after(run, &last.transaction).is_none_or(|it| !has_effect(it.last()));
+        let &(contract, slot, old, _) = changes.first().filter(|_| is_switch)?;
+        let opposites = moves(lab, World::owner()).into_iter().map(|mut call| {
+            let accounts = call.arguments.iter_mut().filter(|it| it.as_address().is_some());
+            accounts.zip(arguments).for_each(|(own, named)| own.clone_from(named));
+            call
+        });
+        let undoing = restricted(lab, run.end(), scenario.calls.iter().cloned().chain(opposites))
+            .into_iter()
+            .find(|it| lab.after(run, it).is_some_and(|it| it.end().changes(&last.before).is_empty()))?;
+        let loss = format!(
+            "Its opposite, `{}`, is reserved for {}.",
+            table.function(undoing.call).name,
+            lab.name(undoing.sender)
+        );
+        let law = Law::Equal(Term::Stored(contract, slot), Term::Number(old));
+        Some(Violated(Witness::new(scenario.clone(), law, "anyone can undo a restricted call", loss, REMEDY)))
+    })
 }

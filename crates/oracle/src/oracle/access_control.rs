@@ -17,8 +17,8 @@ use crate::{
     evm::Status,
     experiment::Record,
     input::CallId,
-    judge::{first_exploit, if_succeeds, loss, privilege, settings, unguarded},
-    witness::{Cause, Violation, Witness},
+    judge::{Judgement, first_exploit, first_violation, if_succeeds, loss, privilege, settings, unguarded},
+    witness::{Cause, Checked::NotApplicable, Violation},
 };
 
 const META: OracleMeta = oracle_meta!("access-control", "Missing access control");
@@ -51,36 +51,36 @@ impl Oracle for AccessControl {
         let judges =
             [privilege::judge, loss::judge, settings::unguarded_twin, loss::forced_loan, loss::forced_approval];
         let shown = match is_by_user {
-            true => judges.into_iter().find_map(|judge| judge(lab, &scenario, &run)),
+            true => first_violation(judges, |judge| judge(lab, &scenario, &run)),
             false => privilege::origin_check(lab, &run),
         };
-        let exploit = shown.or_else(|| settings::abuse(lab, &scenario)).or_else(|| {
+        let judgement = shown.or_try(|| settings::abuse(lab, &scenario)).or_try(|| {
             let last = run.last();
             let ordinary = (has_effect(last) || has_bytes(&last.transaction)).then(|| Ordinary::of(lab)).flatten();
             // Prefer a proven loss to a missing guard. Judge the call itself before its copies, so that an existing
             // exploit stays unchanged.
-            (ordinary.as_ref().and_then(|it| search(lab, it.clone(), last)))
-                .or_else(|| is_by_user.then(|| unguarded::judge(lab, &scenario, &run))?)
-                .or_else(|| {
-                    let ordinary = ordinary?;
+            (ordinary.as_ref().map_or(NotApplicable, |it| search(lab, it.clone(), last)))
+                .or_try_if(is_by_user, || unguarded::judge(lab, &scenario, &run))
+                .or_try(|| {
+                    let Some(ordinary) = ordinary else { return NotApplicable };
                     first_exploit(lab, |lab| ordinary.copies(lab), if_succeeds(unguarded::judge))
                 })
         });
-        Some(exploit?.weight(lab))
+        judgement.weight(lab)
     }
 }
 
 /// Tries to make an ordinary call without authorisation, or to profit from it.
-fn search(lab: &mut Lab<'_>, ordinary: Ordinary, last: &Record) -> Option<Witness> {
+fn search(lab: &mut Lab<'_>, ordinary: Ordinary, last: &Record) -> Judgement {
     let taken = if !is_user(last.transaction.sender) && privilege::is_restricted(lab, last) {
         first_exploit(lab, |lab| ordinary.takeovers(lab), if_succeeds(privilege::judge))
     } else {
         first_exploit(lab, |lab| ordinary.impersonations(lab), if_succeeds(loss::judge))
-            .or_else(|| first_exploit(lab, |lab| ordinary.forwarded_approvals(lab), if_succeeds(loss::forced_approval)))
+            .or_try(|| first_exploit(lab, |lab| ordinary.forwarded_approvals(lab), if_succeeds(loss::forced_approval)))
     };
-    taken.or_else(|| match lab.moves_assets(last) {
+    taken.or_try(|| match lab.moves_assets(last) {
         true => first_exploit(lab, |lab| ordinary.realistic(lab).front_runs(lab), settings::abuse),
-        false if settings::open_settings(lab, last).is_empty() => None,
+        false if settings::open_settings(lab, last).is_empty() => NotApplicable,
         false => first_exploit(lab, |lab| ordinary.twins(lab), if_succeeds(settings::unguarded_twin)),
     })
 }

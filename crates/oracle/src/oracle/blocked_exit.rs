@@ -15,8 +15,8 @@ use crate::{
     evm::{Branch, Edge, Instruments, Status},
     experiment::{Run, Scenario},
     input::CallId,
-    judge::{first_exploit, growth, liveness, solvency, stranded},
-    witness::{Cause, Violation, Witness},
+    judge::{Judgement, first_exploit, first_violation, growth, liveness, solvency, stranded},
+    witness::{Cause, Checked::NotApplicable, Violation},
 };
 use alloy_primitives::map::HashSet;
 
@@ -61,14 +61,13 @@ impl Oracle for BlockedExit {
         let scenario = lab.scenario()?;
         let run = lab.runner.run(&scenario)?;
         let judges = [liveness::refusal, solvency::judge, liveness::judge];
-        let exploit = (judges.into_iter().find_map(|judge| judge(lab, &scenario)))
-            .or_else(|| {
-                [liveness::broken_total, stranded::judge].into_iter().find_map(|judge| judge(lab, &scenario, &run))
-            })
-            .or_else(|| (lab.may_search && run.succeeded()).then(|| search(lab, &scenario, &run))?)
-            .or_else(|| liveness::forced_ether(lab, &scenario, &run))
-            .or_else(|| (run.succeeded() && has_loop(&run.branches)).then(|| growth::judge(lab, &scenario, &run))?)?;
-        Some(exploit.weight(lab))
+        first_violation(judges, |judge| judge(lab, &scenario))
+            .or_try(|| liveness::broken_total(lab, &scenario, &run))
+            .or_try(|| stranded::judge(lab, &scenario, &run))
+            .or_try_if(lab.may_search && run.succeeded(), || search(lab, &scenario, &run))
+            .or_try(|| liveness::forced_ether(lab, &scenario, &run))
+            .or_try_if(run.succeeded() && has_loop(&run.branches), || growth::judge(lab, &scenario, &run))
+            .weight(lab)
     }
 }
 
@@ -79,12 +78,15 @@ fn has_loop(branches: &[Branch]) -> bool {
 }
 
 /// Tries to block a call that succeeds.
-fn search(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Witness> {
-    first_exploit(lab, |lab| refusals(lab, scenario, run), liveness::refusal).or_else(|| {
-        let ordinary = Ordinary::of(lab)?;
-        first_exploit(lab, |lab| ordinary.donations(lab), liveness::judge).or_else(|| {
-            let ordinary = lab.moves_assets(ordinary.run.last()).then(|| ordinary.realistic(lab))?;
-            first_exploit(lab, |lab| ordinary.front_runs(lab), liveness::judge).or_else(|| {
+fn search(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Judgement {
+    first_exploit(lab, |lab| refusals(lab, scenario, run), liveness::refusal).or_try(|| {
+        let Some(ordinary) = Ordinary::of(lab) else { return NotApplicable };
+        first_exploit(lab, |lab| ordinary.donations(lab), liveness::judge).or_try(|| {
+            if !lab.moves_assets(ordinary.run.last()) {
+                return NotApplicable;
+            }
+            let ordinary = ordinary.realistic(lab);
+            first_exploit(lab, |lab| ordinary.front_runs(lab), liveness::judge).or_try(|| {
                 first_exploit(lab, |lab| ordinary.funded(lab).bank_runs(lab).unwrap_or_default(), solvency::judge)
             })
         })

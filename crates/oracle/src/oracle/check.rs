@@ -7,7 +7,7 @@ use crate::{
     evm::{CALL_GAS, CREATE_GAS, Call, CallKind, CallNode, CallTarget, Outcome, Status},
     judge::{
         attacker::{self, StrangerPower},
-        caveats, checks,
+        caveats, checks, panics,
     },
     project::Level,
     witness::{Cause, Evidence, Grounds, Replay, Violation},
@@ -48,8 +48,20 @@ pub(super) fn weigh(violation: &Violation, trial: &mut Trial<'_>) -> Weight {
     }
     match checks::other_arguments(trial, violation) {
         Ok(other) => information(Grounds::OtherArguments(other)),
-        Err(_) if checks::fails_from_the_start(trial, violation) => information(Grounds::FromTheStart),
-        Err(_) if trial.has_reaction() && attacker::unprivileged(trial, violation).power == StrangerPower::None => {
+        Err(_) if checks::fails_from_the_start(trial, violation) => {
+            // This only sets a level, so it must not shift the search's schedule.
+            let runs = trial.runner.runs();
+            let reason = panics::in_every_call(trial, violation);
+            trial.free_runs += trial.runner.runs() - runs;
+            let Some(reason) = reason else { return information(Grounds::FromTheStart) };
+            trial.witness.hint = Some(reason);
+            Weight::at_most(Level::Warning, Grounds::Always("The check fails right after setup."))
+        }
+        Err(_)
+            if trial.has_reaction()
+                && attacker::unprivileged(trial, violation).power == StrangerPower::None
+                && trial.gap(false).is_none() =>
+        {
             information(Grounds::Always(APPOINTED))
         }
         Err(_) if caveats::names_own_contract(trial) => {

@@ -80,6 +80,9 @@ impl Oracle for Overflow {
         let difference = arithmetic::difference(trial, violation)?;
         let Strangers { power, attack } =
             attacker::unprivileged_with_victims(trial, &Violation { cause: cause(difference.wrap.kind), ..*violation });
+        if trial.is_undeployed {
+            return None;
+        }
         if power == StrangerPower::None || caveats::needs_privileged_signature(trial) {
             trial.lower(Level::Information, "only a privileged account can trigger it");
         } else if violation.cause == PRIVILEGED {

@@ -17,10 +17,10 @@ use crate::{
     experiment::Transfer,
     input::{CallId, InstanceId, Parameter, Type},
     judge::{
-        Judge, first_exploit,
+        Judge, Judgement, first_exploit, first_violation,
         gain::{self, claims, inflation, rounding},
     },
-    witness::{Cause, Violation, Witness},
+    witness::{Cause, Checked::NotApplicable, Violation},
     world::is_actor,
 };
 
@@ -85,10 +85,10 @@ impl Oracle for Profit {
         } else {
             &[claims::endless_claim, claims::handed_over, inflation::dilution, rounding::judge]
         };
-        let exploit = ((is_one_call == wants_one_call).then(|| gain::judge(lab, &scenario)).flatten())
-            .or_else(|| others.iter().find_map(|judge| judge(lab, &scenario)))
-            .or_else(|| search(lab, wants_one_call));
-        Some(exploit?.weight(lab))
+        let gain = if is_one_call == wants_one_call { gain::judge(lab, &scenario) } else { NotApplicable };
+        gain.or_try(|| first_violation(others, |judge| judge(lab, &scenario)))
+            .or_try(|| search(lab, wants_one_call))
+            .weight(lab)
     }
 }
 
@@ -97,24 +97,26 @@ fn is_chosen(parameter: &Parameter) -> bool {
     matches!(parameter.ty, Type::Address | Type::Contract { .. } | Type::Array(_))
 }
 
-fn search(lab: &mut Lab<'_>, wants_one_call: bool) -> Option<Witness> {
-    let ordinary = Ordinary::of(lab).filter(|it| it.last().call.target == InstanceId::MAIN)?;
+fn search(lab: &mut Lab<'_>, wants_one_call: bool) -> Judgement {
+    let Some(ordinary) = Ordinary::of(lab).filter(|it| it.last().call.target == InstanceId::MAIN) else {
+        return NotApplicable;
+    };
     if wants_one_call {
         return first_exploit(lab, |lab| ordinary.doubled_entries(lab), claims::doubled_claim)
-            .or_else(|| first_exploit(lab, |lab| ordinary.single_calls(lab), gain::judge));
+            .or_try(|| first_exploit(lab, |lab| ordinary.single_calls(lab), gain::judge));
     }
     first_exploit(lab, |lab| ordinary.repetitions(lab), claims::endless_claim)
-        .or_else(|| first_exploit(lab, |lab| ordinary.handovers(lab), claims::handed_over))
-        .or_else(|| {
+        .or_try(|| first_exploit(lab, |lab| ordinary.handovers(lab), claims::handed_over))
+        .or_try(|| {
             // Rounding bugs need the fuzzer's own amounts. All other bugs need realistic amounts.
             let real = ordinary.with_liquidity(lab).unwrap_or_else(|| ordinary.clone().realistic(lab));
             let mut both = vec![ordinary.clone(), real];
             both.dedup_by(|one, other| one.scenario.calls == other.scenario.calls);
-            both.into_iter().find_map(|ordinary| {
+            first_violation(both, |ordinary| {
                 let ordinary = ordinary.funded(lab);
                 first_exploit(lab, |lab| ordinary.trades(lab), gain::judge)
-                    .or_else(|| first_exploit(lab, |lab| ordinary.first_deposits(lab), inflation::dilution))
+                    .or_try(|| first_exploit(lab, |lab| ordinary.first_deposits(lab), inflation::dilution))
             })
         })
-        .or_else(|| first_exploit(lab, |lab| ordinary.exits_without_position(lab), rounding::judge))
+        .or_try(|| first_exploit(lab, |lab| ordinary.exits_without_position(lab), rounding::judge))
 }

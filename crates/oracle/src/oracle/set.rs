@@ -10,7 +10,7 @@ use super::{
     violations::Violations,
 };
 use crate::{
-    attack::{LastCall, Roles},
+    attack::{LastCall, NOT_CHECKED, Roles},
     code::Programs,
     compile::Build,
     evm::{Executor, Instruments, Outcome},
@@ -19,7 +19,7 @@ use crate::{
     input::{CallTable, MadeCalls, Sequence, Transaction},
     judge::caveats,
     project::{Config, Level, Products},
-    witness::{Violation, Witness},
+    witness::{Checked, Skip, Violation, Witness},
 };
 use std::sync::Arc;
 
@@ -63,9 +63,8 @@ pub struct OracleSet {
     /// The observed role of each function.
     #[doc(hidden)]
     pub roles: Arc<Roles>,
-    /// The number of triages that ran out of budget.
-    #[doc(hidden)]
-    pub exhausted: u64,
+    /// The result of the latest triage, until it is taken.
+    last_triage: Checked<(), ()>,
     /// Whether sampled oracles search for attacks.
     #[doc(hidden)]
     pub may_search: bool,
@@ -98,7 +97,7 @@ impl OracleSet {
             runs: 0,
             made: Arc::default(),
             roles: Arc::default(),
-            exhausted: 0,
+            last_triage: Checked::NotApplicable,
             may_search: true,
             products: Arc::new(Config::default().products()),
         }
@@ -121,7 +120,7 @@ impl OracleSet {
     /// Applies a project's `include` setting.
     #[doc(hidden)]
     pub fn under(self, config: &Config) -> Self {
-        Self { products: Arc::new(config.products()), ..self }
+        Self { products: Arc::new(self.build.products(config)), ..self }
     }
 
     /// Whether the set contains one of the [`SAMPLED`] oracles.
@@ -188,24 +187,53 @@ impl OracleSet {
         found
     }
 
-    /// Triages a violation in the last step of a sequence. `last` is `None` if that step belongs to the setup. Returns
-    /// `None` if the oracle's counterfactual replays do not prove a bug.
+    /// Triages a violation in the last step of a sequence. `last` is `None` if that step belongs to the setup.
     #[doc(hidden)]
-    pub fn weigh(
+    pub fn triage(
         &mut self,
         violation: &Violation,
         harness: &Harness,
         sequence: &Sequence,
         last: Option<LastCall<'_>>,
-    ) -> Option<Witness> {
-        let (oracle, ..) = self.oracles.iter().find(|(oracle, ..)| oracle.meta().id == violation.oracle).copied()?;
+    ) -> Checked<(), Witness> {
+        let mut triage = self.run_experiments(violation, harness, sequence, last);
+        self.last_triage = match &mut triage {
+            Checked::Held(()) => Checked::Held(()),
+            Checked::Violated(_) => Checked::Violated(()),
+            Checked::NotApplicable => Checked::NotApplicable,
+            Checked::Skipped(skip) => {
+                let function =
+                    sequence.transactions.last().map_or("constructor", |it| &harness.calls.function(it.call).name);
+                skip.reason = format!("the attacks of `{}` on `{function}` {}", violation.oracle, skip.reason);
+                Checked::Skipped(skip.clone())
+            }
+        };
+        triage
+    }
+
+    /// The result of the latest triage since the last call.
+    #[doc(hidden)]
+    pub fn take_triage(&mut self) -> Checked<(), ()> {
+        std::mem::replace(&mut self.last_triage, Checked::NotApplicable)
+    }
+
+    fn run_experiments(
+        &mut self,
+        violation: &Violation,
+        harness: &Harness,
+        sequence: &Sequence,
+        last: Option<LastCall<'_>>,
+    ) -> Checked<(), Witness> {
+        let Some(&(oracle, ..)) = self.oracles.iter().find(|(oracle, ..)| oracle.meta().id == violation.oracle) else {
+            return Checked::NotApplicable;
+        };
         let has_consent = |calls: &[Transaction]| {
             harness.calls.signs
                 && UNAUTHORISED.contains(&violation.oracle)
                 && calls.iter().any(|it| it.is_signed(&harness.calls))
         };
         if last.as_ref().is_some_and(|last| has_consent(std::slice::from_ref(last.transaction))) {
-            return None;
+            return Checked::NotApplicable;
         }
         let mut executor = harness.executor();
         executor.set_instruments(&self.instruments);
@@ -233,13 +261,13 @@ impl OracleSet {
                 violation,
             );
         }
-        let (runs, witness) = (trial.runner.runs(), std::mem::take(&mut trial.witness));
-        let is_exhausted = trial.runner.is_exhausted();
+        let (runs, witness) = (trial.runner.runs().saturating_sub(trial.free_runs), std::mem::take(&mut trial.witness));
+        let missing = missing.map(|why| Skip::new(NOT_CHECKED, format!("did not run: {why}"), ""));
+        let unproven = missing.or_else(|| trial.gap(false)).map_or_else(|| trial.judgement.clone(), Checked::Skipped);
         drop(trial);
-        self.exhausted += u64::from(is_exhausted);
         self.trial_runs += runs;
         self.runs += runs;
-        weight.map(|weight| witness.with_triage(weight))
+        weight.map_or(unproven, |weight| Checked::Violated(witness.with_triage(weight)))
     }
 
     /// Records a call that led to a new state, for triage to reuse as a callback.

@@ -18,10 +18,14 @@ use crate::{
     experiment::Scenario,
     input::{CallId, CallTable},
     judge::{
-        first_exploit,
+        Judgement, first_exploit, first_violation,
         signatures::{SignedRun, any_signer, twice, unbound, uncovered, zero_signer},
     },
-    witness::{Cause, Violation, Witness},
+    witness::{
+        Cause,
+        Checked::{NotApplicable, Violated},
+        Violation,
+    },
 };
 
 const META: OracleMeta = oracle_meta!("signature-replay", "Signature replay");
@@ -55,16 +59,18 @@ impl Oracle for SignatureReplay {
 
     fn weigh(&self, _: &Violation, lab: &mut Lab<'_>) -> Option<Weight> {
         let scenario = lab.scenario()?;
-        let found = [zero_signer, any_signer, misuse].into_iter().find_map(|judge| judge(lab, &scenario));
-        let is_harmless = lab.may_search && found.as_ref().is_none_or(|it| !it.caveats.is_empty());
-        let funded = is_harmless.then(|| with_funds(lab, &scenario)).flatten().and_then(|it| misuse(lab, &it));
-        Some(found.into_iter().chain(funded).min_by_key(|it| !it.caveats.is_empty())?.weight(lab))
+        let found = first_violation([zero_signer, any_signer, misuse], |judge| judge(lab, &scenario));
+        let is_harmful = |it: &Judgement| matches!(it, Violated(witness) if witness.caveats.is_empty());
+        let funded = (lab.may_search && !is_harmful(&found)).then(|| with_funds(lab, &scenario)).flatten();
+        let funded = funded.map_or(NotApplicable, |it| misuse(lab, &it));
+        let judgement = if is_harmful(&funded) { funded } else { found.or_try(|| funded) };
+        judgement.weight(lab)
     }
 }
 
-fn misuse(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Witness> {
-    let signed = SignedRun::needed(lab, scenario)?;
+fn misuse(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
+    let Some(signed) = SignedRun::needed(lab, scenario) else { return NotApplicable };
     let replays = |lab: &mut Lab<'_>| replays(&lab.harness.calls, scenario, !signed.grants().is_empty());
-    (twice(lab, scenario).or_else(|| first_exploit(lab, replays, twice)))
-        .or_else(|| [uncovered, unbound].into_iter().find_map(|judge| judge(lab, scenario, &signed)))
+    (twice(lab, scenario).or_try(|| first_exploit(lab, replays, twice)))
+        .or_try(|| first_violation([uncovered, unbound], |judge| judge(lab, scenario, &signed)))
 }

@@ -16,11 +16,16 @@ use crate::{
     input::{CallId, CallTable, Function, FunctionKind, Interface, Transaction, Value},
     judge::{
         caveats::leaves_balances_to_mock,
+        first_violation, judged,
         restrictions::{bypassed_lock, idle_pause},
     },
     project::Level,
     spec::{FunctionRules, STANDARDS, Standard},
-    witness::{Cause, Violation, Witness},
+    witness::{
+        Cause,
+        Checked::{Held, NotApplicable, Violated},
+        Violation, Witness,
+    },
     world::{is_actor, users},
 };
 use alloy_primitives::U256;
@@ -64,34 +69,57 @@ impl Oracle for TokenStandard {
             return None;
         }
         let rules = Vec::from_iter(rules_of(trial.harness.interface(), table.function(last.calls[0].call)));
-        let exploit = variants(trial, &rules, &last.calls[0])?.into_iter().find_map(|calls| {
-            let run = trial.runner.run(&trial.vary(&last, &[Replace(0, calls.clone())]))?;
-            // A proxy that was upgraded to one of the fuzzer's accounts is no longer a token.
-            if run.calls.iter().any(|it| it.code != it.target && is_actor(it.code)) {
-                return None;
-            }
-            let digest = trial.runner.last_digest();
-            let broken = |it: &Rules| Conformance::new(&mut trial.runner, *it, run.last(), digest).broken();
-            let (rule, law, breach) = rules.iter().find_map(broken)?;
-            if matches!(law, Law::Succeeds | Law::Answers(_)) {
-                trial
-                    .lower(Level::Information, "a dependency or a setting of the generated world may cause the revert");
-            }
-            if leaves_balances_to_mock(trial, &run) {
-                trial.lower(Level::Information, "a mock changes the balances, so add the real contract to `[world]`");
-            }
-            if rule.is_minor {
-                trial.lower(Level::Information, "no tokens are at risk in this contract");
-            }
-            let (title, harm) = (&rule.title, &rule.harm);
-            Some(Witness::new(trial.vary(&scenario, &[Replace(scenario.last(), calls)]), law, title, breach, harm))
+        let conformance = first_violation(variants(trial, &rules, &last.calls[0])?, |calls| {
+            judged(trial, |trial| {
+                let run = trial.runner.run(&trial.vary(&last, &[Replace(0, calls.clone())]))?;
+                // A proxy that was upgraded to one of the fuzzer's accounts is no longer a token.
+                if run.calls.iter().any(|it| it.code != it.target && is_actor(it.code)) {
+                    return None;
+                }
+                let digest = trial.runner.last_digest();
+                let mut has_held = false;
+                let broken = rules.iter().find_map(|it| {
+                    let mut conformance = Conformance::new(&mut trial.runner, *it, run.last(), digest);
+                    let broken = conformance.broken();
+                    has_held |= conformance.has_held;
+                    broken
+                });
+                let Some((rule, law, breach)) = broken else { return has_held.then_some(Held(())) };
+                if matches!(law, Law::Succeeds | Law::Answers(_)) {
+                    trial.lower(
+                        Level::Information,
+                        "a dependency or a setting of the generated world may cause the revert",
+                    );
+                }
+                if leaves_balances_to_mock(trial, &run) {
+                    trial.lower(
+                        Level::Information,
+                        "a mock changes the balances, so add the real contract to `[world]`",
+                    );
+                }
+                if rule.is_minor {
+                    trial.lower(Level::Information, "no tokens are at risk in this contract");
+                }
+                let (title, harm) = (&rule.title, &rule.harm);
+                Some(Violated(Witness::new(
+                    trial.vary(&scenario, &[Replace(scenario.last(), calls)]),
+                    law,
+                    title,
+                    breach,
+                    harm,
+                )))
+            })
         });
-        let exploit = exploit.or_else(|| {
-            let is_action = table.function(last.calls[0].call).can_change_state();
-            let run = (is_action && names_function(&rules)).then(|| trial.runner.run(&last))??;
-            [bypassed_lock, idle_pause].into_iter().find_map(|experiment| experiment(trial, &run))
-        })?;
-        Some(exploit.weight(trial))
+        let is_action = table.function(last.calls[0].call).can_change_state();
+        let judgement = conformance.or_try_if(is_action && names_function(&rules), || {
+            let Some(run) = trial.runner.run(&last) else { return NotApplicable };
+            match first_violation([bypassed_lock, idle_pause], |judge| judge(trial, &run)) {
+                // Only a rule of the standard is evidence that the standard holds.
+                Held(()) => NotApplicable,
+                other => other,
+            }
+        });
+        judgement.weight(trial)
     }
 }
 

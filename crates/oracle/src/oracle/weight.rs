@@ -3,6 +3,7 @@
 use crate::{
     attack::Lab,
     input::Transaction,
+    judge::Judgement,
     project::Level,
     witness::{Grounds, Witness},
 };
@@ -42,15 +43,22 @@ impl Weight {
     }
 }
 
-impl Witness {
-    /// Stores the witness in the lab, and returns its public part.
-    pub(super) fn weight(mut self, lab: &mut Lab<'_>) -> Weight {
-        let weight = Weight { attack: self.sequence.take(), ..Weight::at_most(self.level, self.values.clone()) };
-        self.caveats.append(&mut lab.witness.caveats);
-        lab.witness = self;
-        weight
+impl Judgement {
+    /// Stores the judgement in the lab, and returns the public part of its witness.
+    pub(super) fn weight(self, lab: &mut Lab<'_>) -> Option<Weight> {
+        let Self::Violated(mut witness) = self else {
+            lab.judgement = self;
+            return None;
+        };
+        let weight =
+            Weight { attack: witness.sequence.take(), ..Weight::at_most(witness.level, witness.values.clone()) };
+        witness.caveats.append(&mut lab.witness.caveats);
+        lab.witness = witness;
+        Some(weight)
     }
+}
 
+impl Witness {
     /// Merges an oracle's triage result into the witness.
     pub(super) fn with_triage(self, Weight { most, grounds, takes_call_back, attack }: Weight) -> Self {
         Self { level: most, values: grounds, needs_callback: takes_call_back, sequence: attack, ..self }

@@ -12,154 +12,181 @@ use crate::{
         Law, OUTSIDER, Override, Run, Scenario, Select, Term, map_accounts,
     },
     input::{EnvStep, InstanceId, Transaction},
-    judge::caveats::has_unseen_payment,
-    witness::Witness,
+    judge::{
+        caveats::has_unseen_payment,
+        judgement::{HELD, Judgement, judged},
+    },
+    witness::{Checked::Violated, Witness},
 };
 use alloy_primitives::{Address, U256};
 
 /// The last call repeats the previous call and pays again. The amount is owed to the recipient, not chosen by the
 /// caller, and storage does not record the payout.
-pub(crate) fn endless_claim(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Witness> {
-    let (table, at) = (&lab.harness.calls, scenario.last());
-    let [.., first, call] = &scenario.calls[..] else { return None };
-    let is_repeated =
-        *call == Transaction { env: EnvStep::default(), ..first.clone() } && call.call.target == InstanceId::MAIN;
-    let is_fair =
-        is_repeated && is_customer(lab.harness, call.sender) && scenario.calls.iter().all(|it| is_plain(table, it));
-    let run = is_fair.then(|| lab.success(scenario, &[]))??;
-    let ledger = lab.runner.ledger(run.last());
-    let (recipient, asset, due) =
-        payout(ledger, call.sender).filter(|_| !ledger.has_loss(&[call.sender]) && call.value.is_zero())?;
-    let contract = payer(ledger, asset).filter(|it| *it == table.main().address && Some(*it) != asset.token())?;
-    let funds = Intervention::Override(0, Override::Fund(asset, contract, due.saturating_mul(U256::from(4))));
-    let is_allotted = due > U256::ONE
-        && account_storage::keys(recipient, &run.preimages).any(|slot| run.end().slot(contract, slot) == due);
-    // A running total of payouts does not stop the next payout while the recipient's entry is unchanged.
-    let is_total = |(_, slot, old, new): (Address, U256, U256, U256)| {
-        let follows = |shift: usize| [old.wrapping_sub(new), new.wrapping_sub(old)].contains(&(due << shift));
-        is_allotted && !is_entry(slot) && (0..256).step_by(8).any(follows)
-    };
-    let mut paid = |call: Transaction, to: Address| {
-        let run = lab.success(&run.last().scenario(), &[Replace(0, vec![call]), Repeat(0..1, 1), funds.clone()])?;
-        let is_recorded =
-            run.last().before.changes(run.end()).into_iter().any(|it| Some(it.0) != asset.token() && !is_total(it));
-        Some(lab.runner.ledger(run.last()).taken(asset, &[to])).filter(|it| !it.is_zero() && !is_recorded)
-    };
-    let mut for_outsider = call.clone();
-    map_accounts(table, &mut for_outsider, &|it| if it == recipient { OUTSIDER } else { it });
-    let is_claim = paid(call.clone(), recipient) == Some(due)
-        && !numbers(table, call).iter().any(|it| it.1 == U256::ONE && due == U256::ONE)
-        && paid(for_outsider, OUTSIDER).is_none()
-        && variants(table, call).all(|it| paid(it, recipient).is_none_or(|it| it == due));
-    is_claim.then_some(())?;
-    let is_open = paid(Transaction { sender: OUTSIDER, ..call.clone() }, recipient).is_some();
-    // A role that the setup or the deployer gave may include any number of payouts.
-    let stakes = Vec::from_iter((0..at).filter(|at| {
-        scenario.calls[*at].sender == recipient && lab.runner.ledger(&run.records[*at]).has_loss(&[recipient])
-    }));
-    let has_stake = !stakes.is_empty()
-        && (is_user(recipient) || {
-            let funds = Intervention::Override(0, Override::Fund(asset, contract, due.saturating_add(due)));
-            let unstaked = lab.runner.run(&lab.vary(scenario, &[Drop(Select::At(stakes)), funds]))?;
-            unstaked.records.iter().all(|it| credited(lab.runner.ledger(it), recipient).is_none())
-        });
-    let holding = Term::holding(asset, recipient);
-    let law = Law::AtMost(holding.clone(), Term::Number(holding.value(&mut lab.runner, &run.records[at - 1])?));
-    let loss = format!(
-        "{} gets {} with each call, and its claim does not fall.",
-        lab.name(recipient),
-        asset.text(lab.harness, due)
-    );
-    (is_open || recipient == call.sender && (has_stake || is_allotted)).then(|| {
-        Witness::new(scenario.clone(), law, "a claim can be repeated", loss, "Deduct the claim before paying it.")
+pub(crate) fn endless_claim(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
+    judged(lab, |lab| {
+        let (table, at) = (&lab.harness.calls, scenario.last());
+        let [.., first, call] = &scenario.calls[..] else { return None };
+        let is_repeated =
+            *call == Transaction { env: EnvStep::default(), ..first.clone() } && call.call.target == InstanceId::MAIN;
+        let is_fair =
+            is_repeated && is_customer(lab.harness, call.sender) && scenario.calls.iter().all(|it| is_plain(table, it));
+        let run = is_fair.then(|| lab.success(scenario, &[]))??;
+        let ledger = lab.runner.ledger(run.last());
+        let (recipient, asset, due) =
+            payout(ledger, call.sender).filter(|_| !ledger.has_loss(&[call.sender]) && call.value.is_zero())?;
+        let contract = payer(ledger, asset).filter(|it| *it == table.main().address && Some(*it) != asset.token())?;
+        let funds = Intervention::Override(0, Override::Fund(asset, contract, due.saturating_mul(U256::from(4))));
+        let is_allotted = due > U256::ONE
+            && account_storage::keys(recipient, &run.preimages).any(|slot| run.end().slot(contract, slot) == due);
+        // A running total of payouts does not stop the next payout while the recipient's entry is unchanged.
+        let is_total = |(_, slot, old, new): (Address, U256, U256, U256)| {
+            let follows = |shift: usize| [old.wrapping_sub(new), new.wrapping_sub(old)].contains(&(due << shift));
+            is_allotted && !is_entry(slot) && (0..256).step_by(8).any(follows)
+        };
+        let mut paid = |call: Transaction, to: Address| {
+            let run = lab.success(&run.last().scenario(), &[Replace(0, vec![call]), Repeat(0..1, 1), funds.clone()])?;
+            let is_recorded =
+                run.last().before.changes(run.end()).into_iter().any(|it| Some(it.0) != asset.token() && !is_total(it));
+            Some(lab.runner.ledger(run.last()).taken(asset, &[to])).filter(|it| !it.is_zero() && !is_recorded)
+        };
+        let mut for_outsider = call.clone();
+        map_accounts(table, &mut for_outsider, &|it| if it == recipient { OUTSIDER } else { it });
+        if paid(call.clone(), recipient) != Some(due) {
+            return HELD;
+        }
+        let is_claim = !numbers(table, call).iter().any(|it| it.1 == U256::ONE && due == U256::ONE)
+            && paid(for_outsider, OUTSIDER).is_none()
+            && variants(table, call).all(|it| paid(it, recipient).is_none_or(|it| it == due));
+        is_claim.then_some(())?;
+        let is_open = paid(Transaction { sender: OUTSIDER, ..call.clone() }, recipient).is_some();
+        // A role that the setup or the deployer gave may include any number of payouts.
+        let stakes = Vec::from_iter((0..at).filter(|at| {
+            scenario.calls[*at].sender == recipient && lab.runner.ledger(&run.records[*at]).has_loss(&[recipient])
+        }));
+        let has_stake = !stakes.is_empty()
+            && (is_user(recipient) || {
+                let funds = Intervention::Override(0, Override::Fund(asset, contract, due.saturating_add(due)));
+                let unstaked = lab.runner.run(&lab.vary(scenario, &[Drop(Select::At(stakes)), funds]))?;
+                unstaked.records.iter().all(|it| credited(lab.runner.ledger(it), recipient).is_none())
+            });
+        let holding = Term::holding(asset, recipient);
+        let law = Law::AtMost(holding.clone(), Term::Number(holding.value(&mut lab.runner, &run.records[at - 1])?));
+        let loss = format!(
+            "{} gets {} with each call, and its claim does not fall.",
+            lab.name(recipient),
+            asset.text(lab.harness, due)
+        );
+        (is_open || recipient == call.sender && (has_stake || is_allotted)).then(|| {
+            Violated(Witness::new(
+                scenario.clone(),
+                law,
+                "a claim can be repeated",
+                loss,
+                "Deduct the claim before paying it.",
+            ))
+        })
     })
 }
 
 /// The last call passes a duplicate array entry. It pays more than two separate calls do, but records only one claim.
-pub(crate) fn doubled_claim(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Witness> {
-    let call = scenario.calls.last().filter(|it| is_user(it.sender) && is_plain(&lab.harness.calls, it))?;
-    let is_uniform =
-        call.arguments.iter().filter_map(|it| it.as_array()).all(|items| items.iter().all(|it| *it == items[0]));
-    let (once, attacker) = (with_entries(call, &|_| 1).filter(|it| is_uniform && it != call)?, call.sender);
-    let single = lab.success(scenario, &[Replace(scenario.last(), vec![once.clone()])])?;
-    let ledger = lab.runner.ledger(single.last());
-    let (asset, due) = credited(ledger, attacker).filter(|_| spent(ledger, attacker).is_none())?;
-    let again =
-        lab.after(&single, &once).is_some_and(|it| !lab.runner.ledger(it.last()).change(asset, attacker).is_zero());
-    let run = lab.success(scenario, &[]).filter(|_| !again)?;
-    let booked = |it: &Run| {
-        Vec::from_iter(
-            account_storage::changes(attacker, &it.last().before, it)
-                .into_iter()
-                .filter(|it| Some(it.0) != asset.token()),
-        )
-    };
-    let (_, paid) = credited(lab.runner.ledger(run.last()), attacker)
-        .filter(|it| it.0 == asset && it.1 > due && booked(&run) == booked(&single))?;
-    let holding = Term::holding(asset, attacker);
-    let law = Law::AtMost(holding.clone(), Term::Number(holding.value(&mut lab.runner, single.last())?));
-    let loss = format!(
-        "{} gets {} for a claim of {}, which a second call does not pay again.",
-        lab.name(attacker),
-        asset.text(lab.harness, paid),
-        asset.text(lab.harness, due)
-    );
-    let remedy = "Mark each entry as used before the next.";
-    Some(Witness::new(scenario.clone(), law, "a claim can be repeated within one batch", loss, remedy))
+pub(crate) fn doubled_claim(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
+    judged(lab, |lab| {
+        let call = scenario.calls.last().filter(|it| is_user(it.sender) && is_plain(&lab.harness.calls, it))?;
+        let is_uniform =
+            call.arguments.iter().filter_map(|it| it.as_array()).all(|items| items.iter().all(|it| *it == items[0]));
+        let (once, attacker) = (with_entries(call, &|_| 1).filter(|it| is_uniform && it != call)?, call.sender);
+        let single = lab.success(scenario, &[Replace(scenario.last(), vec![once.clone()])])?;
+        let ledger = lab.runner.ledger(single.last());
+        let (asset, due) = credited(ledger, attacker).filter(|_| spent(ledger, attacker).is_none())?;
+        let again =
+            lab.after(&single, &once).is_some_and(|it| !lab.runner.ledger(it.last()).change(asset, attacker).is_zero());
+        let Some(run) = lab.success(scenario, &[]) else { return HELD };
+        (!again).then_some(())?;
+        let booked = |it: &Run| {
+            Vec::from_iter(
+                account_storage::changes(attacker, &it.last().before, it)
+                    .into_iter()
+                    .filter(|it| Some(it.0) != asset.token()),
+            )
+        };
+        let Some((_, paid)) = credited(lab.runner.ledger(run.last()), attacker)
+            .filter(|it| it.0 == asset && it.1 > due && booked(&run) == booked(&single))
+        else {
+            return HELD;
+        };
+        let holding = Term::holding(asset, attacker);
+        let law = Law::AtMost(holding.clone(), Term::Number(holding.value(&mut lab.runner, single.last())?));
+        let loss = format!(
+            "{} gets {} for a claim of {}, which a second call does not pay again.",
+            lab.name(attacker),
+            asset.text(lab.harness, paid),
+            asset.text(lab.harness, due)
+        );
+        let remedy = "Mark each entry as used before the next.";
+        Some(Violated(Witness::new(scenario.clone(), law, "a claim can be repeated within one batch", loss, remedy)))
+    })
 }
 
 /// An account claims and transfers its position. The new holder is paid for the same period, and so is the next holder.
-pub(crate) fn handed_over(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Witness> {
-    let (table, [.., first, handover, second]) = (&lab.harness.calls, &scenario.calls[..]) else { return None };
-    let (holder, heir, at) = (first.sender, second.sender, scenario.last());
-    let is_fair = holder != heir
-        && handover.sender == holder
-        && [handover, second].iter().all(|it| it.env == EnvStep::default() && it.call.target == InstanceId::MAIN)
-        && first.call == second.call
-        && scenario.calls.iter().all(|it| is_plain(table, it));
-    let run = is_fair.then(|| lab.success(scenario, &[]))??;
-    let (asset, due) = credited(lab.runner.ledger(&run.records[at - 2]), holder)?;
-    let paid = |lab: &mut Lab<'_>, run: Run| {
-        let (sender, ledger) = (run.last().transaction.sender, lab.runner.ledger(run.last()));
-        credited(ledger, sender).is_some_and(|it| it.0 == asset && it.1 > due >> 1) && !ledger.has_loss(&[sender])
-    };
-    // The holder is debited but pays nothing. An owner that awards a prize is not debited.
-    let passed =
-        lab.runner.run(&run.records[at - 1].scenario()).filter(|it| account_storage::is_debited(holder, it))?;
-    let is_free = !lab.runner.ledger(passed.last()).change(asset, holder).is_negative();
-    let is_chosen = numbers(table, second)
-        .iter()
-        .chain(&numbers(table, handover))
-        .any(|it| it.1 == due && account_storage::is_debited(heir, &run));
-    (is_free && !is_chosen && paid(lab, run.clone()) && !has_unseen_payment(lab, run.last())).then_some(())?;
-    let mut onward = [handover.clone(), second.clone()];
-    let next = |it: Address| {
-        if it == holder {
-            heir
-        } else if it == heir {
-            OUTSIDER
-        } else {
-            it
+pub(crate) fn handed_over(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
+    judged(lab, |lab| {
+        let (table, [.., first, handover, second]) = (&lab.harness.calls, &scenario.calls[..]) else { return None };
+        let (holder, heir, at) = (first.sender, second.sender, scenario.last());
+        let is_fair = holder != heir
+            && handover.sender == holder
+            && [handover, second].iter().all(|it| it.env == EnvStep::default() && it.call.target == InstanceId::MAIN)
+            && first.call == second.call
+            && scenario.calls.iter().all(|it| is_plain(table, it));
+        let run = is_fair.then(|| lab.success(scenario, &[]))??;
+        let (asset, due) = credited(lab.runner.ledger(&run.records[at - 2]), holder)?;
+        let paid = |lab: &mut Lab<'_>, run: Run| {
+            let (sender, ledger) = (run.last().transaction.sender, lab.runner.ledger(run.last()));
+            credited(ledger, sender).is_some_and(|it| it.0 == asset && it.1 > due >> 1) && !ledger.has_loss(&[sender])
+        };
+        // The holder is debited but pays nothing. An owner that awards a prize is not debited.
+        let passed =
+            lab.runner.run(&run.records[at - 1].scenario()).filter(|it| account_storage::is_debited(holder, it))?;
+        let is_free = !lab.runner.ledger(passed.last()).change(asset, holder).is_negative();
+        let is_chosen = numbers(table, second)
+            .iter()
+            .chain(&numbers(table, handover))
+            .any(|it| it.1 == due && account_storage::is_debited(heir, &run));
+        (is_free && !is_chosen).then_some(())?;
+        if !paid(lab, run.clone()) {
+            return HELD;
         }
-    };
-    onward.iter_mut().for_each(|it| map_accounts(table, it, &next));
-    let funds = payer(lab.runner.ledger(run.last()), asset)
-        .map(|it| Intervention::Override(at, Override::Fund(asset, it, due << 1)));
-    let without = Drop(Select::At(vec![at - 1]));
-    let mut pays = |changes: &[Intervention]| lab.success(scenario, changes).is_some_and(|it| paid(lab, it));
-    let is_multiplied = !pays(std::slice::from_ref(&without))
-        && !pays(&[Replace(at, vec![sent_by(table, second, holder)]), without])
-        && pays(&Vec::from_iter([Intervention::Insert(at + 1, onward.into())].into_iter().chain(funds)));
-    let holding = Term::holding(asset, heir);
-    let law = Law::AtMost(holding.clone(), Term::Number(holding.value(&mut lab.runner, passed.last())?));
-    let loss = format!(
-        "{} claims {}, and each account that gets its position can claim again.",
-        lab.name(holder),
-        asset.text(lab.harness, due)
-    );
-    let remedy = "Settle both accounts before their positions change.";
-    is_multiplied.then(|| {
-        Witness::new(scenario.clone(), law, "a claim can be repeated from another account", loss, remedy)
-            .blaming(at - 1)
+        (!has_unseen_payment(lab, run.last())).then_some(())?;
+        let mut onward = [handover.clone(), second.clone()];
+        let next = |it: Address| {
+            if it == holder {
+                heir
+            } else if it == heir {
+                OUTSIDER
+            } else {
+                it
+            }
+        };
+        onward.iter_mut().for_each(|it| map_accounts(table, it, &next));
+        let funds = payer(lab.runner.ledger(run.last()), asset)
+            .map(|it| Intervention::Override(at, Override::Fund(asset, it, due << 1)));
+        let without = Drop(Select::At(vec![at - 1]));
+        let mut pays = |changes: &[Intervention]| lab.success(scenario, changes).is_some_and(|it| paid(lab, it));
+        let is_multiplied = !pays(std::slice::from_ref(&without))
+            && !pays(&[Replace(at, vec![sent_by(table, second, holder)]), without])
+            && pays(&Vec::from_iter([Intervention::Insert(at + 1, onward.into())].into_iter().chain(funds)));
+        let holding = Term::holding(asset, heir);
+        let law = Law::AtMost(holding.clone(), Term::Number(holding.value(&mut lab.runner, passed.last())?));
+        let loss = format!(
+            "{} claims {}, and each account that gets its position can claim again.",
+            lab.name(holder),
+            asset.text(lab.harness, due)
+        );
+        let remedy = "Settle both accounts before their positions change.";
+        is_multiplied.then(|| {
+            Violated(
+                Witness::new(scenario.clone(), law, "a claim can be repeated from another account", loss, remedy)
+                    .blaming(at - 1),
+            )
+        })
     })
 }

@@ -10,7 +10,8 @@ use crate::{
     },
     experiment::{Intervention::Drop, Law, Scenario, Select, Term, magnitude},
     input::{CallTable, FunctionKind, InstanceId, Transaction},
-    witness::Witness,
+    judge::judgement::{HELD, Judgement, judged},
+    witness::{Checked::Violated, Witness},
 };
 use alloy_primitives::U256;
 
@@ -43,36 +44,42 @@ pub(super) fn sandwich(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, foun
 
 /// The attacker's deposit and donation leave the last depositor, who pays more than both, with no more shares than the attacker.
 /// No exit is needed, so this also judges a vault that queues its withdrawals.
-pub(crate) fn dilution(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Witness> {
-    let (table, [.., enter, gift, deposit]) = (&lab.harness.calls, &scenario.calls[..]) else { return None };
-    let (attacker, victim, from) = (enter.sender, deposit.sender, scenario.last() - 2);
-    let is_fair = is_user(attacker)
-        && (gift.sender, enter.call, enter.call.target) == (attacker, deposit.call, InstanceId::MAIN)
-        && attacker != victim
-        && (is_of_token(table, gift.call) || table.function(gift.call).kind == FunctionKind::Receive)
-        && !has_limit(table, deposit)
-        && scenario.calls.iter().all(|it| is_plain(table, it));
-    let run =
-        is_fair.then(|| lab.success(scenario, &[]))?.filter(|run| run.records.iter().all(|it| !lab.is_setting(it)))?;
-    let (own, ledger) = (lab.ledger_of(&run, attacker), lab.runner.ledger(run.last()));
-    let (shares, held) = credited(&own, attacker).filter(|_| received(&own, attacker).is_none())?;
-    let ((asset, cost), got) = (spent(&own, attacker)?, magnitude(ledger.change(shares, victim)));
-    let paid = spent(ledger, victim).filter(|it| it.0 == asset && it.1 > cost.saturating_add(cost >> 1))?.1;
-    let honest = lab.success(scenario, &[Drop(Select::At(vec![from + 1]))]).filter(|_| got <= held)?;
-    let due = magnitude(lab.runner.ledger(honest.last()).change(shares, victim));
-    let loss = format!(
-        "{} pays {} and gets no more shares than {}, who paid {}.",
-        lab.name(victim),
-        asset.text(lab.harness, paid),
-        lab.name(attacker),
-        asset.text(lab.harness, cost)
-    );
-    let law = Law::AtMost(Term::holding(shares, attacker).plus(1), Term::holding(shares, victim));
-    (due / U256::from(VICTIM_SHARE) > held
-        && lab.as_planned(scenario, |lab, it| {
-            lab.success(it, &[]).is_some_and(|run| law.breach(&mut lab.runner, run.last()).is_some())
-        }))
-    .then(|| Witness::new(scenario.clone(), law, INFLATION, loss, VIRTUAL_SHARES).blaming(from))
+pub(crate) fn dilution(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
+    judged(lab, |lab| {
+        let (table, [.., enter, gift, deposit]) = (&lab.harness.calls, &scenario.calls[..]) else { return None };
+        let (attacker, victim, from) = (enter.sender, deposit.sender, scenario.last() - 2);
+        let is_fair = is_user(attacker)
+            && (gift.sender, enter.call, enter.call.target) == (attacker, deposit.call, InstanceId::MAIN)
+            && attacker != victim
+            && (is_of_token(table, gift.call) || table.function(gift.call).kind == FunctionKind::Receive)
+            && !has_limit(table, deposit)
+            && scenario.calls.iter().all(|it| is_plain(table, it));
+        let run = is_fair
+            .then(|| lab.success(scenario, &[]))?
+            .filter(|run| run.records.iter().all(|it| !lab.is_setting(it)))?;
+        let (own, ledger) = (lab.ledger_of(&run, attacker), lab.runner.ledger(run.last()));
+        let (shares, held) = credited(&own, attacker).filter(|_| received(&own, attacker).is_none())?;
+        let ((asset, cost), got) = (spent(&own, attacker)?, magnitude(ledger.change(shares, victim)));
+        let paid = spent(ledger, victim).filter(|it| it.0 == asset && it.1 > cost.saturating_add(cost >> 1))?.1;
+        let honest = lab.success(scenario, &[Drop(Select::At(vec![from + 1]))])?;
+        if got > held {
+            return HELD;
+        }
+        let due = magnitude(lab.runner.ledger(honest.last()).change(shares, victim));
+        let loss = format!(
+            "{} pays {} and gets no more shares than {}, who paid {}.",
+            lab.name(victim),
+            asset.text(lab.harness, paid),
+            lab.name(attacker),
+            asset.text(lab.harness, cost)
+        );
+        let law = Law::AtMost(Term::holding(shares, attacker).plus(1), Term::holding(shares, victim));
+        (due / U256::from(VICTIM_SHARE) > held
+            && lab.as_planned(scenario, |lab, it| {
+                lab.success(it, &[]).is_some_and(|run| law.breach(&mut lab.runner, run.last()).is_some())
+            }))
+        .then(|| Violated(Witness::new(scenario.clone(), law, INFLATION, loss, VIRTUAL_SHARES).blaming(from)))
+    })
 }
 
 /// Whether a deposit has a second number that may be a slippage limit. A copy of `msg.value` does not count.

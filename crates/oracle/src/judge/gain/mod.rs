@@ -10,7 +10,10 @@ pub(crate) mod rounding;
 pub(crate) mod theft;
 
 use self::control::{Cause, is_riskless};
-use super::caveats::has_unseen_payment;
+use super::{
+    caveats::has_unseen_payment,
+    judgement::{HELD, Judgement, judged},
+};
 use crate::{
     attack::{
         Lab, account_storage,
@@ -25,69 +28,73 @@ use crate::{
         Law, Record, Scenario, Select, Term, Transfer,
     },
     input::{Deed, EnvStep, FunctionKind, InstanceId, Transaction},
-    witness::Witness,
+    witness::{
+        Checked::{NotApplicable, Violated},
+        Witness,
+    },
     world::is_actor,
 };
 use alloy_primitives::{Address, U256};
 
 /// Judges whether the last sender gains within one block. If no control explains the gain, retries with a minimized
 /// scenario.
-pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Witness> {
-    let found = gain(lab, scenario)?;
-    explained(lab, scenario, found).or_else(|| {
-        let own =
-            |it: &Scenario| it.calls.iter().filter(|call| call.sender == it.calls[it.last()].sender).count().min(2);
-        let minimal = lab
-            .may_search
-            .then(|| scenario.clone().minimized(|it| own(it) == own(scenario) && gain(lab, it).is_some()))?;
-        let found = (minimal.calls != scenario.calls).then(|| gain(lab, &minimal))??;
-        explained(lab, &minimal, found)
+pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
+    judged(lab, |lab| {
+        let Some(found) = gain(lab, scenario) else { return HELD };
+        Some(explained(lab, scenario, found).or_try_if(lab.may_search, || {
+            let own =
+                |it: &Scenario| it.calls.iter().filter(|call| call.sender == it.calls[it.last()].sender).count().min(2);
+            let minimal = scenario.clone().minimized(|it| own(it) == own(scenario) && gain(lab, it).is_some());
+            let found = (minimal.calls != scenario.calls).then(|| gain(lab, &minimal)).flatten();
+            found.map_or(NotApplicable, |found| explained(lab, &minimal, found))
+        }))
     })
 }
 
-fn explained(lab: &mut Lab<'_>, scenario: &Scenario, found: Gain) -> Option<Witness> {
-    let (table, attacker) = (&lab.harness.calls, scenario.calls.last()?.sender);
-    // The attacker may be given tokens and approve them first. The gain counts only its own calls.
-    let mut is_funding = |it: &Record| {
-        is_of_token(table, it.transaction.call) && lab.moves_assets(it) != (it.transaction.sender == attacker)
-    };
-    let from = found.run.records.iter().position(|it| it.transaction.sender == attacker && !is_funding(it))?;
-    let is_named = found
-        .run
-        .records
-        .iter()
-        .any(|it| it.transaction.sender != attacker && it.transaction.names(attacker, table) && !is_funding(it));
-    let attack = &scenario.calls[from..];
-    let is_fair = is_user(attacker)
-        && attack.iter().all(|call| call.env == EnvStep::default() && (attack.len() == 1 || is_plain(table, call)))
-        && scenario.calls[..from].iter().all(|call| is_plain(table, call))
-        && found.run.records.iter().all(|it| it.succeeded())
-        && !is_named;
-    // An owner's setting may be an absurd price, but no price explains a refund.
-    let (title, fault, remedy) = is_fair.then(|| refund(lab, scenario, from, &found))?.or_else(|| {
-        found.run.records.iter().all(|it| !lab.is_setting(it)).then_some(())?;
-        [own_contract, manipulation, round_trip, inflation::sandwich, deposits_of_others]
-            .into_iter()
-            .find_map(|control| control(lab, scenario, from, &found))
-    })?;
-    if scenario.calls[fault].call.target != InstanceId::MAIN
-        || !lab.as_planned(scenario, |lab, it| gain(lab, it).is_some())
-    {
-        return None;
-    }
-    let Gain { run, asset, amount, .. } = found;
-    let victim = attack.iter().map(|call| call.sender).find(|sender| *sender != attacker);
-    let victim = victim.or_else(|| payer(&lab.ledger_of(&run, attacker), asset))?;
-    let holding = Term::holding(asset, attacker);
-    let initial = holding.value(&mut lab.runner, run.last())?.checked_sub(amount)?;
-    let loss = format!(
-        "{} gains {} at the expense of {}, and loses nothing else.",
-        lab.name(attacker),
-        asset.text(lab.harness, amount),
-        lab.name(victim)
-    );
-    let law = Law::AtMost(holding, Term::Number(initial));
-    Some(Witness::new(scenario.clone(), law, title, loss, remedy).blaming(fault).starting(from))
+fn explained(lab: &mut Lab<'_>, scenario: &Scenario, found: Gain) -> Judgement {
+    judged(lab, |lab| {
+        let (table, attacker) = (&lab.harness.calls, scenario.calls.last()?.sender);
+        // The attacker may be given tokens and approve them first. The gain counts only its own calls.
+        let mut is_funding = |it: &Record| {
+            is_of_token(table, it.transaction.call) && lab.moves_assets(it) != (it.transaction.sender == attacker)
+        };
+        let from = found.run.records.iter().position(|it| it.transaction.sender == attacker && !is_funding(it))?;
+        let is_named =
+            found.run.records.iter().any(|it| {
+                it.transaction.sender != attacker && it.transaction.names(attacker, table) && !is_funding(it)
+            });
+        let attack = &scenario.calls[from..];
+        let is_fair = is_user(attacker)
+            && attack.iter().all(|call| call.env == EnvStep::default() && (attack.len() == 1 || is_plain(table, call)))
+            && scenario.calls[..from].iter().all(|call| is_plain(table, call))
+            && found.run.records.iter().all(|it| it.succeeded())
+            && !is_named;
+        // An owner's setting may be an absurd price, but no price explains a refund.
+        let (title, fault, remedy) = is_fair.then(|| refund(lab, scenario, from, &found))?.or_else(|| {
+            found.run.records.iter().all(|it| !lab.is_setting(it)).then_some(())?;
+            [own_contract, manipulation, round_trip, inflation::sandwich, deposits_of_others]
+                .into_iter()
+                .find_map(|control| control(lab, scenario, from, &found))
+        })?;
+        if scenario.calls[fault].call.target != InstanceId::MAIN
+            || !lab.as_planned(scenario, |lab, it| gain(lab, it).is_some())
+        {
+            return None;
+        }
+        let Gain { run, asset, amount, .. } = found;
+        let victim = attack.iter().map(|call| call.sender).find(|sender| *sender != attacker);
+        let victim = victim.or_else(|| payer(&lab.ledger_of(&run, attacker), asset))?;
+        let holding = Term::holding(asset, attacker);
+        let initial = holding.value(&mut lab.runner, run.last())?.checked_sub(amount)?;
+        let loss = format!(
+            "{} gains {} at the expense of {}, and loses nothing else.",
+            lab.name(attacker),
+            asset.text(lab.harness, amount),
+            lab.name(victim)
+        );
+        let law = Law::AtMost(holding, Term::Number(initial));
+        Some(Violated(Witness::new(scenario.clone(), law, title, loss, remedy).blaming(fault).starting(from)))
+    })
 }
 
 /// The contract trusts a caller-supplied contract, and pays out deposits.

@@ -10,49 +10,55 @@ use crate::{
     },
     experiment::{Law, Scenario, Term},
     input::{EnvStep, InstanceId},
-    judge::caveats::has_unseen_payment,
-    witness::Witness,
+    judge::{
+        caveats::has_unseen_payment,
+        judgement::{HELD, Judgement, judged},
+    },
+    witness::{Checked::Violated, Witness},
 };
 
 /// An account without a position withdraws dust twice. For a larger amount, the same function reverts for that account
 /// and debits a real depositor.
-pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Witness> {
-    let (table, [earlier @ .., first, call]) = (&lab.harness.calls, &scenario.calls[..]) else { return None };
-    let attacker = call.sender;
-    let is_fair = first == call
-        && is_user(attacker)
-        && call.call.target == InstanceId::MAIN
-        && earlier.iter().all(|it| it.sender != attacker)
-        && scenario.calls.iter().all(|it| is_plain(table, it))
-        && !is_named(table, scenario, attacker);
-    let run = is_fair.then(|| lab.success(scenario, &[]))??;
-    let ledger = lab.runner.ledger(run.last());
-    let (asset, paid) = received(ledger, attacker).filter(|_| !ledger.has_loss(&[attacker]))?;
-    let is_free = numbers(table, call).iter().any(|it| it.1 == paid)
-        && account_storage::changes(attacker, &scenario.start, &run).iter().all(|it| Some(it.0) == asset.token())
-        && !has_unseen_payment(lab, run.last());
-    let contract = payer(ledger, asset).filter(|_| is_free)?;
-    run.records.iter().find(|deposit| {
-        let holder = deposit.transaction.sender;
-        spent(lab.runner.ledger(deposit), holder).is_some_and(|it| it.0 == asset)
-            && Position::of(lab, &run, holder, InstanceId::MAIN, asset).exits(lab, EnvStep::default()).iter().any(
-                |exit| {
-                    exit.call.call == call.call
-                        && exit.paid > dust(paid)
-                        && lab.after(&run, &exit.call).is_some_and(|it| account_storage::is_debited(holder, &it))
-                        && lab.after(&run, &sized(lab, call, exit.paid)).is_none()
-                },
-            )
-    })?;
-    let holding = Term::holding(asset, attacker);
-    let held = holding.value(&mut lab.runner, run.last())?.checked_sub(paid)?;
-    let loss = format!(
-        "{} has no position, and gets {} from {} with each call.",
-        lab.name(attacker),
-        asset.text(lab.harness, paid),
-        lab.name(contract)
-    );
-    let law = Law::AtMost(holding, Term::Number(held));
-    let witness = Witness::new(scenario.clone(), law, "a small withdrawal is free", loss, "Round the debit up.");
-    lab.as_planned(scenario, |lab, it| lab.success(it, &[]).is_some()).then(|| witness.starting(earlier.len()))
+pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
+    judged(lab, |lab| {
+        let (table, [earlier @ .., first, call]) = (&lab.harness.calls, &scenario.calls[..]) else { return None };
+        let attacker = call.sender;
+        let is_fair = first == call
+            && is_user(attacker)
+            && call.call.target == InstanceId::MAIN
+            && earlier.iter().all(|it| it.sender != attacker)
+            && scenario.calls.iter().all(|it| is_plain(table, it))
+            && !is_named(table, scenario, attacker);
+        let Some(run) = is_fair.then(|| lab.success(scenario, &[]))? else { return HELD };
+        let ledger = lab.runner.ledger(run.last());
+        let (asset, paid) = received(ledger, attacker).filter(|_| !ledger.has_loss(&[attacker]))?;
+        let is_free = numbers(table, call).iter().any(|it| it.1 == paid)
+            && account_storage::changes(attacker, &scenario.start, &run).iter().all(|it| Some(it.0) == asset.token())
+            && !has_unseen_payment(lab, run.last());
+        let contract = payer(ledger, asset).filter(|_| is_free)?;
+        run.records.iter().find(|deposit| {
+            let holder = deposit.transaction.sender;
+            spent(lab.runner.ledger(deposit), holder).is_some_and(|it| it.0 == asset)
+                && Position::of(lab, &run, holder, InstanceId::MAIN, asset).exits(lab, EnvStep::default()).iter().any(
+                    |exit| {
+                        exit.call.call == call.call
+                            && exit.paid > dust(paid)
+                            && lab.after(&run, &exit.call).is_some_and(|it| account_storage::is_debited(holder, &it))
+                            && lab.after(&run, &sized(lab, call, exit.paid)).is_none()
+                    },
+                )
+        })?;
+        let holding = Term::holding(asset, attacker);
+        let held = holding.value(&mut lab.runner, run.last())?.checked_sub(paid)?;
+        let loss = format!(
+            "{} has no position, and gets {} from {} with each call.",
+            lab.name(attacker),
+            asset.text(lab.harness, paid),
+            lab.name(contract)
+        );
+        let law = Law::AtMost(holding, Term::Number(held));
+        let witness = Witness::new(scenario.clone(), law, "a small withdrawal is free", loss, "Round the debit up.");
+        lab.as_planned(scenario, |lab, it| lab.success(it, &[]).is_some())
+            .then(|| Violated(witness.starting(earlier.len())))
+    })
 }

@@ -1,0 +1,88 @@
+//! A finding is lowered, or an oracle left out, only for a reason that holds and is reported.
+
+use serde_json::Value;
+
+/// The JSON report on a Foundry project with one file.
+fn fuzz(path: &str, source: &str, executions: &str) -> Value {
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join(path);
+    std::fs::create_dir_all(file.parent().unwrap()).unwrap();
+    std::fs::write(file, format!("pragma solidity ^0.8.24;\n{source}")).unwrap();
+    std::fs::write(folder.path().join("foundry.toml"), "[profile.default]\nevm_version = 'cancun'\n").unwrap();
+    let output = crate::support::executable()
+        .args(["fuzz", "--workers", "1", "--seed", "1", "--format", "json", "--executions", executions])
+        .current_dir(folder.path())
+        .output()
+        .unwrap();
+    serde_json::from_slice(&output.stdout).unwrap_or_else(|error| panic!("{error}: {output:?}"))
+}
+
+/// The levels of an oracle's findings, in the order of their lines.
+fn levels<'a>(report: &'a Value, oracle: &str) -> Vec<&'a str> {
+    let mut findings =
+        Vec::from_iter(report["findings"].as_array().unwrap().iter().filter(|it| it["oracle"] == oracle));
+    findings.sort_by_key(|it| it["line"].as_u64());
+    findings.iter().map(|it| it["severity"].as_str().unwrap()).collect()
+}
+
+#[test]
+fn isolation_is_blamed_only_if_the_moved_handler_passes() {
+    let source = "
+        contract Gate { function pass() external returns (bool was) { assembly { was := tload(0) tstore(0, 1) } } }
+        contract Handler { bool public isUsed; function use() external { isUsed = true; } }
+        contract GateTest { Gate gate; Handler handler; address[] targets;
+            function setUp() public { gate = new Gate(); gate.pass(); handler = new Handler(); targets.push(address(handler)); }
+            function targetContracts() public view returns (address[] memory) { return targets; }
+            function invariant_unused() public view { require(!handler.isUsed()); }
+            function invariant_apart() public { gate.pass(); require(!handler.isUsed() || !gate.pass()); } }";
+    assert_eq!(levels(&fuzz("test/Gate.t.sol", source, "500"), "property"), ["error", "information"]);
+}
+
+#[test]
+fn a_panic_is_a_warning_only_if_no_call_can_avoid_it() {
+    let cases = [
+        ("function add(uint64 n) external { tend(); trees += n; }", "warning"),
+        ("function add(uint64 n) external { if (n == 0) revert(); tend(); trees += n; }", "warning"),
+        ("function run() external { tend(); }", "warning"),
+        ("function add(uint64 n) external { trees += n; tend(); }", "information"),
+        ("function add(bytes32 n) external { if (keccak256(abi.encode(n)) != 0) tend(); trees++; }", "information"),
+        (
+            "function run() external { tend(); } function set() external { require(msg.sender == address(77)); trees = 1; }",
+            "information",
+        ),
+        ("constructor() { trees = block.chainid / 1e9; } function run() external { tend(); }", "information"),
+    ];
+    let source = String::from_iter(cases.iter().enumerate().map(|(at, (code, _))| {
+        format!(
+            "contract C{at} {{ uint trees; uint rate; function tend() private {{ rate += 1e1{at} / trees; }} {code} }}\n"
+        )
+    }));
+    assert_eq!(levels(&fuzz("src/C.sol", &source, "2000"), "compiler-check"), cases.map(|it| it.1));
+}
+
+#[test]
+fn a_name_turns_no_oracle_off_in_silence() {
+    let source = "
+        contract Desk { uint public n; function set(uint to) external { n = to; } }
+        contract FeedMock { uint public price; function set(uint to) external { price = to; } }
+        contract TicketStub { address public admin = msg.sender; uint public price;
+            function handOver(address next) external { admin = next; }
+            function setPrice(uint next) external { require(msg.sender == admin); price = next; } }";
+    let report = fuzz("src/Tickets.sol", source, "6000");
+    assert!(levels(&report, "access-control").contains(&"error"), "{report}");
+    assert!(report.to_string().contains("`FeedMock` suggests a test, a mock or an example"), "{report}");
+}
+
+#[test]
+fn an_attack_that_cannot_be_funded_is_reported() {
+    let source = "
+        contract Coin { mapping(address => uint) shares;
+            event Transfer(address indexed from, address indexed to, uint amount);
+            constructor() { shares[msg.sender] = 1e24; }
+            function balanceOf(address who) external view returns (uint) { return 2 * shares[who]; }
+            function transfer(address to, uint amount) external returns (bool) {
+                shares[msg.sender] -= amount / 2; shares[to] += amount / 2; emit Transfer(msg.sender, to, amount); return true; } }
+        contract Tap { Coin coin = new Coin(); function claim() external { coin.transfer(msg.sender, 1e18); } }";
+    let report = fuzz("src/Tap.sol", source, "3000").to_string();
+    assert!(report.contains("the attacks of `profit` on `claim` need to raise a token balance"), "{report}");
+}
