@@ -1,6 +1,8 @@
 //! A [`Batch`] compiles the files that share a compiler and its settings. On errors it bisects the files to isolate the
 //! cause, and compiles the rest. Failures are cached by content, so the bisection is not repeated for unchanged files.
 
+mod import_order;
+
 use super::{
     annotated,
     build::Diagnostic,
@@ -397,7 +399,8 @@ impl<'a> Batch<'a> {
             input["settings"]["outputSelection"][file][contract] = serde_json::json!(["abi", "evm.bytecode.object"]);
         }
         let started = Instant::now();
-        let run = |input: &Value| self.solc.compile(input, self.is_cancelled);
+        let solc = |input: &Value| self.solc.compile(input, self.is_cancelled);
+        let run = |input: &Value| import_order::compile(graph, input, &solc);
         let (mut output, mut annotations) =
             match annotated::compile(graph, (&request, &input), self.solc.version(), &run) {
                 Err(SolcError::Threw { message, .. }) => return Ok(vec![Message::without_location(project, message)]),
