@@ -10,6 +10,8 @@ return {
     'hardhat.config.js',
     'hardhat.config.cjs',
     'hardhat.config.mjs',
+    'hardhat.config.cts',
+    'hardhat.config.mts',
     '.git',
   },
   init_options = { findingCommands = true, liveTests = true },

@@ -6,17 +6,24 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use super::model::Project;
 use super::paths::{absolute, is_in_node_modules};
 
-/// The files that make a folder a project's root.
-const MARKERS: [&str; 6] = [
-    "bellwether.toml",
-    "foundry.toml",
-    "hardhat.config.ts",
-    "hardhat.config.js",
-    "hardhat.config.cjs",
-    "hardhat.config.mjs",
-];
+/// The files that make a folder a project's root, beside Hardhat's.
+const MARKERS: [&str; 2] = ["bellwether.toml", "foundry.toml"];
+
+impl Project {
+    /// The names of Hardhat's configuration file. The first that exists is read.
+    #[doc(hidden)]
+    pub const HARDHAT_CONFIGS: [&'static str; 6] = [
+        "hardhat.config.ts",
+        "hardhat.config.js",
+        "hardhat.config.cjs",
+        "hardhat.config.mjs",
+        "hardhat.config.cts",
+        "hardhat.config.mts",
+    ];
+}
 
 /// Build output folders, Foundry's and Hardhat's first. A configuration in one is a copy or a package, not the user's
 /// project.
@@ -31,13 +38,12 @@ pub(super) fn is_root(folder: &Path) -> bool {
 
 /// Whether the folder holds a configuration file.
 fn has_marker(folder: &Path) -> bool {
-    MARKERS.iter().any(|marker| folder.join(marker).is_file())
+    MARKERS.iter().chain(&Project::HARDHAT_CONFIGS).any(|marker| folder.join(marker).is_file())
 }
 
 /// The folder's Hardhat configuration file, if it has one.
 pub(super) fn hardhat_config(folder: &Path) -> Option<PathBuf> {
-    let names = MARKERS.iter().filter(|marker| marker.starts_with("hardhat."));
-    names.map(|name| folder.join(name)).find(|file| file.is_file())
+    Project::HARDHAT_CONFIGS.iter().map(|name| folder.join(name)).find(|file| file.is_file())
 }
 
 /// Whether the name is a hidden file's or folder's.

@@ -11,8 +11,7 @@ use std::{
     time::SystemTime,
 };
 
-const CONFIGURATION: [&str; 6] =
-    [CONFIG_FILE, "foundry.toml", "remappings.txt", ".env", "hardhat.config.ts", "hardhat.config.js"];
+const CONFIGURATION: [&str; 4] = [CONFIG_FILE, "foundry.toml", "remappings.txt", ".env"];
 
 /// The modification time and the size of a file or folder, if it exists.
 type Stamp = Option<(SystemTime, u64)>;
@@ -30,7 +29,7 @@ impl Stamps {
     /// Call this before a build reads any file, so that changes during the build are detected.
     pub(super) fn of(project: &Project) -> Self {
         let packages = project.libraries.iter().flat_map(|folder| fs::read_dir(folder).into_iter().flatten().flatten());
-        let configuration = CONFIGURATION.iter().map(|name| project.root.join(name));
+        let configuration = CONFIGURATION.iter().chain(&Project::HARDHAT_CONFIGS).map(|name| project.root.join(name));
         let paths =
             project.files_and_tests().into_iter().chain(configuration).chain(packages.map(|entry| entry.path()));
         Self { own: paths.map(|path| (path.clone(), stamp(&path))).collect(), imported: BTreeMap::new() }
