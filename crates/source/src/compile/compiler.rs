@@ -7,6 +7,7 @@ use super::{
     cache::{self, Cache, project_folder},
     closures::FileId,
     compilation::{Compilation, Incremental, PendingFile, Unavailable, Uncached, and_others, plain, units},
+    details::OnDemand,
     graph::Graph,
     imports::source_name,
     known_files::KnownFiles,
@@ -46,6 +47,8 @@ pub struct Compiler {
     pub(super) cache: Cache,
     /// The folder that all projects share.
     cache_folder: PathBuf,
+    /// The folder that `trusted` applies to.
+    workspace: PathBuf,
     pub(super) failures: Failures,
     assembler: Assembler,
     stages: StageReporter,
@@ -73,6 +76,7 @@ impl Compiler {
             trusted,
             cache: Cache::new(&project_folder(cache, root)),
             cache_folder: cache.to_owned(),
+            workspace: workspace.to_owned(),
             failures: Failures::default(),
             assembler: Assembler::default(),
             stages: StageReporter::default(),
@@ -233,7 +237,21 @@ impl Compiler {
         };
         let (build, annotations) = self.assembler.assemble(project, graph, parts);
         let tools = project.with_forks(project.tool_settings(self.trusted), self.trusted, &self.cache_folder);
-        build.with(tools, annotations)
+        build.with(tools, annotations, self.on_demand(project, graph))
+    }
+
+    /// Compiles on demand with a compiler of its own, so that a build keeps no process alive.
+    fn on_demand(&self, project: &Project, graph: &Graph) -> OnDemand {
+        let (cache, workspace, trusted) = (self.cache_folder.clone(), self.workspace.clone(), self.trusted);
+        let compile = move |project: &Project, file: PathBuf, texts: &BTreeMap<PathBuf, Arc<str>>| {
+            let toolchain = Toolchain::waiting(Timeouts::default());
+            Self::sharing(&toolchain, &cache, &project.root, &workspace, trusted).build_overlaid(
+                project,
+                vec![file],
+                texts,
+            )
+        };
+        OnDemand::new(project, trusted, graph, Box::new(compile))
     }
 
     /// Groups the files by the next compiler to try, omitting files without a compiler.

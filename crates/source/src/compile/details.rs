@@ -2,17 +2,30 @@
 //! literals, so a wrapper type or a new field would break the public API. The details are therefore attached to the
 //! first source's line index, the only opaque value that a build does not share.
 
+mod on_demand;
+
 use super::{
     annotations::Annotations,
-    build::{Build, Contract, SourceRange},
+    build::{Build, Contract, ContractId, SourceId, SourceRange},
 };
 use crate::project::{Project, ToolSettings};
-use std::{collections::BTreeSet, sync::Arc};
+pub(super) use on_demand::OnDemand;
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::{Arc, Mutex, OnceLock, PoisonError},
+};
+
+/// Bounds the memory for artifact names that a fuzz test builds from its input.
+const MAX_USED_ARTIFACTS: usize = 1024;
 
 /// Build data that is not part of the public struct. New fields go here.
 struct BuildDetails {
     tools: Arc<ToolSettings>,
     annotations: Arc<Annotations>,
+    on_demand: OnDemand,
+    /// The artifacts that cheatcodes asked for, by the contract that was being run.
+    used_artifacts: Mutex<BTreeMap<ContractId, BTreeSet<String>>>,
+    provisional: OnceLock<BTreeSet<SourceId>>,
 }
 
 impl Build {
@@ -55,9 +68,72 @@ impl Build {
         project.code_options(profile, &contract.solc).via_ir == Some(true)
     }
 
-    pub(super) fn with(self, tools: ToolSettings, annotations: Annotations) -> Self {
+    /// The sources whose code may behave differently from the project's own build: those compiled without the configured
+    /// via-IR, and linked tests that measure gas.
+    #[doc(hidden)]
+    pub fn provisional(&self) -> &BTreeSet<SourceId> {
+        static NONE: BTreeSet<SourceId> = BTreeSet::new();
+        self.details().and_then(|it| it.provisional.get()).unwrap_or(&NONE)
+    }
+
+    pub(super) fn set_provisional(&self, sources: BTreeSet<SourceId>) {
+        if let Some(details) = self.details() {
+            details.provisional.get_or_init(|| sources);
+        }
+    }
+
+    /// The provisional files whose final code may deploy a test contract that failed for the reason `why`. An error of
+    /// a cheatcode, such as a missing endpoint, does not depend on the build.
+    #[doc(hidden)]
+    pub fn awaited_by_setup(&self, contract: ContractId, why: &str) -> BTreeSet<String> {
+        let source = self.contract(contract).source;
+        if !self.source(source).is_test || why.contains("vm.") {
+            return BTreeSet::new();
+        }
+        self.imported_by(source).intersection(self.provisional()).map(|id| self.source(*id).name.clone()).collect()
+    }
+
+    /// Compiles the contracts whose file name and name `is_wanted` accepts, among all that forge compiles, and returns
+    /// them with their file names. Their source ids are not this build's.
+    ///
+    /// # Errors
+    ///
+    /// Why such a contract has no code.
+    #[doc(hidden)]
+    pub fn compile_on_demand(
+        &self,
+        is_wanted: &dyn Fn(&str, &str) -> bool,
+    ) -> Result<Vec<(&str, &Arc<Contract>)>, String> {
+        self.details().map_or(Ok(Vec::new()), |it| it.on_demand.contracts(self, is_wanted))
+    }
+
+    /// Records that a cheatcode asked for an artifact in the world of `user`.
+    #[doc(hidden)]
+    pub fn record_artifact_use(&self, user: ContractId, artifact: &str) {
+        let Some(details) = self.details() else { return };
+        let mut all = details.used_artifacts.lock().unwrap_or_else(PoisonError::into_inner);
+        let used = all.entry(user).or_default();
+        if used.len() < MAX_USED_ARTIFACTS {
+            used.insert(artifact.to_owned());
+        }
+    }
+
+    /// The artifacts that cheatcodes have asked for in the world of `user`.
+    #[doc(hidden)]
+    pub fn artifacts_used_by(&self, user: ContractId) -> BTreeSet<String> {
+        let all = self.details().map(|it| it.used_artifacts.lock().unwrap_or_else(PoisonError::into_inner));
+        all.and_then(|all| all.get(&user).cloned()).unwrap_or_default()
+    }
+
+    pub(super) fn with(self, tools: ToolSettings, annotations: Annotations, on_demand: OnDemand) -> Self {
         if let Some(first) = self.sources.first() {
-            first.lines.attach(BuildDetails { tools: tools.into(), annotations: annotations.into() });
+            first.lines.attach(BuildDetails {
+                tools: tools.into(),
+                annotations: annotations.into(),
+                on_demand,
+                used_artifacts: Mutex::default(),
+                provisional: OnceLock::new(),
+            });
         }
         self
     }

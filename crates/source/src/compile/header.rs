@@ -20,6 +20,10 @@ pub(super) struct Header {
     pub(super) contracts: Vec<String>,
     /// Names of contracts that it may deploy: by `new`, `type(C).creationCode` or an artifact's name in a string.
     pub(super) deploys: BTreeSet<String>,
+    /// The names in `deploys` that come from strings.
+    pub(super) artifacts: BTreeSet<String>,
+    /// The libraries that it defines.
+    pub(super) libraries: Vec<String>,
     /// Comments with inline configuration, each with whether it is inside a contract.
     pub(super) inline_configs: Vec<(String, bool)>,
     /// Binary literals of at least 32 bytes, as lowercase hex. Adjacent parts are one literal.
@@ -64,16 +68,18 @@ impl Header {
                 }
                 (Some(_), ..) => path = path.or(string.map(str::to_owned)),
                 (_, [_, before, "contract"], name) if before != "abstract" => header.contracts.push(name.to_owned()),
+                (_, [.., "library"], name) => header.libraries.push(name.to_owned()),
                 (_, [.., "new"] | ["new", _, "."], name) | (_, [name, ")", "."], "creationCode" | "runtimeCode") => {
                     header.deploys.insert(name.to_owned());
                 }
                 (_, [_, callee, _], _) => {
                     let is_artifact = |text: &&str| text.contains(".sol") || callee.contains("Code");
-                    header.deploys.extend(string.filter(is_artifact).and_then(artifact_name));
+                    header.artifacts.extend(string.filter(is_artifact).and_then(artifact_name));
                 }
             }
             last = [last[1], last[2], token];
         }
+        header.deploys.extend(header.artifacts.iter().cloned());
         Ok(header)
     }
 }

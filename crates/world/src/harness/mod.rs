@@ -390,6 +390,7 @@ impl Harness {
             && self.calls.takes_the_same(&other.calls)
             && self.runs_code_of(other.contract, &other.programs)
             && other.code.iter().all(|id| self.programs.agree_on(&other.programs, *id))
+            && self.world.artifacts.as_ref().is_none_or(|it| it.agree_with(self.contract, &other.build, other.contract))
     }
 
     /// Whether a transaction or its callback forces ether into an account.

@@ -9,7 +9,7 @@ use super::{
 use crate::{
     code::Stage,
     compile::Contract,
-    evm::cheats::{Artifacts, find_artifact},
+    evm::cheats::{ArtifactError, Artifacts, find_artifact},
     project::HostAccess,
 };
 use alloy_json_abi::ContractObject;
@@ -18,8 +18,9 @@ use revm::context_interface::CreateScheme;
 
 pub(super) const FAMILY: CheatFamily = CheatFamily {
     title: "Compiled contracts",
-    about: "A contract is named as `File.sol:Name`, as `Name`, as `File.sol`, or by the path of its artifact. Artifacts \
-            from outside the build are [read as files](#reading-files).",
+    about: "A contract is named as `File.sol:Name`, as `Name`, as `File.sol`, or by the path of its artifact. A \
+            contract of a dependency or script is compiled on demand; if that fails, the test is not run. Other \
+            artifacts are [read as files](#reading-files).",
     cheatcodes: &[
         supported("getCode(string)", "bytes", get_code, "The creation code of a contract."),
         supported("getDeployedCode(string)", "bytes", get_deployed_code, "The deployed code of a contract."),
@@ -67,21 +68,46 @@ fn artifacts<'a>(call: &'a CheatCall<'_>) -> Result<&'a dyn Artifacts, CheatErro
     call.cheats.artifacts.as_deref().ok_or_else(none)
 }
 
+impl From<ArtifactError> for CheatError {
+    fn from(error: ArtifactError) -> Self {
+        match error {
+            ArtifactError::Invalid(message) => Self::new(message),
+            ArtifactError::Unavailable(why) => Self::Unsupported(why.into()),
+        }
+    }
+}
+
+/// The code of a contract that is compiled from source.
+fn compiled_code(call: &CheatCall<'_>, name: &str, stage: Stage) -> Answer {
+    let artifacts = artifacts(call)?;
+    if let Some((build, user)) = artifacts.build().zip(call.machine.chain.recorder.preferred) {
+        build.record_artifact_use(user, name);
+    }
+    let code = if stage == Stage::Creation { artifacts.creation(name) } else { artifacts.runtime(name) };
+    code.map_err(|message| match artifacts.build().map(|build| find_artifact(build, name)) {
+        Some(Err(error)) => error.into(),
+        // A library is missing, which forge would have deployed.
+        Some(Ok(_)) => CheatError::Unsupported(format!("{message}; create the contract with `new`").into()),
+        None => CheatError::new(message),
+    })
+}
+
 /// The code of a contract of the build, or of an artifact file.
 fn code(call: &mut CheatCall<'_>, name: &str, stage: Stage) -> Answer {
-    let compiled = match stage {
-        Stage::Creation => artifacts(call)?.creation(name),
-        Stage::Runtime => artifacts(call)?.runtime(name),
-    };
     // Artifacts in forge's output directory may be stale, so the build takes precedence over them.
     let is_vendored = |host: &HostAccess| {
         !host.root.join(name).starts_with(host.root.join(&host.out))
             && host::allowed(host, name.as_ref()).is_some_and(|file| file.is_file())
     };
-    if !name.ends_with(".json") || (compiled.is_ok() && !host::access(call).is_ok_and(is_vendored)) {
-        return compiled.map_err(CheatError::new);
+    let is_path = name.ends_with(".json");
+    let mut unavailable = None;
+    if !(is_path && host::access(call).is_ok_and(is_vendored)) {
+        match compiled_code(call, name, stage) {
+            Err(error) if is_path => unavailable = Some(error).filter(|it| matches!(it, CheatError::Unsupported(_))),
+            compiled => return compiled,
+        }
     }
-    let artifact = host::read_json(call, name)?.to_string();
+    let artifact = host::read_json(call, name).map_err(|error| unavailable.unwrap_or(error))?.to_string();
     let artifact: ContractObject = serde_json::from_str(&artifact).map_err(CheatError::context(name))?;
     let code = if stage == Stage::Creation { artifact.bytecode } else { artifact.deployed_bytecode };
     code.ok_or(CheatError::new("no bytecode for contract; is it abstract or unlinked?"))
@@ -93,7 +119,7 @@ fn get_code(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
 
 fn get_selectors(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     let build = call.build().ok_or(CheatError::Unsupported("no compiled contracts are known here".into()))?;
-    let contract = find_artifact(build, &arguments.text(0)?).map_err(CheatError::new)?;
+    let contract = find_artifact(build, &arguments.text(0)?)?;
     let selectors =
         contract.abi.functions().map(|it| U256::from_be_bytes(B256::right_padding_from(&it.selector()[..]).0));
     Ok(returns::list(selectors.collect::<Vec<_>>().into_iter()))

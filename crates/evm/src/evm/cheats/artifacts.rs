@@ -1,8 +1,8 @@
 //! [`Artifacts`] are the compiled contracts that a test can ask for by name, with `getCode` and `deployCode`.
 
-use crate::compile::{Build, Bytecode, Contract};
+use crate::compile::{Build, Bytecode, Contract, ContractId};
 use alloy_primitives::{Address, Bytes};
-use std::{collections::BTreeMap, sync::Arc};
+use std::{collections::BTreeMap, path::Path, sync::Arc};
 
 /// Compiled contracts by name.
 pub trait Artifacts: Send + Sync {
@@ -41,7 +41,7 @@ struct ArtifactId<'a> {
     /// A suffix of the source path.
     file: Option<&'a str>,
     name: Option<&'a str>,
-    /// A prefix of the compiler version.
+    /// A prefix of the compiler version, or the name of a compiler profile.
     version: Option<&'a str>,
 }
 
@@ -56,9 +56,9 @@ impl<'a> ArtifactId<'a> {
         }
         let mut wanted = Self { file: None, name: None, version: None };
         for part in text.split(':') {
-            if part.ends_with(".sol") || part.contains('/') {
+            if [".sol", ".vy", ".yul"].iter().any(|end| part.ends_with(end)) || part.contains('/') {
                 wanted.file = Some(part);
-            } else if part.starts_with(|first: char| first.is_ascii_digit()) {
+            } else if wanted.name.is_some() || part.starts_with(|first: char| first.is_ascii_digit()) {
                 wanted.version = Some(part);
             } else {
                 wanted.name = Some(part);
@@ -67,37 +67,81 @@ impl<'a> ArtifactId<'a> {
         wanted
     }
 
-    fn is(&self, contract: &Contract, file: &str) -> bool {
+    fn names(&self, file: &str, contract: &str) -> bool {
         let is_end = |end: &str| file.strip_suffix(end).is_some_and(|rest| rest.is_empty() || rest.ends_with('/'));
-        let stem = |file: &'a str| file.rsplit('/').next().unwrap_or(file).trim_end_matches(".sol");
-        let name = self.name.or_else(|| self.file.map(stem));
-        name == Some(contract.name.as_str())
+        self.name.map_or(self.file.is_some(), |name| name == contract)
             && self.file.is_none_or(|file| is_end(file.trim_start_matches("./")))
-            && self.version.is_none_or(|version| contract.solc.to_string().starts_with(version))
+    }
+
+    fn has_version_of(&self, contract: &Contract) -> bool {
+        self.version.is_none_or(|version| contract.solc.to_string().starts_with(version))
     }
 }
 
-/// Finds a contract named as `File.sol:Name`, `Name`, `File.sol`, or by its artifact path.
-pub(in crate::evm) fn find_artifact<'a>(build: &'a Build, name: &str) -> Result<&'a Arc<Contract>, String> {
+/// Why a name gives no artifact.
+#[derive(Debug, PartialEq, Eq)]
+pub(in crate::evm) enum ArtifactError {
+    /// The name is unknown or ambiguous, under forge too.
+    Invalid(String),
+    /// forge may have the artifact.
+    Unavailable(String),
+}
+
+impl From<ArtifactError> for String {
+    fn from(error: ArtifactError) -> Self {
+        let (ArtifactError::Invalid(message) | ArtifactError::Unavailable(message)) = error;
+        message
+    }
+}
+
+/// Finds a contract named as `File.sol:Name`, `Name`, `File.sol`, or by its artifact path. A contract that has no code
+/// in the build is compiled now, and its source ids are not the build's.
+pub(in crate::evm) fn find_artifact<'a>(build: &'a Build, name: &str) -> Result<&'a Arc<Contract>, ArtifactError> {
     let wanted = ArtifactId::read(name);
-    let contracts = build.contracts.iter().filter(|contract| {
-        let file = &build.source(contract.source).name;
-        wanted.is(contract, file) && !contract.creation.code.is_empty()
-    });
-    let found: Vec<&Arc<Contract>> = contracts.collect();
-    match found.as_slice() {
-        [] => Err("no matching artifact found".to_owned()),
-        [contract] => Ok(contract),
-        [first, rest @ ..] if rest.iter().all(|other| other.creation.code == first.creation.code) => Ok(first),
-        several => {
-            let file = |contract: &&Arc<Contract>| build.source(contract.source).name.clone();
-            let files: Vec<String> = several.iter().map(file).collect();
-            Err(format!("multiple matching artifacts found for \"{name}\": in {}", files.join(", ")))
+    let unavailable = |why: &str| ArtifactError::Unavailable(format!("the artifact `{name}` is unavailable: {why}"));
+    if wanted.file.is_some_and(|file| file.ends_with(".vy") || file.ends_with(".yul")) {
+        return Err(unavailable("only Solidity is compiled; name its JSON file in forge's output folder"));
+    }
+    let all = build.contracts.iter().map(|it| (build.source(it.source).name.as_str(), it));
+    let mut found =
+        Vec::from_iter(all.filter(|(file, it)| wanted.names(file, &it.name) && !it.creation.code.is_empty()));
+    if found.is_empty() {
+        found =
+            build.compile_on_demand(&|file, contract| wanted.names(file, contract)).map_err(|why| unavailable(&why))?;
+    }
+    // forge compiles a file once for each compiler and profile of its importers.
+    let exists = !found.is_empty();
+    found.retain(|(_, it)| wanted.has_version_of(it));
+    let is_profile = wanted.version.is_some_and(|it| it.contains(char::is_alphabetic));
+    if exists && found.is_empty() && (is_profile || build.contracts.iter().any(|it| wanted.has_version_of(it))) {
+        return Err(unavailable("each file is compiled with one compiler and profile; name neither"));
+    }
+    let is_main =
+        |(file, it): &(&str, &Arc<Contract>)| Path::new(file).file_stem().is_some_and(|stem| stem == it.name.as_str());
+    if wanted.name.is_none() && found.iter().any(is_main) {
+        found.retain(is_main);
+    }
+    match found[..] {
+        [] => Err(ArtifactError::Invalid("no matching artifact found".to_owned())),
+        [(_, first), ..] if found[1..].iter().all(|(_, other)| other.creation.code == first.creation.code) => Ok(first),
+        _ => {
+            let files = Vec::from_iter(found.iter().map(|(file, _)| *file)).join(", ");
+            Err(ArtifactError::Invalid(format!("multiple matching artifacts found for \"{name}\": in {files}")))
         }
     }
 }
 
 impl BuildArtifacts {
+    /// Whether each artifact that `earlier_user` asked an `earlier` build for is unchanged. They then count as used by `user`.
+    #[doc(hidden)]
+    pub fn agree_with(&self, user: ContractId, earlier: &Build, earlier_user: ContractId) -> bool {
+        earlier.artifacts_used_by(earlier_user).iter().all(|name| {
+            self.build.record_artifact_use(user, name);
+            let code = |build: &Build| find_artifact(build, name).map(|it| it.creation.code.clone());
+            code(&self.build) == code(earlier)
+        })
+    }
+
     fn linked(&self, contract: &Contract, code: &Bytecode) -> Result<Bytes, String> {
         let missing = code.links.iter().find(|link| {
             let key = (link.file.clone(), link.library.clone());

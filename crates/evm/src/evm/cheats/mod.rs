@@ -21,7 +21,7 @@ pub use addresses::{
     TEST_GAS,
 };
 pub(in crate::evm) use addresses::{CREATE2_FACTORY_CODE, SVM_ADDRESS};
-pub(in crate::evm) use artifacts::find_artifact;
+pub(in crate::evm) use artifacts::{ArtifactError, find_artifact};
 pub use artifacts::{Artifacts, BuildArtifacts};
 pub(in crate::evm) use expected_calls::{ExpectedCall, ExpectedCreate};
 pub(in crate::evm) use expected_emits::{EmitChecks, EmitEnd};
