@@ -11,6 +11,9 @@ use std::{
 /// How long shrinking may continue after fuzzing has ended.
 const OVERTIME: Duration = Duration::from_millis(750);
 
+/// The time left to a build that arrives late, to deploy its worlds and replay the pending failures. Heuristic.
+const LATE_BUILD: Duration = Duration::from_secs(5);
+
 /// The end of a run.
 #[derive(Debug, Clone)]
 pub(crate) struct Deadline {
@@ -44,6 +47,11 @@ impl Deadline {
         if waits {
             self.at = self.at.map(|at| at.max(Instant::now() + OVERTIME));
         }
+    }
+
+    /// The deadline for switching to a build that has just arrived.
+    pub(crate) fn for_rebase(&self) -> Self {
+        Self { at: self.at.map(|at| at.max(Instant::now() + LATE_BUILD)), ..self.clone() }
     }
 
     /// Whether fuzzing has to end.

@@ -251,6 +251,39 @@ fn a_via_ir_build_confirms_the_findings_of_the_fast_build() {
 }
 
 #[test]
+fn only_a_failure_that_may_depend_on_the_fast_build_is_pending() {
+    let mut editor = Editor::open(
+        "//- foundry.toml\n[profile.default]\nvia_ir = true\n//- src/A.sol
+        contract A {
+            function plain(uint8 n) external pure { assert(n != 7); }
+            function raw(uint8 n) external pure { assembly { n := add(n, 1) } assert(n != 7); }
+        }",
+    );
+    let pending =
+        |editor: &Editor, build| Vec::from_iter(editor.findings(&build).iter().map(|it| it.pending().is_some()));
+    let fast = editor.build();
+    assert_eq!(pending(&editor, fast), [false, true]);
+    let own = editor.complete();
+    assert_eq!(pending(&editor, own), [false, false]);
+}
+
+#[test]
+fn a_linked_test_that_measures_gas_is_recompiled_to_confirm_its_failure() {
+    let mut editor = Editor::open(
+        "//- foundry.toml\n//- src/A.sol\ncontract A { function f() external pure returns (uint) { return 111; } }
+        //- test/A.t.sol
+        import '../src/A.sol'; contract ATest { function test_gas() public { new A(); require(gasleft() == 0); } }",
+    );
+    editor.complete();
+    let linked = editor.save("src/A.sol", "111", "222");
+    let finding = editor.findings(&linked)[0].clone();
+    assert!(finding.pending().is_some() && !finding.is_serious());
+    editor.compiler.confirm(finding.awaits_via_ir(&editor.sandbox.project()));
+    let own = editor.complete();
+    assert!(editor.findings(&own)[0].is_serious());
+}
+
+#[test]
 fn a_file_that_needs_via_ir_gets_it_at_once() {
     let mut editor = Editor::open(
         "//- foundry.toml\n[profile.default]\nvia_ir = true\n//- src/A.sol

@@ -52,7 +52,11 @@ impl Builds {
 
     /// Requests a via-IR build to confirm a finding. Returns true if no confirmation is needed.
     pub(super) fn confirm(&mut self, finding: &Finding, project: &Project) -> bool {
-        let files = finding.awaits_via_ir(project);
+        self.finalize(&finding.awaits_via_ir(project))
+    }
+
+    /// Requests the final build of these provisional files. Returns true if there are none.
+    pub(super) fn finalize(&mut self, files: &BTreeSet<String>) -> bool {
         self.has_more_to_confirm |= !files.is_subset(&self.to_confirm);
         self.to_confirm.extend(files.iter().cloned());
         files.is_empty()

@@ -37,6 +37,8 @@ pub struct Witness {
     pub fork: Option<std::sync::Arc<crate::fork::RemoteBlock>>,
     /// Whether the failing test passes under another version of forge, which the project may well use.
     pub is_undecided: bool,
+    /// The provisional files whose final code may not fail. The finding is pending while there are any.
+    pub awaited_files: std::collections::BTreeSet<String>,
     /// Other code that contributes to the bug, each with its role.
     pub related: Vec<(SourceRange, &'static str)>,
     /// The assertion or call at which a test fails.
@@ -70,6 +72,7 @@ impl Default for Witness {
             hint: None,
             fork: None,
             is_undecided: false,
+            awaited_files: Default::default(),
             related: Vec::new(),
             failing_check: None,
         }

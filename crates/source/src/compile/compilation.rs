@@ -2,8 +2,17 @@
 //! results so far.
 
 use super::{
-    batch::Output, closures::FileId, graph::Graph, inlining::Inlining, left_out::Reasons, message::Message,
-    pragma::Pragma, solc::Solc, standard_json::CodeGeneration, toolchain::NoCompiler, versions,
+    batch::Output,
+    closures::FileId,
+    graph::Graph,
+    inlining::Inlining,
+    left_out::Reasons,
+    message::Message,
+    pragma::Pragma,
+    solc::Solc,
+    standard_json::{CodeGeneration, code_settings},
+    toolchain::NoCompiler,
+    versions,
 };
 use crate::project::{FileRole, InlineConfig, ProfileId, Project, SolcChoice};
 use semver::{Version, VersionReq};
@@ -145,7 +154,8 @@ impl Compilation<'_> {
 
     /// Records how the compilation of a file differs from what is configured.
     pub(super) fn record_fallback(&mut self, unit: &PendingFile, solc: &Version) {
-        if unit.how == CodeGeneration::Fast {
+        let settings = |how| code_settings(&self.project.code_options(unit.profile, solc), solc, how);
+        if unit.how == CodeGeneration::Fast && settings(unit.how) != settings(CodeGeneration::Configured) {
             self.fast.insert(unit.id);
         }
         let Some(first) = &unit.first else { return };

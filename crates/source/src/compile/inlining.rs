@@ -89,6 +89,14 @@ impl Inlining {
         self.reach([file], |_| true).iter().any(|file| self.names[*file].has_tests)
     }
 
+    /// Whether the project's own code in a file's bytecode reads the remaining gas.
+    pub(super) fn measures_gas(&self, graph: &Graph, file: FileId) -> bool {
+        self.inputs(file)
+            .inlined
+            .iter()
+            .any(|id| self.names[*id].mentions.contains("gasleft") && !graph.file(*id).foreign)
+    }
+
     pub(super) fn interface(&self, file: FileId) -> &str {
         &self.names[file].interface
     }

@@ -23,6 +23,7 @@ use super::{
     link,
     names::Names,
     standard_json::CodeGeneration,
+    stub::Stub,
 };
 use crate::project::{FileRole, Project, read_text};
 use background::{Background, Finished, Job, Running};
@@ -74,6 +75,8 @@ pub struct IncrementalCompiler {
     needs_via_ir: BTreeSet<String>,
     /// Tests that could not be linked. They are recompiled instead.
     unlinkable: BTreeSet<String>,
+    /// The tests of the last build that are provisional only because they are linked.
+    linked: BTreeSet<String>,
     /// Tests that need the project's own settings to confirm a finding.
     to_confirm: BTreeSet<String>,
     /// The errors of background jobs in which solc did not respond, by cache key. The files are retried after the next
@@ -110,6 +113,7 @@ impl IncrementalCompiler {
             built: BTreeSet::new(),
             needs_via_ir: BTreeSet::new(),
             unlinkable: BTreeSet::new(),
+            linked: BTreeSet::new(),
             to_confirm: BTreeSet::new(),
             unanswered: BTreeMap::new(),
         })
@@ -120,8 +124,10 @@ impl IncrementalCompiler {
         self.status.as_deref()
     }
 
-    /// Sets the files whose fast build has findings. From the next build on, tests among them get the via-IR build too.
+    /// Sets the files whose fast build has findings. From the next build on, tests among them get the via-IR build too,
+    /// and those that measure gas are no longer linked.
     pub fn confirm(&mut self, files: BTreeSet<String>) {
+        self.unlinkable.extend(&self.linked & &files);
         self.to_confirm = files;
     }
 
@@ -271,11 +277,23 @@ impl IncrementalCompiler {
         });
         let embeddings = files.iter().map(|(id, file)| (graph.closures.name(*id), &file.embeddings[..]));
         let unlinkable = link::link(&mut build, embeddings);
+        let measuring = tests.iter().filter(|id| inlining.measures_gas(graph, **id)).map(|id| &graph.file(*id).path);
+        self.mark_provisional(&build, &fast, &measuring.collect());
         // Keep the background job while a file has errors: its output is probably needed after the fix.
         if !(build.has_errors() && backlog.urgent().is_empty() && self.running.is_some()) {
             self.schedule(project, graph, inlining, &backlog);
         }
         (build, unlinkable)
+    }
+
+    /// Marks the `fast` files as provisional, and the tests `measuring` gas that hold a stub: copying a stub costs other
+    /// gas than copying the code.
+    fn mark_provisional(&mut self, build: &Build, fast: &BTreeSet<&PathBuf>, measuring: &BTreeSet<&PathBuf>) {
+        let mut sources = BTreeSet::from_iter(measuring.difference(fast).filter_map(|path| build.source_at(path)));
+        sources.retain(|id| build.contracts_in(*id).any(|it| Stub::all_in(&it.creation.code).next().is_some()));
+        self.linked = sources.iter().map(|id| build.source(*id).name.clone()).collect();
+        sources.extend(fast.iter().filter_map(|path| build.source_at(path)));
+        build.set_provisional(sources);
     }
 
     /// The inlining dependencies of each file, and the files to defer.

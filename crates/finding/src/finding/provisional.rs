@@ -1,0 +1,144 @@
+//! A failure on a provisional build is *pending* if its setup or calls ran a construct that the final build may execute
+//! differently. Any other failure is reported at once. The final build replays both kinds.
+
+mod hazards;
+
+use super::model::Finding;
+use crate::{
+    code::{Program, Stage},
+    compile::{Build, NodeKind, SourceId, Span},
+    evm::{BlockSet, Status},
+    harness::{Harness, Step},
+    project::Level,
+    syntax::tokens::tokens,
+    witness::{Skip, Witness},
+};
+use hazards::Hazard;
+use revm::context::result::HaltReason;
+use std::collections::{BTreeMap, BTreeSet};
+
+impl Finding {
+    /// Why the failure does not count until the final build confirms it.
+    #[doc(hidden)]
+    pub fn pending(&self) -> Option<Skip> {
+        let reason = format!(
+            "it fails on a provisional build of {}, and the final build may differ",
+            self.witness.awaited_files.first()?
+        );
+        Some(Skip::new("pending", reason, "let the compilation finish"))
+    }
+}
+
+/// The code that a replay on a provisional build executed, its setup included.
+#[derive(Default)]
+pub(super) struct Executed {
+    blocks: BlockSet,
+    is_out_of_gas: bool,
+}
+
+impl Executed {
+    pub(super) fn record(&mut self, harness: &Harness, step: &Step<'_>) {
+        if !harness.build.provisional().is_empty() {
+            self.blocks.add(&step.executor.observation().blocks);
+            self.is_out_of_gas |= matches!(step.outcome.status, Status::Halt(HaltReason::OutOfGas(_)));
+        }
+    }
+
+    /// Makes the witness pending if the final build may differ.
+    pub(super) fn qualify(&self, harness: &Harness, mut witness: Witness) -> Witness {
+        let build = &*harness.build;
+        let ran = self.blocks.programs().map(|id| build.contract(harness.programs.get(id).contract).source);
+        let imported = BTreeSet::from_iter(ran.flat_map(|source| build.imported_by(source)));
+        let mut cause = None;
+        for (hazard, program) in self.hazards(harness) {
+            let own = build.contract(program.contract).source;
+            let is_affected = |source: &&SourceId| match hazard {
+                Hazard::Gas | Hazard::Bytecode => imported.contains(*source),
+                _ => **source == own,
+            };
+            for source in build.provisional().iter().filter(is_affected) {
+                cause.get_or_insert(hazard);
+                witness.awaited_files.insert(build.source(*source).name.clone());
+            }
+        }
+        if let Some(cause) = cause {
+            let reason = format!(
+                "it is pending until the final build confirms it, since that may differ in {}",
+                cause.describe()
+            );
+            witness.caveats.push((Level::Information, reason));
+        }
+        witness
+    }
+
+    /// The hazards that ran, each with its program.
+    fn hazards<'a>(&self, harness: &'a Harness) -> Vec<(Hazard, &'a Program)> {
+        let build = &*harness.build;
+        let (mut found, mut by_source) = (Vec::new(), BTreeMap::new());
+        let mutators = std::cell::LazyCell::new(|| {
+            let functions = build.contracts.iter().flat_map(|it| it.abi.functions());
+            let mutators = functions.filter(|it| !matches!(it.state_mutability.as_str(), Some("view" | "pure")));
+            BTreeSet::from_iter(mutators.map(|it| it.name.as_str()))
+        });
+        for id in self.blocks.programs() {
+            let (program, has_run): (&Program, _) = (harness.programs.get(id), self.blocks.of(id));
+            let blocks = program.block_ids().filter(|block| has_run(*block));
+            let instructions = blocks.flat_map(|block| program.instructions_of(program.block(block)));
+            let ranges = BTreeSet::from_iter(instructions.filter_map(|it| program.range(it.pc)));
+            let mut own = BTreeSet::from_iter(self.is_out_of_gas.then_some(Hazard::Gas));
+            for (source, span) in &ranges {
+                let all =
+                    by_source.entry(*source).or_insert_with(|| hazards::of_source(build.source(*source), &mutators));
+                own.extend(all.iter().filter(|(at, _)| at.contains(*span)).map(|(_, hazard)| *hazard));
+            }
+            if !own.remove(&Hazard::BlockChange) {
+                own.remove(&Hazard::BlockRead);
+            }
+            if program.stage == Stage::Creation && initializes_after_base(build, &ranges) {
+                own.insert(Hazard::Initialization);
+            }
+            found.extend(own.into_iter().map(|hazard| (hazard, program)));
+        }
+        found
+    }
+}
+
+/// Whether creation code ran a state variable's initializer, and the constructor of a base of the variable's contract.
+/// Via-IR runs that constructor first, and the legacy pipeline last.
+fn initializes_after_base(build: &Build, ranges: &BTreeSet<(SourceId, Span)>) -> bool {
+    let (mut constructed, mut bases) = (BTreeSet::new(), Vec::new());
+    for id in BTreeSet::from_iter(ranges.iter().map(|(source, _)| *source)) {
+        let source = build.source(id);
+        let spans = || ranges.iter().filter(|(of, _)| *of == id).map(|(_, span)| *span);
+        let contract_at = |span| source.ast.contract_at(span).map(|it| it.name.as_str());
+        for span in spans() {
+            match source.ast.smallest(span, |it| matches!(it.kind, NodeKind::Function | NodeKind::Modifier)) {
+                Some(it) if it.span.text(&source.text).starts_with("constructor") => {
+                    constructed.extend(contract_at(span));
+                }
+                Some(_) => {}
+                None if is_initializer(span.text(&source.text)) => {
+                    bases.extend(contract_at(span).into_iter().flat_map(|name| bases_of(build, name)));
+                }
+                None => {}
+            }
+        }
+    }
+    let mut seen = BTreeSet::new();
+    while let Some(base) = bases.pop() {
+        if seen.insert(base) {
+            bases.extend(bases_of(build, base));
+        }
+    }
+    !seen.is_disjoint(&constructed)
+}
+
+/// Whether a range outside of functions is a variable with a value, and not a whole contract.
+fn is_initializer(text: &str) -> bool {
+    tokens(text).iter().any(|token| token.text == "=" && token.depth == 0)
+}
+
+fn bases_of<'a>(build: &'a Build, name: &'a str) -> impl Iterator<Item = &'a str> {
+    let contracts = build.sources.iter().flat_map(|source| &source.ast.declarations.contracts);
+    contracts.filter(move |it| it.name == name).flat_map(|it| it.bases.iter().map(String::as_str))
+}
