@@ -3,6 +3,7 @@
 
 #![allow(clippy::disallowed_macros, reason = "a benchmark's output is not the protocol")]
 
+mod believable;
 #[path = "../../tests/client/mod.rs"]
 mod client;
 #[path = "../verdicts/commands.rs"]
@@ -20,6 +21,8 @@ mod support;
 
 mod fuzz;
 mod lcov;
+#[path = "../../tests/metamorphic/mod.rs"]
+mod metamorphic;
 #[path = "../edit_loop/process.rs"]
 mod process;
 mod progress;
@@ -57,7 +60,7 @@ struct Arguments {
     /// The executable to measure.
     #[arg(long, value_name = "PATH", default_value = env!("CARGO_BIN_EXE_bellwether"))]
     binary: PathBuf,
-    /// Seconds of fuzzing per project.
+    /// Seconds of fuzzing per project, and the most CPU seconds for a verdict after a sabotage or an indifferent change.
     #[arg(long, default_value_t = 20, value_parser = clap::value_parser!(u64).range(1..))]
     seconds: u64,
     /// Seconds after which one part of one project is stopped.
@@ -69,7 +72,13 @@ struct Arguments {
     /// Leaves out the run of `reach` with the tests deleted.
     #[arg(long)]
     keep_tests: bool,
-    /// Seeds both fuzzers.
+    /// Sabotages per project.
+    #[arg(long, default_value_t = 30)]
+    sabotages: usize,
+    /// Indifferent changes per project.
+    #[arg(long, default_value_t = 10)]
+    changes: usize,
+    /// Seeds both fuzzers, and the choice of sabotages and changes.
     #[arg(long, default_value_t = 1)]
     seed: u64,
     /// Keeps the copies, reports, logs and forge's results here.
@@ -102,6 +111,10 @@ enum Part {
     Reach,
     /// The language server.
     Editor,
+    /// Edits that must change a verdict.
+    Sabotage,
+    /// Changes that must change no verdict.
+    Indifference,
     /// Test verdicts against forge's.
     Forge,
 }
@@ -112,6 +125,8 @@ impl Part {
             Self::Fuzz => fuzz::COLUMNS,
             Self::Reach => reach::COLUMNS,
             Self::Editor => editor::COLUMNS,
+            Self::Sabotage => &believable::SABOTAGE,
+            Self::Indifference => &believable::INDIFFERENCE,
             Self::Forge => verdicts::COLUMNS,
         }
     }
@@ -122,6 +137,8 @@ impl Part {
             Self::Fuzz => fuzz::measure,
             Self::Reach => reach::measure,
             Self::Editor => editor::measure,
+            Self::Sabotage => believable::measure_sabotage,
+            Self::Indifference => believable::measure_indifference,
             Self::Forge => verdicts::measure,
         };
         // The editor client panics when the server dies or breaks the protocol.

@@ -3,12 +3,21 @@
 #[path = "../client/mod.rs"]
 mod client;
 #[cfg(target_os = "linux")]
+#[path = "../metamorphic/mod.rs"]
+mod metamorphic;
+#[cfg(target_os = "linux")]
+#[allow(dead_code, reason = "shared with the benchmarks")]
+#[path = "../../benches/edit_loop/process.rs"]
+mod process;
+#[cfg(target_os = "linux")]
 mod raw;
 #[path = "../support/mod.rs"]
 mod support;
 
 mod annotations;
 mod behaviour;
+#[cfg(target_os = "linux")]
+mod believable;
 // VS Code in a browser is the longest test. Tests start in alphabetical order, so the others run beside it.
 mod browser;
 mod clients;

@@ -1,0 +1,27 @@
+//! Classifies the titles of code lenses.
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Shown {
+    /// `✓` or "no findings".
+    Clean,
+    Failing,
+    /// No verdict on the current code.
+    Pending,
+    /// More fuzzing may still make it clean.
+    Inconclusive,
+}
+
+impl Shown {
+    pub(crate) fn of(title: &str) -> Self {
+        let starts = |words: &[&str]| words.iter().any(|it| title.starts_with(it));
+        if starts(&["✓", "no findings"]) {
+            Self::Clean
+        } else if starts(&["✗", "every call", "likely cause", "runs in"]) {
+            Self::Failing
+        } else if title.is_empty() || starts(&["stale", "waiting", "pending", "not fuzzed yet"]) {
+            Self::Pending
+        } else {
+            Self::Inconclusive
+        }
+    }
+}
