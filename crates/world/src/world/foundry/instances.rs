@@ -58,7 +58,8 @@ impl<'a> Instances<'a> {
     /// Adds the contracts that the setup created. Returns the accounts without code that the harness stores, with their names.
     pub(in crate::world) fn add_made(&mut self, state: &Snapshot) -> Vec<(Address, String)> {
         let Choice { build, programs, .. } = self.choice;
-        let names = names_in_storage(build, programs, &self.instances[0], state);
+        let harness = self.blueprints[0].contract().expect("a harness has no stand-ins");
+        let names = names_in_storage(build, programs, harness, &self.instances[0], state);
         let created: Vec<Address> = state.created().filter(|address| self.position(*address).is_none()).collect();
         for address in created.into_iter().rev() {
             let named = names.get(&address);
@@ -111,11 +112,14 @@ impl<'a> Instances<'a> {
 fn names_in_storage(
     build: &Build,
     programs: &Programs,
+    harness: ContractId,
     main: &Instance,
     state: &Snapshot,
 ) -> BTreeMap<Address, (String, Option<ContractId>)> {
     let mut names = BTreeMap::new();
     let Some(layout) = &main.layout else { return names };
+    // A layout has only the name of a type, which contracts in other files may have too.
+    let visible = build.imported_by(build.contract(harness).source);
     for variable in &layout.storage {
         let Some(ty) = layout.types.get(&variable.storage_type) else { continue };
         let of = ty.label.strip_prefix("contract ");
@@ -126,7 +130,8 @@ fn names_in_storage(
         let word: U256 = state.slot(main.address, slot) >> (8 * variable.offset as usize);
         let address = Address::from_word(word.into());
         let types = programs.contract_types(build);
-        let of = of.and_then(|of| types.named(of.rsplit('.').next().unwrap_or(of)).first().copied());
+        let namesakes = of.into_iter().flat_map(|of| types.named(of.rsplit('.').next().unwrap_or(of)));
+        let of = namesakes.copied().min_by_key(|of| !visible.contains(&build.contract(*of).source));
         names.entry(address).or_insert((variable.label.trim_matches('_').to_owned(), of));
     }
     names
