@@ -8,7 +8,7 @@ use crate::{
     harness::{Harness, HarnessKind},
     input::{CallId, InstanceId, PropertyKind},
 };
-use std::{path::PathBuf, sync::PoisonError};
+use std::{collections::BTreeSet, path::PathBuf, sync::PoisonError};
 
 /// Getters without which the rules of the token standards cannot be checked.
 const TOKEN_GETTERS: [&str; 4] = ["balanceOf(address)", "allowance(address,address)", "totalAssets()", "totalSupply()"];
@@ -113,6 +113,11 @@ impl Session {
 }
 
 impl Session {
+    /// The contracts, as `FILE:NAME`, whose upgrade validation the setup or a call skipped.
+    pub(crate) fn unvalidated(&self) -> BTreeSet<String> {
+        self.call_records().0.values().flat_map(|record| &record.unvalidated).cloned().collect()
+    }
+
     /// Describes an outcome, with the names of custom errors.
     pub(crate) fn describe_outcome(&self, outcome: &Outcome) -> String {
         outcome.told_in_words(|selector| self.harness.build.error_name(selector).map(str::to_owned))

@@ -3,6 +3,7 @@
 
 use crate::code::ProgramId;
 use alloy_primitives::{Address, Bytes, Log, U256};
+use std::{collections::BTreeSet, sync::Arc};
 
 /// The most calls recorded per transaction. Heuristic, meant to exceed any real transaction.
 const MAX_CALLS: usize = 4096;
@@ -106,6 +107,9 @@ pub struct CallTree {
     /// The revert data of the last failed `vm.assert*`. Recorded even if all instruments are off.
     #[doc(hidden)]
     pub failed_assertion: Option<Bytes>,
+    /// The contracts, as `FILE:NAME`, whose upgrade validation this transaction or an earlier one skipped.
+    #[doc(hidden)]
+    pub unvalidated: Option<Arc<BTreeSet<String>>>,
     accesses: usize,
     logs: usize,
     bytes: usize,
@@ -148,6 +152,7 @@ impl CallTree {
         self.constructors.clear();
         self.events.clear();
         self.failed_assertion = None;
+        self.unvalidated = None;
         (self.accesses, self.logs, self.bytes) = (0, 0, 0);
     }
 

@@ -56,7 +56,8 @@ impl Observed {
 
     /// Runs the cheatcode hook for a new frame. Returns a result if the call is intercepted.
     fn open(&mut self, init: &mut FrameInit) -> Option<FrameResult> {
-        match cheatcodes::open(&mut self.inner.ctx, init) {
+        let caller = if init.depth > 0 { Some(&self.inner.frame_stack.get().interpreter.bytecode) } else { None };
+        match cheatcodes::open(&mut self.inner.ctx, init, caller) {
             Opened::Frame => None,
             Opened::Answer(result) => Some(result),
             Opened::Missing(result, missing) => {
@@ -260,6 +261,13 @@ impl EvmTr for Observed {
             // A change of fork has emptied the journal, where revm expects the account of a running frame.
             let account = self.inner.frame_stack.get().interpreter.input.target_address;
             let Ok(_) = self.inner.ctx.journaled_state.load_account(account);
+        }
+        let (machine, frame) = (&mut self.inner.ctx, self.inner.frame_stack.get());
+        if machine.chain.cheats.as_ref().is_some_and(|cheats| cheats.validation_depth > frame.depth)
+            && let Some(missing) =
+                cheatcodes::resume_after_validation(machine, &frame.interpreter.bytecode, frame.depth)
+        {
+            self.record_missing_cheatcode(missing);
         }
         let action = if self.inner.ctx.chain.checker.is_some() { self.interpret_annotated() } else { self.interpret() };
         let (machine, frame) = (&mut self.inner.ctx, self.inner.frame_stack.get());

@@ -8,7 +8,7 @@ use super::{
     console,
     error::{CheatError, revert},
     journal::{self, account},
-    state_diff, svm, table, transaction,
+    state_diff, svm, table, transaction, upgrades,
 };
 use crate::evm::{
     cheats::{
@@ -23,7 +23,7 @@ use revm::{
     context_interface::{CreateScheme, LocalContextTr, journaled_state::account::JournaledAccountTr},
     interpreter::{
         CallInput, CallInputs, CallOutcome, CallScheme, CallValue, CreateInputs, CreateOutcome, FrameInput, Gas,
-        InstructionResult, InterpreterResult, interpreter_action::FrameInit,
+        InstructionResult, InterpreterResult, interpreter::ExtBytecode, interpreter_action::FrameInit,
     },
 };
 
@@ -59,12 +59,12 @@ impl From<FrameResult> for Called {
     }
 }
 
-/// Handles the start of a frame. May change its callee and caller.
-pub(in crate::evm) fn open(machine: &mut Machine, init: &mut FrameInit) -> Opened {
+/// Handles the start of a frame. May change its callee and caller. `parent` is the code of the calling frame.
+pub(in crate::evm) fn open(machine: &mut Machine, init: &mut FrameInit, parent: Option<&ExtBytecode>) -> Opened {
     let Some(mut cheats) = machine.chain.cheats.take() else { return Opened::Frame };
     let depth = init.depth;
     let opened = match &mut init.frame_input {
-        FrameInput::Call(call) => match open_call(machine, &mut cheats, call, depth) {
+        FrameInput::Call(call) => match open_call(machine, &mut cheats, call, depth, parent) {
             Called::Opened(opened) => opened,
             Called::Creates(creation) => {
                 let memory = call.return_memory_offset.clone();
@@ -129,7 +129,13 @@ fn ended_with(call: &CallInputs, result: InstructionResult, output: Bytes, left:
     FrameResult::Call(CallOutcome::new(result, call.return_memory_offset.clone()))
 }
 
-fn open_call(machine: &mut Machine, cheats: &mut Cheats, call: &mut CallInputs, depth: usize) -> Called {
+fn open_call(
+    machine: &mut Machine,
+    cheats: &mut Cheats,
+    call: &mut CallInputs,
+    depth: usize,
+    parent: Option<&ExtBytecode>,
+) -> Called {
     // Calldata is in the memory that all frames share; nothing runs while it is borrowed.
     let memory = machine.local.shared_memory_buffer().clone();
     let memory = memory.borrow();
@@ -152,7 +158,7 @@ fn open_call(machine: &mut Machine, cheats: &mut Cheats, call: &mut CallInputs, 
     if matches!(call.target_address, CHEATCODE_ADDRESS | SVM_ADDRESS)
         && (depth == 0 || cheats.are_allowed(machine.tx.kind, test))
     {
-        return answer(machine, cheats, call, input, depth);
+        return answer(machine, cheats, call, input, depth, parent);
     }
     if call.target_address == CONSOLE_ADDRESS {
         let Some(left) = call.gas_limit.checked_sub(gas_of(input.len())) else {
@@ -176,7 +182,14 @@ fn open_call(machine: &mut Machine, cheats: &mut Cheats, call: &mut CallInputs, 
 }
 
 /// Runs a cheatcode.
-fn answer(machine: &mut Machine, cheats: &mut Cheats, call: &CallInputs, input: &[u8], depth: usize) -> Called {
+fn answer(
+    machine: &mut Machine,
+    cheats: &mut Cheats,
+    call: &CallInputs,
+    input: &[u8],
+    depth: usize,
+    parent: Option<&ExtBytecode>,
+) -> Called {
     let Some((selector, data)) = input.split_first_chunk::<4>() else {
         let output = revert("the call of a cheatcode has no selector");
         return ended(call, InstructionResult::Revert, output).into();
@@ -196,7 +209,12 @@ fn answer(machine: &mut Machine, cheats: &mut Cheats, call: &CallInputs, input: 
     let name = cheatcode.name();
     let (caller, gas) = (call.caller, call.gas_limit);
     let mut asked = CheatCall { machine, cheats, caller, depth, gas, creation: None };
-    let (result, output) = match run(cheatcode, &mut asked, data) {
+    let replaced = upgrades::replacement(name, &asked, parent).map(|run| Cheatcode {
+        support: Support::Supported,
+        run,
+        ..*cheatcode
+    });
+    let (result, output) = match run(replaced.as_ref().unwrap_or(cheatcode), &mut asked, data) {
         Ok(output) => (InstructionResult::Return, output),
         Err(error @ (CheatError::Unsupported(_) | CheatError::Unset(_))) => return missing(name, error.encode(name)),
         Err(CheatError::Assertion(message)) if !asked.chain().assertions_revert || asked.chain().legacy_assertions => {

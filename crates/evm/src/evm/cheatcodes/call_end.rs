@@ -1,7 +1,7 @@
 //! The cheatcode hook at the end of a call, like revm's `Inspector::call_end`: ends single-call pranks and checks
 //! expectations.
 
-use super::{error::revert, journal::account, returns, state_diff, transaction};
+use super::{error::revert, journal::account, returns, state_diff, transaction, upgrades};
 use crate::evm::{
     cheats::{ASSUME, CHEATCODE_ADDRESS, CONSOLE_ADDRESS, Cheats, EmitEnd, Replaces, RevertEnd, SVM_ADDRESS},
     hooks::Machine,
@@ -104,6 +104,7 @@ pub(in crate::evm) fn close(machine: &mut Machine, ending: Ending, result: &mut 
         None => end_call(machine, &mut cheats, ending, result),
     }
     if ending.depth == 0 {
+        upgrades::end(machine, &cheats, interpreter_result(result));
         transaction::leave(machine, &cheats);
     }
     machine.chain.cheats = Some(cheats);

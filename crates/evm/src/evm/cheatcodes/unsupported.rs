@@ -3,7 +3,7 @@
 use super::cheatcode::{CheatFamily, unsupported};
 
 const FILES_REASON: &str = "files are not written";
-const PROGRAMS: &str = "programs are not run";
+pub(super) const PROGRAMS: &str = "programs are not run";
 const TEMPO_REASON: &str = "tests run by Ethereum's rules, not Tempo's";
 const NO_INPUT: &str = "there is no interactive input";
 const HOOKS: &str = "storage accesses do not call back; use `record` or `startStateDiffRecording`";

@@ -98,6 +98,10 @@ pub(in crate::evm) struct Cheats {
     pub(in crate::evm) safe_memory: BTreeMap<usize, Vec<Range<u64>>>,
     /// The contracts that the transaction had created when it last changed the fork.
     pub(in crate::evm) created: Vec<Address>,
+    /// The running frames below this depth are waiting for a call that skipped an upgrade validation.
+    pub(in crate::evm) validation_depth: usize,
+    /// Whether the transaction would have continued if a skipped upgrade validation had failed.
+    pub(in crate::evm) handles_validation: bool,
 }
 
 impl std::fmt::Debug for Cheats {
@@ -124,6 +128,7 @@ impl Cheats {
         self.meter = Meter::default();
         self.safe_memory.clear();
         self.created.clear();
+        (self.validation_depth, self.handles_validation) = (0, false);
         self.sender = sender;
     }
 

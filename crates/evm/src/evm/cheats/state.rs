@@ -10,7 +10,12 @@ use super::{
 };
 use crate::evm::{account_state::AccountState, forks::Forks, moment::Moment, shared_map::SharedMap};
 use alloy_primitives::{Address, B256, Bytes, U256};
-use std::{collections::BTreeMap, ops::Range, path::PathBuf, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    ops::Range,
+    path::PathBuf,
+    sync::Arc,
+};
 
 /// The most live `snapshotState` snapshots. Heuristic. A handler may take one per call and never revert to it.
 const MAX_KEPT: usize = 64;
@@ -93,6 +98,8 @@ pub(in crate::evm) struct CheatState {
     pub(in crate::evm) arbitrary: Arc<BTreeMap<Address, Arbitrary>>,
     /// The random values drawn for arbitrary storage slots.
     pub(in crate::evm) arbitrary_values: Arc<BTreeMap<(Address, U256), U256>>,
+    /// The contracts, as `FILE:NAME`, whose upgrade validation was skipped.
+    pub(in crate::evm) unvalidated: Option<Arc<BTreeSet<String>>>,
 }
 
 impl CheatState {
