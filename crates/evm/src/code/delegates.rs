@@ -7,6 +7,7 @@ use super::{
     layout::{Layout, Lineage, Type},
     program::Stage,
     programs::Programs,
+    proxied::proxied,
 };
 use crate::compile::{Build, ContractId};
 use revm::bytecode::opcode;
@@ -99,12 +100,14 @@ fn may_be_a_facet(build: &Build, contract: ContractId) -> bool {
 /// The contracts that may need a storage upgrade check, determined without reading bytecode.
 pub fn may_be_upgraded(build: &Build) -> Vec<ContractId> {
     let has_proxy = build.contract_ids().any(|id| forwards_calls(build, id) && is_used(build, id));
+    let proxied = std::cell::LazyCell::new(|| proxied(build));
     let is_candidate = |id: &ContractId| {
         let contract = build.contract(*id);
         contract.is_deployable()
             && !build.source(contract.source).foreign
             && (is_production(build, *id) && (has_proxy || may_be_a_facet(build, *id))
-                || Layout::is_upgradeable(build, *id))
+                || Layout::is_upgradeable(build, *id)
+                || proxied.contains(id))
     };
     build.contract_ids().filter(is_candidate).collect()
 }

@@ -21,6 +21,7 @@ mod predecessor;
 mod prefixes;
 mod program;
 mod programs;
+mod proxied;
 mod recognition;
 mod sides;
 mod used_layout;
@@ -53,7 +54,9 @@ pub use numbering::Numbering;
 pub use outline::{FunctionOutline, ProgramOutline};
 #[doc(hidden)]
 pub use predecessor::predecessor;
+pub use predecessor::predecessors;
 pub use program::PANIC_SELECTOR;
 pub use program::{Program, ProgramId, Stage};
 pub use programs::Programs;
+pub use proxied::proxied;
 pub use used_layout::upgrade_layouts;

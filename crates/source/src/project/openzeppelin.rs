@@ -13,9 +13,10 @@ use std::{
 
 const LOCAL_CHAINS: [&str; 5] = ["unknown-1337.", "unknown-31337.", "hardhat-", "anvil-", "dev-"];
 const SCRIPT_FOLDERS: [&str; 7] = ["script", "scripts", "deploy", "migrations", "tasks", "test", "tests"];
-const SCRIPT_TYPES: [&str; 5] = ["sol", "js", "ts", "cjs", "mjs"];
+const SOURCE_FOLDERS: [&str; 2] = ["src", "contracts"];
+const SCRIPT_TYPES: [&str; 7] = ["sol", "js", "ts", "cjs", "mjs", "cts", "mts"];
 /// Levels of folders that are searched for scripts and manifests. A heuristic.
-const MAX_DEPTH: usize = 4;
+const MAX_DEPTH: usize = 8;
 
 /// The storage layout of a deployed implementation. A manifest does not record the contract's name.
 #[derive(Debug, Deserialize)]
@@ -107,6 +108,18 @@ pub fn upgrade_scripts(root: &Path) -> impl Iterator<Item = (PathBuf, String)> {
         let text = String::from_utf8_lossy(&read_bytes(&path).ok()?).into_owned();
         (text.contains("upgrade") || text.contains("Upgrade")).then_some((path, text))
     })
+}
+
+/// The wanted scripts and tests, and the sources that they may use: each path from the root, with its text.
+pub fn deployment_files(root: &Path, is_wanted: impl Fn(&str) -> bool) -> Vec<(String, String)> {
+    let scripts = SCRIPT_FOLDERS.iter().flat_map(|folder| files(&root.join(folder), &SCRIPT_TYPES, MAX_DEPTH));
+    let sources = SOURCE_FOLDERS.iter().flat_map(|folder| files(&root.join(folder), &["sol"], MAX_DEPTH));
+    let read = |path: PathBuf| {
+        let name =
+            Some(path.strip_prefix(root).ok()?.to_string_lossy().replace('\\', "/")).filter(|it| is_wanted(it))?;
+        Some((name, String::from_utf8_lossy(&read_bytes(&path).ok()?).into_owned()))
+    };
+    scripts.chain(sources).filter_map(read).collect()
 }
 
 fn files(path: &Path, extensions: &[&str], depth: usize) -> Vec<PathBuf> {

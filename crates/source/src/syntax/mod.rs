@@ -11,6 +11,7 @@ mod definition;
 mod operations;
 mod outline;
 mod placements;
+mod proxied;
 mod signedness;
 mod slot_expression;
 mod span;
@@ -37,6 +38,7 @@ pub use placements::{
     MemberWrite, Placements, PointerPlacement, RawAccess, SlotCall, SlotConstant, SlotMention, SlotParameter,
     StructUse, WrittenHash,
 };
+pub use proxied::proxied_contracts;
 pub use signedness::Scope;
 pub use slot_expression::{SlotExpression, SlotOperator, SlotValue};
 pub use span::{LineIndex, Span};

@@ -1,0 +1,25 @@
+//! The contracts of a build that the project's scripts, tests and factories put behind a proxy.
+
+use super::forwarding::forwards_calls;
+use crate::{
+    compile::{Build, ContractId},
+    project::openzeppelin::deployment_files,
+    syntax::proxied_contracts,
+};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The project's own contracts behind a proxy. Files that the build lacks, such as scripts, are read from disk.
+pub fn proxied(build: &Build) -> BTreeSet<ContractId> {
+    let compiled = build.sources.iter().filter(|it| (!it.foreign || it.is_test) && it.name.ends_with(".sol"));
+    let mut files = BTreeMap::from_iter(compiled.map(|source| (source.name.as_str(), &*source.text)));
+    let others = deployment_files(&build.root, |name| !files.contains_key(name));
+    files.extend(others.iter().map(|(name, text)| (name.as_str(), text.as_str())));
+    let proxies = build.contract_ids().filter(|id| forwards_calls(build, *id)).map(|id| {
+        let proxy = build.contract(id);
+        let parameters = proxy.abi.constructor.iter().flat_map(|it| &it.inputs);
+        (proxy.name.as_str(), parameters.map(|it| (it.ty.as_str(), it.name.as_str())).collect())
+    });
+    let found = proxied_contracts(&files, &proxies.collect());
+    let found = found.iter().filter_map(|(file, name)| build.find_contract(file, name));
+    found.filter(|id| !build.source(build.contract(*id).source).foreign).collect()
+}
