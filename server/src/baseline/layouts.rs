@@ -5,8 +5,9 @@ use super::revision::{Baseline, commit};
 use bellwether::{
     code::may_be_upgraded,
     compile::{Build, Compiler},
-    finding::LAST_COMMIT,
-    project::Project,
+    finding::{LAST_COMMIT, LayoutChecks},
+    fuzz::verdict::Skip,
+    project::{FileRole, Project, read_text},
 };
 use std::{
     path::PathBuf,
@@ -27,6 +28,8 @@ pub(crate) struct LayoutBaseline {
     build: Option<(Vec<PathBuf>, Pending)>,
     /// Whether the last call of `of` returned before its build was ready.
     was_early: bool,
+    /// Why the last call of `of` could not read the revision.
+    error: Option<String>,
 }
 
 impl LayoutBaseline {
@@ -48,6 +51,13 @@ impl LayoutBaseline {
         self.read.as_ref().map_or(&[], |(_, baseline)| &baseline.missing)
     }
 
+    /// Why the last call of `of` did not return the revision's build, although there should be one.
+    pub(crate) fn gap(&self) -> Option<Skip> {
+        let pending = || Skip::new(LayoutChecks::PENDING, format!("{} is compiling", self.name()), "");
+        let unread = self.error.as_ref().map(|error| Skip::new(LayoutChecks::NOT_COMPARED, error, ""));
+        unread.or_else(|| self.was_early.then(pending))
+    }
+
     /// The base revision's build of the upgradeable contracts of `build`, or `build` itself if they are unchanged.
     /// `None` if there is no such revision, as outside a repository. `compiler` must create a fresh compiler.
     ///
@@ -60,10 +70,16 @@ impl LayoutBaseline {
         compiler: impl FnOnce() -> Compiler + Send + 'static,
         run: impl FnOnce(Box<dyn FnOnce() + Send>),
     ) -> Option<Arc<Build>> {
-        self.was_early = false;
+        (self.was_early, self.error) = (false, None);
         let contracts = Some(may_be_upgraded(build)).filter(|contracts| !contracts.is_empty())?;
         let files = contracts.into_iter().map(|id| build.contract(id).source).collect();
-        let job = self.baseline(project, trusted)?.job(project, build, &files);
+        let baseline = self.baseline(project, trusted)?;
+        let job = baseline.job(project, build, &files).map(|mut job| {
+            job.files.extend(former_files(baseline, project, build));
+            job.files.sort();
+            job.files.dedup();
+            job
+        });
         let Some(job) = job.filter(|job| !job.files.is_empty()) else { return Some(build.clone()) };
         self.build.take_if(|(known, _)| *known != job.files);
         let (_, pending) = self.build.get_or_insert_with(|| {
@@ -85,12 +101,27 @@ impl LayoutBaseline {
     /// The revision's files. They are read once for each commit.
     fn baseline(&mut self, project: &Project, trusted: bool) -> Option<&Baseline> {
         let revision = self.revision.as_deref().unwrap_or("HEAD");
-        let commit = commit(project, revision, trusted).ok()?;
+        // A project need not have a commit, but a revision that was asked for must exist.
+        let commit = commit(project, revision, trusted);
+        let commit =
+            commit.inspect_err(|error| self.error = (revision != "HEAD").then(|| format!("{error:#}"))).ok()?;
         if self.read.as_ref().is_none_or(|(known, _)| *known != commit) {
             let read = Baseline::read(project, revision, &commit, trusted);
-            let read = read.inspect_err(|error| tracing::warn!("storage layouts are not compared: {error:#}")).ok()?;
+            let read =
+                read.inspect_err(|error| self.error = Some(format!("{error:#}; fetch `{revision}` again"))).ok()?;
             (self.read, self.build) = (Some((commit, read)), None);
         }
         self.read.as_ref().map(|(_, baseline)| baseline)
     }
+}
+
+/// The revision's production files that have lost a contract since, which may now be in another file.
+fn former_files(baseline: &Baseline, project: &Project, build: &Build) -> Vec<PathBuf> {
+    let has_lost = |path: &PathBuf, before: &str| match build.source_at(path) {
+        Some(id) => LayoutChecks::has_lost_contract(before, &build.source(id).text),
+        None => LayoutChecks::has_lost_contract(before, &read_text(path).unwrap_or_default()),
+    };
+    let files =
+        baseline.texts.iter().filter(|(path, text)| project.role(path) == FileRole::Contract && has_lost(path, text));
+    files.map(|(path, _)| path.clone()).collect()
 }

@@ -88,6 +88,29 @@ fn earlier_edits_are_compared_with_the_last_commit() {
     client.shut_down();
 }
 
+#[test]
+fn a_base_that_does_not_compile_keeps_the_finding() {
+    let project = Project::files(&[("foundry.toml", ""), ("src/Vault.sol", BEFORE)]);
+    commit(&project.root());
+    git(&project.root(), &["branch", "good"]);
+    let vault = project.path("src/Vault.sol");
+    std::fs::write(&vault, BEFORE.replace("bool", "Unknown")).unwrap();
+    commit(&project.root());
+    git(&project.root(), &["branch", "broken"]);
+    git(&project.root(), &["symbolic-ref", "HEAD", "refs/heads/good"]);
+    std::fs::write(&vault, after()).unwrap();
+    let mut client = Client::open_folder(&project.root(), project.options());
+    client.open(&vault);
+    client.diagnostics_with(&vault, "the changed layout", |shown| summary(shown) == [FOUND]);
+    git(&project.root(), &["symbolic-ref", "HEAD", "refs/heads/broken"]);
+    client.save(&vault, &format!("{}// the same\n", after()));
+    client.diagnostics_with(&vault, "the finding and the note", |shown| {
+        let shown = summary(shown).concat();
+        shown.contains("1 5 `fee` now reads") && shown.contains("src/Vault.sol does not compile in the last commit")
+    });
+    client.shut_down();
+}
+
 fn bellwether(folder: &Path, arguments: &[&str]) -> Output {
     crate::support::executable().args(arguments).current_dir(folder).output().unwrap()
 }

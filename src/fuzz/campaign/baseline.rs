@@ -4,35 +4,66 @@
 use crate::{
     code::{Programs, predecessor},
     compile::Build,
-    finding::LayoutChecks,
+    finding::{Finding, LayoutChecks},
     harness::{Harness, Key},
     project::Config,
+    witness::Skip,
 };
 use std::{collections::BTreeMap, sync::Arc};
 
-/// A contract in an older build, or the reason why it is missing with the remedy.
-type Earlier = Result<Arc<Harness>, &'static str>;
-
-/// Older builds of upgradeable contracts.
+/// Older builds of upgradeable contracts, and the results of comparing with them.
 #[derive(Debug, Default)]
 pub(super) struct Baseline {
     /// The build of the last commit.
-    committed: Option<Committed>,
+    committed: Option<OlderBuild>,
+    /// Why the base revision has no build.
+    pub(super) gap: Option<Skip>,
     /// Contracts as they were first seen.
     first: BTreeMap<Key, Arc<Harness>>,
     /// The checks of the latest build, under its settings.
     checks: Option<(Arc<Build>, Config, Arc<LayoutChecks>)>,
+    /// The latest comparison of each contract, by [`contract_key`].
+    pub(super) results: BTreeMap<Key, Compared>,
 }
 
-/// The build of the last commit.
-#[derive(Debug)]
-struct Committed {
-    /// The revision's name in messages.
-    name: &'static str,
-    build: Arc<Build>,
-    programs: Arc<Programs>,
-    /// The contracts whose world was planned.
-    planned: BTreeMap<Key, Option<Arc<Harness>>>,
+#[derive(Debug, Clone)]
+pub(super) struct OlderBuild {
+    /// Its name in messages.
+    pub(super) name: &'static str,
+    pub(super) build: Arc<Build>,
+    pub(super) programs: Arc<Programs>,
+}
+
+/// The layout comparisons of one contract.
+#[derive(Debug, Clone)]
+pub(super) struct Compared {
+    /// The session that reports them, and its generation.
+    pub(super) session: Key,
+    pub(super) generation: u64,
+    /// The comparisons with the project's own files, and with the base.
+    pub(super) outcomes: [Outcome; 2],
+}
+
+/// The findings of the comparisons that ran, and the reasons for the others.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Outcome {
+    pub(super) findings: Vec<Finding>,
+    pub(super) skips: Vec<Skip>,
+}
+
+impl Outcome {
+    /// Takes the outcome on a later build. If anything was skipped there, no finding is cleared or lowered.
+    pub(super) fn update(&mut self, Self { mut findings, skips }: Self) {
+        self.findings
+            .retain(|old| !skips.is_empty() && !findings.iter().any(|new| new.id == old.id && new.most <= old.most));
+        findings.append(&mut self.findings);
+        *self = Self { findings, skips };
+    }
+}
+
+/// The key of a contract, whatever its world.
+pub(super) fn contract_key(harness: &Harness) -> Key {
+    Key { suite: None, ..harness.key() }
 }
 
 impl Baseline {
@@ -43,45 +74,33 @@ impl Baseline {
         self.checks.get_or_insert_with(read).2.clone()
     }
 
-    /// The older build of a contract, or why there is none, with its name for messages. `None` if the contract is new.
-    pub(super) fn of(&mut self, harness: &Arc<Harness>, config: &Config) -> Option<(Earlier, &'static str)> {
-        let key = harness.key();
-        let Some(Committed { name, build, programs, planned }) = &mut self.committed else {
-            let first = self.first.entry(key).or_insert_with(|| harness.clone()).clone();
-            return Some((Ok(first), "the first build of this session"));
-        };
-        if build.id == harness.build.id {
-            return None;
+    /// The build to compare a contract with, or why there is none.
+    pub(super) fn of(&mut self, harness: &Arc<Harness>) -> Result<OlderBuild, Skip> {
+        if let Some(known) = self.gap.clone().map(Err).or_else(|| self.committed.clone().map(Ok)) {
+            return known;
         }
-        if build.failed.contains(&key.file) {
-            return Some((
-                Err("Its file does not compile there. Fetch that revision's submodules, or choose another base."),
-                name,
-            ));
-        }
-        let contract = predecessor(build, &harness.build, harness.contract)?;
-        let plan = || Harness::with_config(build.clone(), programs.clone(), contract, config).ok().map(Arc::new);
-        let before = planned.entry(key).or_insert_with(plan).clone();
-        Some((before.ok_or("It cannot be deployed there. Describe its deployment in `[world]`."), name))
+        let key = contract_key(harness);
+        let was_moved =
+            |old: &&Arc<Harness>| predecessor(&old.build, &harness.build, harness.contract) == Some(old.contract);
+        let first = self.first.get(&key).or_else(|| self.first.values().find(was_moved)).unwrap_or(harness).clone();
+        let (build, programs) = (first.build.clone(), first.programs.clone());
+        self.first.insert(key, first);
+        Ok(OlderBuild { name: "the first build of this session", build, programs })
     }
 
     /// Sets the build of the last commit, or none.
     pub(super) fn set_committed(&mut self, committed: Option<Arc<Build>>, name: &'static str) {
-        let is_known = match (&self.committed, &committed) {
-            (Some(known), Some(build)) => Arc::ptr_eq(&known.build, build),
-            (None, None) => true,
-            (Some(_), None) | (None, Some(_)) => false,
-        };
-        if !is_known {
-            self.committed = committed.map(|build| {
-                let programs = Arc::new(Programs::of(&build));
-                Committed { name, build, programs, planned: BTreeMap::new() }
-            });
-        }
+        let known = self.committed.take();
+        self.committed = committed.map(|build| {
+            let known = known.filter(|known| Arc::ptr_eq(&known.build, &build));
+            let programs = known.map_or_else(|| Arc::new(Programs::of(&build)), |known| known.programs);
+            OlderBuild { name, build, programs }
+        });
     }
 
-    /// Drops the first-seen builds.
+    /// Drops the first-seen builds and all results.
     pub(super) fn forget_first(&mut self) {
         self.first.clear();
+        self.results.clear();
     }
 }

@@ -1,20 +1,22 @@
 //! Upgrades: the storage layout of each contract, compared with that of its older build.
 
-use super::{baseline::Baseline, model::Campaign};
+use super::{
+    baseline::{Baseline, Compared, Outcome, contract_key},
+    model::Campaign,
+};
 use crate::{
-    compile::Build,
-    finding::{Discovery, LAST_COMMIT, LayoutChecks, not_compared, upgrade_findings},
-    fuzz::session::Session,
-    harness::Harness,
+    compile::{Build, ContractId},
+    finding::{Discovery, LAST_COMMIT, LayoutChecks},
+    fuzz::session::{Session, remarks::Remark},
+    harness::{Harness, HarnessKind},
     oracle::{LAYOUT_CHANGE, is_layout_change},
     project::{Config, Level},
+    witness::{Checked, Skip},
 };
 use std::{
-    collections::BTreeSet,
+    collections::{BTreeMap, BTreeSet},
     sync::{Arc, MutexGuard, PoisonError},
 };
-
-const NO_LAYOUT: &str = "A type in its storage is not understood. Compare the variables by hand.";
 
 impl Campaign {
     /// Sets the build of the last commit as the baseline for storage layouts. With `None`, the baseline is the first
@@ -29,38 +31,99 @@ impl Campaign {
         self.lock_baseline().set_committed(base, name);
     }
 
-    /// Compares the storage layout of a session's contract with its older build, and reports incompatible changes.
+    /// Sets why the base revision has no build. While there is a reason, comparisons with it are skipped.
+    #[doc(hidden)]
+    pub fn set_base_gap(&self, gap: Option<Skip>) {
+        self.lock_baseline().gap = gap;
+    }
+
+    /// The layout comparisons that were skipped, each with its remark on the contract.
+    pub(crate) fn skipped_layouts(&self) -> Vec<(Remark, Skip)> {
+        let (sessions, mut skipped) = (self.sessions().clone(), Vec::new());
+        for compared in self.lock_baseline().results.values() {
+            let Some(harness) = sessions.get(&compared.session).map(|it| &it.harness) else { continue };
+            let skips =
+                compared.outcomes.iter().flat_map(|it| &it.skips).filter(|skip| skip.label != LayoutChecks::PENDING);
+            skipped.extend(skips.map(|skip| located(&harness.build, harness.contract, skip.clone())));
+        }
+        skipped
+    }
+
+    /// The validations of OpenZeppelin's `Upgrades` library that tests skipped, each with its remark on the
+    /// implementation. A dependency's remark is on the test contract.
+    pub(crate) fn skipped_validations(&self) -> Vec<(Remark, Skip)> {
+        let (sessions, mut skipped) = (self.sessions().clone(), BTreeMap::new());
+        for session in sessions.values() {
+            let Harness { build, contract, .. } = &*session.harness;
+            let test = (session.harness.kind() != HarnessKind::Contract).then_some(*contract);
+            for qualified in session.unvalidated() {
+                let (file, name) = qualified.rsplit_once(':').unwrap_or(("", &qualified));
+                let own =
+                    build.find_contract(file, name).filter(|id| !build.source(build.contract(*id).source).foreign);
+                let reason = format!("OpenZeppelin's `Upgrades` library needs FFI to validate `{name}`");
+                let skip = Skip::new("upgrade validation skipped", reason, "run `forge test` before you deploy it");
+                skipped.extend(own.or(test).map(|id| (qualified.clone(), located(build, id, skip))));
+            }
+        }
+        skipped.into_values().collect()
+    }
+
+    /// The remarks on skipped layout comparisons and validations.
+    pub(super) fn upgrade_remarks(&self) -> impl Iterator<Item = Remark> {
+        self.skipped_layouts().into_iter().chain(self.skipped_validations()).map(|(remark, _)| remark)
+    }
+
+    /// Compares the storage layout of a session's contract with its earlier versions, and reports incompatible changes.
+    /// A skipped comparison keeps the earlier findings. A test's world is used only if the contract has no other.
     pub(super) fn compare_layout(&self, session: &Session, config: &Config) {
+        let (harness, generation, key) = (&session.harness, session.generation, session.harness.key());
+        let earlier = self.lock_baseline().results.get(&contract_key(harness)).cloned();
+        let is_reported = |it: &Compared| it.session != key && (it.generation == generation || session.is_outdated);
+        if key.suite.is_some() && earlier.as_ref().is_some_and(is_reported) {
+            return;
+        }
+        let mut outcomes = earlier.map(|it| it.outcomes).unwrap_or_default();
+        for finding in outcomes.iter_mut().flat_map(|it| &mut it.findings) {
+            *finding = LayoutChecks::kept(finding, harness);
+        }
+        // The base lacks a contract whose file no longer compiles.
+        if !session.is_outdated {
+            outcomes.iter_mut().zip(self.check_layout(session, config)).for_each(|(known, new)| known.update(new));
+        }
+        let mut findings = Vec::from_iter(outcomes.iter().flat_map(|it| &it.findings));
+        findings.sort_by(|one, other| (&one.id, one.most).cmp(&(&other.id, other.most)));
+        findings.dedup_by(|one, other| one.id == other.id);
+        for finding in findings {
+            session.publish(Arc::new(finding.clone().under(config)));
+        }
+        self.lock_baseline().results.insert(contract_key(harness), Compared { session: key, generation, outcomes });
+    }
+
+    /// The comparisons with the project's own files, and with the base.
+    fn check_layout(&self, session: &Session, config: &Config) -> [Outcome; 2] {
         let harness = &session.harness;
         let elapsed = Some(session.shared.started.elapsed());
         let discovery = Discovery { seed: session.seed, executions: session.executions(), elapsed };
         let checks = self.lock_baseline().checks(&harness.build, config);
-        let mut findings = if session.is_support() { Vec::new() } else { checks.findings(harness, config, discovery) };
-        let level = config.level(LAYOUT_CHANGE);
-        let is_certain = level != Level::Off && checks.is_upgradeable(harness, config);
-        let is_compared = is_certain || level != Level::Off && checks.may_be_upgradeable(harness, config);
-        let before = is_compared.then(|| self.lock_baseline().of(harness, config)).flatten();
-        if let Some((before, since)) = before {
-            let has_layout = |it: &Harness| it.programs.layout(&it.build, it.contract).is_some();
-            let compared = match before {
-                Ok(before) if Arc::ptr_eq(&before, harness) => Vec::new(),
-                Ok(before) if has_layout(&before) && has_layout(harness) => {
-                    upgrade_findings(&before, harness, since, level, discovery)
-                }
-                Ok(before) if before.compiled().runtime.code == harness.compiled().runtime.code => Vec::new(),
-                Ok(_) => vec![not_compared(harness, since, NO_LAYOUT, discovery)],
-                Err(why) => vec![not_compared(harness, since, why, discovery)],
-            };
-            for finding in compared.into_iter().map(|it| if is_certain { it } else { LayoutChecks::lowered(it) }) {
-                if !findings.iter().any(|known| known.id == finding.id && known.most <= finding.most) {
-                    findings.retain(|known| known.id != finding.id);
-                    findings.push(finding.under(config));
-                }
+        let mut versions = Outcome { findings: checks.findings(harness, config, discovery), skips: Vec::new() };
+        if config.level(LAYOUT_CHANGE) == Level::Off || harness.build.source(harness.compiled().source).foreign {
+            return [versions, Outcome::default()];
+        }
+        versions.skips = checks.skips(harness);
+        let (is_certain, mut findings, mut skips) = (checks.is_upgradeable(harness, config), Vec::new(), Vec::new());
+        if is_certain || checks.may_be_upgradeable(harness, config) {
+            let base = self.lock_baseline().of(harness);
+            let checked = base.map_or_else(Checked::Skipped, |base| {
+                LayoutChecks::compare_with_base((&base.build, &base.programs, base.name), harness, config, discovery)
+            });
+            match checked {
+                Checked::Violated(found) if is_certain => findings.extend(found),
+                Checked::Violated(found) => findings.extend(found.into_iter().map(LayoutChecks::lowered)),
+                Checked::Skipped(skip) => skips.push(skip),
+                Checked::Held(()) | Checked::NotApplicable => {}
             }
         }
-        for finding in findings {
-            session.publish(Arc::new(finding));
-        }
+        [versions, Outcome { findings, skips }]
     }
 
     /// The ids of the findings on layouts.
@@ -78,4 +141,10 @@ impl Campaign {
     fn lock_baseline(&self) -> MutexGuard<'_, Baseline> {
         self.baseline.lock().unwrap_or_else(PoisonError::into_inner)
     }
+}
+
+fn located(build: &Build, contract: ContractId, skip: Skip) -> (Remark, Skip) {
+    let source = build.source(build.contract(contract).source);
+    let (line, message) = (source.lines.line(build.name_span(contract).start), format!("{}: {skip}", skip.label));
+    (Remark { path: source.path.clone(), file: source.name.clone(), line, message }, skip)
 }

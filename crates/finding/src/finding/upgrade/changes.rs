@@ -38,13 +38,6 @@ fn layouts(before: &Harness, after: &Harness) -> Option<[Layout; 2]> {
     upgrade_layouts([before, after].map(|it| (&*it.build, &*it.programs, it.contract)))
 }
 
-/// An informational finding for a layout that cannot be compared with `since`. `why` gives the reason and the remedy.
-pub fn not_compared(harness: &Arc<Harness>, since: &str, why: &str, discovery: Discovery) -> Finding {
-    let name = (harness.compiled().source, harness.build.name_span(harness.contract));
-    let what = format!("the storage layout is not compared with {since}");
-    report::finding(harness, layout_change(name), Level::Information, what, why.to_owned(), None, discovery)
-}
-
 /// The findings of an upgrade from one layout to another. `before` gives the old code, if there is any, and is called only if the layouts conflict.
 pub(super) fn findings<H: Borrow<Harness>>(
     layouts: Option<[Layout; 2]>,

@@ -1,6 +1,7 @@
 //! Findings that compare storage layouts: a contract with its earlier versions, and a proxy with its implementations. They need no
 //! search. A finding is an error only if running the code shows the effect.
 
+mod base;
 mod changes;
 mod facets;
 mod initializer;
@@ -9,39 +10,93 @@ mod proxy;
 mod report;
 mod versions;
 
-pub use changes::not_compared;
 pub use changes::{LAST_COMMIT, upgrade_findings};
 
 use super::model::{Discovery, Finding};
 use crate::{
-    code::{Delegates, Layout, upgrade_layouts},
+    code::{Delegates, Layout, Programs, proxied, upgrade_layouts},
     compile::{Build, ContractId},
     harness::Harness,
     oracle::{LAYOUT_CHANGE, LAYOUT_COLLISION},
     project::Config,
+    syntax::outline,
+    witness::{Checked, Skip},
 };
-use std::sync::{Arc, OnceLock};
+use std::{
+    collections::BTreeSet,
+    sync::{Arc, OnceLock},
+};
 use versions::{Earlier, Version};
 
 /// The layout comparisons derived from the project's files, independent of git history.
 #[derive(Debug)]
 pub struct LayoutChecks {
     versions: Vec<Version>,
+    proxied: BTreeSet<ContractId>,
     delegates: OnceLock<Delegates>,
 }
 
 impl LayoutChecks {
+    /// The label of a skipped comparison.
+    #[doc(hidden)]
+    pub const NOT_COMPARED: &str = base::NOT_COMPARED;
+    /// The label of a comparison whose base is still compiling.
+    #[doc(hidden)]
+    pub const PENDING: &str = "pending";
+
     /// Pairs the contract versions in a build, using also the scripts and OpenZeppelin Upgrades manifests under its
     /// root.
     pub fn of(build: &Build, config: &Config) -> Self {
-        let versions = if config.looks_for(LAYOUT_CHANGE) { versions::of(build, config) } else { Vec::new() };
-        Self { versions, delegates: OnceLock::new() }
+        let is_on = config.looks_for(LAYOUT_CHANGE);
+        let proxied = if is_on { proxied(build) } else { BTreeSet::new() };
+        let versions = if is_on { versions::of(build, config, &proxied) } else { Vec::new() };
+        Self { versions, proxied, delegates: OnceLock::new() }
+    }
+
+    /// Compares a contract with its predecessor in an older build, given with its programs and its name in messages.
+    #[doc(hidden)]
+    pub fn compare_with_base(
+        base: (&Arc<Build>, &Arc<Programs>, &str),
+        harness: &Arc<Harness>,
+        config: &Config,
+        discovery: Discovery,
+    ) -> Checked<(), Vec<Finding>> {
+        base::compare(base, harness, config, discovery)
+    }
+
+    /// Whether a file lost a contract between two texts, so that it may hold the predecessor of one elsewhere.
+    #[doc(hidden)]
+    pub fn has_lost_contract(before: &str, after: &str) -> bool {
+        let names = |text| BTreeSet::from_iter(outline(text).into_iter().map(|contract| contract.name));
+        !before.lines().eq(after.lines()) && !names(before).is_subset(&names(after))
+    }
+
+    /// Carries a finding over to a build on which its comparison was skipped.
+    #[doc(hidden)]
+    pub fn kept(finding: &Finding, harness: &Arc<Harness>) -> Finding {
+        report::moved(finding, harness)
+    }
+
+    /// The comparisons with earlier versions that [`findings`](Self::findings) cannot make.
+    #[doc(hidden)]
+    pub fn skips(&self, harness: &Harness) -> Vec<Skip> {
+        let lacks_layout = |id| harness.programs.layout(&harness.build, id).is_none();
+        let unknown = self.versions.iter().filter(|it| {
+            it.contract == harness.contract
+                && (lacks_layout(it.contract) || matches!(it.earlier, Earlier::Contract(old) if lacks_layout(old)))
+        });
+        let unresolved = versions::unresolved_reference(&harness.build, harness.contract).map(|reference| {
+            let reason = format!("`@custom:oz-upgrades-from {reference}` names no single contract of the build");
+            Skip::new(Self::NOT_COMPARED, reason, "keep the old version among the sources, and name it as `FILE:NAME`")
+        });
+        unknown.map(|it| base::no_layout(harness, &it.name)).chain(unresolved).collect()
     }
 
     /// Whether a contract runs on a proxy's storage: it is marked as upgradeable, or is the target of a `delegatecall`.
     #[doc(hidden)]
     pub fn is_upgradeable(&self, harness: &Harness, config: &Config) -> bool {
         Layout::is_upgradeable(&harness.build, harness.contract)
+            || self.proxied.contains(&harness.contract)
             || self.delegates(harness, config).targets.contains(&harness.contract)
     }
 

@@ -2,6 +2,7 @@
 
 use super::proof::Proof;
 use crate::{
+    compile::Span,
     finding::{
         confirm::text_range,
         identity,
@@ -63,6 +64,24 @@ pub(super) fn finding(
     };
     finding.message = finding.told(", ");
     finding
+}
+
+/// A finding of an earlier build at the same declaration in this build, or else at the contract's name.
+pub(super) fn moved(old: &Finding, harness: &Arc<Harness>) -> Finding {
+    let build = &harness.build;
+    if Arc::ptr_eq(&old.harness, harness) {
+        return old.clone();
+    }
+    let text = old.span.text(&old.harness.build.source(old.violation.place.source).text);
+    let same = build.source_at(&old.path).and_then(|source| {
+        let starts = build.source(source).text.match_indices(text).map(|(start, _)| start as u32);
+        let start = starts.min_by_key(|start| start.abs_diff(old.span.start))?;
+        Some((source, Span::new(start, start + text.len() as u32)))
+    });
+    let (source, span) = same.unwrap_or((harness.compiled().source, build.name_span(harness.contract)));
+    let violation = Violation { place: Place { source, span, ..old.violation.place }, ..old.violation };
+    let moved = finding(harness, violation, old.most, old.what.clone(), old.because.clone(), None, old.discovery);
+    Finding { id: old.id.clone(), ..moved }
 }
 
 /// Lowers a finding to a warning, and says why.

@@ -9,7 +9,11 @@ use crate::{
     },
     syntax::{Definition, upgrade_calls},
 };
-use std::{cmp::Reverse, collections::BTreeMap, path::Path};
+use std::{
+    cmp::Reverse,
+    collections::{BTreeMap, BTreeSet},
+    path::Path,
+};
 
 const ANNOTATION: &str = "@custom:oz-upgrades-from";
 /// Substrings of testnet manifest names. The OpenZeppelin plugins name an unknown chain by its id.
@@ -33,9 +37,9 @@ pub(super) enum Earlier {
     Deployed(Layout),
 }
 
-pub(super) fn of(build: &Build, config: &Config) -> Vec<Version> {
+pub(super) fn of(build: &Build, config: &Config, proxied: &BTreeSet<ContractId>) -> Vec<Version> {
     let mut contracts = implementations(build, config);
-    contracts.retain(|id| Layout::is_upgradeable(build, *id) || upgrades_itself(build, *id));
+    contracts.retain(|id| Layout::is_upgradeable(build, *id) || upgrades_itself(build, *id) || proxied.contains(id));
     if contracts.is_empty() {
         return Vec::new();
     }
@@ -73,10 +77,19 @@ fn pair(build: &Build, old: ContractId, contract: ContractId) -> Version {
     Version { contract, earlier: Earlier::Contract(old), name: build.contract(old).name.clone(), doubt: None }
 }
 
-fn annotated(build: &Build, id: ContractId) -> Option<Version> {
+/// The contract's `oz-upgrades-from` reference, if that names no single contract of the build.
+pub(super) fn unresolved_reference(build: &Build, id: ContractId) -> Option<&str> {
+    reference(build, id).filter(|_| annotated(build, id).is_none())
+}
+
+fn reference(build: &Build, id: ContractId) -> Option<&str> {
     let contract = build.contract(id);
     let text = Some(&build.source(contract.source).text).filter(|text| text.contains(ANNOTATION))?;
-    let reference = Definition::at(text, contract.span).tag(ANNOTATION)?;
+    Definition::at(text, contract.span).tag(ANNOTATION)
+}
+
+fn annotated(build: &Build, id: ContractId) -> Option<Version> {
+    let reference = reference(build, id)?;
     let (file, name) = reference.rsplit_once(':').unwrap_or(("", reference));
     let is_named = |old: &ContractId| {
         let (path, own) = build.qualified_name(*old);
