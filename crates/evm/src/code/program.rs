@@ -9,7 +9,10 @@ use super::{
 use crate::compile::{Bytecode, ContractId, Jump, Link, SourceElement};
 use alloy_primitives::{Bytes, U256, keccak256};
 use revm::bytecode::opcode;
-use std::{collections::BTreeSet, sync::OnceLock};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::OnceLock,
+};
 
 /// Sentinel for a missing index.
 const NONE: u32 = u32::MAX;
@@ -56,6 +59,8 @@ pub struct Program {
     hash: OnceLock<u64>,
     pub(super) written_jumps: OnceLock<Vec<u32>>,
     pub(super) source_jumps: OnceLock<Vec<u32>>,
+    /// The JUMPIs of each source branch, by the first of them, each with the side that a true condition takes.
+    pub(super) branch_copies: OnceLock<BTreeMap<u32, Vec<(u32, bool)>>>,
     function_entries: OnceLock<BTreeSet<BlockId>>,
 }
 
@@ -95,6 +100,7 @@ impl Program {
             hash: OnceLock::new(),
             written_jumps: OnceLock::new(),
             source_jumps: OnceLock::new(),
+            branch_copies: OnceLock::new(),
             function_entries: OnceLock::new(),
         }
     }

@@ -2,8 +2,8 @@
 //! mapping is inferred from the successor blocks.
 
 use super::program::Program;
-use crate::compile::{Ast, Build, Decision, SourceId, SourceRange};
-use std::collections::BTreeSet;
+use crate::compile::{Ast, Build, Decider, Decision, NodeKind, SourceId, SourceRange};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Codes of `Panic(uint256)`.
 const OVERFLOW: u8 = 0x11;
@@ -49,6 +49,45 @@ impl Program {
         })
     }
 
+    /// The number of covered outcomes and of all outcomes of the source branches at `jumps`. The compiler copies the
+    /// branches of modifiers and inlined functions; an outcome counts once, and is covered if any copy took it.
+    #[doc(hidden)]
+    pub fn covered_outcomes(&self, build: &Build, jumps: &[u32], has_edge: impl Fn(u32, bool) -> bool) -> (u32, u32) {
+        let branches = self.branch_copies.get_or_init(|| self.find_copies(build));
+        let (mut covered, mut known) = (0, 0);
+        for copies in jumps.iter().filter_map(|pc| branches.get(pc)) {
+            for outcome in [false, true] {
+                known += 1;
+                covered += u32::from(copies.iter().any(|(pc, if_true)| has_edge(*pc, outcome == *if_true)));
+            }
+        }
+        (covered, known)
+    }
+
+    fn find_copies(&self, build: &Build) -> BTreeMap<u32, Vec<(u32, bool)>> {
+        let mut by_range: BTreeMap<SourceRange, Vec<u32>> = BTreeMap::new();
+        for (pc, range) in self.source_jumps(build).iter().filter_map(|pc| Some((*pc, self.range(*pc)?))) {
+            by_range.entry(range).or_default().push(pc);
+        }
+        let mut branches = BTreeMap::new();
+        for (range, jumps) in by_range {
+            let ast = &build.source(range.0).ast;
+            // Different branches share the range of a `try` and, with via-IR, that of a constant.
+            let are_copies = jumps.len() > 1
+                && ast.function_at(range.1).is_some_and(|it| it.kind != NodeKind::Getter)
+                && ast.decision_at(range.1).is_none_or(|it| it.decider != Decider::Call);
+            if are_copies {
+                let sides: Option<Vec<_>> =
+                    jumps.iter().map(|pc| Some((*pc, self.side_if_true(ast, *pc, range)?))).collect();
+                // Unless each side is certain, the copies are taken to be compiled alike.
+                branches.insert(jumps[0], sides.unwrap_or_else(|| jumps.iter().map(|pc| (*pc, false)).collect()));
+            } else {
+                branches.extend(jumps.into_iter().map(|pc| (pc, vec![(pc, false)])));
+            }
+        }
+        branches
+    }
+
     /// The byte offsets of the JUMPIs with a source range, in order.
     #[doc(hidden)]
     pub fn written_jumps(&self) -> impl Iterator<Item = u32> {
@@ -72,8 +111,12 @@ impl Program {
     }
 
     /// Whether the JUMPI at `pc` is taken when the source condition holds. Defaults to `false`, as in unoptimized code.
-    pub fn is_taken_if_true(&self, ast: &Ast, pc: u32, (source, span): SourceRange) -> bool {
+    pub fn is_taken_if_true(&self, ast: &Ast, pc: u32, range: SourceRange) -> bool {
+        self.side_if_true(ast, pc, range).unwrap_or(false)
+    }
+
+    fn side_if_true(&self, ast: &Ast, pc: u32, (source, span): SourceRange) -> Option<bool> {
         let of_side = |taken| self.result_of_side(ast.decision_at(span)?, source, pc, taken);
-        of_side(true).or_else(|| of_side(false).map(|result| !result)).unwrap_or(false)
+        of_side(true).or_else(|| of_side(false).map(|result| !result))
     }
 }

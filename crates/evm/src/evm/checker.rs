@@ -4,7 +4,7 @@ use super::{cheats::ExpectedCall, mapping_keys::Keys, observation::SlotWrite, sh
 use crate::{
     code::ProgramId,
     compile::Annotations,
-    spec::{AnnotationId, hook::Hook},
+    spec::{AnnotationId, Expression, hook::Hook},
 };
 use alloy_primitives::{Address, Bytes, U256, map::HashMap};
 use revm::{
@@ -152,7 +152,9 @@ pub(super) struct Checker {
 impl Checker {
     /// `None` for a build without annotations.
     pub(super) fn of(annotations: &Annotations) -> Option<Box<Self>> {
-        let keys = annotations.literals.as_ref().map(|_| Keys::default());
+        let mut conditions = annotations.all.values().filter_map(|it| it.written.kind.condition());
+        let has_index = conditions.any(|it| it.any(&|part| matches!(part, Expression::Index(_))));
+        let keys = (has_index || annotations.literals.is_some()).then(Keys::default);
         (!annotations.all.is_empty()).then(|| Box::new(Self { keys, ..Self::default() }))
     }
 

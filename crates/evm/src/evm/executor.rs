@@ -9,8 +9,9 @@ use super::{
     hooks::{Hooks, Machine},
     instrument,
     instruments::Instruments,
+    mapping_keys,
     moment::{Moment, START},
-    observation::{FailureKind, MAX_BRANCHES, Observation},
+    observation::{BlockVisit, FailureKind, MAX_BRANCHES, Observation, SlotWrite},
     observed::Observed,
     outcome::{Outcome, Status},
     recorder::Recorder,
@@ -21,7 +22,7 @@ use super::{
 };
 use crate::{
     budget,
-    code::{ProgramId, Programs},
+    code::{Derivation, ProgramId, Programs},
     compile::ContractId,
     fork::{Missing, RemoteBlock, reads},
 };
@@ -282,6 +283,12 @@ impl Executor {
         let recorder = &mut self.evm.inner.ctx.chain.recorder;
         recorder.detailed = detailed;
         recorder.observation.calls.keep_events(detailed);
+    }
+
+    /// Records the comparisons at these sorted instructions in every run, and no others.
+    #[doc(hidden)]
+    pub fn watch_comparisons(&mut self, instructions: Arc<[(ProgramId, u32)]>) {
+        self.evm.inner.ctx.chain.recorder.watched_comparisons = Some(instructions);
     }
 
     /// Sets whether hash preimages are recorded outside detailed runs.
@@ -545,10 +552,29 @@ impl Executor {
         after.with_mapping_paths(paths.unwrap_or_default())
     }
 
-    /// The functions that returned without a revert in the last call, each by its code and selector.
+    /// The functions that returned in the last call and were not rolled back, each by its code and selector.
     #[doc(hidden)]
     pub fn returned(&self) -> &[(ProgramId, [u8; 4])] {
-        &self.evm.inner.ctx.chain.recorder.returned
+        if self.succeeded { &self.evm.inner.ctx.chain.recorder.kept.returned } else { &[] }
+    }
+
+    /// The blocks that the last call entered in frames that were not rolled back.
+    #[doc(hidden)]
+    pub fn kept_blocks(&self) -> &[BlockVisit] {
+        if self.succeeded { &self.evm.inner.ctx.chain.recorder.kept.blocks } else { &[] }
+    }
+
+    /// The writes of the last call that were not rolled back, in order.
+    #[doc(hidden)]
+    pub fn kept_writes(&self) -> impl Iterator<Item = &SlotWrite> {
+        let recorder = &self.evm.inner.ctx.chain.recorder;
+        recorder.kept.writes.iter().filter(|_| self.succeeded).map(|at| &recorder.observation.writes[*at])
+    }
+
+    /// Traces a slot back through the last call's hashes, which are recorded only if annotations need them.
+    #[doc(hidden)]
+    pub fn derivation(&self, slot: U256) -> Derivation {
+        mapping_keys::derivation(self.evm.inner.ctx.chain.checker.as_ref().and_then(|it| it.keys.as_ref()), slot)
     }
 
     /// The observation of the last call.

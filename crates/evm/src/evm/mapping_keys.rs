@@ -5,7 +5,7 @@ use super::{
     recorder::Recorder,
     snapshot::{MappingPath, Snapshot},
 };
-use crate::code::{ProgramId, Programs, Stage};
+use crate::code::{Derivation, DerivationStep, ProgramId, Programs, Stage};
 use alloy_primitives::{Address, Bytes, U256, keccak256, map::HashMap};
 use revm::{Journal, state::EvmState};
 use std::{
@@ -119,6 +119,22 @@ impl Keys {
 pub(super) fn root_of(keys: Option<&Keys>, slot: U256) -> Option<U256> {
     let parent = |slot: &U256| keys?.parent(*slot).map(|(parent, _)| parent);
     std::iter::successors(Some(slot), parent).take(MAX_DEPTH).find(|slot| !is_hashed(*slot))
+}
+
+/// The hashes that lead to `slot`. The root is itself a hash if the optimizer precomputed it.
+pub(super) fn derivation(keys: Option<&Keys>, slot: U256) -> Derivation {
+    let mut found = Derivation { root: slot, steps: Default::default() };
+    while let Some(keys) = keys
+        && found.steps.contains(&None)
+        && let Some((parent, key)) = keys.parent(found.root)
+        && let Some((hash, _)) = keys.preimages.range(..=found.root).next_back()
+    {
+        found.steps.rotate_right(1);
+        found.steps[0] =
+            Some(DerivationStep { has_key: !key.is_empty(), distance: (found.root - *hash).saturating_to() });
+        found.root = parent;
+    }
+    found
 }
 
 fn is_hashed(slot: U256) -> bool {

@@ -3,6 +3,7 @@
 
 mod coverage;
 mod events;
+mod kept;
 
 use super::{
     block_history::BlockHistory,
@@ -17,6 +18,7 @@ use crate::{
     compile::ContractId,
 };
 use alloy_primitives::{Address, B256, Bytes, U256, map::HashMap};
+use kept::{Checkpoint, Kept};
 use revm::bytecode::opcode;
 use std::{hash::BuildHasher, sync::Arc};
 
@@ -39,6 +41,8 @@ struct Stamped {
     table: Arc<Table>,
     /// For each block, the last run that entered it.
     visited: Vec<u32>,
+    /// Like `visited`, but reset when the entry is rolled back.
+    kept: Vec<u32>,
     /// For each side of each branch, the last run that took it.
     crossed: Vec<u32>,
 }
@@ -52,6 +56,7 @@ struct FrameRecord {
     base: usize,
     /// The number of failures when the frame started, for dropping its events and writes on revert.
     failures: usize,
+    kept: Checkpoint,
     kind: CallKind,
     /// Its index in the call tree, if it is kept there.
     call: Option<usize>,
@@ -98,8 +103,9 @@ pub(crate) struct Recorder {
     pub(super) keeps_preimages: bool,
     /// Whether an `AssertionFailed` event outlasts a revert.
     pub(super) keeps_reverted_events: bool,
-    /// The code and the selector of the frames that returned without a revert.
-    pub(super) returned: Vec<(ProgramId, [u8; 4])>,
+    pub(super) kept: Kept,
+    /// The only comparisons to record, sorted. If `None`, detailed runs record all.
+    pub(super) watched_comparisons: Option<Arc<[(ProgramId, u32)]>>,
     /// The enabled instruments.
     instruments: Instruments,
     pub(super) programs: Arc<Programs>,
@@ -141,7 +147,8 @@ impl Recorder {
             observation: Observation::default(),
             detailed: false,
             keeps_preimages: false,
-            returned: Vec::new(),
+            kept: Kept::default(),
+            watched_comparisons: None,
             keeps_reverted_events: false,
             instruments: Instruments::default(),
             programs,
@@ -176,7 +183,7 @@ impl Recorder {
     pub(super) fn begin(&mut self) {
         self.observation.clear();
         self.frames.clear();
-        self.returned.clear();
+        self.kept.truncate(Checkpoint::default());
         self.forks = 0;
         (self.program, self.table, self.base) = (NONE, None, 0);
         (self.arithmetic, self.watch) = (None, None);
@@ -189,7 +196,8 @@ impl Recorder {
         self.epoch = self.epoch.wrapping_add(1);
         if self.epoch == 0 {
             // The run counter wraps after 2^32 runs, and old stamps would look new.
-            let stamps = self.seen_programs.iter_mut().flat_map(|seen| [&mut seen.visited, &mut seen.crossed]);
+            let stamps =
+                self.seen_programs.iter_mut().flat_map(|seen| [&mut seen.visited, &mut seen.kept, &mut seen.crossed]);
             stamps.for_each(|stamps| stamps.fill(0));
             self.epoch = 1;
         }
@@ -260,8 +268,22 @@ impl Recorder {
 
     pub(super) fn join(&mut self) {
         self.forks -= 1;
-        self.frames.pop();
+        if let Some(frame) = self.frames.pop() {
+            self.roll_back(frame.kept);
+        }
         self.switch();
+    }
+
+    /// Forgets what was kept since the start of a frame that has just ended.
+    fn roll_back(&mut self, checkpoint: Checkpoint) {
+        // After the outermost frame, no block is entered again.
+        if !self.frames.is_empty() {
+            for run in self.kept.blocks_since(checkpoint).chunk_by(|one, next| one.program == next.program) {
+                let stamps = &mut self.seen_programs[self.places[&run[0].program.0] as usize].kept;
+                run.iter().for_each(|visit| stamps[visit.block.0 as usize] = 0);
+            }
+        }
+        self.kept.truncate(checkpoint);
     }
 
     /// The program of the running frame.
@@ -278,6 +300,7 @@ impl Recorder {
             depth,
             base,
             failures,
+            kept: self.kept.checkpoint(),
             kind,
             call,
             called: None,
@@ -299,10 +322,11 @@ impl Recorder {
         let success = end == FrameEnd::Success;
         let Some(frame) = self.frames.pop() else { return };
         self.trace(TraceStep::Leave(success));
-        if success && self.forks == 0 && frame.program != NONE && self.returned.len() < MAX_SLOT_ACCESSES {
-            self.returned.extend(selector.map(|selector| (ProgramId(frame.program), selector)));
+        if success && self.forks == 0 && frame.program != NONE && self.kept.returned.len() < MAX_SLOT_ACCESSES {
+            self.kept.returned.extend(selector.map(|selector| (ProgramId(frame.program), selector)));
         }
         if !success {
+            self.roll_back(frame.kept);
             let mut index = 0;
             self.observation.failures.retain(|failure| {
                 index += 1;
@@ -358,6 +382,7 @@ impl Recorder {
             self.seen_programs.push(Stamped {
                 table: Table::of(code),
                 visited: vec![0; code.blocks.len()],
+                kept: vec![0; code.blocks.len()],
                 crossed: vec![0; code.conditions.branches.len() * 2],
             });
         }
@@ -452,6 +477,36 @@ mod tests {
         recorder.visit(0);
         recorder.fail(FailureKind::Event, 1, None);
         assert_eq!(recorder.observation.failures.len(), 1);
+    }
+
+    proptest::proptest! {
+        /// The model gives each frame a set, which joins the caller's if the frame returns.
+        #[test]
+        fn a_block_is_kept_if_its_frame_and_all_callers_return(steps in proptest::collection::vec(0..8_usize, 0..40)) {
+            const CODE: &[u8] = &[0x5b, 0xfe, 0x5b, 0xfe, 0x5b, 0xfe, 0x5b, 0xfe];
+            let (mut recorder, mut frames) = (recorder(CODE), vec![std::collections::BTreeSet::new()]);
+            for step in steps {
+                match step {
+                    0..4 => {
+                        recorder.visit(2 * step);
+                        frames.last_mut().unwrap().insert(step as u32);
+                    }
+                    4 | 5 if frames.len() > 1 => {
+                        recorder.leave([FrameEnd::Success, FrameEnd::Revert][step - 4], &Bytes::new(), None);
+                        let inner = frames.pop().filter(|_| step == 4);
+                        frames.last_mut().unwrap().extend(inner.into_iter().flatten());
+                    }
+                    _ => {
+                        enter(&mut recorder, B256::ZERO, CODE);
+                        frames.push(Default::default());
+                    }
+                }
+            }
+            let mut kept = Vec::from_iter(recorder.kept.blocks.iter().map(|visit| visit.block.0));
+            kept.sort_unstable();
+            let expected = (0..4).filter(|block| frames.iter().any(|frame| frame.contains(block)));
+            proptest::prop_assert_eq!(kept, Vec::from_iter(expected));
+        }
     }
 
     #[test]

@@ -30,6 +30,15 @@ pub struct Annotation {
     pub kind: Kind,
 }
 
+impl Annotation {
+    /// The names that a macro gives to parameters, and `#if_assigned` to indices.
+    pub fn bound_names(&self) -> impl Iterator<Item = &str> {
+        let path = if let Kind::IfAssigned(path, _) = &self.kind { &path[..] } else { &[] };
+        let indices = path.iter().filter_map(|step| if let Step::Index(name) = step { Some(name) } else { None });
+        self.member.iter().flat_map(|it| it.parameters.iter().flatten()).chain(indices).map(String::as_str)
+    }
+}
+
 /// A function or a state variable that a macro names.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Member {

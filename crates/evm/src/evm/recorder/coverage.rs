@@ -22,7 +22,8 @@ impl Recorder {
             self.clock += 1;
             self.seen[self.base + site as usize] = SeenOperands { clock: self.clock, left, right };
         }
-        if self.detailed {
+        let at = (ProgramId(self.program), pc as u32);
+        if self.watched_comparisons.as_ref().map_or(self.detailed, |watched| watched.binary_search(&at).is_ok()) {
             let kept = &mut self.observation.comparisons;
             if kept.len() >= MAX_COMPARISONS {
                 kept.pop_front();
@@ -83,10 +84,14 @@ impl Recorder {
             return;
         }
         self.histories[self.frames.len() - 1].push(BlockEntry { block, clock: self.clock });
-        let stamp = &mut self.seen_programs[self.place].visited[block as usize];
-        if *stamp != self.epoch {
-            *stamp = self.epoch;
-            self.observation.blocks.push(BlockVisit { program: ProgramId(self.program), block: BlockId(block) });
+        let stamps = &mut self.seen_programs[self.place];
+        if stamps.kept[block as usize] != self.epoch {
+            stamps.kept[block as usize] = self.epoch;
+            let visit = BlockVisit { program: ProgramId(self.program), block: BlockId(block) };
+            self.kept.blocks.push(visit);
+            if std::mem::replace(&mut stamps.visited[block as usize], self.epoch) != self.epoch {
+                self.observation.blocks.push(visit);
+            }
         }
     }
 

@@ -210,6 +210,7 @@ impl Recorder {
         if self.observation.writes.len() < MAX_SLOT_ACCESSES {
             let at = (self.program != NONE).then_some((ProgramId(self.program), pc as u32));
             let branches = self.observation.branches.len() as u32;
+            self.kept.writes.push(self.observation.writes.len());
             self.observation.writes.push(SlotWrite { address, slot, value, at, branches });
         }
         if self.instruments.storage || self.detailed {
