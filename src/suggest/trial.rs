@@ -2,10 +2,7 @@
 
 use crate::{
     compile::{Build, SourceRange, Span},
-    fuzz::{
-        Survey,
-        verdict::{AnnotationVerdict, Verdict},
-    },
+    fuzz::{Survey, verdict::AnnotationVerdict},
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -106,14 +103,15 @@ impl Results {
     }
 
     /// The number of non-vacuous checks that an annotation passed. An invariant counts only after the state that it
-    /// reads has changed.
+    /// reads has changed, and only if it is conclusive.
     pub(super) fn count(&self, tried: &Tried) -> u64 {
         let is_invariant = tried.text.starts_with("#invariant");
-        self.of(tried).map(|it| if is_invariant { it.changed } else { it.checks }).max().unwrap_or_default()
+        let conclusive = self.of(tried).filter(|it| !is_invariant || it.verdict.skip().is_none());
+        conclusive.map(|it| if is_invariant { it.changed } else { it.checks }).max().unwrap_or_default()
     }
 
     /// Whether an annotation was violated, does not compile, or could not always be evaluated.
     pub(super) fn has_failed(&self, tried: &Tried) -> bool {
-        self.of(tried).any(|it| it.has_error || matches!(it.verdict, Verdict::Violated(_)))
+        self.of(tried).any(|it| it.has_error || it.verdict.is_violated())
     }
 }

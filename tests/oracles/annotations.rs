@@ -21,10 +21,11 @@ fn verdicts(build: &Arc<Build>) -> (BTreeMap<u32, String>, Vec<String>) {
     for annotation in campaign.survey().contracts.iter().flat_map(|it| it.annotations()) {
         let is_found = findings.iter().any(|it| it.span == annotation.range.1);
         let word = match annotation.verdict {
-            Verdict::Holds => "holds".to_owned(),
+            Verdict::Held(_) => "holds".to_owned(),
+            Verdict::NotApplicable => "not applicable".to_owned(),
             Verdict::Violated(_) => if is_found { "broken" } else { "broken without a finding" }.to_owned(),
-            Verdict::Inconclusive(doubt) if doubt.label == "invalid" => format!("invalid: {}", doubt.reason),
-            Verdict::Inconclusive(doubt) => doubt.label,
+            Verdict::Skipped(skip) if skip.label == "invalid" => format!("invalid: {}", skip.reason),
+            Verdict::Skipped(skip) => skip.label,
         };
         verdicts.insert(build.source(annotation.range.0).lines.line(annotation.range.1.start), word);
     }

@@ -1,7 +1,9 @@
 //! Coverage by source line, and why code was not reached.
 
+mod assertions;
 pub(super) mod never_succeeded;
 mod obstacles;
 pub(super) mod outlines;
 pub(super) mod survey;
 mod unreached;
+pub(super) mod variables;

@@ -1,13 +1,15 @@
 //! [`Outlines`] caches the [`ProgramOutline`]s of the last queried build. They depend only on its code and sources, and
 //! are polled once a second.
 
+use super::variables::AnnotatedVariables;
 use crate::{
     code::{ProgramId, ProgramOutline, Programs},
-    compile::{Build, SourceRange},
+    compile::{Build, ContractId, SourceRange},
+    harness::Harness,
 };
 use std::{
     collections::HashMap,
-    sync::{Arc, Mutex, PoisonError},
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
 /// Outlines by program.
@@ -20,6 +22,7 @@ struct Known {
     of: Option<Arc<Programs>>,
     outlines: HashMap<ProgramId, Arc<ProgramOutline>>,
     selectors: HashMap<SourceRange, Option<[u8; 4]>>,
+    variables: HashMap<ContractId, Arc<AnnotatedVariables>>,
 }
 
 impl Outlines {
@@ -31,11 +34,21 @@ impl Outlines {
 
     /// The outline of one of a build's programs.
     pub(crate) fn of(&self, build: &Build, programs: &Arc<Programs>, id: ProgramId) -> Arc<ProgramOutline> {
+        let outline = || Arc::new(ProgramOutline::of(build, programs, id));
+        self.known(programs).outlines.entry(id).or_insert_with(outline).clone()
+    }
+
+    /// The variables that the annotations of a contract name.
+    pub(super) fn variables(&self, harness: &Harness) -> Arc<AnnotatedVariables> {
+        let find = || Arc::new(AnnotatedVariables::of(harness));
+        self.known(&harness.programs).variables.entry(harness.contract).or_insert_with(find).clone()
+    }
+
+    fn known(&self, programs: &Arc<Programs>) -> MutexGuard<'_, Known> {
         let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if known.of.as_ref().is_none_or(|of| !Arc::ptr_eq(of, programs)) {
             *known = Known { of: Some(programs.clone()), ..Known::default() };
         }
-        let outline = || Arc::new(ProgramOutline::of(build, programs, id));
-        known.outlines.entry(id).or_insert_with(outline).clone()
+        known
     }
 }

@@ -2,7 +2,7 @@
 //! counts as always reverting only after many calls, and a block as unreachable only with a proof. Blocking branches
 //! are looked up on demand (`unreached.rs`) while the sessions exist: a survey holds them weakly.
 
-use super::{never_succeeded::NeverSucceeded, outlines::Outlines};
+use super::{assertions, never_succeeded::NeverSucceeded, outlines::Outlines, variables::Unchanged};
 use crate::{
     code::{BlockId, ProgramId, ProgramOutline, Programs, Stage},
     compile::{Build, ContractId, Source, SourceRange},
@@ -18,6 +18,9 @@ use crate::{
         target::{At, asserting},
     },
     harness::Harness,
+    oracle::Violation,
+    spec::AnnotationId,
+    witness::Skip,
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -72,8 +75,16 @@ pub struct ContractSurvey {
     pub(crate) passed: BTreeSet<SourceRange>,
     /// The definitions of the functions that ran in a test's `setUp()`.
     pub(crate) set_up: BTreeSet<SourceRange>,
-    /// The functions whose attacks ran out of budget, each with the oracle.
-    pub(crate) unjudged: BTreeMap<SourceRange, &'static str>,
+    /// The functions that an oracle could not finish checking, each with the reason.
+    pub(crate) unjudged: BTreeMap<SourceRange, Skip>,
+    /// Why some oracles did not run on the contract, if so.
+    pub(crate) skipped_oracles: Option<Skip>,
+    /// The `assert`s that were evaluated in a successful call of the fuzzer, and have no finding.
+    pub(crate) held_assertions: BTreeSet<SourceRange>,
+    /// The functions on which a token standard held. Empty if the contract violates one.
+    pub(crate) held_standard: BTreeSet<SourceRange>,
+    /// The state that each annotation names and no call has changed.
+    pub(crate) unchanged: BTreeMap<AnnotationId, Unchanged>,
     /// The functions that needed missing fork state, each with the reason.
     pub(crate) fork_gaps: BTreeMap<SourceRange, String>,
     /// The checks of annotations in all sessions.
@@ -167,8 +178,16 @@ impl Survey {
             }
         }
         let tallies = Arc::new(tallies);
+        let findings = all().filter(|session| is_newest(session)).flat_map(|session| session.findings());
+        let violations = Vec::from_iter(findings.map(|finding| finding.violation));
         for worlds in contracts.iter().filter(|worlds| is_newest(worlds.first())) {
-            survey.contracts.push(worlds.survey(&survey.programs, &runners, (&successes, &tallies), outlines));
+            survey.contracts.push(worlds.survey(
+                &survey.programs,
+                &runners,
+                (&successes, &tallies),
+                &violations,
+                outlines,
+            ));
         }
         survey
     }
@@ -236,18 +255,22 @@ impl Session {
         gaps.filter_map(|(call, why)| Some((self.harness.definition(call)?, why))).collect()
     }
 
-    fn unjudged(&self) -> Vec<(SourceRange, &'static str)> {
-        let records = self
-            .shared
-            .call_records
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .0
-            .iter()
-            .filter_map(|(call, it)| Some((*call, it.unjudged?)))
-            .collect::<Vec<_>>();
-        let enabled = records.into_iter().filter(|(_, oracle)| self.config().looks_for(oracle));
-        enabled.filter_map(|(call, oracle)| Some((self.harness.definition(call)?, oracle))).collect()
+    fn unjudged(&self) -> Vec<(SourceRange, Skip)> {
+        let config = self.config();
+        let records = self.shared.call_records.lock().unwrap_or_else(PoisonError::into_inner);
+        let skips = records.0.iter().filter_map(|(call, record)| {
+            let (_, skip) = record.unjudged.iter().find(|(oracle, _)| config.looks_for(oracle))?;
+            Some((self.harness.definition(*call)?, skip.clone()))
+        });
+        skips.collect()
+    }
+
+    fn held_standard(&self) -> Vec<SourceRange> {
+        let records = self.shared.call_records.lock().unwrap_or_else(PoisonError::into_inner);
+        let held = records.0.iter().filter(|(call, record)| {
+            record.held_standard && self.harness.contract_of(call.target) == Some(self.harness.contract)
+        });
+        held.filter_map(|(call, _)| self.harness.definition(*call)).collect()
     }
 
     fn always_reverted(&self, record: &CallRecord) -> Option<AlwaysReverted> {
@@ -292,12 +315,22 @@ impl Worlds<'_> {
         failing.peek().is_some() && failing.all(|at| self.state_of(&reached, at) == BlockState::Unreachable)
     }
 
+    fn held_standard(&self) -> BTreeSet<SourceRange> {
+        const ORACLE: &str = "token-standard";
+        let mut findings = self.sessions().iter().flat_map(|it| it.findings());
+        if !self.first().config().looks_for(ORACLE) || findings.any(|it| it.violation.oracle == ORACLE) {
+            return BTreeSet::new();
+        }
+        self.sessions().iter().flat_map(|it| it.held_standard()).collect()
+    }
+
     /// Coverage counts from every session, as it does for lines, so that lenses, gutter and hovers agree.
     fn survey(
         &self,
         programs: &BTreeMap<ProgramId, ProgramSurvey>,
         runners: &Runners<'_>,
         (successes, tallies): (&Successes, &Arc<Tallies>),
+        violations: &[Violation],
         outlines: &Outlines,
     ) -> ContractSurvey {
         let harness = &self.first().harness;
@@ -309,12 +342,12 @@ impl Worlds<'_> {
             all?.into_iter().next().cloned()
         };
         let edges = |id: ProgramId, branches: &[u32]| {
-            let sides = branches.iter().flat_map(|pc| [(*pc, false), (*pc, true)]);
-            let is_taken = |(pc, taken): &(u32, bool)| {
-                runners[&id].iter().any(|(contract, reached)| reached.has_edge(*contract, id, *pc, *taken))
-            };
-            Share { covered: sides.filter(is_taken).count() as u32, known: 2 * branches.len() as u32 }
+            let has_edge =
+                |pc, taken| runners[&id].iter().any(|(contract, reached)| reached.has_edge(*contract, id, pc, taken));
+            let (covered, known) = harness.programs.get(id).covered_outcomes(&harness.build, branches, has_edge);
+            Share { covered, known }
         };
+        let (checks_assertions, mut held_assertions) = (self.first().config().looks_for("assertion"), BTreeSet::new());
         let (mut functions, mut passed, mut set_up) = (BTreeMap::new(), BTreeSet::new(), BTreeSet::new());
         // For a function in both programs, the runtime code wins.
         for id in own_programs(harness) {
@@ -327,6 +360,14 @@ impl Worlds<'_> {
                         || function.ran(harness.programs.get(id), ran.blocks.of(id))
                 };
                 let is_passed = is_in(&successes.own);
+                if is_passed && checks_assertions {
+                    held_assertions.extend(assertions::held(
+                        harness,
+                        (id, function),
+                        &successes.own.blocks,
+                        violations,
+                    ));
+                }
                 passed.extend(is_passed.then_some(function.definition));
                 set_up.extend(is_in(&successes.in_set_up).then_some(function.definition));
                 let survey = FunctionSurvey {
@@ -339,7 +380,12 @@ impl Worlds<'_> {
             }
         }
         let [_, runtime] = own_programs(harness);
-        let (never_succeeded, untried) = self.unsucceeded(successes);
+        let is_entered = programs[&runtime].blocks.contains(&BlockState::Reached);
+        let (never_succeeded, mut untried) = self.unsucceeded(successes);
+        if !is_entered && self.executions() >= MANY_CALLS {
+            // Its address has other code, so more calls would not help.
+            untried.clear();
+        }
         ContractSurvey {
             harness: harness.clone(),
             executions: self.executions(),
@@ -348,11 +394,15 @@ impl Worlds<'_> {
             branches: edges(runtime, harness.programs.get(runtime).source_jumps(&harness.build)),
             never_succeeded,
             untried,
-            is_entered: programs[&runtime].blocks.contains(&BlockState::Reached),
+            is_entered,
             passed,
             set_up,
             fork_gaps: self.sessions().iter().flat_map(|it| it.fork_gaps()).collect(),
             unjudged: self.sessions().iter().flat_map(|it| it.unjudged()).collect(),
+            skipped_oracles: self.sessions().iter().find_map(|it| it.skipped_oracles()),
+            held_assertions,
+            held_standard: self.held_standard(),
+            unchanged: outlines.variables(harness).unchanged(harness, &tallies.variables, &successes.in_set_up),
             tallies: tallies.clone(),
             assertions_hold: self.assertions_hold(),
             functions: functions.into_values().collect(),

@@ -42,11 +42,16 @@ impl Credit {
         outcome: &Outcome,
     ) {
         if !executor.checks().is_empty() {
-            session.shared.tallies().add(executor.checks());
+            session.shared.tallies().add(executor.checks(), outcome.status == Status::Success);
+        }
+        if transaction.is_none() && !session.harness.programs.annotations().all.is_empty() {
+            session.shared.tallies().variables.add_setup(executor);
         }
         let is_test = transaction.is_some_and(|it| session.harness.calls.property(it.call).is_some());
         let is_own_success = outcome.status == Status::Success && !is_test;
-        let edges = executor.observation().edges ^ (executor.returned().len() as u64) << 1 ^ u64::from(is_own_success);
+        // The same edges may be kept in one call and rolled back in another.
+        let kept = (executor.kept_blocks().len() as u64) << 32 | (executor.returned().len() as u64) << 1;
+        let edges = executor.observation().edges ^ kept ^ u64::from(is_own_success);
         if self.known.contains(&edges) {
             return;
         }

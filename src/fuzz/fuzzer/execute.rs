@@ -18,6 +18,7 @@ use crate::{
     input::{CallId, CallTable, InstanceId, PropertyKind, Transaction},
     oracle::{SAMPLED, WriteGoal, fails_tests, is_stated},
     search::KeepState,
+    witness::Checked,
     world::{foundry::as_forge_calls, is_deployer},
 };
 use alloy_primitives::{Address, Bytes, U256};
@@ -148,6 +149,9 @@ impl Context {
         };
         if outcome.status == Status::Success {
             session.shared.count_success();
+            if !session.harness.programs.annotations().all.is_empty() {
+                session.shared.tallies().variables.add(&session.harness, &state.setup, transaction.call, executor);
+            }
         }
         self.credit.add(&session, executor, Some(transaction), &outcome);
 
@@ -176,20 +180,25 @@ impl Context {
                 self.invariants.record_violation(transaction.call, violation);
             }
             let fingerprint = || fingerprint(state, transaction, path, &session.harness.calls);
-            let (before, exhausted) = (self.oracles.runs(), self.oracles.exhausted);
+            let before = self.oracles.runs();
+            // Discard the result of an earlier violation.
+            self.oracles.take_triage();
             let confirm = || session.confirm_call(&mut self.oracles, state, transaction, violation);
             match reads::with_last_miss(|| session.claim(violation, Some(transaction), fingerprint, confirm)) {
                 (true, _) => session.refresh(),
                 (false, Some(missing)) => self.records.record_missing(transaction.call, missing),
-                (false, None) => {}
+                (false, None) => match self.oracles.take_triage() {
+                    Checked::Skipped(skip) => self.records.record_unjudged(transaction.call, violation.oracle, skip),
+                    Checked::Held(()) if violation.oracle == "token-standard" => {
+                        self.records.record_held_standard(transaction.call)
+                    }
+                    _ => {}
+                },
             }
             let runs = self.oracles.runs() - before;
             self.cost.total += runs * outcome.gas.min(TRIAL_GAS);
             if let Some((group, oracle)) = group.zip(SAMPLED.iter().position(|id| *id == violation.oracle)) {
                 self.sampling.count(group, oracle, runs, self.clock);
-                if self.oracles.exhausted > exhausted {
-                    self.records.record_unjudged(transaction.call, violation.oracle);
-                }
             }
         }
         outcome

@@ -2,10 +2,11 @@
 
 use super::{budget::TransactionBudget, context::Context};
 use crate::{
+    code::Stage,
     corpus::{Keys, State},
-    evm::{Changes, Executor, Outcome},
-    harness::Action,
-    input::{CallId, PropertyKind, Transaction},
+    evm::{Changes, Executor, Outcome, Status},
+    harness::{Action, Harness, HarnessKind},
+    input::{CallId, InstanceId, PropertyKind, Transaction},
     search::KeepState,
 };
 
@@ -47,8 +48,10 @@ impl Context {
         if kind.is_some_and(PropertyKind::holds_in_all_states) && !harness.calls.is_created(transaction.call.target) {
             self.invariants.learn(transaction.call, executor, &harness.programs);
         }
-        let ended = (outcome, executor.observation());
-        if self.records.record(transaction.call, kind, ended, || state.sequence_with(transaction)) {
+        if kind.is_none() && outcome.status == Status::Success && ran_other_code(harness, transaction.call, executor) {
+            return;
+        }
+        if self.records.record(transaction.call, kind, (outcome, executor), || state.sequence_with(transaction)) {
             self.keep_state(state);
         }
     }
@@ -111,4 +114,12 @@ impl Context {
         }
         self.execute(executor, state, transaction, KeepState::IfNewPath, budget);
     }
+}
+
+/// Whether a call of the fuzzed contract returned without running its code, as after an upgrade or a self-destruct.
+fn ran_other_code(harness: &Harness, call: CallId, executor: &Executor) -> bool {
+    let own = harness.programs.id(harness.contract, Stage::Runtime);
+    call.target == InstanceId::MAIN
+        && harness.kind() == HarnessKind::Contract
+        && executor.kept_blocks().iter().all(|visit| visit.program != own)
 }

@@ -2,13 +2,14 @@
 
 use crate::{
     code::ProgramId,
-    evm::{BlockSet, Observation, Outcome, Status},
+    evm::{BlockSet, Executor, Observation, Outcome, Status},
     fork::Missing,
     input::{CallId, PropertyKind, Sequence},
     oracle::Violation,
+    witness::Skip,
 };
 use alloy_primitives::I256;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The calls of a function that must revert before it is reported as always reverting. Heuristic.
 pub(crate) const MANY_CALLS: u64 = 100;
@@ -32,8 +33,12 @@ pub(crate) struct CallRecord {
     rejected: u64,
     /// Whether the end of a run interrupted a call.
     pub(crate) interrupted: bool,
-    /// An oracle that ran out of budget while attacking a call.
-    pub(crate) unjudged: Option<&'static str>,
+    /// The oracles that could not finish their check of a call, each with the reason.
+    pub(crate) unjudged: BTreeMap<&'static str, Skip>,
+    /// Whether a rule of a token standard was checked on a call, and held.
+    pub(crate) held_standard: bool,
+    /// The contracts, as `FILE:NAME`, whose upgrade validation was skipped in or before a call.
+    pub(crate) unvalidated: BTreeSet<String>,
     /// The inputs that were dropped rather than kept waiting for a fork's state. They are not among the calls.
     dropped: u64,
     /// Why an input or an attack could not get a fork's state.
@@ -46,7 +51,7 @@ pub(crate) struct CallRecord {
     pub(crate) violations: BTreeMap<Violation, String>,
     /// The blocks that its first violating calls entered.
     pub(crate) failing_blocks: BlockSet,
-    /// For a test, the blocks that a sample of its passing runs entered.
+    /// For a test, the blocks that a sample of its passing runs entered and did not roll back.
     pub(crate) passing_blocks: BlockSet,
     /// The last source branch before the first revert: the program and the byte offset of the JUMPI.
     pub(crate) reverted_at: Option<(ProgramId, u32)>,
@@ -90,17 +95,21 @@ impl CallRecords {
         &mut self,
         call: CallId,
         kind: Option<PropertyKind>,
-        (outcome, observation): (&Outcome, &Observation),
+        (outcome, executor): (&Outcome, &Executor),
         sequence: impl FnOnce() -> Sequence,
     ) -> bool {
         let record = self.0.entry(call).or_default();
+        let observation = executor.observation();
         record.calls += 1;
         record.succeeded += u64::from(outcome.status == Status::Success);
         record.given_up += u64::from(outcome.is_given_up());
         record.rejected += u64::from(outcome.is_given_up() && !outcome.is_skipped());
+        if let Some(new) = observation.calls.unvalidated.as_ref().filter(|it| !it.is_subset(&record.unvalidated)) {
+            record.unvalidated.extend(new.iter().cloned());
+        }
         let is_test = kind.is_some_and(|kind| !kind.holds_in_all_states());
         if is_test && outcome.status == Status::Success && record.succeeded <= RECORDED_RUNS {
-            record.passing_blocks.add(&observation.blocks);
+            record.passing_blocks.add(executor.kept_blocks());
         }
         if record.unsupported.is_none() && outcome.status != Status::Success && observation.lacks_cheatcode() {
             record.unsupported = Some(reason(outcome));
@@ -140,8 +149,12 @@ impl CallRecords {
         self.0.entry(call).or_default().interrupted = true;
     }
 
-    pub(crate) fn record_unjudged(&mut self, call: CallId, oracle: &'static str) {
-        self.0.entry(call).or_default().unjudged = Some(oracle);
+    pub(crate) fn record_unjudged(&mut self, call: CallId, oracle: &'static str, skip: Skip) {
+        self.0.entry(call).or_default().unjudged.insert(oracle, skip);
+    }
+
+    pub(crate) fn record_held_standard(&mut self, call: CallId) {
+        self.0.entry(call).or_default().held_standard = true;
     }
 
     pub(crate) fn record_violation(
@@ -174,7 +187,9 @@ impl CallRecords {
             record.dropped += other.dropped;
             record.unavailable = record.unavailable.take().or(other.unavailable);
             record.interrupted |= other.interrupted;
-            record.unjudged = record.unjudged.or(other.unjudged);
+            record.unjudged.extend(other.unjudged);
+            record.held_standard |= other.held_standard;
+            record.unvalidated.extend(other.unvalidated);
             record.violations.extend(other.violations);
             record.failing_blocks.merge(&other.failing_blocks);
             record.passing_blocks.merge(&other.passing_blocks);

@@ -1,4 +1,4 @@
-//! [`Successes`] record which code ran in calls that did not revert.
+//! [`Successes`] record which code ran in frames that returned and were not rolled back.
 
 use crate::{
     code::ProgramId,
@@ -35,7 +35,7 @@ impl Successes {
 impl Ran {
     /// Adds the executor's last call.
     pub(crate) fn add(&mut self, executor: &Executor) {
-        self.blocks.add(&executor.observation().blocks);
+        self.blocks.add(executor.kept_blocks());
         self.selectors.extend(executor.returned());
     }
 }

@@ -1,13 +1,19 @@
-//! [`Tallies`] count how the checks of each annotation ended.
+//! [`Tallies`] count how the checks of each annotation ended, and record which variables changed.
+
+pub(crate) mod variable_changes;
 
 use crate::{
     evm::{Check, CheckResult, EvaluationError},
     spec::AnnotationId,
 };
 use std::collections::BTreeMap;
+use variable_changes::VariableChanges;
 
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Tallies(pub(crate) BTreeMap<AnnotationId, Tally>);
+pub(crate) struct Tallies {
+    pub(crate) checks: BTreeMap<AnnotationId, Tally>,
+    pub(crate) variables: VariableChanges,
+}
 
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Tally {
@@ -21,10 +27,12 @@ pub(crate) struct Tally {
 }
 
 impl Tallies {
-    pub(crate) fn add(&mut self, checks: &[Check]) {
+    /// Adds the checks of a transaction. An unmet `vm.expect…` can fail it after all its frames returned.
+    pub(crate) fn add(&mut self, checks: &[Check], succeeded: bool) {
         for Check { id, result, .. } in checks {
-            let tally = self.0.entry(*id).or_default();
+            let tally = self.checks.entry(*id).or_default();
             match result {
+                CheckResult::Held { .. } if !succeeded => {}
                 CheckResult::Held { is_changed } => {
                     (tally.held, tally.changed) = (tally.held + 1, tally.changed + u64::from(*is_changed))
                 }
@@ -37,8 +45,9 @@ impl Tallies {
     }
 
     pub(crate) fn merge(&mut self, others: &Self) {
-        for (id, other) in &others.0 {
-            let tally = self.0.entry(*id).or_default();
+        self.variables.merge(&others.variables);
+        for (id, other) in &others.checks {
+            let tally = self.checks.entry(*id).or_default();
             *tally = Tally {
                 held: tally.held + other.held,
                 changed: tally.changed + other.changed,

@@ -4,7 +4,7 @@
 use super::{model::Session, sessions::Sessions};
 use crate::{
     code::Stage,
-    corpus::ReachedBy,
+    corpus::{ReachedBy, Share},
     fuzz::{
         progress::{Progress, TargetReport},
         target::{At, Target, TargetState},
@@ -71,7 +71,9 @@ impl<'a> Worlds<'a> {
         let (first, reached) = (self.first(), self.reached());
         let contract = first.harness.contract;
         let runtime = first.harness.programs.id(contract, Stage::Runtime);
-        let jumps = first.harness.programs.get(runtime).source_jumps(&first.harness.build);
+        let (build, program) = (&first.harness.build, first.harness.programs.get(runtime));
+        let has_edge = |pc, taken| reached.has_edge(contract, runtime, pc, taken);
+        let (covered, known) = program.covered_outcomes(build, program.source_jumps(build), has_edge);
         let suites = self.0.iter().filter_map(|session| session.harness.suite());
         Progress {
             harness: first.harness.clone(),
@@ -82,7 +84,7 @@ impl<'a> Worlds<'a> {
             given_up: self.given_up(),
             support: first.is_support(),
             paths: self.0.iter().map(|session| session.path_count()).sum(),
-            branches: reached.edges(contract, runtime, jumps.iter().copied()),
+            branches: Share { covered, known },
             instructions: reached.instructions(contract),
             quiet: self.0.iter().all(|session| session.is_quiet()),
             memory: self.sum(|session| session.meter.bytes()),

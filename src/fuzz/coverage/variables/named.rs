@@ -1,0 +1,99 @@
+//! [`Named`] lists the state variables in an annotation and in the `#define`s that it uses. Calls of Solidity functions are
+//! not followed.
+
+use super::{
+    body::Body,
+    path::{INDEX, Path},
+};
+use crate::{
+    code::{Layout, Lineage, StorageField},
+    compile::{Annotations, Build, CompiledAnnotation, NodeKind, Span},
+    spec::{Expression, Kind},
+};
+
+pub(super) struct Named<'a> {
+    layout: &'a Layout,
+    /// The variables that the annotation's contract declares or inherits.
+    visible: Vec<&'a StorageField>,
+    /// The annotations whose `#define` may still be followed.
+    definitions: Vec<&'a Kind>,
+    pub(super) paths: Vec<(&'a StorageField, Path)>,
+    /// Whether it may read other state, through a call or a balance.
+    pub(super) reads_more: bool,
+}
+
+impl<'a> Named<'a> {
+    pub(super) fn of(
+        build: &'a Build,
+        all: &'a Annotations,
+        layout: &'a Layout,
+        annotation: &'a CompiledAnnotation,
+    ) -> Option<Self> {
+        let (source, written) = (build.source(annotation.source), &annotation.written);
+        let (condition, subject) = (written.kind.condition()?, Span::new(written.anchor, written.anchor + 1));
+        let bases = Lineage::of(build, annotation.source, &source.ast.contract_at(subject)?.name).contracts;
+        let is_inherited = |(id, span)| {
+            let owner = build.source(id).ast.contract_at(span).map(|it| &it.name);
+            bases.iter().any(|(of, it)| *of == id && Some(&it.name) == owner)
+        };
+        let definitions = all.all.values().filter(|it| {
+            matches!(it.written.kind, Kind::Define { .. })
+                && is_inherited((it.source, Span::new(it.written.anchor, it.written.anchor + 1)))
+        });
+        let mut named = Self {
+            layout,
+            visible: layout.fields.iter().filter(|it| it.declaration.is_some_and(is_inherited)).collect(),
+            definitions: definitions.map(|it| &it.written.kind).collect(),
+            paths: Vec::new(),
+            reads_more: false,
+        };
+        let function = source.ast.function_at(subject).filter(|it| it.kind != NodeKind::Getter);
+        let mut bound = Vec::from_iter(function.into_iter().flat_map(|it| Body::of(source, it).locals));
+        bound.extend(written.bound_names());
+        named.visit(condition, &[], &bound);
+        Some(named)
+    }
+
+    /// Visits an expression that is followed by `steps`. The `bound` names shadow state variables.
+    fn visit(&mut self, expression: &'a Expression, steps: &[&'a str], bound: &[&'a str]) {
+        let with = |names: &'a [String]| Vec::from_iter(names.iter().map(String::as_str).chain(bound.iter().copied()));
+        match expression {
+            Expression::Name(name) if !bound.contains(&name.as_str()) => self.add(name, steps),
+            Expression::Member(base, member) => {
+                self.reads_more |= member == "balance";
+                self.visit(base, &[&[member.as_str()], steps].concat(), bound);
+            }
+            Expression::Index(parts) => {
+                self.visit(&parts[0], &[&[INDEX], steps].concat(), bound);
+                self.visit(&parts[1], &[], bound);
+            }
+            Expression::Old(inner) => self.visit(inner, steps, bound),
+            Expression::Let { names, value, body } => {
+                self.visit(value, &[], bound);
+                self.visit(body, &[], &with(names));
+            }
+            Expression::Forall { name, range, body, .. } => {
+                range.iter().for_each(|it| self.visit(it, &[], bound));
+                self.visit(body, &[], &with(std::slice::from_ref(name)));
+            }
+            other => {
+                self.reads_more |=
+                    matches!(other, Expression::Call(callee, _) if !callee.is_conversion() && other.summed().is_none());
+                other.parts().into_iter().for_each(|it| self.visit(it, &[], bound));
+            }
+        }
+    }
+
+    fn add(&mut self, name: &str, steps: &[&str]) {
+        let defined =
+            self.definitions.iter().position(|it| matches!(it, Kind::Define { name: own, .. } if own == name));
+        if let Some(Kind::Define { parameters, body, .. }) = defined.map(|at| self.definitions.remove(at)) {
+            self.visit(body, &[], &Vec::from_iter(parameters.iter().map(|(_, name)| name.as_str())));
+        } else if let Some(variable) = self.visible.iter().copied().rfind(|it| it.name == name) {
+            let path = Path::of(self.layout, variable, steps);
+            if self.paths.iter().all(|(_, known)| *known != path) {
+                self.paths.push((variable, path));
+            }
+        }
+    }
+}

@@ -1,0 +1,124 @@
+//! [`Writers`] finds the external functions of a contract that may write a variable. It errs towards "may": a call leads
+//! to every overload and override, and a storage pointer may point to any variable that the same entry point takes whole.
+
+use super::{body::Body, path::Path};
+use crate::{
+    code::{Layout, Lineage, StorageField, StorageType},
+    compile::{Build, ContractKind, Node, NodeKind, Source},
+};
+use std::{
+    cell::OnceCell,
+    collections::{BTreeMap, BTreeSet},
+};
+
+/// The selector of an external function; `None` for `receive` and `fallback`.
+pub(super) type Entry = Option<[u8; 4]>;
+
+pub(super) struct Writers<'a> {
+    functions: Vec<Function<'a>>,
+    /// Each entry point, with the indices of the functions that it may run.
+    entries: Vec<(Entry, BTreeSet<usize>)>,
+}
+
+struct Function<'a> {
+    source: &'a Source,
+    node: &'a Node,
+    /// Its contract's position in the lineage; `None` for a library or free function.
+    base: Option<usize>,
+    body: OnceCell<Body<'a>>,
+}
+
+impl<'a> Function<'a> {
+    fn body(&self) -> &Body<'a> {
+        self.body.get_or_init(|| Body::of(self.source, self.node))
+    }
+}
+
+impl<'a> Writers<'a> {
+    pub(super) fn of(build: &'a Build, lineage: &Lineage<'_>) -> Self {
+        let functions = functions(build, lineage);
+        let (mut by_name, mut entries) = (BTreeMap::<&str, Vec<usize>>::new(), BTreeMap::new());
+        for (at, Function { node, base, .. }) in functions.iter().enumerate() {
+            by_name.entry(&node.name).or_default().push(at);
+            if base.is_some() && (node.selector.is_some() || matches!(node.name.as_str(), "receive" | "fallback")) {
+                // An override comes later.
+                entries.insert((node.selector, &node.name), at);
+            }
+        }
+        let named = |name: &str| by_name.get(name).into_iter().flatten().copied();
+        let is_self =
+            |name: &str| matches!(name, "this" | "super") || lineage.contracts.iter().any(|(_, it)| it.name == name);
+        let reached = |entry: usize| {
+            let (mut seen, mut open) = (BTreeSet::new(), vec![entry]);
+            while let Some(at) = open.pop() {
+                if !seen.insert(at) {
+                    continue;
+                }
+                let (body, is_member) = (functions[at].body(), |at: usize| functions[at].base.is_some());
+                open.extend(
+                    body.uses.iter().flat_map(|it| named(it.name)).filter(|to| is_member(at) || !is_member(*to)),
+                );
+                for (receiver, name) in &body.members {
+                    open.extend(named(name).filter(|to| is_member(*to) == is_self(receiver)));
+                }
+            }
+            seen
+        };
+        let entries = entries.into_iter().map(|((selector, _), at)| (selector, reached(at))).collect();
+        Self { functions, entries }
+    }
+
+    /// The entry points that may write a part of a variable.
+    pub(super) fn of_path(&self, layout: &Layout, variable: &StorageField, path: &Path) -> Vec<Entry> {
+        let writes = |reached: &BTreeSet<usize>| {
+            let functions = || reached.iter().map(|at| &self.functions[*at]);
+            let uses = functions().filter(|it| it.base.is_some()).flat_map(|it| &it.body().uses);
+            uses.filter(|it| it.name == variable.name).any(|it| {
+                let used = Path::of(layout, variable, &it.steps);
+                let mut indirect = functions().flat_map(|it| &it.body().pointer_writes);
+                used.overlaps(path)
+                    && (it.is_written || !used.is_value() && indirect.any(|steps| may_hit(layout, steps, path)))
+            })
+        };
+        self.entries.iter().filter(|(_, reached)| writes(reached)).map(|(entry, _)| *entry).collect()
+    }
+}
+
+/// The functions and modifiers that a contract's code can contain, those of its bases before its own.
+fn functions<'a>(build: &'a Build, lineage: &Lineage<'_>) -> Vec<Function<'a>> {
+    let mut found = Vec::new();
+    for id in &lineage.sources {
+        let source: &Source = build.source(*id);
+        let contracts = Vec::from_iter(source.ast.nodes.iter().filter(|it| it.kind == NodeKind::Contract));
+        let is_library = |name: &String| {
+            source.ast.contract_kinds.iter().any(|(it, kind)| it == name && *kind == ContractKind::Library)
+        };
+        for node in source.ast.nodes.iter().filter(|it| matches!(it.kind, NodeKind::Function | NodeKind::Modifier)) {
+            let owner = contracts.iter().find(|it| it.span.contains(node.span)).map(|it| &it.name);
+            let base = lineage.contracts.iter().position(|(of, it)| of == id && Some(&it.name) == owner);
+            // Before 0.5, a constructor may have the name of its contract.
+            let has_runtime_code = node.span.text(&source.text).ends_with('}') && Some(&node.name) != owner;
+            if has_runtime_code && (base.is_some() || owner.is_none_or(is_library)) {
+                found.push(Function { source, node, base, body: OnceCell::new() });
+            }
+        }
+    }
+    found.sort_by_key(|it| it.base);
+    found
+}
+
+/// Whether a write through a pointer may change `path`: the last struct member that it names is on the path or below it.
+fn may_hit(layout: &Layout, steps: &[&str], path: &Path) -> bool {
+    let is_member = |step: &&&str| layout.structs.values().flatten().any(|it| it.name == **step);
+    steps
+        .iter()
+        .rfind(is_member)
+        .is_none_or(|member| has_members(&path.ty) || path.text.split(['.', '[']).skip(1).any(|it| it == *member))
+}
+
+fn has_members(ty: &StorageType) -> bool {
+    match ty {
+        StorageType::Array(item, _) | StorageType::Mapping(_, item) => has_members(item),
+        other => matches!(other, StorageType::Struct(_)),
+    }
+}
