@@ -56,7 +56,7 @@ pub(super) fn of(build: &Build, config: &Config, proxied: &BTreeSet<ContractId>)
 
 /// The project's deployable contracts, without proxies, tests and mocks.
 pub(super) fn implementations(build: &Build, config: &Config) -> Vec<ContractId> {
-    let products = config.products();
+    let products = build.products(config);
     let is_wanted = |id: &ContractId| {
         let (contract, (file, name)) = (build.contract(*id), build.qualified_name(*id));
         contract.is_deployable()
