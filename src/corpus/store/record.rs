@@ -3,11 +3,9 @@
 use crate::{
     finding::{Finding, Saved},
     harness::Key,
-    input::{Adaptation, BlockReads, CallTable, Fitting, InputError, Instance, Interface, Origin, Sequence},
+    input::{Adapted, CallTable, Sequence},
 };
-use alloy_primitives::Address;
 use serde_json::{Value, json};
-use std::{collections::BTreeSet, sync::Arc};
 
 /// A sequence read from a file.
 #[derive(Debug, PartialEq)]
@@ -105,82 +103,16 @@ pub(in crate::corpus) fn read_finding(text: &str, table: &CallTable) -> Result<K
     Ok(KeptFinding { saved, sequence })
 }
 
-/// The maximum length and nesting of a stored signature. Heuristic: beyond any that a compiler emits.
-const MAX_SIGNATURE: usize = 4096;
-const MAX_NESTING: usize = 64;
-
 /// Reads the field `sequence`, adapted if it was written for another call table.
 fn decode(json: &Value, table: &CallTable) -> Result<Decoded, String> {
-    let sequence = json.get("sequence").filter(|calls| calls.is_array()).ok_or("no array `sequence`")?;
-    let named = |error: InputError| error.within("sequence").to_string();
-    let called = Called::of(sequence, table)?;
-    if called.is_in(table) {
-        let stored = Sequence::from_json(sequence, table).map_err(named)?;
-        let conformed = table.conform(stored.clone());
-        return Ok(if conformed == stored { Decoded::Whole(stored) } else { Decoded::Adapted(conformed) });
-    }
-    let was = called.table(table).ok_or("a `function` that is not a signature")?;
-    let before = Sequence::from_json(sequence, &was).map_err(named)?;
-    let adapted = table.conform(Adaptation::between(&was, table).sequence(&before));
-    let nothing_is_left = adapted.transactions.is_empty() && !before.transactions.is_empty();
-    Ok(if nothing_is_left { Decoded::Foreign } else { Decoded::Adapted(adapted) })
-}
-
-/// The functions that a sequence calls: the signatures for each instance that it names, the main one first.
-struct Called<'a>(Vec<(&'a str, BTreeSet<&'a str>)>);
-
-impl<'a> Called<'a> {
-    /// The functions that this sequence calls; a call without an instance name is one of the main instance of `table`.
-    fn of(sequence: &'a Value, table: &'a CallTable) -> Result<Self, &'static str> {
-        let mut called = vec![(table.main().name.as_str(), BTreeSet::new())];
-        let calls = sequence.as_array().map(Vec::as_slice).unwrap_or_default();
-        for (at, call) in calls.iter().enumerate() {
-            let signature = call.get("function").and_then(Value::as_str);
-            let signature = signature.ok_or(if at == 0 {
-                "no `function` in `sequence[0]`"
-            } else {
-                "a call without `function`"
-            })?;
-            // A contract without other instances may have been renamed.
-            let name = call.get("contract").and_then(Value::as_str).filter(|_| table.instances().len() > 1);
-            let name = name.unwrap_or(called[0].0);
-            match called.iter_mut().find(|(known, _)| *known == name) {
-                Some((_, signatures)) => drop(signatures.insert(signature)),
-                None => called.push((name, BTreeSet::from([signature]))),
-            }
-        }
-        if calls.is_empty() { Err("an empty `sequence`") } else { Ok(Self(called)) }
-    }
-
-    /// Whether a table has all of these functions.
-    fn is_in(&self, table: &CallTable) -> bool {
-        self.0.iter().all(|(name, signatures)| {
-            let Some(id) = table.named(name) else { return false };
-            let interface = &table.instance(id).interface;
-            signatures.iter().all(|signature| {
-                *signature == interface.constructor.signature || interface.by_signature(signature).is_some()
-            })
-        })
-    }
-
-    /// A call table with exactly these functions, rebuilt from their signatures. Each instance takes the address of its
-    /// namesake in `now`.
-    fn table(&self, now: &CallTable) -> Option<CallTable> {
-        let is_one =
-            |signature: &&str| signature.len() <= MAX_SIGNATURE && signature.matches('(').count() <= MAX_NESTING;
-        let instance = |(name, signatures): &(&str, BTreeSet<&str>)| {
-            let is_constructor = |signature: &&&str| signature.starts_with("constructor(");
-            let constructor = signatures.iter().find(is_constructor).unwrap_or(&"constructor()");
-            let functions: Vec<&str> = signatures.iter().filter(|it| !is_constructor(it)).copied().collect();
-            let all_are = signatures.iter().all(is_one);
-            let interface = all_are.then(|| Interface::of_signatures(constructor, &functions)).flatten()?;
-            let known = now.named(name).map(|id| now.instance(id));
-            let address = known.map_or(Address::ZERO, |instance| instance.address);
-            let origin = known.map_or(Origin::Deployed, |instance| instance.origin);
-            let (name, contract) = ((*name).to_owned(), (*name).to_owned());
-            Some(Instance { name, contract, address, interface: Arc::new(interface), layout: None, origin })
-        };
-        let instances = self.0.iter().map(instance).collect::<Option<_>>()?;
-        Some(CallTable::new(instances, Fitting::new(), BlockReads::default()))
-    }
+    let main = json["contract"].as_str().unwrap_or(&table.main().contract);
+    let Adapted { sequence, is_whole, is_emptied, .. } = Adapted::read(&json["sequence"], main, table)?;
+    let conformed = table.conform(sequence.clone());
+    Ok(if is_emptied {
+        Decoded::Foreign
+    } else if is_whole && conformed == sequence {
+        Decoded::Whole(sequence)
+    } else {
+        Decoded::Adapted(conformed)
+    })
 }

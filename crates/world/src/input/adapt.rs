@@ -1,19 +1,21 @@
-//! An [`Adaptation`] converts sequences from one build's call table to a later build's. Instances are matched by name.
+//! An [`Adaptation`] converts sequences from one build's call table to a later build's. Instances are matched by identity.
 //! Functions are matched by signature, or else by the best fit of name or parameters. Mismatched arguments are repaired
 //! individually, and only calls to removed functions or instances are dropped. Only interfaces are compared, not
 //! behaviour.
 
 use super::{
+    addresses::in_value,
     calls::{CallId, CallTable, InstanceId},
     encode::{decode, encode},
+    identity::{Identity, successors},
     interface::{Function, FunctionId, FunctionKind, Interface},
-    leaves::addresses_mut,
     sequence::Sequence,
     setup::{Deployment, Setup, SetupStep},
     transaction::{Deed, Reaction, Transaction},
     types::{Parameter, Type},
     value::Value,
 };
+use alloy_dyn_abi::DynSolType;
 use alloy_primitives::{Address, U256};
 use std::collections::BTreeMap;
 
@@ -30,12 +32,16 @@ impl Adaptation {
     /// Matches old instances and functions to new ones. The main instances always match, regardless of their names.
     #[must_use]
     pub fn between(from: &CallTable, to: &CallTable) -> Self {
+        Self::with(from, to, successors(&Vec::from_iter(from.instances().iter().map(Identity::of)), to))
+    }
+
+    /// Matches the functions of each old instance to those of its successor.
+    pub(super) fn with(from: &CallTable, to: &CallTable, successors: Vec<Option<InstanceId>>) -> Self {
         let mut moved = BTreeMap::new();
-        let instances = (0..).map(InstanceId).zip(from.instances()).map(|(id, was)| {
-            let id =
-                if id == InstanceId::MAIN { id } else { to.named(&was.name).filter(|id| *id != InstanceId::MAIN)? };
+        let instances = successors.into_iter().zip(from.instances()).map(|(id, was)| {
+            let id = id?;
             let is = to.instance(id);
-            if is.address != was.address {
+            if is.address != was.address && !was.address.is_zero() {
                 moved.insert(was.address, is.address);
             }
             Some((id, InterfaceAdaptation::between(&was.interface, &is.interface)))
@@ -70,7 +76,7 @@ impl Adaptation {
             Some(reaction) => Some(Box::new(self.reaction(reaction)?)),
             None => None,
         };
-        Some(Transaction { call, arguments, value, sender: *sender, env: *env, at: *at, reaction })
+        Some(Transaction { call, arguments, value, sender: self.follow(*sender), env: *env, at: *at, reaction })
     }
 
     fn reaction(&self, reaction: &Reaction) -> Option<Reaction> {
@@ -89,6 +95,15 @@ impl Adaptation {
         Some(Deployment { instance, arguments, value, sender: *sender })
     }
 
+    pub(super) fn successor(&self, id: InstanceId) -> Option<InstanceId> {
+        self.instance(id).map(|(id, _)| id)
+    }
+
+    /// Follows an instance to its new address.
+    fn follow(&self, address: Address) -> Address {
+        self.moved.get(&address).copied().unwrap_or(address)
+    }
+
     fn instance(&self, id: InstanceId) -> Option<(InstanceId, &InterfaceAdaptation)> {
         self.instances.get(usize::from(id.0))?.as_ref().map(|(id, interfaces)| (*id, interfaces))
     }
@@ -96,10 +111,7 @@ impl Adaptation {
     fn arguments(&self, way: &FunctionAdaptation, arguments: &[Value]) -> Vec<Value> {
         let mut arguments = way.arguments(arguments);
         if !self.moved.is_empty() {
-            for address in arguments.iter_mut().flat_map(addresses_mut) {
-                // Follow an instance to its new address.
-                *address = self.moved.get(address).copied().unwrap_or(*address);
-            }
+            arguments.iter_mut().for_each(|value| in_value(value, &mut |address| *address = self.follow(*address)));
         }
         arguments
     }
@@ -226,8 +238,9 @@ fn origins(from: &[Parameter], to: &[Parameter]) -> Vec<ArgumentOrigin> {
             _ => None,
         }
     };
-    let in_place: Fits = |(at, was), (place, is)| (was.ty == is.ty && at == place).then_some(ArgumentOrigin::Kept(at));
-    let of_type: Fits = |(at, was), (_, is)| (was.ty == is.ty).then_some(ArgumentOrigin::Kept(at));
+    let in_place: Fits =
+        |(at, was), (place, is)| (has_type_of(was, is) && at == place).then_some(ArgumentOrigin::Kept(at));
+    let of_type: Fits = |(at, was), (_, is)| has_type_of(was, is).then_some(ArgumentOrigin::Kept(at));
     for fits in [named, in_place, of_type] {
         for (place, is) in to.iter().enumerate() {
             if origins[place] != ArgumentOrigin::Zero {
@@ -240,6 +253,11 @@ fn origins(from: &[Parameter], to: &[Parameter]) -> Vec<ArgumentOrigin> {
         }
     }
     origins
+}
+
+/// A parameter from a stored signature has no name, and only its ABI type.
+fn has_type_of(was: &Parameter, is: &Parameter) -> bool {
+    was.ty == is.ty || was.name.is_empty() && DynSolType::from(&was.ty) == DynSolType::from(&is.ty)
 }
 
 /// Whether values of this type are one word, which another type can reinterpret.

@@ -7,6 +7,7 @@
 //! in, so the same seed gives the same inputs on every machine.
 
 pub mod adapt;
+mod addresses;
 pub mod brief;
 pub(crate) mod call_text;
 pub mod calls;
@@ -16,6 +17,7 @@ pub mod env;
 mod error;
 mod fixtures;
 pub mod generate;
+mod identity;
 mod inner_call;
 pub mod interface;
 mod json;
@@ -31,6 +33,7 @@ mod restrict;
 pub mod sequence;
 pub mod setup;
 mod signed;
+mod stored;
 mod swap_accounts;
 mod test_rules;
 pub mod text;
@@ -60,6 +63,7 @@ pub use property::PropertyKind;
 pub use sequence::Sequence;
 pub use setup::{Deployment, Setup, SetupStep};
 pub use signed::takes_signature;
+pub use stored::Adapted;
 pub use test_rules::Omission;
 pub(crate) use test_rules::{FixedSetup, TestRules};
 pub use transaction::{Deed, Field, Reaction, Transaction};
