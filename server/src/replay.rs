@@ -3,14 +3,15 @@
 use crate::{baseline::LayoutBaseline, fork_arguments::ForkArguments, output, trust, user_file};
 use anyhow::{Context, Result, anyhow, bail};
 use bellwether::{
-    code::{Programs, predecessor},
+    code::Programs,
     compile::{Compiler, cache_folder},
     corpus::store::{FORM, Kind},
     finding::{
         FileChange, Finding, FindingError, LAST_COMMIT, LayoutChecks, RegressionError, Saved, TestFiles, Verified,
-        describe, last_violations, regression_path, trace, upgrade_findings,
+        describe, regression_path, trace,
     },
     fork::with_missing_state,
+    fuzz::verdict::Checked,
     harness::Harness,
     input::Sequence,
     oracle::{self, OracleSet},
@@ -64,31 +65,28 @@ pub(crate) struct TestArguments {
 /// Runs a saved finding again.
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     let replayed = Replayed::of(&arguments.file, arguments.project.as_deref(), arguments.trust, &arguments.fork)?;
-    match &replayed.finding {
-        Some(finding) => {
-            output::line(&format!("still fails: {}:{}: {}", finding.file, finding.lines.line, finding.message));
-            if arguments.trace {
-                output::line(finding.trace().trim_end());
-            }
-            Ok(ExitCode::SUCCESS)
+    let Replayed { saved, harness, sequence, .. } = &replayed;
+    let result = replayed.finding(&arguments.file);
+    if let Ok(Some(finding)) = result {
+        output::line(&format!("still fails: {}:{}: {}", finding.file, finding.lines.line, finding.message));
+        if arguments.trace {
+            output::line(finding.trace().trim_end());
         }
-        None => {
-            output::line(&format!(
-                "no longer fails: {} at {}:{}",
-                replayed.saved.oracle, replayed.saved.file, replayed.saved.line
-            ));
-            if arguments.trace {
-                output::line(trace(&replayed.harness, &replayed.sequence).trim_end());
-            }
-            Ok(ExitCode::from(1))
-        }
+        return Ok(ExitCode::SUCCESS);
     }
+    if result.is_ok() {
+        output::line(&format!("no longer fails: {} at {}:{}", saved.oracle, saved.file, saved.line));
+    }
+    if arguments.trace {
+        output::line(trace(harness, sequence).trim_end());
+    }
+    result.map(|_| ExitCode::from(1))
 }
 
 /// A saved finding, replayed on the current code.
 struct Replayed {
     saved: Saved,
-    finding: Option<Finding>,
+    result: Checked<(), Finding>,
     harness: Arc<Harness>,
     sequence: Sequence,
     project: Project,
@@ -101,8 +99,19 @@ impl Replayed {
         fork.configure(&mut project);
         let (replayed, missing) = with_missing_state(|| Self::on(project, saved, file, trusted));
         match (replayed?, missing) {
-            (Self { finding: None, .. }, Some(why)) => bail!("{} was not replayed: {why}", file.display()),
+            (replayed, Some(why)) if !replayed.result.is_violated() => {
+                bail!("{} was not replayed: {why}", file.display())
+            }
             (replayed, _) => Ok(replayed),
+        }
+    }
+
+    /// The finding, or `None` if it is fixed. An inconclusive replay is an error.
+    fn finding(&self, file: &Path) -> Result<Option<&Finding>> {
+        match &self.result {
+            Checked::Violated(finding) => Ok(Some(finding)),
+            Checked::Held(()) | Checked::NotApplicable => Ok(None),
+            Checked::Skipped(skip) => bail!("{} was not replayed: {skip}", file.display()),
         }
     }
 
@@ -110,9 +119,9 @@ impl Replayed {
         trust::print_warnings(&project);
         let cache = cache_folder(&project);
         let build = Arc::new(Compiler::new(&cache, &project.root, trusted).build(&project));
-        if build.failed.contains(&saved.contract_file) {
+        if let Some(file) = saved.files().find(|file| build.failed.contains(*file)) {
             let why = build.diagnostics.first().map_or("", |diagnostic| diagnostic.message.as_str());
-            bail!("{} does not compile: {why}; repair it and replay again", saved.contract_file);
+            bail!("{file} does not compile: {why}; repair it and replay again");
         }
         let is_gone = |error: FindingError| {
             anyhow!(
@@ -133,29 +142,34 @@ impl Replayed {
         };
         let harness = Arc::new(harness);
         // A layout finding's calls may use getters that were removed with their variables.
-        let sequence = match saved.is_of_layouts() {
-            true => Sequence { setup: harness.setup.clone(), transactions: Vec::new() },
-            false => saved.sequence(&harness.calls).with_context(|| file.display().to_string())?,
+        let adapted = (!saved.is_of_layouts()).then(|| saved.adapted(&harness.calls)).transpose();
+        let adapted = adapted.map_err(|why| anyhow!("{}: {why}", file.display()))?;
+        let sequence = match &adapted {
+            Some(adapted) => harness.calls.conform(adapted.sequence.clone()),
+            None => Sequence { setup: harness.setup.clone(), transactions: Vec::new() },
         };
-        let mut oracles = OracleSet::of(&harness, oracle::enabled(&project.config));
-        let violations = last_violations(&harness, &mut harness.executor(), &mut oracles, &sequence);
         let checks = LayoutChecks::of(&build, &project.config);
         let compared =
             sequence.transactions.is_empty().then(|| checks.findings(&harness, &project.config, saved.discovery));
-        let finding = if let Some(finding) = compared.into_iter().flatten().find(|finding| finding.id == saved.id) {
-            Some(finding)
-        } else if saved.is_of_layouts() {
-            match upgraded(&saved, &harness, &project, trusted) {
-                Err(_) if checks.has_earlier_version(contract) => None,
-                result => result?,
-            }
-        } else {
-            saved.identify(&build, &violations, |violation| {
-                let level = project.config.level_at(violation.oracle, &violation.place.names(&build));
-                describe(&harness, &mut oracles, sequence.clone(), violation, level, saved.discovery).ok()
+        let result = if let Some(finding) = saved.among(&build, compared.unwrap_or_default()) {
+            Checked::Violated(finding)
+        } else if let Some(adapted) = &adapted {
+            // Switching an oracle off fixes nothing.
+            let mut oracles = OracleSet::of(&harness, oracle::all()).under(&project.config);
+            saved.replay(&harness, &mut oracles, adapted, |oracles, sequence, violations| {
+                saved.identify(&build, violations, |violation| {
+                    let level = project.config.level_at(violation.oracle, &violation.place.names(&build));
+                    describe(&harness, oracles, sequence.clone(), violation, level, saved.discovery).ok()
+                })
             })
+        } else {
+            let result = match upgraded(&saved, &harness, &project, trusted) {
+                Err(_) if checks.has_earlier_version(contract) => Checked::Held(()),
+                result => result?,
+            };
+            checks.skips(&harness).pop().filter(|_| !result.is_violated()).map_or(result, Checked::Skipped)
         };
-        Ok(Self { saved, finding, harness, sequence, project })
+        Ok(Self { saved, result, harness, sequence, project })
     }
 }
 
@@ -166,7 +180,7 @@ fn read(file: &Path) -> Result<Saved> {
 }
 
 /// The storage layout finding, if the layout is still incompatible with the last commit's.
-fn upgraded(saved: &Saved, harness: &Arc<Harness>, project: &Project, trusted: bool) -> Result<Option<Finding>> {
+fn upgraded(saved: &Saved, harness: &Arc<Harness>, project: &Project, trusted: bool) -> Result<Checked<(), Finding>> {
     let (cache, root) = (cache_folder(project), project.root.clone());
     let compiler = move || Compiler::new(&cache, &root, trusted);
     let committed = LayoutBaseline::default()
@@ -178,13 +192,13 @@ fn upgraded(saved: &Saved, harness: &Arc<Harness>, project: &Project, trusted: b
                 saved.oracle
             )
         })?;
-    let contract =
-        predecessor(&committed, &harness.build, harness.contract).map_or_else(|| saved.contract(&committed), Ok)?;
-    let programs = Arc::new(Programs::of(&committed));
-    let before = Harness::with_config(committed, programs, contract, &project.config)?;
-    let level = project.config.level(saved.oracle);
-    let findings = upgrade_findings(&before, harness, LAST_COMMIT, level, saved.discovery);
-    Ok(findings.into_iter().find(|finding| finding.id == saved.id))
+    let base = (&committed, &Arc::new(Programs::of(&committed)), LAST_COMMIT);
+    Ok(match LayoutChecks::compare_with_base(base, harness, &project.config, saved.discovery) {
+        Checked::Violated(all) => saved.among(&harness.build, all).map_or(Checked::Held(()), Checked::Violated),
+        Checked::Held(()) => Checked::Held(()),
+        Checked::NotApplicable => Checked::NotApplicable,
+        Checked::Skipped(skip) => Checked::Skipped(skip),
+    })
 }
 
 /// Opens the project given by `--project`, or else the one that the finding names. The latter must be under the current
@@ -217,7 +231,7 @@ pub(crate) fn write_test(arguments: &TestArguments) -> Result<ExitCode> {
     let named = &arguments.file;
     if !named.is_dir() {
         let replayed = Replayed::of(named, arguments.project.as_deref(), arguments.trust, &arguments.fork)?;
-        let Some(finding) = &replayed.finding else {
+        let Some(finding) = replayed.finding(named)? else {
             bail!("{}: the finding no longer fails, so there is nothing to write a test for", named.display());
         };
         write_test_of(finding, &replayed.project, arguments.out.as_deref(), arguments.trust)?;
@@ -234,7 +248,7 @@ pub(crate) fn write_test(arguments: &TestArguments) -> Result<ExitCode> {
     for file in files {
         let written =
             Replayed::of(&file, arguments.project.as_deref(), arguments.trust, &arguments.fork).and_then(|replayed| {
-                let Some(finding) = &replayed.finding else {
+                let Some(finding) = replayed.finding(&file)? else {
                     output::line(&format!("{}: the finding no longer fails, so no test is written", file.display()));
                     return Ok(());
                 };

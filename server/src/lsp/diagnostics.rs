@@ -161,7 +161,11 @@ impl DiagnosticsContext<'_> {
             several => format!(" (and in {several} copies)"),
         };
         let is_fast = results.compiled.as_ref().is_some_and(|it| !finding.awaits_via_ir(&it.project).is_empty());
-        let fast = if is_fast { " (not yet confirmed with via-IR)" } else { "" };
+        let fast = match finding.pending() {
+            Some(_) => " (pending: the final build may differ)",
+            None if is_fast => " (not yet confirmed with via-IR)",
+            None => "",
+        };
         let message = format!("{}{more}{fast}{pending}", finding.told(" → "));
         let page = self.capabilities.code_description.then(|| pages::of_oracle(finding.violation.oracle)).flatten();
         let shared = Diagnostic {

@@ -14,6 +14,7 @@
 //! a file deleted during a read is simply missing.
 
 pub(super) mod folder;
+mod index;
 pub(super) mod record;
 mod writer;
 

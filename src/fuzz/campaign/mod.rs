@@ -4,12 +4,14 @@ mod baseline;
 mod behaviour;
 pub(super) mod branch_survey;
 mod model;
+mod orphans;
 mod oversize;
 mod planning;
 mod reach;
 mod rebase;
 mod seed_sources;
 mod suite_choice;
+mod unreplayed;
 pub(super) mod unused_suppressions;
 mod upgrades;
 

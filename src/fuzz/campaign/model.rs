@@ -1,7 +1,11 @@
 //! A [`Campaign`] fuzzes all contracts of a project, on the threads of a [`Pool`], until it is dropped. `rebase.rs` moves it to
 //! a new build.
 
-use super::baseline::Baseline;
+use super::{
+    baseline::Baseline,
+    orphans::Orphans,
+    unreplayed::{Unreplayed, mark_inconclusive},
+};
 use crate::{
     budget::{self, Budget},
     code::Numbering,
@@ -43,6 +47,7 @@ pub struct Campaign {
     rebasing: Mutex<()>,
     /// Retired sessions: those that the last change ended, kept in case that change is undone.
     pub(super) retired: Mutex<Sessions>,
+    orphans: Mutex<Orphans>,
     pub(super) numbering: Mutex<Numbering>,
     /// How the worlds of the last build were planned.
     pub(super) plans: Plans,
@@ -93,6 +98,7 @@ impl Campaign {
             sessions: Mutex::default(),
             rebasing: Mutex::default(),
             retired: Mutex::default(),
+            orphans: Mutex::default(),
             numbering: Mutex::default(),
             plans: Plans::default(),
             unused_scripts: Mutex::default(),
@@ -154,6 +160,7 @@ impl Campaign {
     /// Other settings take effect with the next build. So does enabling an oracle, which needs a corpus replay: see
     /// [`Campaign::needs_rebase`].
     pub fn configure(&self, config: &Config) {
+        self.orphans().context.iter_mut().for_each(|(_, old)| old.clone_from(config));
         let sessions = self.sessions();
         for session in sessions.values() {
             session.configure(config);
@@ -177,6 +184,10 @@ impl Campaign {
 
     pub(super) fn sessions(&self) -> MutexGuard<'_, Sessions> {
         self.sessions.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(super) fn orphans(&self) -> MutexGuard<'_, Orphans> {
+        self.orphans.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Takes the rebase lock, waiting for any running rebase.
@@ -238,14 +249,28 @@ impl Campaign {
     /// The coverage summary of the contracts of [`Campaign::progress`].
     pub fn survey(&self) -> Survey {
         let sessions = self.sessions().clone();
-        Survey::of(&Worlds::of(&sessions), &self.outlines)
+        let mut survey = Survey::of(&Worlds::of(&sessions), &self.outlines);
+        self.unreplayed().iter().for_each(|finding| finding.mark(&mut survey));
+        for finding in sessions.values().flat_map(|session| session.findings()) {
+            if let Some(skip) = finding.pending() {
+                mark_inconclusive(&mut survey, &finding.file, finding.lines.line, &skip);
+            }
+        }
+        survey
+    }
+
+    /// The unsuppressed findings whose replay was inconclusive, unless their oracle reports their line anyway.
+    #[doc(hidden)]
+    pub fn unreplayed(&self) -> Vec<Unreplayed> {
+        let sessions = Vec::from_iter(self.sessions().values().cloned());
+        Unreplayed::all(&sessions, &self.orphans())
     }
 
     /// The remarks on all contracts: diagnostics that are not findings.
     pub fn remarks(&self) -> Vec<Remark> {
         let sessions: Vec<Arc<Session>> = self.sessions().values().cloned().collect();
         let scripts = self.unused_scripts.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        sessions.iter().flat_map(|session| session.remarks()).chain(scripts).collect()
+        sessions.iter().flat_map(|session| session.remarks()).chain(scripts).chain(self.upgrade_remarks()).collect()
     }
 
     /// One hint for each function that is the only one to break an accounting rule about sums or assets.
@@ -283,6 +308,7 @@ impl Campaign {
         self.queue.wait_until_idle();
         self.sessions().clear();
         self.retired.lock().unwrap_or_else(PoisonError::into_inner).clear();
+        *self.orphans() = Orphans::default();
         self.forget_first_layouts();
         if let Some(archive) = self.options().archive {
             archive.clear();

@@ -10,6 +10,7 @@
 
 use super::{
     model::Campaign,
+    orphans::Orphans,
     oversize::oversize,
     planning::{Planned, Planning, unused_script},
     seed_sources::SeedSources,
@@ -27,6 +28,7 @@ use crate::{
         pool::task,
         session::{
             Session,
+            findings::Earlier,
             sessions::{Sessions, is_product, rank_support},
         },
         target::Targets,
@@ -86,7 +88,8 @@ struct Rebase<'a> {
     /// Restored sessions, and idle ones that got new seeds: they have no fuzzers any more.
     back: Vec<Arc<Session>>,
     /// Contracts without a world of their own, and why.
-    worldless: Vec<(ContractId, String)>,
+    worldless: BTreeMap<ContractId, String>,
+    orphans: Orphans,
     /// Contracts that a test's `setUp()` deploys.
     made: BTreeSet<ContractId>,
     /// The test contracts of the build.
@@ -118,6 +121,8 @@ impl Campaign {
         let (options, programs) = (self.options(), Arc::new(numbered));
         let retired = self.retired.lock().unwrap_or_else(PoisonError::into_inner).clone();
         self.plans.retain(build);
+        let mut orphans = self.orphans().clone();
+        orphans.begin(build, config, options.archive.as_deref());
         let mut turn = Rebase {
             campaign: self,
             options,
@@ -130,7 +135,8 @@ impl Campaign {
             retired,
             ended: Sessions::new(),
             back: Vec::new(),
-            worldless: Vec::new(),
+            worldless: BTreeMap::new(),
+            orphans,
             made: BTreeSet::new(),
             suites: Vec::new(),
             probes: if self.queue.is_paused() { 0 } else { MAX_PROBES },
@@ -158,7 +164,7 @@ impl Rebase<'_> {
     /// Opens a session for each contract as soon as its world is planned: the open file first, then production
     /// contracts.
     fn first_build(&mut self, mut ids: Vec<ContractId>) {
-        let (queue, products, count) = (&self.campaign.queue, self.config.products(), ids.len());
+        let (queue, products, count) = (&self.campaign.queue, self.build.products(self.config), ids.len());
         let looked = queue.looked();
         ids.sort_by_key(|id| {
             let (file, name) = self.build.qualified_name(*id);
@@ -176,6 +182,9 @@ impl Rebase<'_> {
             }
             self.open(contracts, &mut new);
             sessions.extend(new.clone());
+            if is_last {
+                self.settle_orphans(&sessions);
+            }
             queue.expect_more(!is_last);
             self.start(&sessions, &new, count);
         };
@@ -203,16 +212,25 @@ impl Rebase<'_> {
                 campaign.compare_layout(&session, self.config);
                 sessions.insert(key, session);
             } else {
-                self.report_fixed(session.findings().iter().map(|finding| finding.id.clone()).collect());
+                self.orphans.add(&session, self.build);
                 self.ended.insert(key, session);
             }
         }
+        self.settle_orphans(&sessions);
         if !self.ended.is_empty() || !self.back.is_empty() {
             *campaign.retired.lock().unwrap_or_else(PoisonError::into_inner) = std::mem::take(&mut self.ended);
         }
         campaign.queue.expect_more(false);
         self.start(&sessions, &sessions, count);
         self.report_fixed((&layouts - &campaign.layout_findings()).into_iter().collect());
+    }
+
+    /// Replays the findings that waited for one of these sessions, and keeps the others.
+    fn settle_orphans(&mut self, sessions: &Sessions) {
+        let selected = self.options.contracts_of(self.build);
+        let gone = self.orphans.settle(self.build, sessions, &selected, &self.worldless);
+        *self.campaign.orphans() = std::mem::take(&mut self.orphans);
+        self.report_fixed(gone);
     }
 
     /// Whether a session that is missing from the build keeps fuzzing its last good code. True if its file fails to
@@ -239,7 +257,7 @@ impl Rebase<'_> {
         let is_written = |suite: &Arc<Harness>| !self.build.source(suite.compiled().source).is_generated_test();
         suites.retain(is_written);
         suites.extend(self.suites_beside(&suites).into_iter().filter(is_written));
-        let products = self.config.products();
+        let products = self.build.products(self.config);
         let is_product = |id: &ContractId| is_product(self.build, &products, *id);
         for id in self.options.contracts_of(self.build).into_iter().filter(is_product) {
             let seeding = suite_choice::seeding(&suites, id);
@@ -256,7 +274,7 @@ impl Rebase<'_> {
         for session in opened.values().filter(|session| self.made.contains(&session.harness.contract)) {
             session.set_has_other_world();
         }
-        for (contract, why) in std::mem::take(&mut self.worldless) {
+        for (contract, why) in self.worldless.clone() {
             if !self.made.contains(&contract) {
                 self.campaign.history().add_worldless(contract, why.clone());
                 let (generation, build) = (self.generation, self.build.clone());
@@ -275,7 +293,8 @@ impl Rebase<'_> {
         let has_findings = |suite: &Harness| {
             let ((file, name), suite) = (self.build.qualified_name(id), suite.key());
             let key = Key { file: file.to_owned(), name: name.to_owned(), suite: Some((suite.file, suite.name)) };
-            old.get(&key).is_some_and(|session| !session.findings_to_replay().is_empty())
+            self.orphans.awaits(&key)
+                || old.get(&key).is_some_and(|it| !it.findings().is_empty() || !it.findings.undecided().is_empty())
         };
         let best = suite_choice::best(suites, id);
         let chosen =
@@ -330,9 +349,7 @@ impl Rebase<'_> {
                 });
             }
             let session = self.session(harness, lineage);
-            if key.suite.is_none() {
-                self.campaign.compare_layout(&session, self.config);
-            }
+            self.campaign.compare_layout(&session, self.config);
             sessions.insert(key, session);
         }
     }
@@ -366,8 +383,8 @@ impl Rebase<'_> {
                     let session = old.remove(&key);
                     found.push((key, Arc::new(harness), session));
                 }
-                Ok(Err(error)) => self.worldless.push((id, error.to_string())),
-                Err(_) => self.worldless.push((id, NOT_PLANNED.to_owned())),
+                Ok(Err(error)) => drop(self.worldless.insert(id, error.to_string())),
+                Err(_) => drop(self.worldless.insert(id, NOT_PLANNED.to_owned())),
             }
         }
         // Sessions in a test's world are handled later, once all test contracts are known.
@@ -463,7 +480,7 @@ impl Rebase<'_> {
         let (session, before, findings) = match lineage {
             Lineage::Same(before) => {
                 let session = before.migrate_to(harness, self.config.clone(), self.generation);
-                let findings = [before.shrinks.rechecks(), before.take_findings()].concat();
+                let findings = before.with_undecided(&before.take_findings());
                 (session, Some(before), findings)
             }
             Lineage::Restored(restored, before) => {
@@ -472,8 +489,8 @@ impl Rebase<'_> {
                 // The restored session's findings apply again, even if the build in between fixed them.
                 self.record_other_world(&session);
                 session.replay(&restored.findings_to_replay());
-                let findings = before.iter().flat_map(|before| before.findings_to_replay()).collect::<Vec<_>>();
-                self.report_fixed(session.replay(&findings));
+                let findings = before.iter().flat_map(|it| it.with_undecided(&it.findings())).collect::<Vec<_>>();
+                self.report_fixed(session.replay_earlier(&findings));
                 session.report_undeployable();
                 self.ended.extend(before.map(|before| (before.harness.key(), before)));
                 self.back.push(session.clone());
@@ -489,7 +506,7 @@ impl Rebase<'_> {
                 let session =
                     self.fresh(harness).with_earlier(&before, &change).with_corpus(corpus).with_part_of(&before);
                 *session.shared.reach() = reach;
-                let findings = before.findings_to_replay();
+                let findings = before.with_undecided(&before.findings());
                 self.ended.insert(before.harness.key(), before);
                 (session.with_targets(targets), None, findings)
             }
@@ -498,7 +515,7 @@ impl Rebase<'_> {
                 let session = self.seeded(self.loading(harness, corpus).with_targets(targets));
                 // Only the session that produced these findings reports them as fixed.
                 self.record_other_world(&session);
-                session.replay(&findings);
+                session.replay_earlier(&Earlier::all(&findings, true));
                 return session;
             }
             Lineage::New => {
@@ -508,7 +525,7 @@ impl Rebase<'_> {
         };
         let session = self.seeded(session);
         self.record_other_world(&session);
-        self.report_fixed(session.replay(&findings));
+        self.report_fixed(session.replay_earlier(&findings));
         near_edit.truncate(self.probes);
         // The fuzzers replay the same sequences, so slow ones are left to them.
         let goes_on = within(QUICK_BLOCKS, || session.probe(&near_edit)) == Ok(false);

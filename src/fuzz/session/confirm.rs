@@ -1,17 +1,16 @@
-//! Confirms violations. A violation becomes a finding only if a replay from a clean world reproduces it. The findings
-//! of an earlier build are replayed in the same way.
+//! Confirms violations. A violation becomes a finding only if a replay from a clean world reproduces it.
+
+mod replay;
 
 use super::{findings::Entrance, model::Session, sessions::is_product};
 use crate::{
     attack::LastCall,
-    budget::{Interrupted, QUICK_BLOCKS, catch, within},
+    budget::catch,
     compile::{Build, ContractId, SourceRange},
     corpus::State,
     finding::{self, Discovery, Finding, MockCalls, Shrinker, Unproven},
-    fork::{Missing, reads},
     fuzz::event::Event,
-    harness::Harness,
-    input::{Adaptation, Sequence, Transaction},
+    input::{Sequence, Transaction},
     oracle::{self, OracleSet, Violation},
     project::{Level, Products},
 };
@@ -23,83 +22,6 @@ const EXECUTIONS_PER_TRIAL_RUN: u64 = 16;
 const FREE_TRIAL_RUNS: u64 = 1_000;
 
 impl Session {
-    /// Replays the findings of an earlier build, and keeps those that still reproduce. Returns the obsolete ids: the
-    /// finding is fixed, or its id changed because its contract or file was renamed. Findings of a disabled oracle are
-    /// kept in case it is enabled again.
-    ///
-    /// A slow replay is left to the session's [shrinking task](super::shrinks), so that it delays no fuzzer.
-    pub(crate) fn replay(&self, old: &[Arc<Finding>]) -> Vec<String> {
-        let mut oracles = OracleSet::of(&self.harness, oracle::all()).under(&self.config());
-        let mut gone = Vec::new();
-        // Layout findings come from comparing builds, not from a replay.
-        for finding in old.iter().filter(|finding| !oracle::is_layout_change(&finding.violation)) {
-            match within(QUICK_BLOCKS, || self.unless_state_is_missing(|| self.replay_one(&mut oracles, finding))) {
-                Ok(now) => gone.extend(self.carry_over(finding, now)),
-                Err(Interrupted) => self.shrinks.push_recheck(finding.clone()),
-            }
-        }
-        gone
-    }
-
-    /// Replays a finding that was too slow for [`replay`](Self::replay), and reports the result.
-    pub(super) fn recheck(&self, old: &Finding) {
-        let mut oracles = OracleSet::of(&self.harness, oracle::all()).under(&self.config());
-        if let Some(id) = self.carry_over(old, self.unless_state_is_missing(|| self.replay_one(&mut oracles, old))) {
-            self.emit(Event::Fixed { generation: self.generation, id });
-        }
-    }
-
-    /// Publishes the result of replaying a finding. Returns the old id, if it is gone.
-    fn carry_over(&self, old: &Finding, now: Result<Option<Finding>, Missing>) -> Option<String> {
-        // Fork state is missing: hide the finding, but keep it in the store.
-        let Ok(now) = now else { return Some(old.id.clone()) };
-        let gone = now.as_ref().is_none_or(|now| now.id != old.id).then(|| old.id.clone());
-        gone.iter().for_each(|id| self.release_finding(id));
-        // Two old findings may have merged.
-        if let Some(now) = now.filter(|now| self.findings.get(&now.violation).is_none()) {
-            self.publish(Arc::new(now));
-        }
-        gone
-    }
-
-    /// Replays a finding. Returns an error if the finding does not reproduce and fork state was missing, since that
-    /// does not prove a fix.
-    pub(super) fn unless_state_is_missing(
-        &self,
-        replay: impl FnOnce() -> Option<Finding>,
-    ) -> Result<Option<Finding>, Missing> {
-        match reads::with_last_miss(replay) {
-            (None, Some(missing)) => {
-                self.keep_unconfirmed();
-                Err(missing)
-            }
-            (now, _) => Ok(now),
-        }
-    }
-
-    fn replay_one(&self, oracles: &mut OracleSet, old: &Finding) -> Option<Finding> {
-        let adaptation = Adaptation::between(&old.harness.calls, &self.harness.calls);
-        let sequence = self.harness.calls.conform(adaptation.sequence(&old.sequence));
-        let mut executor = self.harness.executor();
-        let violations = finding::last_violations(&self.harness, &mut executor, oracles, &sequence);
-        let text = |harness: &Harness, violation: &Violation| {
-            let source = harness.build.source(violation.place.source);
-            (source.name.clone(), violation.place.span.text(&source.text).to_owned())
-        };
-        let was = text(&old.harness, &old.violation);
-        let of_oracle = violations.iter().filter(|violation| violation.oracle == old.violation.oracle);
-        // Prefer a violation with the same expression and cause; otherwise take any violation of the same oracle in
-        // this call.
-        let mut of_oracle: Vec<&Violation> = of_oracle.collect();
-        of_oracle.sort_by_key(|violation| {
-            (text(&self.harness, violation) != was, violation.cause.describe() != old.violation.cause.describe())
-        });
-        let mut described =
-            of_oracle.into_iter().map(|violation| self.describe(oracles, sequence.clone(), *violation, old.discovery));
-        let kept = described.find_map(Result::ok)?;
-        Some(Finding { shrunk: old.shrunk, ..kept })
-    }
-
     /// Builds the finding for a sequence, with the configured level and suppressions.
     pub(super) fn describe(
         &self,
@@ -110,7 +32,7 @@ impl Session {
     ) -> Result<Finding, Unproven> {
         let level = self.level(&violation);
         let config = self.config();
-        let products = config.products();
+        let products = self.harness.build.products(&config);
         let (steps, is_stated) = (sequence.setup.steps().len(), oracle::is_stated(violation.oracle));
         let sequence = finding::without_impossible_steps(&self.harness, &products, sequence, is_stated);
         let is_changed = sequence.setup.steps().len() < steps;
@@ -148,7 +70,12 @@ impl Session {
             Sequence { setup: sequence.setup.clone(), transactions: kept.map(|(_, call)| call.clone()).collect() };
         match finding::describe(&self.harness, oracles, without, *violation, self.level(violation), *discovery) {
             Ok(other) if helpers(&other).1.is_empty() => Ok(other),
-            _ if seizes => Err(Unproven::NotClaimed),
+            _ if seizes => {
+                let helper = &self.harness.calls.function(sequence.transactions[*first].call).name;
+                let reason = format!("a failure needs `{helper}` of a mock, which takes another account's tokens");
+                oracles.skip_triage(reason, "add the token's file to `include` if the real token can do that");
+                Err(Unproven::NotClaimed)
+            }
             _ => {
                 let call = finding::format_call(&self.harness, &sequence.transactions[*first]);
                 Ok(finding.needing_helper(&call))
@@ -280,7 +207,8 @@ impl Session {
         violation: Violation,
     ) -> bool {
         let is_claimed = oracles
-            .weigh(&violation, &self.harness, sequence, last)
+            .triage(&violation, &self.harness, sequence, last)
+            .violation()
             .is_some_and(|it| it.caveats.is_empty() || !self.findings.reports(&violation, it.most()));
         let runs = oracles.take_trial_runs();
         self.shared.count_trial_runs(runs);
@@ -300,7 +228,13 @@ impl Session {
             Ok(finding) => return self.publish(Arc::new(finding)),
             Err(Unproven::NotClaimed) => self.findings.defer(violation, 0),
             Err(Unproven::NotShown) => {
-                tracing::warn!(contract = %self.harness.compiled().name, ?violation, "not reproduced from a clean world; dropped")
+                tracing::warn!(contract = %self.harness.compiled().name, ?violation, "not reproduced from a clean world");
+                // Another sequence may reproduce it.
+                self.findings.defer(violation, sequence.transactions.len() as u64);
+                // A test says so in its own verdict.
+                if oracle::is_stated(violation.oracle) && self.harness.calls.test_rules().is_none() {
+                    self.findings.add_unreproduced(violation);
+                }
             }
         }
         false

@@ -1,11 +1,16 @@
 //! [`Findings`] holds a session's candidate violations, and the findings of the confirmed ones. A fuzzer claims a
 //! violation before triage, so that others do not repeat the work.
 
+mod earlier;
+
+pub(crate) use earlier::Earlier;
+
 use crate::{
     finding::Finding,
     input::{CallId, Transaction},
     oracle::{SAMPLED, Violation, is_layout_change},
     project::{Config, Level},
+    witness::Skip,
     world::is_deployer,
 };
 use std::{
@@ -22,7 +27,7 @@ const MAX_FINGERPRINTS: usize = 256;
 /// The triage state of a violation.
 #[derive(Debug)]
 enum Claim {
-    /// The violation is being confirmed, or did not reproduce.
+    /// The violation is being confirmed, or its finding is reported elsewhere.
     Open,
     /// Triage has not proved the violation on any sequence so far.
     Deferred(Deferred),
@@ -99,7 +104,17 @@ pub(crate) fn is_due(times: u64) -> bool {
 
 /// Claimed violations, each with its finding once it is confirmed.
 #[derive(Debug, Default)]
-pub(crate) struct Findings(Mutex<Claims>);
+pub(crate) struct Findings {
+    claims: Mutex<Claims>,
+    inconclusive: Mutex<Inconclusive>,
+}
+
+/// The replays that decided nothing.
+#[derive(Debug, Default)]
+struct Inconclusive {
+    earlier: Vec<(Arc<Earlier>, Skip)>,
+    unreproduced: BTreeSet<Violation>,
+}
 
 impl Findings {
     /// Claims a violation if it `counts`: true for the first fuzzer that sees it. A deferred one is claimed again:
@@ -190,6 +205,7 @@ impl Findings {
             return false;
         }
         claims.values_mut().filter(|claim| is_same(claim).is_some()).for_each(|claim| *claim = Claim::Open);
+        self.inconclusive().earlier.retain(|(old, _)| old.saved.id != finding.id);
         let violation = finding.violation;
         let claim = match finding.is_provisional() {
             true => Claim::Deferred(Deferred { times: 1, provisional: Some(finding), ..Deferred::default() }),
@@ -227,8 +243,37 @@ impl Findings {
         }
     }
 
+    /// Keeps an earlier finding for this reason, or forgets it once a replay has decided it.
+    pub(super) fn set_undecided(&self, old: &Arc<Earlier>, skip: Option<Skip>) {
+        let skip = skip.filter(|_| self.all().iter().all(|confirmed| confirmed.id != old.saved.id));
+        let earlier = &mut self.inconclusive().earlier;
+        // A finding of this process supersedes its copies.
+        let is_copy = |other: &Earlier| old.finding.is_some() && other.saved.id == old.saved.id;
+        earlier.retain(|(other, _)| !Arc::ptr_eq(other, old) && !is_copy(other));
+        earlier.extend(skip.map(|skip| (old.clone(), skip)));
+    }
+
+    /// The earlier findings whose replay was inconclusive, and why.
+    pub(crate) fn undecided(&self) -> Vec<(Arc<Earlier>, Skip)> {
+        self.inconclusive().earlier.clone()
+    }
+
+    pub(super) fn add_unreproduced(&self, violation: Violation) {
+        self.inconclusive().unreproduced.insert(violation);
+    }
+
+    /// The user's checks that failed during fuzzing, and in no replay.
+    pub(crate) fn unreproduced(&self) -> Vec<Violation> {
+        let all = self.inconclusive().unreproduced.clone();
+        all.into_iter().filter(|violation| self.get(violation).is_none()).collect()
+    }
+
+    fn inconclusive(&self) -> MutexGuard<'_, Inconclusive> {
+        self.inconclusive.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     fn lock(&self) -> MutexGuard<'_, Claims> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.claims.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

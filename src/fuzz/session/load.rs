@@ -2,17 +2,15 @@
 //! are saved and shared. The store is loaded only if the contract is new to this process; otherwise the session starts
 //! from its predecessor in memory.
 
-use super::{exchange_handle::ExchangeHandle, model::Session, store_handle::StoreHandle};
+use super::{exchange_handle::ExchangeHandle, findings::Earlier, model::Session, store_handle::StoreHandle};
 use crate::{
-    budget::{QUICK_BLOCKS, within},
     corpus::{
         Entry,
         exchange::Exchange,
         store::{CorpusStore, Kept, KeptFinding},
     },
-    finding::{self, Discovery, Finding},
+    finding::Finding,
     input::Sequence,
-    oracle::{self, OracleSet},
 };
 use std::sync::{Arc, atomic::Ordering};
 
@@ -58,38 +56,12 @@ impl Session {
         self.part.as_ref().map(load).unwrap_or_default()
     }
 
-    /// Replays saved findings, and reports each that reproduces and deletes the rest. Returns the sequences that were
-    /// too slow or lacked fork state, for a fuzzer to replay.
+    /// Replays saved findings. Returns the sequences of those that stay undecided, for the fuzzers to start from.
     pub(crate) fn replay_kept(&self, kept: &[KeptFinding]) -> Vec<Sequence> {
-        let (mut slow, mut confirmed) = (Vec::new(), Vec::new());
-        let mut oracles = OracleSet::of(&self.harness, oracle::all()).under(&self.config());
-        for old in kept {
-            let replay = || self.unless_state_is_missing(|| self.replay_one_kept(&mut oracles, old));
-            let Ok(Ok(now)) = within(QUICK_BLOCKS, replay) else {
-                slow.extend(old.sequence.clone());
-                continue;
-            };
-            // A fleet may leave several records of one finding. Keep the finding if any record still reproduces.
-            if now.as_ref().is_some_and(|now| now.id == old.saved.id) {
-                confirmed.push(&old.saved.id);
-            } else if !confirmed.contains(&&old.saved.id) {
-                self.release_finding(&old.saved.id);
-            }
-            if let Some(now) = now {
-                self.publish(Arc::new(now));
-            }
-        }
-        slow
-    }
-
-    fn replay_one_kept(&self, oracles: &mut OracleSet, old: &KeptFinding) -> Option<Finding> {
-        let sequence = old.sequence.clone()?;
-        let mut executor = self.harness.executor();
-        let violations = finding::last_violations(&self.harness, &mut executor, oracles, &sequence);
-        let discovery = Discovery { elapsed: None, ..old.saved.discovery };
-        let describe = |violation| self.describe(oracles, sequence.clone(), violation, discovery).ok();
-        let now = old.saved.identify(&self.harness.build, &violations, describe)?;
-        Some(Finding { shrunk: old.saved.shrunk, ..now })
+        self.replay_earlier(&Vec::from_iter(kept.iter().map(|old| Earlier::stored(old.saved.clone()))));
+        let undecided = self.findings.undecided();
+        let open = kept.iter().filter(|old| undecided.iter().any(|(it, _)| it.saved.id == old.saved.id));
+        open.filter_map(|old| old.sequence.clone()).collect()
     }
 
     /// Deletes loaded files that the completed replay did not save again. Does nothing if the contract was never
@@ -135,8 +107,7 @@ impl Session {
     }
 
     pub(super) fn release_finding(&self, id: &str) {
-        // While the setup fails, a replay cannot show that a finding is fixed.
-        if let Some(part) = self.part.as_ref().filter(|_| self.harness.world.setup_failure.is_none()) {
+        if let Some(part) = &self.part {
             part.archive.release_finding(&part.key, id);
         }
     }

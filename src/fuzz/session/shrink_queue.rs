@@ -1,6 +1,7 @@
 //! The [`ShrinkQueue`] holds the findings of a session that were reported and are still to be shrunk, and those of an earlier build
 //! that were too slow to be replayed during the rebase.
 
+use super::findings::Earlier;
 use crate::{
     finding::{Finding, Shrinker},
     oracle::Violation,
@@ -20,7 +21,7 @@ pub(crate) struct ShrinkQueue(Mutex<Jobs>);
 #[derive(Debug, Default)]
 struct Jobs {
     waiting: VecDeque<Job>,
-    rechecks: VecDeque<Arc<Finding>>,
+    rechecks: VecDeque<Arc<Earlier>>,
     /// Whether a task has claimed the queue.
     taken: bool,
 }
@@ -81,13 +82,18 @@ impl ShrinkQueue {
     }
 
     /// Adds a finding of an earlier build that is still to be replayed.
-    pub(super) fn push_recheck(&self, finding: Arc<Finding>) {
+    pub(super) fn push_recheck(&self, finding: Arc<Earlier>) {
         self.lock().rechecks.push_back(finding);
     }
 
     /// The findings of earlier builds that await a replay, including any replay in progress.
     pub(crate) fn rechecks(&self) -> Vec<Arc<Finding>> {
-        self.lock().rechecks.iter().cloned().collect()
+        self.lock().rechecks.iter().filter_map(|old| old.finding.clone()).collect()
+    }
+
+    /// The first finding that awaits a replay.
+    pub(super) fn next_recheck(&self) -> Option<Arc<Earlier>> {
+        self.lock().rechecks.front().cloned()
     }
 
     /// Removes the first finding that awaits a replay.

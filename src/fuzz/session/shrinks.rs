@@ -73,7 +73,7 @@ impl Shrinks {
         let mut slice = Slice::default();
         while !slice.is_over() && !stop() {
             let Some(mut job) = self.session.shrinks.next() else {
-                let Some(old) = self.session.shrinks.rechecks().into_iter().next() else {
+                let Some(old) = self.session.shrinks.next_recheck() else {
                     slice.done = true;
                     break;
                 };

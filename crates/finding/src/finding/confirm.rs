@@ -165,7 +165,9 @@ fn describe_as_it_is(
     let (mut passed, mut entered, mut blocks) = (Vec::new(), Vec::new(), BlockSet::default());
     executor.set_instruments(oracles.instruments());
     let (mut summary, mut is_void, mut fork) = (Summary::default(), false, None);
+    let mut executed = super::provisional::Executed::default();
     let story = describe_steps(harness, &sequence, &mut executor, |step, slots, names| {
+        executed.record(harness, step);
         summary.record(harness, step, slots, names);
         is_shown |= step.left == 0 && oracles.judge(step.executor, step.outcome).contains(&violation);
         if steps == sequence.setup.steps().len() {
@@ -191,8 +193,8 @@ fn describe_as_it_is(
     }
     let last = sequence.transactions.last().zip(before.zip(start));
     let last = last.map(|(transaction, (before, start))| LastCall { transaction, before, start });
-    let witness = oracles.weigh(&violation, harness, &sequence, last).ok_or(Unproven::NotClaimed)?;
-    let witness = Witness { fork, ..witness };
+    let witness = oracles.triage(&violation, harness, &sequence, last).violation().ok_or(Unproven::NotClaimed)?;
+    let witness = executed.qualify(harness, Witness { fork, ..witness });
     let blame = witness.blame.as_ref();
     let faulty = blame
         .zip(witness.sequence.as_ref())

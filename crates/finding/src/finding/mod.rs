@@ -19,11 +19,14 @@ mod impossible;
 mod line_values;
 mod mock_helpers;
 mod model;
+mod moved;
 mod on_base;
 mod overflow;
 mod overwritten;
 mod pattern;
+mod provisional;
 mod regression;
+mod replay;
 mod saved;
 mod shrink;
 mod signatures;
@@ -65,13 +68,13 @@ pub use regression::{
     RegressionError, RegressionTest, TestChange, Verified, VerifyError, regression_path, regression_test,
     regression_test_at,
 };
+pub use replay::{NOT_REPLAYED, RESTORE_WORLD};
 pub use saved::{FindingError, Saved};
 pub use shrink::{Shrinker, shrink};
 pub use story::{Change, Step, Story, tell, told_setup_calls};
 pub use story::{ending, format_call};
 pub use trace::trace;
 pub use turning_point::TurningPoint;
-pub use upgrade::not_compared;
 pub use upgrade::{LAST_COMMIT, LayoutChecks, upgrade_findings};
 #[doc(hidden)]
 pub mod scaffold;

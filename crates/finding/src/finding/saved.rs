@@ -6,13 +6,15 @@ use super::{
     compared::ComparedValue,
     confirm::text_range,
     model::{Discovery, Finding},
+    moved::find_contract,
     turning_point::TurningPoint,
 };
 use crate::{
-    compile::{Build, ContractId},
-    harness::Harness,
-    input::{CallTable, InputError, Sequence},
+    compile::{Build, ContractId, wrapped_file},
+    harness::{Harness, Key},
+    input::{Adapted, CallTable, InputError, Sequence},
     oracle::{self, Violation},
+    project::{Config, Level},
     world::foundry::DEPLOY,
 };
 use serde_json::{Value, json};
@@ -67,6 +69,9 @@ pub struct Saved {
     /// Whether shrinking has finished.
     pub shrunk: bool,
     sequence: Value,
+    /// Its level. A fleet's record has none.
+    level: Option<Level>,
+    is_ignored: bool,
     /// The file and line of the violation, if it is in a dependency.
     dependency: Option<(String, u32)>,
 }
@@ -165,6 +170,8 @@ impl Saved {
             dependency: json
                 .get("dependency")
                 .and_then(|it| Some((it["file"].as_str()?.to_owned(), it["line"].as_u64()?.try_into().ok()?))),
+            level: json["severity"].as_str().and_then(Level::from_name),
+            is_ignored: json.get("ignored").is_some(),
             shrunk: json.get("shrunk").and_then(Value::as_bool).unwrap_or(true),
             sequence: json.get("sequence").cloned().ok_or(FindingError::Field { field: "sequence" })?,
         })
@@ -175,7 +182,7 @@ impl Saved {
         self.oracle == oracle::LAYOUT_CHANGE
     }
 
-    /// The contract in a build.
+    /// The contract in a build, even if its file was moved.
     ///
     /// # Errors
     ///
@@ -209,21 +216,83 @@ impl Saved {
     ///
     /// Names the call and the field that do not fit.
     pub fn sequence(&self, calls: &CallTable) -> Result<Sequence, FindingError> {
-        Ok(calls.conform(Sequence::from_json(&self.sequence, calls)?))
+        let whole = self.adapted(calls).ok().filter(|it| it.is_whole);
+        Ok(calls.conform(whole.map_or_else(|| Sequence::from_json(&self.sequence, calls), |it| Ok(it.sequence))?))
     }
 
-    /// The violations that may be the saved one: those of the same oracle in the same file. The nearest line comes
-    /// first, and a matching cause breaks ties.
+    /// The sequence, converted to a world that may have changed. The error names a malformed field.
+    #[doc(hidden)]
+    pub fn adapted(&self, calls: &CallTable) -> Result<Adapted, String> {
+        Adapted::read(&self.sequence, &self.contract, calls)
+    }
+
+    /// Whether a call of this function had failed, other than the last call.
+    pub(super) fn has_failed(&self, signature: &str) -> bool {
+        let mut earlier = self.sequence.as_array().into_iter().flatten().rev().skip(1);
+        earlier
+            .any(|call| call["function"] == signature && call["result"].as_str().map_or(!self.shrunk, |it| it != "ok"))
+    }
+
+    /// Whether a replay proves only a lower level than the saved one.
+    #[doc(hidden)]
+    pub fn is_lowered_by(&self, now: &Finding) -> bool {
+        self.level.is_some_and(|level| level < now.most)
+    }
+
+    /// Its level under these settings; `None` if it is suppressed or switched off.
+    #[doc(hidden)]
+    pub fn level_under(&self, config: &Config) -> Option<Level> {
+        let level = self.level.unwrap_or(Level::Information).max(config.level(self.oracle));
+        (level != Level::Off && !self.is_ignored).then_some(level)
+    }
+
+    /// The key of the session that found it.
+    #[doc(hidden)]
+    pub fn key(&self) -> Key {
+        Key { file: self.contract_file.clone(), name: self.contract.clone(), suite: self.suite.clone() }
+    }
+
+    /// The files of its contract and its test contract.
+    #[doc(hidden)]
+    pub fn files(&self) -> impl Iterator<Item = &str> {
+        [wrapped_file(&self.contract_file)].into_iter().chain(self.suite.as_ref().map(|(file, _)| file.as_str()))
+    }
+
+    /// The file of a build in which to show it: its own, or else its contract's.
+    #[doc(hidden)]
+    pub fn file_in<'a>(&'a self, build: &'a Build) -> Option<&'a str> {
+        let is_known = |file: &&str| build.failed.contains(*file) || build.sources.iter().any(|it| it.name == *file);
+        let moved = self.contract(build).ok().map(|id| wrapped_file(build.qualified_name(id).0));
+        [self.file.as_str()].into_iter().chain(moved).chain(self.files()).find(is_known)
+    }
+
+    /// The violations that may be the saved one: those of the same oracle in the same file, unless that was moved.
+    /// The nearest line comes first, and a matching cause breaks ties.
     pub fn recognise(&self, build: &Build, violations: &[Violation]) -> Vec<Violation> {
         let (file, saved_line) = self.dependency.clone().unwrap_or_else(|| (self.file.clone(), self.line));
+        let has_moved = self.has_moved(build, &file);
         let alike = |violation: &&Violation| {
-            violation.oracle == self.oracle && build.source(violation.place.source).name == file
+            violation.oracle == self.oracle && (has_moved || build.source(violation.place.source).name == file)
         };
         let line = |violation: &Violation| build.source(violation.place.source).lines.line(violation.place.span.start);
         let has_other_cause = |violation: &Violation| !self.message.starts_with(violation.cause.describe());
         let mut alike: Vec<Violation> = violations.iter().filter(alike).copied().collect();
         alike.sort_by_key(|violation| (line(violation).abs_diff(saved_line), has_other_cause(violation)));
         alike
+    }
+
+    /// This finding among those of a layout comparison. Its id changes if its file is moved.
+    #[doc(hidden)]
+    pub fn among(&self, build: &Build, findings: Vec<Finding>) -> Option<Finding> {
+        let is_it =
+            |it: &Finding| it.id == self.id || it.violation.oracle == self.oracle && self.has_moved(build, &self.file);
+        findings.into_iter().filter(is_it).min_by_key(|it| (it.id != self.id, it.lines.line.abs_diff(self.line)))
+    }
+
+    /// Whether its contract, or this file, is no longer where it was.
+    fn has_moved(&self, build: &Build, file: &str) -> bool {
+        build.find_contract(&self.contract_file, &self.contract).is_none()
+            || build.sources.iter().all(|it| it.name != file)
     }
 
     /// Matches a replay's violations to this saved finding: by id, or else the likeliest violation that `describe`
@@ -253,5 +322,5 @@ impl Saved {
 
 fn find(build: &Build, file: &str, name: &str) -> Result<ContractId, FindingError> {
     let gone = || FindingError::Contract { name: name.to_owned(), file: file.to_owned() };
-    build.find_contract(file, name).ok_or_else(gone)
+    find_contract(build, file, name).ok_or_else(gone)
 }

@@ -19,11 +19,11 @@ impl Finding {
         old.id != build.id && test.is_test && build.failed.contains(&test.name) && has_changed()
     }
 
-    /// The files that need the project's via-IR build to confirm the finding. Empty unless it was found on a fast
-    /// build.
+    /// The files that need the project's own build to confirm the finding. Empty unless it was found on a
+    /// provisional build: one without the configured via-IR, or with a linked test that measures gas.
     pub fn awaits_via_ir(&self, project: &Project) -> BTreeSet<String> {
-        if !project.compiler.via_ir {
-            return BTreeSet::new();
+        if !project.compiler.via_ir || self.pending().is_some() {
+            return self.witness.awaited_files.clone();
         }
         let (harness, place) = (&self.harness, self.violation.place);
         // Older compilers ignore the setting.

@@ -9,7 +9,13 @@ use super::{
     targets::TargetLines,
 };
 use crate::lsp::client::log::CLIENT_LOG;
-use bellwether::{compile::CompilerEvent, diff::DiffReport, finding::Finding, fuzz::Event as Fuzzed, project::Level};
+use bellwether::{
+    compile::CompilerEvent,
+    diff::DiffReport,
+    finding::Finding,
+    fuzz::{Event as Fuzzed, Remark},
+    project::Level,
+};
 use std::{sync::Arc, time::Instant};
 
 impl FuzzedProject {
@@ -106,6 +112,7 @@ impl FuzzedProject {
             self.budget = FuzzingTime::of(self.results.compiled.as_deref().map_or(0, budget), now);
             self.throughput = None;
             (self.targets_version, self.is_rebasing) = (None, false);
+            self.update_unreplayed();
             self.measure(now);
             self.mark_current();
         }
@@ -134,6 +141,7 @@ impl FuzzedProject {
             Fuzzed::Found { generation, finding } if generation == self.generation => {
                 tracing::info!(id = finding.id, "{}:{}: {}", finding.file, finding.lines.line, finding.message);
                 self.results_mut().found(finding);
+                self.update_unreplayed();
                 self.confirm_findings(now);
                 return true;
             }
@@ -144,7 +152,7 @@ impl FuzzedProject {
             }
             Fuzzed::Fixed { generation, id } if generation == self.generation => {
                 tracing::info!(id, "no longer fails");
-                return self.results_mut().fixed(&id);
+                return self.results_mut().fixed(&id) | self.update_unreplayed();
             }
             Fuzzed::Undeployable { generation, harness, why } if generation == self.generation => {
                 self.leave_out(NotFuzzed { build: harness.build.clone(), contract: harness.contract, why });
@@ -191,8 +199,17 @@ impl FuzzedProject {
             let hints = campaign.hints().into_iter().map(|hint| (hint, Level::Hint));
             campaign.remarks().into_iter().map(|remark| (remark, Level::Information)).chain(hints)
         }));
-        let are_others = self.results_mut().set_remarks(remarks);
+        let are_others = self.results_mut().set_remarks(remarks) | self.update_unreplayed();
         self.results_mut().set_unused_suppressions(idle) || are_others
+    }
+
+    /// Updates the findings whose replay was inconclusive. Returns whether they changed.
+    fn update_unreplayed(&mut self) -> bool {
+        let Some(campaign) = self.campaign.as_ref().filter(|_| !self.is_rebasing) else { return false };
+        let shown = Vec::from_iter(campaign.unreplayed().into_iter().map(|it| {
+            (Remark { path: it.path, file: it.file, line: it.line, message: it.skip.to_string() }, it.level)
+        }));
+        self.results_mut().set_unreplayed(shown)
     }
 
     /// Requests a build if a finding needs a via-IR build that was not ordered yet.

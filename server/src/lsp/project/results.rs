@@ -42,6 +42,8 @@ pub(crate) struct Results {
     unused_suppressions: Arc<[IdleIgnore]>,
     /// Notes and hints about contracts.
     remarks: Arc<[(Remark, Level)]>,
+    /// The findings whose replay was inconclusive.
+    unreplayed: Arc<[(Remark, Level)]>,
     /// The last measurement.
     measured: Arc<Measured>,
     /// The last good measurement of each file that failed to compile in the last build.
@@ -130,6 +132,7 @@ impl Results {
     pub(crate) fn forget_campaign(&mut self) {
         self.behaviour = None;
         self.findings.clear();
+        self.unreplayed = Arc::default();
         self.fuzzed = Arc::default();
         self.unused_suppressions = Arc::default();
         self.remarks = Arc::default();
@@ -158,6 +161,13 @@ impl Results {
     pub(crate) fn set_remarks(&mut self, remarks: Vec<(Remark, Level)>) -> bool {
         let changed = *self.remarks != *remarks;
         self.remarks = remarks.into();
+        changed
+    }
+
+    /// Sets the findings whose replay was inconclusive. Returns whether they changed.
+    pub(crate) fn set_unreplayed(&mut self, unreplayed: Vec<(Remark, Level)>) -> bool {
+        let changed = *self.unreplayed != *unreplayed;
+        self.unreplayed = unreplayed.into();
         changed
     }
 
@@ -199,9 +209,9 @@ impl Results {
         &self.measured.survey
     }
 
-    /// Notes and hints about contracts.
+    /// Notes and hints about contracts, and the findings whose replay was inconclusive.
     pub(crate) fn remarks(&self) -> impl Iterator<Item = &(Remark, Level)> {
-        self.remarks.iter()
+        self.remarks.iter().chain(self.unreplayed.iter())
     }
 
     /// The unused suppressions in the project's own files.
@@ -261,12 +271,13 @@ impl Results {
         self.compiled.as_ref().is_some_and(|compiled| finding.is_outdated(&compiled.build))
     }
 
-    /// The files that need their via-IR build to confirm a finding.
+    /// The files that need their final build to confirm a finding or a failing setup.
     pub(crate) fn awaiting_via_ir(&self) -> BTreeSet<String> {
-        let Some(compiled) = self.compiled.as_ref().filter(|it| it.project.compiler.via_ir) else {
+        let Some(compiled) = &self.compiled else {
             return BTreeSet::new();
         };
-        self.findings().flat_map(|finding| finding.awaits_via_ir(&compiled.project)).collect()
+        let setups = self.not_fuzzed.values().flat_map(|it| it.build.awaited_by_setup(it.contract, &it.why));
+        self.findings.values().flat_map(|finding| finding.awaits_via_ir(&compiled.project)).chain(setups).collect()
     }
 
     /// The findings that neither the compiled sources nor the settings ignore.

@@ -1,0 +1,117 @@
+//! [`Orphans`] are findings without a session: their contract was moved, does not compile or has no world. They wait
+//! for a session that can replay them, and end only with their code.
+
+use crate::{
+    compile::{Build, ContractId},
+    corpus::store::CorpusStore,
+    finding::{NOT_REPLAYED, RESTORE_WORLD},
+    fuzz::session::{Session, findings::Earlier, sessions::Sessions},
+    harness::Key,
+    project::Config,
+    witness::Skip,
+};
+use std::{collections::BTreeMap, path::PathBuf, sync::Arc};
+
+#[derive(Clone, Default)]
+pub(super) struct Orphans {
+    /// The last build and its settings.
+    pub(super) context: Option<(Arc<Build>, Config)>,
+    all: Vec<Orphan>,
+}
+
+#[derive(Clone)]
+struct Orphan {
+    earlier: Arc<Earlier>,
+    /// Its contract's folder in the store, if no session has loaded it.
+    folder: Option<PathBuf>,
+    /// Its session's key in the last build.
+    key: Option<Key>,
+    /// Why it was not replayed; `None` if its contract is not selected, or is still being compiled.
+    skip: Option<Skip>,
+}
+
+impl Orphans {
+    /// Starts a rebase. The stored files of moved contracts are put where their sessions will look.
+    pub(super) fn begin(&mut self, build: &Arc<Build>, config: &Config, store: Option<&CorpusStore>) {
+        if self.context.replace((build.clone(), config.clone())).is_none() {
+            for (folder, saved) in store.map(CorpusStore::all_findings).unwrap_or_default() {
+                self.all.push(Orphan { earlier: Earlier::stored(saved), folder: Some(folder), key: None, skip: None });
+            }
+        }
+        for orphan in &mut self.all {
+            orphan.key = key_in(build, &orphan.earlier);
+            if let (Some(store), Some(folder), Some(key)) = (store, &orphan.folder, &orphan.key)
+                && *key != orphan.earlier.saved.key()
+                && folder.exists()
+            {
+                store.adopt(folder, key);
+            }
+        }
+    }
+
+    /// Takes the findings of a session that has no successor.
+    pub(super) fn add(&mut self, session: &Session, build: &Build) {
+        for earlier in session.with_undecided(&session.findings()) {
+            self.all.push(Orphan { key: key_in(build, &earlier), earlier, folder: None, skip: None });
+        }
+    }
+
+    /// Whether a finding waits for this session.
+    pub(super) fn awaits(&self, key: &Key) -> bool {
+        self.all.iter().any(|orphan| orphan.key.as_ref() == Some(key))
+    }
+
+    /// Ends a rebase: hands findings to their sessions, and explains the rest. Returns the ids that are obsolete.
+    pub(super) fn settle(
+        &mut self,
+        build: &Build,
+        sessions: &Sessions,
+        selected: &[ContractId],
+        worldless: &BTreeMap<ContractId, String>,
+    ) -> Vec<String> {
+        let mut gone = Vec::new();
+        self.all.retain_mut(|Orphan { earlier, folder, key, skip }| {
+            let saved = &earlier.saved;
+            if let Some(session) = key.as_ref().and_then(|key| sessions.get(key)) {
+                // A session loads its own folder.
+                if folder.is_none() {
+                    gone.extend(session.replay_earlier(std::slice::from_ref(earlier)));
+                }
+                return false;
+            }
+            let contract = saved.contract(build).ok().filter(|id| key.is_some() && selected.contains(id));
+            *skip = saved.not_compiled(build).or_else(|| {
+                let (contract, suite) = (contract?, saved.suite(build).ok()?);
+                let (name, deployer) = (&saved.contract, &build.contract(suite.unwrap_or(contract)).name);
+                Some(match worldless.get(&suite.unwrap_or(contract)) {
+                    Some(why) => Skip::new(NOT_REPLAYED, format!("`{deployer}` is not fuzzed: {why}"), ""),
+                    None => {
+                        Skip::new(NOT_REPLAYED, format!("`{deployer}` no longer deploys a `{name}`"), RESTORE_WORLD)
+                    }
+                })
+            });
+            let stays = folder.is_some() || skip.is_some() && !earlier.is_deleted_in(build);
+            gone.extend((!stays).then(|| saved.id.clone()));
+            skip.take_if(|_| saved.files().any(|file| build.later.contains(file)) && folder.is_some());
+            stays
+        });
+        gone
+    }
+
+    /// The findings that could not be replayed, and why.
+    pub(super) fn undecided(&self) -> impl Iterator<Item = (Arc<Earlier>, Skip)> {
+        self.all.iter().filter_map(|orphan| Some((orphan.earlier.clone(), orphan.skip.clone()?)))
+    }
+}
+
+/// The key of a finding's session in a build. A namesake that existed beside its contract is not that contract.
+fn key_in(build: &Build, Earlier { saved, finding, .. }: &Earlier) -> Option<Key> {
+    let named = |id| {
+        let (file, name) = build.qualified_name(id);
+        (file.to_owned(), name.to_owned())
+    };
+    let (file, name) = named(saved.contract(build).ok()?);
+    let existed = finding.as_ref().is_some_and(|it| it.harness.build.find_contract(&file, &name).is_some());
+    let suite = saved.suite(build).ok()?.map(named);
+    (file == saved.contract_file || !existed).then_some(Key { file, name, suite })
+}
