@@ -7,11 +7,12 @@ use super::{
     substitution::Substitution,
 };
 use crate::{
-    code::{Lines, ProgramId, Programs, Stage},
+    code::{BlockId, Lines, Program, ProgramId, Programs, Stage},
     compile::{Build, SourceId},
     evm::{BlockVisit, Branch},
     harness::Harness,
 };
+use revm::bytecode::opcode;
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
@@ -42,6 +43,8 @@ struct EditedCode {
     blocks: Vec<Vec<(EditId, u32)>>,
     /// For each basic block, its uses of changed values.
     uses: Vec<Vec<Use>>,
+    /// The edits with a block that is neither an epilogue nor a revert.
+    substantial: BTreeSet<EditId>,
     /// The edits that can affect the whole program.
     global: Vec<EditId>,
 }
@@ -88,7 +91,14 @@ impl BuildPair {
                 let (blocks, uses): (Vec<_>, Vec<_>) = blocks.unzip();
                 reachable.lines.extend(blocks.iter().flatten());
                 reachable.uses.extend(uses.iter().flatten());
-                code.insert(id, EditedCode { blocks, uses, global: (0..edits.len()).filter(affects).collect() });
+                let program = programs.get(id);
+                let own =
+                    program.block_ids().filter(|it| !is_epilogue(program, *it) && !program.fails(program.block(*it)));
+                let substantial = own.flat_map(|it| &blocks[it.0 as usize]).map(|(edit, _)| *edit).collect();
+                code.insert(
+                    id,
+                    EditedCode { blocks, uses, substantial, global: (0..edits.len()).filter(affects).collect() },
+                );
             }
         }
         let contracts = Vec::from_iter(baseline.contracts.iter().map(|(id, replaced)| [replaced.old_id, *id]));
@@ -126,8 +136,11 @@ impl BuildPair {
                 reached.uses.extend(&code.uses[visit.block.0 as usize]);
                 for &(edit, line) in &code.blocks[visit.block.0 as usize] {
                     reached.lines.insert((edit, line));
-                    // The optimizer shares reverting blocks between functions.
-                    if !entered.contains(&edit) && !program.fails(program.block(visit.block)) {
+                    // The optimizer shares reverting blocks and epilogues between functions.
+                    if !entered.contains(&edit)
+                        && !program.fails(program.block(visit.block))
+                        && !(code.substantial.contains(&edit) && is_epilogue(program, visit.block))
+                    {
                         entered.push(edit);
                     }
                 }
@@ -143,4 +156,14 @@ impl BuildPair {
         let mut places = self.edits.iter().filter_map(|edit| if in_baseline { edit.before } else { Some(edit.place) });
         places.any(|place| is_in(program, branch.pc, place))
     }
+}
+
+/// Whether a block only cleans up the stack and returns.
+fn is_epilogue(program: &Program, block: BlockId) -> bool {
+    program.instructions_of(program.block(block)).iter().all(|it| {
+        matches!(
+            it.opcode,
+            opcode::JUMPDEST | opcode::POP | opcode::SWAP1..=opcode::SWAP16 | opcode::JUMP | opcode::STOP
+        )
+    })
 }

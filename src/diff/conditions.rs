@@ -72,9 +72,11 @@ impl Conditions {
             for id in ids {
                 let program = programs.get(id);
                 ranges.extend(program.instructions.iter().filter_map(|it| program.range(it.pc)));
-                for (pc, range, operator) in candidates(program) {
-                    let add = || this.add(build, range, operator.is_none(), side == 0, edits);
-                    let Some(condition) = *known.entry((range, operator.is_none())).or_insert_with(add) else {
+                for candidate @ Candidate { pc, range, operator, is_value } in candidates(program) {
+                    let is_value = is_value && comparison(range.1.text(&build.source(range.0).text)).is_none();
+                    let add = || this.add(build, candidate, side == 0, edits);
+                    let Some(condition) = *known.entry((range, operator.is_none(), is_value)).or_insert_with(add)
+                    else {
                         continue;
                     };
                     let short_circuits = operator.is_none()
@@ -129,17 +131,12 @@ impl Conditions {
         branches.chain(comparisons).collect()
     }
 
-    fn add(
-        &mut self,
-        build: &Build,
-        range: SourceRange,
-        is_branch: bool,
-        in_baseline: bool,
-        edits: &[Edit],
-    ) -> Option<ConditionId> {
+    fn add(&mut self, build: &Build, candidate: Candidate, in_baseline: bool, edits: &[Edit]) -> Option<ConditionId> {
+        let (range, is_branch) = (candidate.range, candidate.operator.is_none());
         let (source, span) = (build.source(range.0), range.1);
-        let (origin, written) =
-            if is_branch { branch_at(source, span) } else { (comparison(span.text(&source.text))?, span) };
+        // A comparison with a neighbour's location is treated like assembly.
+        let compared = || comparison(span.text(&source.text)).or(candidate.is_value.then_some(Origin::Assembly));
+        let (origin, written) = if is_branch { branch_at(source, span) } else { (compared()?, span) };
         let lines = source.lines.line(span.start.min(written.start))..=source.lines.line(written.end);
         let changed = edits.iter().enumerate().filter(|(_, edit)| !edit.function.is_empty()).find_map(|(id, edit)| {
             let ((of, whole), changed) =
@@ -153,7 +150,8 @@ impl Conditions {
             return None;
         }
         let (name, next) = (function.map(|it| it.name.clone()).unwrap_or_default(), self.keys.len());
-        let key = *self.keys.entry((name, without_comments(written.text(&source.text)), is_branch)).or_insert(next);
+        let text = if origin == Origin::Compiler { span } else { written }.text(&source.text);
+        let key = *self.keys.entry((name, without_comments(text), is_branch)).or_insert(next);
         let (edit, line) = changed.unzip();
         let line = line.unwrap_or_else(|| source.lines.line(written.start));
         self.all.push(Condition { in_baseline, source: source.clone(), line, edit, key, origin, is_branch, range });
@@ -161,11 +159,20 @@ impl Conditions {
     }
 }
 
-/// The JUMPIs and comparing instructions that map to source code.
-fn candidates(program: &Program) -> impl Iterator<Item = (u32, SourceRange, Option<Operator>)> {
+/// A JUMPI or a comparing instruction that maps to source code.
+#[derive(Clone, Copy)]
+struct Candidate {
+    pc: u32,
+    range: SourceRange,
+    operator: Option<Operator>,
+    /// Whether it compares two words for another purpose than a jump, which the compiler's own checks do not.
+    is_value: bool,
+}
+
+fn candidates(program: &Program) -> impl Iterator<Item = Candidate> {
     program.blocks.iter().flat_map(move |block| {
-        let mut last = None;
-        program.instructions_of(block).iter().filter_map(move |instruction| {
+        let (mut last, instructions) = (None, program.instructions_of(block));
+        instructions.iter().enumerate().filter_map(move |(at, instruction)| {
             let operator = match instruction.opcode {
                 opcode::JUMPI => None,
                 opcode::LT => Some(Operator::Less),
@@ -175,10 +182,17 @@ fn candidates(program: &Program) -> impl Iterator<Item = (u32, SourceRange, Opti
                 opcode::EQ | opcode::ISZERO => Some(Operator::Equal),
                 _ => return None,
             };
-            let range = program.range(instruction.pc).filter(|_| program.is_in_source(instruction.pc))?;
+            let mut uses = instructions[at..].iter().map(|it| it.opcode);
+            let used_by =
+                uses.find(|it| matches!(*it, opcode::JUMPI | opcode::SSTORE | opcode::TSTORE | opcode::MSTORE));
+            let is_value = instruction.opcode != opcode::ISZERO && used_by != Some(opcode::JUMPI);
+            // A comparison that the optimizer rewrote may have no location, and takes that of a neighbour.
+            let near = instructions[at..].iter().chain(instructions[..at].iter().rev());
+            let near = near.take(if is_value { instructions.len() } else { 1 });
+            let range = near.filter(|it| program.is_in_source(it.pc)).find_map(|it| program.range(it.pc))?;
             // `a >= b` is LT and ISZERO.
             let negates = last.replace(range) == Some(range) && instruction.opcode == opcode::ISZERO;
-            (!negates).then_some((instruction.pc, range, operator))
+            (!negates).then_some(Candidate { pc: instruction.pc, range, operator, is_value })
         })
     })
 }

@@ -67,9 +67,11 @@ impl Matcher<'_> {
         let need = |condition: &Condition, branch: &Branch| {
             let has = |cost, is_edited| costs.contains(&(condition.key, cost, is_edited));
             let cost = branch.cost();
+            if condition.origin == Origin::Compiler {
+                return if has(cost, true) { Need::Nothing } else { Need::Outcomes };
+            }
             if condition.edit.is_some() {
-                let is_same = condition.origin == Origin::Compiler || has(cost, false);
-                return if is_same { Need::Outcomes } else { Need::Boundary };
+                return if has(cost, false) { Need::Outcomes } else { Need::Boundary };
             }
             let is_same = if keys.contains(&condition.key) {
                 has(cost, false)

@@ -31,7 +31,11 @@ fn diff(repository: &Repository, options: &str) -> (i32, String) {
 
 /// Checks the summary of each edit against the comment on its first changed line. `#` stands for that line's number.
 fn check(source: &str) {
-    let (_, text) = diff(&edited(source), "--executions=16000 --format=json");
+    check_in(&edited(source), source);
+}
+
+fn check_in(repository: &Repository, source: &str) {
+    let (_, text) = diff(repository, "--executions=16000 --format=json");
     let report: Value = serde_json::Deserializer::from_str(&text).into_iter().next().unwrap().expect(&text);
     let edits = report["edits"].as_array().unwrap();
     assert_eq!(edits.len(), source.matches("// ").count(), "{text}");
@@ -102,6 +106,22 @@ fn a_refactored_condition_has_no_difference() {
             require(gasleft() > 5000 && address(this).code.length > 0 && roll(x) != 7);
         } }",
     );
+}
+
+#[test]
+fn optimized_code_gets_the_same_verdicts() {
+    let source = "contract A { uint n; uint[3] xs;
+        function a(uint x) external { x = roll(x); assembly { sstore(0, gt(x, add(exp(10, 30), «1¦2»))) } } // BOUNDARY
+        function b(uint x) external { if (x < 3) n = xs[x]«¦ + 0»; } // no difference
+        function c(uint x, uint y) external { n = x «<¦<=» y ? x : y; } // no difference
+        modifier rare(uint x) { require(roll(x) != 7); _; }
+        function d(uint x) external «rare(x)¦» { n = 1; } // line 5 of the baseline always had
+        }";
+    let repository = edited(source);
+    repository.write("p/foundry.toml", "[profile.default]\noptimizer = true");
+    repository.git(&["add", "p/foundry.toml"]);
+    repository.git(&["commit", "--message", "optimize"]);
+    check_in(&repository, source);
 }
 
 #[test]
