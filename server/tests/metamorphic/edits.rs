@@ -11,6 +11,8 @@ pub(super) type Sources = BTreeMap<String, String>;
 /// The condition keeps solc from rejecting the code after it as unreachable.
 pub(super) const REVERT: &str = "if (true) revert(\"sabotage\");";
 pub(super) const ASSERT: &str = "assert(false);";
+/// In DSTest, this sets a flag and does not revert.
+pub(super) const FLAG: &str = "assertTrue(false);";
 
 #[derive(Clone)]
 pub(super) struct Edit {
@@ -20,6 +22,12 @@ pub(super) struct Edit {
     range: Range<usize>,
     text: String,
     place: String,
+}
+
+impl Edit {
+    pub(super) fn sets_flag(&self) -> bool {
+        self.text.trim() == FLAG
+    }
 }
 
 impl fmt::Display for Edit {

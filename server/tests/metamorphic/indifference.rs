@@ -20,7 +20,8 @@ pub(crate) const KINDS: [&str; 8] = ["edits", "mock", "link", "rename", "restart
 /// Names that have a meaning inside a project, and must have none for its root.
 const FOLDERS: [&str; 5] = ["test", "mocks", "lib", "script", "Renamed"];
 const UNRELATED: &str = "contract Aardvark { uint256 public count; function bump() external { count = 1; } }";
-const MOCK: &str = "contract AMockToken {
+/// It has the name of a built-in mock.
+const MOCK: &str = "contract MockToken {
     uint256 public totalSupply;
     mapping(address => uint256) public balanceOf;
     mapping(address => mapping(address => uint256)) public allowance;
@@ -177,7 +178,7 @@ impl<'a> Baseline<'a> {
         let tests = Vec::from_iter(self.tests.values().filter_map(|test| test["file"].as_str()));
         let (beside, name, code) = match kind {
             "contract" => (self.plant.file.as_str(), "Aardvark.sol", UNRELATED),
-            "mock" => (*tests.choose(random).unwrap(), "AMockToken.sol", MOCK),
+            "mock" => (*tests.choose(random).unwrap(), "AddedMock.sol", MOCK),
             _ => return Sources::new(),
         };
         let pragma = self.sources[beside].lines().find(|line| line.starts_with("pragma solidity")).unwrap_or_default();

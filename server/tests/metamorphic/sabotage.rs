@@ -1,7 +1,7 @@
 //! A sabotage is an edit after which a clean verdict is certainly wrong. Each is saved alone in a running server.
 
 use super::{
-    edits::{ASSERT, Edit, REVERT, Sources, applied, functions, negations},
+    edits::{ASSERT, Edit, FLAG, REVERT, Sources, applied, functions, negations},
     plan::{Plan, Tally},
     server::{LAG, Server},
     titles::Shown,
@@ -30,10 +30,13 @@ struct Sabotage {
 struct Run<'a> {
     workspace: &'a Workspace<'a>,
     server: Server<'a>,
+    forge: Forge<'a>,
     tally: &'a mut Tally,
-    /// The tests that pass without sabotage.
-    passing: BTreeSet<String>,
-    /// Sabotages of functions after which none of them failed.
+    /// Forge does not read the flag of an old DSTest, so setting it breaks no test.
+    is_flag_ignored: bool,
+    /// The tests that fail without sabotage.
+    failing: BTreeSet<String>,
+    /// Sabotages of functions after which no other test failed.
     unnoticed: Vec<Edit>,
 }
 
@@ -42,8 +45,9 @@ pub(crate) fn check(plan: &Plan<'_>, forge: Forge<'_>, tally: &mut Tally) {
     let sources = workspace.sources();
     let mut server = Server::paused(&workspace, &workspace.root(), &sources, plan.seed);
     server.settle();
-    let passing = server.tests().into_iter().filter(|(_, it)| it["state"] == "passed").map(|(name, _)| name).collect();
-    let mut run = Run { workspace: &workspace, server, tally, passing, unnoticed: Vec::new() };
+    let failing = server.tests().into_iter().filter(|(_, it)| it["state"] == "failed").map(|(name, _)| name).collect();
+    let mut run =
+        Run { workspace: &workspace, server, forge, tally, is_flag_ignored: false, failing, unnoticed: Vec::new() };
 
     let (mut open, mut annotations) = run.candidates(&sources, &mut random);
     let share = plan.count / KINDS.len();
@@ -55,6 +59,7 @@ pub(crate) fn check(plan: &Plan<'_>, forge: Forge<'_>, tally: &mut Tally) {
         run.attempt(&annotated, Sabotage { kind: "annotation", edit, contract_line: None, suite: None });
     }
     for kind in TURNS.into_iter().cycle() {
+        open.retain(|it| !(run.is_flag_ignored && it.edit.sets_flag()));
         if open.is_empty() || run.tally.total() >= plan.count {
             break;
         }
@@ -62,7 +67,7 @@ pub(crate) fn check(plan: &Plan<'_>, forge: Forge<'_>, tally: &mut Tally) {
             run.attempt(&sources, open.remove(at));
         }
     }
-    if let Err(why) = run.compare_with_forge(&sources, forge) {
+    if let Err(why) = run.compare_with_forge(&sources) {
         run.tally.skip(format!("the comparison with forge: {why}"));
     }
     run.server.stop();
@@ -76,8 +81,7 @@ impl Run<'_> {
             if let Some(test) = self.server.test_at(&tests, &function.file, function.line) {
                 let kind = if function.name.starts_with("test") { "test" } else { "invariant" };
                 let suite = ["file", "contract"].map(|key| test[key].as_str().unwrap()).join(":");
-                // DSTest's assertions set a flag and do not revert.
-                let flag = sources[&function.file].contains("assertEq(").then_some("assertTrue(false);");
+                let flag = (function.is_transaction && sources[&function.file].contains("assertEq(")).then_some(FLAG);
                 for edit in [REVERT, ASSERT].into_iter().chain(flag).map(|it| function.starting_with(it)) {
                     sabotages.push(Sabotage { kind, edit, contract_line: None, suite: Some(suite.clone()) });
                 }
@@ -106,14 +110,27 @@ impl Run<'_> {
             return self.tally.skip(format!("{edit}: before the edit, the lens says {title:?}"));
         }
         self.server.save(&applied(sources, [edit]));
-        self.server.wait(|server| server.is_rejected || matches!(shown(server, edit), Shown::Clean | Shown::Failing));
+        self.server.wait(|server| server.is_rejected || shown(server, edit) != Shown::Pending);
+        // A function that always reverts may rightly stay inconclusive, and then uses the whole wait.
+        let patience = self.workspace.plan.patience / if sabotage.kind == "revert" { 3 } else { 1 };
+        self.server.wait_for(patience, |server| {
+            server.is_rejected || matches!(shown(server, edit), Shown::Clean | Shown::Failing)
+        });
         if self.server.is_rejected {
             return self.tally.skip(format!("{edit}: it does not compile"));
         }
         let outcome = self.judge(&sabotage);
+        if outcome.is_err() && edit.sets_flag() && self.passes_under_forge(sources, edit) {
+            self.is_flag_ignored = true;
+            return self.tally.skip(format!("{edit}: the test passes under forge too"));
+        }
         if matches!(sabotage.kind, "revert" | "assert") {
-            self.server.wait(|server| breaks_one_of(server, &self.passing) || server.has_run_tests());
-            if !breaks_one_of(&mut self.server, &self.passing) {
+            self.server.wait(|server| breaks_a_test(server, &self.failing) || server.has_run_tests());
+            // An invariant passes until it is broken, and a little more fuzzing costs less than asking forge.
+            if self.server.tests().keys().any(|name| name.contains("::invariant")) {
+                self.server.wait_for(LAG, |server| breaks_a_test(server, &self.failing));
+            }
+            if !breaks_a_test(&mut self.server, &self.failing) {
                 self.unnoticed.push(edit.clone());
             }
         }
@@ -148,9 +165,19 @@ impl Run<'_> {
         Ok(title)
     }
 
+    fn passes_under_forge(&mut self, sources: &Sources, edit: &Edit) -> bool {
+        self.server.pause();
+        let (copy, tests) = (Workspace::new(self.workspace.plan), self.server.tests());
+        let Some(test) = self.server.test_at(&tests, &edit.file, edit.line) else { return false };
+        let name = format!("::{}", test["name"].as_str().unwrap());
+        copy.write(&applied(sources, [edit]));
+        (self.forge)(&copy.root()).is_ok_and(|failed| !failed.iter().any(|test| test.contains(&name)))
+    }
+
     /// Forge gets all unnoticed sabotages in one build, and halves of them only if a test fails.
-    fn compare_with_forge(&mut self, sources: &Sources, forge: Forge<'_>) -> Result<(), String> {
+    fn compare_with_forge(&mut self, sources: &Sources) -> Result<(), String> {
         let (copy, unnoticed) = (Workspace::new(self.workspace.plan), std::mem::take(&mut self.unnoticed));
+        let forge = self.forge;
         let failures = |edits: &[Edit]| {
             copy.write(&applied(sources, edits));
             forge(&copy.root())
@@ -167,7 +194,7 @@ impl Run<'_> {
                 _ if failed.is_empty() => {}
                 [edit] => {
                     self.server.save(&applied(sources, group));
-                    if !self.server.wait(|server| breaks_one_of(server, &self.passing)) {
+                    if !self.server.wait(|server| breaks_a_test(server, &self.failing)) {
                         self.tally.violation(format!("forge: {edit}: no test fails here, but forge fails {failed:?}"));
                     }
                 }
@@ -182,6 +209,6 @@ fn shown(server: &mut Server<'_>, edit: &Edit) -> Shown {
     Shown::of(&server.title(&edit.file, edit.line))
 }
 
-fn breaks_one_of(server: &mut Server<'_>, tests: &BTreeSet<String>) -> bool {
-    server.tests().iter().any(|(name, test)| test["state"] == "failed" && tests.contains(name))
+fn breaks_a_test(server: &mut Server<'_>, failing: &BTreeSet<String>) -> bool {
+    server.tests().iter().any(|(name, test)| test["state"] == "failed" && !failing.contains(name))
 }

@@ -15,8 +15,10 @@ use std::{
     time::{Duration, Instant},
 };
 
-const POLL: Duration = Duration::from_millis(100);
-/// After this time, the fuzzer gets only a fifth of the time for which a compiler runs. That saves CPU.
+const POLL: Duration = Duration::from_millis(150);
+/// Reading CPU times costs more than a request.
+const POLLS_PER_SAMPLE: u32 = 4;
+/// After this time, the fuzzer gets only a third of the time for which a compiler runs. That saves CPU.
 const LONG_BUILD: Duration = Duration::from_secs(4);
 /// Lenses and the status lag by up to a second.
 pub(super) const LAG: Duration = Duration::from_millis(1200);
@@ -139,13 +141,18 @@ impl<'a> Server<'a> {
                 return false;
             }
             assert!(started.elapsed() < self.workspace.plan.timeout, "the server hangs: {}", self.status());
-            self.listen();
+            for _ in 0..POLLS_PER_SAMPLE {
+                self.listen();
+                if is_done(self) {
+                    return true;
+                }
+            }
             let (all, compilers) = times();
             let (all_before, compilers_before) = std::mem::replace(&mut before, (all, compilers));
             if compilers != compilers_before {
                 if started.elapsed() > LONG_BUILD && !self.is_paused {
                     self.pause();
-                    std::thread::sleep(4 * POLL);
+                    std::thread::sleep(2 * POLLS_PER_SAMPLE * POLL);
                     self.resume();
                 }
                 compiled = Some(Instant::now());
@@ -154,7 +161,7 @@ impl<'a> Server<'a> {
                 _ if compiled.is_some_and(|at| at.elapsed() < LAG) => Duration::ZERO,
                 None | Some("compiling") => Duration::ZERO,
                 Some("fuzzing") => all.saturating_sub(all_before),
-                Some(_) => POLL,
+                Some(_) => POLLS_PER_SAMPLE * POLL,
             });
         }
         true
