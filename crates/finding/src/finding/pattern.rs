@@ -1,5 +1,5 @@
-//! A [`Pattern`] groups the copies of one bug: findings in several contracts with the same oracle, cause, function name
-//! and source text. Informational findings are grouped across function names too. A pattern is reported once, with all
+//! A [`Pattern`] groups the copies of one bug: findings in several contracts with the same level, oracle, cause, function
+//! name and source text. Informational findings are grouped across function names too. A pattern is reported once, with all
 //! its locations. The grouping is textual; each copy is confirmed by its own finding.
 
 use super::model::Finding;
@@ -9,7 +9,7 @@ use std::{collections::BTreeMap, sync::Arc};
 /// A finding and its copies in other contracts.
 #[derive(Debug, Clone)]
 pub struct Pattern<'a> {
-    /// The most severe finding; the first one on a tie.
+    /// The first finding.
     pub finding: &'a Arc<Finding>,
     /// The other findings, ordered by file and line.
     pub copies: Vec<&'a Arc<Finding>>,
@@ -29,9 +29,9 @@ impl<'a> Pattern<'a> {
     }
 }
 
-/// The grouping key: oracle, cause, function, text without whitespace, and the index among identical locations in one
+/// The grouping key: level, oracle, cause, function, text without whitespace, and the index among identical locations in one
 /// contract.
-type Key = (&'static str, Cause, String, String, usize);
+type Key = (Level, &'static str, Cause, String, String, usize);
 
 /// Findings, each with its index in the input.
 type Group<'a> = Vec<(usize, &'a Arc<Finding>)>;
@@ -58,10 +58,10 @@ pub fn patterns<'a>(findings: impl IntoIterator<Item = &'a Arc<Finding>>) -> Vec
             } else {
                 finding.id.clone()
             };
-        let key = (oracle, cause, function, text);
+        let key = (finding.level, oracle, cause, function, text);
         let number = seen.entry((key.clone(), place.file.to_owned(), place.contract.to_owned())).or_default();
-        let (oracle, cause, function, text) = key;
-        groups.entry((oracle, cause, function, text, *number)).or_default().push((index, finding));
+        let (level, oracle, cause, function, text) = key;
+        groups.entry((level, oracle, cause, function, text, *number)).or_default().push((index, finding));
         *number += 1;
     }
     let mut patterns: Vec<(usize, Pattern<'_>)> = merge_informational(groups).filter_map(pattern).collect();
@@ -72,11 +72,11 @@ pub fn patterns<'a>(findings: impl IntoIterator<Item = &'a Arc<Finding>>) -> Vec
 /// Merges the informational groups that share oracle, cause and text.
 fn merge_informational(groups: BTreeMap<Key, Group<'_>>) -> impl Iterator<Item = Group<'_>> {
     let mut together: BTreeMap<_, Group<'_>> = BTreeMap::new();
-    for ((oracle, cause, function, text, number), group) in groups {
+    for ((level, oracle, cause, function, text, number), group) in groups {
         let is_for_information =
-            group.iter().all(|(_, finding)| finding.level >= Level::Information && is_in_function(finding));
+            level >= Level::Information && group.iter().all(|(_, finding)| is_in_function(finding));
         let (function, number) = if is_for_information { (String::new(), 0) } else { (function, number) };
-        together.entry((oracle, cause, text, function, number)).or_default().extend(group);
+        together.entry((level, oracle, cause, text, function, number)).or_default().extend(group);
     }
     together.into_values()
 }
@@ -109,7 +109,7 @@ fn is_in_function(finding: &Finding) -> bool {
 
 fn pattern(mut group: Group<'_>) -> Option<(usize, Pattern<'_>)> {
     group.sort_by_key(|(index, _)| *index);
-    let &(first, finding) = group.iter().min_by_key(|(index, finding)| (finding.level, *index))?;
+    let &(first, finding) = group.first()?;
     let copies = group.into_iter().filter(|(index, _)| *index != first).map(|(_, finding)| finding).collect();
     Some((first, Pattern { finding, copies }))
 }
