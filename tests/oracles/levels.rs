@@ -208,7 +208,7 @@ fn a_reentrant_gain_is_an_error_only_if_it_can_be_cashed_in() {
 #[test]
 fn a_compiler_check_needs_a_call_that_changed_its_operand() {
     let source = "contract A { bool isOpen; uint[] list; uint last; function open() external { isOpen = true; }
-        function pick(uint at) external { require(isOpen); last = list[at]; } }";
+        function pick(uint at) external { require(isOpen); last = list[at]; } function add() external { list.push(); } }";
     check(source, "open(); pick(0)", "information[compiler-check]", "no earlier call changed the failing operand.");
     let source = "interface IFeed { function all() external view returns (uint[] memory); }
         contract A { IFeed feed; bool isOpen; uint last; constructor(IFeed it) { feed = it; } function open() external { isOpen = true; }

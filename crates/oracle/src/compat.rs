@@ -19,12 +19,12 @@ use crate::{
 use alloy_primitives::Address;
 
 macro_rules! wrappers {
-    ($($(#[$doc:meta])* $name:ident($($argument:ident: $ty:ty),*) -> $result:ty = $experiment:path;)*) => {
+    ($($(#[$doc:meta])* $name:ident($($argument:ident: $ty:ty),*) -> $result:ty = $experiment:path $(=> $part:ident)?;)*) => {
         impl Trial<'_> {$(
             $(#[$doc])*
             #[deprecated(note = "call `Oracle::weigh` of the built-in oracle, which runs this experiment")]
             pub fn $name(&mut self, $($argument: $ty,)* violation: &Violation) -> $result {
-                $experiment(self, $($argument,)* violation)
+                $experiment(self, $($argument,)* violation)$(.$part())?
             }
         )*}
     };
@@ -44,9 +44,9 @@ wrappers! {
     /// Whether the violation needs reentrancy.
     takes_call_back() -> bool = flatten::needs_callback;
     /// The ether that an attacker gains by reentrancy.
-    reentry() -> Option<Reentry> = reentry::ether_gain;
+    reentry() -> Option<Reentry> = reentry::ether_gain => violation;
     /// An attack that gains assets or internal balances by reentrancy.
-    hooked() -> Option<Vec<Transaction>> = reentry::any_gain;
+    hooked() -> Option<Vec<Transaction>> = reentry::any_gain => violation;
     /// The stale state that a callback sees or leaves, and the attack.
     out_of_order() -> Option<(OutOfOrder, Vec<Transaction>)> = stale::stale_state;
     /// The control that unprivileged accounts have over the violation.
@@ -54,21 +54,21 @@ wrappers! {
     /// Like `strangers`, for an attack that needs a victim.
     strangers_in_turn() -> Strangers = attacker::unprivileged_with_victims;
     /// The ether that an unprivileged account takes.
-    theft() -> Option<Theft> = theft::theft;
+    theft() -> Option<Theft> = theft::theft => violation;
     /// The tokens that an unprivileged account takes.
-    token_theft() -> Option<Theft> = theft::theft;
+    token_theft() -> Option<Theft> = theft::theft => violation;
     /// The ether taken by `tx.origin` phishing.
-    trick() -> Option<Trick> = hijack::phishing;
+    trick() -> Option<Trick> = hijack::phishing => violation;
     /// The ether taken by front-running.
-    copied() -> Option<Copied> = hijack::front_running;
+    copied() -> Option<Copied> = hijack::front_running => violation;
     /// Whether the caller's input controls the jump destination.
     moves_jump() -> bool = jump::follows_caller;
     /// Whether the deployer's input controls the jump destination.
     is_led_by_deployer(attack: &[Transaction]) -> bool = jump::follows_deployer;
     /// A block in which other accounts are paid, and the transactions that show it.
-    moved(mover: Mover) -> Option<(Moved, Vec<Transaction>)> = block::payout;
+    moved(mover: Mover) -> Option<(Moved, Vec<Transaction>)> = block::payout => violation;
     /// The difference that saturating arithmetic makes.
-    unbounded() -> Option<Difference> = arithmetic::difference;
+    unbounded() -> Option<Difference> = arithmetic::difference => violation;
     /// Whether the violation stays if the deployer passes no number of more than `bits` bits.
     is_shown_with_ordinary_numbers(bits: usize, transactions: Vec<Transaction>) -> bool = arithmetic::survives_capping;
     /// The transactions in which the recipient reverts and the caller does not notice.

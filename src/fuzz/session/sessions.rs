@@ -2,9 +2,10 @@
 
 use super::model::Session;
 use crate::{
+    code::Layout,
     compile::{Build, ContractId},
     harness::{HarnessKind, Key},
-    oracle::SAMPLED,
+    oracle::{LAYOUT_CHANGE, SAMPLED},
     project::{Config, Products},
     witness::Skip,
 };
@@ -29,7 +30,10 @@ impl Session {
         let (file, name) = self.harness.build.qualified_name(self.harness.contract);
         let marker = config.products().support(file, name).unwrap_or(name);
         let off = Vec::from_iter(SAMPLED.into_iter().filter(|it| config.looks_for(it))).join("`, `");
-        let reason = format!("`{marker}` suggests a test, a mock or an example, so `{off}` did not run");
+        let mut reason = format!("`{marker}` suggests a test, a mock or an example, so `{off}` did not run");
+        if config.looks_for(LAYOUT_CHANGE) && Layout::is_upgradeable(&self.harness.build, self.harness.contract) {
+            reason += ", and its layout was compared with no other contract or deployment";
+        }
         (!off.is_empty())
             .then(|| Skip::new("taken for a mock", reason, "add its file to `include` if it is production code"))
     }

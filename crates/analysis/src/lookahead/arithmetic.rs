@@ -31,12 +31,12 @@ thread_local! {
 }
 
 /// Whether the result of an opcode depends on its operands alone.
-pub(super) fn is_arithmetic(byte: u8) -> bool {
+pub fn is_arithmetic(byte: u8) -> bool {
     matches!(byte, opcode::ADD..=opcode::SIGNEXTEND | opcode::LT..=opcode::CLZ)
 }
 
 /// The result of an arithmetic opcode on these words; the top of the stack comes first.
-pub(super) fn evaluate(byte: u8, inputs: &[U256]) -> U256 {
+pub fn evaluate(byte: u8, inputs: &[U256]) -> U256 {
     assert!(!cfg!(test) || is_arithmetic(byte));
     UNIT.with_borrow_mut(|Unit { interpreter, host, table }| {
         interpreter.gas = Gas::new(u64::MAX);

@@ -21,6 +21,9 @@ mod targets;
 #[cfg(test)]
 mod tests;
 
+#[doc(hidden)]
+pub use arithmetic::{evaluate, is_arithmetic};
+
 use crate::{
     code::{BlockId, Exit, ProgramId, Programs, Stage},
     evm::{Observation, TraceStep, spread},

@@ -50,6 +50,11 @@ impl Lab<'_> {
             ("need the planned setup, which fails", "give its arguments in `[world]`")
         } else if is_unfunded {
             ("need to raise a token balance that no single slot stores", REVIEW)
+        } else if self.has_mock_authority {
+            (
+                "depend on what a mock allows their sender",
+                "put the real contract in `[world]`, or its file in `include`",
+            )
         } else {
             return None;
         };

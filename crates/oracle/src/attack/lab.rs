@@ -7,7 +7,7 @@ use super::{
 };
 use crate::{
     evm::{Executor, Outcome, Snapshot},
-    experiment::{Asset, Intervention, Ledger, OUTSIDER, Override, Record, Run, Runner, Scenario},
+    experiment::{Asset, Intervention, Ledger, OUTSIDER, Override, Record, Run, Runner, Scenario, panics::Proofs},
     harness::Harness,
     input::{MadeCalls, Sequence, Setup, Transaction, Value},
     project::{Level, Products},
@@ -53,6 +53,9 @@ pub struct Lab<'a> {
     pub(crate) judgement: Checked<(), Witness>,
     /// Whether an experiment needed one of the [starts](Self::starts), and there was none.
     pub(crate) is_undeployed: bool,
+    /// Whether an attack was set aside because one of the project's mocks decides on its sender.
+    pub(crate) has_mock_authority: bool,
+    pub(crate) proofs: Proofs,
     /// The runs that are not charged to the search.
     pub(crate) free_runs: u64,
     /// The state after the sequence's own setup.
@@ -91,6 +94,8 @@ impl<'a> Lab<'a> {
             may_search: true,
             judgement: Checked::NotApplicable,
             is_undeployed: false,
+            has_mock_authority: false,
+            proofs: Proofs::default(),
             free_runs: 0,
             start,
             planned: None,

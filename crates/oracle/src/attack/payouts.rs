@@ -11,7 +11,7 @@ use crate::{
     experiment::{
         Amounts, Asset,
         Intervention::{self, Drop, Insert, Postpone, Repeat, Replace, Scale},
-        Override, Scenario, Select, map_amounts,
+        Override, Record, Scenario, Select, map_amounts,
     },
     input::{EnvStep, FunctionKind},
     names,
@@ -57,7 +57,8 @@ impl Attack {
         let Gain { run, has_stake, .. } = payout.gain(lab, &scenario, &[])?;
         if has_stake || payout.asset == Asset::Ether {
             let settings = scenario.select(|at, call| {
-                let is_approval = names::APPROVALS.is_in(&table.function(call.call).name);
+                let is_approval =
+                    logs_approval(&run.records[at]) || names::APPROVALS.is_in(&table.function(call.call).name);
                 is_deployer(call.sender) && !is_approval && !lab.moves_assets(&run.records[at])
             });
             scenario = lab.vary(&scenario, &[Drop(settings)]);
@@ -148,4 +149,11 @@ impl Attack {
         variations.extend(together.map(|amounts| (Scale(own.clone(), amounts, 2), Ordering::Greater)));
         variations
     }
+}
+
+/// Whether a call emits a token standard's approval event.
+fn logs_approval(record: &Record) -> bool {
+    let events =
+        ["Approval(address,address,uint256)", "ApprovalForAll(address,address,bool)"].map(alloy_primitives::keccak256);
+    record.outcome.logs.iter().any(|log| log.topics().first().is_some_and(|topic| events.contains(topic)))
 }

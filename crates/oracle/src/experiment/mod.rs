@@ -8,6 +8,7 @@ mod intervention;
 mod law;
 mod ledger;
 mod observable;
+pub(crate) mod panics;
 mod relation;
 mod run;
 mod runner;

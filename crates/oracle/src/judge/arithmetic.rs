@@ -1,5 +1,6 @@
 //! Replaces a wrapped result by the nearest value of its type, and compares the effects.
 
+use super::judgement::{Judgement, judged};
 use crate::{
     attack::Lab,
     compile::OperationKind,
@@ -19,13 +20,17 @@ use revm::context::result::HaltReason;
 /// The minimum bit width at which a match between an operand and a truncated hash is not a coincidence. Heuristic.
 const MIN_HASH_BITS: u16 = 32;
 
-/// The effect of the wrapped result; `None` if there is no effect or the code checks for the overflow.
-pub(crate) fn difference(lab: &mut Lab<'_>, violation: &Violation) -> Option<Difference> {
-    let scenario = lab.last_call()?;
-    let failure = lab.sighting(&scenario, violation)?.failure;
-    let (difference, proof) = saturate(&mut lab.runner, &scenario, &failure, violation.place)?;
-    lab.prove(proof);
-    Some(difference)
+/// The effect of the wrapped result. It holds if there is no effect or the code checks for the overflow.
+pub(crate) fn difference(lab: &mut Lab<'_>, violation: &Violation) -> Judgement<Difference> {
+    judged(lab, |lab| {
+        let scenario = lab.last_call()?;
+        let failure = lab.sighting(&scenario, violation)?.failure;
+        let Some((difference, proof)) = saturate(&mut lab.runner, &scenario, &failure, violation.place) else {
+            return Some(Judgement::Held(()));
+        };
+        lab.prove(proof);
+        Some(Judgement::Violated(difference))
+    })
 }
 
 /// Compares a one-call scenario with the run in which the instruction of a failure saturates.

@@ -1,5 +1,6 @@
 //! Shifts a call to other blocks that a proposer or the sender can choose.
 
+use super::judgement::{Judgement, first_violation, judged};
 use crate::{
     attack::{Lab, Sighting, account_storage::has_part},
     code::{BlockId, Program},
@@ -30,23 +31,29 @@ const DRAW_BITS: usize = 32;
 
 /// A block in which the last call pays other accounts, and the transactions that show it. The recipient must alternate
 /// from block to block, or depend on a hash of block values: a deadline changes it only once.
-pub(crate) fn payout(lab: &mut Lab<'_>, mover: Mover, violation: &Violation) -> Option<(Moved, Vec<Transaction>)> {
-    let scenario = lab.scenario().filter(|it| it.calls[it.last()].reaction.is_none())?;
+pub(crate) fn payout(lab: &mut Lab<'_>, mover: Mover, violation: &Violation) -> Judgement<(Moved, Vec<Transaction>)> {
+    let Some(scenario) = lab.scenario().filter(|it| it.calls[it.last()].reaction.is_none()) else {
+        return Judgement::NotApplicable;
+    };
     // Equal deposits come from different accounts, so that there are several possible winners.
     let (senders, mut spread) = (World::senders(), scenario.clone());
     for (at, call) in spread.calls.iter_mut().enumerate().filter(|(_, call)| !call.value.is_zero()) {
         call.sender = senders[scenario.calls[..at].iter().filter(|it| it.call == call.call).count() % senders.len()];
     }
     let spread = (spread.calls != scenario.calls).then_some(spread);
-    [scenario].into_iter().chain(spread).find_map(|scenario| {
-        let Sighting { run, failure } = lab.sighting(&scenario, violation)?;
-        let token = if let FailureKind::TokenMove { token, .. } = failure.kind { Some(token) } else { None };
-        let reads: Vec<_> = lab.runner.executor.observation().reads.iter().map(|it| (it.address, it.slot)).collect();
-        let writes = |at: &usize| run.records[*at].before.differs_at(&run.records[*at].after, reads.iter().copied());
-        let mut deciding =
-            [scenario.last()].into_iter().chain((0..scenario.last()).rev().filter(writes).take(MAX_DRAWS));
-        let moved = deciding.find_map(|at| sweep(lab, mover, token, &run.records[at..]))?;
-        Some((moved, scenario.calls))
+    first_violation([scenario].into_iter().chain(spread), |scenario| {
+        judged(lab, |lab| {
+            let Sighting { run, failure } = lab.sighting(&scenario, violation)?;
+            let token = if let FailureKind::TokenMove { token, .. } = failure.kind { Some(token) } else { None };
+            let reads: Vec<_> =
+                lab.runner.executor.observation().reads.iter().map(|it| (it.address, it.slot)).collect();
+            let writes =
+                |at: &usize| run.records[*at].before.differs_at(&run.records[*at].after, reads.iter().copied());
+            let mut deciding =
+                [scenario.last()].into_iter().chain((0..scenario.last()).rev().filter(writes).take(MAX_DRAWS));
+            let moved = deciding.find_map(|at| sweep(lab, mover, token, &run.records[at..]));
+            Some(Judgement::of(moved.map(|it| (it, scenario.calls))))
+        })
     })
 }
 

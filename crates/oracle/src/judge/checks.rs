@@ -2,7 +2,7 @@
 
 use super::caveats::is_division;
 use crate::{
-    attack::{Lab, UNIT, arguments::others, numbers},
+    attack::{Lab, arguments::others, numbers},
     code::{BlockId, Exit, ProgramId},
     compile::{Node, SourceRange},
     evm::{Branch, Failure, FailureKind, Outcome, SlotAccess, Snapshot},
@@ -127,24 +127,17 @@ pub(crate) fn other_arguments(lab: &mut Lab<'_>, violation: &Violation) -> Resul
     others.into_iter().find(|other| passes(lab, &before, other, violation, &check)).ok_or(tried)
 }
 
-/// The slots in which another value lets a failing call pass its check.
-pub(super) fn deciding_slots(
-    lab: &mut Lab<'_>,
-    state: &Snapshot,
-    call: &Transaction,
-    violation: &Violation,
-) -> Option<Vec<SlotAccess>> {
-    let check = failed_check(lab, state, call, violation)?;
-    let block = (check.program, check.block?);
-    // The third word changes every variable of a packed slot.
-    let words = [U256::ONE, UNIT, U256::from_be_bytes([1; 32]), U256::MAX];
-    let decides = |read: &SlotAccess| {
-        words.iter().any(|word| {
-            lab.run(&state.with_slot(read.address, read.slot, *word), call).iter().all(|(_, shown)| shown != violation)
-                && lab.runner.executor.observation().blocks.iter().any(|it| (it.program, it.block) == block)
-        })
-    };
-    Some(check.reads.into_iter().filter(decides).collect())
+/// Why the function that shows the violation fails in every call. `None` if a call may succeed.
+pub(crate) fn fails_in_every_call(lab: &mut Lab<'_>, violation: &Violation) -> Option<&'static str> {
+    let (before, call) = lab.last.as_ref().map(|last| (last.before.clone(), last.transaction))?;
+    // This only sets a level, so it must not shift the search's schedule.
+    lab.free_runs += 1;
+    let (index, _) = lab.run(&before, call).into_iter().find(|(_, shown)| shown == violation)?;
+    lab.proofs.explain(
+        &lab.harness.build,
+        &lab.harness.programs,
+        lab.runner.executor.observation().failures.get(index)?,
+    )
 }
 
 /// The two sides of the comparison in the failing expression; none if it is not one comparison of the called contract itself.

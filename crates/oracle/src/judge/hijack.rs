@@ -1,5 +1,6 @@
 //! Attacks that take a payout meant for a victim's own call: `tx.origin` phishing and front-running.
 
+use super::judgement::{Judgement, judged};
 use crate::{
     attack::{Lab, Sighting, account_storage::has_part, senders::bystanders},
     evm::FailureKind,
@@ -36,43 +37,51 @@ pub struct Copied {
 }
 
 /// The attacker's contract is paid if the last sender calls it, and not if a third account does.
-pub(crate) fn phishing(lab: &mut Lab<'_>, violation: &Violation) -> Option<Trick> {
-    let last = lab.last.as_ref()?.transaction;
-    let inner = match &last.reaction {
-        None => last,
-        Some(reaction) => last.call_back().filter(|_| last.at == Some(reaction.account))?,
-    };
-    let scenario = (inner.value.is_zero() && last.value.is_zero()).then(|| lab.minimal(violation))??;
-    let [attacker, third, ..] = bystanders(&scenario.calls).collect::<Vec<_>>()[..] else { return None };
-    let mut inner = Transaction { sender: attacker, env: EnvStep::default(), ..inner.clone() };
-    inner.put_in_place(lab.sighting(&scenario, violation)?.failure.kind.decisive()?, attacker, &lab.harness.calls);
-    let [attack, control] = [last.sender, third].map(|sender| {
-        let reaction = Some(Box::new(Reaction::new(attacker, Deed::Call(Box::new(inner.clone())))));
-        let phishing_call = Transaction { sender, env: last.env, at: Some(attacker), reaction, ..inner.clone() };
-        lab.vary(&scenario, &[Replace(scenario.last(), vec![phishing_call])])
-    });
-    let (_, taken) = paid(lab, &attack, attacker, violation)?;
-    paid(lab, &control, attacker, violation).is_none().then_some(Trick {
-        taken,
-        tricked: last.sender,
-        attack: attack.calls,
+pub(crate) fn phishing(lab: &mut Lab<'_>, violation: &Violation) -> Judgement<Trick> {
+    judged(lab, |lab| {
+        let last = lab.last.as_ref()?.transaction;
+        let inner = match &last.reaction {
+            None => last,
+            Some(reaction) => last.call_back().filter(|_| last.at == Some(reaction.account))?,
+        };
+        let scenario = (inner.value.is_zero() && last.value.is_zero()).then(|| lab.minimal(violation))??;
+        let [attacker, third, ..] = bystanders(&scenario.calls).collect::<Vec<_>>()[..] else { return None };
+        let mut inner = Transaction { sender: attacker, env: EnvStep::default(), ..inner.clone() };
+        inner.put_in_place(lab.sighting(&scenario, violation)?.failure.kind.decisive()?, attacker, &lab.harness.calls);
+        let [attack, control] = [last.sender, third].map(|sender| {
+            let reaction = Some(Box::new(Reaction::new(attacker, Deed::Call(Box::new(inner.clone())))));
+            let phishing_call = Transaction { sender, env: last.env, at: Some(attacker), reaction, ..inner.clone() };
+            lab.vary(&scenario, &[Replace(scenario.last(), vec![phishing_call])])
+        });
+        let (_, taken) = paid(lab, &attack, attacker, violation)?;
+        Some(Judgement::of(paid(lab, &control, attacker, violation).is_none().then_some(Trick {
+            taken,
+            tricked: last.sender,
+            attack: attack.calls,
+        })))
     })
 }
 
 /// A front-runner copies a call that reveals a secret and is paid, after which the original sender is not.
-pub(crate) fn front_running(lab: &mut Lab<'_>, violation: &Violation) -> Option<Copied> {
-    let scenario = reveals_secret(lab)?.then(|| lab.minimal(violation))??;
-    let (last, earlier) = scenario.calls.split_last()?;
-    let [author, attacker, ..] = bystanders(earlier).collect::<Vec<_>>()[..] else { return None };
-    let [original, copy] = [author, attacker].map(|sender| vec![Transaction { sender, ..last.clone() }]);
-    let at = scenario.last();
-    let [honest, attack] = [&original, &copy].map(|call| lab.vary(&scenario, &[Replace(at, call.clone())]));
-    paid(lab, &honest, author, violation)?;
-    let (payer, taken) = paid(lab, &attack, attacker, violation)?;
-    // Refill the payer, so that the victim's call does not fail merely for lack of ether.
-    let refill = Intervention::Override(at + 1, Override::Fund(Asset::Ether, payer, taken));
-    let too_late = lab.vary(&attack, &[Insert(at + 1, original), refill]);
-    paid(lab, &too_late, author, violation).is_none().then_some(Copied { taken, author, attack: attack.calls })
+pub(crate) fn front_running(lab: &mut Lab<'_>, violation: &Violation) -> Judgement<Copied> {
+    judged(lab, |lab| {
+        let scenario = reveals_secret(lab)?.then(|| lab.minimal(violation))??;
+        let (last, earlier) = scenario.calls.split_last()?;
+        let [author, attacker, ..] = bystanders(earlier).collect::<Vec<_>>()[..] else { return None };
+        let [original, copy] = [author, attacker].map(|sender| vec![Transaction { sender, ..last.clone() }]);
+        let at = scenario.last();
+        let [honest, attack] = [&original, &copy].map(|call| lab.vary(&scenario, &[Replace(at, call.clone())]));
+        paid(lab, &honest, author, violation)?;
+        let (payer, taken) = paid(lab, &attack, attacker, violation)?;
+        // Refill the payer, so that the victim's call does not fail merely for lack of ether.
+        let refill = Intervention::Override(at + 1, Override::Fund(Asset::Ether, payer, taken));
+        let too_late = lab.vary(&attack, &[Insert(at + 1, original), refill]);
+        Some(Judgement::of(paid(lab, &too_late, author, violation).is_none().then_some(Copied {
+            taken,
+            author,
+            attack: attack.calls,
+        })))
+    })
 }
 
 /// The payer and the amount, if the call at the violation pays this account.

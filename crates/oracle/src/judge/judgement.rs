@@ -5,14 +5,17 @@ use crate::{
     witness::{Checked, Witness},
 };
 
-pub(crate) type Judgement = Checked<(), Witness>;
+pub(crate) type Judgement<V = Witness> = Checked<(), V>;
 
 /// The result of an experiment that ran and found its law intact.
 pub(crate) const HELD: Option<Judgement> = Some(Checked::Held(()));
 
 /// Runs a judge's experiment, which returns `None` if a precondition is absent. A run that could not be made looks like a
 /// call that reverts, so after one the experiment is skipped, unless it found an exploit without that run.
-pub(crate) fn judged<'a>(lab: &mut Lab<'a>, experiment: impl FnOnce(&mut Lab<'a>) -> Option<Judgement>) -> Judgement {
+pub(crate) fn judged<'a, V>(
+    lab: &mut Lab<'a>,
+    experiment: impl FnOnce(&mut Lab<'a>) -> Option<Judgement<V>>,
+) -> Judgement<V> {
     let unfunded = lab.runner.unfunded();
     let judgement = experiment(lab).unwrap_or(Checked::NotApplicable);
     if judgement.is_violated() {
@@ -22,14 +25,30 @@ pub(crate) fn judged<'a>(lab: &mut Lab<'a>, experiment: impl FnOnce(&mut Lab<'a>
 }
 
 /// The first violation among the judgements of some items.
-pub(crate) fn first_violation<T>(
+pub(crate) fn first_violation<T, V>(
     items: impl IntoIterator<Item = T>,
-    mut judge: impl FnMut(T) -> Judgement,
-) -> Judgement {
+    mut judge: impl FnMut(T) -> Judgement<V>,
+) -> Judgement<V> {
     items.into_iter().fold(Checked::NotApplicable, |so_far, item| so_far.or_try(|| judge(item)))
 }
 
-impl Judgement {
+impl<V> Judgement<V> {
+    /// The result of an experiment that ran.
+    pub(crate) fn of(violation: Option<V>) -> Self {
+        violation.map_or(Self::Held(()), Self::Violated)
+    }
+
+    /// The evidence of a violation. Any other result is stored in the lab, as the result of the triage.
+    pub(crate) fn conclude(self, lab: &mut Lab<'_>) -> Option<V> {
+        lab.judgement = match self {
+            Self::Violated(evidence) => return Some(evidence),
+            Self::Held(()) => Checked::Held(()),
+            Self::NotApplicable => Checked::NotApplicable,
+            Self::Skipped(skip) => Checked::Skipped(skip),
+        };
+        None
+    }
+
     /// Asks the next judge unless this is a violation. A violation outranks a skip, and a skip outranks a pass.
     pub(crate) fn or_try(self, next: impl FnOnce() -> Self) -> Self {
         if self.is_violated() {

@@ -246,8 +246,12 @@ pub(super) fn asks_mock_authority(lab: &mut Lab<'_>, record: &Record) -> bool {
             return true;
         }
         let Some(id) = harness.calls.at(node.target).filter(|id| *id != InstanceId::MAIN) else { return false };
-        !harness.calls.instance(id).interface.is_token()
-            && (is_stand_in(id) || is_mock(lab, id) && account_storage::has_part(&node.input, &sender[..]))
+        if harness.calls.instance(id).interface.is_token() {
+            return false;
+        }
+        let asks_mock = !is_stand_in(id) && is_mock(lab, id) && account_storage::has_part(&node.input, &sender[..]);
+        lab.has_mock_authority |= asks_mock;
+        asks_mock || is_stand_in(id)
     })
 }
 

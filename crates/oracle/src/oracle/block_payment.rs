@@ -48,7 +48,7 @@ impl BlockPayment {
         if violation.cause == DRAWN {
             return self.triage_draw(trial);
         }
-        let (moved, attack) = block::payout(trial, self.mover, violation)?;
+        let (moved, attack) = block::payout(trial, self.mover, violation).conclude(trial)?;
         Some(Weight::at_most(Level::Warning, Grounds::Moved { mover: self.mover, moved }).shown_by(attack))
     }
 

@@ -7,7 +7,7 @@ use crate::{
     evm::{CALL_GAS, CREATE_GAS, Call, CallKind, CallNode, CallTarget, Outcome, Status},
     judge::{
         attacker::{self, StrangerPower},
-        caveats, checks, panics,
+        caveats, checks,
     },
     project::Level,
     witness::{Cause, Evidence, Grounds, Replay, Violation},
@@ -39,24 +39,19 @@ pub(super) fn is_propagated(cause: Cause, outcome: &Outcome) -> bool {
     }
 }
 
-/// Triages a failing check that may only be input validation. It is a bug if earlier calls led to a state in which it
-/// fails for all arguments tried.
+/// Triages a failing check that may only be input validation. It is a bug if no call can succeed, or if earlier calls
+/// led to a state in which it fails for all arguments tried.
 pub(super) fn weigh(violation: &Violation, trial: &mut Trial<'_>) -> Weight {
     let information = |grounds| Weight::at_most(Level::Information, grounds);
     if trial.is_in_setup() {
         return information(Grounds::InSetup);
     }
+    if let Some(explanation) = checks::fails_in_every_call(trial, violation) {
+        return Weight::at_most(Level::Warning, Grounds::Always(explanation));
+    }
     match checks::other_arguments(trial, violation) {
         Ok(other) => information(Grounds::OtherArguments(other)),
-        Err(_) if checks::fails_from_the_start(trial, violation) => {
-            // This only sets a level, so it must not shift the search's schedule.
-            let runs = trial.runner.runs();
-            let reason = panics::in_every_call(trial, violation);
-            trial.free_runs += trial.runner.runs() - runs;
-            let Some(reason) = reason else { return information(Grounds::FromTheStart) };
-            trial.witness.hint = Some(reason);
-            Weight::at_most(Level::Warning, Grounds::Always("The check fails right after setup."))
-        }
+        Err(_) if checks::fails_from_the_start(trial, violation) => information(Grounds::FromTheStart),
         Err(_)
             if trial.has_reaction()
                 && attacker::unprivileged(trial, violation).power == StrangerPower::None

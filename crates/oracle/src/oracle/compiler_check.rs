@@ -1,5 +1,6 @@
 //! `compiler-check`: a check that the compiler inserted fails (SWC-110): division by zero, an index out of bounds, an
-//! enum out of range, `pop` on an empty array, a call of an uninitialised function pointer.
+//! enum out of range, `pop` on an empty array, a call of an uninitialised function pointer. Checked arithmetic counts
+//! only where it fails every call of a function.
 
 use super::{
     check,
@@ -11,6 +12,7 @@ use super::{
 };
 use crate::{
     compile::NodeKind,
+    evm::FailureKind,
     witness::{Cause, Evidence, Replay, Violation},
 };
 
@@ -38,6 +40,17 @@ impl Oracle for CompilerCheck {
         check::report_violations(execution, violations, |cause| {
             is_own(cause) && check::is_propagated(cause, execution.outcome)
         });
+        if !check::is_panic(execution.outcome, 0x11) {
+            return;
+        }
+        for (index, failure) in execution.observation().failures.iter().enumerate() {
+            if matches!(failure.kind, FailureKind::Panic(0x11))
+                && violations.places.proofs.explain(execution.build, execution.programs, failure).is_some()
+                && let Some((place, cause)) = violations.check(execution, index)
+            {
+                violations.add_failure(index, place, cause);
+            }
+        }
     }
 
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {

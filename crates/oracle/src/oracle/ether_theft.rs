@@ -81,18 +81,18 @@ impl Oracle for EtherTheft {
 
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
         if violation.cause == Cause::Other(PHISHING) {
-            let Trick { taken, tricked, attack } = hijack::phishing(trial, violation)?;
+            let Trick { taken, tricked, attack } = hijack::phishing(trial, violation).conclude(trial)?;
             return Some(Weight::at_most(Level::Warning, Grounds::Tricked { taken, tricked }).shown_by(attack));
         }
         if violation.cause == Cause::Other(FRONT_RUNNING) {
-            let Copied { taken, author, attack } = hijack::front_running(trial, violation)?;
+            let Copied { taken, author, attack } = hijack::front_running(trial, violation).conclude(trial)?;
             // A plain theft needs no front-running.
-            if theft::theft(trial, violation).is_some() {
+            if theft::theft(trial, violation).is_violated() {
                 return None;
             }
             return Some(Weight::at_most(Level::Warning, Grounds::Copied { taken, author }).shown_by(attack));
         }
-        let Theft { token, taken, share, only_first, attack } = theft::theft(trial, violation)?;
+        let Theft { token, taken, share, only_first, attack } = theft::theft(trial, violation).conclude(trial)?;
         // If only the first caller succeeds, the deployer may well get there first.
         let most = if only_first { Level::Warning } else { Level::Error };
         Some(Weight::at_most(most, Grounds::Taken { token, taken, share, only_first }).shown_by(attack))

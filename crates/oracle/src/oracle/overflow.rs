@@ -77,7 +77,7 @@ impl Oracle for Overflow {
     }
 
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
-        let difference = arithmetic::difference(trial, violation)?;
+        let difference = arithmetic::difference(trial, violation).conclude(trial)?;
         let Strangers { power, attack } =
             attacker::unprivileged_with_victims(trial, &Violation { cause: cause(difference.wrap.kind), ..*violation });
         if trial.is_undeployed {

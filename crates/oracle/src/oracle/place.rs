@@ -26,6 +26,7 @@ use crate::{
     code::{BlockId, ProgramId},
     compile::{Ast, Jump, Node, NodeKind, SourceRange, Span},
     evm::{Failure, FailureKind},
+    experiment::panics::Proofs,
     witness::{Cause, Place},
 };
 use std::collections::BTreeMap;
@@ -60,6 +61,8 @@ pub(super) struct Places {
     pub(super) block_reads: BTreeMap<(ProgramId, u8), Vec<BlockRead>>,
     /// The head of each contract that cannot send ether.
     pub(super) frozen: BTreeMap<ProgramId, Option<Place>>,
+    /// The functions that panic in every call.
+    pub(super) proofs: Proofs,
 }
 
 /// The basic blocks that the walk back examines. Heuristic: a generated check may span several.

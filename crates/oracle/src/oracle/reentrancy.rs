@@ -111,10 +111,10 @@ impl Oracle for Reentrancy {
         }
         if gains_internal_balance(violation) {
             let because = "No order or subset of the same calls gives the attacker as much: the re-entered function reads stale state.";
-            let attack = reentry::any_gain(trial, violation)?;
+            let attack = reentry::any_gain(trial, violation).conclude(trial)?;
             return Some(Weight::at_most(Level::Error, Grounds::Always(because)).shown_by(attack));
         }
-        let Reentry { gain, attack } = reentry::ether_gain(trial, violation)?;
+        let Reentry { gain, attack } = reentry::ether_gain(trial, violation).conclude(trial)?;
         Some(Weight::at_most(Level::Error, Grounds::Reentered { gain }).shown_by(attack))
     }
 

@@ -217,6 +217,12 @@ impl OracleSet {
         std::mem::replace(&mut self.last_triage, Checked::NotApplicable)
     }
 
+    /// Records that the latest triage's witness was set aside.
+    #[doc(hidden)]
+    pub fn skip_triage(&mut self, reason: String, remedy: &'static str) {
+        self.last_triage = Checked::skipped(NOT_CHECKED, reason, remedy);
+    }
+
     fn run_experiments(
         &mut self,
         violation: &Violation,
@@ -238,11 +244,12 @@ impl OracleSet {
         let mut executor = harness.executor();
         executor.set_instruments(&self.instruments);
         let (made, may_search, products) = (self.made.clone(), self.may_search, self.products.clone());
-        let roles = self.roles.clone();
+        let (roles, proofs) = (self.roles.clone(), self.places.proofs.clone());
         let mut judge =
             |executor: &Executor, outcome: &Outcome| self.judge_failures(SAMPLED.map(|_| true), executor, outcome);
         let mut trial = Trial::new(harness, executor, (sequence, last), (&roles, &made), &products, &mut judge);
         trial.may_search = may_search;
+        trial.proofs = proofs;
         let (weight, missing) = reads::with_last_miss(|| oracle.weigh(violation, &mut trial));
         let weight = weight.filter(|it| {
             let calls = it.attack.as_ref().unwrap_or(&sequence.transactions);

@@ -46,10 +46,7 @@ impl Weight {
 impl Judgement {
     /// Stores the judgement in the lab, and returns the public part of its witness.
     pub(super) fn weight(self, lab: &mut Lab<'_>) -> Option<Weight> {
-        let Self::Violated(mut witness) = self else {
-            lab.judgement = self;
-            return None;
-        };
+        let mut witness = self.conclude(lab)?;
         let weight =
             Weight { attack: witness.sequence.take(), ..Weight::at_most(witness.level, witness.values.clone()) };
         witness.caveats.append(&mut lab.witness.caveats);

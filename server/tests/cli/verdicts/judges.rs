@@ -55,9 +55,50 @@ fn a_panic_is_a_warning_only_if_no_call_can_avoid_it() {
     let source = String::from_iter(cases.iter().enumerate().map(|(at, (code, _))| {
         format!(
             "contract C{at} {{ uint trees; uint rate; function tend() private {{ rate += 1e1{at} / trees; }} {code} }}\n"
-        )
+        ).replace("trees", &format!("trees{at}"))
     }));
     assert_eq!(levels(&fuzz("src/C.sol", &source, "2000"), "compiler-check"), cases.map(|it| it.1));
+}
+
+#[test]
+fn every_kind_of_unavoidable_panic_is_a_warning() {
+    let source = "
+        contract A { function f(uint x) external pure returns (uint) { require(x > 0, 'zero'); return x / (x - x); } }
+        contract B { function f(uint x) external pure returns (uint) { return x - x - 1; } }
+        contract C { uint[] a; function add() external { a.push(1); } function f() external { a[a.length] = 1; } }
+        contract D { mapping(address => uint) m; function f(uint x) external { m[msg.sender] += x / m[msg.sender]; } }
+        contract E { struct S { uint rate; uint total; }
+            function f() external { S storage s;
+                assembly { s.slot := 0x183a6125c38840424c4a85fa12bab2ab606c4b6d0e7cc73c0c06ba5300eab500 }
+                s.rate = s.total - 1; s.total++; } }";
+    assert_eq!(levels(&fuzz("src/A.sol", source, "1000"), "compiler-check"), ["warning"; 5]);
+}
+
+#[test]
+fn a_panic_in_a_state_that_can_change_is_no_warning() {
+    let source = "
+        interface Feed { function price() external view returns (uint); }
+        contract Pool { uint[] a; uint total; mapping(address => uint) m; Feed feed; uint immutable cap = block.chainid / 1e9;
+            constructor(Feed f) { feed = f; }
+            function fill(bytes32 key) external { require(sha256(abi.encode(key)) == 0); a.push(1); total++; m[msg.sender]++; }
+            function first() external view returns (uint) { return a[0]; }
+            function take() external { m[msg.sender] -= 1; }
+            function price() external view returns (uint) { return 1e18 / total; }
+            function inverse() external view returns (uint) { return 1e18 / feed.price(); }
+            function room() external view returns (uint) { return cap - 1; }
+            function age() external view returns (uint) { return block.timestamp - 1e30; }
+            error Quote(uint price); function quote() external view { revert Quote(1e9 / total); } }
+        contract Base { uint rate; function f() external view returns (uint) { return 1 / rate; } }
+        contract Heir is Base { function set(uint to) external { rate = to; } }";
+    assert_eq!(levels(&fuzz("src/Pool.sol", source, "1500"), "compiler-check"), ["information"; 4]);
+}
+
+#[test]
+fn copies_of_different_levels_are_reported_apart() {
+    let source = "
+        contract A { uint n; function f() external view returns (uint) { return 1 / n; } }
+        contract B { uint gap; uint n; function f() external view returns (uint) { return 1 / n; } function add() external { n++; } }";
+    assert_eq!(levels(&fuzz("src/A.sol", source, "3000"), "compiler-check"), ["warning", "information"]);
 }
 
 #[test]
@@ -84,5 +125,5 @@ fn an_attack_that_cannot_be_funded_is_reported() {
                 shares[msg.sender] -= amount / 2; shares[to] += amount / 2; emit Transfer(msg.sender, to, amount); return true; } }
         contract Tap { Coin coin = new Coin(); function claim() external { coin.transfer(msg.sender, 1e18); } }";
     let report = fuzz("src/Tap.sol", source, "3000").to_string();
-    assert!(report.contains("the attacks of `profit` on `claim` need to raise a token balance"), "{report}");
+    assert!(report.contains("the attacks of `ether-theft` on `claim` need to raise a token balance"), "{report}");
 }

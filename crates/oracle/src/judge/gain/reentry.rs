@@ -14,6 +14,7 @@ use crate::{
         magnitude,
     },
     input::{Deed, Reaction, Transaction},
+    judge::judgement::{Judgement, judged},
     project::Level,
     witness::{Counterfactual, Violation},
     world::users,
@@ -36,26 +37,34 @@ pub struct Reentry {
 }
 
 /// An attack that gains ether.
-pub(crate) fn ether_gain(lab: &mut Lab<'_>, violation: &Violation) -> Option<Reentry> {
-    let scenario = lab.scenario()?;
-    let judge = |lab: &mut Lab<'_>, attack| gains_ether(lab, attack, violation);
-    if lab.has_reaction() { judge(lab, scenario) } else { on_deposits(lab, scenario, violation, judge) }
+pub(crate) fn ether_gain(lab: &mut Lab<'_>, violation: &Violation) -> Judgement<Reentry> {
+    judged(lab, |lab| {
+        let scenario = lab.scenario()?;
+        let judge = |lab: &mut Lab<'_>, attack| gains_ether(lab, attack, violation);
+        let gain = if lab.has_reaction() { judge(lab, scenario) } else { on_deposits(lab, scenario, violation, judge) };
+        gain.map(Judgement::Violated)
+    })
 }
 
 /// An attack after which the attacker has more assets or internal balances than after any order or subset of its calls.
-pub(crate) fn any_gain(lab: &mut Lab<'_>, violation: &Violation) -> Option<Vec<Transaction>> {
-    let mut uncashed = None;
-    let cashed = on_balances(lab, lab.scenario()?, violation, |lab, attack| {
-        let (proof, is_cashed) = is_ahead(lab, &attack, violation)?;
-        uncashed.get_or_insert_with(|| (proof.clone(), attack.calls.clone()));
-        is_cashed.then_some((proof, attack.calls))
-    });
-    if cashed.is_none() && uncashed.is_some() {
-        lab.lower(Level::Information, "no call turns the larger number into an asset, so it may be a debt or a count");
-    }
-    let (proof, attack) = cashed.or(uncashed)?;
-    lab.prove(proof);
-    Some(attack)
+pub(crate) fn any_gain(lab: &mut Lab<'_>, violation: &Violation) -> Judgement<Vec<Transaction>> {
+    judged(lab, |lab| {
+        let mut uncashed = None;
+        let cashed = on_balances(lab, lab.scenario()?, violation, |lab, attack| {
+            let (proof, is_cashed) = is_ahead(lab, &attack, violation)?;
+            uncashed.get_or_insert_with(|| (proof.clone(), attack.calls.clone()));
+            is_cashed.then_some((proof, attack.calls))
+        });
+        if cashed.is_none() && uncashed.is_some() {
+            lab.lower(
+                Level::Information,
+                "no call turns the larger number into an asset, so it may be a debt or a count",
+            );
+        }
+        let (proof, attack) = cashed.or(uncashed)?;
+        lab.prove(proof);
+        Some(Judgement::Violated(attack))
+    })
 }
 
 fn gains_ether(lab: &mut Lab<'_>, attack: Scenario, violation: &Violation) -> Option<Reentry> {

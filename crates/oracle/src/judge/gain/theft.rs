@@ -19,6 +19,7 @@ use crate::{
     judge::{
         attacker::{self, StrangerPower},
         caveats,
+        judgement::{Judgement, first_violation, judged},
     },
     project::Level,
     witness::{Counterfactual, Share, Violation},
@@ -45,21 +46,24 @@ pub struct Theft {
 }
 
 /// The theft at a violation, if every user can commit it without another account's consent.
-pub(crate) fn theft(lab: &mut Lab<'_>, violation: &Violation) -> Option<Theft> {
-    let payout = Payout::of(lab, &lab.last_call()?, violation)?;
-    let whole = lab.scenario()?;
-    let has_profit = payout.gain(lab, &whole, &[]).is_some();
-    let minimal = whole.minimized(|shorter| {
-        lab.shows(shorter, &[], violation) && (!has_profit || payout.gain(lab, shorter, &[]).is_some())
-    });
-    let mut tried = Vec::new();
-    [Role::Swapped, Role::LastCall, Role::Callers, Role::Everyone].into_iter().find_map(|role| {
-        let unprivileged_attack = attacker::in_roles(lab, &minimal.calls, &[role], violation);
-        if unprivileged_attack.power != StrangerPower::Choose || tried.contains(&unprivileged_attack.attack) {
-            return None;
-        }
-        tried.push(unprivileged_attack.attack.clone());
-        Attack::new(lab, lab.scenario_of(unprivileged_attack.attack)?, violation)?.judge(lab, violation)
+pub(crate) fn theft(lab: &mut Lab<'_>, violation: &Violation) -> Judgement<Theft> {
+    judged(lab, |lab| {
+        let payout = Payout::of(lab, &lab.last_call()?, violation)?;
+        let whole = lab.scenario()?;
+        let has_profit = payout.gain(lab, &whole, &[]).is_some();
+        let minimal = whole.minimized(|shorter| {
+            lab.shows(shorter, &[], violation) && (!has_profit || payout.gain(lab, shorter, &[]).is_some())
+        });
+        let mut tried = Vec::new();
+        Some(first_violation([Role::Swapped, Role::LastCall, Role::Callers, Role::Everyone], |role| {
+            let unprivileged_attack = attacker::in_roles(lab, &minimal.calls, &[role], violation);
+            if unprivileged_attack.power != StrangerPower::Choose || tried.contains(&unprivileged_attack.attack) {
+                return Judgement::NotApplicable;
+            }
+            tried.push(unprivileged_attack.attack.clone());
+            let attack = lab.scenario_of(unprivileged_attack.attack).and_then(|it| Attack::new(lab, it, violation));
+            attack.map_or(Judgement::NotApplicable, |it| Judgement::of(it.judge(lab, violation)))
+        }))
     })
 }
 
