@@ -9,6 +9,7 @@ mod count;
 mod coverage;
 mod diff;
 mod functions;
+mod gaps;
 mod groups;
 mod html;
 mod json;
@@ -32,8 +33,6 @@ pub use coverage::{BranchCoverage, FileCoverage, FunctionCoverage};
 
 pub use known::Known;
 pub use problem::{Problem, ProblemKind};
-#[doc(hidden)]
-pub use unchecked::Unchecked;
 
 use crate::{
     compile::{Build, ContractId},
@@ -47,6 +46,7 @@ use crate::{
     harness::HarnessKind,
     project::{FileRole, Products, Project},
 };
+use gaps::{Gaps, Unchecked};
 use std::{
     collections::{BTreeMap, BTreeSet},
     path::Path,
@@ -102,7 +102,7 @@ pub struct Report {
     /// The mocks and handlers in test files. Their gaps are shown, but not counted.
     test_helpers: BTreeSet<[String; 3]>,
     /// The gaps that do not follow from the contracts and the errors.
-    skipped: unchecked::Gaps,
+    skipped: Gaps,
     causes: Vec<causes::Cause>,
 }
 
@@ -162,7 +162,7 @@ impl Report {
             functions: BTreeMap::new(),
             unchecked_functions: BTreeMap::new(),
             test_helpers: BTreeSet::new(),
-            skipped: unchecked::Gaps::default(),
+            skipped: Gaps::default(),
             causes: Vec::new(),
         }
     }
@@ -221,6 +221,7 @@ impl Report {
         self.add_skipped_checks(project, campaign);
         self.replayed += progress.iter().map(|progress| progress.rerun).sum::<u64>();
         self.notes.extend(support::note(project, products, &progress));
+        self.notes.extend(support::unwrapped_libraries(project, products, &progress));
         let tests = campaign.tests();
         let (ignored, findings): (Vec<_>, Vec<_>) =
             campaign.findings().into_iter().partition(|finding| finding.ignored.is_some());

@@ -1,7 +1,7 @@
 //! The note about tests, mocks and examples, which are fuzzed last and for a small share of the time.
 
 use super::count::counted;
-use crate::{fuzz::Progress, project::Products};
+use crate::{compile::ContractKind, fuzz::Progress, project::Products};
 
 /// The maximum number of folders and contracts that the note lists. Heuristic.
 const MAX_PLACES: usize = 3;
@@ -25,6 +25,22 @@ pub(super) fn note(project: &str, products: &Products, contracts: &[Progress]) -
             counted(count, "contract"),
             named(&places)
         )
+    })
+}
+
+/// A note on the libraries that get no wrapper because of their folder.
+pub(super) fn unwrapped_libraries(project: &str, products: &Products, contracts: &[Progress]) -> Option<String> {
+    let build = &contracts.first()?.harness.build;
+    let libraries = build.contracts.iter().filter(|it| {
+        let source = build.source(it.source);
+        it.kind == ContractKind::Library
+            && !source.foreign
+            && !source.is_test
+            && products.support(&source.name, "").is_some()
+    });
+    let names = Vec::from_iter(libraries.map(|it| it.name.clone()));
+    (!names.is_empty()).then(|| {
+        format!("{project}: libraries among mocks or examples ({}) ran only through their callers; `--include` changes that", named(&names))
     })
 }
 

@@ -6,7 +6,7 @@ use super::{
     call_end,
     cheatcode::{Answer, CheatCall, Cheatcode, Creation, Support},
     console,
-    error::{CheatError, revert},
+    error::{CheatError, MissingCheatcode, revert},
     journal::{self, account},
     state_diff, svm, table, transaction, upgrades,
 };
@@ -26,15 +26,6 @@ use revm::{
         InstructionResult, InterpreterResult, interpreter::ExtBytecode, interpreter_action::FrameInit,
     },
 };
-
-/// A call of an unsupported or unknown cheatcode.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(in crate::evm) struct MissingCheatcode {
-    /// Its name; empty if it is not known.
-    pub(in crate::evm) name: &'static str,
-    /// The first four bytes of the calldata.
-    pub(in crate::evm) selector: [u8; 4],
-}
 
 /// The hook's decision for a new frame.
 pub(in crate::evm) enum Opened {

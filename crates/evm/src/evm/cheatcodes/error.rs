@@ -8,6 +8,15 @@ use std::borrow::Cow;
 /// The selector of `CheatcodeError(string)`.
 const CHEATCODE_ERROR: [u8; 4] = [0xee, 0xaa, 0x9e, 0x6f];
 
+/// A call of an unsupported or unknown cheatcode.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(in crate::evm) struct MissingCheatcode {
+    /// Its name; empty if it is not known.
+    pub(in crate::evm) name: &'static str,
+    /// The first four bytes of the calldata.
+    pub(in crate::evm) selector: [u8; 4],
+}
+
 /// Why a cheatcode reverts.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(in crate::evm) enum CheatError {

@@ -53,10 +53,11 @@ mod upgrades;
 mod versions;
 
 pub(super) use block::{moment, set_block};
-pub(super) use call::{MissingCheatcode, Opened, open};
+pub(super) use call::{Opened, open};
 pub(super) use call_end::{Ending, close, enter};
 pub use cheatcode::{CheatFamily, Cheatcode, Support};
 pub use document::document;
+pub(super) use error::MissingCheatcode;
 pub(super) use error::revert;
 pub use interface::interface;
 pub(super) use step::run as run_stepwise;

@@ -4,10 +4,9 @@
 
 use super::{
     arguments::Arguments,
-    call::MissingCheatcode,
     call_site,
     cheatcode::{Answer, CheatCall, Run},
-    error::{CheatError, revert},
+    error::{CheatError, MissingCheatcode, revert},
     host::FILE_GAS,
     journal, returns,
     unsupported::PROGRAMS,
