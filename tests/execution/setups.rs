@@ -10,7 +10,7 @@ use bellwether::{
     finding::{Finding, TestChange, regression_path, regression_test},
     fuzz::Event,
     harness::Harness,
-    input::CallId,
+    input::{CallId, Setup},
 };
 use expect_test::{Expect, expect};
 use std::{collections::BTreeSet, fmt::Write, fs, sync::Arc};
@@ -141,6 +141,12 @@ fn made(sandbox: &mut Sandbox, file: &str, contract: &str) -> Harness {
     let of = |file: &str, contract: &str| build.find_contract(file, contract).unwrap();
     let suite = Harness::new(build.clone(), programs, of("test/Vault.t.sol", "VaultTest")).unwrap();
     Harness::made_in(&suite, of(file, contract)).unwrap()
+}
+
+#[test]
+fn an_empty_setup_deploys_nothing() {
+    let (harness, empty) = (made(&mut sandbox(), "src/Vault.sol", "Vault"), Setup::new(Vec::new()).unwrap());
+    assert!(harness.set_up(&mut harness.executor(), &empty, |_| ()).1.is_none());
 }
 
 /// Compares the contract, test contract, line, message and explanation of each finding.

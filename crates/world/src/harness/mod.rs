@@ -447,7 +447,8 @@ impl Harness {
             ControlFlow::Continue(())
         });
         let state = ended.continue_value().flatten().filter(|state| self.has_main_instance(state));
-        (last.expect("a setup deploys the main instance"), state)
+        // A setup of an earlier build is empty if its factory has left the world.
+        last.map_or_else(|| (Outcome::failed(Status::Refused, Default::default(), 0), None), |last| (last, state))
     }
 
     /// The state after a setup, taken from the checkpoints if possible; `None` if a deployment failed.
