@@ -36,8 +36,6 @@ const TOO_SHORT: &str = "the run ended before its turn; allow more `--executions
 const INTERRUPTED: &str = "a call was still running when the run ended; bound its loops, or allow more `--seconds`";
 /// An interrupted fuzz test with fewer finished runs is reported as too slow. Heuristic.
 const SLOW_RUNS: u64 = 8;
-const UNDECIDED: &str =
-    "it fails before forge 1.8 and passes since, and the project pins no version; set `isolate` in foundry.toml";
 
 /// The result of one test.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -234,8 +232,8 @@ impl Results<'_> {
             if let Some(skip) = finding.pending() {
                 return Checked::skipped(PENDING, skip.reason, skip.remedy);
             }
-            if finding.witness.is_undecided {
-                return not_run(UNDECIDED.to_owned());
+            if let Some(why) = finding.witness.undecided {
+                return not_run(why.to_owned());
             }
             let location = |it: &Finding| (it.violation.oracle, it.violation.place);
             let reported = self.reported.iter().find(|it| location(it) == location(finding)).unwrap_or(finding);

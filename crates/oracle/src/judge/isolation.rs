@@ -12,6 +12,9 @@ use alloy_primitives::Address;
 use revm::context::result::HaltReason;
 use std::{collections::BTreeMap, sync::Arc};
 
+const UNDECIDED: &str =
+    "it fails before forge 1.8 and passes since, and the project pins no version; set `isolate` in foundry.toml";
+
 /// If the project does not set `isolate` and the sequence passes with the other value, adds a hint. If the project does
 /// not pin forge either, the test may pass with the user's forge, so the finding is lowered.
 pub(crate) fn triage(lab: &mut Lab<'_>, violation: &Violation, ended: Option<&Status>) {
@@ -26,7 +29,7 @@ pub(crate) fn triage(lab: &mut Lab<'_>, violation: &Violation, ended: Option<&St
         return;
     }
     if chain.is_isolation_guessed() {
-        lab.witness.is_undecided = true;
+        lab.witness.undecided = Some(UNDECIDED);
         lab.lower(
             Level::Information,
             "it fails before forge 1.8, and passes with `isolate = true`, the default since then; set `isolate` in foundry.toml",

@@ -5,7 +5,7 @@ use crate::{
     code::Programs,
     compile::Build,
     evm::{CHEATCODE_ADDRESS, Call, CallTree, Check, Executor, FAILED_SLOT, Observation, Outcome, Snapshot},
-    harness::Harness,
+    harness::{Harness, HarnessKind},
     world::attacker,
 };
 use alloy_primitives::{Address, U256};
@@ -74,6 +74,23 @@ impl<'a> Execution<'a> {
     /// Whether a test's failure flag is set after the call.
     pub(super) fn has_failed(&self) -> bool {
         !self.slot_after(CHEATCODE_ADDRESS, FAILED_SLOT).is_zero()
+            || self.has_legacy_assertions() && self.has_failed_locally()
+    }
+
+    fn has_legacy_assertions(&self) -> bool {
+        self.harness.and_then(|it| it.world.genesis.chain()).is_some_and(|chain| chain.legacy_assertions)
+    }
+
+    /// Whether the test contract's own `failed` variable is set. Early versions of ds-test have no other flag, and
+    /// forge reads this one only with `legacy_assertions`.
+    pub(super) fn has_failed_locally(&self) -> bool {
+        let Some(harness) = self.harness.filter(|it| it.kind() == HarnessKind::Test) else { return false };
+        let Some(layout) = harness.programs.layout(&harness.build, harness.contract) else { return false };
+        let flag = layout.fields.windows(2).find(|it| it[0].name == "IS_TEST" && it[1].name == "failed");
+        flag.is_some_and(|it| {
+            let at = it[1].begin.saturating_to::<usize>();
+            self.slot_after(harness.calls.main().address, U256::from(at / 32)).byte(at % 32) != 0
+        })
     }
 
     /// Whether the transaction used `ecrecover`.

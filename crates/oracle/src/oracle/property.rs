@@ -46,7 +46,10 @@ impl Oracle for PropertyHolds {
     fn after_transaction(&self, execution: &Execution<'_>, violations: &mut Violations<'_>) {
         let Some(harness) = execution.harness else { return };
         let broken = match called_property(harness, execution.call) {
-            Some((_, call, kind)) => fails(execution, violations, (call, kind)).then_some((call, message(kind))),
+            Some((_, call, kind)) if fails(execution, violations, (call, kind)) => Some((call, message(kind))),
+            Some((_, call, kind)) => {
+                (kind.holds_without_revert() && execution.has_failed_locally()).then_some((call, IGNORED))
+            }
             None if harness.kind() == HarnessKind::Test => failing_handler(harness, execution),
             None if harness.is_in_assertion_mode() && fails_library_assertion(harness, execution) => {
                 called(harness, execution).map(|call| (call, "call can fail an assertion"))
@@ -61,7 +64,12 @@ impl Oracle for PropertyHolds {
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
         let (kind, ended) = checks::last_outcome(trial, violation)?;
         let compared = stated::stated_comparison(trial, &ended);
-        isolation::triage(trial, violation, Some(&ended.status));
+        if violation.cause == Cause::Other(IGNORED) {
+            trial.witness.undecided = Some(LEGACY);
+            trial.lower(Level::Information, LEGACY);
+        } else {
+            isolation::triage(trial, violation, Some(&ended.status));
+        }
         let weight = Weight::at_most(Level::Error, Grounds::Broken { expected: expected(kind), ended, compared });
         Some(weight.needing_callback(flatten::needs_callback(trial, violation)))
     }
@@ -100,6 +108,8 @@ pub(super) fn called_property<'a>(harness: &'a Harness, call: &Call) -> Option<(
     Some((harness, property.call, property.kind))
 }
 
+const IGNORED: &str = "test fails an assertion that forge ignores";
+const LEGACY: &str = "an assertion fails, but forge ignores those of this ds-test; update it, or set `legacy_assertions = true` in foundry.toml";
 const REVERTS: &str = "call can revert, which breaks every invariant by `fail_on_revert`";
 
 impl Violation {
@@ -169,7 +179,7 @@ pub(super) fn fails(
     match (status, kind) {
         (Status::Refused, _) | (_, PropertyKind::Maximised) => false,
         (Status::Revert | Status::Halt(_), kind) if kind.is_of_failure() => false,
-        (Status::Success, kind) if kind.is_of_failure() => !execution.has_failed(),
+        (Status::Success, kind) if kind.is_of_failure() => !execution.has_failed() && !execution.has_failed_locally(),
         (Status::Revert | Status::Halt(_), _) => {
             let symbolic = execution.harness.filter(|harness| harness.calls.is_symbolic_test(call));
             !is_inconclusive && symbolic.is_none_or(|harness| reverts_by_assertion(harness, execution, violations))

@@ -35,8 +35,8 @@ pub struct Witness {
     pub hint: Option<String>,
     /// The fork that the last call ended on.
     pub fork: Option<std::sync::Arc<crate::fork::RemoteBlock>>,
-    /// Whether the failing test passes under another version of forge, which the project may well use.
-    pub is_undecided: bool,
+    /// Why the test may pass under forge all the same, with the remedy.
+    pub undecided: Option<&'static str>,
     /// The provisional files whose final code may not fail. The finding is pending while there are any.
     pub awaited_files: std::collections::BTreeSet<String>,
     /// Other code that contributes to the bug, each with its role.
@@ -71,7 +71,7 @@ impl Default for Witness {
             caveats: Vec::new(),
             hint: None,
             fork: None,
-            is_undecided: false,
+            undecided: None,
             awaited_files: Default::default(),
             related: Vec::new(),
             failing_check: None,

@@ -75,6 +75,17 @@ fn a_fuzz_test_passes_after_the_projects_number_of_runs() {
 }
 
 #[test]
+fn a_failed_assertion_of_an_early_ds_test_is_never_a_pass() {
+    let tests = "bool public IS_TEST = true; bool public failed;
+        function test_a() public { failed = true; }
+        function test_b() public { till.add(1); }";
+    for (config, status) in [("", "not-run"), ("[profile.default]\nlegacy_assertions = true", "failed")] {
+        let suite = contracts(&project(config, tests), "--contract=TillTest --executions=100").remove(0);
+        assert_eq!([0, 1].map(|at| suite["tests"][at]["status"].clone()), [status, "passed"], "{suite}");
+    }
+}
+
+#[test]
 fn strict_fails_for_everything_that_the_closing_line_counts() {
     for (source, gap) in [
         ("contract A { uint n; function f() external { n++; } }", ""),
