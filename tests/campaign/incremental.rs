@@ -268,6 +268,24 @@ fn only_a_failure_that_may_depend_on_the_fast_build_is_pending() {
 }
 
 #[test]
+fn a_pass_on_the_fast_build_does_not_clear_a_via_ir_finding() {
+    let mut editor = Editor::open(
+        "//- foundry.toml\n[profile.default]\nvia_ir = true\n//- src/B.sol
+        abstract contract A { uint x; constructor() { x = 42; } }
+        contract B is A { uint y = x; function check() external view { assert(y == 0); } }",
+    );
+    let (running, config) = (Running::start(1), editor.sandbox.project().config);
+    let found_and_kept = |build: Arc<Build>, generation| {
+        running.campaign.rebase(&build, &config, generation);
+        running.wait_until_idle(generation);
+        (running.campaign.findings().len(), running.campaign.unreplayed().len())
+    };
+    assert_eq!(found_and_kept(editor.complete(), 1), (1, 0));
+    assert_eq!(found_and_kept(editor.save("src/B.sol", "42", "43"), 2), (0, 1));
+    assert_eq!(found_and_kept(editor.complete(), 3), (1, 0));
+}
+
+#[test]
 fn a_linked_test_that_measures_gas_is_recompiled_to_confirm_its_failure() {
     let mut editor = Editor::open(
         "//- foundry.toml\n//- src/A.sol\ncontract A { function f() external pure returns (uint) { return 111; } }

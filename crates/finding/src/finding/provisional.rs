@@ -9,6 +9,7 @@ use crate::{
     compile::{Build, NodeKind, SourceId, Span},
     evm::{BlockSet, Status},
     harness::{Harness, Step},
+    input::Sequence,
     project::Level,
     syntax::tokens::tokens,
     witness::{Skip, Witness},
@@ -27,6 +28,15 @@ impl Finding {
         );
         Some(Skip::new("pending", reason, "let the compilation finish"))
     }
+}
+
+/// A production file whose via-IR build may run a sequence differently.
+pub(super) fn awaited_file(harness: &Harness, sequence: &Sequence) -> Option<String> {
+    let build = Some(&harness.build).filter(|it| !it.provisional().is_empty())?;
+    let mut executed = Executed::default();
+    harness.run(&mut harness.executor(), sequence, |step| executed.record(harness, step));
+    let files = executed.qualify(harness, Witness::default()).awaited_files;
+    build.sources.iter().find(|it| !it.is_test && files.contains(&it.name)).map(|it| it.name.clone())
 }
 
 /// The code that a replay on a provisional build executed, its setup included.

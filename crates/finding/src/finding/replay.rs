@@ -6,12 +6,13 @@ mod relocate;
 
 pub use obstacle::{NOT_REPLAYED, RESTORE_WORLD};
 
-use super::{confirm::last_violations, model::Finding, saved::Saved};
+use super::{confirm::last_violations, model::Finding, provisional::awaited_file, saved::Saved};
 use crate::{
     compile::Build,
     harness::Harness,
     input::{Adapted, Sequence},
     oracle::{OracleSet, Violation},
+    project::Level,
     witness::{Checked, Skip},
 };
 use obstacle::{Obstacle, with_planned_arguments};
@@ -65,6 +66,13 @@ impl Saved {
             let found =
                 found.or_else(|| self.repair(harness, Obstacle::first(self, harness, &filled)?, run).violation());
             result = found.map_or(result, Checked::Violated);
+        }
+        if result.is_held()
+            && self.level.is_some_and(|level| level <= Level::Warning)
+            && let Some(file) = awaited_file(harness, &sequence)
+        {
+            let reason = format!("it passes on a provisional build of {file}, and the final build may differ");
+            result = Checked::skipped(NOT_REPLAYED, reason, "let the compilation finish");
         }
         match (result, lost) {
             (Checked::Violated(now), _) if !self.is_lowered_by(&now) => Checked::Violated(now),

@@ -70,7 +70,7 @@ pub struct Saved {
     pub shrunk: bool,
     sequence: Value,
     /// Its level. A fleet's record has none.
-    level: Option<Level>,
+    pub(super) level: Option<Level>,
     is_ignored: bool,
     /// The file and line of the violation, if it is in a dependency.
     dependency: Option<(String, u32)>,
