@@ -8,16 +8,17 @@ use crate::{
         senders::bystanders,
     },
     code::Stage,
-    compile::NodeKind,
+    compile::{ContractId, NodeKind},
     evm::{CallKind, signatures::SIGNERS},
     experiment::{Intervention, Override, Record, Run, Scenario, map_amounts},
-    harness::Action,
+    harness::{Action, Harness},
     input::{
-        CallId, Deed, Field, FunctionKind, InstanceId, Origin, Parameter, Reaction, Sequence, Transaction, Type, Value,
+        CallId, Deed, Field, Function, FunctionKind, InstanceId, Origin, Parameter, Reaction, Sequence, Transaction,
+        Type, Value,
     },
     project::Level,
     witness::{Cause, Violation},
-    world::{World, is_actor, is_deployer},
+    world::{World, foundry::is_script, is_actor, is_deployer},
 };
 use alloy_primitives::{Address, U256};
 use revm::bytecode::opcode;
@@ -203,25 +204,38 @@ pub(crate) fn initializer(lab: &mut Lab<'_>, attack: &Scenario, violation: &Viol
 pub(crate) fn open_until_initialized(lab: &mut Lab<'_>, initializer: &Transaction, is_proxy: bool) {
     let (harness, target) = (lab.harness, initializer.call.target);
     let function = harness.calls.function(initializer.call);
-    let selector = U256::from(u32::from_be_bytes(function.selector.unwrap_or_default()));
-    let is_factory = |id| {
-        let program = harness.programs.get(harness.programs.id(id, Stage::Runtime));
-        // The optimizer strips the trailing zero bits of a selector.
-        let calls_it =
-            program.constants().iter().any(|it| *it >> it.trailing_zeros() == selector >> selector.trailing_zeros());
-        calls_it
-            && harness.build.contract(id).abi.function(&function.name).is_none()
-            && [opcode::CREATE, opcode::CREATE2].iter().any(|it| program.has_opcode(*it))
-    };
     let is_left_open = harness.suite().is_some() || harness.calls.is_created(target);
     // The test may initialize its contract in its next step, or use it as an implementation.
     let is_of_test = harness.calls.is_created(target) && harness.repeated_test(&lab.sequence.setup).is_some();
-    if is_of_test || !is_left_open && !selector.is_zero() && (is_proxy || harness.build.contract_ids().any(is_factory))
+    if is_of_test
+        || !is_left_open && function.selector.is_some() && (is_proxy || factories(harness, function).next().is_some())
     {
         let reason =
             format!("it works only until the first `{}`, so call that in the deploying transaction", function.name);
         lab.lower(Level::Information, reason);
     }
+}
+
+/// The contracts that create contracts and call this function, without having it themselves.
+fn factories<'a>(harness: &'a Harness, function: &'a Function) -> impl Iterator<Item = ContractId> {
+    let selector = U256::from(u32::from_be_bytes(function.selector.unwrap_or_default()));
+    harness.build.contract_ids().filter(move |id| {
+        let program = harness.programs.get(harness.programs.id(*id, Stage::Runtime));
+        // The optimizer strips the trailing zero bits of a selector.
+        program.constants().iter().any(|it| *it >> it.trailing_zeros() == selector >> selector.trailing_zeros())
+            && harness.build.contract(*id).abi.function(&function.name).is_none()
+            && [opcode::CREATE, opcode::CREATE2].iter().any(|it| program.has_opcode(*it))
+    })
+}
+
+/// Whether a deployment of the project leaves an initializer open. A test does so in order to test the initializer, so
+/// it does not count if a factory in production code calls one of its overloads.
+pub(super) fn is_left_open(harness: &Harness, initializer: CallId) -> bool {
+    let (build, name) = (&harness.build, &harness.calls.function(initializer).name);
+    let overloads = harness.calls.instance(initializer.target).interface.functions.iter().filter(|it| it.name == *name);
+    let mut sources = overloads.flat_map(|it| factories(harness, it)).map(|id| build.source(build.contract(id).source));
+    let suite = harness.suite().and_then(|it| build.find_contract(&build.source(it.source).name, &it.name));
+    suite.is_some_and(|suite| is_script(build, suite) || sources.all(|it| it.is_test || it.foreign))
 }
 
 pub(super) fn is_division(violation: &Violation) -> bool {

@@ -2,7 +2,7 @@
 //! holder.
 
 use super::{
-    caveats::is_mock,
+    caveats::{is_left_open, is_mock},
     judgement::{HELD, Judgement, judged},
 };
 use crate::{
@@ -282,6 +282,8 @@ fn rated(lab: &mut Lab<'_>, exploit: Witness, goal: Goal<'_>) -> Judgement {
         let first = &scenario.calls[0];
         // A transparent proxy does not forward the calls of its admin.
         let rivals = [World::owner()].into_iter().chain(users().find(|it| *it != attacker));
+        // The call may need a callback that only the attacker has.
+        let rivals = rivals.chain(first.reaction.is_some().then_some(attacker));
         let name = &harness.calls.function(first.call).name;
         let mut is_initializer = false;
         for sender in rivals.filter(|_| is_called_initializer(name)) {
@@ -293,7 +295,7 @@ fn rated(lab: &mut Lab<'_>, exploit: Witness, goal: Goal<'_>) -> Judgement {
         if !is_initializer && !works_as_planned {
             return HELD;
         }
-        let caveat = (is_initializer && harness.suite().is_none()).then(|| {
+        let caveat = (is_initializer && !is_left_open(harness, first.call)).then(|| {
         let level = if destroys(lab, &run) { Level::Warning } else { Level::Information };
         (level, format!("it works only until the first `{name}`, so call that in the deploying transaction, and disable it on an implementation"))
     });

@@ -26,6 +26,28 @@ fn levels<'a>(report: &'a Value, oracle: &str) -> Vec<&'a str> {
 }
 
 #[test]
+fn a_test_may_leave_open_what_the_factory_initializes() {
+    let wallet = "pragma solidity ^0.8.24;
+        contract Wallet { address public owner; function initialize() external { require(owner == address(0)); owner = msg.sender; } }";
+    let test = "pragma solidity ^0.8.24; import '../src/Wallet.sol';
+        contract WalletTest { Wallet wallet; function setUp() public { wallet = new Wallet(); } function test_it() public { wallet.initialize(); } }";
+    for (factory, code) in [("", 1), ("contract Maker { function make() external { new Wallet().initialize(); } }", 0)]
+    {
+        let files =
+            [("foundry.toml", ""), ("src/Wallet.sol", &[wallet, factory].concat()), ("test/Wallet.t.sol", test)];
+        let project = crate::client::project::Project::files(&files);
+        let mut command = crate::support::executable();
+        let output = command
+            .args(["fuzz", "--workers=1", "--seed=1", "--executions=3000"])
+            .current_dir(project.root())
+            .output()
+            .unwrap();
+        let is_reported = String::from_utf8_lossy(&output.stdout).contains("[access-control]");
+        assert_eq!((output.status.code(), is_reported), (Some(code), true), "{output:?}");
+    }
+}
+
+#[test]
 fn isolation_is_blamed_only_if_the_moved_handler_passes() {
     let source = "
         contract Gate { function pass() external returns (bool was) { assembly { was := tload(0) tstore(0, 1) } } }
