@@ -242,7 +242,7 @@ fn unfuzzed_contracts_get_no_check_mark_and_alone_exit_with_2() {
     assert_eq!(
         text(&output),
         "– ./Pool.sol:Pool · not fuzzed: token_ must be a contract: revert \"no token\"\n\n\
-         the only contract was not fuzzed\n0 findings · 0 transactions · 1 worker · seed 1"
+         the only contract was not fuzzed\n0 findings · not checked: 1 contract · 0 transactions · 1 worker · seed 1"
     );
     assert_eq!(output.status.code(), Some(2));
 
@@ -251,9 +251,9 @@ fn unfuzzed_contracts_get_no_check_mark_and_alone_exit_with_2() {
     let output = bellwether(folder.path(), &with(&["fuzz", "."]));
     assert_eq!(
         text(&output),
-        "✓ ./Set.sol:Set · no branches · 20,000 transactions\n\
+        "○ ./Set.sol:Set · no findings · no branches · 20,000 transactions\n\
          – ./Pool.sol:Pool · not fuzzed: token_ must be a contract: revert \"no token\"\n\n\
-         1 of 2 contracts was not fuzzed\n0 findings · 20,000 transactions · 1 worker · seed 1"
+         1 of 2 contracts was not fuzzed\n0 findings · not checked: 1 contract · 20,000 transactions · 1 worker · seed 1"
     );
     assert_eq!(output.status.code(), Some(0));
 }
@@ -265,9 +265,9 @@ fn contracts_without_a_turn_are_reported_as_not_fuzzed() {
     let output = bellwether(folder.path(), &["fuzz", ".", "--workers", "1", "--seed", "1", "--executions", "1"]);
     assert_eq!(
         text(&output),
-        "✓ ./One.sol:One · no branches · 1 transaction\n\
+        "○ ./One.sol:One · no findings · no branches · 1 transaction\n\
          – ./Two.sol:Two · not fuzzed: the run ended before its turn; allow more `--executions` or `--seconds`\n\n\
-         1 of 2 contracts was not fuzzed\n0 findings · 1 transaction · 1 worker · seed 1"
+         1 of 2 contracts was not fuzzed\n0 findings · not checked: 1 contract · 1 transaction · 1 worker · seed 1"
     );
     assert_eq!(output.status.code(), Some(0));
 }
@@ -385,7 +385,7 @@ fn target_lines_select_their_contracts() {
         &folder,
         &bellwether(folder.path(), &with(&fuzz)),
         &expect![[r#"
-        ✓ ./Gate.sol:Gate · 62 % of branches · 20,000 transactions
+        ○ ./Gate.sol:Gate · no findings · 62 % of branches · 20,000 transactions
           targets: 1 reached, 0 unreachable, 1 open
 
         0 findings · 20,000 transactions in … · 1 worker · seed 1
@@ -492,8 +492,10 @@ fn mocks_get_less_time_unless_included() {
     let told = text(&run(&[]));
     assert_eq!(
         told.lines().filter(|line| line.starts_with("note")).collect::<Vec<_>>(),
-        ["note: .: 2 contracts (TokenMock, contracts/mocks) got less of the time, as tests and mocks do; `--include` \
-             and `--exclude` change that"]
+        [
+            "note: .: 2 contracts (TokenMock, contracts/mocks) got less of the time and fewer oracles, as tests and mocks do; `--include` \
+             and `--exclude` change that"
+        ]
     );
     let uneven = shares(&[]);
     // All three plateau soon, so the mocks get part of the production contract's share.
@@ -503,11 +505,11 @@ fn mocks_get_less_time_unless_included() {
     assert!(!text(&run(&included)).contains("less of the time"));
     assert_eq!(
         text(&run(&["--exclude", "mocks", "--exclude", "contracts/*Mock.sol"])),
-        "✓ ./contracts/Set.sol:Set · no branches · 20,000 transactions\n\n0 findings · 20,000 transactions · 1 worker · seed 1"
+        "○ ./contracts/Set.sol:Set · no findings · no branches · 20,000 transactions\n\n0 findings · 20,000 transactions · 1 worker · seed 1"
     );
     // Mocks count as production contracts if the project has nothing else.
     let mocks = text(&bellwether(&folder.path().join("contracts/mocks"), &with(&["fuzz", "."])));
-    assert!(mocks.starts_with("✓ ./Token.sol:Token") && !mocks.contains("less of the time"), "{mocks}");
+    assert!(mocks.starts_with("○ ./Token.sol:Token") && !mocks.contains("less of the time"), "{mocks}");
     let error = String::from_utf8(bellwether(folder.path(), &["fuzz", ".", "--include", "a["]).stderr).unwrap();
     assert!(error.starts_with("error: --include a[: not a glob pattern: "), "{error}");
 }

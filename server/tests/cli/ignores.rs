@@ -88,7 +88,7 @@ fn the_text_report_lists_suppressions_with_reasons() {
     let expected: Expect = expect![[r#"
         ignored[assertion]: ./Counter.sol:5: five is meant
 
-        ✓ ./Counter.sol:Counter · 100 % of branches · 2,000 transactions
+        ○ ./Counter.sol:Counter · no findings · 100 % of branches · 2,000 transactions
 
         0 findings · 1 ignored · 2,000 transactions in … · 1 worker · seed 1
     "#]];

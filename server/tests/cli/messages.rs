@@ -29,7 +29,7 @@ fn a_function_that_never_succeeds_is_reported_whatever_its_name() {
         )
     };
     let report = fuzz(&project(&["initialize", "initiateExit", "requestExit"].map(contract).concat()));
-    assert_eq!((report.matches("never succeeded").count(), report.contains('✓')), (3, false), "{report}");
+    assert_eq!((report.matches("never succeeded").count(), report.contains(['✓', '○'])), (3, false), "{report}");
 }
 
 #[test]
@@ -40,7 +40,7 @@ fn code_that_never_ran_gets_no_check_mark() {
         contract Replaced { uint count; function poke() external { count += 2; }
             constructor() { if (msg.sender != address(0)) assembly { mstore(0, 0x60015f5260205ff3) return(24, 8) } } }",
     ));
-    assert_eq!((report.matches("its address has other code").count(), report.matches('✓').count()), (1, 2), "{report}");
+    assert_eq!((report.matches("its address has other code").count(), report.matches('○').count()), (1, 2), "{report}");
 }
 
 #[test]
@@ -118,7 +118,7 @@ fn failing_tests_are_grouped_by_their_cause() {
     );
     let report = fuzz(&project);
     assert_eq!(report.matches("test fails").count(), 1, "{report}");
-    assert!(report.contains("likely cause of 3 failing tests: `A.add`") && !report.contains('✓'), "{report}");
+    assert!(report.contains("likely cause of 3 failing tests: `A.add`") && !report.contains(['✓', '○']), "{report}");
 }
 
 #[test]
@@ -151,5 +151,5 @@ fn an_attack_that_runs_out_of_budget_is_inconclusive() {
         "contract A {{ mapping(address => uint) saved; function put() external payable {{ saved[msg.sender] += msg.value; }} {} }}",
         String::from_iter((0..100).map(burner))
     )));
-    assert!(report.contains("on `A.put` ran out of budget") && !report.contains('✓'), "{report}");
+    assert!(report.contains("on `put` ran out of budget") && !report.contains(['✓', '○']), "{report}");
 }

@@ -73,13 +73,13 @@ fn lenses_show_findings_coverage_and_unfuzzed_contracts() {
     client.status("quiet");
     expect![[r#"
         3: ✗ 1 finding · 87 % of branches · … transactions
-        7: ✓ 100 % of branches
+        7: no findings · 100 % of branches
         11: every call reverted · 50 % of branches
         15: ✗ 1 finding · 100 % of branches
         20: not fuzzed: its constructor always fails
-        28: ✓ 75 % of branches · … transactions
+        28: ✓ 1 assertion · 75 % of branches · … transactions
         28: proved: no assertion here can fail within this world
-        31: ✓ 75 % of branches"#]]
+        31: ✓ 1 assertion · 75 % of branches"#]]
     .assert_eq(&lenses(&mut client, &gate).join("\n"));
     client.shut_down_while_fuzzing();
 }

@@ -21,7 +21,7 @@ fn fuzz(before: &[(&str, &str)], after: &[(&str, &str)]) -> Value {
         assert!(done.status.success(), "{done:?}");
     }
     write(&project, after);
-    let arguments = ["fuzz", "--workers=1", "--seed=1", "--executions=200", "--format=json"];
+    let arguments = ["fuzz", "--workers=1", "--seed=1", "--executions=500", "--format=json"];
     let output = crate::support::executable().args(arguments).current_dir(project.root()).output().unwrap();
     serde_json::from_slice(&output.stdout).unwrap_or_else(|error| panic!("{error}: {output:?}"))
 }
