@@ -210,6 +210,7 @@ fn fixtures_feed_fuzz_tests_and_handlers() {
             function setUp() external { lock = new Lock(); }
             function fixtureCode() external pure returns (uint256[40] memory all) { for (uint256 i; i < 40; i++) all[i] = key(i); }
             function test_lastCode(uint8, uint256 code) external pure { require(key(code) != key(key(39))); } //= failed
+            /// forge-config: default.fuzz.runs = 8
             function test_otherType(uint256 other) external {} //= passed
             function invariant_shut() external view { require(!lock.isOpen()); } } //= failed";
     check(source, "", 1_000);

@@ -208,6 +208,7 @@ impl Results<'_> {
     }
 
     /// The finding that a test fails with. A failing `afterInvariant()`, or a revert under `fail_on_revert`, fails every invariant.
+    /// A failing setup fails every test.
     fn failure(&self, test: CallId) -> Option<&Arc<Finding>> {
         let calls = &self.session.harness.calls;
         let last = |finding: &Finding| finding.sequence.transactions.last().map(|last| last.call);
@@ -224,7 +225,8 @@ impl Results<'_> {
                 && (finding.violation.breaks_every_invariant()
                     || last(finding).is_some_and(|call| calls.property(call) == Some(PropertyKind::AfterInvariant)))
         };
-        self.findings.iter().rfind(is_own).or_else(|| self.findings.iter().find(breaks_all))
+        let of_setup = self.findings.last().filter(|_| self.session.harness.world.setup_failure.is_some());
+        of_setup.or_else(|| self.findings.iter().rfind(is_own)).or_else(|| self.findings.iter().find(breaks_all))
     }
 
     fn status(&self, test: CallId, record: &CallRecord) -> TestStatus {

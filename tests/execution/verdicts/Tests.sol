@@ -48,5 +48,10 @@ contract Skipped {
 
 contract Broken {
     function setUp() external pure { revert(); }
-    function test_afterRevert() external {} //= not-run
+    function test_afterRevert() external {} //= failed
+}
+
+contract WithoutItsFork {
+    function setUp() external pure { Broken(address(0xC0FFEE)).setUp(); }
+    function test_afterMissingContract() external {} //= not-run
 }

@@ -45,6 +45,16 @@ impl Oracle for PropertyHolds {
 
     fn after_transaction(&self, execution: &Execution<'_>, violations: &mut Violations<'_>) {
         let Some(harness) = execution.harness else { return };
+        if harness.world.reports_setup && execution.outcome.status == Status::Revert {
+            let contract = Place {
+                source: harness.compiled().source,
+                span: harness.build.name_span(harness.contract),
+                kind: PlaceKind::Span,
+            };
+            violations
+                .add(called(harness, execution).map_or(contract, |call| name_of(harness, call)), Cause::Other(SETUP));
+            return;
+        }
         let broken = match called_property(harness, execution.call) {
             Some((_, call, kind)) if fails(execution, violations, (call, kind)) => Some((call, message(kind))),
             Some((_, call, kind)) => {
@@ -62,6 +72,9 @@ impl Oracle for PropertyHolds {
     }
 
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
+        if violation.cause == Cause::Other(SETUP) {
+            return Some(Weight::at_most(Level::Error, Grounds::InSetup));
+        }
         let (kind, ended) = checks::last_outcome(trial, violation)?;
         let compared = stated::stated_comparison(trial, &ended);
         if violation.cause == Cause::Other(IGNORED) {
@@ -75,6 +88,9 @@ impl Oracle for PropertyHolds {
     }
 
     fn evidence(&self, _: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {
+        if replay.harness.world.reports_setup {
+            return Err("the tests of this contract fail already");
+        }
         let property = called_property(replay.harness, &replay.call);
         let is_symbolic = property.is_some_and(|(harness, call, _)| harness.calls.is_symbolic_test(call));
         if is_symbolic && check::is_panic(&replay.outcome, 0x01) {
@@ -108,6 +124,7 @@ pub(super) fn called_property<'a>(harness: &'a Harness, call: &Call) -> Option<(
     Some((harness, property.call, property.kind))
 }
 
+const SETUP: &str = "test setup fails";
 const IGNORED: &str = "test fails an assertion that forge ignores";
 const LEGACY: &str = "an assertion fails, but forge ignores those of this ds-test; update it, or set `legacy_assertions = true` in foundry.toml";
 const REVERTS: &str = "call can revert, which breaks every invariant by `fail_on_revert`";

@@ -121,6 +121,9 @@ pub struct World {
     /// Why the setup of the test contract fails. No call can follow it then.
     #[doc(hidden)]
     pub setup_failure: Option<String>,
+    /// Whether that failure is reported on the setup itself, as a failing test.
+    #[doc(hidden)]
+    pub reports_setup: bool,
 }
 
 impl World {
@@ -254,6 +257,7 @@ impl World {
             allows_internal_reverts,
             only_tests_cheat,
             setup_failure: None,
+            reports_setup: false,
         };
         Ok((world, linker.addresses))
     }

@@ -84,7 +84,7 @@ pub(in crate::world) fn plan(
                 plan.world.setup_failure = Some(format!("skipped: {SKIPPED}"));
                 return Ok(plan);
             }
-            return super::failed_setup::plan(plan, error, &executor, build, programs);
+            return super::failed_setup::plan(plan, main, error, &executor, build, programs);
         }
     };
 

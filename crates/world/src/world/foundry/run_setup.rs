@@ -3,7 +3,7 @@
 use crate::{
     code::Programs,
     compile::Build,
-    evm::{Executor, Outcome, Snapshot, Status, TraceStep},
+    evm::{Executor, Instruments, Outcome, Snapshot, Status, TraceStep},
     input::{CallTable, InstanceId, Setup},
     world::{
         action::Action,
@@ -11,6 +11,8 @@ use crate::{
     },
 };
 use std::sync::Arc;
+
+pub(super) const BARE_REVERT: &str = "revert without a reason";
 
 /// Runs the setup. Returns the state after it, or the error and whether `vm.skip` caused it.
 pub(in crate::world) fn set_up(
@@ -31,6 +33,7 @@ pub(in crate::world) fn set_up(
                 Action::Deploy(it) if it.instance == InstanceId::MAIN => "its constructor".to_owned(),
                 Action::Deploy(it) => format!("the constructor of {}", calls.instance(it.instance).contract),
             };
+            executor.set_instruments(&Instruments { calls_out: true, ..Instruments::default() });
             executor.set_detailed(true);
             executor.run(&state, &world.call(calls, action, state.moment()));
             let told = describe_failure(&outcome, build);
@@ -45,7 +48,7 @@ pub(in crate::world) fn set_up(
 /// Describes how a setup failed.
 fn describe_failure(outcome: &Outcome, build: &Build) -> String {
     match outcome.told(|selector| build.error_name(selector).map(str::to_owned)) {
-        description if description == "revert" && outcome.output.is_empty() => "revert without a reason".to_owned(),
+        description if description == "revert" && outcome.output.is_empty() => BARE_REVERT.to_owned(),
         description => description,
     }
 }
