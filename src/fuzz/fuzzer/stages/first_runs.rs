@@ -19,13 +19,19 @@ const FIRST_INPUTS: u32 = 4;
 const RUNS: u32 = 8;
 /// The rejection limit for a symbolic test, whose `require`s the search solves. Heuristic.
 const MAX_SYMBOLIC_REJECTS: u32 = 256;
+/// The transactions without new coverage after which tests get their remaining runs. Heuristic.
+const PLATEAU: u64 = 128;
 /// Calls in one step, about as many as another stage makes.
 const BATCH: usize = 8;
 /// One in this many rejected inputs is solved for its assumption. Heuristic.
 const INVERSION_INTERVAL: u32 = 8;
 
 /// The fuzz tests that have had too few inputs.
-pub(super) struct FirstRuns(VecDeque<Inputs>);
+pub(super) struct FirstRuns {
+    due: VecDeque<Inputs>,
+    /// The tests that lack only the project's number of runs. The search comes first, and its runs count too.
+    later: Vec<Inputs>,
+}
 
 /// The inputs that a fuzz test has had.
 #[derive(Clone, Copy)]
@@ -46,37 +52,47 @@ impl Inputs {
 impl FirstRuns {
     pub(super) fn of(calls: &CallTable) -> Self {
         let tests = calls.rules().properties.iter().filter(|it| it.kind.is_drawn());
-        Self(tests.map(|it| Inputs { test: it.call, accepted: 0, rejected: 0, capped: 0 }).collect())
+        Self {
+            due: tests.map(|it| Inputs { test: it.call, accepted: 0, rejected: 0, capped: 0 }).collect(),
+            later: Vec::new(),
+        }
     }
 }
 
 impl Stage for FirstRuns {
     fn is_due(&mut self, cx: &mut Context) -> bool {
-        self.0.front().is_some_and(|inputs| inputs.count() == 0 || cx.rng.random())
+        if self.due.is_empty() && cx.stale >= PLATEAU {
+            self.due.extend(self.later.drain(..).filter(|it| cx.session.lacks_runs(it.test)));
+        }
+        self.due.front().is_some_and(|inputs| inputs.count() == 0 || cx.rng.random())
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
         for _ in 0..BATCH {
-            let Some(inputs) = self.0.front_mut().filter(|_| !budget.is_spent()) else { return };
+            let Some(inputs) = self.due.front_mut().filter(|_| !budget.is_spent()) else { return };
             // An input that is interrupted counts as capped, and its test goes to the back.
             let before = *inputs;
             inputs.capped += 1;
-            self.0.rotate_left(1);
-            let after = run_next(cx, executor, before, budget);
-            self.0.pop_back();
-            self.0.extend(after);
-            cx.has_untried_tests = self.0.iter().any(|inputs| inputs.count() < FIRST_INPUTS);
+            self.due.rotate_left(1);
+            let (after, is_due) = run_next(cx, executor, before, budget);
+            self.due.pop_back();
+            if is_due {
+                self.due.push_back(after);
+            } else if after.capped <= after.accepted && after.rejected < MAX_REJECTS {
+                self.later.push(after);
+            }
+            cx.has_untried_tests = self.due.iter().any(|inputs| inputs.count() < FIRST_INPUTS);
         }
     }
 }
 
-/// Runs a test on one more input. Returns the updated counts, or `None` if the test needs no more inputs.
+/// Runs a test on one more input. Returns the updated counts, and whether the test needs another input at once.
 fn run_next(
     cx: &mut Context,
     executor: &mut Executor,
     mut inputs: Inputs,
     budget: &mut TransactionBudget<'_>,
-) -> Option<Inputs> {
+) -> (Inputs, bool) {
     let (root, calls, test) = (cx.roots[0].clone(), cx.session.harness.calls.clone(), inputs.test);
     let mut transaction = cx.generator.transaction(&mut cx.rng, test);
     let (row, rows) = ((inputs.accepted + inputs.rejected) as usize, calls.fixture_rows(test));
@@ -104,8 +120,5 @@ fn run_next(
     }
     let max_rejects = if is_symbolic { MAX_SYMBOLIC_REJECTS } else { MAX_REJECTS };
     let has_rows = ((inputs.accepted + inputs.rejected) as usize) < rows;
-    // A test whose inputs mostly hit the gas cap is left to the other stages.
-    let lacks_runs =
-        inputs.accepted + inputs.capped < RUNS || inputs.capped <= inputs.accepted && cx.session.lacks_runs(test);
-    (has_rows || lacks_runs && inputs.rejected < max_rejects).then_some(inputs)
+    (inputs, has_rows || inputs.accepted + inputs.capped < RUNS && inputs.rejected < max_rejects)
 }
