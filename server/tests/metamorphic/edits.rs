@@ -72,7 +72,12 @@ impl Function {
 
     /// Adds a postcondition that is always true.
     pub(super) fn annotated(&self) -> Edit {
-        self.insert(self.start, "/// #if_succeeds old(block.number) <= block.number;\n".to_owned(), "above")
+        // Without a tag of its own, the line would continue an `@inheritdoc` above it.
+        self.insert(
+            self.start,
+            "/// @dev Always true.\n/// #if_succeeds old(block.number) <= block.number;\n".to_owned(),
+            "above",
+        )
     }
 
     fn insert(&self, at: usize, text: String, place: &str) -> Edit {
