@@ -137,10 +137,11 @@ impl BuildPair {
                 for &(edit, line) in &code.blocks[visit.block.0 as usize] {
                     reached.lines.insert((edit, line));
                     // The optimizer shares reverting blocks and epilogues between functions.
-                    if !entered.contains(&edit)
-                        && !program.fails(program.block(visit.block))
-                        && !(code.substantial.contains(&edit) && is_epilogue(program, visit.block))
-                    {
+                    let is_shared = || {
+                        program.fails(program.block(visit.block))
+                            || code.substantial.contains(&edit) && is_epilogue(program, visit.block)
+                    };
+                    if !entered.contains(&edit) && !is_shared() {
                         entered.push(edit);
                     }
                 }
