@@ -125,7 +125,7 @@ impl<'a> Baseline<'a> {
         let findings = if is_stored { &self.findings[..] } else { std::slice::from_ref(&self.planted) };
 
         let (mut server, mut differences) = (Server::paused(workspace, &root, &self.sources, seed), Vec::new());
-        if is_stored && !server.wait(|server| lost(server, std::slice::from_ref(&self.planted)).is_empty()) {
+        if is_stored && !server.wait(|server| lost(workspace, server, std::slice::from_ref(&self.planted)).is_empty()) {
             differences.push("the planted finding is not restored before fuzzing".to_owned());
         }
         server.resume();
@@ -135,8 +135,10 @@ impl<'a> Baseline<'a> {
         if kind == "edits" {
             self.edit_and_undo(&mut server, random, steps);
         }
-        server.wait(|server| self.changed_tests(&server.tests()).is_empty() && lost(server, findings).is_empty());
-        differences.extend(lost(&mut server, findings));
+        server.wait(|server| {
+            self.changed_tests(&server.tests()).is_empty() && lost(workspace, server, findings).is_empty()
+        });
+        differences.extend(lost(workspace, &mut server, findings));
         let tests = server.tests();
         let failure = |name: &String| server.finding(tests.get(name)?["finding"].as_str()?);
         let changed = self.changed_tests(&tests);
@@ -213,12 +215,18 @@ impl<'a> Baseline<'a> {
     }
 }
 
-/// Describes the findings that the server does not show at their line and level.
-fn lost(server: &mut Server<'_>, findings: &[Value]) -> Vec<String> {
+/// Describes the findings that the server does not show at their line and level. Of several at one location, it shows
+/// only one, so a finding that is still stored may give way to a new one.
+fn lost(workspace: &Workspace<'_>, server: &mut Server<'_>, findings: &[Value]) -> Vec<String> {
     let brief = |it: &Value| format!("{} {} at {}:{}", it["severity"], it["oracle"], it["file"], it["line"]);
     let difference = |finding: &Value| {
         let (before, now) = (brief(finding), server.finding(id(finding)).as_ref().map_or("gone".to_owned(), brief));
-        (now != before).then(|| format!("the finding {before} is {now}").replace('"', ""))
+        let mut has_given_way = || {
+            let stored = workspace.stored_findings();
+            stored.iter().any(|it| it == id(finding))
+                && stored.iter().filter_map(|it| server.finding(it)).any(|it| brief(&it) == before)
+        };
+        (now != before && !has_given_way()).then(|| format!("the finding {before} is {now}").replace('"', ""))
     };
     findings.iter().filter_map(difference).collect()
 }
