@@ -137,7 +137,12 @@ impl Replayed {
             None => harness,
             Some(suite) => saved.harness_in(&harness, contract).ok_or_else(|| {
                 let (suite, contract) = (&build.contract(suite).name, &saved.contract);
-                anyhow!("setUp() of {suite} no longer creates a {contract}, so the finding cannot be replayed")
+                match &harness.world.setup_failure {
+                    Some(why) => anyhow!("the finding cannot be replayed in {suite}: {why}"),
+                    None => {
+                        anyhow!("setUp() of {suite} no longer creates a {contract}, so the finding cannot be replayed")
+                    }
+                }
             })?,
         };
         let harness = Arc::new(harness);

@@ -83,7 +83,9 @@ impl Orphans {
             *skip = saved.not_compiled(build).or_else(|| {
                 let (contract, suite) = (contract?, saved.suite(build).ok()?);
                 let (name, deployer) = (&saved.contract, &build.contract(suite.unwrap_or(contract)).name);
-                Some(match worldless.get(&suite.unwrap_or(contract)) {
+                let session = sessions.values().find(|it| !it.is_outdated && Some(it.harness.contract) == suite);
+                let setup_failure = session.and_then(|it| it.harness.world.setup_failure.as_ref());
+                Some(match worldless.get(&suite.unwrap_or(contract)).or(setup_failure) {
                     Some(why) => Skip::new(NOT_REPLAYED, format!("`{deployer}` is not fuzzed: {why}"), ""),
                     None => {
                         Skip::new(NOT_REPLAYED, format!("`{deployer}` no longer deploys a `{name}`"), RESTORE_WORLD)
