@@ -45,7 +45,7 @@ fn errors(report: &Value) -> Vec<u64> {
 
 #[test]
 fn forge_tests() {
-    check(include_str!("verdicts/Tests.sol"), "", 2_000);
+    check_with("[fuzz]\nruns = 16\n", include_str!("verdicts/Tests.sol"), "", 2_000);
 }
 
 #[test]

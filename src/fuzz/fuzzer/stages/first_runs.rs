@@ -61,7 +61,8 @@ impl FirstRuns {
 
 impl Stage for FirstRuns {
     fn is_due(&mut self, cx: &mut Context) -> bool {
-        if self.due.is_empty() && cx.stale >= PLATEAU {
+        // A test that rejects most inputs must not hold up the others.
+        if cx.stale >= PLATEAU && self.due.iter().all(|it| it.rejected > it.accepted) {
             self.due.extend(self.later.drain(..).filter(|it| cx.session.lacks_runs(it.test)));
         }
         self.due.front().is_some_and(|inputs| inputs.count() == 0 || cx.rng.random())
