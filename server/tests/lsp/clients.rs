@@ -153,7 +153,9 @@ fn scenario(name: &str, encoding: Encoding, way: &Way) {
     let asked = log.matches(" build reason=").count()
         - log.matches("a file changed on disk").count()
         - log.matches("reason=\"background\"").count();
-    assert_eq!(asked, 2, "once when opened, with all settings, and once when saved: {log}");
+    // It may also have noticed the saved file first.
+    let is_merged = asked == 1 && log.contains("a file changed on disk");
+    assert!(asked == 2 || is_merged, "once when opened, with all settings, and once when saved: {log}");
 }
 
 #[test]

@@ -313,8 +313,11 @@ fn an_untrusted_workspaces_solc_setting_is_not_run() {
         assert!(sprung.exists());
         let shown = client.notification("window/showMessage")["message"].take();
         assert!(shown.as_str().unwrap().contains("solc 0.8.30+commit.73712a01 gave no usable answer"), "{shown}");
+        client.diagnostics_with(&project.path("src/Counter.sol"), "the stored finding", |shown| {
+            shown.iter().any(|it| it["message"].as_str().unwrap().contains("kept, but not replayed"))
+        });
         client.complaints.clear();
-        client.shut_down();
+        client.shut_down_while_fuzzing();
     }
 }
 
