@@ -168,8 +168,7 @@ impl<'a> Baseline<'a> {
 
     /// Whether more fuzzing explains why a test fails now. It cannot for a test without inputs.
     fn is_new_counterexample(&self, test: &str, finding: &Value) -> bool {
-        let name = test.rsplit("::").next().unwrap();
-        let is_unit = name.starts_with("test") && self.sources.values().any(|it| it.contains(&format!(" {name}()")));
+        let is_unit = test.contains("::test") && test.ends_with("()");
         !is_unit
             && state(&self.tests, test) == "passed"
             && self.workspace.replay(&self.workspace.root(), finding).is_ok()

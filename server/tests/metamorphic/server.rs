@@ -23,7 +23,7 @@ const LONG_BUILD: Duration = Duration::from_secs(4);
 /// Lenses and the status lag by up to a second.
 pub(super) const LAG: Duration = Duration::from_millis(1200);
 
-/// The items of `bellwether/tests`, by `FILE:CONTRACT::NAME`.
+/// The items of `bellwether/tests`, by `FILE:CONTRACT::SIGNATURE`.
 pub(super) type Tests = BTreeMap<String, Value>;
 
 pub(super) struct Server<'a> {
@@ -92,8 +92,9 @@ impl<'a> Server<'a> {
     pub(super) fn tests(&mut self) -> Tests {
         let answer = self.client.request("bellwether/tests", json!({}));
         let keyed = |test: &Value| {
-            let [file, contract, name] = ["file", "contract", "name"].map(|key| test[key].as_str().unwrap());
-            (format!("{file}:{contract}::{name}"), test.clone())
+            let [file, contract, id] = ["file", "contract", "id"].map(|key| test[key].as_str().unwrap());
+            let signature = id.rsplit(':').next().unwrap();
+            (format!("{file}:{contract}::{signature}"), test.clone())
         };
         answer["tests"].as_array().unwrap().iter().map(keyed).collect()
     }
