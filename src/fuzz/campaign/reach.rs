@@ -47,7 +47,7 @@ impl Campaign {
     pub(crate) fn calls_and_reverts(&self, build: &Arc<Build>) -> (u64, u64) {
         let (mut calls, mut reverts) = (0, 0);
         for session in self.sessions_of(build, Callers::Fuzzer).iter().filter(|it| !it.is_support()) {
-            for record in session.shared.call_records.lock().unwrap_or_else(PoisonError::into_inner).0.values() {
+            for record in session.call_records().0.values() {
                 calls += record.calls;
                 reverts += record.calls - record.succeeded;
             }

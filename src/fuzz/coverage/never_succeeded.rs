@@ -7,7 +7,7 @@ use crate::{
     harness::HarnessKind,
     input::{CallId, Function, FunctionKind, SetupStep},
 };
-use std::{fmt, sync::PoisonError};
+use std::fmt;
 
 /// A state-changing function whose every call reverted, in all worlds of its contract.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -74,7 +74,7 @@ impl Session {
         if self.harness.setup.steps().iter().any(|step| matches!(step, SetupStep::Call(it) if it.call == call)) {
             return None;
         }
-        let records = self.shared.call_records.lock().unwrap_or_else(PoisonError::into_inner);
+        let records = self.call_records();
         let Some(record) = records.0.get(&call) else { return Some((0, None)) };
         (record.succeeded == 0)
             .then(|| (record.calls, record.furthest.as_ref().map(|(_, outcome)| self.describe_outcome(outcome))))

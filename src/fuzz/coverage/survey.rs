@@ -25,7 +25,7 @@ use crate::{
 use std::{
     collections::{BTreeMap, BTreeSet},
     path::Path,
-    sync::{Arc, PoisonError, Weak},
+    sync::{Arc, Weak},
 };
 
 /// The state of a block of code.
@@ -237,7 +237,7 @@ impl Session {
 
     /// The functions that were called many times and always reverted, each with its first revert.
     fn reverting(&self) -> BTreeMap<SourceRange, AlwaysReverted> {
-        let records = self.shared.call_records.lock().unwrap_or_else(PoisonError::into_inner);
+        let records = self.call_records();
         let reverted = |record: &CallRecord| self.always_reverted(record);
         let all =
             records.0.iter().filter_map(|(call, record)| Some((self.harness.definition(*call)?, reverted(record))));
@@ -250,14 +250,14 @@ impl Session {
     }
 
     pub(crate) fn fork_gaps(&self) -> Vec<(SourceRange, String)> {
-        let records = self.shared.call_records.lock().unwrap_or_else(PoisonError::into_inner);
+        let records = self.call_records();
         let gaps = records.0.iter().filter_map(|(call, record)| Some((*call, record.fork_gap()?)));
         gaps.filter_map(|(call, why)| Some((self.harness.definition(call)?, why))).collect()
     }
 
     fn unjudged(&self) -> Vec<(SourceRange, Skip)> {
         let config = self.config();
-        let records = self.shared.call_records.lock().unwrap_or_else(PoisonError::into_inner);
+        let records = self.call_records();
         let skips = records.0.iter().filter_map(|(call, record)| {
             let (_, skip) = record.unjudged.iter().find(|(oracle, _)| config.looks_for(oracle))?;
             Some((self.harness.definition(*call)?, skip.clone()))
@@ -266,7 +266,7 @@ impl Session {
     }
 
     fn held_standard(&self) -> Vec<SourceRange> {
-        let records = self.shared.call_records.lock().unwrap_or_else(PoisonError::into_inner);
+        let records = self.call_records();
         let held = records.0.iter().filter(|(call, record)| {
             record.held_standard && self.harness.contract_of(call.target) == Some(self.harness.contract)
         });

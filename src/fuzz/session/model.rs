@@ -371,7 +371,7 @@ impl Session {
         fuzz_runs::is_short(&self.harness, &self.call_records(), test)
     }
 
-    pub(super) fn call_records(&self) -> MutexGuard<'_, CallRecords> {
+    pub(in crate::fuzz) fn call_records(&self) -> MutexGuard<'_, CallRecords> {
         self.shared.call_records.lock().unwrap_or_else(PoisonError::into_inner)
     }
 

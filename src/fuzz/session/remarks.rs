@@ -8,7 +8,7 @@ use crate::{
     harness::{Harness, HarnessKind},
     input::{CallId, InstanceId, PropertyKind},
 };
-use std::{collections::BTreeSet, path::PathBuf, sync::PoisonError};
+use std::{collections::BTreeSet, path::PathBuf};
 
 /// Getters without which the rules of the token standards cannot be checked.
 const TOKEN_GETTERS: [&str; 4] = ["balanceOf(address)", "allowance(address,address)", "totalAssets()", "totalSupply()"];
@@ -30,7 +30,7 @@ impl Session {
     /// The session's remarks, by file and line.
     pub(crate) fn remarks(&self) -> Vec<Remark> {
         let harness = &self.harness;
-        let records = self.shared.call_records.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let records = self.call_records().clone();
         let rules = harness.calls.rules();
         let mut remarks: Vec<Remark> = Vec::new();
         let mut add_remark = |call: CallId, message: String| {

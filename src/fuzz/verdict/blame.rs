@@ -47,7 +47,7 @@ pub(in crate::fuzz) fn judge_tests(
             test.is_stale = !Arc::ptr_eq(&harness.build, &build);
             let kind = harness.calls.property(run.call);
             test.is_invariant = kind.is_some_and(|kind| kind.holds_in_all_states());
-            if test.verdict.status.is_held() && !test.is_stale {
+            if test.has_passed() {
                 test.checked = match test.is_invariant {
                     true => Arc::clone(&of_sequences),
                     false => history
@@ -66,14 +66,14 @@ pub(in crate::fuzz) fn judge_tests(
         }
     }
     for (test, run) in list.iter_mut().zip(&runs) {
-        if test.verdict.status.is_held() && !test.is_stale {
+        if test.has_passed() {
             history.record_pass(test.id(), &build);
         } else if !test.verdict.is_disabled() {
             suspect(test, run.as_ref(), history, outlines);
         }
     }
     if list.iter().any(|test| !test.suspects.run.is_empty()) {
-        let passing = runs.iter().zip(&list).filter(|(_, it)| it.verdict.status.is_held() && !it.is_stale);
+        let passing = runs.iter().zip(&list).filter(|(_, it)| it.has_passed());
         let passing = passing.filter_map(|(run, _)| run.as_ref());
         let passing = Vec::from_iter(passing.map(|(session, run)| with_set_up(session, run, outlines)));
         rank(&mut list, &passing);

@@ -50,7 +50,7 @@ impl ContractSurvey {
 
 fn of_tests<'a>(tests: impl Iterator<Item = &'a Test>) -> Checks {
     let mut checks = Checks::default();
-    for test in tests.filter(|test| test.verdict.status.is_held() && !test.is_stale) {
+    for test in tests.filter(|test| test.has_passed()) {
         *(if test.is_invariant { &mut checks.invariants } else { &mut checks.tests }) += 1;
     }
     checks

@@ -63,6 +63,11 @@ impl Test {
         self.verdict.failure().map(|it| it.finding.as_str())
     }
 
+    /// Whether the test passed on the newest build.
+    pub(super) fn has_passed(&self) -> bool {
+        self.verdict.status.is_held() && !self.is_stale
+    }
+
     /// Whether the test has yet to run on the newest build.
     pub fn is_pending(&self) -> bool {
         self.is_stale || self.verdict.is_queued()
