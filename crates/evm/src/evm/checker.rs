@@ -1,6 +1,6 @@
 //! The state of the annotations in one transaction.
 
-use super::{cheats::ExpectedCall, mapping_keys::Keys, observation::SlotWrite, shadow_frame::Frame};
+use super::{cheatcode_state::ExpectedCall, mapping_keys::Keys, observation::SlotWrite, shadow_frame::Frame};
 use crate::{
     code::ProgramId,
     compile::Annotations,

@@ -2,8 +2,8 @@
 
 use super::{
     changes::{Changes, ReadSet},
+    cheatcode_state::Artifacts,
     cheatcodes,
-    cheats::Artifacts,
     checker::{Check, Checker},
     creation::Substitute,
     hooks::{Hooks, Machine},

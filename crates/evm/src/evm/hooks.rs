@@ -1,7 +1,7 @@
 //! [`Hooks`] occupies the `chain` field of revm's context. It holds the recorder and, if a harness needs it, the
 //! cheatcode state.
 
-use super::{cheats::Cheats, checker::Checker, recorder::Recorder, snapshot::Snapshot};
+use super::{cheatcode_state::Cheats, checker::Checker, recorder::Recorder, snapshot::Snapshot};
 use revm::{
     Context, Journal,
     context::{BlockEnv, CfgEnv, TxEnv},

@@ -8,8 +8,8 @@ mod block_history;
 mod block_set;
 mod call_tree;
 mod changes;
+mod cheatcode_state;
 mod cheatcodes;
-mod cheats;
 mod checker;
 mod creation;
 mod decide;
@@ -46,14 +46,14 @@ pub use block_set::BlockSet;
 pub use call_tree::Constructor;
 pub use call_tree::{CallEvent, CallKind, CallNode, CallTree, StorageAccess};
 pub use changes::{Changes, ReadSet};
+pub use cheatcode_state::{
+    ASSUME, Artifacts, BuildArtifacts, CHEATCODE_ADDRESS, CONSOLE_ADDRESS, CREATE2_FACTORY, DEFAULT_SENDER,
+    FAILED_SLOT, SKIP, TEST_ADDRESS, TEST_GAS,
+};
 pub use cheatcodes::with_secrets as cheatcode_with_secrets;
 pub use cheatcodes::{
     CheatFamily, Cheatcode, FAMILIES as CHEAT_FAMILIES, Support, all as cheatcodes, document as cheatcode_document,
     interface as cheatcode_interface,
-};
-pub use cheats::{
-    ASSUME, Artifacts, BuildArtifacts, CHEATCODE_ADDRESS, CONSOLE_ADDRESS, CREATE2_FACTORY, DEFAULT_SENDER,
-    FAILED_SLOT, SKIP, TEST_ADDRESS, TEST_GAS,
 };
 pub use checker::{Check, CheckResult, EvaluationError};
 pub use creation::Creation;

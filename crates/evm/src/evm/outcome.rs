@@ -1,7 +1,7 @@
 //! An [`Outcome`] is the result of a call: its status and output.
 
 use super::{
-    cheats::{ASSUME, SKIP},
+    cheatcode_state::{ASSUME, SKIP},
     instrument::TRANSFER_EVENT,
     panic,
 };

@@ -2,7 +2,7 @@
 //! a run. Unmodelled values count as constants, so a solution of the formula must be confirmed by execution.
 
 use super::{
-    cheats::CHEATCODE_ADDRESS,
+    cheatcode_state::CHEATCODE_ADDRESS,
     formula::{Condition, Formula, NodeId},
     hooks::Machine,
     shadow_frame::{Frame, Message, Words},

@@ -5,7 +5,7 @@ mod forked;
 
 use super::{
     account_state::AccountState,
-    cheats::{
+    cheatcode_state::{
         CHEATCODE_ADDRESS, CONSOLE_ADDRESS, CREATE2_FACTORY, CREATE2_FACTORY_CODE, CheatState, DEFAULT_SENDER,
         FAILED_SLOT, SVM_ADDRESS,
     },

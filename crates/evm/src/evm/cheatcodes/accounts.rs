@@ -8,7 +8,7 @@ use super::{
     journal::{self, account},
     returns,
 };
-use crate::evm::cheats::{CREATE2_FACTORY, MAX_NAMED};
+use crate::evm::cheatcode_state::{CREATE2_FACTORY, MAX_NAMED};
 use alloy_primitives::{Address, Bytes, U256};
 use revm::{bytecode::Bytecode, context_interface::journaled_state::account::JournaledAccountTr};
 use std::sync::Arc;

@@ -6,7 +6,7 @@ use super::{
     journal, random, returns,
 };
 use crate::evm::{
-    cheats::{Arbitrary, Cheats},
+    cheatcode_state::{Arbitrary, Cheats},
     hooks::Machine,
 };
 use alloy_primitives::{Address, U256};

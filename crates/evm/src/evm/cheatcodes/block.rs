@@ -7,7 +7,7 @@ use super::{
     returns,
 };
 use crate::evm::{
-    cheats::{CheatState, MAX_NAMED},
+    cheatcode_state::{CheatState, MAX_NAMED},
     hooks::Machine,
     moment::Moment,
 };

@@ -11,7 +11,7 @@ use super::{
     state_diff, svm, table, transaction, upgrades,
 };
 use crate::evm::{
-    cheats::{
+    cheatcode_state::{
         CHEATCODE_ADDRESS, CONSOLE_ADDRESS, CREATE2_FACTORY, Cheats, Deployment, FAILED_SLOT, Replaces, SVM_ADDRESS,
     },
     hooks::Machine,

@@ -3,7 +3,7 @@
 
 use super::{error::revert, journal::account, returns, state_diff, transaction, upgrades};
 use crate::evm::{
-    cheats::{ASSUME, CHEATCODE_ADDRESS, CONSOLE_ADDRESS, Cheats, EmitEnd, Replaces, RevertEnd, SVM_ADDRESS},
+    cheatcode_state::{ASSUME, CHEATCODE_ADDRESS, CONSOLE_ADDRESS, Cheats, EmitEnd, Replaces, RevertEnd, SVM_ADDRESS},
     hooks::Machine,
 };
 use alloy_primitives::{Address, Bytes, address};
@@ -272,7 +272,7 @@ fn match_expected_create(machine: &mut Machine, cheats: &mut Cheats, ending: End
         return;
     }
     let code = account(machine, address).code().map(revm::bytecode::Bytecode::original_bytes).unwrap_or_default();
-    let is_it = |expected: &crate::evm::cheats::ExpectedCreate| {
+    let is_it = |expected: &crate::evm::cheatcode_state::ExpectedCreate| {
         expected.deployer == ending.creator && expected.by_create2 == ending.by_create2 && expected.code == code
     };
     if let Some(at) = cheats.expected_creates.iter().position(is_it) {
@@ -282,10 +282,10 @@ fn match_expected_create(machine: &mut Machine, cheats: &mut Cheats, ending: End
 
 /// Fails an otherwise successful transaction if an expectation is unmet.
 fn end_transaction(cheats: &mut Cheats, result: &mut FrameResult) {
-    let calls = cheats.expected_calls.iter().find_map(crate::evm::cheats::ExpectedCall::failure_message);
+    let calls = cheats.expected_calls.iter().find_map(crate::evm::cheatcode_state::ExpectedCall::failure_message);
     let why = calls
         .or_else(|| cheats.expected_emits.failure_message())
-        .or_else(|| cheats.expected_creates.first().map(crate::evm::cheats::ExpectedCreate::failure_message));
+        .or_else(|| cheats.expected_creates.first().map(crate::evm::cheatcode_state::ExpectedCreate::failure_message));
     if let Some(why) = why {
         revert_with(result, &why);
     }

@@ -4,7 +4,7 @@
 use super::{arguments::Arguments, error::CheatError};
 use crate::{
     compile::Build,
-    evm::{cheats::Cheats, hooks::Machine},
+    evm::{cheatcode_state::Cheats, hooks::Machine},
     project::ChainConfig,
 };
 use alloy_primitives::{Address, Bytes, U256};

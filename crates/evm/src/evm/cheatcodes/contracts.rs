@@ -9,7 +9,7 @@ use super::{
 use crate::{
     code::Stage,
     compile::Contract,
-    evm::cheats::{ArtifactError, Artifacts, find_artifact},
+    evm::cheatcode_state::{ArtifactError, Artifacts, find_artifact},
     project::HostAccess,
 };
 use alloy_json_abi::ContractObject;

@@ -8,7 +8,7 @@ use super::{
     returns,
     text::parse,
 };
-use crate::evm::cheats::MAX_NAMED;
+use crate::evm::cheatcode_state::MAX_NAMED;
 use alloy_dyn_abi::{DynSolType, DynSolValue};
 use std::{borrow::Cow, sync::Arc};
 

@@ -6,7 +6,7 @@ use super::{
     error::{CheatError, ensure},
     returns,
 };
-use crate::evm::cheats::{ExpectedCall, ExpectedCreate, MAX_EXPECTED};
+use crate::evm::cheatcode_state::{ExpectedCall, ExpectedCreate, MAX_EXPECTED};
 use alloy_primitives::Bytes;
 
 pub(super) const FAMILY: CheatFamily = CheatFamily {

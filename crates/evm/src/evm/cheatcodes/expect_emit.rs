@@ -6,7 +6,7 @@ use super::{
     error::{CheatError, ensure},
     returns,
 };
-use crate::evm::cheats::EmitChecks;
+use crate::evm::cheatcode_state::EmitChecks;
 
 pub(super) const FAMILY: CheatFamily = CheatFamily {
     title: "Expected logs",

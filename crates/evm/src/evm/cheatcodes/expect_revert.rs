@@ -6,7 +6,7 @@ use super::{
     error::{CheatError, ensure},
     returns,
 };
-use crate::evm::cheats::{ASSUME, AcceptedRevert, AssumedNoRevert, ExpectedRevert, SKIP};
+use crate::evm::cheatcode_state::{ASSUME, AcceptedRevert, AssumedNoRevert, ExpectedRevert, SKIP};
 use alloy_primitives::{Address, Bytes};
 
 /// The most revert reasons in one `assumeNoRevert`. Heuristic.

@@ -7,7 +7,7 @@ use super::{
     journal::nothing,
     returns,
 };
-use crate::evm::cheats::{MAX_NAMED, Section};
+use crate::evm::cheatcode_state::{MAX_NAMED, Section};
 use alloy_primitives::{Bytes, I256, U256};
 use revm::interpreter::Gas;
 

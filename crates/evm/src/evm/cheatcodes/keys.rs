@@ -6,7 +6,7 @@ use super::{
     error::{CheatError, ensure},
     mnemonic, returns,
 };
-use crate::evm::cheats::MAX_NAMED;
+use crate::evm::cheatcode_state::MAX_NAMED;
 use alloy_primitives::{Address, B256, Bytes, U256, keccak256};
 use k256::{
     Scalar,

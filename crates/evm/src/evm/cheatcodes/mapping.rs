@@ -6,7 +6,7 @@ use super::{
     error::CheatError,
     returns,
 };
-use crate::evm::cheats::Mappings;
+use crate::evm::cheatcode_state::Mappings;
 use alloy_primitives::U256;
 use std::sync::Arc;
 

@@ -7,7 +7,7 @@ use super::{
     journal::account,
     returns,
 };
-use crate::evm::cheats::{Mock, MockAnswer};
+use crate::evm::cheatcode_state::{Mock, MockAnswer};
 use alloy_primitives::{Bytes, U256};
 use revm::{bytecode::Bytecode, context_interface::journaled_state::account::JournaledAccountTr};
 use std::{collections::VecDeque, sync::Arc};

@@ -1,5 +1,5 @@
 //! `cheatcodes` implements Foundry's cheatcodes, one file per family, indexed in `table.rs`. They are dispatched at the
-//! start of a call (`call.rs`), and expectations are checked at its end (`call_end.rs`). Their state is in `cheats/`.
+//! start of a call (`call.rs`), and expectations are checked at its end (`call_end.rs`). Their state is in `cheatcode_state/`.
 
 mod accounts;
 mod arbitrary;

@@ -7,7 +7,7 @@ use super::{
     journal::account,
     keys, returns,
 };
-use crate::evm::cheats::{Broadcast, DEFAULT_SENDER, Prank};
+use crate::evm::cheatcode_state::{Broadcast, DEFAULT_SENDER, Prank};
 use alloy_primitives::{Address, U256};
 use revm::context_interface::journaled_state::account::JournaledAccountTr;
 

@@ -7,7 +7,7 @@ use super::{
     error::{CheatError, ensure},
     returns,
 };
-use crate::evm::{cheats::Cheats, hooks::Machine};
+use crate::evm::{cheatcode_state::Cheats, hooks::Machine};
 use alloy_primitives::{Address, U256, keccak256};
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha20Rng;

@@ -6,7 +6,7 @@ use super::{
     error::ensure,
     returns,
 };
-use crate::evm::cheats::{CHEATCODE_ADDRESS, MAX_EXPECTED};
+use crate::evm::cheatcode_state::{CHEATCODE_ADDRESS, MAX_EXPECTED};
 use alloy_primitives::{Address, keccak256};
 use revm::{
     bytecode::opcode as op,

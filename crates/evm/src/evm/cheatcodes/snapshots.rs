@@ -12,7 +12,7 @@ use super::{
 };
 use crate::evm::{
     account_state::AccountState,
-    cheats::{CHEATCODE_ADDRESS, FAILED_SLOT, StateSnapshot},
+    cheatcode_state::{CHEATCODE_ADDRESS, FAILED_SLOT, StateSnapshot},
     hooks::Machine,
     shared_map::SharedMap,
 };

@@ -1,7 +1,7 @@
 //! Single-steps a frame while a cheatcode needs to inspect each instruction. Other frames run at full speed.
 
 use super::{arbitrary, safe_memory, state_diff};
-use crate::evm::{cheats::Cheats, hooks::Machine};
+use crate::evm::{cheatcode_state::Cheats, hooks::Machine};
 use alloy_primitives::U256;
 use revm::{
     bytecode::opcode as op,

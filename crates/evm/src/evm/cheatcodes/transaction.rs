@@ -5,7 +5,7 @@ use super::{
     journal::{self, account},
 };
 use crate::evm::{
-    cheats::{CHEATCODE_ADDRESS, Cheats, DEFAULT_SENDER, FAILED_SLOT, Isolated, TEST_ADDRESS},
+    cheatcode_state::{CHEATCODE_ADDRESS, Cheats, DEFAULT_SENDER, FAILED_SLOT, Isolated, TEST_ADDRESS},
     hooks::Machine,
 };
 use alloy_primitives::{Address, U256};

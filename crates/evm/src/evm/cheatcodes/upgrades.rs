@@ -14,7 +14,7 @@ use super::{
 use crate::{
     compile::Source,
     evm::{
-        cheats::{ASSUME, CHEATCODE_ADDRESS, Cheats, FAILED_SLOT, MAX_NAMED, SKIP},
+        cheatcode_state::{ASSUME, CHEATCODE_ADDRESS, Cheats, FAILED_SLOT, MAX_NAMED, SKIP},
         hooks::Machine,
     },
 };

@@ -4,7 +4,7 @@
 use super::Snapshot;
 use crate::{
     evm::{
-        cheats::StateSnapshot,
+        cheatcode_state::StateSnapshot,
         forks::{Fork, Forks},
     },
     fork::{ForkAccess, Missing, RemoteBlock},

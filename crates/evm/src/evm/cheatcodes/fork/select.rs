@@ -7,13 +7,13 @@ use super::{
 };
 use crate::{
     evm::{
+        cheatcode_state::MAX_NAMED,
         cheatcodes::{
             arguments::Arguments,
             cheatcode::{Answer, CheatCall, CheatFamily, supported},
             error::{CheatError, ensure},
             returns,
         },
-        cheats::MAX_NAMED,
         forks::{Fork, moment_of},
     },
     fork::{FullBlock, Source},

@@ -3,13 +3,13 @@
 //! the pre-transaction state.
 
 use crate::evm::{
+    cheatcode_state::CHEATCODE_ADDRESS,
     cheatcodes::{
         block::{moment, set_chain_env, set_moment},
         cheatcode::CheatCall,
         error::CheatError,
         journal::{self, SLOT_GAS},
     },
-    cheats::CHEATCODE_ADDRESS,
     snapshot::Snapshot,
 };
 use alloy_primitives::Address;

@@ -2,13 +2,13 @@
 
 use super::values;
 use crate::evm::{
+    cheatcode_state::MAX_NAMED,
     cheatcodes::{
         arguments::Arguments,
         cheatcode::{Answer, CheatCall, CheatFamily, supported},
         error::CheatError,
         returns, types,
     },
-    cheats::MAX_NAMED,
 };
 use alloy_dyn_abi::DynSolValue;
 use alloy_primitives::U256;

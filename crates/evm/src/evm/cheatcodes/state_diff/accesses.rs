@@ -1,13 +1,13 @@
 //! Starts a recording, and returns it as Solidity structs.
 
 use crate::evm::{
+    cheatcode_state::{AccountAccess, SlotUse},
     cheatcodes::{
         arguments::Arguments,
         cheatcode::{Answer, CheatCall},
         error::CheatError,
         mapping,
     },
-    cheats::{AccountAccess, SlotUse},
 };
 use alloy_dyn_abi::DynSolValue;
 use alloy_primitives::U256;

@@ -1,6 +1,7 @@
 //! Names and decodes changed slots by solc's storage layout, in the format of forge's state diffs.
 
 use crate::evm::{
+    cheatcode_state::Mappings,
     cheatcodes::{
         arguments::Arguments,
         cheatcode::{Answer, CheatCall},
@@ -8,7 +9,6 @@ use crate::evm::{
         error::CheatError,
         journal, returns, text,
     },
-    cheats::Mappings,
 };
 use alloy_dyn_abi::DynSolType;
 use alloy_primitives::{Address, B256, U256, hex, keccak256};

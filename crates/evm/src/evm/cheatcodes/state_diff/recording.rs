@@ -1,8 +1,8 @@
 //! Turns calls, creations and instructions into recorded accesses.
 
 use crate::evm::{
+    cheatcode_state::{AccessKind, AccountAccess, SlotUse, StateDiff},
     cheatcodes::journal,
-    cheats::{AccessKind, AccountAccess, SlotUse, StateDiff},
     hooks::Machine,
 };
 use alloy_primitives::Address;

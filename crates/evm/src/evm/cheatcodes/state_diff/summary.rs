@@ -11,7 +11,7 @@ use crate::evm::cheatcodes::{
     error::CheatError,
     returns,
 };
-use crate::{code::Stage, evm::cheats::AccessKind};
+use crate::{code::Stage, evm::cheatcode_state::AccessKind};
 use alloy_primitives::{Address, B256, U256};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;

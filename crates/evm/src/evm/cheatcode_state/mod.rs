@@ -1,4 +1,4 @@
-//! `cheats` holds cheatcode state: [`CheatState`] persists in snapshots between transactions, and [`Cheats`] belongs to
+//! `cheatcode_state` holds cheatcode state: [`CheatState`] persists in snapshots between transactions, and [`Cheats`] belongs to
 //! the running transaction. The cheatcodes are implemented in `cheatcodes/`.
 
 mod addresses;
