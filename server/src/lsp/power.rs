@@ -65,12 +65,17 @@ mod linux {
     }
 }
 
-/// Asks the system for its batteries. A machine without any is not on battery.
-#[cfg(not(target_os = "linux"))]
+#[cfg(windows)]
 fn on_battery() -> bool {
-    use starship_battery::{Manager, State};
-    let batteries = Manager::new().and_then(|manager| manager.batteries());
-    batteries.is_ok_and(|mut all| all.any(|battery| battery.is_ok_and(|it| it.state() == State::Discharging)))
+    use windows::System::Power::{BatteryStatus, PowerManager};
+    PowerManager::BatteryStatus().is_ok_and(|status| status == BatteryStatus::Discharging)
+}
+
+/// Asks macOS for its power source. A system without `pmset` is not on battery.
+#[cfg(not(any(target_os = "linux", windows)))]
+fn on_battery() -> bool {
+    let output = std::process::Command::new("/usr/bin/pmset").args(["-g", "ps"]).output();
+    output.is_ok_and(|it| String::from_utf8_lossy(&it.stdout).contains("'Battery Power'"))
 }
 
 #[cfg(test)]
