@@ -3,17 +3,24 @@
 use super::forwarding::forwards_calls;
 use crate::{
     compile::{Build, ContractId},
-    project::openzeppelin::deployment_files,
-    syntax::proxied_contracts,
+    project::openzeppelin::{deployment_files, package_files},
+    syntax::{may_deploy_proxy, proxied_contracts},
 };
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The project's own contracts behind a proxy. Files that the build lacks, such as scripts, are read from disk.
 pub fn proxied(build: &Build) -> BTreeSet<ContractId> {
-    let compiled = build.sources.iter().filter(|it| (!it.foreign || it.is_test) && it.name.ends_with(".sol"));
+    let compiled = build
+        .sources
+        .iter()
+        .filter(|it| (!it.foreign || it.is_test || may_deploy_proxy(&it.text)) && it.name.ends_with(".sol"));
     let mut files = BTreeMap::from_iter(compiled.map(|source| (source.name.as_str(), &*source.text)));
     let others = deployment_files(&build.root, |name| !files.contains_key(name));
-    files.extend(others.iter().map(|(name, text)| (name.as_str(), text.as_str())));
+    let strings = others.iter().flat_map(|(_, text)| text.split(['"', '\'']));
+    let imports = BTreeSet::from_iter(strings.filter(|it| it.ends_with(".sol") && !it.starts_with('.')));
+    let mut helpers = package_files(&build.root, imports.into_iter());
+    helpers.retain(|(name, text)| !files.contains_key(name.as_str()) && may_deploy_proxy(text));
+    files.extend(others.iter().chain(&helpers).map(|(name, text)| (name.as_str(), text.as_str())));
     let proxies = build.contract_ids().filter(|id| forwards_calls(build, *id)).map(|id| {
         let proxy = build.contract(id);
         let parameters = proxy.abi.constructor.iter().flat_map(|it| &it.inputs);

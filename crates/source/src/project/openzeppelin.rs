@@ -1,5 +1,5 @@
 //! The files that describe a project's upgrades: the network manifests of OpenZeppelin's upgrades plugins, and scripts.
-//! Links are not followed, and nothing is executed.
+//! No link is followed out of the project, and nothing is executed.
 
 use super::{
     regular_file::{read_bytes, read_text},
@@ -120,6 +120,26 @@ pub fn deployment_files(root: &Path, is_wanted: impl Fn(&str) -> bool) -> Vec<(S
         Some((name, String::from_utf8_lossy(&read_bytes(&path).ok()?).into_owned()))
     };
     scripts.chain(sources).filter_map(read).collect()
+}
+
+/// The Solidity files of installed packages that these import paths may name: each path from the root, with its text.
+pub fn package_files<'a>(root: &Path, imports: impl Iterator<Item = &'a str>) -> Vec<(String, String)> {
+    let Ok(root) = root.canonicalize() else { return Vec::new() };
+    let libraries = root.join("lib").read_dir().into_iter().flatten().flatten();
+    let libraries = Vec::from_iter(libraries.filter_map(|it| it.file_name().into_string().ok()));
+    let mut names = Vec::new();
+    for import in imports {
+        names.extend([import.to_owned(), format!("node_modules/{import}")]);
+        let Some((_, rest)) = import.split_once('/') else { continue };
+        names.extend(
+            libraries.iter().flat_map(|it| ["", "src/", "contracts/"].map(|folder| format!("lib/{it}/{folder}{rest}"))),
+        );
+    }
+    let read = |name: String| {
+        let path = root.join(&name).canonicalize().ok().filter(|it| it.starts_with(&root))?;
+        Some((name, String::from_utf8_lossy(&read_bytes(&path).ok()?).into_owned()))
+    };
+    names.into_iter().filter_map(read).collect()
 }
 
 fn files(path: &Path, extensions: &[&str], depth: usize) -> Vec<PathBuf> {

@@ -38,7 +38,7 @@ pub use placements::{
     MemberWrite, Placements, PointerPlacement, RawAccess, SlotCall, SlotConstant, SlotMention, SlotParameter,
     StructUse, WrittenHash,
 };
-pub use proxied::proxied_contracts;
+pub use proxied::{may_deploy_proxy, proxied_contracts};
 pub use signedness::Scope;
 pub use slot_expression::{SlotExpression, SlotOperator, SlotValue};
 pub use span::{LineIndex, Span};

@@ -150,6 +150,7 @@ fn the_upgrades_library_runs_and_its_validation_is_reported_as_skipped() {
             function test_unguarded() external { vm.expectRevert('owner'); this.upgrade(true); }
             function test_expects() external { vm.expectRevert(); this.upgrade(true); }
             function test_catches() external { try this.upgrade(true) { assert(false); } catch {} }
+            function testFail_unsafe() external { this.upgrade(true); }
             function test_program() external { runAsBashCommand('true'); }
             function test_reads() external { vm.readFile('out/All.sol/One.json'); }
         }";
@@ -161,5 +162,15 @@ fn the_upgrades_library_runs_and_its_validation_is_reported_as_skipped() {
     assert_eq!(select(tests, ("status", "passed"), "name"), ["test_passes", "test_reverts"]);
     assert_eq!(select(tests, ("status", "failed"), "name"), ["test_fails", "test_unguarded"]);
     let reasons = skipped(&report, "test");
-    assert_eq!((reasons.len(), reasons.concat().matches("upgrade validation to fail").count()), (4, 2), "{reasons:?}");
+    assert_eq!((reasons.len(), reasons.concat().matches("upgrade validation to fail").count()), (5, 3), "{reasons:?}");
+}
+
+#[test]
+fn a_helper_of_a_dependency_can_deploy_the_proxy() {
+    let helper = "library Kit { function front(address code) internal { new ERC1967Proxy(code, ''); } }";
+    let script = "import 'kit/Kit.sol'; import '../src/All.sol';
+        contract Deploy { function run() external { new One(); Kit.front(address(new Two())); } }";
+    let all = ["One", "Two"].map(contract).concat();
+    let before = [("src/All.sol", all.as_str()), ("lib/kit/src/Kit.sol", helper), ("script/Deploy.s.sol", script)];
+    assert_eq!(changed(&fuzz(&before, &[("src/All.sol", &shifted(&all))])), ["Two"]);
 }

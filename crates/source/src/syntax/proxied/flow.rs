@@ -4,6 +4,7 @@
 use super::{
     brackets::{Tokens, group, items, skip, text, until},
     scopes::{ScopeId, Scopes},
+    value::Value,
 };
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,14 +15,15 @@ const MAX_CALLS: usize = 200_000;
 /// Each pass carries a value through at least one more state variable. Heuristic.
 const MAX_PASSES: usize = 6;
 
-/// The contracts that an expression may be an instance, a factory or the name of.
-type Value = BTreeSet<ScopeId>;
+/// The member under which creation code holds the contract that it deploys.
+const CODE: &str = "#code";
+
 /// The tokens of a variable with its members and indices: `deployed.vault`.
 type Variable<'a> = Vec<&'a str>;
 
 /// The contracts that reach a proxy as its implementation.
-pub(super) fn proxied<'a>(scopes: &'a Scopes<'a>) -> Value {
-    let mut flow = Flow { scopes, state: BTreeMap::new(), calls: BTreeMap::new(), found: Value::new(), depth: 0 };
+pub(super) fn proxied<'a>(scopes: &'a Scopes<'a>) -> BTreeSet<ScopeId> {
+    let mut flow = Flow { scopes, state: BTreeMap::new(), calls: BTreeMap::new(), found: Value::default(), depth: 0 };
     for _ in 0..MAX_PASSES {
         let before = flow.state.clone();
         flow.calls.clear();
@@ -30,7 +32,7 @@ pub(super) fn proxied<'a>(scopes: &'a Scopes<'a>) -> Value {
             break;
         }
     }
-    flow.found.into_iter().filter(|id| !scopes.list[*id].is_proxy).collect()
+    flow.found.contracts().filter(|id| !scopes.list[*id].is_proxy).collect()
 }
 
 struct Flow<'a> {
@@ -77,23 +79,22 @@ impl<'a> Flow<'a> {
             return self.calls.get(&key).cloned().unwrap_or_default();
         }
         // This entry ends recursion.
-        self.calls.insert(key.clone(), Value::new());
+        self.calls.insert(key.clone(), Value::default());
         let function = &self.scopes.list[owner].functions[index];
         let mut frame = Frame { this, owner, body: function.body.first().map(|it| it.depth), ..Frame::default() };
         let names = function.parameters.iter().map(|(_, name)| *name);
         frame.values.extend(names.clone().map(|name| vec![name]).zip(arguments.iter().cloned()));
         frame.declared.extend(names.chain(function.results.iter().copied()));
         self.run(&mut frame, function.body);
-        if function.results.len() == 1 {
-            frame.result.extend(frame.values.remove(&function.results).unwrap_or_default());
-        }
+        let results = function.results.iter().map(|name| frame.values.remove(&vec![*name]).unwrap_or_default());
+        frame.result.extend(if function.results.len() == 1 { results.collect() } else { Value::tuple(results) });
         self.calls.insert(key, frame.result.clone());
         frame.result
     }
 
     /// Evaluates statements or an expression. Only a single operand, or a choice between operands, has a value.
     fn run(&mut self, frame: &mut Frame<'a>, tokens: Tokens<'a>) -> Value {
-        let (mut rest, mut result) = (tokens, Value::new());
+        let (mut rest, mut result) = (tokens, Value::default());
         self.depth += 1;
         while !rest.is_empty() && self.depth <= MAX_DEPTH {
             let previous = text(tokens, (tokens.len() - rest.len()).wrapping_sub(1));
@@ -110,9 +111,16 @@ impl<'a> Flow<'a> {
                 let (value, after) = self.operand(frame, rest);
                 let target = &rest[..rest.len() - after.len()];
                 rest = after;
-                if text(after, 0) == "=" && !matches!(text(after, 1), "=" | ">") && target[0].is_word() {
+                if text(after, 0) == "="
+                    && !matches!(text(after, 1), "=" | ">")
+                    && (target[0].is_word() || target.len() > 2)
+                {
                     let (value, after) = self.right_side(frame, skip(after, 1));
                     self.assign(frame, previous, target, value);
+                    rest = after;
+                } else if (text(after, 0), text(after, 1)) == (":", "=") {
+                    let (value, after) = self.operand(frame, skip(after, 2));
+                    self.assign(frame, ";", target, value);
                     rest = after;
                 } else if matches!((previous, text(after, 0)), ("" | ":", "" | "as") | ("?", ":")) {
                     result.extend(value);
@@ -133,6 +141,31 @@ impl<'a> Flow<'a> {
     }
 
     fn assign(&mut self, frame: &mut Frame<'a>, previous: &str, target: Tokens<'a>, mut value: Value) {
+        if !target[0].is_word() {
+            for (at, item) in items(group(target).0)
+                .into_iter()
+                .enumerate()
+                .filter(|(_, it)| it.first().is_some_and(|it| it.is_word()))
+            {
+                let member =
+                    value.member(&if target[0].text == "{" { item[0].text.to_owned() } else { at.to_string() });
+                match item {
+                    [.., before, last] if last.is_word() && before.text != "." => {
+                        self.assign(frame, "let", &item[item.len() - 1..], member)
+                    }
+                    _ => self.assign(frame, previous, item, member),
+                }
+            }
+            return;
+        }
+        if let [object @ .., dot, member] = target
+            && dot.text == "."
+            && target.len() < MAX_DEPTH
+        {
+            let mut whole = self.read(frame, variable(object)).unwrap_or_default();
+            whole.extend(value.clone().under(member.text));
+            self.assign(frame, ";", object, whole);
+        }
         let (variable, is_javascript) = (variable(target), self.scopes.list[frame.owner].is_javascript);
         let is_declaration = match is_javascript {
             true => matches!(previous, "const" | "let" | "var"),
@@ -142,7 +175,7 @@ impl<'a> Flow<'a> {
             frame.declared.insert(variable[0]);
         }
         if !value.is_empty() && !frame.declared.contains(variable[0]) {
-            self.state.entry((frame.this, variable.clone())).or_default().extend(&value);
+            self.state.entry((frame.this, variable.clone())).or_default().extend(value.clone());
         }
         let is_conditional = frame.body != Some(target[0].depth) || matches!(previous, ")" | "else");
         if is_conditional && !is_declaration && !is_javascript {
@@ -160,16 +193,17 @@ impl<'a> Flow<'a> {
         let mut value = match tokens.first() {
             Some(_) if matches!(name, "(" | "{" | "[") => {
                 let (inside, after) = group(tokens);
-                let value = self.run(frame, inside);
+                let value = self.bracket(frame, name, inside);
                 if name != "(" {
-                    return (Value::new(), after);
+                    return (value, after);
                 }
                 rest = after;
                 value
             }
-            Some(token) if token.is_string() => Value::from_iter(self.scopes.artifact(name.trim_matches(['"', '\'']))),
+            Some(_) if matches!(name, "const" | "let") => return (Value::default(), rest),
+            Some(token) if token.is_string() => Value::of(self.scopes.artifact(name.trim_matches(['"', '\'']))),
             Some(token) if token.is_word() => self.read(frame, vec![name]).unwrap_or_else(|| self.named(frame, name)),
-            _ => return (Value::new(), rest),
+            _ => return (Value::default(), rest),
         };
         // A longer chain is no variable.
         let read = |rest: Tokens<'a>| variable(&tokens[..(tokens.len() - rest.len()).min(MAX_DEPTH)]);
@@ -207,6 +241,19 @@ impl<'a> Flow<'a> {
         }
     }
 
+    /// Evaluates a block, an expression in parentheses, a tuple or named members.
+    fn bracket(&mut self, frame: &mut Frame<'a>, open: &str, inside: Tokens<'a>) -> Value {
+        let parts = items(inside);
+        let is_member = |it: &Tokens<'_>| it.len() == 1 || text(it, 1) == ":" && text(it, 2) != "=";
+        match open {
+            "{" if parts.iter().all(is_member) => {
+                parts.iter().map(|it| self.run(frame, it).under(it[0].text)).collect()
+            }
+            "(" | "[" if parts.len() > 1 => Value::tuple(parts.iter().map(|it| self.run(frame, it))),
+            _ => Some(self.run(frame, inside)).filter(|_| open == "(").unwrap_or_default(),
+        }
+    }
+
     fn read(&self, frame: &Frame<'a>, variable: Variable<'a>) -> Option<Value> {
         let is_state = !frame.declared.contains(variable[0]);
         frame.values.get(&variable).or_else(|| self.state.get(&(frame.this, variable)).filter(|_| is_state)).cloned()
@@ -214,34 +261,35 @@ impl<'a> Flow<'a> {
 
     /// The value of an identifier that is no variable.
     fn named(&self, frame: &Frame<'a>, name: &str) -> Value {
-        Value::from_iter(match name.strip_suffix("__factory") {
+        Value::of(match name.strip_suffix("__factory") {
             Some(typechain) => self.scopes.artifact(typechain),
             None => self.scopes.contract(frame.owner, name),
         })
     }
 
     fn member(&self, frame: &Frame<'a>, object: &Value, name: &'a str) -> Value {
-        let variables = object.iter().filter_map(|id| self.state.get(&(*id, vec![name])));
+        let variables = object.contracts().filter_map(|id| self.state.get(&(id, vec![name])));
         match name {
             "address" | "target" | "getAddress" | "connect" | "deployed" | "waitForDeployment"
                 if self.scopes.list[frame.owner].is_javascript =>
             {
                 object.clone()
             }
-            _ => variables.flatten().copied().collect(),
+            "creationCode" => object.clone().under(CODE),
+            _ => variables.cloned().chain([object.member(name)]).collect(),
         }
     }
 
     /// The value of a new instance. A beacon stands for its implementation.
     fn create(&mut self, contracts: Value, arguments: &[Value]) -> Value {
-        let mut created = Value::new();
-        for id in contracts {
+        let mut created = Value::default();
+        for id in contracts.contracts() {
             self.dispatch(id, &[id], "constructor", arguments);
             let scope = &self.scopes.list[id];
             let implementation = scope.implementation.and_then(|at| arguments.get(at)).cloned().unwrap_or_default();
             if scope.is_proxy || implementation.is_empty() {
                 self.found.extend(implementation);
-                created.insert(id);
+                created.extend(Value::of(Some(id)));
             } else {
                 created.extend(implementation);
             }
@@ -260,7 +308,7 @@ impl<'a> Flow<'a> {
         let (list, is_member) = (&self.scopes.list, receiver.is_some());
         let ((object, instances), owner) = (receiver.unwrap_or_default(), &list[frame.owner]);
         let argument = |at: usize| arguments.get(at).cloned().unwrap_or_default();
-        let is_proxy = |value: &Value| value.iter().any(|id| list[*id].is_proxy);
+        let is_proxy = |value: &Value| value.contracts().any(|id| list[id].is_proxy);
         let is_plugin = matches!(object, "Upgrades" | "UnsafeUpgrades" | "upgrades");
         let result = match object {
             _ if is_plugin => None,
@@ -272,9 +320,9 @@ impl<'a> Flow<'a> {
                 Some(self.create(instances.clone(), arguments))
             }
             _ => instances
-                .iter()
-                .filter_map(|id| self.dispatch(*id, &list[*id].lineage, name, arguments))
-                .reduce(|a, b| &a | &b),
+                .contracts()
+                .filter_map(|id| self.dispatch(id, &list[id].lineage, name, arguments))
+                .reduce(|a, b| Value::from_iter([a, b])),
         };
         let implementation = match name {
             "upgradeTo" | "upgradeToAndCall" if is_member => Some(0),
@@ -291,9 +339,18 @@ impl<'a> Flow<'a> {
             _ => None,
         };
         self.found.extend(implementation.map(argument).unwrap_or_default());
-        result.or_else(|| match name {
-            "address" | "payable" | "deployCode" | "getContractFactory" | "deployContract" | "require" => {
+        let deployed = Value::from_iter(arguments.iter().map(|it| it.member(CODE)));
+        result.filter(|it| !it.is_empty() || deployed.is_empty()).or_else(|| match name {
+            "getCode" => Some(argument(0).under(CODE)),
+            "encode" => Some(Value::tuple(arguments.to_vec())),
+            "encodePacked" | "concat" => Some(self.create(deployed, &argument(1).items()).under(CODE)),
+            "add" if !is_member => Some(argument(0)),
+            _ if !deployed.is_empty() => Some(deployed),
+            "type" | "address" | "payable" | "deployCode" | "getContractFactory" | "deployContract" | "require" => {
                 Some(argument(0))
+            }
+            _ if arguments.len() > 1 => {
+                Some(self.scopes.members(name)?.zip(arguments).map(|(name, it)| it.clone().under(name)).collect())
             }
             // A conversion to a contract type.
             _ => (!is_member && name.starts_with(char::is_uppercase) && arguments.len() == 1).then(|| argument(0)),
@@ -306,7 +363,9 @@ impl<'a> Flow<'a> {
         owners.iter().find_map(|&owner| {
             let named = list[owner].functions.iter().enumerate().filter(|(_, it)| it.name == name);
             let fitting = named.filter(|(_, it)| list[owner].is_javascript || it.parameters.len() == arguments.len());
-            fitting.map(|(index, _)| self.run_function([this, owner, index], arguments)).reduce(|a, b| &a | &b)
+            fitting
+                .map(|(index, _)| self.run_function([this, owner, index], arguments))
+                .reduce(|a, b| Value::from_iter([a, b]))
         })
     }
 }

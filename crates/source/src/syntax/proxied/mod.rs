@@ -7,12 +7,20 @@ mod flow;
 mod scopes;
 #[cfg(test)]
 mod tests;
+mod value;
 
 use super::tokens::tokens;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Without a compiled proxy, some file must have one of these for a contract to be behind a proxy.
 const HINTS: [&str; 5] = ["Proxy", "Beacon", "upgrade", "ERC1967", "delegatecall"];
+
+/// Whether a file of a dependency may have a function that deploys a proxy.
+pub fn may_deploy_proxy(text: &str) -> bool {
+    let created = text.split("new ").skip(1).chain(text.split("type(").skip(1));
+    let mut names = created.filter_map(|rest| rest.split(|it: char| !it.is_alphanumeric()).next());
+    names.any(|name| HINTS.iter().any(|hint| name.ends_with(hint)))
+}
 
 /// The file and name of each contract behind a proxy. `files` are texts by their path from the root, and include those
 /// that declare the contracts. `proxies` has the type and name of each constructor parameter of the compiled proxies.

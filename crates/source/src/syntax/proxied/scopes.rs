@@ -47,6 +47,8 @@ pub(super) struct Scopes<'a> {
     /// The files, then the contracts.
     pub(super) list: Vec<Scope<'a>>,
     contracts: BTreeMap<&'a str, Vec<ScopeId>>,
+    /// The body of each struct.
+    structs: BTreeMap<&'a str, Tokens<'a>>,
 }
 
 impl<'a> Scopes<'a> {
@@ -70,7 +72,10 @@ impl<'a> Scopes<'a> {
         for (name, implementation) in compiled.chain(KNOWN_PROXIES.map(|name| (name, Some(0)))) {
             list.push(Scope { name, is_proxy: true, implementation, ..Scope::default() });
         }
-        let mut this = Self { list, contracts: BTreeMap::new() };
+        let starts = tokens.iter().flat_map(|file| (0..file.len()).map(|at| &file[at..]));
+        let structs =
+            starts.filter(|it| it[0].text == "struct").map(|it| (text(it, 1), group(skip(it, 2)).0)).collect();
+        let mut this = Self { list, contracts: BTreeMap::new(), structs };
         for (id, scope) in this.list.iter().enumerate().skip(paths.len()) {
             this.contracts.entry(scope.name).or_default().push(id);
         }
@@ -90,6 +95,11 @@ impl<'a> Scopes<'a> {
         let named = self.contracts.get(file.aliases.get(name).copied().unwrap_or(name))?;
         let mut files = file.visible.iter().copied().map(Some).chain([None]);
         files.find_map(|file| named.iter().copied().find(|id| self.list[*id].file == file))
+    }
+
+    /// The names of a struct's members.
+    pub(super) fn members(&self, name: &str) -> Option<impl Iterator<Item = &'a str>> {
+        Some(self.structs.get(name)?.windows(2).filter(|it| it[1].text == ";").map(|it| it[0].text))
     }
 
     /// The only contract that fits `Box`, `Box.sol`, `src/A.sol:Box` or `out/A.sol/Box.json`.
