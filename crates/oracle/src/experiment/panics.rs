@@ -12,12 +12,12 @@ use crate::{
     syntax::Definition,
 };
 use alloy_primitives::{U256, U512};
-use paths::{Edge, Paths};
+use paths::{Bits, Edge, Paths};
 use std::{
     collections::BTreeMap,
     sync::{Arc, Mutex},
 };
-use word::{Region, Terms, namespace};
+use word::{Terms, namespace};
 
 const IN_ANY_STATE: &str = "Every call of the function fails, whatever its arguments and the state.";
 const NEVER_SET: &str =
@@ -70,30 +70,33 @@ fn prove(build: &Build, programs: &Programs, program: &Program, selector: [u8; 4
         return None;
     }
     let terms = &mut Terms::new(build);
-    let paths = Paths::of(program, Some(selector), &[], terms)?;
+    let paths = Paths::of(program, Some(selector), &Bits::new(), terms)?;
     if !paths.may_succeed {
         return Some(Proof { paths, explanation: IN_ANY_STATE });
     }
-    let mut zero = Vec::from_iter(paths.reads.into_iter().filter(|it| it.root().is_some()));
-    let failing = |zero: &[Region], terms: &mut Terms| {
-        Paths::of(program, Some(selector), zero, terms).filter(|it| !it.may_succeed)
-    };
+    let mut zero = Bits::from_iter(paths.reads.into_iter().filter(|it| it.root().is_some()).map(|it| (it, U256::MAX)));
+    let failing =
+        |zero: &Bits, terms: &mut Terms| Paths::of(program, Some(selector), zero, terms).filter(|it| !it.may_succeed);
     let mut paths = failing(&zero, terms)?;
-    if Layout::is_upgradeable(build, id) {
+    let is_upgradeable = Layout::is_upgradeable(build, id);
+    if is_upgradeable {
         // A variable that this version only reads was set by an earlier one.
-        let all = Paths::of(program, None, &[], terms)?;
-        zero.retain(|it| all.may_write(*it));
+        let all = Paths::of(program, None, &Bits::new(), terms)?;
+        zero.retain(|it, _| !all.may_set(*it).is_zero());
         paths = failing(&zero, terms)?;
     }
-    // By induction, the regions stay zero if nothing writes to one while all are.
+    // By induction, the bits stay zero if nothing sets one while all are.
     'induction: loop {
         for other in [id].into_iter().chain(build.contract_ids().filter(|it| *it != id && is_own(build, *it))) {
             let is_shared = |slot: U256| other == id || shares(build, programs, [id, other], slot);
-            let shared = Vec::from_iter(zero.iter().copied().filter(|it| it.root().is_some_and(is_shared)));
+            let shared = Bits::from_iter(zero.clone().into_iter().filter(|(it, _)| it.root().is_some_and(is_shared)));
             for stage in [Stage::Creation, Stage::Runtime].into_iter().filter(|_| !shared.is_empty()) {
                 let all = Paths::of(programs.find(programs.id(other, stage))?, None, &shared, terms)?;
-                if shared.iter().any(|it| all.may_write(*it)) {
-                    zero.retain(|it| !(shared.contains(it) && all.may_write(*it)));
+                let left = Bits::from_iter(shared.iter().map(|(it, bits)| (*it, *bits & !all.may_set(*it))));
+                if left != shared {
+                    zero.extend(left);
+                    // An earlier version may have set the rest of a slot.
+                    zero.retain(|_, bits| if is_upgradeable { *bits == U256::MAX } else { !bits.is_zero() });
                     paths = failing(&zero, terms)?;
                     continue 'induction;
                 }

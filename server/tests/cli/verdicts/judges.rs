@@ -43,7 +43,7 @@ fn a_test_may_leave_open_what_the_factory_initializes() {
             .output()
             .unwrap();
         let is_reported = String::from_utf8_lossy(&output.stdout).contains("[access-control]");
-        assert_eq!((output.status.code(), is_reported), (Some(code), true), "{output:?}");
+        assert_eq!((output.status.code(), is_reported), (Some(code), code == 1), "{output:?}");
     }
 }
 
@@ -92,8 +92,10 @@ fn every_kind_of_unavoidable_panic_is_a_warning() {
         contract E { struct S { uint rate; uint total; }
             function f() external { S storage s;
                 assembly { s.slot := 0x183a6125c38840424c4a85fa12bab2ab606c4b6d0e7cc73c0c06ba5300eab500 }
-                s.rate = s.total - 1; s.total++; } }";
-    assert_eq!(levels(&fuzz("src/A.sol", source, "1000"), "compiler-check"), ["warning"; 5]);
+                s.rate = s.total - 1; s.total++; } }
+        contract F { address owner = msg.sender; uint32 shares; bool open;
+            function set(bool to) external { open = to; } function f(uint32 x) external { shares += x / shares; } }";
+    assert_eq!(levels(&fuzz("src/A.sol", source, "1000"), "compiler-check"), ["warning"; 6]);
 }
 
 #[test]
@@ -110,8 +112,8 @@ fn a_panic_in_a_state_that_can_change_is_no_warning() {
             function room() external view returns (uint) { return cap - 1; }
             function age() external view returns (uint) { return block.timestamp - 1e30; }
             error Quote(uint price); function quote() external view { revert Quote(1e9 / total); } }
-        contract Base { uint rate; function f() external view returns (uint) { return 1 / rate; } }
-        contract Heir is Base { function set(uint to) external { rate = to; } }";
+        contract Base { bool on = true; uint64 rate; function f() external view returns (uint) { return 1 / rate; } }
+        contract Heir is Base { function set(uint64 to) external { rate = to; } }";
     assert_eq!(levels(&fuzz("src/Pool.sol", source, "1500"), "compiler-check"), ["information"; 4]);
 }
 

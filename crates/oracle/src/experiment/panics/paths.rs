@@ -1,4 +1,4 @@
-//! [`Paths`] over-approximates all executions of a program, given that some storage regions are zero. Arguments, block
+//! [`Paths`] over-approximates all executions of a program, given that some bits of storage are zero. Arguments, block
 //! values, immutables, other storage and the results of calls are unknown.
 
 use super::word::{ONE, Region, Terms, UNKNOWN, Word, ZERO};
@@ -19,12 +19,23 @@ const IMPLEMENTATION: U256 =
 /// An edge between blocks, after the last block that maps to a source. That block tells the uses of a compiler's helper apart.
 pub(super) type Edge = (BlockId, BlockId, BlockId);
 
+/// Some bits of each slot in a region.
+pub(super) type Bits = BTreeMap<Region, U256>;
+
+fn merge(into: &mut Bits, from: &Bits) {
+    from.iter().for_each(|(region, bits)| *into.entry(*region).or_default() |= *bits);
+}
+
+fn bits_in(writes: &Bits, region: Region) -> U256 {
+    writes.iter().filter(|(it, _)| it.covers(region)).fold(U256::ZERO, |all, (_, bits)| all | *bits)
+}
+
 #[derive(Debug, Default)]
 pub(super) struct Paths {
     pub(super) may_succeed: bool,
     pub(super) reads: BTreeSet<Region>,
-    /// The regions in which another call may see a nonzero write.
-    pub(super) writes: BTreeSet<Region>,
+    /// The bits that another call may see set.
+    pub(super) writes: Bits,
     /// The edges that are the only way out of their block, for some call stack.
     pub(super) forced: BTreeSet<Edge>,
     /// The blocks that revert with data, each after its last source block.
@@ -48,7 +59,7 @@ struct Frame {
     /// The numbers of writes so far. Loads from one address are equal while these are.
     memory_version: Word,
     storage_version: Word,
-    writes: BTreeSet<Region>,
+    writes: Bits,
 }
 
 impl Frame {
@@ -59,14 +70,14 @@ impl Frame {
 
 impl Paths {
     /// The paths of one function, or of the whole program. `None` if a jump target is unknown or the limit is reached.
-    pub(super) fn of(program: &Program, selector: Option<[u8; 4]>, zero: &[Region], terms: &mut Terms) -> Option<Self> {
+    pub(super) fn of(program: &Program, selector: Option<[u8; 4]>, zero: &Bits, terms: &mut Terms) -> Option<Self> {
         let mut walk = Walk { program, selector, zero, terms, paths: Self::default() };
         let start = Frame {
             stack: Vec::new(),
             scratch: [UNKNOWN; 2],
             memory_version: ZERO,
             storage_version: ZERO,
-            writes: BTreeSet::new(),
+            writes: Bits::new(),
         };
         let first = program.block_ids().next()?;
         let mut pending = vec![(first, first, start)];
@@ -78,7 +89,7 @@ impl Paths {
             let point = Point { block, source_block, returns: frame.stack.iter().map(|it| walk.target(*it)).collect() };
             if let Some((known, _)) = seen.get_mut(&point) {
                 frame.words().zip(known.words()).for_each(|(new, old)| *new = walk.terms.join(*old, *new));
-                frame.writes.extend(known.writes.iter().copied());
+                merge(&mut frame.writes, &known.writes);
                 if frame == *known {
                     continue;
                 }
@@ -95,15 +106,15 @@ impl Paths {
         })
     }
 
-    pub(super) fn may_write(&self, region: Region) -> bool {
-        self.writes.iter().any(|it| it.covers(region))
+    pub(super) fn may_set(&self, region: Region) -> U256 {
+        bits_in(&self.writes, region)
     }
 }
 
 struct Walk<'a> {
     program: &'a Program,
     selector: Option<[u8; 4]>,
-    zero: &'a [Region],
+    zero: &'a Bits,
     terms: &'a mut Terms,
     paths: Paths,
 }
@@ -140,7 +151,7 @@ impl Walk<'_> {
                 }
                 op::STOP | op::RETURN | op::SELFDESTRUCT => {
                     self.paths.may_succeed = true;
-                    self.paths.writes.append(&mut frame.writes);
+                    merge(&mut self.paths.writes, &frame.writes);
                     return Some(Vec::new());
                 }
                 op::REVERT | op::INVALID => {
@@ -170,13 +181,13 @@ impl Walk<'_> {
             }
             op::KECCAK256 if *inputs == [ZERO, number(32)] => self.terms.term(opcode, &frame.scratch[..1]),
             op::KECCAK256 if *inputs == [ZERO, number(64)] => self.terms.term(opcode, &frame.scratch),
-            op::KECCAK256 => Word::Term(None, Region::Hashed),
+            op::KECCAK256 => Word::Term(None, Region::Hashed, U256::MAX),
             op::MLOAD => self.terms.term(opcode, &[inputs[0], frame.memory_version]),
             op::SLOAD => {
                 let region = self.terms.region(inputs[0]);
                 self.paths.reads.insert(region);
-                let is_zero = self.zero.contains(&region) && !frame.writes.iter().any(|it| it.covers(region));
-                if is_zero { ZERO } else { self.terms.term(opcode, &[inputs[0], frame.storage_version]) }
+                let bits = self.zero.get(&region).map_or(U256::MAX, |zero| !*zero | bits_in(&frame.writes, region));
+                self.terms.term(opcode, &[inputs[0], frame.storage_version]).within(bits)
             }
             _ => UNKNOWN,
         }
@@ -203,7 +214,9 @@ impl Walk<'_> {
             op::CALLDATACOPY | op::CODECOPY | op::EXTCODECOPY | op::RETURNDATACOPY | op::MCOPY | op::MSTORE8
         );
         match opcode {
-            op::SSTORE if inputs[1] != ZERO => frame.writes.extend([self.terms.region(inputs[0])]),
+            op::SSTORE if inputs[1] != ZERO => {
+                *frame.writes.entry(self.terms.region(inputs[0])).or_default() |= inputs[1].bits()
+            }
             op::MSTORE if inputs[0] == ZERO => frame.scratch[0] = inputs[1],
             op::MSTORE if inputs[0] == number(32) => frame.scratch[1] = inputs[1],
             op::MSTORE if matches!(inputs[0], Word::Constant(at) if at.bit_len() <= 6) => frame.scratch = [UNKNOWN; 2],
@@ -211,11 +224,11 @@ impl Walk<'_> {
             _ => {}
         }
         // After an upgrade, the storage belongs to other code.
-        if delegates && !frame.writes.contains(&Region::Slot(IMPLEMENTATION)) {
-            frame.writes.insert(Region::Any);
+        if delegates && !frame.writes.contains_key(&Region::Slot(IMPLEMENTATION)) {
+            frame.writes.insert(Region::Any, U256::MAX);
         }
         if calls {
-            self.paths.writes.extend(frame.writes.iter().copied());
+            merge(&mut self.paths.writes, &frame.writes);
         }
         if calls || opcode == op::SSTORE {
             frame.storage_version = self.terms.compute(op::ADD, &[frame.storage_version, ONE]);

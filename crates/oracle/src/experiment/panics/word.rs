@@ -8,13 +8,30 @@ use std::collections::BTreeSet;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) enum Word {
     Constant(U256),
-    /// Terms with the same number are equal within one call.
-    Term(Option<usize>, Region),
+    /// Terms with the same number are equal within one call. The last field has the bits that may be set.
+    Term(Option<usize>, Region, U256),
+}
+
+impl Word {
+    /// The bits that may be set.
+    pub(super) fn bits(self) -> U256 {
+        let (Self::Constant(bits) | Self::Term(_, _, bits)) = self;
+        bits
+    }
+
+    /// The same word, given that only these bits may be set.
+    pub(super) fn within(self, bits: U256) -> Self {
+        match self {
+            _ if bits.is_zero() => ZERO,
+            Self::Term(number, region, _) => Self::Term(number, region, bits),
+            Self::Constant(_) => self,
+        }
+    }
 }
 
 pub(super) const ZERO: Word = Word::Constant(U256::ZERO);
 pub(super) const ONE: Word = Word::Constant(U256::ONE);
-pub(super) const UNKNOWN: Word = Word::Term(None, Region::Any);
+pub(super) const UNKNOWN: Word = Word::Term(None, Region::Any, U256::MAX);
 
 /// A set of storage slots. Like the compiler, this assumes that hashes do not collide.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -73,12 +90,16 @@ impl Terms {
                 Region::Slot(slot)
             }
             Word::Constant(_) => Region::Hashed,
-            Word::Term(_, region) => region,
+            Word::Term(_, region, _) => region,
         }
     }
 
     pub(super) fn join(&self, one: Word, other: Word) -> Word {
-        if one == other { one } else { Word::Term(None, self.region(one).join(self.region(other))) }
+        if one == other {
+            one
+        } else {
+            Word::Term(None, self.region(one).join(self.region(other)), one.bits() | other.bits())
+        }
     }
 
     /// The result of an instruction that depends only on these inputs.
@@ -91,8 +112,8 @@ impl Terms {
             }
             _ => Region::Any,
         };
-        let (next, is_known) = (self.numbers.len(), inputs.iter().all(|it| !matches!(it, Word::Term(None, _))));
-        Word::Term(is_known.then(|| *self.numbers.entry((opcode, inputs.to_vec())).or_insert(next)), region)
+        let (next, is_known) = (self.numbers.len(), inputs.iter().all(|it| !matches!(it, Word::Term(None, ..))));
+        Word::Term(is_known.then(|| *self.numbers.entry((opcode, inputs.to_vec())).or_insert(next)), region, U256::MAX)
     }
 
     /// The simplified result of an arithmetic instruction. The top of the stack comes first.
@@ -101,8 +122,10 @@ impl Terms {
         if let Some(constants) = constants.collect::<Option<Vec<U256>>>() {
             return Word::Constant(evaluate(opcode, &constants));
         }
-        let &[left, right] = inputs else { return self.term(opcode, inputs) };
-        let is_same = left == right && matches!(left, Word::Term(Some(_), _));
+        let &[left, right] = inputs else {
+            return self.term(opcode, inputs).within(if opcode == op::ISZERO { U256::ONE } else { U256::MAX });
+        };
+        let is_same = left == right && matches!(left, Word::Term(Some(_), ..));
         match opcode {
             op::SUB | op::XOR | op::MOD | op::LT | op::GT | op::SLT | op::SGT if is_same => ZERO,
             op::EQ if is_same => ONE,
@@ -110,14 +133,41 @@ impl Terms {
             op::MUL | op::AND | op::SHL | op::SHR | op::LT if right == ZERO => ZERO,
             op::ADD | op::SUB if right == ZERO => left,
             op::ADD if left == ZERO => right,
-            _ => self.term(opcode, inputs),
+            _ => self.term(opcode, inputs).within(possible_bits(opcode, left, right)),
         }
     }
+}
+
+/// The bits that a result may have, for the instructions that pack and unpack a slot.
+fn possible_bits(opcode: u8, left: Word, right: Word) -> U256 {
+    let is_shift = |word| matches!(word, Word::Constant(it) if it.is_power_of_two());
+    let is_bitwise = match opcode {
+        op::AND | op::OR => true,
+        op::SHL | op::SHR => matches!(left, Word::Constant(_)),
+        op::MUL => is_shift(left) || is_shift(right),
+        op::DIV => is_shift(right),
+        _ => false,
+    };
+    if is_bitwise { evaluate(opcode, &[left.bits(), right.bits()]) } else { U256::MAX }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    proptest::proptest! {
+        #[test]
+        fn a_result_has_only_possible_bits(mask: u64, value: u64, shift in 0..256_usize) {
+            let (term, value) = (UNKNOWN.within(U256::from(mask)), U256::from(value & mask));
+            for opcode in [op::AND, op::OR, op::SHL, op::SHR, op::MUL, op::DIV] {
+                for other in [U256::from(shift), U256::ONE << shift] {
+                    let word = Word::Constant(other);
+                    assert_eq!(evaluate(opcode, &[value, other]) & !possible_bits(opcode, term, word), U256::ZERO);
+                    assert_eq!(evaluate(opcode, &[other, value]) & !possible_bits(opcode, word, term), U256::ZERO);
+                }
+            }
+        }
+    }
 
     #[test]
     fn simplification_agrees_with_the_evm() {
