@@ -148,3 +148,28 @@ fn what_only_the_setup_writes_need_not_change() {
         }",
     );
 }
+
+#[test]
+fn variables_count_however_they_are_read_and_written() {
+    check_annotations(
+        "",
+        "
+        contract Base { uint raw; uint named; }
+        /// #invariant raw <= level; => partly checked: no call has changed `raw`
+        /// #invariant Base.named <= level; => partly checked: no call has changed `named`
+        /// #invariant depth <= level; => partly checked: no call has changed `depth`
+        /// #invariant debt() <= level; => partly checked: no call has changed `owed`
+        /// #invariant books().owed <= level; => partly checked: no call has changed `owed`
+        /// #invariant books().paid == level && !busy; => holds
+        contract A is Base {
+            /// @custom:storage-location erc7201:example.main
+            struct Books { uint owed; uint paid; }
+            uint level; uint transient depth; bool transient busy;
+            function books() private pure returns (Books storage $) {
+                assembly { $.slot := 0x183a6125c38840424c4a85fa12bab2ab606c4b6d0e7cc73c0c06ba5300eab500 } }
+            function debt() public view returns (uint) { Books storage $ = books(); return $.owed; }
+            function set(uint8 to) external { busy = true; level = to; books().paid = to; busy = false; }
+            function shut() external { require(level > 255); Base.named = 1; depth = 1; books().owed = 1; assembly { sstore(0, 1) } }
+        }",
+    );
+}

@@ -6,6 +6,7 @@ use crate::{
     compile::{Node, NodeKind, Source},
     syntax::tokens::{Token, tokens},
 };
+use alloy_primitives::U256;
 use std::collections::BTreeSet;
 
 /// The keywords that an expression may follow. After any other word, a name is being declared.
@@ -18,6 +19,10 @@ pub(super) struct Body<'a> {
     pub(super) uses: Vec<Use<'a>>,
     /// The steps of each write through a storage pointer.
     pub(super) pointer_writes: Vec<Vec<&'a str>>,
+    /// Each member of a storage pointer or of a call's result, which may be a namespace.
+    pub(super) pointer_uses: Vec<Use<'a>>,
+    /// The slots that `sstore` writes by number.
+    pub(super) stored_slots: Vec<U256>,
     /// Each `a.b`, with the token before the dot.
     pub(super) members: BTreeSet<(&'a str, &'a str)>,
 }
@@ -37,7 +42,7 @@ impl<'a> Body<'a> {
         let starts = writes
             .map(|it| tokens.partition_point(|token| token.start < (it.span.start - function.span.start) as usize));
         let written = BTreeSet::from_iter(starts.flat_map(|start| targets(&tokens, start)));
-        let stores = tokens.iter().any(|token| token.text == "sstore");
+        let stores = tokens.iter().any(|token| matches!(token.text, "sstore" | "tstore"));
         let (mut body, mut pointers) = (Self::default(), BTreeSet::new());
         // The first two tokens are the keyword and the function's own name.
         for at in (2..tokens.len()).filter(|at| is_name(text(*at))) {
@@ -54,8 +59,12 @@ impl<'a> Body<'a> {
                 let (steps, has_call) = steps(&tokens, at + 1);
                 let is_written = written.contains(&at) || stores && steps == ["slot"];
                 // An assignment to the pointer itself only moves it.
-                if is_written && !steps.is_empty() && (has_call || pointers.contains(name)) {
-                    body.pointer_writes.push(steps.clone());
+                if !steps.is_empty() && (has_call || pointers.contains(name)) {
+                    body.pointer_writes.extend(is_written.then(|| steps.clone()));
+                    body.pointer_uses.push(Use { name: steps[0], steps: steps[1..].to_vec(), is_written });
+                }
+                if name == "sstore" {
+                    body.stored_slots.extend(text(at + 2).parse::<U256>().ok());
                 }
                 if !body.locals.contains(name) {
                     body.uses.push(Use { name, steps, is_written });

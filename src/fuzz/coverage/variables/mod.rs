@@ -7,7 +7,8 @@ mod path;
 mod writers;
 
 use crate::{
-    code::{Lineage, Stage},
+    code::{Layout, Lineage, Stage},
+    compile::SourceRange,
     fuzz::session::{successes::Ran, tallies::variable_changes::VariableChanges},
     harness::Harness,
     spec::AnnotationId,
@@ -19,7 +20,11 @@ use writers::{Entry, Writers};
 
 /// The variables of each annotation of a contract. They depend only on the build.
 #[derive(Debug, Default)]
-pub(crate) struct AnnotatedVariables(BTreeMap<AnnotationId, Variables>);
+pub(crate) struct AnnotatedVariables {
+    of_annotations: BTreeMap<AnnotationId, Variables>,
+    /// The declarations of the transient variables.
+    transient: Vec<Option<SourceRange>>,
+}
 
 #[derive(Debug)]
 struct Variables {
@@ -44,17 +49,19 @@ impl AnnotatedVariables {
             return Self::default();
         }
         let Some(layout) = harness.programs.layout(build, harness.contract) else { return Self::default() };
+        let transient = Layout::of_transient(build, harness.contract).unwrap_or_default().fields;
+        let layout = Layout { fields: [&layout.fields[..], &transient].concat(), ..Layout::clone(&layout) };
         let lineage = Lineage::of(build, harness.compiled().source, &harness.compiled().name);
         let writers = LazyCell::new(|| Writers::of(build, &lineage));
         let own = annotations.all.iter().filter(|(_, it)| lineage.contracts.iter().any(|(of, _)| *of == it.source));
         let variables = own.filter_map(|(id, annotation)| {
-            let Named { paths, reads_more, .. } = Named::of(build, annotations, &layout, annotation)?;
+            let Named { paths, reads_more, .. } = Named::of(build, annotations, &layout, &writers, annotation)?;
             let paths = Vec::from_iter(
                 paths.iter().map(|(variable, path)| (path.clone(), writers.of_path(&layout, variable, path))),
             );
             (!paths.is_empty()).then_some((*id, Variables { paths, reads_more }))
         });
-        Self(variables.collect())
+        Self { of_annotations: variables.collect(), transient: transient.iter().map(|it| it.declaration).collect() }
     }
 
     /// What has not changed for each annotation. `in_set_up` are the calls of tests' `setUp()` functions.
@@ -77,6 +84,10 @@ impl AnnotatedVariables {
         let has_untraced_change =
             |entry: &Entry| changes.untraced.get(&program).is_some_and(|all| entry.is_none_or(|it| all.contains(&it)));
         let has_changed = |path: &Path, writers: &[Entry]| {
+            if self.transient.contains(&path.declaration) {
+                // Transient writes are not recorded.
+                return writers.iter().any(|it| it.is_none_or(|it| changes.after_setup.contains(&(program, it))));
+            }
             parts.iter().any(|it| it.declaration == path.declaration && path.contains(&it.name))
                 || (path.text.contains(INDEX) || !path.is_value()) && writers.iter().any(has_untraced_change)
         };
@@ -88,6 +99,6 @@ impl AnnotatedVariables {
                 is_all: !reads_more && same.len() == paths.len(),
             }
         };
-        self.0.iter().map(|(id, variables)| (*id, unchanged(variables))).collect()
+        self.of_annotations.iter().map(|(id, variables)| (*id, unchanged(variables))).collect()
     }
 }

@@ -1,9 +1,9 @@
-//! [`Named`] lists the state variables in an annotation and in the `#define`s that it uses. Calls of Solidity functions are
-//! not followed.
+//! [`Named`] lists the state variables in an annotation, and in the `#define`s and the contract's functions that it uses.
 
 use super::{
     body::Body,
     path::{INDEX, Path},
+    writers::Writers,
 };
 use crate::{
     code::{Layout, Lineage, StorageField},
@@ -11,8 +11,9 @@ use crate::{
     spec::{Expression, Kind},
 };
 
-pub(super) struct Named<'a> {
+pub(super) struct Named<'a, 'b> {
     layout: &'a Layout,
+    functions: &'a Writers<'b>,
     /// The variables that the annotation's contract declares or inherits.
     visible: Vec<&'a StorageField>,
     /// The annotations whose `#define` may still be followed.
@@ -22,11 +23,12 @@ pub(super) struct Named<'a> {
     pub(super) reads_more: bool,
 }
 
-impl<'a> Named<'a> {
+impl<'a, 'b> Named<'a, 'b> {
     pub(super) fn of(
         build: &'a Build,
         all: &'a Annotations,
         layout: &'a Layout,
+        functions: &'a Writers<'b>,
         annotation: &'a CompiledAnnotation,
     ) -> Option<Self> {
         let (source, written) = (build.source(annotation.source), &annotation.written);
@@ -42,6 +44,7 @@ impl<'a> Named<'a> {
         });
         let mut named = Self {
             layout,
+            functions,
             visible: layout.fields.iter().filter(|it| it.declaration.is_some_and(is_inherited)).collect(),
             definitions: definitions.map(|it| &it.written.kind).collect(),
             paths: Vec::new(),
@@ -59,8 +62,19 @@ impl<'a> Named<'a> {
         let with = |names: &'a [String]| Vec::from_iter(names.iter().map(String::as_str).chain(bound.iter().copied()));
         match expression {
             Expression::Name(name) if !bound.contains(&name.as_str()) => self.add(name, steps),
+            Expression::Member(base, member) if matches!(&**base, Expression::Name(it) if self.functions.is_self(it)) =>
+            {
+                self.reads_more |= member == "balance";
+                self.add(member, steps);
+            }
             Expression::Member(base, member) => {
                 self.reads_more |= member == "balance";
+                if let Expression::Call(..) = **base {
+                    let layout = self.layout;
+                    for variable in layout.namespaces.values().flatten().filter(|it| it.name == *member) {
+                        self.push(variable, Path::of(layout, variable, steps));
+                    }
+                }
                 self.visit(base, &[&[member.as_str()], steps].concat(), bound);
             }
             Expression::Index(parts) => {
@@ -90,10 +104,17 @@ impl<'a> Named<'a> {
         if let Some(Kind::Define { parameters, body, .. }) = defined.map(|at| self.definitions.remove(at)) {
             self.visit(body, &[], &Vec::from_iter(parameters.iter().map(|(_, name)| name.as_str())));
         } else if let Some(variable) = self.visible.iter().copied().rfind(|it| it.name == name) {
-            let path = Path::of(self.layout, variable, steps);
-            if self.paths.iter().all(|(_, known)| *known != path) {
-                self.paths.push((variable, path));
+            self.push(variable, Path::of(self.layout, variable, steps));
+        } else {
+            for (variable, path) in self.functions.read_by(self.layout, name) {
+                self.push(variable, path);
             }
+        }
+    }
+
+    fn push(&mut self, variable: &'a StorageField, path: Path) {
+        if self.paths.iter().all(|(_, known)| *known != path) {
+            self.paths.push((variable, path));
         }
     }
 }

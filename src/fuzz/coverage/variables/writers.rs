@@ -6,6 +6,7 @@ use crate::{
     code::{Layout, Lineage, StorageField, StorageType},
     compile::{Build, ContractKind, Node, NodeKind, Source},
 };
+use alloy_primitives::U512;
 use std::{
     cell::OnceCell,
     collections::{BTreeMap, BTreeSet},
@@ -18,6 +19,8 @@ pub(super) struct Writers<'a> {
     functions: Vec<Function<'a>>,
     /// Each entry point, with the indices of the functions that it may run.
     entries: Vec<(Entry, BTreeSet<usize>)>,
+    by_name: BTreeMap<&'a str, Vec<usize>>,
+    bases: BTreeSet<String>,
 }
 
 struct Function<'a> {
@@ -38,49 +41,79 @@ impl<'a> Writers<'a> {
     pub(super) fn of(build: &'a Build, lineage: &Lineage<'_>) -> Self {
         let functions = functions(build, lineage);
         let (mut by_name, mut entries) = (BTreeMap::<&str, Vec<usize>>::new(), BTreeMap::new());
-        for (at, Function { node, base, .. }) in functions.iter().enumerate() {
+        for (at, &Function { node, base, .. }) in functions.iter().enumerate() {
             by_name.entry(&node.name).or_default().push(at);
             if base.is_some() && (node.selector.is_some() || matches!(node.name.as_str(), "receive" | "fallback")) {
                 // An override comes later.
                 entries.insert((node.selector, &node.name), at);
             }
         }
-        let named = |name: &str| by_name.get(name).into_iter().flatten().copied();
-        let is_self =
-            |name: &str| matches!(name, "this" | "super") || lineage.contracts.iter().any(|(_, it)| it.name == name);
-        let reached = |entry: usize| {
-            let (mut seen, mut open) = (BTreeSet::new(), vec![entry]);
-            while let Some(at) = open.pop() {
-                if !seen.insert(at) {
-                    continue;
-                }
-                let (body, is_member) = (functions[at].body(), |at: usize| functions[at].base.is_some());
-                open.extend(
-                    body.uses.iter().flat_map(|it| named(it.name)).filter(|to| is_member(at) || !is_member(*to)),
-                );
-                for (receiver, name) in &body.members {
-                    open.extend(named(name).filter(|to| is_member(*to) == is_self(receiver)));
-                }
-            }
-            seen
-        };
-        let entries = entries.into_iter().map(|((selector, _), at)| (selector, reached(at))).collect();
-        Self { functions, entries }
+        let bases = lineage.contracts.iter().map(|(_, it)| it.name.clone()).collect();
+        let entries = Vec::from_iter(entries.into_iter().map(|((selector, _), at)| (selector, at)));
+        let mut this = Self { functions, entries: Vec::new(), by_name, bases };
+        this.entries = entries.into_iter().map(|(selector, at)| (selector, this.reached(vec![at]))).collect();
+        this
+    }
+
+    /// Whether a qualifier stands for the contract itself.
+    pub(super) fn is_self(&self, name: &str) -> bool {
+        matches!(name, "this" | "super") || self.bases.contains(name)
     }
 
     /// The entry points that may write a part of a variable.
     pub(super) fn of_path(&self, layout: &Layout, variable: &StorageField, path: &Path) -> Vec<Entry> {
         let writes = |reached: &BTreeSet<usize>| {
-            let functions = || reached.iter().map(|at| &self.functions[*at]);
-            let uses = functions().filter(|it| it.base.is_some()).flat_map(|it| &it.body().uses);
-            uses.filter(|it| it.name == variable.name).any(|it| {
-                let used = Path::of(layout, variable, &it.steps);
-                let mut indirect = functions().flat_map(|it| &it.body().pointer_writes);
-                used.overlaps(path)
-                    && (it.is_written || !used.is_value() && indirect.any(|steps| may_hit(layout, steps, path)))
-            })
+            let bodies = || reached.iter().map(|at| self.functions[*at].body());
+            let is_stored = bodies().flat_map(|it| &it.stored_slots).any(|it| U512::from(*it) == variable.begin >> 5);
+            is_stored
+                || self.uses(layout, reached, variable).iter().any(|(used, is_written)| {
+                    let mut indirect = bodies().flat_map(|it| &it.pointer_writes);
+                    used.overlaps(path)
+                        && (*is_written || !used.is_value() && indirect.any(|steps| may_hit(layout, steps, path)))
+                })
         };
         self.entries.iter().filter(|(_, reached)| writes(reached)).map(|(entry, _)| *entry).collect()
+    }
+
+    /// The variables that a call of the contract's own function may read.
+    pub(super) fn read_by<'l>(&self, layout: &'l Layout, function: &str) -> Vec<(&'l StorageField, Path)> {
+        let reached = self.reached(self.named(function).filter(|at| self.functions[*at].base.is_some()).collect());
+        let uses = |variable| self.uses(layout, &reached, variable).into_iter().map(move |(path, _)| (variable, path));
+        layout.variables().flat_map(uses).collect()
+    }
+
+    /// The parts of a variable that some functions use, each with whether it is written there.
+    fn uses(&self, layout: &Layout, functions: &BTreeSet<usize>, variable: &StorageField) -> Vec<(Path, bool)> {
+        let is_namespaced = !layout.fields.contains(variable);
+        let functions = functions.iter().map(|at| &self.functions[*at]).filter(|it| is_namespaced || it.base.is_some());
+        let uses = functions.flat_map(|it| if is_namespaced { &it.body().pointer_uses } else { &it.body().uses });
+        let own = uses.filter_map(|it| {
+            let (name, steps) = if self.is_self(it.name) { it.steps.split_first()? } else { (&it.name, &it.steps[..]) };
+            (*name == variable.name).then(|| (Path::of(layout, variable, steps), it.is_written))
+        });
+        own.collect()
+    }
+
+    fn named(&self, name: &str) -> impl Iterator<Item = usize> {
+        self.by_name.get(name).into_iter().flatten().copied()
+    }
+
+    /// These functions, and those that they may run.
+    fn reached(&self, mut open: Vec<usize>) -> BTreeSet<usize> {
+        let (mut seen, is_member) = (BTreeSet::new(), |at: usize| self.functions[at].base.is_some());
+        while let Some(at) = open.pop() {
+            if !seen.insert(at) {
+                continue;
+            }
+            let body = self.functions[at].body();
+            open.extend(
+                body.uses.iter().flat_map(|it| self.named(it.name)).filter(|to| is_member(at) || !is_member(*to)),
+            );
+            for (receiver, name) in &body.members {
+                open.extend(self.named(name).filter(|to| is_member(*to) == self.is_self(receiver)));
+            }
+        }
+        seen
     }
 }
 

@@ -8,7 +8,7 @@ use crate::{
     harness::Harness,
     input::{CallId, Setup, SetupStep},
 };
-use alloy_primitives::{U256, U512, map::HashMap};
+use alloy_primitives::{U256, map::HashMap};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The most slots whose changed bits are cached. Heuristic.
@@ -95,9 +95,9 @@ impl VariableChanges {
         let Some(layout) = harness.programs.layout(&harness.build, harness.programs.get(program).contract) else {
             return false;
         };
-        let (parts, start) = (changed_parts(&layout, &slot, bits), U512::from(slot.root) << 5_usize);
+        let parts = changed_parts(&layout, &slot, bits);
         if parts.is_empty() {
-            return layout.namespaces.values().flatten().any(|it| (it.begin..it.end).contains(&start));
+            return false;
         }
         if self.cached.len() >= MAX_CACHED {
             self.cached.clear();
@@ -105,7 +105,7 @@ impl VariableChanges {
         for part in parts {
             *self.cached.entry((program, slot)).or_default() |= part.mask;
             // Private variables of two bases may share a name.
-            let field = layout.fields.iter().position(|it| it.declaration == part.declaration).unwrap_or_default();
+            let field = layout.variables().position(|it| it.declaration == part.declaration).unwrap_or_default();
             self.changed.insert((program, format!("{field} {}", part.name)), (slot, part.mask));
         }
         true
@@ -114,7 +114,7 @@ impl VariableChanges {
 
 /// The values that overlap these bits of a slot. An array's own slot is named `list.length`.
 fn changed_parts(layout: &Layout, slot: &Derivation, bits: U256) -> Vec<Part> {
-    let mut parts = layout.parts_in(slot.root, Some(slot));
+    let mut parts = layout.parts_among(layout.variables(), slot.root, Some(slot));
     parts.retain(|part| !(part.mask & bits).is_zero());
     for part in parts.iter_mut().filter(|part| matches!(part.ty, StorageType::Array(..))) {
         part.name += ".length";

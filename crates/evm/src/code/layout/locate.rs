@@ -62,9 +62,26 @@ struct Step<'a> {
 impl Layout {
     /// The values in a slot. A slot in a mapping or a dynamic array needs its `derivation`.
     pub fn parts_in(&self, slot: U256, derivation: Option<&Derivation>) -> Vec<Part> {
+        self.parts_among(self.fields.iter(), slot, derivation)
+    }
+
+    /// The state variables, then the members of the namespaces.
+    #[doc(hidden)]
+    pub fn variables(&self) -> impl Iterator<Item = &Field> {
+        self.fields.iter().chain(self.namespaces.values().flatten())
+    }
+
+    /// Like `parts_in`, for the given variables.
+    #[doc(hidden)]
+    pub fn parts_among<'a>(
+        &self,
+        fields: impl Iterator<Item = &'a Field>,
+        slot: U256,
+        derivation: Option<&Derivation>,
+    ) -> Vec<Part> {
         let (slot, steps) = derivation.map_or((slot, &[][..]), |derivation| (derivation.root, &derivation.steps[..]));
         let mut found = Vec::new();
-        for field in self.fields.iter().filter(|field| !field.is_gap() && covers(field.begin, field.end, slot)) {
+        for field in fields.filter(|field| !field.is_gap() && covers(field.begin, field.end, slot)) {
             let part = Part {
                 name: field.name.clone(),
                 label: field.name.clone(),
