@@ -1,6 +1,6 @@
 //! Writes and reads the JSON of a saved finding, including older formats. The corpus store and FINDING.json use it; for
-//! the latter, `report/json.rs` adds the build and the wall-clock time. Fields may be added; existing fields keep their
-//! meaning.
+//! the latter, `report/json.rs` adds the build and the wall-clock time. A later format only adds fields, so every release
+//! reads it.
 
 use super::{
     compared::ComparedValue,
@@ -19,6 +19,9 @@ use crate::{
 };
 use serde_json::{Value, json};
 use std::time::Duration;
+
+/// Format 1 has no `format`, `addresses`, `source` or `assumptions`, and no recording as its suite.
+const FORMAT: u64 = 2;
 
 /// A reason why a saved finding cannot be used.
 #[derive(Debug, thiserror::Error)]
@@ -69,6 +72,7 @@ pub struct Saved {
     /// Whether shrinking has finished.
     pub shrunk: bool,
     sequence: Value,
+    addresses: Vec<Value>,
     /// Its level. A fleet's record has none.
     pub(super) level: Option<Level>,
     is_ignored: bool,
@@ -86,12 +90,14 @@ impl Finding {
             step["result"] = json!(story_step.result);
         }
         let mut finding = json!({
+            "format": FORMAT,
             "id": self.id,
             "oracle": self.violation.oracle,
             "swc": self.swc(),
             "severity": self.level.name(),
             "contract": self.contract,
             "contract_file": self.harness.build.source(compiled.source).name,
+            "source": self.source().name(),
             "project": project,
             "file": self.file,
             "line": self.lines.line,
@@ -105,9 +111,16 @@ impl Finding {
             "seed": self.discovery.seed,
             "sequence": sequence,
         });
-        if let Some(suite) = self.harness.suite() {
-            finding["suite"] = json!(suite.name);
-            finding["suite_file"] = json!(self.harness.build.source(suite.source).name);
+        let addresses = self.sequence.addresses_to_json(&self.harness.calls);
+        if addresses != json!([]) {
+            finding["addresses"] = addresses;
+        }
+        if !self.witness.assumptions.is_empty() {
+            finding["assumptions"] = self.witness.assumptions.iter().map(ToString::to_string).collect();
+        }
+        if let Some((file, suite)) = self.harness.key().suite {
+            finding["suite"] = json!(suite);
+            finding["suite_file"] = json!(file);
         }
         if let Some((file, line)) = self.dependency_line() {
             finding["dependency"] = json!({ "file": file, "line": line });
@@ -171,6 +184,7 @@ impl Saved {
                 .get("dependency")
                 .and_then(|it| Some((it["file"].as_str()?.to_owned(), it["line"].as_u64()?.try_into().ok()?))),
             level: json["severity"].as_str().and_then(Level::from_name),
+            addresses: json["addresses"].as_array().cloned().unwrap_or_default(),
             is_ignored: json.get("ignored").is_some(),
             shrunk: json.get("shrunk").and_then(Value::as_bool).unwrap_or(true),
             sequence: json.get("sequence").cloned().ok_or(FindingError::Field { field: "sequence" })?,
@@ -197,7 +211,14 @@ impl Saved {
     ///
     /// If it does not exist any more.
     pub fn suite(&self, build: &Build) -> Result<Option<ContractId>, FindingError> {
-        self.suite.as_ref().map(|(file, name)| find(build, file, name)).transpose()
+        let suite = self.suite.as_ref().filter(|_| self.recording().is_none());
+        suite.map(|(file, name)| find(build, file, name)).transpose()
+    }
+
+    /// The file of the recording that makes the world, if one does. It is stored as `suite` and `suite_file`.
+    #[doc(hidden)]
+    pub fn recording(&self) -> Option<&str> {
+        self.suite.as_ref().map(|(file, _)| file.as_str()).filter(|file| Harness::is_recording(file))
     }
 
     /// The harness of `contract` in the world of `suite`; `None` if the suite no longer creates the contract.
@@ -223,7 +244,7 @@ impl Saved {
     /// The sequence, converted to a world that may have changed. The error names a malformed field.
     #[doc(hidden)]
     pub fn adapted(&self, calls: &CallTable) -> Result<Adapted, String> {
-        Adapted::read(&self.sequence, &self.contract, calls)
+        Adapted::read_with(&self.sequence, &self.addresses, &self.contract, calls)
     }
 
     /// Whether a call of this function had failed, other than the last call.

@@ -1,6 +1,8 @@
 //! An [`Adapted`] sequence was made for an earlier world, and records how far it still makes the same calls. A stored
 //! sequence describes that world only by the contracts and signatures in its calls.
 
+mod addresses;
+
 use super::{
     adapt::Adaptation,
     calls::{CallTable, Instance, InstanceId, Origin},
@@ -34,7 +36,7 @@ pub struct Adapted {
     pub is_emptied: bool,
     /// Whether the function of its last call was deleted.
     pub is_last_deleted: bool,
-    /// Whether its address arguments followed their instances. JSON does not say where an instance was.
+    /// Whether its address arguments followed their instances. JSON may lack the addresses, or name two instances of a contract only by their order.
     pub knows_addresses: bool,
     /// A contract whose calls go to another contract now, or whose transactions were dropped with it.
     pub replaced: Option<String>,

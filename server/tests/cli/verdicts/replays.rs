@@ -155,9 +155,17 @@ fn a_finding_outlasts_edits_of_its_set_up() {
         stored.assert_replay(2, reason);
         stored.assert_restart(true, KEPT);
     }
-    edit("new Spare();");
+    stored.write("test/Gate.t.sol", &GATE_TEST.replace("new Key()", "new Key{salt: 0}()"));
     stored.assert_replay(0, "still fails");
+    edit(&"new Spare();".repeat(5));
     stored.assert_restart(true, "error[assertion]");
+
+    // Format 1 has no addresses.
+    let file = fs::read_dir(stored.0.path("found")).unwrap().next().unwrap().unwrap().path();
+    let mut finding: serde_json::Map<String, Value> = serde_json::from_slice(&fs::read(&file).unwrap()).unwrap();
+    assert!(finding.remove("format").unwrap() == 2 && finding.remove("addresses").is_some());
+    fs::write(file, Value::from(finding).to_string()).unwrap();
+    stored.assert_replay(0, "still fails");
 }
 
 #[test]

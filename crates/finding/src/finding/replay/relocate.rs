@@ -7,8 +7,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// The nonces that are recognised in addresses. Heuristic.
 const NONCES: u64 = 128;
-/// The changes of a nonce that are tried, the likeliest first. Heuristic.
-const SHIFTS: [isize; 6] = [1, -1, 2, -2, 3, -3];
 /// The most guesses of each kind. Heuristic.
 const MAX_GUESSES: usize = 24;
 
@@ -34,7 +32,8 @@ pub(super) fn guesses(harness: &Harness, sequence: &Sequence) -> Vec<Sequence> {
         let moved = |at: &usize| Some((by_nonce[*at], *by_nonce.get(at.checked_add_signed(shift)?)?));
         used.range(first..).map(moved).collect::<Option<Moves>>().filter(|it| present.contains(&it[&by_nonce[first]]))
     };
-    let shifts = SHIFTS.into_iter().flat_map(|shift| used.iter().map(move |first| (*first, shift)));
+    let shifts =
+        (1..NONCES as isize).flat_map(|by| [by, -by]).flat_map(|shift| used.iter().map(move |first| (*first, shift)));
     let mut all = Vec::from_iter(shifts.filter_map(|(first, shift)| shifted(first, shift)).take(MAX_GUESSES));
     if is_planned {
         all.extend(assignments(used.iter().map(|at| by_nonce[*at]), &present));
