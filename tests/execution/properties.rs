@@ -116,6 +116,7 @@ fn a_broken_test_contract_is_reported_and_others_still_run() {
             fs::remove_file(entry.path()).unwrap();
         }
     }
+    sandbox.write("foundry.toml", "[profile.default]\ngas_limit = 30000000");
     sandbox.write("test/Broken.t.sol", include_str!("properties/Broken.t.sol"));
     sandbox.write("test/BrokenTwin.t.sol", include_str!("properties/BrokenTwin.t.sol"));
     check(

@@ -2,7 +2,7 @@
 
 use crate::{
     code::ProgramId,
-    evm::{BlockSet, Executor, Observation, Outcome, Status},
+    evm::{BlockSet, Executor, NEEDS_VALIDATION, Observation, Outcome, Status},
     fork::Missing,
     input::{CallId, PropertyKind, Sequence},
     oracle::Violation,
@@ -113,6 +113,12 @@ impl CallRecords {
         }
         if record.unsupported.is_none() && outcome.status != Status::Success && observation.lacks_cheatcode() {
             record.unsupported = Some(reason(outcome));
+        }
+        if observation.calls.skips_validation
+            && outcome.status == Status::Success
+            && kind.is_some_and(PropertyKind::is_of_failure)
+        {
+            record.unsupported = Some(NEEDS_VALIDATION.to_owned());
         }
         if outcome.status != Status::Success && record.succeeded == 0 {
             record.keep_if_furthest(observation.blocks.len(), outcome);

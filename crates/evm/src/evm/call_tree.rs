@@ -110,6 +110,9 @@ pub struct CallTree {
     /// The contracts, as `FILE:NAME`, whose upgrade validation this transaction or an earlier one skipped.
     #[doc(hidden)]
     pub unvalidated: Option<Arc<BTreeSet<String>>>,
+    /// Whether this transaction skipped one.
+    #[doc(hidden)]
+    pub skips_validation: bool,
     accesses: usize,
     logs: usize,
     bytes: usize,
@@ -152,7 +155,7 @@ impl CallTree {
         self.constructors.clear();
         self.events.clear();
         self.failed_assertion = None;
-        self.unvalidated = None;
+        (self.unvalidated, self.skips_validation) = (None, false);
         (self.accesses, self.logs, self.bytes) = (0, 0, 0);
     }
 

@@ -52,8 +52,8 @@ pub use cheatcode_state::{
 };
 pub use cheatcodes::with_secrets as cheatcode_with_secrets;
 pub use cheatcodes::{
-    CheatFamily, Cheatcode, FAMILIES as CHEAT_FAMILIES, Support, all as cheatcodes, document as cheatcode_document,
-    interface as cheatcode_interface,
+    CheatFamily, Cheatcode, FAMILIES as CHEAT_FAMILIES, NEEDS_VALIDATION, Support, all as cheatcodes,
+    document as cheatcode_document, interface as cheatcode_interface,
 };
 pub use checker::{Check, CheckResult, EvaluationError};
 pub use creation::Creation;

@@ -196,7 +196,11 @@ pub(super) fn fails(
     match (status, kind) {
         (Status::Refused, _) | (_, PropertyKind::Maximised) => false,
         (Status::Revert | Status::Halt(_), kind) if kind.is_of_failure() => false,
-        (Status::Success, kind) if kind.is_of_failure() => !execution.has_failed() && !execution.has_failed_locally(),
+        (Status::Success, kind) if kind.is_of_failure() => {
+            !execution.observation().calls.skips_validation
+                && !execution.has_failed()
+                && !execution.has_failed_locally()
+        }
         (Status::Revert | Status::Halt(_), _) => {
             let symbolic = execution.harness.filter(|harness| harness.calls.is_symbolic_test(call));
             !is_inconclusive && symbolic.is_none_or(|harness| reverts_by_assertion(harness, execution, violations))

@@ -271,6 +271,12 @@ fn derive<const PATH: bool, const LANGUAGE: bool>(call: &mut CheatCall<'_>, argu
     mnemonic::derive(&arguments.text(0)?, &language, &path, arguments.word(index)?).map(returns::word)
 }
 
+/// A key of the public mnemonic from which Hardhat and Anvil derive their default accounts.
+pub(in crate::evm) fn development_key(index: u8) -> Option<U256> {
+    let words = "test ".repeat(11) + "junk";
+    mnemonic::derive(&words, mnemonic::ENGLISH, mnemonic::DEFAULT_PATH, U256::from(index)).ok()
+}
+
 /// Remembers the first keys of a mnemonic.
 fn remember_first(call: &mut CheatCall<'_>, words: &str, path: &str, language: &str, count: u64) -> Answer {
     ensure(count <= MAX_DERIVED, "more than 256 keys are asked for at once")?;

@@ -64,4 +64,5 @@ pub(super) use step::run as run_stepwise;
 pub use table::with_secrets;
 pub use table::{FAMILIES, all};
 pub(super) use transaction::begin;
+pub use upgrades::NEEDS_VALIDATION;
 pub(super) use upgrades::resume as resume_after_validation;

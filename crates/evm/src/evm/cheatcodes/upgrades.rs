@@ -30,7 +30,8 @@ const LIBRARY: [&str; 2] = ["function runAsBashCommand(", "\"OPENZEPPELIN_BASH_P
 const VALIDATION: &str = "safety validation";
 const ERROR_SELECTOR: [u8; 4] = [0x08, 0xc3, 0x79, 0xa0];
 const TRY_FFI: MissingCheatcode = MissingCheatcode { name: "tryFfi", selector: [0xf4, 0x5c, 0x1c, 0xe7] };
-const UNDECIDED: &str =
+/// Why a test that depends on a skipped validation has no verdict.
+pub const NEEDS_VALIDATION: &str =
     "the test may expect OpenZeppelin's upgrade validation to fail, which needs FFI; run it with `forge test`";
 
 /// The implementation that replaces a cheatcode, if the library calls it.
@@ -67,7 +68,7 @@ pub(super) fn end(machine: &mut Machine, cheats: &Cheats, ended: &mut Interprete
         return;
     }
     if !ended.result.is_ok() || !journal::load(machine, CHEATCODE_ADDRESS, FAILED_SLOT).is_zero() {
-        (ended.result, ended.output) = (InstructionResult::Revert, revert(UNDECIDED));
+        (ended.result, ended.output) = (InstructionResult::Revert, revert(NEEDS_VALIDATION));
         machine.chain.recorder.observation.calls.failed_assertion = None;
     }
 }
@@ -96,6 +97,7 @@ fn skip_validation(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer
         Arc::make_mut(known).insert(contract.to_owned());
     }
     call.cheats.validation_depth = call.depth;
+    call.machine.chain.recorder.observation.calls.skips_validation = true;
     let [stdout, stderr] = ["SUCCESS", ""].map(|text| DynSolValue::Bytes(text.into()));
     Ok(DynSolValue::Tuple(vec![U256::ZERO.into(), stdout, stderr]).abi_encode().into())
 }

@@ -35,13 +35,13 @@ pub(super) fn plan(
 }
 
 /// Whether the code reverts by itself. A cheatcode's error, or a bare revert after a call to an empty account, rather shows that
-/// a variable, a file or a fork is missing.
+/// a variable, a file or a fork is missing. No fork has code at the zero address.
 fn is_revert_of_code(error: &WorldError, executor: &Executor) -> bool {
     let (WorldError::SetUp { told, .. }, observation) = (error, executor.observation()) else { return false };
-    (told.starts_with("revert") || told.starts_with("panic"))
+    (told.starts_with("revert") || told.starts_with("panic") || matches!(told.as_str(), "invalid" | "out of gas"))
         && !told.starts_with("revert \"vm.")
         && !observation.lacks_cheatcode()
-        && (told != BARE_REVERT || observation.codeless.is_empty())
+        && (told != BARE_REVERT || observation.codeless.iter().all(|it| it.is_zero()))
 }
 
 fn is_production_assert(failure: &Failure, build: &Build, programs: &Programs) -> bool {
