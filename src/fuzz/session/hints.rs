@@ -3,11 +3,14 @@
 
 use super::{bookkeeping::Example, model::Session, remarks::Remark};
 use crate::{
+    code::Lineage,
+    compile::NodeKind,
     corpus::State,
     experiment::{Balances, Movement},
     finding::{HINT, ignored_at, tell},
-    harness::{Action, Step},
+    harness::{Action, Harness, Step},
     input::{CallId, InstanceId, Sequence, Transaction},
+    spec::{Expression, parse_expression},
 };
 
 /// The most calls that shrinking tries to drop from an example. Heuristic.
@@ -61,7 +64,6 @@ impl Session {
     /// A hint for each function that alone makes a rule false, unless the rule is already an annotation.
     pub(crate) fn hints(&self) -> Vec<Remark> {
         let (harness, all) = (&*self.harness, self.shared.bookkeeping());
-        let without_spaces = |text: &str| String::from_iter(text.split_whitespace());
         let name = |call: &CallId| format!("`{}`", harness.calls.function(*call).name);
         let hints = all.suspects().into_iter().filter_map(|(key, rule, keepers)| {
             let sequence = &all.examples.get(key).filter(|it| it.breaks(&rule))?.sequence;
@@ -76,9 +78,19 @@ impl Session {
                 tell(harness, sequence).calls(", "),
             );
             let (path, file, line) = (source.path.clone(), source.name.clone(), source.lines.line(span.start));
-            let is_stated = without_spaces(&source.text).contains(&without_spaces(&format!("{rule};")));
+            let is_stated = parse_expression(&rule.to_string()).is_ok_and(|rule| states(harness, &rule));
             (!is_stated).then_some(Remark { path, file, line, message })
         });
         hints.collect()
     }
+}
+
+/// Whether the contract or one of its bases has this invariant.
+fn states(harness: &Harness, rule: &Expression) -> bool {
+    let (build, own) = (&harness.build, harness.compiled());
+    Lineage::of(build, own.source, &own.name).contracts.iter().any(|(source, base)| {
+        let mut nodes = build.source(*source).ast.nodes.iter();
+        let definition = nodes.find(|it| it.kind == NodeKind::Contract && it.name == base.name);
+        definition.is_some_and(|it| harness.programs.annotations().states((*source, it.span), rule))
+    })
 }

@@ -16,15 +16,15 @@ use super::model::{Discovery, Finding};
 use crate::{
     code::{Delegates, Layout, Programs, proxied, upgrade_layouts},
     compile::{Build, ContractId},
-    harness::Harness,
+    harness::{Harness, Key},
     oracle::{LAYOUT_CHANGE, LAYOUT_COLLISION},
     project::Config,
     syntax::outline,
     witness::{Checked, Skip},
 };
 use std::{
-    collections::BTreeSet,
-    sync::{Arc, OnceLock},
+    collections::{BTreeMap, BTreeSet},
+    sync::{Arc, Mutex, OnceLock, PoisonError},
 };
 use versions::{Earlier, Version};
 
@@ -34,6 +34,8 @@ pub struct LayoutChecks {
     versions: Vec<Version>,
     proxied: BTreeSet<ContractId>,
     delegates: OnceLock<Delegates>,
+    /// Cached, since the answer runs a setup.
+    needs_initializing: Mutex<BTreeMap<Key, bool>>,
 }
 
 impl LayoutChecks {
@@ -50,7 +52,7 @@ impl LayoutChecks {
         let is_on = config.looks_for(LAYOUT_CHANGE);
         let proxied = if is_on { proxied(build) } else { BTreeSet::new() };
         let versions = if is_on { versions::of(build, config, &proxied) } else { Vec::new() };
-        Self { versions, proxied, delegates: OnceLock::new() }
+        Self { versions, proxied, delegates: OnceLock::new(), needs_initializing: Mutex::default() }
     }
 
     /// Compares a contract with its predecessor in an older build, given with its programs and its name in messages.
@@ -103,7 +105,14 @@ impl LayoutChecks {
     /// Whether an unmarked contract may be upgradeable: it needs initializing, and the project has a proxy.
     #[doc(hidden)]
     pub fn may_be_upgradeable(&self, harness: &Harness, config: &Config) -> bool {
-        self.delegates(harness, config).possible.contains(&harness.contract) && initializer::needs_initializing(harness)
+        if !self.delegates(harness, config).possible.contains(&harness.contract) {
+            return false;
+        }
+        let cache = || self.needs_initializing.lock().unwrap_or_else(PoisonError::into_inner);
+        let known = cache().get(&harness.key()).copied();
+        let answer = known.unwrap_or_else(|| initializer::needs_initializing(harness));
+        cache().insert(harness.key(), answer);
+        answer
     }
 
     /// Lowers a finding of a contract that only [may be upgradeable](Self::may_be_upgradeable).
