@@ -11,7 +11,12 @@ const BOUNDARY: &str = "was not tried on both sides of its boundary";
 
 /// A repository in which each `«old¦new»` of the source was committed as `old`, and is now `new`.
 fn edited(source: &str) -> Repository {
+    edited_with("", source)
+}
+
+fn edited_with(settings: &str, source: &str) -> Repository {
     let repository = Repository::new();
+    repository.write("p/foundry.toml", settings);
     let write = |side: usize| {
         let text: String = source.split(['«', '»']).map(|part| part.split('¦').nth(side).unwrap_or(part)).collect();
         repository.write("p/src/A.sol", &format!("pragma solidity ^0.8.20; {text}\n{ROLL}"));
@@ -64,6 +69,16 @@ fn a_moved_boundary_that_no_input_meets_is_inconclusive() {
         function j(uint x) external { x = roll(x); assembly { sstore(0, gt(x, add(exp(10, 30), «1¦2»))) } } // line # BOUNDARY
         }",
     );
+}
+
+#[test]
+fn boundaries_count_under_via_ir() {
+    let source = "contract A { uint n;
+        function a(uint x) external { if (roll(x) «>¦>=» 1e30) n = 1; } // BOUNDARY
+        function b(uint x) external { require(roll(x) «<¦<=» 1e30); n = 2; } // BOUNDARY
+        }";
+    let repository = edited_with("[profile.default]\noptimizer = true\nvia_ir = true", source);
+    check_in(&repository, source);
 }
 
 #[test]

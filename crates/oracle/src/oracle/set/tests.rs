@@ -111,6 +111,17 @@ fn a_failure_oracle_is_skipped_if_nothing_failed() {
     assert!(!finds(&ALWAYS, 0));
 }
 
+#[test]
+fn an_oracle_that_read_a_placeholder_for_fork_state_reports_nothing() {
+    static MISSES_IF_PAID: Judge = Judge(every_transaction, |execution| {
+        if !execution.call.value.is_zero() {
+            reads::record_miss(reads::Missing::Deferred);
+        }
+        true
+    });
+    assert!(!finds(&MISSES_IF_PAID, 1) && finds(&MISSES_IF_PAID, 0));
+}
+
 /// Which of the two block oracles apply to a world that reads these block fields.
 fn asked(block_reads: BlockReads) -> Vec<&'static str> {
     let calls = CallTable::of("C", Interface::new(&JsonAbi::default(), &|_| None)).with_block_reads(block_reads);
