@@ -55,8 +55,6 @@ fn a_proxys_own_variables_collide() {
         &proxy("contract Proxy", "uint256 public delay = 1 days; uint256 public calls = 7;", STORE),
         &logic("", ""),
         expect![[r#"
-            information[access-control] 10: anyone can change the owner: initialize(owner)
-              `owner()` changes, although the owner made no call. Restrict this function to the role's holder. Reported as information: it works only until the first `initialize`, so call that in the deploying transaction, and disable it on an implementation.
             error[layout-collision] 3: `delay` of Proxy is written as `owner` of Logic: initialize(owner)
               Code run by DELEGATECALL stores a different variable in the same slot, so each overwrites the other. Move the proxy's variables to ERC-1967 slots, or declare them first in both contracts.
             error[layout-collision] 3: `calls` of Proxy is written as `total` of Logic: add(1)
@@ -70,31 +68,18 @@ fn shared_variables_do_not_collide() {
     check(
         &proxy("contract Storage { uint256 public delay = 1 days; }\ncontract Proxy is Storage", "", STORE),
         &logic("is Storage", ""),
-        expect![[r#"
-            information[access-control] 10: anyone can change the owner: initialize(owner)
-              `owner()` changes, although the owner made no call. Restrict this function to the role's holder. Reported as information: it works only until the first `initialize`, so call that in the deploying transaction, and disable it on an implementation.
-        "#]],
+        expect![""],
     );
     check(
         &proxy("contract Proxy", "uint256 public delay = 1 days;", STORE),
         &logic("", "uint256 public delay;"),
-        expect![[r#"
-            information[access-control] 10: anyone can change the owner: initialize(owner)
-              `owner()` changes, although the owner made no call. Restrict this function to the role's holder. Reported as information: it works only until the first `initialize`, so call that in the deploying transaction, and disable it on an implementation.
-        "#]],
+        expect![""],
     );
 }
 
 #[test]
 fn erc_1967_slots_do_not_collide() {
-    check(
-        &proxy("contract Proxy", "", STORE),
-        &logic("", ""),
-        expect![[r#"
-        information[access-control] 10: anyone can change the owner: initialize(owner)
-          `owner()` changes, although the owner made no call. Restrict this function to the role's holder. Reported as information: it works only until the first `initialize`, so call that in the deploying transaction, and disable it on an implementation.
-    "#]],
-    );
+    check(&proxy("contract Proxy", "", STORE), &logic("", ""), expect![""]);
 }
 
 /// Compares the findings in one file that has both the proxy and its implementation.

@@ -74,12 +74,15 @@ fn any_account_that_makes_up_its_balances_is_a_lying_token() {
 }
 
 #[test]
-fn ether_that_was_sent_past_the_proxy_is_information() {
+fn ether_that_was_sent_past_the_proxy_is_no_theft() {
     let source = "pragma solidity ^0.8.0; contract A { bool ready = true; address admin; receive() external payable {}
         function initialize() external { require(!ready); (ready, admin) = (true, msg.sender); }
         function sweep() external { require(admin == address(0) || admin == msg.sender); payable(msg.sender).transfer(address(this).balance); } }";
     let found = reported(source, "a2.receive{value: 90000}(); alice: a2.sweep()");
-    assert!(found.starts_with("information[ether-theft]"), "{found}");
+    assert_eq!(found, "");
+    let open = source.replace("admin == address(0) ||", "ready ||");
+    let found = reported(&open, "a2.receive{value: 90000}(); alice: a2.sweep()");
+    assert!(found.starts_with("error[ether-theft]") && !found.contains("a2."), "{found}");
 }
 
 #[test]
@@ -125,7 +128,7 @@ fn an_overflow_of_the_owners_making_is_no_error() {
         let (account, answer) = (call.arguments[0].as_address().unwrap(), Some(U256::from(10001)));
         Transaction { reaction: Some(Box::new(Reaction { account, deed: Deed::Answer, answer })), ..call }
     }));
-    assert!(found.starts_with("information[overflow]") && found.contains("a dependency"), "{found}");
+    assert_eq!(found, "");
 }
 
 #[test]

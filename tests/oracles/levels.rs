@@ -176,7 +176,7 @@ fn a_proxy_that_is_open_until_initialized_is_information() {
         &proxy("require(logic == address(0));"),
         "alice: bind(alice)",
         "information[delegatecall]",
-        "deploying transaction.",
+        "disable it on an implementation.",
     );
     check(&proxy(""), "alice: bind(alice)", "error[delegatecall]", "take the ether.");
 }

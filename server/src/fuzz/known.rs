@@ -13,7 +13,11 @@ use std::{
 
 /// The findings of an earlier run, by their ids.
 #[derive(Debug)]
-pub(super) struct Baseline(BTreeSet<String>);
+pub(super) struct Baseline {
+    ids: BTreeSet<String>,
+    /// The test contracts in whose worlds they were found.
+    suites: BTreeSet<String>,
+}
 
 impl Baseline {
     /// Reads the `--baseline` file or folder, if given.
@@ -24,19 +28,27 @@ impl Baseline {
             bail!("{}: no such file or folder; write one with `bellwether fuzz --format json --out FILE`", shown());
         }
         let files = if path.is_dir() { saved_findings(path).with_context(shown)? } else { vec![path.clone()] };
-        let mut ids = BTreeSet::new();
+        let (mut ids, mut suites) = (BTreeSet::new(), BTreeSet::new());
         for file in files {
             let in_file = || format!("--baseline {}", file.display());
             let text = read_any_encoding(&file).with_context(|| format!("{}: cannot be read", in_file()))?;
-            let json = serde_json::from_str(&text).with_context(|| format!("{}: is not JSON", in_file()))?;
+            let json: Value = serde_json::from_str(&text).with_context(|| format!("{}: is not JSON", in_file()))?;
             ids.extend(ids_of(&json).ok_or_else(|| {
                 anyhow!(
                     "{}: is neither a report of `bellwether fuzz --format json` nor a finding of `--findings`; write it again",
                     in_file()
                 )
             })?);
+            let findings = json["findings"].as_array().into_iter().flatten().chain([&json]);
+            suites.extend(findings.filter_map(|it| it["suite"].as_str()).map(str::to_owned));
         }
-        Ok(Some(Self(ids)))
+        Ok(Some(Self { ids, suites }))
+    }
+
+    /// A finding stays known when it is shown from another world.
+    fn has(&self, finding: &Finding) -> bool {
+        let mut worlds = self.suites.iter().map(|it| Some(it.as_str())).chain([None]);
+        self.ids.contains(&finding.id) || worlds.any(|it| self.ids.contains(&finding.id_in(it)))
     }
 }
 
@@ -63,7 +75,7 @@ fn ids_of(json: &Value) -> Option<Vec<String>> {
 
 /// The reason why a finding counts as known; `None` if it is new.
 pub(super) fn known(baseline: Option<&Baseline>, old: Option<&OldFindings>, finding: &Finding) -> Option<Known> {
-    if baseline.is_some_and(|Baseline(ids)| ids.contains(&finding.id)) {
+    if baseline.is_some_and(|it| it.has(finding)) {
         return Some(Known::Baseline);
     }
     old.filter(|old| old.has(finding)).map(|_| Known::Unchanged)

@@ -162,6 +162,7 @@ impl Context {
             Arc::make_mut(&mut self.oracles.roles).learn(&session.harness.calls, transaction, executor, &outcome);
         }
         let skipped = group.map_or(SAMPLED.map(|_| true), |group| self.sampling.skipped(group, self.clock));
+        self.sampling.postpone(group, skipped, state, transaction);
         let (violations, missing) = reads::with_last_miss(|| self.oracles.judge_without(skipped, executor, &outcome));
         missing.into_iter().for_each(|missing| self.records.record_missing(transaction.call, missing));
         for violation in violations {
@@ -184,7 +185,7 @@ impl Context {
             // Discard the result of an earlier violation.
             self.oracles.take_triage();
             let confirm = || session.confirm_call(&mut self.oracles, state, transaction, violation);
-            match reads::with_last_miss(|| session.claim(violation, Some(transaction), fingerprint, confirm)) {
+            match reads::with_last_miss(|| session.claim(violation, Some((state, transaction)), fingerprint, confirm)) {
                 (true, _) => session.refresh(),
                 (false, Some(missing)) => self.records.record_missing(transaction.call, missing),
                 (false, None) => match self.oracles.take_triage() {

@@ -1,6 +1,7 @@
 //! Confirms violations. A violation becomes a finding only if a replay from a clean world reproduces it.
 
 mod replay;
+pub(crate) mod retry;
 
 use super::{findings::Entrance, model::Session, sessions::is_product};
 use crate::{
@@ -8,11 +9,12 @@ use crate::{
     budget::catch,
     compile::{Build, ContractId, SourceRange},
     corpus::State,
-    finding::{self, Discovery, Finding, MockCalls, Shrinker, Unproven},
+    finding::{self, Discovery, Finding, Shrinker, Unproven},
     fuzz::event::Event,
     input::{Sequence, Transaction},
     oracle::{self, OracleSet, Violation},
     project::{Level, Products},
+    witness::Assumption,
 };
 use std::sync::Arc;
 
@@ -30,56 +32,33 @@ impl Session {
         violation: Violation,
         discovery: Discovery,
     ) -> Result<Finding, Unproven> {
-        let level = self.level(&violation);
-        let config = self.config();
-        let products = self.harness.build.products(&config);
-        let (steps, is_stated) = (sequence.setup.steps().len(), oracle::is_stated(violation.oracle));
-        let sequence = finding::without_impossible_steps(&self.harness, &products, sequence, is_stated);
-        let is_changed = sequence.setup.steps().len() < steps;
-        let described = finding::describe(&self.harness, oracles, sequence, violation, level, discovery);
-        let described = described.map_err(|why| if is_changed { Unproven::NotClaimed } else { why });
-        let described = described.and_then(|finding| self.without_mock_helpers(oracles, finding, &products));
-        self.shared.count_trial_runs(oracles.take_trial_runs());
-        Ok(self.triage_support(described?, &products).under(&config))
+        let appraised =
+            finding::appraise(&self.harness, oracles, sequence, violation, self.level(&violation), discovery);
+        let runs = oracles.take_trial_runs();
+        self.shared.count_trial_runs(runs);
+        let (finding, config) = (appraised?, self.config());
+        if finding.is_contradicted() {
+            self.findings.defer_invented(violation, runs + finding.sequence.len() as u64);
+            self.set_aside(oracles, finding.under(&config));
+            return Err(Unproven::NotClaimed);
+        }
+        Ok(self.triage_support(finding, &self.harness.build.products(&config)).under(&config))
     }
 
-    /// The finding without its calls to mocks' helpers. If it needs a helper that seizes tokens, it stays unproven, so
-    /// that other sequences are tried. If it needs another helper, such as a price setter, only the author's own
-    /// assertion stays an error.
-    fn without_mock_helpers(
-        &self,
-        oracles: &mut OracleSet,
-        finding: Finding,
-        products: &Products,
-    ) -> Result<Finding, Unproven> {
-        if finding.most >= Level::Information || !is_product(&self.harness.build, products, self.harness.contract) {
-            return Ok(finding);
-        }
-        let helpers = |finding: &Finding| {
-            let MockCalls { seizing, mut steering } = MockCalls::of(finding, products);
-            if oracle::is_stated(finding.violation.oracle) {
-                steering.clear();
-            }
-            (!seizing.is_empty(), [seizing, steering].concat())
-        };
-        let (seizes, calls) = helpers(&finding);
-        let Some(first) = calls.first() else { return Ok(finding) };
-        let Finding { sequence, violation, discovery, .. } = &finding;
-        let kept = sequence.transactions.iter().enumerate().filter(|(index, _)| !calls.contains(index));
-        let without =
-            Sequence { setup: sequence.setup.clone(), transactions: kept.map(|(_, call)| call.clone()).collect() };
-        match finding::describe(&self.harness, oracles, without, *violation, self.level(violation), *discovery) {
-            Ok(other) if helpers(&other).1.is_empty() => Ok(other),
-            _ if seizes => {
-                let helper = &self.harness.calls.function(sequence.transactions[*first].call).name;
+    /// Reports what a contradicted finding says about its world, if the user can correct that.
+    fn set_aside(&self, oracles: &mut OracleSet, finding: Finding) {
+        match finding.witness.assumptions.last() {
+            Some(Assumption::MockSeizure(helper)) => {
                 let reason = format!("a failure needs `{helper}` of a mock, which takes another account's tokens");
                 oracles.skip_triage(reason, "add the token's file to `include` if the real token can do that");
-                Err(Unproven::NotClaimed)
             }
-            _ => {
-                let call = finding::format_call(&self.harness, &sequence.transactions[*first]);
-                Ok(finding.needing_helper(&call))
+            Some(Assumption::InferredCallee) => {
+                let finding = Arc::new(finding);
+                if self.findings.add_refused(finding.clone()) {
+                    self.retry(&[&finding]);
+                }
             }
+            _ => {}
         }
     }
 
@@ -166,7 +145,7 @@ impl Session {
     pub(crate) fn claim(
         &self,
         violation: Violation,
-        last: Option<&Transaction>,
+        last: Option<(&State, &Transaction)>,
         fingerprint: impl FnOnce() -> u64,
         confirm: impl FnOnce() -> bool,
     ) -> bool {
@@ -175,7 +154,13 @@ impl Session {
             violation,
             || self.level(&violation) != Level::Off,
             runs,
-            last.map(Entrance::of),
+            |is_invented| {
+                last.map(
+                    |(state, call)| {
+                        if is_invented { Entrance::after(&self.harness, state, call) } else { Entrance::of(call) }
+                    },
+                )
+            },
             fingerprint,
         ) && catch(confirm).unwrap_or_else(|interrupted| {
             self.findings.release(violation);
@@ -206,10 +191,9 @@ impl Session {
         last: Option<LastCall<'_>>,
         violation: Violation,
     ) -> bool {
-        let is_claimed = oracles
-            .triage(&violation, &self.harness, sequence, last)
-            .violation()
-            .is_some_and(|it| it.caveats.is_empty() || !self.findings.reports(&violation, it.most()));
+        let is_claimed = oracles.triage(&violation, &self.harness, sequence, last).violation().is_some_and(|it| {
+            it.caveats.is_empty() || it.most() < Level::Off && !self.findings.reports(&violation, it.most())
+        });
         let runs = oracles.take_trial_runs();
         self.shared.count_trial_runs(runs);
         if !is_claimed {
@@ -225,7 +209,14 @@ impl Session {
         let elapsed = Some(self.shared.started.elapsed());
         let discovery = Discovery { seed: self.seed, executions: self.executions(), elapsed };
         match self.describe(oracles, sequence.clone(), violation, discovery) {
-            Ok(finding) => return self.publish(Arc::new(finding)),
+            Ok(finding) => {
+                let is_assumed = finding.is_provisional() && !finding.witness.assumptions.is_empty();
+                let is_new = self.publish(Arc::new(finding));
+                if is_assumed {
+                    self.findings.defer_invented(violation, sequence.len() as u64);
+                }
+                return is_new;
+            }
             Err(Unproven::NotClaimed) => self.findings.defer(violation, 0),
             Err(Unproven::NotShown) => {
                 tracing::warn!(contract = %self.harness.compiled().name, ?violation, "not reproduced from a clean world");
@@ -257,13 +248,13 @@ impl Session {
         true
     }
 
-    /// The finding with another sequence, if triage accepts that sequence at no lower level.
+    /// The finding with another sequence, if triage accepts that sequence at no lower level and in no less real a world.
     pub(super) fn claimed(&self, oracles: &mut OracleSet, original: &Finding, sequence: &Sequence) -> Option<Finding> {
         if original.sequence == *sequence {
             return Some(Finding::clone(original));
         }
         let other = self.describe(oracles, sequence.clone(), original.violation, original.discovery).ok()?;
-        (other.most <= original.most).then_some(other)
+        (other.most <= original.most && other.rank() <= original.rank()).then_some(other)
     }
 
     /// Reports a finding again, under the same id, with its shrunk sequence. Does nothing if it was taken over by the next

@@ -2,16 +2,16 @@
 //! violation before triage, so that others do not repeat the work.
 
 mod earlier;
+mod entrance;
 
 pub(crate) use earlier::Earlier;
+pub(crate) use entrance::Entrance;
 
 use crate::{
     finding::Finding,
-    input::{CallId, Transaction},
     oracle::{SAMPLED, Violation, is_layout_change},
     project::{Config, Level},
     witness::Skip,
-    world::is_deployer,
 };
 use std::{
     collections::{BTreeMap, BTreeSet, btree_map::Entry},
@@ -35,20 +35,6 @@ enum Claim {
     Confirmed(Arc<Finding>),
 }
 
-/// The entry point through which the last call reaches a violation. Shared code may be exploitable through only one of
-/// its callers.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Entrance {
-    call: CallId,
-    is_by_deployer: bool,
-}
-
-impl Entrance {
-    pub(crate) fn of(last: &Transaction) -> Self {
-        Self { call: last.call, is_by_deployer: is_deployer(last.sender) }
-    }
-}
-
 /// A violation that waits for another sequence to prove it.
 #[derive(Debug, Default)]
 struct Deferred {
@@ -57,9 +43,11 @@ struct Deferred {
     /// Fingerprints of the sequences that reached the violation.
     fingerprints: BTreeSet<u64>,
     entrances: BTreeSet<Entrance>,
+    /// Whether a sequence showed it under an assumption.
+    is_invented: bool,
     /// The transactions spent on its triage.
     runs: u64,
-    /// A finding with a lowered level, kept until another sequence proves a higher severity.
+    /// A finding that is kept until another sequence ranks higher.
     provisional: Option<Arc<Finding>>,
 }
 
@@ -114,11 +102,12 @@ pub(crate) struct Findings {
 struct Inconclusive {
     earlier: Vec<(Arc<Earlier>, Skip)>,
     unreproduced: BTreeSet<Violation>,
+    refused: BTreeMap<Violation, Arc<Finding>>,
 }
 
 impl Findings {
     /// Claims a violation if it `counts`: true for the first fuzzer that sees it. A deferred one is claimed again:
-    /// - once for each entrance;
+    /// - once for each `entrance`, which is told whether an earlier sequence needed an assumption;
     /// - for a new `fingerprint`, while its triage has used less than its share of `runs`;
     /// - when its count is a power of two or a cube, while its triage has used less than `runs`.
     pub(crate) fn claim(
@@ -126,7 +115,7 @@ impl Findings {
         violation: Violation,
         counts: impl Fn() -> bool,
         runs: u64,
-        entrance: Option<Entrance>,
+        entrance: impl FnOnce(bool) -> Option<Entrance>,
         fingerprint: impl FnOnce() -> u64,
     ) -> bool {
         let mut claims = self.lock();
@@ -143,7 +132,8 @@ impl Findings {
                 Claim::Deferred(deferred) => {
                     deferred.times += 1;
                     let is_new_fingerprint = deferred.runs < runs / all && deferred.is_new(fingerprint());
-                    let is_new_entrance = entrance.is_some_and(|it| deferred.entrances.insert(it));
+                    let is_new_entrance =
+                        entrance(deferred.is_invented).is_some_and(|it| deferred.entrances.insert(it));
                     (is_new_entrance || is_new_fingerprint || deferred.runs < runs && is_due(deferred.times))
                         && counts()
                 }
@@ -170,6 +160,24 @@ impl Findings {
         }
     }
 
+    /// Like `defer`, for a violation that was shown only under an assumption.
+    pub(super) fn defer_invented(&self, violation: Violation, runs: u64) {
+        self.defer(violation, runs);
+        if let Some(Claim::Deferred(deferred)) = self.lock().get_mut(&violation) {
+            deferred.is_invented = true;
+        }
+    }
+
+    /// Records a call that always reverts in an inferred world. Returns whether it is new.
+    pub(super) fn add_refused(&self, finding: Arc<Finding>) -> bool {
+        self.inconclusive().refused.insert(finding.violation, finding).is_none()
+    }
+
+    /// The calls that always revert in an inferred world.
+    pub(super) fn refused(&self) -> Vec<Arc<Finding>> {
+        self.inconclusive().refused.values().cloned().collect()
+    }
+
     /// Whether the violation's oracle already reports its location at this level or above.
     pub(super) fn reports(&self, violation: &Violation, most: Level) -> bool {
         let is_same = |other: &Violation| (other.oracle, other.place) == (violation.oracle, violation.place);
@@ -186,9 +194,10 @@ impl Findings {
     pub(crate) fn insert(&self, finding: Arc<Finding>) -> bool {
         let mut claims = self.lock();
         // A finding with a call sequence outranks a finding from a layout comparison.
-        let rank = |finding: &Finding| (finding.most, is_layout_change(&finding.violation));
+        let rank = |finding: &Finding| (finding.rank(), is_layout_change(&finding.violation));
         let known = claims.get(&finding.violation).and_then(Claim::finding);
-        if known.is_some_and(|known| (known.is_provisional() || finding.is_provisional()) && known.most <= finding.most)
+        if known
+            .is_some_and(|known| (known.is_provisional() || finding.is_provisional()) && known.rank() <= finding.rank())
         {
             return false;
         }
@@ -282,7 +291,7 @@ mod tests {
     use super::*;
     use crate::{
         compile::{SourceId, Span},
-        input::FunctionId,
+        input::{CallId, FunctionId},
         oracle::layout_change,
     };
 
@@ -291,7 +300,7 @@ mod tests {
         let findings = Findings::default();
         let violation = layout_change((SourceId(0), Span::new(0, 1)));
         let mut claim = |fingerprint: &u64| {
-            let is_claimed = findings.claim(violation, || true, affordable, None, || *fingerprint);
+            let is_claimed = findings.claim(violation, || true, affordable, |_| None, || *fingerprint);
             if is_claimed {
                 findings.defer(violation, 10);
             }
@@ -310,8 +319,9 @@ mod tests {
     fn each_function_is_triaged_once_without_budget() {
         let (findings, violation) = (Findings::default(), layout_change((SourceId(0), Span::new(0, 1))));
         let claimed = [0, 0, 0, 1, 1, 0, 2].map(|function| {
-            let entrance = Entrance { call: CallId::main(FunctionId(function)), is_by_deployer: false };
-            let is_claimed = findings.claim(violation, || true, 0, Some(entrance), || 0);
+            let entrance =
+                Entrance { call: CallId::main(FunctionId(function)), is_by_deployer: false, history: [false; 4] };
+            let is_claimed = findings.claim(violation, || true, 0, |_| Some(entrance), || 0);
             findings.defer(violation, 10);
             is_claimed
         });

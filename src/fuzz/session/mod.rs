@@ -25,4 +25,5 @@ pub(super) mod tallies;
 pub(super) mod verdicts;
 pub(super) mod worlds;
 
+pub(crate) use confirm::retry::link_worlds;
 pub use model::Session;

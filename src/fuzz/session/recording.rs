@@ -3,6 +3,7 @@
 
 use crate::{
     evm::{CHEATCODE_ADDRESS, CallKind, CallNode, Constructor, Moment, TEST_ADDRESS},
+    finding::can_send,
     harness::{Harness, RecordedRun},
     input::{EnvStep, InstanceId, Transaction, Value},
     world::foundry::{CheatStep, DEPLOY, may_cheat},
@@ -37,9 +38,6 @@ pub(crate) struct Recording {
     /// The block of the last recorded call.
     pub(super) last: Moment,
     pub(crate) calls: Vec<RecordedCall>,
-    /// Whether the test overwrote the contract's storage or code, or called as an account that cannot send
-    /// transactions. A failure from the test's final state is then not a bug.
-    pub(super) is_unrealistic: bool,
 }
 
 impl Recording {
@@ -61,7 +59,6 @@ impl Recording {
             created: BTreeMap::new(),
             last: suite.world.genesis.moment(),
             calls: Vec::new(),
-            is_unrealistic: false,
         }
     }
 
@@ -107,9 +104,6 @@ impl Recording {
         let Ok(mut transaction) = Transaction::decode(&node.input, vm, &to.calls) else { return };
         transaction.sender = TEST_ADDRESS;
         self.translate(to, &mut transaction);
-        if matches!(step, CheatStep::Store | CheatStep::Etch) {
-            self.is_unrealistic |= transaction.arguments[0] == Value::Address(to.calls.main().address);
-        }
         if step == CheatStep::Store {
             // forge-std finds a slot by writing to it several times.
             let is_probe = |it: &RecordedCall| {
@@ -139,13 +133,6 @@ impl Recording {
     fn add_call(&mut self, to: &Harness, mut transaction: Transaction, (run, at): (&RecordedRun, usize), now: Moment) {
         let (calls, node) = (&to.calls, &run.nodes[at]);
         let changes_state = calls.can_change_state(transaction.call);
-        let is_impossible = node.caller.is_zero()
-            || self.instances.contains_key(&node.caller)
-            || self.created.contains_key(&node.caller);
-        if is_impossible && !(changes_state && node.success) {
-            return;
-        }
-        self.is_unrealistic |= is_impossible;
         let is_deployment = node.kind == CallKind::Create;
         self.translate(to, &mut transaction);
         transaction.sender = match self.instances.get(&node.caller) {
@@ -154,6 +141,10 @@ impl Recording {
             None if self.instances.values().any(|id| calls.instance(*id).address == node.caller) => TEST_ADDRESS,
             None => node.caller,
         };
+        let is_impersonated = !can_send(to, transaction.sender, &run.after);
+        if is_impersonated && !(changes_state && node.success) {
+            return;
+        }
         transaction.value = if is_deployment { U256::ZERO } else { node.value };
         let blocks = now.number.saturating_sub(self.last.number);
         let step = EnvStep::default().with_seconds(now.timestamp.saturating_sub(self.last.timestamp));
@@ -170,7 +161,7 @@ impl Recording {
         for (address, _) in creates.iter().filter(|(address, _)| !self.instances.contains_key(address)) {
             self.created.extend(to.created_kind(&run.after.code(*address)).map(|kind| (*address, kind)));
         }
-        let is_cheat = is_deployment || is_impossible;
+        let is_cheat = is_deployment || is_impersonated;
         self.calls.push(RecordedCall { transaction, succeeded: node.success, is_cheat, creates });
     }
 

@@ -98,7 +98,7 @@ impl Session {
                 add_remark(*call, format!("every call of `{name}` reverted, the first one with {revert_reason}"));
             }
         }
-        if is_test && harness.calls.state_changing().is_empty() {
+        if is_test && harness.calls.state_changing().is_empty() && harness.world.setup_failure.is_none() {
             for property in rules.properties.iter().filter(|property| property.kind == PropertyKind::Invariant) {
                 let name = &harness.calls.function(property.call).name;
                 add_remark(
@@ -107,8 +107,24 @@ impl Session {
                 );
             }
         }
+        remarks.extend(self.world_notes());
         remarks.sort_by(|a, b| (&a.file, a.line, &a.message).cmp(&(&b.file, b.line, &b.message)));
         remarks
+    }
+
+    /// The calls that always revert in the inferred world. A real world decides them, if there is one.
+    fn world_notes(&self) -> impl Iterator<Item = Remark> {
+        let is_open = self.real_worlds().is_empty() && !self.is_support();
+        let refused = self.findings.refused().into_iter();
+        refused.filter(move |it| is_open && it.ignored.is_none() && self.findings.get(&it.violation).is_none()).map(|it| Remark {
+            path: it.path.clone(),
+            file: it.file.clone(),
+            line: it.lines.line,
+            message: format!(
+                "this call always reverts in the inferred world of `{}`; if the real deployment differs, give it in a `setUp()` or under `[world]`",
+                it.contract
+            ),
+        })
     }
 }
 

@@ -94,7 +94,7 @@ impl Seeds {
                 (state, passed) = (after, Some(transaction));
             }
         }
-        let is_usable = is_own(suite) && !recording.is_unrealistic && test.kind != PropertyKind::Invariant;
+        let is_usable = is_own(suite) && test.kind != PropertyKind::Invariant;
         let passed = passed.filter(|_| is_usable).and_then(|mut test| {
             test.call.target = to.calls.at(harness.calls.instance(InstanceId::MAIN).address)?;
             Some(test)
@@ -130,7 +130,7 @@ impl Suite {
             let mut done = Vec::from_iter(done.iter().map(|call| &call.transaction));
             calls
                 .retain(|call| done.iter().position(|it| **it == call.transaction).map(|at| done.remove(at)).is_none());
-            (recording.last, recording.is_unrealistic) = (state.moment(), false);
+            recording.last = state.moment();
             self.set_up = Some(SetUp { state, recording, calls: calls.into() });
         }
         self.set_up.clone()

@@ -113,8 +113,10 @@ impl Shrinks {
             let shrinker = Shrinker::of(original.sequence.clone());
             return Some(Job { violation: job.violation, shrinker, condition: Condition::Claimed, gas: 0 });
         }
-        self.session
-            .replace_by_shorter(Finding { shrunk: true, ..shorter.unwrap_or_else(|| Finding::clone(&original)) });
+        let shrunk = Finding { shrunk: true, ..shorter.unwrap_or_else(|| Finding::clone(&original)) };
+        self.session.replace_by_shorter(shrunk.clone());
+        // Shrinking may have fitted the calls to invented arguments.
+        self.session.retry(&[&shrunk, &original]);
         None
     }
 

@@ -74,10 +74,10 @@ impl<'a> Worlds<'a> {
         let (build, program) = (&first.harness.build, first.harness.programs.get(runtime));
         let has_edge = |pc, taken| reached.has_edge(contract, runtime, pc, taken);
         let (covered, known) = program.covered_outcomes(build, program.source_jumps(build), has_edge);
-        let suites = self.0.iter().filter_map(|session| session.harness.suite());
+        let suites = self.0.iter().filter_map(|session| session.harness.observed_in());
         Progress {
             harness: first.harness.clone(),
-            suite: suites.map(|suite| suite.name.clone()).next(),
+            suite: suites.map(str::to_owned).next(),
             executions: self.executions(),
             succeeded: self.succeeded(),
             trial_runs: self.sum(|session| session.shared.trial_runs()),

@@ -9,6 +9,7 @@ use super::{
     ignore::ignored,
     model::{Discovery, Finding, TextRange},
     overwritten::owner,
+    realism::most_real,
     shrink::merged_repeats,
     story::describe_steps,
     summary::Summary,
@@ -108,8 +109,45 @@ const MAX_ATTACKS: usize = 4;
 ///
 /// # Errors
 ///
-/// If the violation does not reproduce, or its oracle rejects it.
+/// If the violation does not reproduce, its oracle rejects it, or it needs a world that the project contradicts.
 pub fn describe(
+    harness: &Arc<Harness>,
+    oracles: &mut OracleSet,
+    sequence: Sequence,
+    violation: Violation,
+    level: Level,
+    discovery: Discovery,
+) -> Result<Finding, Unproven> {
+    let finding = appraise(harness, oracles, sequence, violation, level, discovery)?;
+    if finding.is_contradicted() { Err(Unproven::NotClaimed) } else { Ok(finding) }
+}
+
+/// Like [`describe`], but also returns a finding that the project contradicts.
+///
+/// # Errors
+///
+/// If the violation does not reproduce, or its oracle rejects it.
+pub fn appraise(
+    harness: &Arc<Harness>,
+    oracles: &mut OracleSet,
+    sequence: Sequence,
+    violation: Violation,
+    level: Level,
+    discovery: Discovery,
+) -> Result<Finding, Unproven> {
+    let confirm =
+        |oracles: &mut OracleSet, sequence| describe_attack(harness, oracles, sequence, violation, level, discovery);
+    let finding = most_real(
+        confirm(oracles, sequence)?,
+        oracles,
+        |oracles, sequence| confirm(oracles, sequence).ok(),
+        |oracles, sequence| shows(harness, &mut harness.executor(), oracles, sequence, &violation),
+    );
+    Ok(finding.capped_for_wrapper())
+}
+
+/// Builds the finding for this sequence, or for its witness's better attack.
+fn describe_attack(
     harness: &Arc<Harness>,
     oracles: &mut OracleSet,
     sequence: Sequence,
@@ -145,7 +183,7 @@ pub fn describe(
     let merged = is_attack.then(|| merged_repeats(harness, &finding.sequence)).flatten();
     let merged =
         merged.and_then(|merged| describe_as_it_is(harness, oracles, merged, violation, level, discovery).ok());
-    Ok(merged.filter(|merged| merged.most <= finding.most).unwrap_or(finding).capped_for_wrapper())
+    Ok(merged.filter(|merged| merged.most <= finding.most).unwrap_or(finding))
 }
 
 /// Builds the finding for exactly this sequence. The witness may suggest better transactions.
@@ -266,6 +304,10 @@ pub(super) fn text_range(harness: &Harness, source: SourceId, span: Span) -> Tex
 
 /// The test functions that build a finding's state, as a prefix for its list of calls.
 fn setup_prefix(harness: &Harness, setup: &Setup) -> String {
+    if harness.recorded().is_some() {
+        let test = harness.repeated_test(setup).map(|test| format!("part of the test {test:?}, "));
+        return format!("recorded fixture, {}", test.unwrap_or_default());
+    }
     let Some(suite) = harness.suite() else { return String::new() };
     let whole = setup.steps().iter().filter_map(|step| match step {
         SetupStep::Call(call) if harness.is_test_call(call.call) => {

@@ -3,7 +3,7 @@
 use super::model::Finding;
 use crate::{
     compile::SourceRange,
-    harness::HarnessKind,
+    harness::{HarnessKind, WorldSource},
     oracle::{Cause, PlaceKind, SAMPLED, is_layout_change},
     project::Level,
 };
@@ -11,8 +11,9 @@ use std::{cmp::Reverse, collections::BTreeMap, sync::Arc};
 
 /// One finding for each location and oracle, ordered by file and line. Disabled findings are omitted.
 ///
-/// The most severe duplicate is kept. Ties go to the contract that declares the line, then to the first by file and
-/// name, then to its own world. In optimized code, a finding may be located only by its function. Such a finding is
+/// Errors and warnings come first, then the most real world, then the level. Ties go to the contract that declares the
+/// line, then to the first by file and name.
+/// In optimized code, a finding may be located only by its function. Such a finding is
 /// dropped if another contract has a finding with the same cause at an expression in that function.
 pub fn distinct<'a>(findings: impl IntoIterator<Item = &'a Arc<Finding>>) -> Vec<&'a Arc<Finding>> {
     let mut places: BTreeMap<_, Vec<&Arc<Finding>>> = BTreeMap::new();
@@ -38,7 +39,7 @@ pub fn distinct<'a>(findings: impl IntoIterator<Item = &'a Arc<Finding>>) -> Vec
         )
     }
     let first = |same: Vec<&'a Arc<Finding>>| {
-        same.into_iter().min_by(|one, other| (one.level, owner(one)).cmp(&(other.level, owner(other))))
+        same.into_iter().min_by_key(|&it| (it.level.max(Level::Warning), realism(it), it.level, owner(it)))
     };
     let mut all: Vec<&Arc<Finding>> = places.into_values().filter_map(first).collect();
     let known = all.clone();
@@ -55,6 +56,15 @@ pub fn distinct<'a>(findings: impl IntoIterator<Item = &'a Arc<Finding>>) -> Vec
         })
     };
     all.into_iter().filter(|finding| !(is_vague(finding) && is_superseded(finding))).collect()
+}
+
+/// The source by which duplicates compete. Tests and harnesses may use cheatcodes, so they rank with inferred worlds.
+fn realism(finding: &Finding) -> WorldSource {
+    match finding.harness.kind() {
+        _ if finding.is_invented() => WorldSource::Varied,
+        HarnessKind::Contract if !is_layout_change(&finding.violation) => finding.harness.source(),
+        _ => WorldSource::Inferred,
+    }
 }
 
 /// Whether `finding` makes `minor` redundant, by listing its location as related or reporting the same weakness there.
@@ -83,6 +93,7 @@ fn explains(cause: &Finding, exploit: &Finding) -> bool {
     exploit.violation.oracle != "token-standard"
         && order(cause) < order(exploit)
         && cause.level <= exploit.level
+        && (cause.source().is_real() || !exploit.source().is_real())
         && (ends_alike()
             || exploit.sequence.transactions.iter().filter_map(|call| harness.definition(call.call)).any(is_there))
 }

@@ -15,9 +15,7 @@ mod failing_check;
 mod fix;
 mod identity;
 mod ignore;
-mod impossible;
 mod line_values;
-mod mock_helpers;
 mod model;
 mod moved;
 mod on_base;
@@ -25,6 +23,7 @@ mod overflow;
 mod overwritten;
 mod pattern;
 mod provisional;
+mod realism;
 mod regression;
 mod replay;
 mod saved;
@@ -50,18 +49,17 @@ pub use self::{
 pub use compared::Compared;
 
 pub use compared::{ComparedValue, Comparison};
-pub use confirm::{Unproven, describe, last_violations, shows, shows_while};
+pub use confirm::{Unproven, appraise, describe, last_violations, shows, shows_while};
 pub use distinct::distinct;
 pub use escape::{escape_markdown, escape_terminal};
 pub use identity::id as finding_id;
 pub use ignore::{
     BEHAVIOUR, IgnoreComment, IgnoreMistake, Ignored, IgnoredBy, ignore_comments, ignore_mistakes, ignored_lines,
 };
-pub use impossible::without_impossible_steps;
 pub use line_values::LineValues;
-pub use mock_helpers::MockCalls;
 pub use model::{Discovery, Finding, TextRange};
 pub use pattern::{Pattern, patterns};
+pub use realism::can_send;
 #[doc(hidden)]
 pub use regression::{FileChange, GeneratedTest, TestFiles};
 pub use regression::{

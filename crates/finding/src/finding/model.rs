@@ -11,11 +11,11 @@ use crate::{
     code::Line,
     compile::{SourceRange, Span},
     evm::BlockSet,
-    harness::Harness,
+    harness::{Harness, WorldSource},
     input::Sequence,
     oracle::{OracleMeta, Place, StoredRead, Violation, is_layout_change},
     project::{Config, Level},
-    witness::Witness,
+    witness::{Assumption, Witness},
 };
 use std::{
     path::PathBuf,
@@ -142,10 +142,42 @@ impl Finding {
         self.witness.failing_check
     }
 
-    /// Whether the severity was lowered for a reason that may not apply to another sequence.
+    /// Whether another sequence may show the bug at a higher level, or in a more real world.
     #[doc(hidden)]
     pub fn is_provisional(&self) -> bool {
-        !self.witness.caveats.is_empty()
+        !self.witness.caveats.is_empty() || self.is_invented()
+    }
+
+    /// The id that it would have in the world of the named test contract, or else in the inferred one.
+    #[doc(hidden)]
+    pub fn id_in(&self, suite: Option<&str>) -> String {
+        super::identity::id_in(&self.harness, &self.violation, suite)
+    }
+
+    /// The source of the world that it needs.
+    #[doc(hidden)]
+    pub fn source(&self) -> WorldSource {
+        if self.witness.assumptions.is_empty() { self.harness.source() } else { WorldSource::Varied }
+    }
+
+    /// Whether it needs an assumption that the project contradicts.
+    #[doc(hidden)]
+    pub fn is_contradicted(&self) -> bool {
+        self.witness.assumptions.iter().any(|it| it.cap() == Level::Off)
+    }
+
+    /// Whether its world is less real than the planned one. The planner's arguments are as invented as the fuzzer's,
+    /// unless the latter fail the check by themselves.
+    #[doc(hidden)]
+    pub fn is_invented(&self) -> bool {
+        self.harness.source().is_real() && !self.source().is_real()
+            || self.witness.assumptions.contains(&Assumption::FailingSetup)
+    }
+
+    /// Orders one session's counterexamples for a bug, the best first.
+    #[doc(hidden)]
+    pub fn rank(&self) -> (Level, bool, Level) {
+        (self.most.max(Level::Warning), self.is_invented(), self.most)
     }
 
     /// The abridged counterexample: the setup is one step, repeated calls appear once, and only state used by the last
@@ -192,14 +224,6 @@ impl Finding {
     pub fn shown_by_support(self, support: &str) -> Self {
         let reason = "since it is shown only by calling functions of a test, a mock or an example, as";
         self.for_information(&format!("{reason} `{support}` says"))
-    }
-
-    /// Lowers a finding to information because it needs this call of a mock's helper.
-    #[must_use]
-    #[doc(hidden)]
-    pub fn needing_helper(self, call: &str) -> Self {
-        let because = format!("{} Reported as information: it needs `{call}`, which only a mock has.", self.because);
-        Self { most: self.most.max(Level::Information), because, ..self }
     }
 
     fn for_information(self, reason: &str) -> Self {

@@ -2,6 +2,7 @@
 //! found. A judge that is given an exploit's own calls returns them unchanged.
 
 pub(crate) mod arithmetic;
+pub(crate) mod assumptions;
 pub(crate) mod attacker;
 pub(crate) mod block;
 pub(crate) mod callee;

@@ -9,18 +9,18 @@ use crate::{
     evm::selectors::{BALANCE_OF, TRANSFER_FROM},
     experiment::{Intervention::Replace, Record, Run},
     input::Deed,
-    witness::Violation,
+    witness::{Assumption, Violation},
     world::is_actor,
 };
 use alloy_primitives::U256;
 
-/// The caveat for a violation that needs return values from an attacker's contract, acting as a token (which may report
+/// The assumption of a violation that needs return values from an attacker's contract, acting as a token (which may report
 /// any amount) or as a dependency.
-pub(crate) fn needs_attackers_answers(lab: &mut Lab<'_>, violation: &Violation) -> Option<&'static str> {
+pub(crate) fn needs_attackers_answers(lab: &mut Lab<'_>, violation: &Violation) -> Option<Assumption> {
     let scenario = lab.has_reaction().then(|| lab.minimal(violation))??;
     let run = lab.runner.run(&scenario)?;
     if uses_attacker_token(lab, &run) {
-        return Some("it needs a token of the attacker that misreports its balances");
+        return Some(Assumption::LyingToken);
     }
     // A payment to an account does not make it a dependency.
     let mut is_chosen = |account| {
@@ -35,9 +35,7 @@ pub(crate) fn needs_attackers_answers(lab: &mut Lab<'_>, violation: &Violation) 
         .iter()
         .filter_map(|it| it.reaction.as_ref())
         .filter(|it| it.answer.is_some() || it.deed == Deed::Answer);
-    answering
-        .any(|it| is_chosen(it.account))
-        .then_some("it needs a privileged account to make the attacker's contract a dependency")
+    answering.any(|it| is_chosen(it.account)).then_some(Assumption::AccountAsContract)
 }
 
 /// Whether a call reads a balance or pulls tokens from an attacker's contract.

@@ -2,7 +2,7 @@
 //! holder.
 
 use super::{
-    caveats::{is_left_open, is_mock},
+    caveats::is_mock,
     judgement::{HELD, Judgement, judged},
 };
 use crate::{
@@ -50,7 +50,7 @@ pub(crate) fn is_restricted(lab: &mut Lab<'_>, record: &Record) -> bool {
 /// The last call changes the owner of ERC-173 or a slot of ERC-1967.
 fn standard_role(lab: &mut Lab<'_>, whole: &Scenario, last: &Run) -> Judgement {
     judged(lab, |lab| {
-        let (harness, contract) = (lab.harness, lab.harness.calls.main().address);
+        let (harness, contract) = (lab.harness, lab.subject.address);
         // A proxy may also write its own default to these slots.
         let upgrades = |run: &Run| {
             let Record { transaction, before, after, .. } = run.last();
@@ -66,7 +66,7 @@ fn standard_role(lab: &mut Lab<'_>, whole: &Scenario, last: &Run) -> Judgement {
             let exploit = Witness::new(scenario, Law::Reverts, "anyone can upgrade the contract", loss, REMEDY);
             return Some(rated(lab, exploit, &|_, run| upgrades(run)));
         }
-        harness.interface().by_signature("owner()")?;
+        harness.calls.instance(lab.subject.id).interface.by_signature("owner()")?;
         let owner = Query { contract, signature: "owner()", arguments: Vec::new() };
         let law = Law::Equal(Term::After(owner.clone()), Term::Before(owner.clone()));
         let changes = |lab: &mut Lab<'_>, run: &Run| {
@@ -233,7 +233,7 @@ fn has_power(lab: &mut Lab<'_>, run: &Run) -> bool {
 }
 
 fn destroys(lab: &Lab<'_>, run: &Run) -> bool {
-    !run.end().has_code(lab.harness.calls.main().address)
+    !run.end().has_code(lab.subject.address)
 }
 
 /// Whether a call calls or delegatecalls a stub, or queries one of the project's mocks about its sender. Either may allow everything.
@@ -295,13 +295,9 @@ fn rated(lab: &mut Lab<'_>, exploit: Witness, goal: Goal<'_>) -> Judgement {
         if !is_initializer && !works_as_planned {
             return HELD;
         }
-        let caveat = (is_initializer && !is_left_open(harness, first.call)).then(|| {
-        let level = if destroys(lab, &run) { Level::Warning } else { Level::Information };
-        (level, format!("it works only until the first `{name}`, so call that in the deploying transaction, and disable it on an implementation"))
-    });
         let is_free = scenario.calls.iter().all(|call| call.value.is_zero());
         Some(Violated(Witness {
-            caveats: Vec::from_iter(caveat),
+            initializer: is_initializer.then_some(first.call),
             level: if is_free && !is_initializer { Level::Error } else { Level::Warning },
             ..exploit.blaming(fault).starting(0)
         }))

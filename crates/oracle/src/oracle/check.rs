@@ -5,17 +5,11 @@ use crate::{
     attack::flatten,
     code::PANIC_SELECTOR,
     evm::{CALL_GAS, CREATE_GAS, Call, CallKind, CallNode, CallTarget, Outcome, Status},
-    judge::{
-        attacker::{self, StrangerPower},
-        caveats, checks,
-    },
+    judge::{caveats, checks},
     project::Level,
     witness::{Cause, Evidence, Grounds, Replay, Violation},
 };
 use alloy_primitives::U256;
-
-/// The explanation for a failure that needs a malicious contract which only a privileged account can install.
-const APPOINTED: &str = "This failure requires a privileged account and a malicious contract that it controls.";
 
 /// Reports the checks that failed for a cause that `is_own`.
 pub(super) fn report_violations(
@@ -52,39 +46,11 @@ pub(super) fn weigh(violation: &Violation, trial: &mut Trial<'_>) -> Weight {
     match checks::other_arguments(trial, violation) {
         Ok(other) => information(Grounds::OtherArguments(other)),
         Err(_) if checks::fails_from_the_start(trial, violation) => information(Grounds::FromTheStart),
-        Err(_)
-            if trial.has_reaction()
-                && attacker::unprivileged(trial, violation).power == StrangerPower::None
-                && trial.gap(false).is_none() =>
-        {
-            information(Grounds::Always(APPOINTED))
-        }
-        Err(_) if caveats::names_own_contract(trial) => {
-            trial.lower(Level::Information, "it needs a contract that the caller passes and that answers wrongly");
-            Weight::always("The check rejects what the caller's own contract returns.")
-        }
-        Err(_) if caveats::needs_drawn_setup(trial, violation) => {
-            trial.lower(Level::Information, "it needs a deployment with extreme numbers");
-            Weight::always("The same calls pass the check after the planned setup.")
-        }
-        Err(_) if caveats::arbitrary_numbers(trial, violation) => {
-            Weight::always("The same calls pass the check when the stand-in returns ordinary numbers.")
-        }
         Err(_) if caveats::is_empty_pool(trial, violation) => {
             trial.lower(Level::Information, "nothing has been deposited yet");
             Weight::always("The divisor depends on a variable that is still zero.")
         }
-        Err(_) if checks::has_made_up_operand(trial) == Some(true) => {
-            trial.lower(
-                Level::Information,
-                "it needs an answer that the fuzzer made up, so add the real contract to `[world]`",
-            );
-            Weight::always("The failing operand comes from a stand-in or from an attacker's contract.")
-        }
-        Err(_)
-            if checks::divides_by_argument(trial, violation) == Some(true)
-                || checks::has_untouched_operand(trial, violation) == Some(true) =>
-        {
+        Err(_) if checks::is_only_reached(trial, violation) => {
             trial.lower(Level::Information, "no earlier call changed the failing operand");
             Weight::always("The earlier calls only opened the way to this check.")
         }

@@ -11,7 +11,6 @@ use super::{
 };
 use crate::{
     evm::{FailureKind, Instruments},
-    input::FunctionKind,
     judge::{
         attacker::{self, StrangerPower, Strangers},
         caveats,
@@ -47,10 +46,7 @@ impl Oracle for Delegatecall {
         let Strangers { power, attack } = attacker::unprivileged_operation(trial, violation);
         let scenario = trial.scenario_of(attack.clone()).filter(|_| power == StrangerPower::Choose)?;
         let minimal = scenario.minimized(|shorter| trial.shows(shorter, &[], violation));
-        if let Some(call) = caveats::initializer(trial, &minimal, violation) {
-            let functions = &trial.harness().calls.instance(call.call.target).interface.functions;
-            caveats::open_until_initialized(trial, &call, functions.iter().any(|it| it.kind == FunctionKind::Fallback));
-        }
+        trial.witness.initializer = caveats::initializer(trial, &minimal, violation).map(|it| it.call);
         Some(Weight::always(because).shown_by(attack))
     }
 

@@ -52,7 +52,7 @@ pub use self::{
     layout_change::{LAYOUT_CHANGE, is_layout_change, layout_change, proxy_overlap},
     layout_collision::LAYOUT_COLLISION,
     place::{Located, MergedCode, TracedFrames},
-    set::{SAMPLED, fails_tests, is_stated},
+    set::{SAMPLED, fails_tests, is_stated, is_unauthorised},
 };
 pub use self::{
     execution::Execution,

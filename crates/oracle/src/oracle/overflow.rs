@@ -89,11 +89,7 @@ impl Oracle for Overflow {
             return None;
         } else if !arithmetic::survives_capping(trial, MAX_BITS, attack, violation) {
             trial.lower(Level::Information, format!("it needs an amount above 2^{MAX_BITS} from a privileged account"));
-        } else if let Some(reason) = operands::needs_attackers_answers(trial, violation) {
-            trial.lower(Level::Information, reason);
-        } else if !caveats::arbitrary_numbers(trial, violation)
-            && operands::is_set_by_owner(trial, &difference.wrap.operands)
-        {
+        } else if operands::is_set_by_owner(trial, &difference.wrap.operands) {
             trial.lower(
                 Level::Warning,
                 "an operand is a privileged account's setting, so check its range in the setter",

@@ -40,7 +40,8 @@ impl Oracle for Requirement {
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
         let because = "The callee reverted for every argument and sender tried. It depends only on the call \
                        itself, so no other state can make it succeed.";
-        reverts::always_reverts(trial, violation).then(|| Weight::at_most(Level::Warning, Grounds::Always(because)))
+        reverts::judge(trial, violation).conclude(trial)?;
+        Some(Weight::at_most(Level::Warning, Grounds::Always(because)))
     }
 
     fn evidence(&self, _: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {

@@ -16,12 +16,12 @@ use crate::{
     evm::{Executor, Instruments, Outcome},
     fork::reads,
     harness::{Harness, HarnessKind},
-    input::{CallTable, MadeCalls, Sequence, Transaction},
-    judge::caveats,
+    input::{CallId, CallTable, MadeCalls, Sequence, Transaction},
+    judge::assumptions,
     project::{Config, Level, Products},
     witness::{Checked, Skip, Violation, Witness},
 };
-use std::sync::Arc;
+use std::{collections::BTreeMap, sync::Arc};
 
 /// The oracles for user-written checks.
 const STATED: [&str; 3] = ["assertion", PROPERTY, ANNOTATION];
@@ -35,6 +35,11 @@ const UNAUTHORISED: [&str; 6] =
 /// Whether an oracle judges user-written checks: assertions, properties or annotations.
 pub fn is_stated(oracle: &str) -> bool {
     STATED.contains(&oracle)
+}
+
+/// Whether an oracle reports unauthorised actions.
+pub fn is_unauthorised(oracle: &str) -> bool {
+    UNAUTHORISED.contains(&oracle)
 }
 
 /// Whether a finding of this oracle also fails the test under forge.
@@ -69,7 +74,11 @@ pub struct OracleSet {
     #[doc(hidden)]
     pub may_search: bool,
     /// Distinguishes the project's production contracts from its mocks.
-    products: Arc<Products>,
+    #[doc(hidden)]
+    pub products: Arc<Products>,
+    /// For each initializer that was looked up, the deploy script that sends it in a transaction of its own.
+    #[doc(hidden)]
+    pub scripts: BTreeMap<CallId, Option<String>>,
 }
 
 impl OracleSet {
@@ -100,6 +109,7 @@ impl OracleSet {
             last_triage: Checked::NotApplicable,
             may_search: true,
             products: Arc::new(Config::default().products()),
+            scripts: BTreeMap::new(),
         }
     }
 
@@ -235,7 +245,7 @@ impl OracleSet {
         };
         let has_consent = |calls: &[Transaction]| {
             harness.calls.signs
-                && UNAUTHORISED.contains(&violation.oracle)
+                && is_unauthorised(violation.oracle)
                 && calls.iter().any(|it| it.is_signed(&harness.calls))
         };
         if last.as_ref().is_some_and(|last| has_consent(std::slice::from_ref(last.transaction))) {
@@ -258,15 +268,15 @@ impl OracleSet {
         // An experiment that could not run proves nothing. A failed assertion needs no proof.
         let weight =
             weight.filter(|_| is_stated(violation.oracle) || missing.is_none() && !trial.runner.is_exhausted());
-        if let Some(weight) = weight
-            .as_ref()
-            .filter(|it| it.most < Level::Information && trial.witness.blame.is_none() && !trial.runner.is_exhausted())
-        {
-            caveats::impossible_answers(
-                &mut trial,
-                weight.attack.as_ref().unwrap_or(&sequence.transactions),
-                violation,
-            );
+        if let Some(weight) = weight.as_ref().filter(|it| {
+            it.most.max(trial.witness.most()) < Level::Information
+                && trial.witness.blame.is_none()
+                && !trial.runner.is_exhausted()
+        }) {
+            let calls = weight.attack.as_ref().unwrap_or(&sequence.transactions);
+            if let Some(assumption) = assumptions::needed(&mut trial, calls, violation, &weight.grounds) {
+                trial.witness.assume(assumption);
+            }
         }
         let (runs, witness) = (trial.runner.runs().saturating_sub(trial.free_runs), std::mem::take(&mut trial.witness));
         let missing = missing.map(|why| Skip::new(NOT_CHECKED, format!("did not run: {why}"), ""));

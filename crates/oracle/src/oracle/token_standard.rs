@@ -9,7 +9,6 @@ use super::{
     weight::Weight,
 };
 use crate::{
-    attack::calls::call_of,
     code::Stage,
     experiment::{Conformance, Intervention::Replace, Law},
     harness::Harness,
@@ -22,7 +21,7 @@ use crate::{
     project::Level,
     spec::{FunctionRules, STANDARDS, Standard},
     witness::{
-        Cause,
+        Assumption, Cause,
         Checked::{Held, NotApplicable, Violated},
         Violation, Witness,
     },
@@ -63,6 +62,7 @@ impl Oracle for TokenStandard {
     }
 
     fn weigh(&self, _: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
+        trial.focus_on_deployed()?;
         let (table, scenario, last) = (&trial.harness.calls, trial.scenario()?, trial.last_call()?);
         // A mock can return an index or a balance that no real dependency would.
         if scenario.calls.iter().any(|it| table.function(it.call).kind == FunctionKind::Answer) {
@@ -86,16 +86,10 @@ impl Oracle for TokenStandard {
                 });
                 let Some((rule, law, breach)) = broken else { return has_held.then_some(Held(())) };
                 if matches!(law, Law::Succeeds | Law::Answers(_)) {
-                    trial.lower(
-                        Level::Information,
-                        "a dependency or a setting of the generated world may cause the revert",
-                    );
+                    trial.witness.assume(Assumption::RevertingSetup);
                 }
                 if leaves_balances_to_mock(trial, &run) {
-                    trial.lower(
-                        Level::Information,
-                        "a mock changes the balances, so add the real contract to `[world]`",
-                    );
+                    trial.witness.assume(Assumption::MockBalances);
                 }
                 if rule.is_minor {
                     trial.lower(Level::Information, "no tokens are at risk in this contract");
@@ -119,7 +113,7 @@ impl Oracle for TokenStandard {
                 other => other,
             }
         });
-        judgement.weight(trial)
+        trial.unfocus(judgement).weight(trial)
     }
 }
 
@@ -163,7 +157,8 @@ fn variants(trial: &mut Trial<'_>, rules: &[Rules], call: &Transaction) -> Optio
                 && trial.harness.interface().by_signature("ownerOf(uint256)").is_some() =>
         {
             let spender = users().find(|it| !call.names(*it, table)).unwrap_or(call.sender);
-            call_of(table, (*from, table.main().address), "approve(address,uint256)", vec![spender.into(), id.clone()])
+            trial
+                .call_of((*from, trial.subject.address), "approve(address,uint256)", vec![spender.into(), id.clone()])
                 .map(|it| vec![it, call.clone()])
         }
         [Value::Uint(..), Value::Address(_), Value::Address(owner)]
@@ -171,7 +166,8 @@ fn variants(trial: &mut Trial<'_>, rules: &[Rules], call: &Transaction) -> Optio
         {
             let sender = users().find(|it| it != owner)?;
             let allowance = vec![sender.into(), (U256::ONE << 95_usize).into()];
-            call_of(table, (*owner, table.main().address), "approve(address,uint256)", allowance)
+            trial
+                .call_of((*owner, trial.subject.address), "approve(address,uint256)", allowance)
                 .map(|it| vec![it, Transaction { sender, ..call.clone() }])
         }
         _ => None,

@@ -50,6 +50,8 @@ impl Judgement {
         let weight =
             Weight { attack: witness.sequence.take(), ..Weight::at_most(witness.level, witness.values.clone()) };
         witness.caveats.append(&mut lab.witness.caveats);
+        witness.assumptions.append(&mut lab.witness.assumptions);
+        witness.initializer = witness.initializer.or(lab.witness.initializer);
         lab.witness = witness;
         Some(weight)
     }

@@ -2,6 +2,7 @@
 //! caveats. Every finding has one, from which its level, its explanation and its regression test follow.
 
 mod annotation;
+mod assumption;
 mod checked;
 mod counterfactual;
 mod evidence;
@@ -12,7 +13,7 @@ pub mod sentinel;
 mod values;
 mod violation;
 
-pub use self::{annotation::BrokenAnnotation, counterfactual::Counterfactual, model::Witness};
+pub use self::{annotation::BrokenAnnotation, assumption::Assumption, counterfactual::Counterfactual, model::Witness};
 pub use self::{
     checked::{Checked, Skip},
     evidence::{Compared, Evidence, Expected, Getter, Replay, StoredRead, StoredWord},

@@ -2,6 +2,7 @@
 
 use super::{
     annotation::BrokenAnnotation,
+    assumption::Assumption,
     counterfactual::Counterfactual,
     evidence::{Evidence, Expected, Replay},
     values::Grounds,
@@ -9,7 +10,7 @@ use super::{
 use crate::{
     compile::SourceRange,
     experiment::{Law, Scenario},
-    input::Transaction,
+    input::{CallId, Transaction},
     project::Level,
 };
 
@@ -31,6 +32,10 @@ pub struct Witness {
     pub level: Level,
     /// The levels at which the finding is capped, each with the reason.
     pub caveats: Vec<(Level, String)>,
+    /// What the finding needs of its world.
+    pub assumptions: Vec<Assumption>,
+    /// The attack's first call, if it works only once.
+    pub initializer: Option<CallId>,
     /// A sentence on a setting that the finding depends on.
     pub hint: Option<String>,
     /// The fork that the last call ended on.
@@ -69,6 +74,8 @@ impl Default for Witness {
             needs_callback: false,
             level: Level::Error,
             caveats: Vec::new(),
+            assumptions: Vec::new(),
+            initializer: None,
             hint: None,
             fork: None,
             undecided: None,
@@ -106,6 +113,17 @@ impl Witness {
     pub(crate) fn lowered(mut self, reason: &str) -> Self {
         self.caveats.push((Level::Information, reason.to_owned()));
         self
+    }
+
+    /// Records an assumption, with a caveat if it caps the level.
+    pub fn assume(&mut self, assumption: Assumption) {
+        if self.assumptions.contains(&assumption) {
+            return;
+        }
+        if assumption.cap() > Level::Error {
+            self.caveats.push((assumption.cap(), assumption.to_string()));
+        }
+        self.assumptions.push(assumption);
     }
 
     /// The highest level that the caveats allow.

@@ -62,7 +62,7 @@ impl Session {
         let decided = (skip.is_none() && !old.is_seed).then(|| old.saved.id.clone());
         self.findings.set_undecided(old, skip);
         // Two old findings may have merged.
-        let is_news = |now: &Finding| self.findings.get(&now.violation).is_none_or(|known| now.most < known.most);
+        let is_news = |now: &Finding| self.findings.get(&now.violation).is_none_or(|known| now.rank() < known.rank());
         if let Some(now) = result.violation().filter(is_news) {
             self.publish(Arc::new(Finding { shrunk: old.saved.shrunk, ..now }));
         }

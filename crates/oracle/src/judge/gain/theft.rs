@@ -89,9 +89,6 @@ impl Attack {
         if !is_repeatable && self.payout.gain(lab, &self.scenario, &[at_once]).is_none() {
             lab.lower(Level::Warning, "it works only after a wait, so it may be the end of an auction or a forfeit");
         }
-        if caveats::is_behind_proxy(lab, self.payout.payer) {
-            lab.lower(Level::Information, "it takes only funds that were sent to the implementation, not to its proxy");
-        }
         if self.takes_overpayment(lab) {
             lab.lower(
                 Level::Information,
@@ -103,7 +100,7 @@ impl Attack {
             !self.gain.has_stake
                 && (!lab.shows(&richer, &[], violation) || caveats::initializer(lab, &richer, violation).is_some())
         });
-        initializer.iter().for_each(|call| caveats::open_until_initialized(lab, call, false));
+        lab.witness.initializer = initializer.as_ref().map(|it| it.call);
         compared.divergences.retain(|divergence| match divergence {
             Divergence::Balance { asset: gained, .. } => *gained == asset,
             Divergence::Slot { account, .. } => Some(*account) == asset.token(),
@@ -170,7 +167,8 @@ impl Attack {
                 return Some(Share::EachRound);
             }
         }
-        (is_unearned && !is_for_sale && (self.debits_another() || !credited.is_empty() && self.blocks_exit(lab)))
+        let has_depositor = !credited.is_empty() || !lab.setup_principals(self.payout.asset).is_empty();
+        (is_unearned && !is_for_sale && (self.debits_another() || has_depositor && self.blocks_exit(lab)))
             .then_some(Share::OfAnother)
     }
 

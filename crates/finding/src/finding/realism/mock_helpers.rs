@@ -1,14 +1,17 @@
 //! A helper is a function that a mock has and the real contract does not, such as `burn(from, amount)` without an allowance or
 //! `setPrice`. A failure that needs one says little about production code. Minting is exempt: it stands for buying tokens.
 
-use super::model::Finding;
+use super::case::{Case, Suspicion};
 use crate::{
     compile::{ContractId, ContractKind},
     evm::{Call, CallTarget, Executor, Snapshot, Status},
+    finding::{model::Finding, story::format_call},
     harness::{Harness, HarnessKind, Step},
     input::{InstanceId, Transaction, Value},
     names,
-    project::Products,
+    oracle::{OracleSet, is_stated},
+    project::{Level, Products},
+    witness::Assumption,
 };
 use alloy_primitives::{Address, U256, keccak256};
 
@@ -16,23 +19,40 @@ use alloy_primitives::{Address, U256, keccak256};
 const STANDARD: &str = "approve transfer transferFrom safeTransferFrom safeBatchTransferFrom setApprovalForAll permit burnFrom \
     increaseAllowance decreaseAllowance deposit withdraw redeem";
 
+/// A finding of a production contract calls helpers. The author's own checks must hold for any price, so for them only
+/// a seizure counts.
+pub(super) fn called(case: &Case, oracles: &mut OracleSet) -> Option<Suspicion> {
+    let Finding { harness, sequence, violation, most, .. } = &case.finding;
+    let (file, name) = harness.build.qualified_name(harness.contract);
+    if *most >= Level::Information || oracles.products.support(file, name).is_some() {
+        return None;
+    }
+    let MockCalls { seizing, mut steering } = MockCalls::of(&case.finding, &oracles.products);
+    if is_stated(violation.oracle) {
+        steering.clear();
+    }
+    let assumption = match seizing.first() {
+        Some(at) => Assumption::MockSeizure(harness.calls.function(sequence.transactions[*at].call).name.clone()),
+        None => Assumption::MockHelper(format_call(harness, &sequence.transactions[*steering.first()?])),
+    };
+    case.suspect(&[seizing, steering].concat(), assumption)
+}
+
 /// The calls of mocks' helpers in a finding, as indices into its transactions.
 #[derive(Debug, Default)]
-pub struct MockCalls {
+struct MockCalls {
     /// Calls that take or approve the tokens of an account other than the sender.
-    pub seizing: Vec<usize>,
+    seizing: Vec<usize>,
     /// Other helper calls, except mints.
-    pub steering: Vec<usize>,
+    steering: Vec<usize>,
 }
 
 impl MockCalls {
-    /// Finds the helper calls by replaying a finding. An invariant test has none, since its author chose the targets.
-    pub fn of(finding: &Finding, products: &Products) -> Self {
+    /// Finds the helper calls by replaying a finding.
+    fn of(finding: &Finding, products: &Products) -> Self {
         let (harness, transactions) = (&*finding.harness, &finding.sequence.transactions);
         let mut found = Self::default();
-        if harness.kind() != HarnessKind::Contract
-            || !transactions.iter().any(|call| is_helper(harness, products, call))
-        {
+        if !transactions.iter().any(|call| is_helper(harness, products, call)) {
             return found;
         }
         let mut reader = harness.executor();

@@ -1,0 +1,171 @@
+//! A finding is shown from the most real world, and is not reported if the project contradicts what it assumes.
+
+use crate::client::project::Project;
+use serde_json::Value;
+
+const VM: &str = "interface Vm { function startBroadcast() external; function prank(address) external;
+        function deal(address, uint) external; function store(address, bytes32, bytes32) external; }
+    Vm constant vm = Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);";
+
+/// An upgradeable contract whose constructor disables its initializer.
+const LOCKED: &str = "/// #invariant owner != address(0);
+    contract C { bool ready; address public owner; uint n;
+        modifier initializer() { require(!ready); ready = true; _; }
+        constructor() { _disableInitializers(); }
+        function _disableInitializers() internal { ready = true; }
+        function initialize() external initializer { owner = msg.sender; }
+        function add() external { n++; assert(owner != address(0)); } }";
+
+const NONE: [&str; 0] = [];
+
+/// A project with `source`, and with `other` in a file that imports it.
+fn project(source: &str, other: Option<(&str, &str)>) -> Project {
+    let source = format!("pragma solidity ^0.8.24;\n{source}");
+    let other =
+        other.map(|(path, text)| (path, format!("pragma solidity ^0.8.24; import '../src/C.sol'; {VM} {text}")));
+    let mut files = vec![("foundry.toml", ""), ("src/C.sol", source.as_str())];
+    files.extend(other.iter().map(|(path, text)| (*path, text.as_str())));
+    Project::files(&files)
+}
+
+/// A project whose test contract runs `set_up`, and has a test that runs `test`.
+fn tested(source: &str, set_up: &str, test: &str) -> Project {
+    let suite = format!(
+        "contract CTest {{ C c; function setUp() public {{ {set_up} }} function test_it() public {{ {test} }} }}"
+    );
+    project(source, Some(("test/C.t.sol", &suite)))
+}
+
+fn run(project: &Project, arguments: &[&str]) -> std::process::Output {
+    let mut command = crate::support::executable();
+    command.args(["fuzz", "--workers=1", "--seed=1", "--executions=3000"]).args(arguments);
+    command.current_dir(project.root()).output().unwrap()
+}
+
+fn findings(project: &Project) -> Vec<Value> {
+    let output = run(project, &["--format=json"]);
+    let report: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|error| panic!("{error}: {output:?}"));
+    assert!(matches!(output.status.code(), Some(0 | 1)) && report["executions"].as_u64() > Some(0), "{output:?}");
+    report["findings"].as_array().unwrap().clone()
+}
+
+/// The level, oracle and source of each finding.
+fn verdicts(project: &Project) -> Vec<String> {
+    let verdict = |it: &Value| ["severity", "oracle", "source"].map(|key| it[key].as_str().unwrap()).join(" ");
+    findings(project).iter().map(verdict).collect()
+}
+
+#[test]
+fn invented_arguments_do_not_hide_a_bug_in_a_function() {
+    let source = "/// #invariant used <= cap;
+        contract C { uint cap; uint used; constructor(uint64 a, uint64 b) { (cap, used) = (a, b); }
+            function take() external { require(used <= cap); used = cap + 1; } }";
+    for (project, world) in [(tested(source, "c = new C(9, 0);", ""), "observed"), (project(source, None), "inferred")]
+    {
+        let [found] = &findings(&project)[..] else { panic!("one finding") };
+        assert!(found["message"].as_str().unwrap().ends_with("take()") && found["source"] == world, "{found:#}");
+    }
+}
+
+#[test]
+fn a_known_finding_moves_to_a_new_test_world_without_a_search() {
+    let source = "contract C { address boss = msg.sender; uint n;
+        function set(uint x) external { require(msg.sender == boss); n = x; }
+        function check() external view { assert(n != 77); } }";
+    let (before, after) = (project(source, None), tested(source, "c = new C();", ""));
+    let [corpus, baseline] = ["corpus", "baseline.json"].map(|it| before.root().join(it).display().to_string());
+    assert_eq!(run(&before, &["--corpus", &corpus, "--format=json", "--out", &baseline]).status.code(), Some(1));
+    std::fs::rename(after.root().join("test"), before.root().join("test")).unwrap();
+    let output = crate::support::executable()
+        .args(["fuzz", "--workers=1", "--executions=1", "--format=json", "--corpus", &corpus, "--baseline", &baseline])
+        .current_dir(before.root())
+        .output()
+        .unwrap();
+    let report: Value = serde_json::from_slice(&output.stdout).unwrap();
+    assert_eq!((output.status.code(), report["findings"][0]["suite"].as_str()), (Some(0), Some("CTest")), "{report:#}");
+}
+
+#[test]
+fn a_locked_implementation_is_judged_only_behind_an_initialized_proxy() {
+    assert_eq!(verdicts(&project(LOCKED, None)), NONE);
+    let buggy = LOCKED.replace("assert(owner != address(0))", "assert(owner != address(0) && n < 3)");
+    let [found] = &findings(&project(&buggy, None))[..] else { panic!("one finding") };
+    assert_eq!(found["message"], "assertion can fail: add(), add(), add()");
+}
+
+#[test]
+fn a_script_decides_whether_an_initializer_can_be_front_run() {
+    let takeovers = |deployment: &str| {
+        let script = format!(
+            "contract Front {{ address immutable code;
+                constructor(C it, bytes memory data) {{ code = address(it); if (data.length > 0) pass(address(it), data); }}
+                fallback(bytes calldata data) external returns (bytes memory) {{ return pass(code, data); }}
+                function pass(address to, bytes memory data) private returns (bytes memory) {{
+                    (bool ok, bytes memory result) = to.delegatecall(data); require(ok); return result; }} }}
+            contract Deploy {{ function run() external {{ vm.startBroadcast(); {deployment}; }} }}"
+        );
+        let mut all = verdicts(&project(LOCKED, Some(("script/Deploy.s.sol", &script))));
+        all.retain(|it| it.contains("access-control"));
+        all
+    };
+    assert_eq!(takeovers("new Front(new C(), abi.encodeCall(C.initialize, ()))"), NONE);
+    assert_eq!(takeovers("C(address(new Front(new C(), ''))).initialize()"), ["information access-control varied"]);
+    assert_eq!(takeovers("new Front(new C(), '')"), ["warning access-control observed"]);
+}
+
+#[test]
+fn an_implementation_that_an_attacker_can_destroy_is_reported() {
+    let source = "contract C { bool ready; address boss; bytes32 public constant proxiableUUID = 0;
+        function initialize() external { require(!ready); (ready, boss) = (true, msg.sender); }
+        function close() external { require(msg.sender == boss); selfdestruct(payable(boss)); } }";
+    let open = verdicts(&project(source, None));
+    assert!(open.iter().any(|it| !it.starts_with("information")), "{open:?}");
+    assert_eq!(verdicts(&project(&source.replace("bool ready;", "bool ready = true;"), None)), NONE);
+}
+
+#[test]
+fn a_test_contract_does_not_keep_the_role_of_the_factory() {
+    let source = "contract C { address immutable maker = msg.sender; uint cap; uint used;
+        function limit(uint8 n) external { require(msg.sender == maker); cap = n; assert(used <= cap); }
+        function take() external { require(used < cap); used++; } }";
+    let factory = "contract F { function make(uint8 n) external { new C().limit(n); } }";
+    let with = |more: &str| verdicts(&tested(&[source, more].concat(), "c = new C(); c.limit(5);", ""));
+    assert_eq!(with(""), ["error assertion observed"]);
+    assert_eq!(with(factory), NONE);
+}
+
+#[test]
+fn an_account_is_a_trusted_contract_only_if_an_attacker_can_make_it_one() {
+    let with = |guard: &str| {
+        let source = format!(
+            "contract D {{ function ping(C c) external {{ c.report(1); }} }}
+            contract C {{ address boss = msg.sender; D d; uint n; constructor(D it) {{ d = it; }}
+                function point(D it) external {{ {guard} d = it; }}
+                function report(uint x) external {{ require(msg.sender == address(d)); n = x; assert(n == 1); }} }}"
+        );
+        verdicts(&project(&source, None)).iter().any(|it| it.contains("assertion"))
+    };
+    assert_eq!([with(""), with("require(msg.sender == boss);")], [true, false]);
+}
+
+#[test]
+fn a_call_that_always_reverts_is_a_note_until_a_real_world_shows_it() {
+    let source = "contract D { function read(uint x) external pure returns (uint) { require(x > 0); return x; } }
+        contract C { D d; uint n; constructor(D it) { d = it; } function f() external { n = d.read(0); } }";
+    let output = run(&project(source, None), &[]);
+    let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+    assert!(text.contains("always reverts in the inferred world of `C`") && !text.contains("[requirement]"), "{text}");
+    assert_eq!(verdicts(&tested(source, "c = new C(new D());", "")), ["warning requirement observed"]);
+}
+
+#[test]
+fn a_judge_accepts_the_state_of_a_test_unless_no_transaction_can_make_it() {
+    let source = "contract C { bool open; address public owner = msg.sender;
+        function unlock() external { require(msg.sender == address(this) || address(0xd00d).balance > 1e40); open = true; }
+        function take() external { require(open); owner = msg.sender; } }";
+    let after =
+        |step: &str| verdicts(&tested(source, "c = new C();", &format!("{step}; vm.deal(address(7), 1); c.take();")));
+    assert_eq!(after("vm.deal(address(0xd00d), 1e41); c.unlock()"), ["error access-control observed"]);
+    assert_eq!(after("vm.prank(address(c)); c.unlock()"), NONE);
+    assert_eq!(after("vm.store(address(c), 0, bytes32(uint(0x101)))"), NONE);
+}
