@@ -48,7 +48,7 @@ wrappers! {
     /// An attack that gains assets or internal balances by reentrancy.
     hooked() -> Option<Vec<Transaction>> = reentry::any_gain => violation;
     /// The stale state that a callback sees or leaves, and the attack.
-    out_of_order() -> Option<(OutOfOrder, Vec<Transaction>)> = stale::stale_state;
+    out_of_order() -> Option<(OutOfOrder, Vec<Transaction>)> = stale::stale_state => violation;
     /// The control that unprivileged accounts have over the violation.
     strangers() -> Strangers = attacker::unprivileged;
     /// Like `strangers`, for an attack that needs a victim.
@@ -72,9 +72,9 @@ wrappers! {
     /// Whether the violation stays if the deployer passes no number of more than `bits` bits.
     is_shown_with_ordinary_numbers(bits: usize, transactions: Vec<Transaction>) -> bool = arithmetic::survives_capping;
     /// The transactions in which the recipient reverts and the caller does not notice.
-    refusal() -> Option<Vec<Transaction>> = callee::ignores_recipient;
+    refusal() -> Option<Vec<Transaction>> = callee::ignores_recipient => violation;
     /// Whether the caller behaves as if the failing contract had succeeded.
-    goes_unnoticed() -> bool = callee::ignores_contract;
+    goes_unnoticed() -> bool = callee::ignores_contract => is_violated;
     /// Whether the callee reverts for every argument and sender.
-    is_always_refused() -> bool = reverts::always_reverts;
+    is_always_refused() -> bool = reverts::judge => is_violated;
 }

@@ -1,5 +1,6 @@
 //! Swaps a failing callee for one that succeeds. A caller that checks the result behaves differently in the two runs.
 
+use super::judgement::{Judgement, judged};
 use crate::{
     attack::{Lab, Sighting},
     evm::FailureKind,
@@ -16,46 +17,50 @@ use crate::{
 use alloy_primitives::Address;
 
 /// The transactions in which the called account reverts, if the caller does not notice.
-pub(crate) fn ignores_recipient(lab: &mut Lab<'_>, violation: &Violation) -> Option<Vec<Transaction>> {
-    let mut accepted = lab.vary(&lab.last_call()?, &[React(0, None)]);
-    let Sighting { run, failure } = lab.sighting(&accepted, violation)?;
-    let FailureKind::CallOut { account, to, pays, .. } = failure.kind else { return None };
-    // A payment that the contract cannot afford fails in both runs.
-    let is_unpaid = pays && lab.runner.executor.observation().unpaid.is_some();
-    if is_unpaid {
-        accepted =
-            lab.vary(&accepted, &[Intervention::Override(0, Override::Fund(Asset::Ether, account, INITIAL_BALANCE))]);
-    }
-    let paying = lab.sighting(&accepted, violation)?.run;
-    if lab.runner.executor.observation().unpaid.is_some()
-        || paying.calls.iter().any(|it| it.target == to && !it.success)
-    {
-        return None;
-    }
-    let reverts = Some(Reaction::new(to, Deed::Refuse));
-    let refused = lab.vary(&accepted, &[React(0, reverts.clone())]);
-    // Logging a failed payment does not refund it.
-    let events = if pays { Observable::EventKinds } else { Observable::Events };
-    let failing = lab.sighting(&refused, violation)?;
-    is_unnoticed(lab, &refused, (failing, to), React(0, None), events).then_some(())?;
-    lower_without_loss(lab, &run, pays && !is_unpaid);
-    let whole = lab.scenario()?;
-    Some(lab.vary(&whole, &[React(whole.last(), reverts)]).calls)
+pub(crate) fn ignores_recipient(lab: &mut Lab<'_>, violation: &Violation) -> Judgement<Vec<Transaction>> {
+    judged(lab, |lab| {
+        let mut accepted = lab.vary(&lab.last_call()?, &[React(0, None)]);
+        let Sighting { run, failure } = lab.sighting(&accepted, violation)?;
+        let FailureKind::CallOut { account, to, pays, .. } = failure.kind else { return None };
+        // A payment that the contract cannot afford fails in both runs.
+        let is_unpaid = pays && lab.runner.executor.observation().unpaid.is_some();
+        if is_unpaid {
+            accepted = lab
+                .vary(&accepted, &[Intervention::Override(0, Override::Fund(Asset::Ether, account, INITIAL_BALANCE))]);
+        }
+        let paying = lab.sighting(&accepted, violation)?.run;
+        if lab.runner.executor.observation().unpaid.is_some()
+            || paying.calls.iter().any(|it| it.target == to && !it.success)
+        {
+            return None;
+        }
+        let reverts = Some(Reaction::new(to, Deed::Refuse));
+        let refused = lab.vary(&accepted, &[React(0, reverts.clone())]);
+        // Logging a failed payment does not refund it.
+        let events = if pays { Observable::EventKinds } else { Observable::Events };
+        let failing = lab.sighting(&refused, violation)?;
+        if !is_unnoticed(lab, &refused, (failing, to), React(0, None), events)? {
+            return Some(Judgement::Held(()));
+        }
+        lower_without_loss(lab, &run, pays && !is_unpaid);
+        let whole = lab.scenario()?;
+        Some(Judgement::Violated(lab.vary(&whole, &[React(whole.last(), reverts)]).calls))
+    })
 }
 
-/// Whether the caller behaves as if the failing contract had succeeded and returned its revert data.
-pub(crate) fn ignores_contract(lab: &mut Lab<'_>, violation: &Violation) -> bool {
-    let Some(scenario) = lab.last_call().filter(|it| it.calls[0].reaction.is_none()) else { return false };
-    let Some(failing) = lab.sighting(&scenario, violation) else { return false };
-    let FailureKind::FailedCall { to: callee, pays, .. } = failing.failure.kind else { return false };
-    let mut calls = failing.run.calls.iter();
-    let Some(call) = calls.find(|it| !it.success && it.depth == failing.failure.depth + 1 && it.target == callee)
-    else {
-        return false;
-    };
-    lower_without_loss(lab, &failing.run, pays);
-    let succeeds = Override::Callee { callee, input: call.input.clone(), output: call.output.clone() };
-    is_unnoticed(lab, &scenario, (failing, callee), Intervention::Override(0, succeeds), Observable::Events)
+/// Violated if the caller behaves as if the failing contract had succeeded and returned its revert data.
+pub(crate) fn ignores_contract(lab: &mut Lab<'_>, violation: &Violation) -> Judgement<()> {
+    judged(lab, |lab| {
+        let scenario = lab.last_call().filter(|it| it.calls[0].reaction.is_none())?;
+        let failing = lab.sighting(&scenario, violation)?;
+        let FailureKind::FailedCall { to: callee, pays, .. } = failing.failure.kind else { return None };
+        let mut calls = failing.run.calls.iter();
+        let call = calls.find(|it| !it.success && it.depth == failing.failure.depth + 1 && it.target == callee)?;
+        lower_without_loss(lab, &failing.run, pays);
+        let succeeds = Override::Callee { callee, input: call.input.clone(), output: call.output.clone() };
+        is_unnoticed(lab, &scenario, (failing, callee), Intervention::Override(0, succeeds), Observable::Events)
+            .map(|it| Judgement::of(it.then_some(())))
+    })
 }
 
 fn lower_without_loss(lab: &mut Lab<'_>, run: &Run, pays: bool) {
@@ -71,7 +76,7 @@ fn is_unnoticed(
     (failing, callee): (Sighting, Address),
     succeeds: Intervention,
     events: Observable,
-) -> bool {
+) -> Option<bool> {
     let observables = &[
         Observable::FailedCalls(callee),
         Observable::Outcome,
@@ -81,7 +86,7 @@ fn is_unnoticed(
         events,
     ];
     let experiment = Experiment { scenario, interventions: &[succeeds], observables, relation: Relation::Equal };
-    let compared = experiment.against(&mut lab.runner, failing.run);
-    let unnoticed = compared.filter(|it| it.divergences == [Divergence::FailedCalls(callee)]);
-    unnoticed.map(|it| lab.prove(Counterfactual::new("if it succeeds", it))).is_some()
+    let compared = experiment.against(&mut lab.runner, failing.run)?;
+    let unnoticed = Some(compared).filter(|it| it.divergences == [Divergence::FailedCalls(callee)]);
+    Some(unnoticed.map(|it| lab.prove(Counterfactual::new("if it succeeds", it))).is_some())
 }

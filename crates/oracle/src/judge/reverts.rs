@@ -1,5 +1,6 @@
 //! Whether a callee always reverts: reruns the last call with other arguments and senders.
 
+use super::judgement::{Judgement, judged};
 use crate::{
     attack::{
         Lab,
@@ -34,16 +35,17 @@ const SELECTOR: usize = 4;
 /// Bytes of a word.
 const WORD: usize = 32;
 
-/// Whether the callee reverts for every argument and sender, and depends only on calldata that does not come from storage.
-pub(crate) fn always_reverts(lab: &mut Lab<'_>, violation: &Violation) -> bool {
-    let Some(last) = lab.last.as_ref().filter(|last| last.transaction.reaction.is_none()) else { return false };
-    let (before, transaction) = (last.before.clone(), last.transaction.clone());
-    lab.runner.executor.set_detailed(true);
-    let reverted = reverted_call(lab, &before, &transaction, violation);
-    let is_always =
-        reverted.is_some_and(|reverted| reverts_for_all_others(lab, &before, &transaction, violation, &reverted));
-    lab.runner.executor.set_detailed(false);
-    is_always
+/// Violated if the callee reverts for every argument and sender, and depends only on calldata that does not come from storage.
+pub(crate) fn judge(lab: &mut Lab<'_>, violation: &Violation) -> Judgement<()> {
+    judged(lab, |lab| {
+        let last = lab.last.as_ref().filter(|last| last.transaction.reaction.is_none())?;
+        let (before, transaction) = (last.before.clone(), last.transaction.clone());
+        lab.runner.executor.set_detailed(true);
+        let reverted = reverted_call(lab, &before, &transaction, violation);
+        let is_always = reverted.map(|it| reverts_for_all_others(lab, &before, &transaction, violation, &it));
+        lab.runner.executor.set_detailed(false);
+        Some(Judgement::of(is_always?.then_some(())))
+    })
 }
 
 /// Whether the callee reverts for every call of the function, and for other values in the arguments that vary between them.

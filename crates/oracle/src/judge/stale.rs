@@ -1,8 +1,9 @@
 //! Callbacks that gain nothing, but read or leave state that the flattened calls never reach.
 
+use super::judgement::{Judgement, first_violation, judged};
 use crate::{
     attack::{
-        Lab, flatten,
+        Lab, Sighting, flatten,
         reentry::{callbacks, called},
     },
     evm::{CallEvent, CallTree, Snapshot},
@@ -15,7 +16,26 @@ use alloy_primitives::{Address, U256};
 use std::collections::BTreeSet;
 
 /// The stale state that a callback at the violation leaves or reads, and the transactions that show it.
-pub(crate) fn stale_state(lab: &mut Lab<'_>, violation: &Violation) -> Option<(OutOfOrder, Vec<Transaction>)> {
+pub(crate) fn stale_state(lab: &mut Lab<'_>, violation: &Violation) -> Judgement<(OutOfOrder, Vec<Transaction>)> {
+    judged(lab, |lab| {
+        Some(first_violation(attacks(lab, violation)?, |attack| {
+            let Some(Sighting { run, .. }) = lab.sighting(&attack, violation) else { return Judgement::NotApplicable };
+            let found = match run
+                .last()
+                .transaction
+                .call_back()
+                .filter(|it| !lab.harness.calls.function(it.call).can_change_state())
+            {
+                Some(getter) => inconsistent_read(lab, getter, &run),
+                None => inconsistent_write(lab, &attack, &run),
+            };
+            Judgement::of(found.map(|it| (it, attack.calls)))
+        }))
+    })
+}
+
+/// The sequence if it has a callback, or else the sequence with each callback and each getter.
+fn attacks(lab: &mut Lab<'_>, violation: &Violation) -> Option<Vec<Scenario>> {
     let (table, scenario) = (&lab.harness.calls, lab.scenario()?);
     let (callee, last) = (called(lab, &scenario, violation)?, scenario.calls.last()?);
     let mut attacks = vec![scenario.clone()];
@@ -28,14 +48,7 @@ pub(crate) fn stale_state(lab: &mut Lab<'_>, violation: &Violation) -> Option<(O
             lab.vary(&scenario, &[Intervention::React(scenario.last(), Some(reaction))])
         }));
     }
-    attacks.into_iter().find_map(|attack| {
-        let run = lab.sighting(&attack, violation)?.run;
-        let found = match run.last().transaction.call_back().filter(|it| !table.function(it.call).can_change_state()) {
-            Some(getter) => inconsistent_read(lab, getter, &run)?,
-            None => inconsistent_write(lab, &attack, &run)?,
-        };
-        Some((found, attack.calls))
-    })
+    Some(attacks)
 }
 
 /// Whether a function is a view that returns a number and takes at most an account.

@@ -45,8 +45,8 @@ impl Oracle for ExceptionDisorder {
         let text = &trial.harness().build.source(violation.place.source).text;
         let is_tried = text.get(..violation.place.span.start as usize)?.trim_end().ends_with("try");
         let because = "Check the call's return value.";
-        (!is_tried && callee::ignores_contract(trial, violation))
-            .then(|| Weight::at_most(Level::Warning, Grounds::Always(because)))
+        (!is_tried).then(|| callee::ignores_contract(trial, violation))?.conclude(trial)?;
+        Some(Weight::at_most(Level::Warning, Grounds::Always(because)))
     }
 
     fn evidence(&self, _: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {

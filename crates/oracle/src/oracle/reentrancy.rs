@@ -101,7 +101,7 @@ impl Oracle for Reentrancy {
 
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
         if violation.cause == Cause::Other(OUT_OF_ORDER) {
-            let (found, attack) = stale::stale_state(trial, violation)?;
+            let (found, attack) = stale::stale_state(trial, violation).conclude(trial)?;
             // Other contracts rely on the view's result.
             let most = match found {
                 OutOfOrder::Told { .. } => Level::Warning,

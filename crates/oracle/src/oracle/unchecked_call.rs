@@ -56,7 +56,7 @@ impl Oracle for UncheckedCall {
     }
 
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
-        let attack = callee::ignores_recipient(trial, violation)?;
+        let attack = callee::ignores_recipient(trial, violation).conclude(trial)?;
         let because = "Check the call's return value.";
         Some(Weight::at_most(Level::Warning, Grounds::Always(because)).shown_by(attack))
     }
