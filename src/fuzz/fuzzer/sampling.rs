@@ -1,15 +1,17 @@
 //! [`Sampling`] chooses the transactions that sampled oracles see. Those oracles could experiment on almost any call, so each gets a
 //! fixed share of the runs, split between functions and their paths. A short run would then leave most functions unjudged, so the
-//! first call with each kind of effect may overdraw that share.
+//! first call with each kind of effect may overdraw that share. If even that is spent, a call that moves assets waits in a backlog.
 
 use crate::{
     attack::effects::{is_user, panics, sends_ether},
+    corpus::State,
     evm::{Executor, Outcome, Status},
     experiment::Transfer,
     input::{CallId, Transaction},
     oracle::{SAMPLED, samples_panics},
 };
 use alloy_primitives::map::HashMap;
+use std::{collections::VecDeque, sync::Arc};
 
 /// Each oracle gets one experiment run per this many transactions. Heuristic.
 const SHARE: u64 = 64;
@@ -17,6 +19,10 @@ const SHARE: u64 = 64;
 const EARLY: u64 = 20_000;
 /// The overdraft limit: one run per this many transactions. Heuristic.
 const OVERDRAFT: u64 = 4;
+/// The overdraft limit for the first call of a kind that moves assets. It is higher, so that frequent calls cannot use it up. Heuristic.
+const RESERVE: u64 = 3;
+/// The most calls of one kind that enter an oracle's backlog. The oracle may have no use for that kind. Heuristic.
+const MAX_POSTPONED: u8 = 2;
 /// A kind of call that was sampled after `n` transactions may overdraw again after `n * AGEING.0 + AGEING.1`.
 /// Heuristic.
 const AGEING: (u64, u64) = (8, 500);
@@ -73,7 +79,7 @@ impl SampleGroup {
     }
 }
 
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub(super) struct Sampling {
     /// While set, every call is sampled, without using up the share.
     pub(super) takes_all: bool,
@@ -82,6 +88,9 @@ pub(super) struct Sampling {
     due: HashMap<Kind, PerOracle<u64>>,
     total: PerOracle<u64>,
     groups: PerOracle<u64>,
+    /// Skipped calls of the kinds that an oracle has never judged, each with the state before it.
+    backlog: PerOracle<VecDeque<(Kind, Arc<State>, Transaction)>>,
+    postponed: HashMap<Kind, PerOracle<u8>>,
 }
 
 impl Sampling {
@@ -94,15 +103,49 @@ impl Sampling {
         std::array::from_fn(|at| {
             let is_first = if has_effect { clock >= due[at] } else { due[at] == 0 };
             let is_affordable = self.total[at] < 2 * allowed && spent[at] * self.groups[at] <= share;
-            let is_taken = self.takes_all || is_affordable || is_first && self.total[at] < clock / OVERDRAFT;
+            let limit = if group.0.effect == Effect::Assets && due[at] == 0 { RESERVE } else { OVERDRAFT };
+            let is_taken = self.takes_all || is_affordable || is_first && self.total[at] < clock / limit;
             !is_taken || group.0.effect == Effect::Panic && !samples_panics(SAMPLED[at])
         })
+    }
+
+    /// Keeps a call that moves assets for the oracles that skip it, and have judged none of its kind.
+    pub(super) fn postpone(
+        &mut self,
+        group: Option<SampleGroup>,
+        skipped: PerOracle<bool>,
+        state: &Arc<State>,
+        call: &Transaction,
+    ) {
+        let Some(SampleGroup(kind, _)) = group.filter(|it| it.0.effect == Effect::Assets) else { return };
+        let due = self.due.get(&kind).copied().unwrap_or_default();
+        for oracle in (0..SAMPLED.len()).filter(|at| skipped[*at] && due[*at] == 0) {
+            let times = &mut self.postponed.entry(kind).or_default()[oracle];
+            if *times < MAX_POSTPONED {
+                *times += 1;
+                self.backlog[oracle].push_back((kind, state.clone(), call.clone()));
+            }
+        }
+    }
+
+    /// Whether an oracle can afford a call of its backlog.
+    pub(super) fn has_due(&self, clock: u64) -> bool {
+        self.ready_oracle(clock).is_some()
+    }
+
+    pub(super) fn take_due(&mut self, clock: u64) -> Option<(Arc<State>, Transaction)> {
+        self.backlog[self.ready_oracle(clock)?].pop_front().map(|(_, state, call)| (state, call))
+    }
+
+    fn ready_oracle(&self, clock: u64) -> Option<usize> {
+        (0..SAMPLED.len()).find(|at| !self.backlog[*at].is_empty() && self.total[*at] < clock / RESERVE)
     }
 
     pub(super) fn count(&mut self, group: SampleGroup, oracle: usize, runs: u64, clock: u64) {
         if self.takes_all {
             return;
         }
+        self.backlog[oracle].retain(|(kind, ..)| *kind != group.0);
         let spent = &mut self.spent.entry(group).or_default()[oracle];
         self.groups[oracle] += u64::from(*spent == 0);
         *spent += runs + OVERHEAD;

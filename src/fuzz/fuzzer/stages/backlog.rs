@@ -1,0 +1,21 @@
+//! Shows the sampled oracles a call that they could not afford when it ran. A rare payout may not come again.
+
+use super::stage::Stage;
+use crate::{
+    evm::Executor,
+    fuzz::fuzzer::{budget::TransactionBudget, context::Context},
+};
+
+pub(super) struct Backlog;
+
+impl Stage for Backlog {
+    fn is_due(&mut self, cx: &mut Context) -> bool {
+        cx.sampling.has_due(cx.clock)
+    }
+
+    fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
+        let Some((state, call)) = cx.sampling.take_due(cx.clock) else { return };
+        budget.spend();
+        cx.run_and_judge(executor, &state, &call);
+    }
+}
