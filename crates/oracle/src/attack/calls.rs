@@ -1,7 +1,7 @@
 //! The calls from which attacks are built.
 
 use super::{
-    effects::is_of_token,
+    effects::callee,
     lab::Lab,
     roles::{ID_BITS, numbers},
 };
@@ -61,7 +61,8 @@ pub(crate) fn variants(table: &CallTable, call: &Transaction) -> impl Iterator<I
 }
 
 /// The call with its sender in every account argument, then with the victim in each one in turn.
-pub(super) fn addressed(table: &CallTable, call: &Transaction, victim: Address) -> Vec<Transaction> {
+pub(super) fn addressed(lab: &Lab<'_>, call: &Transaction, victim: Address) -> Vec<Transaction> {
+    let table = &lab.harness.calls;
     // An empty address in a struct is an option that is not used, such as the hook of a pool.
     let is_unset = |(field, word): &(Field, U256)| {
         word.is_zero() && matches!(field, Field::Argument { position, .. } if !position.path.is_empty())
@@ -69,7 +70,7 @@ pub(super) fn addressed(table: &CallTable, call: &Transaction, victim: Address) 
     let fields = Vec::from_iter(
         call.words(table)
             .into_iter()
-            .filter(|it| is_account(table, call.call, &it.0, it.1) && !is_unset(it))
+            .filter(|it| is_account(lab, call.call, &it.0, it.1) && !is_unset(it))
             .map(|it| it.0),
     );
     let mut own = call.clone();
@@ -108,8 +109,8 @@ pub(crate) fn moves(lab: &Lab<'_>, account: Address) -> Vec<Transaction> {
         table.function(*it).kind == FunctionKind::Function
             && (is_deployer(account) || lab.roles.may_be_open(*it))
             && !takes_signature(&table.function(*it).inputs)
-            && !is_of_token(table, *it)
-            && !table.is_created(it.target)
+            && !lab.subject.is_of_other_token(*it)
+            && (it.target == lab.subject.id || !table.is_created(it.target))
             && !lab.harness.is_test_call(*it)
     });
     let mut calls = Vec::from_iter(functions.map(|id| template(lab, id, account)));
@@ -126,11 +127,11 @@ pub(crate) fn template(lab: &Lab<'_>, id: CallId, account: Address) -> Transacti
     let table = &lab.harness.calls;
     let known = lab.roles.example(id).or_else(|| lab.sequence.transactions.iter().rfind(|it| it.call == id));
     let mut call = own(table, known.unwrap_or(&Transaction::with_nothing(id, account, table)), account);
+    call.at = lab.subject.route(id).or(call.at);
+    let contract = callee(table, &call);
     for (value, parameter) in call.arguments.iter_mut().zip(&table.function(id).inputs) {
         match (&parameter.ty, value) {
-            (Type::Address, Value::Address(named))
-                if table.at(*named).is_none() || *named == table.instance(id.target).address =>
-            {
+            (Type::Address, Value::Address(named)) if lab.instance_at(*named).is_none() || *named == contract => {
                 *named = account;
             }
             (Type::Array(item), Value::Array(items)) if known.is_none() => items.push(item.zero()),
@@ -141,35 +142,36 @@ pub(crate) fn template(lab: &Lab<'_>, id: CallId, account: Address) -> Transacti
     }
     // Fill the addresses inside structs. An address that was zero in a successful call is an unused option.
     call.replace_words(table, |field, word| {
-        (is_account(table, id, field, word) && (known.is_none() || !word.is_zero())).then(|| account.into_word().into())
+        (is_account(lab, id, field, word) && (known.is_none() || !word.is_zero())).then(|| account.into_word().into())
     });
     call
 }
 
-/// A call of a contract's function by its signature.
-pub(crate) fn call_of(
-    table: &CallTable,
-    (sender, contract): (Address, Address),
-    signature: &str,
-    arguments: Vec<Value>,
-) -> Option<Transaction> {
-    let target = table.at(contract)?;
-    let call = CallId { target, function: table.instance(target).interface.by_signature(signature)?.id };
-    Some(Transaction { arguments, ..Transaction::with_nothing(call, sender, table) })
+impl Lab<'_> {
+    /// A call of a contract's function by its signature.
+    pub(crate) fn call_of(
+        &self,
+        (sender, contract): (Address, Address),
+        signature: &str,
+        arguments: Vec<Value>,
+    ) -> Option<Transaction> {
+        let (table, target) = (&self.harness.calls, self.instance_at(contract)?);
+        let call = CallId { target, function: table.instance(target).interface.by_signature(signature)?.id };
+        let at = table.is_created(target).then_some(contract);
+        Some(Transaction { arguments, at, ..Transaction::with_nothing(call, sender, table) })
+    }
 }
 
 /// A direct transfer to a contract.
 pub(crate) fn donation(
-    table: &CallTable,
+    lab: &Lab<'_>,
     asset: Asset,
     (from, to): (Address, Address),
     amount: U256,
 ) -> Option<Transaction> {
     match asset {
-        Asset::Erc20(token) => {
-            call_of(table, (from, token), "transfer(address,uint256)", vec![to.into(), amount.into()])
-        }
-        Asset::Ether => Some(Transaction { value: amount, ..call_of(table, (from, to), "receive()", Vec::new())? }),
+        Asset::Erc20(token) => lab.call_of((from, token), "transfer(address,uint256)", vec![to.into(), amount.into()]),
+        Asset::Ether => Some(Transaction { value: amount, ..lab.call_of((from, to), "receive()", Vec::new())? }),
         _ => None,
     }
 }
@@ -220,6 +222,7 @@ fn contains_bytes(value: &Value) -> bool {
 }
 
 /// Whether a field is an `address` argument that is not one of the world's instances.
-fn is_account(table: &CallTable, call: CallId, field: &Field, word: U256) -> bool {
-    field.leaf(table.function(call)) == Some(&Type::Address) && table.at(Address::from_word(word.into())).is_none()
+fn is_account(lab: &Lab<'_>, call: CallId, field: &Field, word: U256) -> bool {
+    field.leaf(lab.harness.calls.function(call)) == Some(&Type::Address)
+        && lab.instance_at(Address::from_word(word.into())).is_none()
 }

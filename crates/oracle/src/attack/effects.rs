@@ -5,7 +5,7 @@ use crate::{
     evm::{FailureKind, Observation, Outcome, SlotWrite, Snapshot, Status},
     experiment::{Asset, Ledger, Record, Transfer, magnitude},
     harness::Harness,
-    input::{CallId, CallTable, FunctionKind, InstanceId, Transaction},
+    input::{CallTable, FunctionKind, Transaction},
     world::users,
 };
 use alloy_primitives::{Address, Log, U256};
@@ -21,14 +21,6 @@ pub fn is_user(account: Address) -> bool {
 
 pub(crate) fn callee(table: &CallTable, call: &Transaction) -> Address {
     call.at.unwrap_or(table.instance(call.call.target).address)
-}
-
-/// Whether a call goes to a token other than the fuzzed contract.
-pub(crate) fn is_of_token(table: &CallTable, call: CallId) -> bool {
-    let interface = &table.instance(call.target).interface;
-    call.target != InstanceId::MAIN
-        && interface.is_token()
-        && interface.by_signature("approve(address,uint256)").is_some()
 }
 
 /// Whether a call is plain: not a mock's return value, and without a callback or a signature.
@@ -88,7 +80,7 @@ pub(crate) fn moves_silently(
 
 /// Whether a sender stands for a user. Tests often deposit as the test contract or as accounts of their own.
 pub(crate) fn is_customer(harness: &Harness, account: Address) -> bool {
-    is_user(account) || harness.suite().is_some()
+    is_user(account) || harness.observed_in().is_some()
 }
 
 /// Whether a call panics on overflow, division by zero or an out-of-bounds index.

@@ -38,8 +38,10 @@ pub(crate) struct Position<'r> {
     /// Candidate withdrawal amounts, largest first.
     amounts: Vec<U256>,
     ids: Vec<U256>,
-    /// The account's calls to the contract.
-    calls: Vec<&'r Transaction>,
+    /// The account's first call to the contract.
+    opening: Option<Transaction>,
+    /// The contracts that credited the account's deposits in the setup. It may spend their shares.
+    issuers: Vec<Address>,
 }
 
 /// The two delays to try: none, and one that outlasts any lock period.
@@ -64,7 +66,11 @@ impl<'r> Position<'r> {
     pub(crate) fn of(lab: &mut Lab<'_>, run: &'r Run, account: Address, contract: InstanceId, asset: Asset) -> Self {
         let own = Vec::from_iter(run.records.iter().filter(|it| it.transaction.sender == account && it.succeeded()));
         let ledger = lab.ledger_of(run, account);
-        let mut amounts = Vec::new();
+        let earlier =
+            Vec::from_iter(lab.setup_deposits().filter(|it| it.holder == account && it.call.call.target == contract));
+        let credits = earlier.iter().flat_map(|it| it.credits.iter().copied());
+        let issuers = credits.clone().map(|it| it.0).collect();
+        let mut amounts = Vec::from_iter(earlier.last().map(|it| it.amount));
         for (.., change) in ledger.entries().filter(|it| it.1 == account) {
             amounts.push(magnitude(change));
             amounts.extend(change.is_negative().then(|| magnitude(change).saturating_add(U256::ONE)));
@@ -73,9 +79,10 @@ impl<'r> Position<'r> {
             own.iter().rev().flat_map(|it| it.before.changes(&it.after)).filter(|it| it.3 > it.2 && is_entry(it.1));
         // Two balances may share a slot.
         let halves = |word: U256| [word & U256::from(u128::MAX), word >> 128];
-        amounts.extend(raised.flat_map(|it| halves(run.end().slot(it.0, it.1))));
+        amounts.extend(raised.map(|it| (it.0, it.1)).chain(credits).flat_map(|it| halves(run.end().slot(it.0, it.1))));
         // Another account's call may have credited this account.
-        let address = lab.harness.calls.instance(contract).address;
+        let address =
+            if contract == lab.subject.id { lab.subject.address } else { lab.harness.calls.instance(contract).address };
         amounts.extend(account_storage::keys(account, &run.preimages).map(|slot| run.end().slot(address, slot)));
         let mut distinct = BTreeSet::from([U256::ONE]);
         for amount in amounts.into_iter().filter(|it| !it.is_zero()) {
@@ -83,8 +90,18 @@ impl<'r> Position<'r> {
         }
         let own = own.into_iter().filter(|it| it.transaction.call.target == contract);
         let ids = own.clone().map(|it| ids(it)).find(|it| !it.is_empty()).unwrap_or_default();
-        let (amounts, calls) = (distinct.into_iter().rev().collect(), own.map(|it| &it.transaction).collect());
-        Self { run, account, contract, asset, ledger, amounts, ids, calls }
+        let opening = own.map(|it| &it.transaction).chain(earlier.iter().map(|it| &it.call)).next().cloned();
+        Self {
+            run,
+            account,
+            contract,
+            asset,
+            ledger,
+            amounts: distinct.into_iter().rev().collect(),
+            ids,
+            opening,
+            issuers,
+        }
     }
 
     /// The most that the account can withdraw with one call, at once or after a lock period.
@@ -132,9 +149,9 @@ impl<'r> Position<'r> {
 
     /// The call with the opening call's market, pool or token. If both call the same function, the trade is reversed.
     fn for_same_market(&self, lab: &Lab<'_>, mut call: Transaction) -> Transaction {
-        let Some(opening) = self.calls.first() else { return call };
+        let Some(opening) = &self.opening else { return call };
         if opening.call == call.call {
-            return Transaction { env: call.env, ..reversed(opening) };
+            return Transaction { env: call.env, at: call.at, ..reversed(opening) };
         }
         let [theirs, ours] = [opening.call, call.call].map(|it| &lab.harness.calls.function(it).inputs);
         for (parameter, value) in ours.iter().zip(&mut call.arguments) {
@@ -153,6 +170,7 @@ impl<'r> Position<'r> {
         let is_covered = ledger.entries().all(|(asset, account, change)| {
             account != self.account
                 || change.is_positive()
+                || asset.token().is_some_and(|it| self.issuers.contains(&it))
                 || !(self.ledger.change(asset, account) + change).is_negative()
         });
         let paid = ledger.taken(self.asset, &[self.account]);
@@ -176,14 +194,15 @@ fn reversed(call: &Transaction) -> Transaction {
 /// Whether a slot has value for an account after a run: the slot holds the account's token balance, or a free call
 /// debits the slot or pays out because of it. Debts and counters do not qualify.
 pub(crate) fn is_claim(lab: &mut Lab<'_>, run: &Run, account: Address, (contract, slot): (Address, U256)) -> bool {
-    let (table, word) = (&lab.harness.calls, run.end().slot(contract, slot));
+    let word = run.end().slot(contract, slot);
     if Term::holding(Asset::Erc20(contract), account).value(&mut lab.runner, run.last()) == Some(word) {
         return true;
     }
-    let mut position = Position::of(lab, run, account, table.at(contract).unwrap_or(InstanceId::MAIN), Asset::Ether);
+    let mut position =
+        Position::of(lab, run, account, lab.harness.calls.at(contract).unwrap_or(lab.subject.id), Asset::Ether);
     position.amounts.push(word);
     let forms = moves(lab, account).into_iter().flat_map(|it| position.forms(lab, it).concat());
-    let calls = Vec::from_iter(forms.flat_map(|it| addressed(table, &it, OUTSIDER)));
+    let calls = Vec::from_iter(forms.flat_map(|it| addressed(lab, &it, OUTSIDER)));
     let funded = Rc::new(run.end().with_balance(contract, run.end().balance(contract).saturating_add(INITIAL_BALANCE)));
     calls.into_iter().flat_map(|it| waits().map(|env| Transaction { env, ..it.clone() })).any(|call| {
         let scenario = Scenario::new(funded.clone(), vec![call]);

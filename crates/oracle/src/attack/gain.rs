@@ -3,11 +3,11 @@
 
 use super::{
     Lab, Sighting,
-    effects::{callee, is_paid_for, received},
+    effects::{callee, dust, is_paid_for, received},
 };
 use crate::{
     evm::FailureKind,
-    experiment::{Amount, Asset, Intervention, Ledger, Run, Scenario, Transfer, magnitude},
+    experiment::{Amount, Asset, Intervention, Ledger, Record, Run, Scenario, Term, Transfer, magnitude},
     witness::Violation,
     world::is_actor,
 };
@@ -30,7 +30,7 @@ pub(crate) fn gain(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Gain> {
 fn measure(lab: &mut Lab<'_>, scenario: &Scenario, only: Option<Payout>) -> Option<Gain> {
     let (table, run) = (&lab.harness.calls, lab.runner.run(scenario).filter(Run::succeeded)?);
     let last = &run.last().transaction;
-    let (attacker, payer) = only.map_or((last.sender, table.main().address), |it| (it.attacker, it.payer));
+    let (attacker, payer) = only.map_or((last.sender, lab.subject.address), |it| (it.attacker, it.payer));
     let (mut total, mut costs, mut has_stake) = (Ledger::default(), Vec::new(), false);
     for record in run.records.iter().filter(|it| it.transaction.sender == attacker && it.succeeded()) {
         let (callee, ledger) = (callee(table, &record.transaction), lab.runner.ledger(record));
@@ -56,8 +56,23 @@ fn measure(lab: &mut Lab<'_>, scenario: &Scenario, only: Option<Payout>) -> Opti
             && paid.asset != asset
             && !transfers().any(|it| (it.asset, it.to) == (paid.asset, attacker))
     };
-    let is_gain = !amount.is_zero() && !total.has_loss(&[attacker]) && !transfers().any(is_price);
+    let is_gain = !amount.is_zero()
+        && !total.has_loss(&[attacker])
+        && !run.records.iter().any(|record| {
+            Transfer::all(&record.outcome.logs).any(|it| is_price(it) && !is_empty_burn(lab, record, it))
+        });
     is_gain.then_some(Gain { run, asset, amount, has_stake })
+}
+
+/// Whether the called contract logs a burn of its shares, by more than rounding, that leaves the holder's balance as it was.
+fn is_empty_burn(lab: &mut Lab<'_>, record: &Record, Transfer { asset, from, to, amount }: Transfer) -> bool {
+    let is_burn = to.is_zero() && asset == Asset::Erc20(callee(&lab.harness.calls, &record.transaction));
+    let Term::After(balance) = Term::holding(asset, from) else { return false };
+    is_burn && amount > dust(U256::ZERO) && {
+        let [had, has] =
+            [Term::Before(balance.clone()), Term::After(balance)].map(|it| it.value(&mut lab.runner, record));
+        had.is_some() && had == has
+    }
 }
 
 /// A payment to the sender of the last call.

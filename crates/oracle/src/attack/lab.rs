@@ -2,20 +2,22 @@
 
 use super::{
     account_storage,
-    effects::{is_of_token, is_user, payer},
+    deposits::SetupDeposit,
+    effects::{is_user, payer},
     roles::{Roles, numbers},
+    subject::{Subject, instance_at},
 };
 use crate::{
     evm::{Executor, Outcome, Snapshot},
     experiment::{Asset, Intervention, Ledger, OUTSIDER, Override, Record, Run, Runner, Scenario, panics::Proofs},
     harness::Harness,
-    input::{MadeCalls, Sequence, Setup, Transaction, Value},
+    input::{InstanceId, MadeCalls, Sequence, Setup, Transaction, Value},
     project::{Level, Products},
     witness::{Checked, Counterfactual, Violation, Witness},
     world::is_deployer,
 };
-use alloy_primitives::Address;
-use std::rc::Rc;
+use alloy_primitives::{Address, U256};
+use std::{cell::OnceCell, collections::BTreeMap, rc::Rc};
 
 /// The transaction budget for all experiments on one sequence. Heuristic.
 const BUDGET: u64 = 20_000;
@@ -31,6 +33,15 @@ pub struct LastCall<'a> {
     pub before: Snapshot,
     /// The state right after the setup.
     pub start: Snapshot,
+}
+
+/// The call that creates a lab's subject.
+pub(super) struct Creation {
+    pub(super) call: Transaction,
+    /// The state before the call.
+    pub(super) start: Rc<Snapshot>,
+    /// Whether the fuzzer chose parameters of the instance, which may be unrealistic.
+    pub(super) is_drawn: bool,
 }
 
 /// The context in which an oracle triages one violation: a sequence, a runner, and the observed roles of the functions.
@@ -58,8 +69,13 @@ pub struct Lab<'a> {
     pub(crate) proofs: Proofs,
     /// The runs that are not charged to the search.
     pub(crate) free_runs: u64,
-    /// The state after the sequence's own setup.
-    start: Option<Rc<Snapshot>>,
+    pub(crate) subject: Subject<'a>,
+    pub(super) creation: Option<Creation>,
+    /// The transactions that concern the subject, unless it is the main instance.
+    pub(super) focused_calls: Option<Vec<Transaction>>,
+    deposits: OnceCell<Vec<SetupDeposit>>,
+    /// The state after the sequence's own setup, and after the subject's creation.
+    pub(super) start: Option<Rc<Snapshot>>,
     /// The state after the planned setup, computed on first use.
     planned: Option<Rc<Snapshot>>,
 }
@@ -97,6 +113,10 @@ impl<'a> Lab<'a> {
             has_mock_authority: false,
             proofs: Proofs::default(),
             free_runs: 0,
+            subject: Subject::main(&harness.calls),
+            creation: None,
+            focused_calls: None,
+            deposits: OnceCell::new(),
             start,
             planned: None,
         }
@@ -129,7 +149,7 @@ impl<'a> Lab<'a> {
 
     /// All transactions, from the state after the setup.
     pub(crate) fn scenario(&self) -> Option<Scenario> {
-        self.scenario_of(self.sequence.transactions.clone())
+        self.scenario_of(self.focused_calls.as_ref().unwrap_or(&self.sequence.transactions).clone())
     }
 
     /// A scenario that runs `calls` from the state after the setup.
@@ -144,11 +164,36 @@ impl<'a> Lab<'a> {
         let planned = self.harness.planned_setup(own);
         if own != planned && self.planned.is_none() {
             self.planned = self.harness.set_up(&mut self.runner.executor, planned, |_| ()).1.map(Rc::new);
+            if let Some((start, creation)) = self.planned.clone().zip(self.creation.as_ref()) {
+                let run = self.runner.run(&Scenario::new(start, vec![creation.call.clone()]));
+                self.planned = run.map(|it| Rc::new(it.end().clone()));
+            }
         }
         let whole = self.start.iter().filter(|_| own.steps().len() >= planned.steps().len());
         let starts = Vec::from_iter(self.planned.iter().chain(whole).cloned());
         self.is_undeployed = starts.is_empty() && self.start.is_some();
         starts
+    }
+
+    /// The instance at an address after the setup.
+    pub(super) fn instance_at(&self, address: Address) -> Option<InstanceId> {
+        instance_at(self.harness, self.start.as_deref().unwrap_or(&self.harness.world.genesis), address)
+    }
+
+    /// The deposits that the setup made in the subject.
+    pub(crate) fn setup_deposits(&self) -> impl Iterator<Item = &SetupDeposit> {
+        let all = self.deposits.get_or_init(|| self.roles.deposits.of(self.harness, &self.sequence.setup));
+        all.iter().filter(|it| it.contract == self.subject.address)
+    }
+
+    /// The holders of the setup's deposits of an asset that are at rest, each with its total.
+    pub(crate) fn setup_principals(&self, asset: Asset) -> BTreeMap<Address, U256> {
+        let mut totals = BTreeMap::<Address, U256>::new();
+        for deposit in self.setup_deposits().filter(|it| it.is_at_rest && it.asset == asset) {
+            let total = totals.entry(deposit.holder).or_default();
+            *total = total.saturating_add(deposit.amount);
+        }
+        totals
     }
 
     pub(crate) fn name(&self, account: Address) -> String {
@@ -161,10 +206,15 @@ impl<'a> Lab<'a> {
     }
 
     /// Whether a condition holds for the scenario's calls from each of the [starts](Self::starts). A test uses only the
-    /// scenario's own start: its setup is not fuzzed, and the calls may need the steps that the test added.
+    /// scenario's own start: its setup is not fuzzed, and the calls may need the steps that the test added. A subject that
+    /// was created with drawn parameters is never as planned.
     pub(crate) fn as_planned(&mut self, scenario: &Scenario, holds: impl Fn(&mut Self, &Scenario) -> bool) -> bool {
         let starts = if self.harness.has_fixed_setup() { vec![scenario.start.clone()] } else { self.starts() };
-        starts.into_iter().all(|start| holds(self, &Scenario::new(start, scenario.calls.clone())))
+        self.creation.as_ref().is_none_or(|it| !it.is_drawn)
+            && starts.into_iter().all(|start| {
+                (self.creation.is_none() || start.has_code(self.subject.address))
+                    && holds(self, &Scenario::new(start, scenario.calls.clone()))
+            })
     }
 
     /// The run of a scenario after interventions, if its last call succeeds.
@@ -193,7 +243,7 @@ impl<'a> Lab<'a> {
     pub(crate) fn is_setting(&mut self, record: &Record) -> bool {
         let call = &record.transaction;
         (is_deployer(call.sender) || !is_user(call.sender) && call.sender != OUTSIDER && !self.moves_assets(record))
-            && !is_of_token(&self.harness.calls, call.call)
+            && !self.subject.is_of_other_token(call.call)
             && call.arguments.iter().any(|it| !matches!(it, Value::Address(_) | Value::Bool(_)))
             && !self.runner.ledger(record).has_loss(&[call.sender])
     }

@@ -6,9 +6,12 @@ pub(crate) mod arguments;
 pub mod callbacks;
 pub mod calls;
 mod control;
+mod deposits;
 pub mod effects;
 pub(crate) mod exits;
 pub(crate) mod flatten;
+mod focus;
+mod funding;
 pub(crate) mod gain;
 mod lab;
 pub(crate) mod operators;
@@ -19,6 +22,7 @@ mod roles;
 pub(crate) mod senders;
 mod sighting;
 pub(crate) mod signatures;
+mod subject;
 pub(crate) mod trades;
 
 pub use self::lab::LastCall;
@@ -27,5 +31,6 @@ pub(crate) use self::{
     ordinary::{Ordinary, UNIT},
     roles::{Roles, numbers},
     sighting::Sighting,
+    subject::Subject,
 };
 pub use lab::Lab;

@@ -2,7 +2,7 @@
 
 use super::{
     account_storage,
-    calls::{addressed, call_of, donation, leaves, moves, own, sent_by, sized, then, variants},
+    calls::{addressed, donation, leaves, moves, own, sent_by, sized, then, variants},
     effects::{is_user, received, spent},
     exits::Position,
     lab::Lab,
@@ -15,7 +15,7 @@ use crate::{
         Intervention::{Delay, Drop, Insert, React, Replace},
         Run, Scenario, Select,
     },
-    input::{BlockWords, Deed, EnvStep, InstanceId, Reaction, Transaction},
+    input::{BlockWords, Deed, EnvStep, Reaction, Transaction},
     world::World,
 };
 use alloy_primitives::{U256, keccak256};
@@ -30,7 +30,7 @@ impl Ordinary {
     /// The attacker makes the last call, passing the original sender in one address argument and itself in all others.
     pub(crate) fn impersonations(&self, lab: &Lab<'_>) -> Vec<Scenario> {
         let call = Transaction { sender: self.attacker, ..self.last().clone() };
-        let calls = addressed(&lab.harness.calls, &call, self.last().sender).into_iter().chain([call]);
+        let calls = addressed(lab, &call, self.last().sender).into_iter().chain([call]);
         calls.map(|it| self.instead(lab, &[it])).collect()
     }
 
@@ -55,7 +55,7 @@ impl Ordinary {
         });
         let attacks = table.deployed().filter_map(|(_, token)| {
             let ((target, data), spender) = (forwarded?, vec![self.attacker.into(), U256::MAX.into()]);
-            let approval = call_of(table, (self.attacker, token.address), "approve(address,uint256)", spender)?;
+            let approval = lab.call_of((self.attacker, token.address), "approve(address,uint256)", spender)?;
             let mut call = sized(lab, &own(table, self.last(), self.attacker), U256::ZERO);
             let mut values = leaves(&mut call);
             **values.get_mut(target)? = token.address.into();
@@ -77,7 +77,7 @@ impl Ordinary {
     }
 
     fn free_calls(&self, lab: &Lab<'_>) -> Vec<Transaction> {
-        let own = moves(lab, self.attacker).into_iter().filter(|it| it.call.target == InstanceId::MAIN);
+        let own = moves(lab, self.attacker).into_iter().filter(|it| it.call.target == lab.subject.id);
         own.map(|it| Transaction { value: U256::ZERO, ..it }).collect()
     }
 
@@ -89,7 +89,7 @@ impl Ordinary {
         let mut all = Vec::new();
         for call in self.free_calls(lab).into_iter().filter(|it| it.call != self.last().call) {
             let extremes = [U256::ZERO, UNIT].map(|it| sized(lab, &call, it));
-            let mut calls = addressed(table, &call, self.last().sender);
+            let mut calls = addressed(lab, &call, self.last().sender);
             calls.extend(variants(table, &call).take(1).chain(extremes).filter(|it| *it != call));
             for call in calls {
                 let Some(run) = lab.success(&last, &[Replace(0, vec![call.clone()])]) else { continue };
@@ -123,13 +123,12 @@ impl Ordinary {
 
     /// The attacker donates one unit of ether, and of each token whose balance the last call reads.
     pub(crate) fn donations(&self, lab: &Lab<'_>) -> Vec<Scenario> {
-        let table = &lab.harness.calls;
         let reads =
             self.run.calls.iter().filter(|it| it.selector() == Some(BALANCE_OF) && it.input.ends_with(&it.caller[..]));
         let held = BTreeSet::from_iter(
-            reads.map(|it| (Asset::Erc20(it.target), it.caller)).chain([(Asset::Ether, table.main().address)]),
+            reads.map(|it| (Asset::Erc20(it.target), it.caller)).chain([(Asset::Ether, lab.subject.address)]),
         );
-        let gifts = held.into_iter().filter_map(|(asset, to)| donation(table, asset, (self.attacker, to), U256::ONE));
+        let gifts = held.into_iter().filter_map(|(asset, to)| donation(lab, asset, (self.attacker, to), U256::ONE));
         gifts.map(|gift| self.behind(lab, &[gift])).collect()
     }
 
@@ -166,13 +165,13 @@ impl Ordinary {
     fn after_all_exits(&self, lab: &mut Lab<'_>, mut open: Scenario, asset: Asset) -> Option<Scenario> {
         let (victim, contract) = (self.last().sender, self.last().call.target);
         let exits = |lab: &mut Lab<'_>, open: &Scenario, account| {
-            let run = lab.runner.run(open)?;
+            let run = if open.calls.is_empty() { self.run.undone() } else { lab.runner.run(open)? };
             Some(Position::of(lab, &run, account, contract, asset).exits(lab, EnvStep::default()))
         };
         let full = exits(lab, &open, victim)?.into_iter().find(|it| it.call.call == self.last().call)?;
-        let others = BTreeSet::from_iter(
-            open.calls.iter().map(|it| it.sender).chain([World::owner()]).filter(|it| *it != victim),
-        );
+        let senders = open.calls.iter().map(|it| it.sender).chain([World::owner()]);
+        let others =
+            BTreeSet::from_iter(senders.chain(lab.setup_principals(asset).into_keys()).filter(|it| *it != victim));
         for account in others {
             for _ in 0..2 {
                 let claim = exits(lab, &open, account)?.into_iter().rev().map(|it| then(&open, &[it.call]));

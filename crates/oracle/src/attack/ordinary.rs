@@ -1,8 +1,9 @@
 //! An [`Ordinary`] sequence is the start of each attack: a sampled sequence, reduced to the calls of honest users.
 
 use super::{
-    calls::{call_of, donation, moves, own, sized},
-    effects::{callee, has_effect, is_of_token, is_plain, received, spent},
+    calls::{donation, moves, own, sized},
+    effects::{callee, has_effect, is_plain, received, spent},
+    funding::funding,
     lab::Lab,
 };
 use crate::{
@@ -12,7 +13,7 @@ use crate::{
         Intervention::{Insert, Replace},
         Run, Scenario, magnitude, map_accounts,
     },
-    input::{EnvStep, InstanceId, Transaction},
+    input::{EnvStep, Transaction},
     world::{World, users},
 };
 use alloy_primitives::{Address, U256};
@@ -74,8 +75,8 @@ impl Ordinary {
         let table = &lab.harness.calls;
         self.run.records.iter().find(|record| {
             let call = &record.transaction;
-            call.call.target != InstanceId::MAIN
-                && !is_of_token(table, call.call)
+            call.call.target != lab.subject.id
+                && !lab.subject.is_of_other_token(call.call)
                 && self.run.calls.iter().any(|it| it.kind == CallKind::Static && it.target == callee(table, call))
                 && lab.moves_assets(record)
         })?;
@@ -85,10 +86,12 @@ impl Ordinary {
         let needed = base.minimized(|it| lab.success(it, &[]).is_some_and(|it| lab.moves_assets(it.last())));
         let run = lab.success(&needed, &[])?;
         let real = Scenario::new(needed.start, resized(lab, &run));
-        let own = moves(lab, World::owner()).into_iter().filter(|it| it.call.target == InstanceId::MAIN);
-        let assets = table.deployed().map(|it| Asset::Erc20(it.1.address)).chain([Asset::Ether]);
-        let gifts = assets.filter_map(|it| donation(table, it, (World::owner(), table.main().address), UNIT));
-        let deposits = Vec::from_iter(own.map(|it| sized(lab, &it, UNIT)).chain(gifts).map(|it| vec![it]));
+        let own = moves(lab, World::owner()).into_iter().filter(|it| it.call.target == lab.subject.id);
+        let mut deposits = Vec::from_iter(own.map(|it| vec![sized(lab, &it, UNIT)]));
+        for asset in table.deployed().map(|it| Asset::Erc20(it.1.address)).chain([Asset::Ether]) {
+            deposits
+                .extend(funding(lab, run.last(), (asset, UNIT), lab.subject.address, self.attacker).map(|it| vec![it]));
+        }
         [Vec::new()].into_iter().chain(deposits).find_map(|deposit| {
             let scenario = lab.vary(&real, &[Insert(real.last(), deposit)]);
             let run = lab
@@ -113,18 +116,18 @@ impl Ordinary {
     fn fundings(&self, lab: &mut Lab<'_>) -> Option<Vec<Vec<Transaction>>> {
         let (table, holder) = (&lab.harness.calls, self.last().sender);
         let (at, (asset, amount)) = self.run.records.iter().enumerate().rev().find_map(|(at, it)| {
-            let is_own = it.transaction.sender == holder && it.transaction.call.target == InstanceId::MAIN;
+            let is_own = it.transaction.sender == holder && it.transaction.call.target == lab.subject.id;
             let stake = is_own.then(|| spent(lab.runner.ledger(it), holder))??;
-            (stake.0.token()? != table.main().address).then_some((at, stake))
+            (stake.0.token()? != lab.subject.address).then_some((at, stake))
         })?;
         let deposit = &self.scenario.calls[at];
         let copy = Replace(0, vec![own(table, deposit, self.attacker)]);
         lab.success(&self.run.records[at].scenario(), &[copy]).is_none().then_some(())?;
-        let spender = vec![table.main().address.into(), U256::MAX.into()];
-        let approval = call_of(table, (self.attacker, asset.token()?), "approve(address,uint256)", spender)?;
+        let spender = vec![lab.subject.address.into(), U256::MAX.into()];
+        let approval = lab.call_of((self.attacker, asset.token()?), "approve(address,uint256)", spender)?;
         let shares = [(amount, deposit.clone()), (amount >> 1, sized(lab, deposit, amount >> 1))].into_iter().map(
             |(share, deposit)| {
-                let calls = vec![donation(table, asset, (holder, self.attacker), share)?, approval.clone(), deposit];
+                let calls = vec![donation(lab, asset, (holder, self.attacker), share)?, approval.clone(), deposit];
                 Some(lab.vary(&self.scenario, &[Replace(at, calls)]).calls)
             },
         );

@@ -1,6 +1,9 @@
 //! [`Roles`] say what each function was seen to do: who may call it, whether it pays out, and which argument is its amount.
 
-use super::effects::{callee, is_user, moves_silently, sends_ether};
+use super::{
+    deposits::SetupDeposits,
+    effects::{callee, is_user, moves_silently, sends_ether},
+};
 use crate::{
     evm::{Executor, Outcome},
     experiment::Transfer,
@@ -16,7 +19,10 @@ const KNOWN: u32 = 16;
 pub(super) const ID_BITS: usize = 8;
 
 #[derive(Debug, Clone, Default)]
-pub struct Roles(HashMap<CallId, Role>);
+pub struct Roles {
+    functions: HashMap<CallId, Role>,
+    pub(super) deposits: SetupDeposits,
+}
 
 #[derive(Debug, Clone)]
 struct Role {
@@ -46,7 +52,7 @@ impl Roles {
                 || moves_silently(table, callee(table, call), before, &seen.writes, &outcome.logs)
         });
         let new = || Role { example: call.clone(), seen: 0, is_open: false, pays: false, amount: None };
-        let role = self.0.entry(call.call).or_insert_with(new);
+        let role = self.functions.entry(call.call).or_insert_with(new);
         role.seen = role.seen.saturating_add(1);
         role.is_open |= is_user(call.sender);
         let is_due = role.seen < KNOWN || role.seen.is_multiple_of(KNOWN);
@@ -65,19 +71,19 @@ impl Roles {
     }
 
     pub(super) fn example(&self, call: CallId) -> Option<&Transaction> {
-        self.0.get(&call).map(|it| &it.example)
+        self.functions.get(&call).map(|it| &it.example)
     }
 
     pub(super) fn amount(&self, call: CallId) -> Option<&Field> {
-        self.0.get(&call)?.amount.as_ref()
+        self.functions.get(&call)?.amount.as_ref()
     }
 
     pub(super) fn may_be_open(&self, call: CallId) -> bool {
-        self.0.get(&call).is_none_or(|it| it.is_open || it.seen < KNOWN)
+        self.functions.get(&call).is_none_or(|it| it.is_open || it.seen < KNOWN)
     }
 
     pub(super) fn may_pay(&self, call: CallId) -> bool {
-        self.0.get(&call).is_none_or(|it| it.pays || it.seen < KNOWN)
+        self.functions.get(&call).is_none_or(|it| it.pays || it.seen < KNOWN)
     }
 }
 

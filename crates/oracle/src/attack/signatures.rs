@@ -1,8 +1,9 @@
 //! The operators on a signed call: replay it unchanged, in another encoding, or after a revocation.
 
 use super::{
-    calls::{donation, leaves, sized, then, variants},
+    calls::{leaves, sized, then, variants},
     effects::callee,
+    funding::funding,
     lab::Lab,
     ordinary::UNIT,
 };
@@ -10,7 +11,6 @@ use crate::{
     evm::signatures::{ECRECOVER, PLACEHOLDER_S, PLACEHOLDER_V, Signer, mirror},
     experiment::{Asset, Intervention::Replace, Run, Scenario, Transfer},
     input::{CallTable, EnvStep, Transaction, Value},
-    world::World,
 };
 use alloy_primitives::{U256, uint};
 
@@ -26,12 +26,7 @@ pub(crate) fn with_funds(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Scena
     let (call, contract) = (&run.last().transaction, callee(table, &run.last().transaction));
     let asset =
         Transfer::all(&run.last().outcome.logs).find(|it| it.from == contract).map_or(Asset::Ether, |it| it.asset);
-    // Where a signer has deployed the world, the owner has no tokens.
-    let mut gifts = World::senders()
-        .into_iter()
-        .filter(|it| *it != call.sender)
-        .filter_map(|it| donation(table, asset, (it, contract), UNIT << 2));
-    let funds = gifts.find(|it| lab.after(&run, it).is_some_and(|it| lab.moves_assets(it.last())))?;
+    let funds = funding(lab, run.last(), (asset, UNIT << 2), contract, call.sender)?;
     Some(lab.vary(scenario, &[Replace(scenario.last(), vec![funds, sized(lab, call, UNIT)])]))
 }
 

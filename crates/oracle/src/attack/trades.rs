@@ -3,8 +3,9 @@
 
 use super::{
     calls::{addressed, donation, leaves, moves, own, sent_by, sized, then, with_entries},
-    effects::{callee, credited, has_effect, payout, received, spent},
+    effects::{callee, credited, has_effect, is_user, payout, received, spent},
     exits::Position,
+    funding::funding,
     gain::gain,
     lab::Lab,
     ordinary::{Ordinary, UNIT},
@@ -24,6 +25,8 @@ const MAX_DETOURS: usize = 3;
 const PUSH: u64 = 3;
 /// The factor by which such a trade moves a constant-product price.
 const PRICE_MOVE: u64 = (PUSH + 1) * (PUSH + 1);
+/// Divides the waits before a claim that would empty the contract. Heuristic.
+const SOONER: u64 = 64;
 /// A tenth of the whole tokens that each account starts with.
 const RESERVE: u64 = 100;
 
@@ -62,7 +65,8 @@ impl Ordinary {
         [None].into_iter().chain(arrays.map(Some)).filter_map(doubled).map(|it| self.instead(lab, &[it])).collect()
     }
 
-    /// Requests a payout twice, with and without first funding the contract for the second request.
+    /// Requests a payout twice, as it is and in two ways that leave the contract funds for the second request: after a
+    /// donation, and after shorter waits, in which less of a reward accrues.
     pub(crate) fn repetitions(&self, lab: &mut Lab<'_>) -> Vec<Scenario> {
         let (table, mut last) = (&lab.harness.calls, Transaction { value: U256::ZERO, ..self.last().clone() });
         let Some((recipient, asset, due)) = payout(lab.runner.ledger(self.run.last()), last.sender) else {
@@ -72,11 +76,17 @@ impl Ordinary {
             last.sender = self.attacker;
         }
         let twice = [last.clone(), Transaction { env: EnvStep::default(), ..last.clone() }];
-        // In a test's world, the owner has no tokens.
-        let gift = |from| donation(table, asset, (from, callee(table, &last)), due);
-        let own = gift(self.last().sender).filter(|_| lab.harness.has_fixed_setup());
-        let funded = gift(World::owner()).into_iter().chain(own).map(|it| [&[it][..], &twice].concat());
-        [twice.to_vec()].into_iter().chain(funded).map(|it| self.instead(lab, &it)).collect()
+        let plain = self.instead(lab, &twice);
+        let mut sooner = plain.clone();
+        for EnvStep { seconds, blocks, .. } in sooner.calls.iter_mut().map(|it| &mut it.env) {
+            (*seconds, *blocks) = (seconds.div_ceil(SOONER), blocks.div_ceil(SOONER));
+        }
+        // A user's own donation would count as its stake.
+        let excluded = if is_user(recipient) { recipient } else { self.attacker };
+        let gift = funding(lab, self.run.last(), (asset, due), callee(table, &last), excluded);
+        let funded = gift.map(|it| self.instead(lab, &[&[it][..], &twice].concat()));
+        let sooner = (sooner.calls != plain.calls).then_some(sooner);
+        [plain].into_iter().chain(funded).chain(sooner).collect()
     }
 
     /// After a claim, its sender passes its position to the attacker with each function that can, and the attacker claims too.
@@ -85,14 +95,15 @@ impl Ordinary {
         let Some((asset, _)) = credited(ledger, holder).filter(|_| !ledger.has_loss(&[holder])) else {
             return Vec::new();
         };
-        let position = Position::of(lab, &self.run, holder, InstanceId::MAIN, asset);
+        let position = Position::of(lab, &self.run, holder, lab.subject.id, asset);
         let claim = Transaction { env: EnvStep::default(), ..sent_by(table, self.last(), self.attacker) };
         let others =
-            moves(lab, holder).into_iter().filter(|it| it.call.target == InstanceId::MAIN && it.call != claim.call);
+            moves(lab, holder).into_iter().filter(|it| it.call.target == claim.call.target && it.call != claim.call);
         let handovers = others.filter_map(|call| {
             let forms = position.forms(lab, call).concat();
-            let mut calls = forms.iter().flat_map(|it| addressed(table, it, self.attacker).into_iter().skip(1));
-            calls.find(|it| lab.after(&self.run, it).is_some_and(|it| has_effect(it.last())))
+            let calls =
+                Vec::from_iter(forms.iter().flat_map(|it| addressed(lab, it, self.attacker).into_iter().skip(1)));
+            calls.into_iter().find(|it| lab.after(&self.run, it).is_some_and(|it| has_effect(it.last())))
         });
         handovers.map(|it| then(&self.scenario, &[it, claim.clone()])).collect()
     }
@@ -101,7 +112,7 @@ impl Ordinary {
     pub(crate) fn exits_without_position(&self, lab: &mut Lab<'_>) -> Vec<Scenario> {
         let moved = lab.runner.ledger(self.run.last()).entries().filter(|it| it.1 == self.last().sender);
         let exits = moved.flat_map(|(asset, ..)| {
-            Position::of(lab, &self.run, self.attacker, InstanceId::MAIN, asset).exits(lab, EnvStep::default())
+            Position::of(lab, &self.run, self.attacker, lab.subject.id, asset).exits(lab, EnvStep::default())
         });
         exits.map(|it| then(&self.scenario, &[it.call.clone(), it.call])).collect()
     }
@@ -135,7 +146,7 @@ impl Ordinary {
             let entered = then(&self.scenario, &[small]);
             let detours = detours(lab, &entered, asset).unwrap_or_default();
             let special = self.with_reserves(lab, &call).or_else(|| self.sandwich(lab, &call, asset, amount));
-            open.extend([entered].into_iter().chain(special).chain(detours).map(|it| (it, InstanceId::MAIN, asset)));
+            open.extend([entered].into_iter().chain(special).chain(detours).map(|it| (it, lab.subject.id, asset)));
         }
         open.into_iter().filter_map(|open| close(lab, open, self.attacker)).collect()
     }
@@ -167,15 +178,14 @@ impl Ordinary {
             (Vec::from_iter(Transfer::all(&self.run.last().outcome.logs)), UNIT * U256::from(RESERVE));
         let paid = transfers.iter().find(|it| it.from == self.last().sender)?;
         let bought = transfers.iter().find(|it| it.from == paid.to && it.asset != paid.asset)?;
-        let [first, second] =
-            [paid, bought].map(|it| donation(&lab.harness.calls, it.asset, (World::owner(), paid.to), reserve));
+        let [first, second] = [paid, bought].map(|it| donation(lab, it.asset, (World::owner(), paid.to), reserve));
         Some(self.instead(lab, &[first?, second?, sized(lab, call, reserve / U256::from(PRICE_MOVE))]))
     }
 
     /// The smallest deposit and a donation before the first deposit of another account.
     fn sandwich(&self, lab: &mut Lab<'_>, call: &Transaction, asset: Asset, amount: U256) -> Option<Scenario> {
         let (table, contract) = (&lab.harness.calls, callee(&lab.harness.calls, call));
-        let gift = donation(table, asset, (self.attacker, contract), amount >> 1_usize)?;
+        let gift = donation(lab, asset, (self.attacker, contract), amount >> 1_usize)?;
         let around = [sized(lab, call, U256::ONE), gift, own(table, call, self.last().sender)];
         let earlier = self.run.records[..self.scenario.last()].iter();
         let empty = earlier.filter(|it| {

@@ -52,7 +52,7 @@ impl Balances {
             ledger.record(Asset::Ether, account, before.balance(account), after.balance(account));
             // WETH9 mints and burns without a `Transfer` event.
             if holders.keys().all(|asset| asset.token() != Some(account)) && is_token(harness, after, account) {
-                let instances = harness.calls.instances().iter().map(|instance| instance.address);
+                let instances = harness.calls.instances().iter().map(|it| it.address).filter(|it| after.has_code(*it));
                 let known = ACTORS
                     .iter()
                     .map(|actor| actor.address)

@@ -192,10 +192,16 @@ impl<'a, 'h> Conformance<'a, 'h> {
         }
     }
 
+    /// The instance that is called.
+    fn token(&self) -> Address {
+        let call = &self.record.transaction;
+        call.at.unwrap_or(self.runner.harness.calls.instance(call.call.target).address)
+    }
+
     fn variable(&self, name: &str) -> Option<Term> {
         let succeeds = self.record.succeeded();
         Some(match name {
-            "this" => Term::Account(self.runner.harness.calls.main().address),
+            "this" => Term::Account(self.token()),
             "$non_receiver" => Term::Account(STRANGERS_CONTRACT),
             "$result" => Term::Returned,
             "$succeeds" => truth(succeeds),
@@ -245,7 +251,7 @@ impl<'a, 'h> Conformance<'a, 'h> {
             (Some("logged"), [event]) => Some(truth(self.event(event)?.is_in(self.record))),
             (Some("argument"), [event, at]) => {
                 let (event, at) = (self.event(event)?, self.number(at)?.saturating_to());
-                event.argument(self.record, self.runner.harness.calls.main().address, at).map(Term::Number)
+                event.argument(self.record, self.token(), at).map(Term::Number)
             }
             (Some("emits"), [event]) => {
                 let event = self.event(event)?;
@@ -261,7 +267,7 @@ impl<'a, 'h> Conformance<'a, 'h> {
     fn getter(&mut self, callee: &Expression, arguments: &[Expression]) -> Option<Term> {
         let (contract, name) = match callee {
             Expression::Member(account, name) => (self.account(account)?, name.as_str()),
-            _ => (self.runner.harness.calls.main().address, callee.name()?),
+            _ => (self.token(), callee.name()?),
         };
         let arguments = arguments.iter().map(|it| self.term(it)).collect::<Option<_>>()?;
         let query = Query { contract, signature: self.standard.getter(name)?, arguments };

@@ -45,7 +45,7 @@ impl Run {
     }
 
     /// The run in which nothing happens: its first transaction does not start.
-    pub(super) fn undone(&self) -> Self {
+    pub(crate) fn undone(&self) -> Self {
         let Record { transaction, before, .. } = &*self.records[0];
         let outcome =
             Outcome { status: Status::Refused, output: Default::default(), created: None, gas: 0, logs: Vec::new() };

@@ -17,9 +17,9 @@ use crate::{
     experiment::{
         Asset,
         Intervention::{self, Drop, Insert, React, Replace},
-        Law, Override, Run, Scenario, Select,
+        Law, Override, Run, Scenario, Select, magnitude,
     },
-    input::{Deed, EnvStep, InstanceId, Transaction},
+    input::{Deed, EnvStep, Transaction},
     witness::{Checked::Violated, Witness},
     world::users,
 };
@@ -42,7 +42,7 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
         }
         // Neither time nor a setting has changed what the victim may expect.
         let is_fair = is_user(found.attacker)
-            && found.attack().all(|it| it.transaction.call.target == InstanceId::MAIN && !asks_mock_authority(lab, it))
+            && found.attack().all(|it| it.transaction.call.target == lab.subject.id && !asks_mock_authority(lab, it))
             && found.run.records.iter().all(|it| it.transaction.env == EnvStep::default() && !lab.is_setting(it));
         let (law, title, loss) =
             is_fair.then(|| lost_deposit(lab, &found).or_else(|| shutdown(lab, scenario, &found)))??;
@@ -62,9 +62,14 @@ fn lost_deposit(lab: &mut Lab<'_>, found: &Interference) -> Option<(Law, &'stati
     let Interference { attacker, victim, ref run, ref honest, .. } = *found;
     let (asset, lost) = found.shortfall(lab).filter(|_| account_storage::is_debited(victim, honest))?;
     let (_, due) = received(lab.runner.ledger(honest.last()), victim).filter(|it| it.0 == asset)?;
-    let is_principal =
-        lab.ledger_of(honest, victim).entries().all(|it| it.1 != victim || it.0 == asset && it.2.is_negative());
-    if !is_principal || !Position::of(lab, run, victim, InstanceId::MAIN, asset).worth(lab).is_zero() {
+    // Any earlier call of a depositor of the setup may be its consent.
+    let is_idle = honest.records.iter().filter(|it| it.transaction.sender == victim).count() == 1;
+    let earlier = lab.setup_principals(asset).remove(&victim).filter(|_| is_idle).unwrap_or_default();
+    let is_principal = lab
+        .ledger_of(honest, victim)
+        .entries()
+        .all(|it| it.1 != victim || it.0 == asset && (it.2.is_negative() || magnitude(it.2) <= earlier));
+    if !is_principal || !Position::of(lab, run, victim, lab.subject.id, asset).worth(lab).is_zero() {
         return None;
     }
     let loss = format!(
@@ -122,13 +127,13 @@ fn shutdown(lab: &mut Lab<'_>, scenario: &Scenario, found: &Interference) -> Opt
 pub(crate) fn broken_total(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Judgement {
     judged(lab, |lab| {
         let (table, call) = (&lab.harness.calls, &run.last().transaction);
-        let (victim, contract) = (call.sender, table.main().address);
+        let (victim, contract) = (call.sender, lab.subject.address);
         let is_fair = panics(&run.last().outcome)
             && run.calls.iter().all(|it| it.success || it.target == contract)
             && scenario.calls.iter().all(|it| is_plain(table, it));
         let (attacker, fault) = users().filter(|it| is_fair && *it != victim).find_map(|attacker| {
             let is_own = |it: &Transaction| {
-                it.sender == attacker && it.call.target == InstanceId::MAIN && it.env == EnvStep::default()
+                it.sender == attacker && it.call.target == lab.subject.id && it.env == EnvStep::default()
             };
             let own = Vec::from_iter((0..scenario.last()).filter(|at| is_own(&scenario.calls[*at])));
             let (fault, honest) = (*own.last()?, lab.success(scenario, &[Drop(Select::At(own))])?);

@@ -9,13 +9,13 @@ use crate::{
         Lab,
         account_storage::{self, has_part},
         calls::{self, donation, is_named},
-        effects::{callee, is_customer, is_entry, is_of_token, is_plain, received, spent},
+        effects::{callee, is_customer, is_entry, is_plain, received, spent},
         exits::Position,
         numbers,
     },
     evm::selectors::APPROVE,
     experiment::{Asset, Intervention::Replace, Law, Query, Record, Run, Scenario, Term, Transfer},
-    input::{EnvStep, InstanceId, Transaction},
+    input::{EnvStep, Transaction},
     witness::{
         Checked::{NotApplicable, Violated},
         Witness,
@@ -27,7 +27,7 @@ use alloy_primitives::{Address, U256};
 /// The last call takes another account's tokens, or the claim that its deposit gave it.
 pub(crate) fn judge(lab: &mut Lab<'_>, _: &Scenario, run: &Run) -> Judgement {
     judged(lab, |lab| {
-        let judgement = tokens(lab, run).or_try(|| first_violation(run.records.iter().rev(), |it| claim(lab, run, it)));
+        let judgement = tokens(lab, run).or_try(|| first_violation(deposits(lab, run), |it| claim(lab, run, it)));
         (!judgement.is_violated() || !asks_mock_authority(lab, run.last())).then_some(judgement)
     })
 }
@@ -40,7 +40,7 @@ fn unasked(lab: &mut Lab<'_>, run: &Run, victim: Address, gives: impl Fn(&Record
     let kept = earlier.iter().enumerate().filter(|(at, record)| {
         let it = &record.transaction;
         let is_neutral = it.sender != victim && (!is_deployer(it.sender) || *at < first && !it.names(victim, table));
-        is_plain(table, it) && (is_neutral || is_of_token(table, it.call) || gives(record))
+        is_plain(table, it) && (is_neutral || lab.subject.is_of_other_token(it.call) || gives(record))
     });
     let calls =
         kept.map(|it| it.1).chain([last]).map(|it| Transaction { env: EnvStep::default(), ..it.transaction.clone() });
@@ -56,19 +56,46 @@ fn open_to_all(lab: &mut Lab<'_>, scenario: Scenario, holds: impl Fn(&mut Lab<'_
     (is_unprivileged && shows(lab, &by_outsider(lab, &scenario))).then_some(scenario)
 }
 
+/// A payment to the contract that the last call goes to.
+struct Deposit<'r> {
+    victim: Address,
+    asset: Asset,
+    /// The mapping and array entries that it changed.
+    credits: Vec<(Address, U256)>,
+    /// `None` for a deposit in the setup.
+    record: Option<&'r Record>,
+}
+
+/// The deposits of other accounts than the last sender: those of the run, latest first, then those of the setup.
+fn deposits<'r>(lab: &mut Lab<'_>, run: &'r Run) -> Vec<Deposit<'r>> {
+    let call = &run.last().transaction;
+    let others = run
+        .records
+        .iter()
+        .rev()
+        .filter(|it| it.transaction.sender != call.sender && it.transaction.call.target == call.call.target);
+    let mut all = Vec::from_iter(others.filter_map(|record| {
+        let victim = record.transaction.sender;
+        let (asset, _) = spent(lab.runner.ledger(record), victim)?;
+        let changed = record.before.changes(&record.after).into_iter().map(|it| (it.0, it.1));
+        let credits = changed.filter(|it| is_entry(it.1) && Some(it.0) != asset.token()).collect();
+        Some(Deposit { victim, asset, credits, record: Some(record) })
+    }));
+    let earlier = lab.setup_deposits().filter(|it| it.is_at_rest && it.holder != call.sender);
+    all.extend(earlier.map(|it| Deposit {
+        victim: it.holder,
+        asset: it.asset,
+        credits: it.credits.clone(),
+        record: None,
+    }));
+    all
+}
+
 /// The attacker takes a deposit's credit or the funds behind it, and the depositor can no longer withdraw it.
-fn claim(lab: &mut Lab<'_>, run: &Run, deposit: &Record) -> Judgement {
+fn claim(lab: &mut Lab<'_>, run: &Run, Deposit { victim, asset, credits, record }: Deposit<'_>) -> Judgement {
     judged(lab, |lab| {
-        let (table, call, victim) = (&lab.harness.calls, &run.last().transaction, deposit.transaction.sender);
-        let is_deposit =
-            victim != call.sender && deposit.transaction.call.target == call.call.target && is_plain(table, call);
-        let (asset, _) = is_deposit.then(|| spent(lab.runner.ledger(deposit), victim))??;
-        let credits = deposit
-            .before
-            .changes(&deposit.after)
-            .into_iter()
-            .filter(|it| is_entry(it.1) && Some(it.0) != asset.token());
-        let credits = Some(Vec::from_iter(credits)).filter(|it| !it.is_empty())?;
+        let (table, call) = (&lab.harness.calls, &run.last().transaction);
+        (is_plain(table, call) && !credits.is_empty()).then_some(())?;
         let debited = credits.iter().filter(|it| run.end().slot(it.0, it.1) < run.last().before.slot(it.0, it.1));
         let debited = debited
             .max_by_key(|it| account_storage::is_keyed_by(victim, it.1, &run.preimages))
@@ -89,18 +116,22 @@ fn claim(lab: &mut Lab<'_>, run: &Run, deposit: &Record) -> Judgement {
             };
             is_taken
                 && ledger.entries().all(|it| it.1 != victim || it.2.is_negative())
-                && run.records.iter().any(|it| {
-                    it.succeeded() && (it.transaction.sender, it.transaction.call) == (victim, deposit.transaction.call)
+                && record.is_none_or(|deposit| {
+                    run.records.iter().any(|it| {
+                        it.succeeded()
+                            && (it.transaction.sender, it.transaction.call) == (victim, deposit.transaction.call)
+                    })
                 })
         };
         if !takes(lab, run) {
             return HELD;
         }
-        let scenario = unasked(lab, run, victim, |it| std::ptr::eq(it, deposit))?;
+        let scenario = unasked(lab, run, victim, |it| record.is_some_and(|deposit| std::ptr::eq(it, deposit)))?;
         let scenario = open_to_all(lab, scenario, takes)?;
         let [before, after] = [lab.vary(&scenario, &[Replace(scenario.last(), Vec::new())]), scenario.clone()]
             .map(|it| lab.runner.run(&it));
-        let (before, after) = (before?, after?);
+        let after = after?;
+        let before = before.or_else(|| (scenario.last() == 0).then(|| after.undone()))?;
         let [had, has] = [&before, &after].map(|it| Position::of(lab, it, victim, call.call.target, asset).worth(lab));
         let loss = format!(
             "{} could withdraw {}. After {}'s call, to which it did not agree, it gets {}.",
@@ -130,7 +161,7 @@ fn tokens(lab: &mut Lab<'_>, run: &Run) -> Judgement {
         };
         let is_foreign = |it: &Transfer| {
             let is_chosen =
-                call.names(it.from, table) || it.asset == Asset::Erc721(table.main().address) && !is_deployer(it.from);
+                call.names(it.from, table) || it.asset == Asset::Erc721(lab.subject.address) && !is_deployer(it.from);
             it.from != call.sender
                 && (is_actor(it.from) || is_named_account(it.from))
                 && is_chosen
@@ -141,7 +172,7 @@ fn tokens(lab: &mut Lab<'_>, run: &Run) -> Judgement {
         if call.reaction.as_ref().is_some_and(|it| it.account == victim) {
             return None;
         }
-        let is_own_token = asset.token() == Some(table.main().address);
+        let is_own_token = asset.token() == Some(lab.subject.address);
         // A callback's direct call to another token is not this contract's fault.
         let mut direct = run.calls.iter().filter(|it| is_actor(it.caller) && Some(it.target) == asset.token());
         if !is_own_token && direct.any(|it| it.success && has_part(&it.input, &victim[..])) {
@@ -192,7 +223,7 @@ pub(crate) fn forced_loan(lab: &mut Lab<'_>, scenario: &Scenario, last: &Run) ->
         Some(first_violation(Vec::from_iter(contracts), |victim| {
             let mut loan = Transaction { reaction: None, ..call.clone() };
             loan.put_in_place(borrower, victim, table);
-            let Some(funds) = donation(table, asset, (World::owner(), victim), fee) else { return NotApplicable };
+            let Some(funds) = donation(lab, asset, (World::owner(), victim), fee) else { return NotApplicable };
             let attack = lab
                 .vary(scenario, &[Replace(scenario.last(), vec![funds, Transaction { sender: call.sender, ..loan }])]);
             drained(lab, attack, victim)
@@ -242,7 +273,7 @@ pub(crate) fn forced_approval(lab: &mut Lab<'_>, scenario: &Scenario, last: &Run
         if !is_managed
             || !has_part(call.calldata(table).get(4..)?, &APPROVE)
             || !is_actor(spender)
-            || call.call.target != InstanceId::MAIN
+            || call.call.target != lab.subject.id
         {
             return None;
         }
@@ -259,7 +290,7 @@ pub(crate) fn forced_approval(lab: &mut Lab<'_>, scenario: &Scenario, last: &Run
         let is_alone = scenario
             .calls
             .iter()
-            .all(|it| is_plain(table, it) && (it.sender == call.sender || is_of_token(table, it.call)));
+            .all(|it| is_plain(table, it) && (it.sender == call.sender || lab.subject.is_of_other_token(it.call)));
         is_alone.then_some(())?;
         let works_for_all = ACTORS.iter().all(|actor| {
             let mut other = scenario.clone();

@@ -4,7 +4,7 @@ use super::judgement::{HELD, Judgement, judged};
 use crate::{
     attack::{
         Lab,
-        calls::{call_of, sized, template},
+        calls::{sized, template},
         effects::is_user,
     },
     experiment::{Intervention::Insert, Law, OUTSIDER, Query, Record, Run, Scenario, Term, Transfer},
@@ -18,11 +18,11 @@ use std::rc::Rc;
 /// The last call moves tokens with an allowance, although their owner cannot `transfer` them.
 pub(crate) fn bypassed_lock(lab: &mut Lab<'_>, last: &Run) -> Judgement {
     judged(lab, |lab| {
-        let (table, call) = (&lab.harness.calls, &last.last().transaction);
-        let token = table.main().address;
+        let call = &last.last().transaction;
+        let token = lab.subject.address;
         let moved = moved(last, token).filter(|it| it.from != call.sender && is_user(call.sender))?;
         let [from, to, amount] = &call.arguments[..] else { return None };
-        let by = |sender, signature, arguments| call_of(table, (sender, token), signature, arguments);
+        let by = |sender, signature, arguments| lab.call_of((sender, token), signature, arguments);
         let direct = by(moved.from, "transfer(address,uint256)", vec![to.clone(), amount.clone()])?;
         // An allowlisted operator may be exempt, so the spender is a fresh account.
         let approve = by(moved.from, "approve(address,uint256)", vec![OUTSIDER.into(), amount.clone()])?;
@@ -54,17 +54,20 @@ pub(crate) fn bypassed_lock(lab: &mut Lab<'_>, last: &Run) -> Judgement {
 pub(crate) fn idle_pause(lab: &mut Lab<'_>, last: &Run) -> Judgement {
     judged(lab, |lab| {
         let (table, interface) = (&lab.harness.calls, lab.harness.interface());
-        let token = table.main().address;
+        let token = lab.subject.address;
         interface.by_signature("paused()").and(moved(last, token))?;
         let query = Query { contract: token, signature: "paused()", arguments: Vec::new() };
         let is_paused = |lab: &mut Lab<'_>, record: &Record| {
             Term::After(query.clone()).value(&mut lab.runner, record) == Some(U256::ONE)
         };
-        let mut scenario = lab.scenario()?;
+        let (mut scenario, subject) = (lab.scenario()?, lab.subject);
+        let functions = table.state_changing().iter().filter(|it| it.target == subject.id);
         if !is_paused(lab, last.last()) {
-            let switches =
-                table.of_main(table.state_changing()).iter().filter(|id| table.function(**id).inputs.is_empty());
-            let mut switches = switches.map(|id| Transaction::with_nothing(*id, World::owner(), table));
+            let switches = functions.clone().filter(|id| table.function(**id).inputs.is_empty());
+            let mut switches = switches.map(|id| Transaction {
+                at: subject.route(*id),
+                ..Transaction::with_nothing(*id, World::owner(), table)
+            });
             scenario = switches.find_map(|switch| {
                 let paused = lab.vary(&scenario, &[Insert(scenario.last(), vec![switch])]);
                 lab.success(&paused, &[]).is_some_and(|run| is_paused(lab, run.last())).then_some(paused)
@@ -76,7 +79,7 @@ pub(crate) fn idle_pause(lab: &mut Lab<'_>, last: &Run) -> Judgement {
         }
         let pause = &run.records.iter().rev().take_while(|it| is_paused(lab, it)).last()?.transaction;
         let paused = Rc::new(run.end().clone());
-        let others = table.of_main(table.state_changing()).iter().filter(|id| {
+        let others = functions.clone().filter(|id| {
             let function = table.function(**id);
             **id != pause.call && function.kind == FunctionKind::Function && !takes_signature(&function.inputs)
         });

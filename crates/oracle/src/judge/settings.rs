@@ -14,7 +14,7 @@ use crate::{
         effects::{is_plain, is_user, received},
     },
     experiment::{Law, Record, Run, Scenario, Term},
-    input::{EnvStep, InstanceId, Transaction},
+    input::{EnvStep, Transaction},
     witness::{Checked::Violated, Witness},
     world::is_deployer,
 };
@@ -25,7 +25,7 @@ pub(super) const REMEDY: &str = "Restrict this function.";
 /// The open settings that a call changes.
 pub(crate) fn open_settings(lab: &mut Lab<'_>, record: &Record) -> Vec<(Address, U256)> {
     let (table, call) = (&lab.harness.calls, &record.transaction);
-    let is_free = call.call.target == InstanceId::MAIN
+    let is_free = call.call.target == lab.subject.id
         && is_user(call.sender)
         && is_plain(table, call)
         && !lab.moves_assets(record);

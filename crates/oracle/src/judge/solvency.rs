@@ -4,12 +4,13 @@ use super::judgement::{HELD, Judgement, judged};
 use crate::{
     attack::{
         Lab, account_storage,
-        effects::{dust, is_of_token, is_plain, payer, received, spent},
+        effects::{dust, is_plain, payer, received, spent},
     },
-    experiment::{Intervention, Law, Override, Scenario, Select},
+    experiment::{Intervention, Law, Override, Scenario, Select, Term},
     input::EnvStep,
     witness::{Checked::Violated, Witness},
 };
+use alloy_primitives::U256;
 
 /// The last call is a depositor's withdrawal. It reverts after the withdrawals of others, and succeeds with more funds.
 pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
@@ -32,11 +33,16 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
         let (asset, due) = received(ledger, victim)?;
         let contract = payer(ledger, asset)?;
 
-        let (mut has_deposit, mut from) = (false, scenario.last());
+        // A test may take funds from the contract, to model a loss.
+        let earlier = lab.setup_principals(asset);
+        let total = earlier.values().copied().reduce(U256::saturating_add);
+        let mut has_deposit = earlier.contains_key(&victim)
+            && Term::holding(asset, contract).value(&mut lab.runner, run.undone().last()) >= total;
+        let mut from = scenario.last();
         for (at, record) in run.records.iter().enumerate().filter(|it| it.1.succeeded()) {
             let (call, ledger) = (&record.transaction, lab.runner.ledger(record));
             has_deposit |= call.sender == victim
-                && !is_of_token(table, call.call)
+                && !lab.subject.is_of_other_token(call.call)
                 && ledger.change(asset, contract).is_positive()
                 && spent(ledger, victim).is_some_and(|it| it.0 == asset);
             let is_payout = ledger.change(asset, contract).is_negative();

@@ -16,7 +16,7 @@ use crate::{
         Intervention::{self, Repeat},
         Law, Override, Query, Run, Scenario, Term, magnitude,
     },
-    input::{CallId, InstanceId, Transaction},
+    input::{CallId, Transaction},
     lookahead::Lookahead,
     witness::{Checked::Violated, Witness},
 };
@@ -30,8 +30,8 @@ const REPETITIONS: usize = 8;
 pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Judgement {
     judged(lab, |lab| {
         let (table, last) = (&lab.harness.calls, run.last());
-        let (call, contract) = (&last.transaction, table.main().address);
-        (call.call.target == InstanceId::MAIN && is_plain(table, call)).then_some(())?;
+        let (call, contract) = (&last.transaction, lab.subject.address);
+        (call.call.target == lab.subject.id && is_plain(table, call)).then_some(())?;
         let ledger = lab.runner.ledger(last);
         let (asset, paid) = spent(ledger, call.sender)?;
         let kept = magnitude(Some(ledger.change(asset, contract)).filter(|it| it.is_positive())?);
@@ -62,9 +62,12 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Judgem
             programs.sending_blocks((program, block), asset == Asset::Ether, || find(&mut lookahead, program, block))
         };
         // A constructor may have approved a spender.
-        let constructor = lab.harness.programs.id(lab.harness.contract, Stage::Creation);
+        let constructor = lab.harness.programs.id(lab.harness.contract_of(lab.subject.id)?, Stage::Creation);
         (asset == Asset::Ether || senders(constructor, BlockId(0))?.is_empty()).then_some(())?;
-        for function in table.main().interface.state_changing().iter().copied().map(CallId::main) {
+        let target = lab.subject.id;
+        for function in
+            table.instance(target).interface.state_changing().iter().map(|&function| CallId { target, function })
+        {
             let (program, block) = entry(lab, run, function)?;
             let is_known = |it: &BlockId| {
                 function == call.call && visited.iter().any(|seen| (seen.program, seen.block) == (program, *it))
@@ -94,7 +97,10 @@ fn only_transfers(run: &Run, contract: Address) -> bool {
 fn entry(lab: &mut Lab<'_>, run: &Run, function: CallId) -> Option<(ProgramId, BlockId)> {
     let table = &lab.harness.calls;
     let selector = u32::from_be_bytes(table.function(function).selector?);
-    let call = Transaction::with_nothing(function, run.last().transaction.sender, table);
+    let call = Transaction {
+        at: lab.subject.route(function),
+        ..Transaction::with_nothing(function, run.last().transaction.sender, table)
+    };
     let probe = lab.runner.run(&Scenario::new(run.end().clone().into(), vec![call]))?;
     let matched = probe.branches.iter().rfind(|it| !it.in_source && it.left == selector && it.right == selector)?;
     let dispatcher = (matched.program, lab.harness.programs.get(matched.program).block_of(matched.pc)?);

@@ -20,7 +20,7 @@ use crate::{
         Intervention::{Repeat, Replace},
         Law, OUTSIDER, Run, Scenario, Term, magnitude,
     },
-    input::{EnvStep, InstanceId, Transaction},
+    input::{EnvStep, Transaction},
     witness::{Checked::Violated, Witness},
     world::{ACTORS, World, is_actor},
 };
@@ -31,7 +31,7 @@ use std::rc::Rc;
 pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Judgement {
     judged(lab, |lab| {
         let (table, call) = (&lab.harness.calls, &run.last().transaction);
-        let is_free = call.call.target == InstanceId::MAIN && is_plain(table, call) && call.value.is_zero();
+        let is_free = call.call.target == lab.subject.id && is_plain(table, call) && call.value.is_zero();
         // A static call to a wallet, as in ERC-1271, may be an approval check.
         let asks_wallet = run
             .calls
@@ -79,8 +79,8 @@ fn ignores_sender(lab: &mut Lab<'_>, run: &Run) -> bool {
 
 /// The calls that an access check restricts in this state, each sent by the role's holder.
 fn restricted(lab: &mut Lab<'_>, state: &Snapshot, calls: impl Iterator<Item = Transaction>) -> Vec<Transaction> {
-    let state = Rc::new(state.clone());
-    let reserved = calls.filter(|it| it.call.target == InstanceId::MAIN).filter_map(|call| {
+    let (state, subject) = (Rc::new(state.clone()), lab.subject.id);
+    let reserved = calls.filter(|it| it.call.target == subject).filter_map(|call| {
         let denied = Transaction { sender: OUTSIDER, env: EnvStep::default(), ..call };
         let attempt = Scenario::new(state.clone(), vec![denied.clone()]);
         let (sender, _) = lab.success(&attempt, &[]).is_none().then(|| guard(lab, &state, &denied))??;
@@ -102,7 +102,7 @@ fn appointment(lab: &mut Lab<'_>, run: &Run) -> Option<String> {
 /// Right after the setup, an outsider can repeatedly mint any amount of the contract's token.
 fn mint(lab: &mut Lab<'_>, run: &Run) -> Judgement {
     judged(lab, |lab| {
-        let (table, token) = (&lab.harness.calls, lab.harness.calls.main().address);
+        let (table, token) = (&lab.harness.calls, lab.subject.address);
         let minted = |lab: &mut Lab<'_>, run: &Run| {
             let [(asset, to, amount)] = Vec::from_iter(lab.runner.ledger(run.last()).entries())[..] else {
                 return None;

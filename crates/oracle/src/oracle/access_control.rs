@@ -16,7 +16,6 @@ use crate::{
     },
     evm::Status,
     experiment::Record,
-    input::CallId,
     judge::{Judgement, first_exploit, first_violation, if_succeeds, loss, privilege, settings, unguarded},
     witness::{Cause, Checked::NotApplicable, Violation},
 };
@@ -39,12 +38,12 @@ impl Oracle for AccessControl {
         if execution.outcome.status == Status::Success
             && let Some((harness, function)) = called(execution)
         {
-            violations
-                .add(function_place(harness, CallId::main(function.id)), Cause::Other("access is not controlled"));
+            violations.add(function_place(harness, function), Cause::Other("access is not controlled"));
         }
     }
 
     fn weigh(&self, _: &Violation, lab: &mut Lab<'_>) -> Option<Weight> {
+        lab.focus()?;
         let scenario = lab.scenario()?;
         let run = lab.success(&scenario, &[])?;
         let is_by_user = is_user(run.last().transaction.sender);
@@ -66,7 +65,7 @@ impl Oracle for AccessControl {
                     first_exploit(lab, |lab| ordinary.copies(lab), if_succeeds(unguarded::judge))
                 })
         });
-        judgement.weight(lab)
+        lab.unfocus(judgement).weight(lab)
     }
 }
 

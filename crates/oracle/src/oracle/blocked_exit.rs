@@ -12,9 +12,8 @@ use super::{
 };
 use crate::{
     attack::{Lab, Ordinary, effects::is_customer, operators::refusals},
-    evm::{Branch, Edge, Instruments, Status},
+    evm::{Branch, CallTarget, Edge, Instruments, Status},
     experiment::{Run, Scenario},
-    input::CallId,
     judge::{Judgement, first_exploit, first_violation, growth, liveness, solvency, stranded},
     witness::{Cause, Checked::NotApplicable, Violation},
 };
@@ -46,28 +45,30 @@ impl Oracle for BlockedExit {
     fn after_transaction(&self, execution: &Execution<'_>, violations: &mut Violations<'_>) {
         let seen = execution.observation();
         if let Some((harness, function)) = called(execution)
+            && let CallTarget::Account(contract, _) = execution.call.target
             && is_customer(harness, execution.call.sender)
             && (execution.outcome.status != Status::Success
                 || !seen.failures.is_empty()
                 || !execution.call.value.is_zero()
                 || has_loop(&seen.branches)
-                || seen.reads.iter().any(|read| read.address != harness.calls.main().address))
+                || seen.reads.iter().any(|read| read.address != contract))
         {
-            violations.add(function_place(harness, CallId::main(function.id)), Cause::Other("call can be blocked"));
+            violations.add(function_place(harness, function), Cause::Other("call can be blocked"));
         }
     }
 
     fn weigh(&self, _: &Violation, lab: &mut Lab<'_>) -> Option<Weight> {
+        lab.focus()?;
         let scenario = lab.scenario()?;
         let run = lab.runner.run(&scenario)?;
         let judges = [liveness::refusal, solvency::judge, liveness::judge];
-        first_violation(judges, |judge| judge(lab, &scenario))
+        let judgement = first_violation(judges, |judge| judge(lab, &scenario))
             .or_try(|| liveness::broken_total(lab, &scenario, &run))
             .or_try(|| stranded::judge(lab, &scenario, &run))
             .or_try_if(lab.may_search && run.succeeded(), || search(lab, &scenario, &run))
             .or_try(|| liveness::forced_ether(lab, &scenario, &run))
-            .or_try_if(run.succeeded() && has_loop(&run.branches), || growth::judge(lab, &scenario, &run))
-            .weight(lab)
+            .or_try_if(run.succeeded() && has_loop(&run.branches), || growth::judge(lab, &scenario, &run));
+        lab.unfocus(judgement).weight(lab)
     }
 }
 

@@ -2,25 +2,34 @@
 
 use super::execution::Execution;
 use crate::{
+    attack::Subject,
     compile::Span,
     evm::CallTarget,
     harness::Harness,
-    input::{CallId, Function},
+    input::{CallId, Function, InstanceId},
     witness::{Place, PlaceKind},
 };
 
-/// The state-changing function of the fuzzed contract that a transaction calls, directly or through a user's contract.
-pub(super) fn called<'a>(execution: &Execution<'a>) -> Option<(&'a Harness, &'a Function)> {
-    dispatched(execution).filter(|(_, function)| function.can_change_state())
+/// The state-changing function of a subject that a transaction calls.
+pub(super) fn called<'a>(execution: &Execution<'a>) -> Option<(&'a Harness, CallId)> {
+    entered(execution).filter(|(harness, call)| harness.calls.function(*call).can_change_state())
 }
 
-/// Like `called`, but includes view functions.
+/// The function of the fuzzed contract that a transaction calls, on any of its instances. It may be a view.
 pub(super) fn dispatched<'a>(execution: &Execution<'a>) -> Option<(&'a Harness, &'a Function)> {
+    let (harness, call) = entered(execution)?;
+    let CallTarget::Account(_, data) = &execution.call.target else { return None };
+    let is_own = harness.contract_of(call.target) == harness.contract_of(InstanceId::MAIN);
+    Some((harness, harness.interface().dispatch(data).filter(|_| is_own)?))
+}
+
+/// A user's contract relays the call to the main instance.
+fn entered<'a>(execution: &Execution<'a>) -> Option<(&'a Harness, CallId)> {
     let harness = execution.harness?;
     let CallTarget::Account(to, data) = &execution.call.target else { return None };
-    let is_main =
-        *to == harness.calls.main().address || execution.call.scripted.as_ref().is_some_and(|it| it.account == *to);
-    Some((harness, harness.interface().dispatch(data).filter(|_| is_main)?))
+    let is_relayed = execution.call.scripted.as_ref().is_some_and(|it| it.account == *to);
+    let target = if is_relayed { InstanceId::MAIN } else { Subject::at(harness, execution.before(), *to)?.id };
+    Some((harness, CallId { target, function: harness.calls.instance(target).interface.dispatch(data)?.id }))
 }
 
 /// The head of a function up to its parameters, or the contract's name if a dependency defines it.

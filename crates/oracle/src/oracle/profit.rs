@@ -15,7 +15,7 @@ use crate::{
     },
     evm::{CallTarget, Instruments, Status},
     experiment::Transfer,
-    input::{CallId, InstanceId, Parameter, Type},
+    input::{Parameter, Type},
     judge::{
         Judge, Judgement, first_exploit, first_violation,
         gain::{self, claims, inflation, rounding},
@@ -69,13 +69,15 @@ impl Oracle for Profit {
         // A multi-call attack may end with any function, so its violation is located at the contract.
         violations.add(contract_place(harness), SEVERAL_CALLS);
         if let Some((_, function)) = called(execution)
-            && (!call.value.is_zero() || function.inputs.iter().any(is_chosen))
+            && (!call.value.is_zero() || harness.calls.function(function).inputs.iter().any(is_chosen))
         {
-            violations.add(function_place(harness, CallId::main(function.id)), ONE_CALL);
+            violations.add(function_place(harness, function), ONE_CALL);
         }
     }
 
     fn weigh(&self, violation: &Violation, lab: &mut Lab<'_>) -> Option<Weight> {
+        // An attack of several calls may end on a market, and still be the fault of the main instance.
+        lab.focus().or((violation.cause == SEVERAL_CALLS).then_some(()))?;
         let scenario = lab.scenario()?;
         let attacker = scenario.calls.last()?.sender;
         let is_one_call = scenario.calls.iter().filter(|call| call.sender == attacker).count() == 1;
@@ -86,9 +88,10 @@ impl Oracle for Profit {
             &[claims::endless_claim, claims::handed_over, inflation::dilution, rounding::judge]
         };
         let gain = if is_one_call == wants_one_call { gain::judge(lab, &scenario) } else { NotApplicable };
-        gain.or_try(|| first_violation(others, |judge| judge(lab, &scenario)))
-            .or_try(|| search(lab, wants_one_call))
-            .weight(lab)
+        let judgement = gain
+            .or_try(|| first_violation(others, |judge| judge(lab, &scenario)))
+            .or_try(|| search(lab, wants_one_call));
+        lab.unfocus(judgement).weight(lab)
     }
 }
 
@@ -98,7 +101,7 @@ fn is_chosen(parameter: &Parameter) -> bool {
 }
 
 fn search(lab: &mut Lab<'_>, wants_one_call: bool) -> Judgement {
-    let Some(ordinary) = Ordinary::of(lab).filter(|it| it.last().call.target == InstanceId::MAIN) else {
+    let Some(ordinary) = Ordinary::of(lab).filter(|it| it.last().call.target == lab.subject.id) else {
         return NotApplicable;
     };
     if wants_one_call {

@@ -16,7 +16,7 @@ use crate::{
     },
     evm::Status,
     experiment::Scenario,
-    input::{CallId, CallTable},
+    input::CallTable,
     judge::{
         Judgement, first_exploit, first_violation,
         signatures::{SignedRun, any_signer, twice, unbound, uncovered, zero_signer},
@@ -52,19 +52,19 @@ impl Oracle for SignatureReplay {
             && is_user(execution.call.sender)
             && let Some((harness, function)) = called(execution)
         {
-            violations
-                .add(function_place(harness, CallId::main(function.id)), Cause::Other("signature can be replayed"));
+            violations.add(function_place(harness, function), Cause::Other("signature can be replayed"));
         }
     }
 
     fn weigh(&self, _: &Violation, lab: &mut Lab<'_>) -> Option<Weight> {
+        lab.focus()?;
         let scenario = lab.scenario()?;
         let found = first_violation([zero_signer, any_signer, misuse], |judge| judge(lab, &scenario));
         let is_harmful = |it: &Judgement| matches!(it, Violated(witness) if witness.caveats.is_empty());
         let funded = (lab.may_search && !is_harmful(&found)).then(|| with_funds(lab, &scenario)).flatten();
         let funded = funded.map_or(NotApplicable, |it| misuse(lab, &it));
         let judgement = if is_harmful(&funded) { funded } else { found.or_try(|| funded) };
-        judgement.weight(lab)
+        lab.unfocus(judgement).weight(lab)
     }
 }
 

@@ -11,7 +11,7 @@ use crate::{
         Intervention::{self, Drop, Repeat, Replace},
         Law, OUTSIDER, Override, Run, Scenario, Select, Term, map_accounts,
     },
-    input::{EnvStep, InstanceId, Transaction},
+    input::{EnvStep, Transaction},
     judge::{
         caveats::has_unseen_payment,
         judgement::{HELD, Judgement, judged},
@@ -27,14 +27,14 @@ pub(crate) fn endless_claim(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement
         let (table, at) = (&lab.harness.calls, scenario.last());
         let [.., first, call] = &scenario.calls[..] else { return None };
         let is_repeated =
-            *call == Transaction { env: EnvStep::default(), ..first.clone() } && call.call.target == InstanceId::MAIN;
+            *call == Transaction { env: EnvStep::default(), ..first.clone() } && call.call.target == lab.subject.id;
         let is_fair =
             is_repeated && is_customer(lab.harness, call.sender) && scenario.calls.iter().all(|it| is_plain(table, it));
         let run = is_fair.then(|| lab.success(scenario, &[]))??;
         let ledger = lab.runner.ledger(run.last());
         let (recipient, asset, due) =
             payout(ledger, call.sender).filter(|_| !ledger.has_loss(&[call.sender]) && call.value.is_zero())?;
-        let contract = payer(ledger, asset).filter(|it| *it == table.main().address && Some(*it) != asset.token())?;
+        let contract = payer(ledger, asset).filter(|it| *it == lab.subject.address && Some(*it) != asset.token())?;
         let funds = Intervention::Override(0, Override::Fund(asset, contract, due.saturating_mul(U256::from(4))));
         let is_allotted = due > U256::ONE
             && account_storage::keys(recipient, &run.preimages).any(|slot| run.end().slot(contract, slot) == due);
@@ -69,6 +69,15 @@ pub(crate) fn endless_claim(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement
                 let unstaked = lab.runner.run(&lab.vary(scenario, &[Drop(Select::At(stakes)), funds]))?;
                 unstaked.records.iter().all(|it| credited(lab.runner.ledger(it), recipient).is_none())
             });
+        let has_stake = has_stake || {
+            let credits = lab.setup_deposits().filter(|it| it.holder == recipient).flat_map(|it| &it.credits);
+            let erased =
+                Vec::from_iter(credits.map(|it| Intervention::Override(0, Override::Store(it.0, it.1, U256::ZERO))));
+            !erased.is_empty()
+                && lab
+                    .success(scenario, &erased)
+                    .is_none_or(|it| credited(lab.runner.ledger(it.last()), recipient).is_none())
+        };
         let holding = Term::holding(asset, recipient);
         let law = Law::AtMost(holding.clone(), Term::Number(holding.value(&mut lab.runner, &run.records[at - 1])?));
         let loss = format!(
@@ -134,7 +143,7 @@ pub(crate) fn handed_over(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
         let (holder, heir, at) = (first.sender, second.sender, scenario.last());
         let is_fair = holder != heir
             && handover.sender == holder
-            && [handover, second].iter().all(|it| it.env == EnvStep::default() && it.call.target == InstanceId::MAIN)
+            && [handover, second].iter().all(|it| it.env == EnvStep::default() && it.call.target == lab.subject.id)
             && first.call == second.call
             && scenario.calls.iter().all(|it| is_plain(table, it));
         let run = is_fair.then(|| lab.success(scenario, &[]))??;

@@ -28,13 +28,20 @@ pub(super) fn shortfalls(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, ga
     let (asset, attacker) = (gain.asset, gain.run.last().transaction.sender);
     let attack = scenario.select(|at, call| at >= from && call.sender == attacker);
     let honest = lab.vary(scenario, &[Drop(attack)]);
-    let Some(run) = lab.runner.run(&honest) else { return Vec::new() };
+    let Some(run) = lab.runner.run(&honest).or_else(|| honest.calls.is_empty().then(|| gain.run.undone())) else {
+        return Vec::new();
+    };
+    let earlier = lab.setup_principals(asset);
     let shortfall = |depositor| {
         let ledger = lab.ledger_of(&run, depositor);
         // An account that paid two assets has traded with the attacker, and one that received an asset has borrowed.
         let only_deposits = received(&ledger, depositor).is_none()
             && ledger.entries().all(|it| it.1 != depositor || it.0 == asset || it.2.is_positive());
-        let (_, principal) = spent(&ledger, depositor).filter(|_| only_deposits)?;
+        // Any call of a depositor of the setup may be its consent.
+        let is_idle = scenario.calls.iter().all(|it| it.sender != depositor);
+        let in_setup = earlier.get(&depositor).copied().filter(|_| is_idle);
+        let paid = spent(&ledger, depositor).map(|it| it.1).into_iter().chain(in_setup);
+        let principal = paid.reduce(U256::saturating_add).filter(|_| only_deposits)?;
         // A payment that raises no internal balance is a donation or repays a debt.
         let deposit = run.records.iter().rfind(|it| {
             it.transaction.sender == depositor
@@ -44,13 +51,14 @@ pub(super) fn shortfalls(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, ga
                     .changes(&it.after)
                     .iter()
                     .any(|it| is_entry(it.1) && it.3 > it.2 && Some(it.0) != asset.token())
-        })?;
-        let contract = deposit.transaction.call.target;
+        });
+        let contract = deposit.map(|it| it.transaction.call.target).or(in_setup.map(|_| lab.subject.id))?;
         let had = own_claim(lab, &run, depositor, contract, asset)?;
         let has = Position::of(lab, &gain.run, depositor, contract, asset).worth(lab);
         (has < had.min(principal)).then_some(Shortfall { depositor, principal, had, has })
     };
-    BTreeSet::from_iter(honest.calls.iter().map(|it| it.sender)).into_iter().filter_map(shortfall).collect()
+    let accounts = honest.calls.iter().map(|it| it.sender).chain(earlier.keys().copied());
+    BTreeSet::from_iter(accounts).into_iter().filter_map(shortfall).collect()
 }
 
 /// The most that an account can withdraw, apart from a prize that any caller gets.

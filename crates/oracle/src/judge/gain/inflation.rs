@@ -4,12 +4,12 @@ use super::control::Cause;
 use crate::{
     attack::{
         Lab, account_storage,
-        effects::{credited, is_of_token, is_plain, is_user, received, spent},
+        effects::{credited, is_plain, is_user, received, spent},
         gain::{Gain, gain},
         numbers,
     },
     experiment::{Intervention::Drop, Law, Scenario, Select, Term, magnitude},
-    input::{CallTable, FunctionKind, InstanceId, Transaction},
+    input::{CallTable, FunctionKind, Transaction},
     judge::judgement::{HELD, Judgement, judged},
     witness::{Checked::Violated, Witness},
 };
@@ -49,9 +49,9 @@ pub(crate) fn dilution(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
         let (table, [.., enter, gift, deposit]) = (&lab.harness.calls, &scenario.calls[..]) else { return None };
         let (attacker, victim, from) = (enter.sender, deposit.sender, scenario.last() - 2);
         let is_fair = is_user(attacker)
-            && (gift.sender, enter.call, enter.call.target) == (attacker, deposit.call, InstanceId::MAIN)
+            && (gift.sender, enter.call, enter.call.target) == (attacker, deposit.call, lab.subject.id)
             && attacker != victim
-            && (is_of_token(table, gift.call) || table.function(gift.call).kind == FunctionKind::Receive)
+            && (lab.subject.is_of_other_token(gift.call) || table.function(gift.call).kind == FunctionKind::Receive)
             && !has_limit(table, deposit)
             && scenario.calls.iter().all(|it| is_plain(table, it));
         let run = is_fair

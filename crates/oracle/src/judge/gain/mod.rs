@@ -18,7 +18,7 @@ use crate::{
     attack::{
         Lab, account_storage,
         calls::{then, with_word},
-        effects::{callee, dust, is_of_token, is_plain, is_user, payer, received, spent},
+        effects::{callee, dust, is_plain, is_user, payer, received, spent},
         exits::ids,
         gain::{Gain, gain},
         numbers,
@@ -27,7 +27,7 @@ use crate::{
         Intervention::{Drop, Replace},
         Law, Record, Scenario, Select, Term, Transfer,
     },
-    input::{Deed, EnvStep, FunctionKind, InstanceId, Transaction},
+    input::{Deed, EnvStep, FunctionKind, Transaction},
     witness::{
         Checked::{NotApplicable, Violated},
         Witness,
@@ -56,7 +56,8 @@ fn explained(lab: &mut Lab<'_>, scenario: &Scenario, found: Gain) -> Judgement {
         let (table, attacker) = (&lab.harness.calls, scenario.calls.last()?.sender);
         // The attacker may be given tokens and approve them first. The gain counts only its own calls.
         let mut is_funding = |it: &Record| {
-            is_of_token(table, it.transaction.call) && lab.moves_assets(it) != (it.transaction.sender == attacker)
+            lab.subject.is_of_other_token(it.transaction.call)
+                && lab.moves_assets(it) != (it.transaction.sender == attacker)
         };
         let from = found.run.records.iter().position(|it| it.transaction.sender == attacker && !is_funding(it))?;
         let is_named =
@@ -76,7 +77,7 @@ fn explained(lab: &mut Lab<'_>, scenario: &Scenario, found: Gain) -> Judgement {
                 .into_iter()
                 .find_map(|control| control(lab, scenario, from, &found))
         })?;
-        if scenario.calls[fault].call.target != InstanceId::MAIN
+        if scenario.calls[fault].call.target != lab.subject.id
             || !lab.as_planned(scenario, |lab, it| gain(lab, it).is_some())
         {
             return None;
@@ -102,8 +103,9 @@ fn own_contract(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, found: &Gai
     let (table, call) = (&lab.harness.calls, scenario.calls.last()?);
     call.reaction.as_ref().filter(|it| it.account == call.sender && it.deed == Deed::Answer && it.answer.is_some())?;
     // A router forwards its leftover balance, which is not a deposit.
-    let is_deposit =
-        |it: &Transaction| !is_of_token(table, it.call) && table.function(it.call).kind == FunctionKind::Function;
+    let is_deposit = |it: &Transaction| {
+        !lab.subject.is_of_other_token(it.call) && table.function(it.call).kind == FunctionKind::Function
+    };
     let are_deposits = found.run.records.iter().all(|it| {
         is_deposit(&it.transaction) || !lab.runner.ledger(it).change(found.asset, callee(table, call)).is_positive()
     });
@@ -137,9 +139,9 @@ fn round_trip(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, found: &Gain)
     let is_free =
         change.is_zero() && Transfer::all(&enter.outcome.logs).any(|it| (it.from, it.asset) == (attacker, found.asset));
     // Trades between two contracts are arbitrage.
-    let is_alone = round
-        .iter()
-        .all(|it| it.sender == attacker && (it.call.target == opening.target || is_of_token(table, it.call)));
+    let is_alone = round.iter().all(|it| {
+        it.sender == attacker && (it.call.target == opening.target || lab.subject.is_of_other_token(it.call))
+    });
     // A donation buys nothing, so a payout that raises the attacker's internal balance is a loan.
     let is_book = |contract: Address| Some(contract) != found.asset.token();
     let is_loan = !account_storage::is_booked(enter, found.asset)
@@ -177,10 +179,11 @@ fn round_trip(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, found: &Gain)
 fn manipulation(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, found: &Gain) -> Option<Cause> {
     let (calls, push) = (&scenario.calls, &found.run.records[from]);
     let (attacker, market) = (push.transaction.sender, push.transaction.call.target);
-    let is_undone = market != InstanceId::MAIN && calls.last()?.call.target == market;
+    let is_undone = market != lab.subject.id && calls.last()?.call.target == market;
     spent(lab.runner.ledger(push), attacker)
         .filter(|_| is_undone && calls[from..].iter().all(|it| it.sender == attacker))?;
-    (from..calls.len()).filter(|at| calls[*at].call.target == InstanceId::MAIN).find_map(|at| {
+    let subject = lab.subject.id;
+    (from..calls.len()).filter(|at| calls[*at].call.target == subject).find_map(|at| {
         let (asset, paid) = received(lab.runner.ledger(&found.run.records[at]), attacker)?;
         let trades = (from..calls.len()).filter(|it| *it > at || calls[*it].call.target == market);
         let honest = lab.success(scenario, &[Drop(Select::At(trades.collect()))])?;

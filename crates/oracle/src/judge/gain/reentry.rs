@@ -3,7 +3,6 @@
 use crate::{
     attack::{
         Lab, account_storage,
-        effects::is_of_token,
         exits::is_claim,
         flatten::{self, against_all},
         reentry::{on_balances, on_deposits},
@@ -136,7 +135,7 @@ fn is_ahead(lab: &mut Lab<'_>, attack: &Scenario, violation: &Violation) -> Opti
         _ => false,
     })?;
     // Minting directly on a token models a purchase.
-    let buys = attack.calls[open].call_back().is_some_and(|it| is_of_token(&lab.harness.calls, it.call))
+    let buys = attack.calls[open].call_back().is_some_and(|it| lab.subject.is_of_other_token(it.call))
         && Transfer::all(&run.last().outcome.logs).any(|it| it.from.is_zero() && it.to != actor);
     let pays = buys || lab.runner.ledger(run.last()).has_loss(&[actor]) || account_storage::is_debited(actor, &run);
     if pays && flatten::expects_callback(lab, attack) {

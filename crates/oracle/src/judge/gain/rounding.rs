@@ -9,7 +9,7 @@ use crate::{
         numbers,
     },
     experiment::{Law, Scenario, Term},
-    input::{EnvStep, InstanceId},
+    input::EnvStep,
     judge::{
         caveats::has_unseen_payment,
         judgement::{HELD, Judgement, judged},
@@ -25,7 +25,7 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
         let attacker = call.sender;
         let is_fair = first == call
             && is_user(attacker)
-            && call.call.target == InstanceId::MAIN
+            && call.call.target == lab.subject.id
             && earlier.iter().all(|it| it.sender != attacker)
             && scenario.calls.iter().all(|it| is_plain(table, it))
             && !is_named(table, scenario, attacker);
@@ -36,17 +36,19 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
             && account_storage::changes(attacker, &scenario.start, &run).iter().all(|it| Some(it.0) == asset.token())
             && !has_unseen_payment(lab, run.last());
         let contract = payer(ledger, asset).filter(|_| is_free)?;
-        run.records.iter().find(|deposit| {
-            let holder = deposit.transaction.sender;
-            spent(lab.runner.ledger(deposit), holder).is_some_and(|it| it.0 == asset)
-                && Position::of(lab, &run, holder, InstanceId::MAIN, asset).exits(lab, EnvStep::default()).iter().any(
-                    |exit| {
-                        exit.call.call == call.call
-                            && exit.paid > dust(paid)
-                            && lab.after(&run, &exit.call).is_some_and(|it| account_storage::is_debited(holder, &it))
-                            && lab.after(&run, &sized(lab, call, exit.paid)).is_none()
-                    },
-                )
+        let mut holders = Vec::from_iter(lab.setup_principals(asset).into_keys());
+        let deposits = run
+            .records
+            .iter()
+            .filter(|it| spent(lab.runner.ledger(it), it.transaction.sender).is_some_and(|it| it.0 == asset));
+        holders.extend(deposits.map(|it| it.transaction.sender));
+        holders.into_iter().find(|&holder| {
+            Position::of(lab, &run, holder, lab.subject.id, asset).exits(lab, EnvStep::default()).iter().any(|exit| {
+                exit.call.call == call.call
+                    && exit.paid > dust(paid)
+                    && lab.after(&run, &exit.call).is_some_and(|it| account_storage::is_debited(holder, &it))
+                    && lab.after(&run, &sized(lab, call, exit.paid)).is_none()
+            })
         })?;
         let holding = Term::holding(asset, attacker);
         let held = holding.value(&mut lab.runner, run.last())?.checked_sub(paid)?;

@@ -1,0 +1,139 @@
+//! A [`SetupDeposit`] is a payment in a `setUp()`, a test step or a configured call, which a contract credits to an account. It is read
+//! from the call trees of the setup, since one transaction of a test contract makes many calls.
+
+use super::{effects::is_entry, subject::instance_at};
+use crate::{
+    evm::{CHEATCODE_ADDRESS, CallKind, CallNode, Instruments, Snapshot, selectors::TRANSFER_FROM},
+    experiment::Asset,
+    harness::{Action, Harness},
+    input::{Setup, SetupStep, Transaction},
+};
+use alloy_primitives::{Address, U256, hex};
+use std::sync::{Arc, OnceLock};
+
+/// The most deposits of one setup that are followed. Heuristic.
+const MAX_DEPOSITS: usize = 16;
+/// `warp(uint256)` and `roll(uint256)`.
+const TIME_TRAVEL: [[u8; 4]; 2] = [hex!("e5d6bf02"), hex!("1f7b4f30")];
+
+#[derive(Debug, Clone)]
+pub(crate) struct SetupDeposit {
+    /// The account that the call names as its beneficiary, or else its sender.
+    pub(crate) holder: Address,
+    pub(crate) contract: Address,
+    pub(crate) asset: Asset,
+    pub(crate) amount: U256,
+    pub(super) call: Transaction,
+    /// The mapping and array entries that the deposit wrote, outside of its token.
+    pub(crate) credits: Vec<(Address, U256)>,
+    /// Whether the setup does nothing that may explain the deposit's loss, such as an order, a loan, a new price or a wait. A judge
+    /// drops such calls from a sequence, but cannot drop them from a setup.
+    pub(crate) is_at_rest: bool,
+}
+
+/// Keeps the deposits of a world's planned setup, which may take long to run.
+#[derive(Debug, Clone, Default)]
+pub(super) struct SetupDeposits(Arc<OnceLock<(Setup, Replayed)>>);
+
+impl SetupDeposits {
+    pub(super) fn of(&self, harness: &Harness, setup: &Setup) -> Vec<SetupDeposit> {
+        // The planner itself only funds and approves.
+        if !harness.has_fixed_setup() && harness.configured_calls == 0 {
+            return Vec::new();
+        }
+        let genesis = || Replayed { state: harness.world.genesis.clone(), deposits: Vec::new(), active: Vec::new() };
+        // Not `get_or_init`: a long setup yields to other tasks on this thread.
+        if self.0.get().is_none() {
+            let _ = self.0.set((harness.setup.clone(), genesis().then(harness, harness.setup.steps())));
+        }
+        let known =
+            self.0.get().and_then(|(planned, it)| Some((it.clone(), setup.steps().strip_prefix(planned.steps())?)));
+        let (replayed, rest) = known.unwrap_or_else(|| (genesis(), setup.steps()));
+        replayed.then(harness, rest).deposits
+    }
+}
+
+/// The result of the first steps of a setup.
+#[derive(Debug, Clone)]
+struct Replayed {
+    state: Snapshot,
+    deposits: Vec<SetupDeposit>,
+    /// The accounts that made other calls than deposits and calls of tokens.
+    active: Vec<Address>,
+}
+
+impl Replayed {
+    fn then(mut self, harness: &Harness, steps: &[SetupStep]) -> Self {
+        if steps.is_empty() {
+            return self;
+        }
+        let mut executor = harness.executor();
+        executor.set_instruments(&Instruments { calls: true, storage: true, ..Instruments::default() });
+        for step in steps {
+            if matches!(step, SetupStep::Call(call) if call.env != Default::default()) {
+                self.disturb();
+            }
+            self.state = harness.world.act(&mut executor, &harness.calls, Action::of(step), &self.state).1;
+            let mut nodes = executor.observation().calls.nodes();
+            while let [node, rest @ ..] = nodes {
+                let (call, later) = nodes.split_at(1 + rest.iter().take_while(|it| it.depth > node.depth).count());
+                nodes = if !node.success || self.record(harness, call) { later } else { rest };
+            }
+        }
+        self
+    }
+
+    /// Records a call, given with its subcalls. Returns false for test code, whose subcalls count in its place.
+    fn record(&mut self, harness: &Harness, nodes: &[CallNode]) -> bool {
+        let (node, table) = (&nodes[0], &harness.calls);
+        if node.target == CHEATCODE_ADDRESS && node.selector().is_some_and(|it| TIME_TRAVEL.contains(&it)) {
+            self.disturb();
+        }
+        let id = instance_at(harness, &self.state, node.target);
+        let Some(id) = id.filter(|id| table.is_created(*id) || harness.is_called(node.target)) else { return false };
+        if node.kind != CallKind::Call || writes(nodes).next().is_none() {
+            return true;
+        }
+        if let Some(deposit) = Transaction::decode(&node.input, id, table).ok().and_then(|it| self.deposit(it, nodes)) {
+            self.deposits.extend((self.deposits.len() < MAX_DEPOSITS).then_some(deposit));
+            return true;
+        }
+        let is_of_token = table.instance(id).interface.is_token()
+            && table.instance(id).interface.by_signature("approve(address,uint256)").is_some()
+            && harness.contract_of(id) != Some(harness.contract);
+        if !is_of_token {
+            // A switch, such as one that closes deposits, moves nothing and sets no price.
+            let is_flag = |word: &[u8]| U256::from_be_slice(word) <= U256::ONE;
+            let is_switch = nodes[1..].iter().all(|it| it.kind != CallKind::Call)
+                && node.input.get(4..).unwrap_or_default().chunks(32).all(is_flag);
+            let disturbed = self.deposits.iter_mut().filter(|it| !is_switch || it.holder == node.caller);
+            disturbed.for_each(|it| it.is_at_rest = false);
+            self.active.push(node.caller);
+        }
+        true
+    }
+
+    fn deposit(&self, call: Transaction, nodes: &[CallNode]) -> Option<SetupDeposit> {
+        let (node, inner) = nodes.split_first()?;
+        let pulled = inner.iter().filter(|it| it.success && it.kind == CallKind::Call).filter_map(|it| {
+            let is_pull = it.selector() == Some(TRANSFER_FROM) && it.input.get(16..36)? == &node.caller[..];
+            is_pull.then_some((Asset::Erc20(it.target), U256::from_be_slice(it.input.get(68..100)?)))
+        });
+        let payments = Vec::from_iter(pulled.chain([(Asset::Ether, node.value)]).filter(|it| !it.1.is_zero()));
+        let [(asset, amount)] = payments[..] else { return None };
+        let credits = Vec::from_iter(writes(nodes).filter(|it| is_entry(it.1) && Some(it.0) != asset.token()));
+        let mut named = call.arguments.iter().filter_map(|it| it.as_address());
+        let holder = named.find(|it| !it.is_zero() && !self.state.has_code(*it)).unwrap_or(node.caller);
+        let (contract, is_at_rest) = (node.target, !self.active.contains(&holder));
+        let call = Transaction { sender: holder, ..call };
+        (!credits.is_empty()).then_some(SetupDeposit { holder, contract, asset, amount, call, credits, is_at_rest })
+    }
+
+    fn disturb(&mut self) {
+        self.deposits.iter_mut().for_each(|it| it.is_at_rest = false);
+    }
+}
+
+fn writes(nodes: &[CallNode]) -> impl Iterator<Item = (Address, U256)> {
+    nodes.iter().flat_map(|node| node.storage.iter().filter(|it| it.stored.is_some()).map(|it| (node.target, it.slot)))
+}

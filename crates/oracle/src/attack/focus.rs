@@ -1,0 +1,137 @@
+//! Points a lab at the instance that its last call goes to. If the sequence creates that instance, the judges see the creation as a
+//! part of the setup, made by the deployer: an attacker's own instance has no victims.
+
+use super::{
+    calls::{leaves, own, template},
+    effects::{callee, is_plain},
+    lab::{Creation, Lab},
+    subject::{Subject, instance_at},
+};
+use crate::{
+    evm::TEST_ADDRESS,
+    experiment::{OUTSIDER, Scenario, map_accounts},
+    input::{CallId, InstanceId, Origin, Transaction, Value},
+    names::is_called_initializer,
+    witness::{Checked, Witness},
+    world::World,
+};
+use std::{collections::BTreeSet, rc::Rc};
+
+impl<'a> Lab<'a> {
+    /// Makes the last call's instance the subject. `None` if it cannot be judged, and the lab is then unchanged.
+    pub(crate) fn focus(&mut self) -> Option<()> {
+        self.focus_on_deployed().or_else(|| self.focus_on_created())
+    }
+
+    /// Like `focus`, but only for an instance of the fuzzed contract that exists after the setup.
+    pub(crate) fn focus_on_deployed(&mut self) -> Option<()> {
+        if self.last.as_ref()?.transaction.call.target == InstanceId::MAIN {
+            return Some(());
+        }
+        let (subject, scenario) = (self.called_subject()?, self.scenario()?);
+        let is_sibling = self.harness.contract_of(subject.id) == Some(self.harness.contract);
+        (is_sibling && scenario.start.has_code(subject.address)).then(|| self.adopt(subject, scenario))?
+    }
+
+    /// The judgement with a witness that starts from the real setup.
+    pub(crate) fn unfocus(&mut self, judgement: Checked<(), Witness>) -> Checked<(), Witness> {
+        let Checked::Violated(mut witness) = judgement else { return judgement };
+        if let Some(calls) = witness.sequence.as_mut().filter(|_| self.subject.id != InstanceId::MAIN) {
+            if !self.is_configured_for(calls) {
+                return Checked::NotApplicable;
+            }
+            if let Some(Creation { call, start, .. }) = self.creation.take() {
+                calls.insert(0, call);
+                if let Some(blame) = &mut witness.blame {
+                    (blame.from, blame.fault) = (blame.from + 1, blame.fault + 1);
+                }
+                (self.start, self.focused_calls) = (Some(start), None);
+            }
+        }
+        Checked::Violated(witness)
+    }
+
+    fn called_subject(&self) -> Option<Subject<'a>> {
+        let last = self.last.as_ref()?;
+        Subject::at(self.harness, &last.before, callee(&self.harness.calls, last.transaction))
+    }
+
+    fn focus_on_created(&mut self) -> Option<()> {
+        let (harness, found) = (self.harness, self.called_subject()?);
+        let table = &harness.calls;
+        let mut scenario = self.scenario().filter(|it| !it.start.has_code(found.address))?;
+        let at = self.runner.run(&scenario)?.records.iter().position(|it| it.after.has_code(found.address))?;
+        let creation = scenario.calls.remove(at);
+        let is_own =
+            creation.call.target == InstanceId::MAIN || harness.contract_of(found.id) == Some(harness.contract);
+        (is_own && is_plain(table, &creation)).then_some(())?;
+
+        let call = own(table, &creation, if harness.has_fixed_setup() { TEST_ADDRESS } else { World::owner() });
+        let start = scenario.start.clone();
+        let state = self.success(&Scenario::new(start.clone(), vec![call.clone()]), &[])?.end().clone();
+        // The address may depend on the sender, or on earlier creations.
+        let new = state.created().filter(|it| !start.has_code(*it)).filter_map(|it| Subject::at(harness, &state, it));
+        let subject = new.filter(|it| it.id == found.id).min_by_key(|it| it.address != found.address)?;
+        let moved = |it| if it == found.address { subject.address } else { it };
+        scenario.calls.retain(|it| it.call.target != found.id || it.at == Some(found.address));
+        for call in &mut scenario.calls {
+            call.at = call.at.map(moved);
+            map_accounts(table, call, &moved);
+        }
+        scenario.start = Rc::new(state);
+        self.adopt(subject, scenario)?;
+        self.creation = Some(Creation { is_drawn: self.has_drawn_parameters(&call), call, start });
+        Some(())
+    }
+
+    fn adopt(&mut self, subject: Subject<'a>, mut scenario: Scenario) -> Option<()> {
+        self.is_initialized(subject, &scenario).then_some(())?;
+        // Created instances of one contract share an id, and a trade between two of them is no round trip.
+        scenario.calls.retain(|it| it.call.target != subject.id || it.at == subject.route(it.call));
+        (self.subject, self.start, self.focused_calls) = (subject, Some(scenario.start), Some(scenario.calls));
+        Some(())
+    }
+
+    /// Whether an instance has no initializer or has used it. Tests also create bare implementations, which store only their lock, and
+    /// instances that their next step initializes.
+    fn is_initialized(&mut self, subject: Subject<'a>, scenario: &Scenario) -> bool {
+        let (table, start) = (&self.harness.calls, &scenario.start);
+        let initializers = table.state_changing().iter().filter(|it| self.initializes(subject, **it));
+        Vec::from_iter(initializers).into_iter().all(|id| {
+            let call = Transaction { at: subject.route(*id), ..template(self, *id, OUTSIDER) };
+            start.words(subject.address).count() > 1
+                && self.success(&Scenario::new(start.clone(), vec![call]), &[]).is_none()
+        })
+    }
+
+    fn initializes(&self, subject: Subject<'a>, call: CallId) -> bool {
+        call.target == subject.id && is_called_initializer(&self.harness.calls.function(call).name)
+    }
+
+    /// Whether an attack neither initializes the subject, nor needs an account without code in the place of a dependency.
+    fn is_configured_for(&mut self, attack: &[Transaction]) -> bool {
+        (0..attack.len()).all(|at| {
+            let Some(run) = self.scenario_of(attack[..=at].to_vec()).and_then(|it| self.runner.run(&it)) else {
+                return false;
+            };
+            // Precompiles have one-byte addresses.
+            let mut callees = run.calls.iter().filter(|it| !it.input.is_empty() && it.target[..19] != [0; 19]);
+            !self.initializes(self.subject, attack[at].call) && callees.all(|it| run.end().has_code(it.target))
+        })
+    }
+
+    /// Whether a creation passes more than names, salts, its sender and distinct tokens.
+    fn has_drawn_parameters(&self, creation: &Transaction) -> bool {
+        let mut tokens = BTreeSet::new();
+        let is_token = |address| {
+            let id = self.start.as_ref().and_then(|start| instance_at(self.harness, start, address));
+            id.map(|id| self.harness.calls.instance(id))
+                .is_some_and(|it| it.origin != Origin::StandIn && it.interface.is_token())
+        };
+        !leaves(&mut creation.clone()).into_iter().all(|value| match *value {
+            Value::String(_) | Value::FixedBytes(..) => true,
+            Value::Address(it) => it == creation.sender || is_token(it) && tokens.insert(it),
+            _ => false,
+        })
+    }
+}
