@@ -139,7 +139,7 @@ fn property(order: usize, setting: &Setting, declared: &Value) -> Value {
             let calls = json!({ "type": "array", "items": { "type": "string" } });
             let world = json!({
                 "type": "object",
-                "properties": { "parameters": texts, "constructor": values, "chain_id": { "type": "integer" }, "calls": calls },
+                "properties": { "instances": texts, "parameters": texts, "constructor": values, "chain_id": { "type": "integer" }, "calls": calls },
                 "additionalProperties": false
             });
             add("type", json!("object"));

@@ -14,7 +14,7 @@ use super::{
     solc::SolcChoice,
     user_settings::{DiffSettings, ExtraSettings, UserSettings},
     warning::{MAX_WARNINGS, ProjectWarning, capped},
-    world::{CHAIN_ID, CONSTRUCTOR, WorldConfig, Written},
+    world::{CHAIN_ID, CONSTRUCTOR, INSTANCES, WorldConfig, Written},
 };
 use std::path::{Path, PathBuf};
 
@@ -257,7 +257,7 @@ impl<'a> Reader<'a> {
 
     /// The world of a contract.
     fn world(&mut self, contract: &str, node: &DocumentNode) -> WorldConfig {
-        const KEYS: [&str; 4] = ["parameters", "constructor", "chain_id", "calls"];
+        const KEYS: [&str; 5] = ["instances", "parameters", "constructor", "chain_id", "calls"];
         let mut world =
             WorldConfig { file: self.file.map(Path::to_path_buf), line: node.line, ..WorldConfig::default() };
         let written = |text: &str, node: &DocumentNode| Written { text: text.to_owned(), line: node.line };
@@ -265,13 +265,17 @@ impl<'a> Reader<'a> {
             let key = format!("world.{contract}.{name}");
             match (name.as_str(), &node.value) {
                 (_, Value::Nothing) => {}
-                ("parameters", Value::Table(parameters)) => {
-                    for (parameter, node) in parameters {
+                ("parameters" | "instances", Value::Table(entries)) => {
+                    let (prefix, expected) = match name.as_str() {
+                        "instances" => (INSTANCES, "a string such as \"Token(alice, 1e18)\""),
+                        _ => ("", "the name of a contract or `stand-in`"),
+                    };
+                    for (entry, node) in entries {
                         match node.text() {
-                            Some(text) => drop(world.parameters.insert(parameter.clone(), written(text, node))),
-                            None => {
-                                self.wrong(&format!("{key}.{parameter}"), "the name of a contract or `stand-in`", node);
+                            Some(text) => {
+                                drop(world.parameters.insert(format!("{prefix}{entry}"), written(text, node)))
                             }
+                            None => self.wrong(&format!("{key}.{entry}"), expected, node),
                         }
                     }
                 }
@@ -301,6 +305,7 @@ impl<'a> Reader<'a> {
                         }
                     }
                 }
+                ("instances", _) => self.wrong(&key, "a table of deployments by name", node),
                 ("parameters", _) => self.wrong(&key, "a table of contracts by parameter", node),
                 ("constructor", _) => self.wrong(&key, "a table of values by parameter", node),
                 ("chain_id", _) => self.wrong(&key, "a whole number such as 8453", node),

@@ -6,8 +6,8 @@ use std::{collections::BTreeMap, path::PathBuf};
 /// The `[world.NAME]` table of `bellwether.toml`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct WorldConfig {
-    /// `parameters`: maps a parameter name to a contract name or `stand-in`. Dotted keys store the `constructor` and
-    /// `chain_id` settings.
+    /// `parameters`: maps a parameter name to a contract name or `stand-in`. Dotted keys store the `constructor`,
+    /// `instances` and `chain_id` settings.
     pub parameters: BTreeMap<String, Written>,
     /// `calls`: the calls that are made in this order after the deployments.
     pub calls: Vec<Written>,
@@ -28,6 +28,8 @@ pub struct Written {
 
 /// The key prefix of constructor arguments in [`WorldConfig::parameters`].
 pub(super) const CONSTRUCTOR: &str = "constructor.";
+/// The key prefix of added instances in `parameters`.
+pub(super) const INSTANCES: &str = "instances.";
 /// The key of the chain id in `parameters`.
 pub(super) const CHAIN_ID: &str = "block.chainid";
 
@@ -41,7 +43,23 @@ impl WorldConfig {
     /// The fixed constructor arguments, by the name of their parameter.
     #[doc(hidden)]
     pub fn constructor(&self) -> impl Iterator<Item = (&str, &Written)> {
-        self.parameters.iter().filter_map(|(key, written)| Some((key.strip_prefix(CONSTRUCTOR)?, written)))
+        self.under(CONSTRUCTOR)
+    }
+
+    /// The added instances by name, each written as `Contract` or `Contract(arguments)`.
+    #[doc(hidden)]
+    pub fn instances(&self) -> impl Iterator<Item = (&str, &Written)> {
+        self.under(INSTANCES)
+    }
+
+    /// Whether an added instance has this name.
+    #[doc(hidden)]
+    pub fn adds(&self, name: &str) -> bool {
+        self.instances().any(|(added, _)| added == name)
+    }
+
+    fn under(&self, prefix: &'static str) -> impl Iterator<Item = (&str, &Written)> {
+        self.parameters.iter().filter_map(move |(key, written)| Some((key.strip_prefix(prefix)?, written)))
     }
 
     #[doc(hidden)]

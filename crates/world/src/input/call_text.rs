@@ -91,6 +91,18 @@ pub(crate) fn value_of_setting(
     text::parse(&resolved(text, &|name| named(name, account))?, ty)
 }
 
+/// Parses arguments in parentheses.
+pub(crate) fn arguments_of_setting(
+    text: &str,
+    inputs: &[Parameter],
+    account: &dyn Fn(&str) -> Option<Address>,
+) -> Result<Vec<Value>, String> {
+    if !text.ends_with(')') {
+        return Err("the arguments end with `)`".to_owned());
+    }
+    parse_arguments(&resolved(text, &|name| named(name, account))?, inputs)
+}
+
 fn named(name: &str, account: &dyn Fn(&str) -> Option<Address>) -> Result<Address, String> {
     account(name).ok_or_else(|| format!("nobody in this world is called `{name}`"))
 }

@@ -1,10 +1,11 @@
-//! The contracts that `[world.CONTRACT]` of `bellwether.toml` assigns to parameters. An assignment that cannot be
+//! The contracts that `[world.CONTRACT]` of `bellwether.toml` adds, or assigns to parameters. A setting that cannot be
 //! honoured is an error, since the fuzzer would otherwise test a different world.
 
 use super::{
+    actors::ACTORS,
     environment::WorldError,
     mocks::Mock,
-    wanted_type::{exactly, stand_in_for},
+    wanted_type::{added_instance, exactly, stand_in_for},
 };
 use crate::{
     compile::{Build, ContractId},
@@ -46,6 +47,10 @@ pub(super) fn check(build: &Build, main: ContractId, config: &WorldConfig) -> Re
     let interface = Interface::new(&contract.abi, &|_| None);
     let all = build.contracts.iter().filter(|it| it.is_deployable() && !config.parameters.is_empty());
     let deployable: Vec<&str> = all.map(|it| it.name.as_str()).chain(Mock::ALL.map(|mock| mock.names().0)).collect();
+    for (name, written) in config.instances() {
+        check_instance(name, &written.text, &deployable)
+            .map_err(|problem| WorldError::configured(config, written, format!("`instances.{name}`: {problem}")))?;
+    }
     for (name, written) in config.contracts() {
         let error = |problem: String| Err(WorldError::configured(config, written, problem));
         let Some(ty) = parameter(&interface, name) else {
@@ -60,13 +65,45 @@ pub(super) fn check(build: &Build, main: ContractId, config: &WorldConfig) -> Re
                 let problem = "is a plain `address`: what it has to answer is not known";
                 return error(format!("`{name}` of {} {problem}; name a contract", contract.name));
             }
-        } else if !deployable.contains(&written.text.as_str()) {
+        } else if !deployable.contains(&written.text.as_str()) && !config.adds(&written.text) {
             let problem = "the build has no contract of this name that can be deployed";
-            let did_you_mean = suggestion(&written.text, deployable.iter().copied());
+            let did_you_mean =
+                suggestion(&written.text, config.instances().map(|it| it.0).chain(deployable.iter().copied()));
             return error(format!("`{}` for `{name}`: {problem}{did_you_mean}", written.text));
         }
     }
     Ok(())
+}
+
+fn check_instance(name: &str, text: &str, deployable: &[&str]) -> Result<(), String> {
+    let is_identifier = name.starts_with(|first: char| !first.is_ascii_digit())
+        && name.chars().all(|letter| letter.is_ascii_alphanumeric() || letter == '_');
+    if !is_identifier || matches!(name, "true" | "false") {
+        return Err("the name is not an identifier; choose one such as `rewardToken`".to_owned());
+    }
+    if ACTORS.iter().any(|actor| actor.name == name) || deployable.contains(&name) {
+        return Err("an account or a contract has this name; choose another".to_owned());
+    }
+    let (contract, _) = contract_and_arguments(text);
+    if deployable.contains(&contract) {
+        return Ok(());
+    }
+    let hint = Some(suggestion(contract, deployable.iter().copied())).filter(|it| !it.is_empty());
+    let hint = hint
+        .as_deref()
+        .unwrap_or("; write `Contract` or `Contract(arguments)`, and import a dependency's contract in a source");
+    Err(format!("the build has no deployable contract `{contract}`{hint}"))
+}
+
+/// Splits the text of an added instance. The arguments keep their parentheses.
+pub(super) fn contract_and_arguments(text: &str) -> (&str, Option<&str>) {
+    text.find('(').map_or((text.trim(), None), |open| (text[..open].trim(), Some(text[open..].trim())))
+}
+
+/// Whether a setting's value has this name outside its strings.
+pub(super) fn mentions(text: &str, name: &str) -> bool {
+    let is_gap = |letter: char| !letter.is_alphanumeric() && letter != '_';
+    text.split('"').step_by(2).flat_map(|code| code.split(is_gap)).any(|word| word == name)
 }
 
 /// The names of the parameters of all functions.
@@ -107,6 +144,7 @@ pub(super) fn type_of(config: &WorldConfig, name: &str, ty: &Type) -> Option<Str
     match (config.parameters.get(name)?.text.as_str(), ty) {
         (STAND_IN, Type::Contract { name, .. }) => Some(stand_in_for(name)),
         (STAND_IN, _) => None,
+        (instance, _) if config.adds(instance) => Some(added_instance(instance)),
         (contract, _) => Some(Mock::named(contract).map_or_else(|| exactly(contract), Mock::type_name)),
     }
 }

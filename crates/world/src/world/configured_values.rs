@@ -2,7 +2,10 @@
 
 use super::{actors::ACTORS, environment::WorldError};
 use crate::{
-    input::{CallTable, Setup, Value, call_text::value_of_setting},
+    input::{
+        CallTable, InstanceId, Setup, Value,
+        call_text::{arguments_of_setting, value_of_setting},
+    },
     project::{WorldConfig, suggestion},
 };
 use alloy_primitives::Address;
@@ -32,6 +35,16 @@ pub(crate) fn fixed_arguments(config: &WorldConfig, table: &CallTable) -> Result
     Ok(fixed)
 }
 
+/// Parses the constructor arguments of an added instance.
+pub(super) fn added_arguments(text: &str, id: InstanceId, table: &CallTable) -> Result<Vec<Value>, String> {
+    let instance = table.instance(id);
+    let inputs = &instance.interface.constructor.inputs;
+    arguments_of_setting(text, inputs, &|name| account(name, table)).map_err(|problem| {
+        let parameters = Vec::from_iter(inputs.iter().map(|it| format!("{} {}", it.ty, it.name).trim_end().to_owned()));
+        format!("{problem}; give the arguments of `{}({})`", instance.contract, parameters.join(", "))
+    })
+}
+
 /// Makes a stored setup end with the last `configured` calls of the planned setup.
 pub(crate) fn with_configured_calls(stored: &Setup, planned: &Setup, configured: usize) -> Setup {
     let calls = &planned.steps()[planned.steps().len() - configured..];
@@ -41,4 +54,11 @@ pub(crate) fn with_configured_calls(stored: &Setup, planned: &Setup, configured:
         steps.extend_from_slice(calls);
     }
     Setup::new(steps).unwrap_or_else(|| stored.clone())
+}
+
+impl CallTable {
+    /// Whether a setup deploys every instance that the configuration adds.
+    pub(crate) fn has_added_instances(&self, setup: &Setup) -> bool {
+        self.added.keys().all(|id| setup.deployments().any(|it| it.instance == *id))
+    }
 }

@@ -1,4 +1,4 @@
-//! Synthetic parameter types: any contract, one specific contract, and a stub. Their names are empty or contain a
+//! Synthetic parameter types: any contract, one contract or instance, and a stub. Their names are empty or contain a
 //! space, so they cannot clash with Solidity types.
 
 /// An address that must be a contract, of unknown type.
@@ -9,6 +9,13 @@ pub(super) const IMPLEMENTATION: &str = "the implementation";
 const CONTRACT: &str = "contract ";
 /// The prefix of a type that only a stub for the named type matches.
 const STAND_IN: &str = "stand-in for ";
+/// The prefix of a type that only the named instance of `[world]` matches.
+const INSTANCE: &str = "instance ";
+
+/// The type of an address that has to be the added instance of this name.
+pub(super) fn added_instance(name: &str) -> String {
+    format!("{INSTANCE}{name}")
+}
 
 /// The type of an address that has to be the contract of this name.
 pub(super) fn exactly(contract: &str) -> String {
