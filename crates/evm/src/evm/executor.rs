@@ -202,6 +202,12 @@ impl Executor {
         self.evm.inner.ctx.chain.recorder.saturates = instruction;
     }
 
+    /// Adds an offset to the result of one TIMESTAMP or NUMBER instruction; `None` turns this off.
+    #[doc(hidden)]
+    pub fn shift_block_read(&mut self, shift: Option<((ProgramId, u32), u64)>) {
+        self.evm.inner.ctx.chain.recorder.shifted_read = shift;
+    }
+
     /// Makes `gasleft()` a constant, so that nothing depends on the gas that was used.
     #[doc(hidden)]
     pub fn set_steady_gas(&mut self, is_steady: bool) {

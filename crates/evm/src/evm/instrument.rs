@@ -51,6 +51,8 @@ pub(super) fn install(table: &mut InstructionTable<EthInterpreter, Machine>) {
     table[opcode::SLOAD as usize] = Instruction::new(sload);
     table[opcode::SSTORE as usize] = Instruction::new(sstore);
     table[opcode::KECCAK256 as usize] = Instruction::new(hash);
+    table[opcode::TIMESTAMP as usize] = Instruction::new(block_value::<{ opcode::TIMESTAMP }>);
+    table[opcode::NUMBER as usize] = Instruction::new(block_value::<{ opcode::NUMBER }>);
     table[opcode::CALL as usize] = Instruction::new(call_out);
     table[opcode::CALLCODE as usize] = Instruction::new(delegate_call::<{ opcode::CALLCODE }>);
     table[opcode::DELEGATECALL as usize] = Instruction::new(delegate_call::<{ opcode::DELEGATECALL }>);
@@ -137,6 +139,13 @@ pub(super) fn gas_price(at: At<'_>) -> InstructionExecResult {
         None => configured.max(at.host.block.basefee),
     };
     if at.interpreter.stack.push(U256::from(price)) { Ok(()) } else { Err(InstructionResult::StackOverflow) }
+}
+
+/// TIMESTAMP and NUMBER, which an experiment can shift at one instruction.
+fn block_value<const OPCODE: u8>(at: At<'_>) -> InstructionExecResult {
+    let value = if OPCODE == opcode::TIMESTAMP { at.host.timestamp() } else { at.host.block_number() };
+    let value = value.saturating_add(U256::from(at.host.chain.recorder.block_offset(pc(&at))));
+    if at.interpreter.stack.push(value) { Ok(()) } else { Err(InstructionResult::StackOverflow) }
 }
 
 macro_rules! comparisons {

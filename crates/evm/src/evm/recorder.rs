@@ -137,6 +137,8 @@ pub(crate) struct Recorder {
     hashes: Vec<HashedSlot>,
     /// The instruction that saturates instead of wrapping.
     pub(super) saturates: Option<(ProgramId, u32)>,
+    /// The TIMESTAMP or NUMBER instruction that reads a later block, with the offset.
+    pub(super) shifted_read: Option<((ProgramId, u32), u64)>,
     /// The number of open annotation forks. Inside a fork, only branches, blocks and reads are recorded.
     forks: u32,
 }
@@ -170,6 +172,7 @@ impl Recorder {
             watch: None,
             hashes: Vec::new(),
             saturates: None,
+            shifted_read: None,
             forks: 0,
         }
     }

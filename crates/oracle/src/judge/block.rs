@@ -3,12 +3,12 @@
 use super::judgement::{Judgement, first_violation, judged};
 use crate::{
     attack::{Lab, Sighting, account_storage::has_part},
-    code::{BlockId, Program},
+    code::{BlockId, ProgramId, Programs},
     compile::SourceRange,
-    evm::{Call, Executor, FailureKind, Moment, Preimage, Status, block_hash},
+    evm::{Call, Executor, FailureKind, Moment, Outcome, Preimage, Snapshot, Status, block_hash},
     experiment::{Asset, Divergence, Intervention, Override, Record, Runner, magnitude},
     input::Transaction,
-    witness::{Counterfactual, Moved, Mover, Violation},
+    witness::{Counterfactual, Moved, Mover, Place, Violation},
     world::{ACTORS, World, is_actor},
 };
 use alloy_primitives::{Address, B256, U256};
@@ -67,12 +67,65 @@ pub(crate) enum Draw {
     ReturnsNumber,
 }
 
-/// The draw that the executor's last call makes: a stored or returned word that rises and falls over the next blocks.
-pub(crate) fn draw(executor: &mut Executor, mover: Mover) -> Option<Draw> {
+/// An instruction that reads a block value.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct BlockRead {
+    at: (ProgramId, u32),
+    pub(crate) range: SourceRange,
+    /// Whether the value is a block's hash or randomness, as opposed to its number or timestamp.
+    pub(crate) is_random: bool,
+}
+
+/// The draw that the last step makes from the block value that it reads at `place`, and whether it uses that value as
+/// entropy. A number or timestamp is shifted only there, since the same step may also check a deadline.
+pub(crate) fn draw_at(lab: &mut Lab<'_>, mover: Mover, place: Place) -> Option<(Draw, bool)> {
+    lab.replay_last_step()?;
+    let mut reads = last_reads(lab, mover);
+    let read = *reads.iter().find(|it| it.range == (place.source, place.span))?;
+    let reads_elsewhere = reads.len() > 1;
+    reads.retain(|it| it.at.0 == read.at.0);
+    lab.witness.related = related(&reads);
+    let executor = &mut lab.runner.executor;
+    if read.is_random {
+        return Some((draw(executor, mover)?, true));
+    }
+    let shifted = |executor: &mut Executor, before: &Snapshot, call: &Call, by: i64| {
+        executor.shift_block_read(Some((read.at, by.unsigned_abs())));
+        let outcome = executor.run(before, call);
+        executor.shift_block_read(None);
+        outcome
+    };
+    let (call, before) = (executor.call()?.clone(), executor.before().clone());
+    let mut is_entropy = hashes_block(mover, &executor.observation().preimages, call.moment);
+    if is_entropy && reads_elsewhere {
+        executor.set_detailed(true);
+        shifted(executor, &before, &call, MOST);
+        executor.set_detailed(false);
+        is_entropy = hashes_block(mover, &executor.observation().preimages, mover.moved(call.moment, MOST));
+    }
+    // Remainders of interest and rewards also rise and fall with time.
+    if !is_entropy && mover == Mover::Seconds {
+        return None;
+    }
+    Some((draw_under(executor, shifted)?, is_entropy))
+}
+
+/// The draw that the executor's last call makes over the next blocks.
+fn draw(executor: &mut Executor, mover: Mover) -> Option<Draw> {
+    draw_under(executor, |executor, before, call, by| {
+        executor.run(before, &Call { moment: mover.moved(call.moment, by), ..call.clone() })
+    })
+}
+
+/// A word that the executor's last call stores or returns, and that rises and falls as the call is shifted further.
+fn draw_under(
+    executor: &mut Executor,
+    shifted: impl Fn(&mut Executor, &Snapshot, &Call, i64) -> Outcome,
+) -> Option<Draw> {
     let (call, before) = (executor.call()?.clone(), executor.before().clone());
     let (mut slots, mut ends, mut returned) = (BTreeSet::new(), Vec::new(), Vec::new());
     for by in 0..=MOST {
-        let outcome = executor.run(&before, &Call { moment: mover.moved(call.moment, by), ..call.clone() });
+        let outcome = shifted(executor, &before, &call, by);
         if outcome.status == Status::Success {
             slots.extend(before.changes(executor.after()).into_iter().map(|it| (it.0, it.1)));
             ends.push(executor.after().clone());
@@ -93,37 +146,46 @@ fn random_bits(words: &[U256]) -> Option<usize> {
     (count(Ordering::Less) > 1 && count(Ordering::Greater) > 1).then(|| differing.count_ones())
 }
 
-/// The block values that the executor's last call reads, and whether it uses one as entropy: it reads a block's hash or
-/// randomness, or hashes the value.
-pub(crate) fn sources(lab: &Lab<'_>, mover: Mover) -> (Vec<(SourceRange, &'static str)>, bool) {
-    let (seen, call) = (lab.runner.executor.observation(), lab.runner.executor.call());
-    let read = seen.blocks.iter().flat_map(|it| reads(lab.harness.programs.get(it.program), it.block, mover));
-    let read = BTreeSet::from_iter(read);
-    let is_entropy = read.iter().any(|it| [opcode::BLOCKHASH, opcode::DIFFICULTY].contains(&it.0))
-        || call.is_some_and(|call| hashes_block(mover, &seen.preimages, call.moment));
-    (read.into_iter().map(|(_, range)| (range, "the deciding call reads this block value")).collect(), is_entropy)
+/// The reads of the shifted block field in the executor's last call.
+fn last_reads(lab: &Lab<'_>, mover: Mover) -> Vec<BlockRead> {
+    let visits = lab.runner.executor.observation().blocks.iter();
+    visits.flat_map(|it| reads(&lab.harness.programs, it.program, it.block, mover)).collect()
 }
 
-/// The instructions of a basic block that read the shifted block field, each with its opcode.
-pub(crate) fn reads(program: &Program, block: BlockId, mover: Mover) -> impl Iterator<Item = (u8, SourceRange)> {
+fn related(reads: &[BlockRead]) -> Vec<(SourceRange, &'static str)> {
+    let ranges = BTreeSet::from_iter(reads.iter().map(|it| (!it.is_random, it.range)));
+    ranges.into_iter().map(|(_, range)| (range, "the deciding call reads this block value")).collect()
+}
+
+/// The instructions of a basic block that read the shifted block field.
+pub(crate) fn reads(
+    programs: &Programs,
+    id: ProgramId,
+    block: BlockId,
+    mover: Mover,
+) -> impl Iterator<Item = BlockRead> {
+    let program = programs.get(id);
     let opcodes: &[u8] = match mover {
         Mover::Seconds => &[opcode::TIMESTAMP],
         Mover::Blocks => &[opcode::NUMBER, opcode::BLOCKHASH, opcode::DIFFICULTY],
     };
     let instructions = program.instructions_of(program.block(block)).iter().filter(|it| opcodes.contains(&it.opcode));
-    instructions.filter_map(|it| Some((it.opcode, program.range(it.pc)?)))
+    instructions.filter_map(move |it| {
+        let is_random = matches!(it.opcode, opcode::BLOCKHASH | opcode::DIFFICULTY);
+        Some(BlockRead { at: (id, it.pc), range: program.range(it.pc)?, is_random })
+    })
 }
 
 /// Shifts the block of the first of these calls, and looks at the recipients of the last.
 fn sweep(lab: &mut Lab<'_>, mover: Mover, token: Option<Address>, records: &[Rc<Record>]) -> Option<Moved> {
     let (shifted, mut scenario) = (&records[0], records[0].scenario());
-    lab.runner.run(&scenario)?;
-    let ((sources, is_hashed), is_draw) = (sources(lab, mover), records.len() > 1);
-    if sources.is_empty() || is_draw && draw(&mut lab.runner.executor, mover).is_none() {
+    let (run, now) = (lab.runner.run(&scenario)?, shifted.after.moment());
+    let (reads, is_draw) = (last_reads(lab, mover), records.len() > 1);
+    let is_hashed = reads.iter().any(|it| it.is_random) || hashes_block(mover, &run.preimages, now);
+    if reads.is_empty() || is_draw && draw(&mut lab.runner.executor, mover).is_none() {
         return None;
     }
     scenario.calls.extend(records[1..].iter().map(|record| record.transaction.clone()));
-    let now = shifted.after.moment();
     let mut paid = BTreeMap::new();
     for (by, moment) in mover.others(now, shifted.before.moment()).chain([(0, now)]) {
         let run = lab.runner.run(&lab.vary(&scenario, &[Intervention::Override(0, Override::Block(moment))]))?;
@@ -151,7 +213,7 @@ fn sweep(lab: &mut Lab<'_>, mover: Mover, token: Option<Address>, records: &[Rc<
             Divergence::Recipient { account: who, token, block: *moment },
         ));
     }
-    lab.witness.related = sources;
+    lab.witness.related = related(&reads);
     Some(Moved { moment: *moment, by: *by, who, is_paid: here.contains(&who), token })
 }
 

@@ -39,33 +39,27 @@ impl BlockPayment {
         let pays = |kind| matches!(kind, FailureKind::CallOut { pays: true, .. });
         call_sites::report(execution, violations, pays, self.pays_ether);
         call_sites::report(execution, violations, call_sites::is_first_move(), self.pays_tokens);
-        if let Some(place) = violations.block_read(execution, self.mover) {
+        for place in violations.block_reads(execution, self.mover) {
             violations.add(place, DRAWN);
         }
     }
 
     pub(super) fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
         if violation.cause == DRAWN {
-            return self.triage_draw(trial);
+            return self.triage_draw(violation, trial);
         }
         let (moved, attack) = block::payout(trial, self.mover, violation).conclude(trial)?;
         Some(Weight::at_most(Level::Warning, Grounds::Moved { mover: self.mover, moved }).shown_by(attack))
     }
 
-    fn triage_draw(&self, trial: &mut Trial<'_>) -> Option<Weight> {
-        trial.replay_last_step()?;
-        let (sources, is_entropy) = block::sources(trial, self.mover);
-        // Remainders of interest and rewards also rise and fall with time.
-        if !is_entropy && self.mover == Mover::Seconds {
-            return None;
-        }
-        match block::draw(&mut trial.runner.executor, self.mover)? {
+    fn triage_draw(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
+        let (draw, is_entropy) = block::draw_at(trial, self.mover, violation.place)?;
+        match draw {
             Draw::StoresNumber if is_entropy => {}
             Draw::StoresNumber => trial.lower(Level::Information, "the block number may only count turns"),
             Draw::StoresWord => trial.lower(Level::Information, "the stored hash may only be an id"),
             Draw::ReturnsNumber => trial.lower(Level::Information, "the number is only returned"),
         }
-        trial.witness.related = sources;
         let because = "Over the next blocks, the result of the same call rises and falls. Anyone can predict it, so it must \
                        not serve as a secret or a random number.";
         Some(Weight::at_most(Level::Warning, Grounds::Always(because)))

@@ -34,8 +34,14 @@ use std::collections::BTreeMap;
 /// Program, byte offset, kind of failure, selector of the call, and the blocks that led there.
 type FailureKey = (ProgramId, u32, FailureKind, Option<[u8; 4]>, Vec<u32>);
 
-/// Basic block, opcode and source range.
-type BlockRead = (BlockId, (u8, SourceRange));
+/// Where a program reads a block value.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct ReadSite {
+    pub(super) block: BlockId,
+    pub(super) place: Place,
+    /// Whether the value is a block's hash or randomness.
+    pub(super) is_random: bool,
+}
 
 /// A location according to the source map, and the number of blocks that ran after its block.
 type MappedPlace = Option<(Located, usize)>;
@@ -58,7 +64,7 @@ pub(super) struct Places {
     /// Created on the first INVALID.
     invalids: Option<Invalids>,
     /// The instructions that read a block value, by program and kind of value.
-    pub(super) block_reads: BTreeMap<(ProgramId, u8), Vec<BlockRead>>,
+    pub(super) block_reads: BTreeMap<(ProgramId, u8), Vec<ReadSite>>,
     /// The head of each contract that cannot send ether.
     pub(super) frozen: BTreeMap<ProgramId, Option<Place>>,
     /// The functions that panic in every call.

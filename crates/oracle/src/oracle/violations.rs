@@ -2,14 +2,13 @@
 
 use super::{
     execution::Execution,
-    place::{Located, Places, Sought},
+    place::{Located, Places, ReadSite, Sought},
 };
 use crate::{
     compile::NodeKind,
     judge::block,
     witness::{Cause, Mover, Place, Violation},
 };
-use revm::bytecode::opcode;
 
 /// The violations of one transaction, collected as the oracles run.
 #[derive(Debug)]
@@ -81,23 +80,30 @@ impl<'a> Violations<'a> {
         Place::of(execution.build, source, span)
     }
 
-    /// Where the transaction reads the block field: a block's hash or randomness, or else its number or timestamp.
-    pub(super) fn block_read(&mut self, execution: &Execution<'_>, mover: Mover) -> Option<Place> {
+    /// The transaction's first read of a block's hash or randomness, or else each read of its number or timestamp.
+    /// Tests are free to derive their values from the block.
+    pub(super) fn block_reads(&mut self, execution: &Execution<'_>, mover: Mover) -> Vec<Place> {
         let mut found = Vec::new();
         for visits in execution.observation().blocks.chunk_by(|one, next| one.program == next.program) {
-            let sites = self.places.block_reads.entry((visits[0].program, mover as u8)).or_insert_with(|| {
-                let program = execution.programs.get(visits[0].program);
-                program
-                    .code_blocks()
-                    .flat_map(|id| block::reads(program, id, mover).map(move |read| (id, read)))
-                    .collect()
-            });
-            found.extend(
-                sites.iter().filter(|site| visits.iter().any(|visit| visit.block == site.0)).map(|site| site.1),
-            );
+            let program = visits[0].program;
+            let sites_in = |block| {
+                let reads = block::reads(execution.programs, program, block, mover);
+                reads.filter(|read| !execution.build.source(read.range.0).is_test).map(move |read| {
+                    let (source, span) = read.range;
+                    ReadSite { block, place: Place::of(execution.build, source, span), is_random: read.is_random }
+                })
+            };
+            let sites = self.places.block_reads.entry((program, mover as u8));
+            let sites =
+                sites.or_insert_with(|| execution.programs.get(program).code_blocks().flat_map(sites_in).collect());
+            for site in sites.iter().filter(|site| visits.iter().any(|visit| visit.block == site.block)) {
+                if site.is_random {
+                    return vec![site.place];
+                }
+                found.push(site.place);
+            }
         }
-        let (_, (source, span)) = found.into_iter().min_by_key(|read| read.0 == opcode::NUMBER)?;
-        Some(Place::of(execution.build, source, span))
+        found
     }
 
     /// The distinct violations with their failure indices, sorted by index.

@@ -64,6 +64,11 @@ impl Recorder {
         self.saturates == Some((ProgramId(self.program), pc as u32))
     }
 
+    /// The offset of the block value that the instruction at `pc` reads.
+    pub(in crate::evm) fn block_offset(&self, pc: usize) -> u64 {
+        self.shifted_read.filter(|(at, _)| *at == (ProgramId(self.program), pc as u32)).map_or(0, |(_, by)| by)
+    }
+
     /// Whether the REVERT at `pc` raises a panic of the running program.
     #[inline]
     pub(in crate::evm) fn is_panic(&self, pc: usize) -> bool {
