@@ -2,14 +2,14 @@
 
 use super::caveats::is_division;
 use crate::{
-    attack::{Lab, arguments::others, numbers},
+    attack::{Lab, arguments::others, calls::with_word, numbers},
     code::{BlockId, Exit, ProgramId},
     compile::{Node, SourceRange},
-    evm::{Branch, Failure, FailureKind, Outcome, SlotAccess, Snapshot},
+    evm::{Branch, Failure, FailureKind, Observation, Outcome, SlotAccess, Snapshot},
     experiment::{Intervention, Override},
-    input::{Origin, PropertyKind, Transaction},
+    input::{Field, Origin, PropertyKind, Transaction, ValuePart},
     syntax::Definition,
-    witness::{ComparedWord, Place, Violation, operands},
+    witness::{Cause, ComparedWord, Place, Violation, operands},
     world::is_actor,
 };
 use alloy_primitives::{Address, U256};
@@ -17,6 +17,11 @@ use std::collections::BTreeSet;
 
 /// The spellings of `msg.sender`.
 const SENDERS: [&str; 3] = ["sender", "msgSender", "_msgSender"];
+
+/// The most lists that are lengthened for one check. Heuristic.
+const MAX_LISTS: usize = 8;
+/// The most slots that are varied for one check. Heuristic.
+const MAX_SLOTS: usize = 128;
 
 /// The bytecode-level details of a failed check.
 struct FailedCheck {
@@ -69,12 +74,59 @@ pub(crate) fn fails_from_the_start(lab: &mut Lab<'_>, violation: &Violation) -> 
     lab.run(&start, &transaction).iter().any(|(_, shown)| shown == violation)
 }
 
+/// Whether the earlier calls only made the check reachable, and changed none of its operands.
+pub(crate) fn is_only_reached(lab: &mut Lab<'_>, violation: &Violation) -> bool {
+    [divides_by_argument, checks_own_length, has_untouched_operand]
+        .iter()
+        .any(|judge| judge(lab, violation) == Some(true))
+}
+
+/// Whether the check fails on the length of a list that the caller passed. A longer list ends otherwise, if only at an
+/// earlier check of its items, while no variable that the call reads has a say in the comparison.
+fn checks_own_length(lab: &mut Lab<'_>, violation: &Violation) -> Option<bool> {
+    let (table, last) = (&lab.harness.calls, lab.last.as_ref()?);
+    let (start, before, call) = (last.start.clone(), last.before.clone(), last.transaction);
+    let mut lengths = call.words(table);
+    lengths
+        .retain(|(field, _)| matches!(field, Field::Argument { position, .. } if position.part == ValuePart::Length));
+    let check = lengths.first().and_then(|_| failed_check(lab, &before, call, violation))?;
+    let compared = |lab: &mut Lab<'_>, state: &Snapshot, call: &Transaction| {
+        lab.run(state, call).iter().find(|(_, shown)| shown == violation)?;
+        failing_branch(lab.runner.executor.observation()).map(|it| [it.left, it.right])
+    };
+    let (own, block) = (compared(lab, &before, call)?, check.block?);
+    let mut lengths = lengths.iter().filter(|(_, length)| *length == own[0].min(own[1])).take(MAX_LISTS);
+    let is_of_list = lengths.any(|(field, length)| {
+        with_word(table, call, field, *length + U256::ONE).is_some_and(|it| compared(lab, &before, &it) != Some(own))
+    });
+    let has_say = |&SlotAccess { address, slot }: &SlotAccess| {
+        [start.slot(address, slot), before.slot(address, slot).wrapping_add(U256::ONE)].into_iter().any(|word| {
+            compared(lab, &before.with_slot(address, slot, word), call) != Some(own)
+                && lab
+                    .runner
+                    .executor
+                    .observation()
+                    .blocks
+                    .iter()
+                    .any(|it| (it.program, it.block) == (check.program, block))
+        })
+    };
+    Some(is_of_list && check.reads.len() <= MAX_SLOTS && !check.reads.iter().any(has_say))
+}
+
+/// The branch of the last check that failed. A proxy or another caller still branches as it passes the revert on.
+fn failing_branch(seen: &Observation) -> Option<&Branch> {
+    let failure = seen.failures.iter().rfind(|it| matches!(it.kind, FailureKind::Panic(_) | FailureKind::Invalid))?;
+    seen.branches.iter().rfind(|it| it.program == failure.program)
+}
+
 /// Whether the check compares against a variable that no call has written. The earlier calls then only made the check
 /// reachable.
-pub(crate) fn has_untouched_operand(lab: &mut Lab<'_>, violation: &Violation) -> Option<bool> {
+fn has_untouched_operand(lab: &mut Lab<'_>, violation: &Violation) -> Option<bool> {
     let (scenario, table) = (lab.minimal(violation)?, &lab.harness.calls);
     let run = lab.runner.run(&scenario)?;
-    let (seen, check) = (lab.runner.executor.observation(), run.branches.last()?);
+    let seen = lab.runner.executor.observation();
+    let check = *failing_branch(seen)?;
     let SlotAccess { address, slot } = *seen.reads.last()?;
     let word = scenario.start.slot(address, slot);
     let is_untouched = run.records.iter().all(|it| it.before.slot(address, slot) == word)
@@ -94,7 +146,7 @@ pub(crate) fn has_untouched_operand(lab: &mut Lab<'_>, violation: &Violation) ->
 }
 
 /// Whether the called function divides by a zero argument, or by the length of an empty argument.
-pub(crate) fn divides_by_argument(lab: &Lab<'_>, violation: &Violation) -> Option<bool> {
+fn divides_by_argument(lab: &mut Lab<'_>, violation: &Violation) -> Option<bool> {
     let (call, Place { source, span, .. }) = (lab.last.as_ref()?.transaction, violation.place);
     lab.harness.definition(call.call).filter(|it| is_division(violation) && it.0 == source && it.1.contains(span))?;
     let words = Vec::from_iter(Definition::at(&lab.harness.build.source(source).text, span).words());
@@ -107,7 +159,8 @@ pub(crate) fn divides_by_argument(lab: &Lab<'_>, violation: &Violation) -> Optio
 pub(crate) fn has_made_up_operand(lab: &mut Lab<'_>) -> Option<bool> {
     let (table, last) = (&lab.harness.calls, lab.last_call()?);
     let run = lab.runner.run(&last)?;
-    let (check, answer) = (run.branches.last()?, run.calls.iter().rfind(|it| it.success)?);
+    let (check, answer) =
+        (failing_branch(lab.runner.executor.observation())?, run.calls.iter().rfind(|it| it.success)?);
     let is_made_up = is_actor(answer.target)
         || table.at(answer.target).is_some_and(|it| table.instance(it).origin == Origin::StandIn);
     Some(is_made_up && answer.output.chunks_exact(32).any(|it| U256::from_be_slice(it) == check.left.min(check.right)))
@@ -197,7 +250,11 @@ fn failed_check(lab: &mut Lab<'_>, state: &Snapshot, call: &Transaction, violati
         operands: operands
             .and_then(|branch| operands::of_assertion(build, program, (&failure.history[..], branch), assertion)),
         program: failure.program,
-        block: block_of(lab, failure, violation.place),
+        block: block_of(lab, failure, violation.place).or_else(|| {
+            // The condition of an `invalid()` in assembly stands outside of it.
+            let guard = failure.history.iter().rfind(|block| program.block(**block).exit == Exit::Branch);
+            guard.copied().filter(|_| violation.cause == Cause::Invalid(None))
+        }),
         reads: observation.reads.iter().copied().collect(),
         sides: decided.map(ComparedWord::of_branch),
     })
