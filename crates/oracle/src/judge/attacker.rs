@@ -12,7 +12,7 @@ use crate::{
     harness::Harness,
     input::{Origin, Transaction},
     witness::{Counterfactual, Violation},
-    world::{STRANGERS_CONTRACT, users},
+    world::{STRANGERS_CONTRACT, is_deployer, users},
 };
 use alloy_primitives::{Address, address};
 
@@ -59,6 +59,14 @@ pub(crate) fn unprivileged_operation(lab: &mut Lab<'_>, violation: &Violation) -
 /// Like `unprivileged`, for an attack that may need another user's calls.
 pub(crate) fn unprivileged_with_victims(lab: &mut Lab<'_>, violation: &Violation) -> Strangers {
     in_roles(lab, &lab.sequence.transactions, &ROLES, violation)
+}
+
+/// Whether the attack needs an earlier call of the deployer that the attacker cannot make, such as closing an escrow.
+pub(crate) fn needs_release(lab: &mut Lab<'_>, attack: &[Transaction], violation: &Violation) -> bool {
+    let unaided = Vec::from_iter(attack.iter().filter(|it| !is_deployer(it.sender) || !it.value.is_zero()).cloned());
+    unaided.len() < attack.len()
+        && strongest(lab, &unaided, &[Role::LastSender], violation).is_none()
+        && strongest(lab, attack, &[Role::Everyone, Role::Callers], violation).is_none()
 }
 
 /// The strongest attack that works for every user, in one of these roles.

@@ -117,7 +117,23 @@ pub(crate) fn uncovered(lab: &mut Lab<'_>, scenario: &Scenario, first: &SignedRu
         let (original, is_open) =
             (rerun(call.clone())?, rerun(Transaction { sender: rival, ..call.clone() }).is_some());
         let now = U256::from(first.run.end().moment().timestamp);
-        let unsigned = call.words(table).into_iter().take(MAX_ARGUMENTS).find(|(field, word)| {
+        let (words, branches) = (call.words(table), &first.run.branches);
+        let unsigned = words.iter().take(MAX_ARGUMENTS).find(|(field, word)| {
+            // The named account may ask for less than a signed maximum.
+            let is_maximum = |(other, most): &(Field, U256)| {
+                let mut accepts_more_in = |field: &Field| {
+                    with_word(table, call, field, most.saturating_add(U256::ONE)).and_then(&mut rerun).is_some()
+                };
+                other != field
+                    && matches!(other.leaf(function), Some(Type::Uint(9..)))
+                    && word <= most
+                    && branches.iter().any(|it| [[it.left, it.right], [it.right, it.left]].contains(&[*word, *most]))
+                    && !accepts_more_in(field)
+                    && !accepts_more_in(other)
+            };
+            if !is_open && words.iter().take(MAX_ARGUMENTS).any(is_maximum) {
+                return false;
+            }
             let mut with = |other| rerun(with_word(table, call, field, other)?);
             let other = match field.leaf(function) {
                 Some(Type::Uint(9..)) => word.saturating_add(*word),
@@ -134,7 +150,7 @@ pub(crate) fn uncovered(lab: &mut Lab<'_>, scenario: &Scenario, first: &SignedRu
         let Field::Argument { index, .. } = field else { return None };
         let loss = format!(
             "Here {payout}, and the same signature is valid for another `{}`.",
-            function.inputs[usize::from(index)].name
+            function.inputs[usize::from(*index)].name
         );
         Some(Violated(Witness::new(
             scenario.clone(),

@@ -40,6 +40,9 @@ impl Oracle for SelfDestruct {
         let weight = match power {
             StrangerPower::None => return None,
             StrangerPower::Reach => {
+                if attacker::needs_release(trial, &attack, violation) {
+                    trial.lower(Level::Information, "a privileged call must allow it first");
+                }
                 let because = "Any unprivileged account can do this, but cannot choose the recipient of the ether.";
                 Weight::at_most(Level::Warning, Grounds::Always(because))
             }

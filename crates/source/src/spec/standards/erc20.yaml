@@ -56,7 +56,10 @@ groups:
 
   - functions: ["approve(address spender, uint256 value)"]
     define:
-      approves: "!$returns_false && is_user(spender) && spender != msg.sender && value < 2 ** 96"
+      # A built-in operator has an unlimited allowance from every account, even from itself.
+      approves: >-
+        !$returns_false && is_user(spender) && spender != msg.sender && value < 2 ** 96
+        && old(allowance(spender, spender)) < 2 ** 255
     try: [value == 1, value == 1000003]
     properties:
       - msg: approval does not set the allowance
