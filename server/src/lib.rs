@@ -13,6 +13,7 @@ mod fork_arguments;
 mod fuzz;
 mod lsp;
 mod output;
+mod record;
 mod replay;
 mod repository;
 mod roots;
@@ -45,6 +46,8 @@ enum Command {
     Diff(diff::Arguments),
     /// Suggest annotations that hold
     Suggest(suggest::Arguments),
+    /// Record the transactions of a Hardhat project's tests or deployment, to fuzz from them
+    Record(record::Arguments),
     /// Merge, minimise, import and export corpora
     Corpus(corpus::Arguments),
     /// Inspect a distributed fuzzing run
@@ -66,6 +69,7 @@ pub fn run() -> ExitCode {
         Command::Fuzz(arguments) => fuzz::run(&arguments),
         Command::Diff(arguments) => diff::run(&arguments),
         Command::Suggest(arguments) => suggest::run(&arguments),
+        Command::Record(arguments) => record::run(&arguments),
         Command::Corpus(arguments) => corpus::run(&arguments),
         Command::Fleet(arguments) => fleet::run(&arguments),
         Command::Replay(arguments) => replay::run(&arguments),

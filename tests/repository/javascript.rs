@@ -33,4 +33,9 @@ fn vs_code_client_builds_and_passes_its_tests() {
     for script in ["build", "test"] {
         run("vscode-extension", "npm", &["run", script]);
     }
+    // The hook of `bellwether record` is checked with the client's tools.
+    let tool = |name: &str| format!("{}/vscode-extension/node_modules/.bin/{name}", env!("CARGO_MANIFEST_DIR"));
+    run("server/src/record", &tool("tsc"), &[]);
+    let config = "../../../vscode-extension/eslint.config.mjs";
+    run("server/src/record", &tool("eslint"), &["--config", config, "--max-warnings", "0", "hook.cjs"]);
 }

@@ -8,7 +8,7 @@ use imports::Imports;
 use std::{collections::BTreeSet, path::Path};
 
 /// The engine's modules, lowest layer first. A module may import only from itself and from earlier modules.
-const LAYERS: [&str; 27] = [
+const LAYERS: [&str; 29] = [
     "budget",
     "fork",
     "names",
@@ -18,6 +18,7 @@ const LAYERS: [&str; 27] = [
     "compile",
     "code",
     "evm",
+    "recording",
     "input",
     "world",
     "harness",
@@ -35,6 +36,7 @@ const LAYERS: [&str; 27] = [
     "diff",
     "fuzz",
     "suggest",
+    "recorder",
     "report",
 ];
 

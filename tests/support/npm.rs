@@ -1,12 +1,17 @@
 //! Pinned npm packages that tests compile, each in its own folder in the test cache. No package scripts are run.
 
 use super::forge::{cache, lock};
-use std::{path::PathBuf, process::Command};
+use std::{ffi::OsStr, path::PathBuf, process::Command};
 
 /// The folder of a package such as `solady@0.1.26`. Fetched the first time.
 pub fn package(pin: &str) -> PathBuf {
     let at = pin.rfind('@').filter(|at| *at > 0).unwrap();
-    let folder = cache().join("npm").join(pin.trim_start_matches('@').replace(['/', '@'], "-"));
+    packages(&[pin], &std::env::var_os("PATH").unwrap()).join(&pin[..at])
+}
+
+/// A `node_modules` with all these packages, installed by the npm on `path`. It is cached under the first one's name.
+pub fn packages(pins: &[&str], path: &OsStr) -> PathBuf {
+    let folder = cache().join("npm").join(pins[0].trim_start_matches('@').replace(['/', '@'], "-"));
     let _lock = lock("npm");
     if !folder.is_dir() {
         std::fs::create_dir_all(folder.parent().unwrap()).unwrap();
@@ -14,12 +19,14 @@ pub fn package(pin: &str) -> PathBuf {
         std::fs::write(staging.path().join("package.json"), "{\"private\":true}").unwrap();
         let output = Command::new("npm")
             .args(["install", "--ignore-scripts", "--no-audit", "--no-fund", "--no-save", "--legacy-peer-deps"])
-            .args(["--loglevel=error", pin])
+            .arg("--loglevel=error")
+            .args(pins)
+            .env("PATH", path)
             .current_dir(staging.path())
             .output()
             .expect("npm is needed to fetch packages");
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
         std::fs::rename(staging.keep(), &folder).unwrap();
     }
-    folder.join("node_modules").join(&pin[..at])
+    folder.join("node_modules")
 }

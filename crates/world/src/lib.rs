@@ -5,6 +5,7 @@
 mod compat;
 pub mod harness;
 pub mod input;
+pub mod recording;
 pub mod world;
 
 use bellwether_evm::{code, evm};

@@ -44,6 +44,8 @@ pub(super) enum ServerEvent {
     // Events from the server's own threads.
     /// The projects in a folder of the workspace.
     Discovered { folder: PathBuf, roots: Vec<PathBuf> },
+    /// The tests of the project with this root were recorded.
+    Recorded(PathBuf),
     /// A compiler download finished or failed.
     Fetched,
     /// Records arrived from other machines.

@@ -12,6 +12,7 @@ pub(super) mod finding;
 pub(super) mod hover;
 mod ignore;
 pub(super) mod inlay_hint;
+pub(super) mod record;
 pub(super) mod regression_test;
 pub(super) mod suggestions;
 mod world_actions;

@@ -5,7 +5,7 @@
 
 use super::{
     client::{
-        command::{Control, SUGGEST},
+        command::{Control, RECORD, SUGGEST},
         coverage::FileCoverage,
         outbox::Outbox,
         test_item::TestItems,
@@ -23,6 +23,7 @@ use super::{
         finding::{self, FindingParams, Trace},
         hover::hover,
         inlay_hint::inlay_hints,
+        record::TestRun,
         regression_test,
         suggestions::{self, Interrupt},
     },
@@ -62,6 +63,8 @@ pub(super) struct Server {
     panics: PanicReporter,
     /// Notified when the client's process ends.
     parent_ended: Mutex<Option<oneshot::Sender<()>>>,
+    /// Held while tests are recorded.
+    recording: tokio::sync::Mutex<()>,
 }
 
 impl Server {
@@ -80,6 +83,7 @@ impl Server {
             outbox,
             panics,
             parent_ended: Mutex::new(Some(parent_ended)),
+            recording: tokio::sync::Mutex::default(),
         }
     }
 
@@ -136,6 +140,16 @@ impl Server {
         let (build, found) = self.generate("Fuzzing for annotations", search).await?.map_err(Error::invalid_params)?;
         let messages = self.read(move |view| suggestions::insert(view, &build, &found)).await?;
         messages.into_iter().for_each(|message| self.outbox.send(message));
+        Ok(())
+    }
+
+    /// Records a project's tests, then plans its worlds again.
+    async fn record(&self, arguments: Vec<Value>) -> Result<()> {
+        let run = self.read(move |view| TestRun::requested(view, &arguments)).await?.map_err(Error::invalid_params)?;
+        let _only = self.recording.try_lock().map_err(|_| Error::invalid_params("tests are already being recorded"))?;
+        let _progress = Generating::begin(self.events.clone(), "Recording the tests");
+        self.outbox.send(run.record().await);
+        self.send(ServerEvent::Recorded(run.root));
         Ok(())
     }
 
@@ -260,6 +274,9 @@ impl LanguageServer for Server {
     async fn execute_command(&self, params: ExecuteCommandParams) -> Result<Option<Value>> {
         if let Some(control) = Control::named(&params.command) {
             return self.ask(|reply| ClientMessage::Control { control, reply }).await;
+        }
+        if params.command == RECORD {
+            return self.record(params.arguments).await.map(|()| None);
         }
         if params.command == SUGGEST {
             return self.suggest(params.arguments).await.map(|()| None);

@@ -128,6 +128,7 @@ impl GlobalState {
             ServerEvent::ProgressAllowed { number, allowed } => self.progress.answered(number, allowed, &self.outbox),
             ServerEvent::TrustAnswered { workspace, answer } => self.trust_answered(&workspace, answer),
             ServerEvent::Discovered { folder, roots } => self.discovered(&folder, roots),
+            ServerEvent::Recorded(root) => self.projects.rebuild_for(&root, "the tests were recorded"),
             ServerEvent::Fetched => self.projects.rebuild_waiting(),
             ServerEvent::Received => self.projects.receive(),
             ServerEvent::ExchangeWarning(words) => {

@@ -6,7 +6,10 @@ use super::{
     project::build::{Enclosing, Extent},
     uri::path_of,
 };
-use bellwether::project::{CONFIG_FILE, FileIdentity, Project};
+use bellwether::{
+    project::{CONFIG_FILE, FileIdentity, Project},
+    recording,
+};
 use serde_json::{Value, json};
 use std::{
     path::{Path, PathBuf},
@@ -172,6 +175,8 @@ pub(super) fn watchers() -> Registration {
         watcher(format!("**/{{{},hardhat.config.*,*.toml,.env}}", CONFIGURATION.join(",")), None),
         watcher("**/*{echidna,Echidna,medusa,Medusa}*.{yaml,yml,json}".to_owned(), None),
         watcher("**/*{echidna,Echidna}*/*.{yaml,yml}".to_owned(), None),
+        watcher(format!("**/{}/*.json", recording::FOLDER), None),
+        watcher(format!("**/{}", recording::FOLDER), None),
         // A deleted folder produces one event, and none for its files.
         watcher("**".to_owned(), Some(WatchKind::Delete)),
     ];
@@ -185,7 +190,8 @@ pub(super) fn watchers() -> Registration {
 pub(super) fn is_input(path: &Path) -> bool {
     // `foundry.toml` can extend any TOML file.
     let may_configure = path.ends_with(".env") || path.extension().is_some_and(|extension| extension == "toml");
-    is_solidity(path) || is_configuration(path) || may_configure
+    let is_recorded = recording::is_recording(path) || path.ends_with(recording::FOLDER);
+    is_solidity(path) || is_configuration(path) || may_configure || is_recorded
 }
 
 fn is_solidity(path: &Path) -> bool {
@@ -262,6 +268,7 @@ mod tests {
             ("hardhat.config.ts", true),
             ("test/VaultEchidna.yaml", true),
             ("medusa.json", true),
+            ("bellwether-recordings/npm-test.json", true),
             ("README.md", false),
             ("base.toml", true),
             ("Cargo.lock", false),

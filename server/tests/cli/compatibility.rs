@@ -340,3 +340,14 @@ fn a_stored_fork_cache_is_read_without_a_request() {
     assert_eq!(fuzz(&project, "--trust --executions 100", 0)["tests"]["passed"], 1);
     assert!(node.accept().is_err(), "the node was contacted");
 }
+
+/// The sample was recorded from Hardhat 2, and has every kind of step.
+#[test]
+fn a_recording_of_format_1_loads_completely_and_deploys_its_contract() {
+    let project = sample("recording-1");
+    let file = project.path("bellwether-recordings/npx-hardhat-test.json");
+    let written = bellwether::recording::Recording::read(&file).unwrap().to_text();
+    assert_eq!(serde_json::from_str::<Value>(&written).unwrap(), read(&file));
+    let report = fuzz(&project, "--executions 3000", 1);
+    assert!(report["findings"].as_array().unwrap().iter().any(|it| it["oracle"] == "assertion"), "{report:#}");
+}

@@ -2,7 +2,7 @@
 //! else reads the raw client capabilities.
 
 use super::command::{
-    Control, EXPLAIN, IGNORE_CHANGE, PIN_BEHAVIOUR, SHOW_FINDING, SHOW_TEST, SUGGEST, WRITE_IGNORE, WRITE_TEST,
+    Control, EXPLAIN, IGNORE_CHANGE, PIN_BEHAVIOUR, RECORD, SHOW_FINDING, SHOW_TEST, SUGGEST, WRITE_IGNORE, WRITE_TEST,
 };
 use crate::lsp::documents::position::Encoding;
 use tower_lsp_server::ls_types::{
@@ -123,6 +123,7 @@ impl Capabilities {
             .chain(write)
             .chain(show)
             .chain(changes)
+            .chain(self.code_action_literals.then_some(RECORD))
             .chain(self.code_lens.then_some(EXPLAIN))
     }
 

@@ -25,6 +25,9 @@ pub(crate) const IGNORE_CHANGE: &str = "bellwether.ignoreChange";
 /// Inserts suggested annotations. Arguments: a file and the name of a contract in it.
 pub(crate) const SUGGEST: &str = "bellwether.suggestAnnotations";
 
+/// Runs and records a Hardhat project's tests. Argument: the path of its root.
+pub(crate) const RECORD: &str = "bellwether.record";
+
 /// Client-side: shows a finding's trace. Argument: its id.
 pub(crate) const OPEN_TRACE: &str = "bellwether.openTrace";
 

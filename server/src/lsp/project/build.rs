@@ -100,6 +100,8 @@ pub(crate) struct Compiled {
     pub(crate) texts: BTreeMap<PathBuf, String>,
     /// Messages about programs and folders that were blocked because the workspace is untrusted, each with a remedy.
     pub(crate) held_back: Vec<String>,
+    /// Whether the workspace is trusted.
+    pub(crate) trusted: bool,
     /// Runs generated tests against this build.
     pub(crate) verifier: TestVerifier,
 }

@@ -5,7 +5,7 @@ use super::{
     build::{BuildFailure, BuildOrder, Built, Compiled, Enclosing, Extent, Success},
     comparer::{Comparer, Job},
     event::{EventSink, ProjectEvent, ProjectId},
-    stamps::Stamps,
+    stamps::{RecordingStamps, Stamps},
     test_verifier::TestVerifier,
 };
 use crate::{
@@ -90,6 +90,7 @@ impl Builder {
             committed: LayoutBaseline::default(),
             project: None,
             stamps: None,
+            recordings: RecordingStamps::default(),
         };
         let thread =
             std::thread::Builder::new().name(format!("build-{}", id.0)).spawn(move || builds.work(&receiver))?;
@@ -155,6 +156,7 @@ struct BuildLoop {
     project: Option<Arc<Project>>,
     /// The timestamps of the project's files, if the client does not watch them.
     stamps: Option<Stamps>,
+    recordings: RecordingStamps,
 }
 
 impl BuildLoop {
@@ -295,7 +297,8 @@ impl BuildLoop {
         }
         let campaign = self.campaign(&project, order.paused);
         let rebases = campaign.as_ref().is_some_and(|campaign| {
-            self.apply_config(campaign, &build, &project.config) || self.committed.has_arrived()
+            let is_recorded = self.recordings.refresh(&project);
+            self.apply_config(campaign, &build, &project.config) || self.committed.has_arrived() || is_recorded
         });
         if let Some(campaign) = campaign.as_ref().filter(|_| rebases) {
             self.committed.revision = project.diff_settings().base.clone();
@@ -304,7 +307,7 @@ impl BuildLoop {
         }
         let verifier = TestVerifier::new(self.enclosing.trusted_as.clone(), order.trusted);
         let project = self.project.insert(Arc::new(project)).clone();
-        let compiled = Compiled { project, build, texts, held_back, verifier };
+        let compiled = Compiled { project, build, texts, held_back, trusted: order.trusted, verifier };
         Ok(Success { compiled, campaign, rebases, in_background })
     }
 

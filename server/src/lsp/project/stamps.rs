@@ -3,6 +3,7 @@
 use bellwether::{
     compile::Build,
     project::{CONFIG_FILE, Project},
+    recording,
 };
 use std::{
     collections::BTreeMap,
@@ -19,7 +20,7 @@ type Stamp = Option<(SystemTime, u64)>;
 /// The state of the inputs of a build.
 #[derive(Debug)]
 pub(super) struct Stamps {
-    /// The project's own files, its configuration and the folders of its dependencies.
+    /// The project's own files, its configuration, its recordings and the folders of its dependencies.
     own: BTreeMap<PathBuf, Stamp>,
     /// The other files that were compiled.
     imported: BTreeMap<PathBuf, Stamp>,
@@ -32,6 +33,7 @@ impl Stamps {
         let configuration = CONFIGURATION.iter().chain(&Project::HARDHAT_CONFIGS).map(|name| project.root.join(name));
         let paths =
             project.files_and_tests().into_iter().chain(configuration).chain(packages.map(|entry| entry.path()));
+        let paths = paths.chain(recording::files(&project.root));
         Self { own: paths.map(|path| (path.clone(), stamp(&path))).collect(), imported: BTreeMap::new() }
     }
 
@@ -48,6 +50,18 @@ impl Stamps {
             has_changed |= std::mem::replace(known, stamp(path)) != *known;
         }
         has_changed
+    }
+}
+
+/// The state of a project's recordings, which change its worlds but not its build.
+#[derive(Debug, Default)]
+pub(super) struct RecordingStamps(Vec<(Stamp, PathBuf)>);
+
+impl RecordingStamps {
+    /// Whether a recording was written or deleted since the last call.
+    pub(super) fn refresh(&mut self, project: &Project) -> bool {
+        let now = recording::files(&project.root).into_iter().map(|path| (stamp(&path), path)).collect();
+        std::mem::replace(&mut self.0, now) != self.0
     }
 }
 

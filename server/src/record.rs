@@ -1,0 +1,101 @@
+//! `bellwether record`: runs a command with a hook in its Node.js processes, and stores the transactions that it sends
+//! to local chains. An unsuccessful run is stored beside the last good recording, never over it.
+
+mod label;
+mod preload;
+mod process;
+
+use self::{label::Label, process::Ending};
+use crate::output;
+use anyhow::{Context, Result, bail, ensure};
+use bellwether::{
+    project::Project,
+    recorder::Capture,
+    recording::{FOLDER, Recording},
+};
+use std::{ffi::OsString, fs, io::Write, path::Path, process::ExitCode, time::Duration};
+
+/// The arguments of `bellwether record`.
+#[derive(Debug, clap::Args)]
+#[command(
+    after_help = "Exit code: 0 if the command succeeded, 1 if it failed or was stopped, 2 if nothing was recorded."
+)]
+pub(crate) struct Arguments {
+    /// The name of the file in bellwether-recordings/ [default: derived from the command]
+    #[arg(long, value_parser = label::parse_name)]
+    name: Option<String>,
+    /// Stop the command after this long
+    #[arg(long, value_name = "SECONDS", default_value_t = 1800, value_parser = clap::value_parser!(u64).range(1..))]
+    timeout: u64,
+    /// For the language server: stop when standard input ends, and print the command's errors to standard output
+    #[arg(long, hide = true)]
+    supervised: bool,
+    /// The project's tests or deployment, such as `npx hardhat test`
+    #[arg(required = true, trailing_var_arg = true)]
+    command: Vec<OsString>,
+}
+
+/// Runs the subcommand.
+pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
+    let project = Project::load(&Project::find_root(&std::env::current_dir()?, None))?;
+    let folder = project.root.join(FOLDER);
+    let is_usable = folder.symlink_metadata().map_or(true, |it| it.is_dir());
+    ensure!(is_usable, "{} is a file or a link; replace it with a folder", folder.display());
+    let Label { command, name } = Label::of(&arguments.command);
+    let name = arguments.name.as_ref().unwrap_or(&name);
+
+    let logs = tempfile::tempdir().context("cannot create a temporary folder")?;
+    let timeout = Duration::from_secs(arguments.timeout);
+    let ending = process::run(&arguments.command, logs.path(), timeout, arguments.supervised)?;
+    let mut capture = Capture::read(logs.path(), &project).context("cannot read the recorded transactions")?;
+    let recording = &mut capture.recording;
+    (recording.command, recording.complete) = (command, ending == Ending::Succeeded);
+    recording.left_out.extend(ending.omission());
+    recording.left_out.iter().for_each(|sentence| output::note(&format!("warning: {sentence}")));
+    if recording.segments.is_empty() {
+        bail!(
+            "nothing was recorded, and earlier recordings are kept. The command must send transactions to a local \
+             chain through Hardhat, and pass NODE_OPTIONS on to Node.js"
+        );
+    }
+    if recording.contracts.values().all(|code| code.bytecode.is_some()) {
+        output::note(&format!(
+            "warning: no deployment matches a Hardhat artifact of the contracts in {}. Record in the project's folder.",
+            project.root.display()
+        ));
+    }
+    store(&capture, &folder, name, ending).with_context(|| format!("cannot write to {}", folder.display()))?;
+    Ok(if ending == Ending::Succeeded { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+}
+
+fn store(capture: &Capture, folder: &Path, name: &str, ending: Ending) -> Result<()> {
+    let new = &capture.recording;
+    let [good, partial] = ["json", "partial.json"].map(|extension| format!("{name}.{extension}"));
+    let file = if new.complete { &good } else { &partial };
+    let steps = |recording: &Recording| recording.segments.iter().map(|it| it.steps.len()).sum::<usize>();
+    let was_stopped = matches!(ending, Ending::TimedOut(_) | Ending::Interrupted);
+    output::note(&match Recording::read(&folder.join(file)) {
+        Ok(old) if capture.repeats(&old) => format!("{FOLDER}/{file} is up to date."),
+        Ok(old) if was_stopped && steps(&old) > steps(new) => format!("Kept {FOLDER}/{file}, which has more steps."),
+        _ => {
+            write(folder, file, &new.to_text())?;
+            format!("Recorded {FOLDER}/{file} (steps: {}, contracts: {}).", steps(new), new.contracts.len())
+        }
+    });
+    if new.complete && folder.join(&partial).exists() {
+        fs::remove_file(folder.join(&partial))?;
+    } else if !new.complete && folder.join(&good).exists() {
+        output::note(&format!("Kept the last good recording, {FOLDER}/{good}."));
+    }
+    Ok(())
+}
+
+/// Writes atomically, also the first time, since a language server may be watching the folder.
+fn write(folder: &Path, file: &str, text: &str) -> Result<()> {
+    fs::create_dir_all(folder)?;
+    let mut new = tempfile::Builder::new().make_in(folder, |path| fs::File::create_new(path))?;
+    new.write_all(text.as_bytes())?;
+    new.as_file().sync_all()?;
+    new.persist(folder.join(file))?;
+    Ok(())
+}

@@ -1,0 +1,119 @@
+//! The projects of `tests/hardhat`, with Hardhat from npm and npm's solc.
+
+use crate::{
+    client::project::Project,
+    support::{
+        cache::{cache, lock},
+        executable, npm,
+    },
+};
+use bellwether::recording::{Action, Recording, Step};
+use std::{env, ffi::OsString, path::Path, process::Command};
+
+const TWO: &str = "hardhat@2.29.1 ethers@6.17.0 @nomicfoundation/hardhat-ethers@3.1.3 \
+    @nomicfoundation/hardhat-network-helpers@1.1.2 @openzeppelin/contracts@5.1.0 solc@0.8.37";
+const THREE: &str = "hardhat@3.18.0 viem@2.58.13 @nomicfoundation/hardhat-viem@3.0.9 \
+    @nomicfoundation/hardhat-network-helpers@3.0.11 @nomicfoundation/hardhat-node-test-runner@3.1.0 solc@0.8.37";
+
+pub(super) struct Hardhat {
+    pub(super) project: Project,
+    /// A `PATH` with a Node.js that this Hardhat supports.
+    path: OsString,
+}
+
+impl Hardhat {
+    pub(super) fn two() -> Self {
+        Self::new("v2", TWO, env::var_os("PATH").unwrap())
+    }
+
+    pub(super) fn three() -> Self {
+        Self::new("v3", THREE, path_with_node_22())
+    }
+
+    /// Records a command that has to succeed, and returns standard error.
+    pub(super) fn record(&self, words: &str) -> String {
+        let mut command = executable();
+        without_telemetry(&mut command);
+        command.args(["record", "--"]).args(words.split(' ')).env("PATH", &self.path);
+        let output = command.current_dir(self.project.root()).output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+        String::from_utf8(output.stderr).unwrap()
+    }
+
+    fn new(folder: &str, pins: &str, path: OsString) -> Self {
+        let (project, sources) = (Project::files(&[]), Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/hardhat"));
+        project.add_copy(&sources.join(folder), "");
+        project.add_copy(&sources.join("contracts"), "contracts");
+        let packages = npm::packages(&Vec::from_iter(pins.split(' ')), &path);
+        std::os::unix::fs::symlink(packages, project.path("node_modules")).unwrap();
+        Self { project, path }
+    }
+}
+
+/// Under `CI`, neither Hardhat nor npm sends telemetry or looks for updates.
+pub(super) fn without_telemetry(command: &mut Command) {
+    command.env("CI", "true").env("HARDHAT_DISABLE_TELEMETRY", "true");
+}
+
+pub(super) fn stored(project: &Project, name: &str) -> Recording {
+    Recording::read(&project.path(&format!("bellwether-recordings/{name}.json"))).unwrap()
+}
+
+/// One line per segment.
+pub(super) fn outline(recording: &Recording) -> String {
+    let lines = recording.segments.iter().enumerate().map(|(index, segment)| {
+        let parent = segment.parent.map(|parent| format!(" after {parent}")).unwrap_or_default();
+        let steps = Vec::from_iter(segment.steps.iter().map(|step| describe(recording, step))).join(", ");
+        format!("{index}{parent} {}{}: {steps}\n", segment.name, if segment.fixture { " (fixture)" } else { "" })
+    });
+    lines.collect()
+}
+
+fn describe(recording: &Recording, step: &Step) -> String {
+    let mut words = Vec::new();
+    match &step.action {
+        Action::Deploy(deploy) => {
+            let code = &recording.contracts[&deploy.contract];
+            words.push(match (&code.name, &code.constructor, &code.bytecode) {
+                (Some(name), Some(constructor), None) => format!("new {name}{constructor}"),
+                _ => format!("new bytecode with {} bytes of arguments", deploy.arguments.len()),
+            });
+            words.extend(deploy.libraries.keys().map(|library| format!("with {library}")));
+            words.extend(deploy.create2.map(|_| "by CREATE2".to_owned()));
+        }
+        Action::Call(call) => {
+            words.push(call.function.as_deref().unwrap_or("data").to_owned());
+            let sender = format!("by {:?}", call.from);
+            words.extend((!recording.accounts.contains(&call.from)).then(|| sender[..9].to_owned()));
+        }
+        Action::SetBalance { .. } => words.push("balance".to_owned()),
+        Action::SetStorage { .. } => words.push("storage".to_owned()),
+        Action::SetCode { contract, .. } => {
+            words.push(contract.as_ref().map_or("code".to_owned(), |it| format!("code of {it}")))
+        }
+    }
+    let day = (step.time + 3600 - recording.segments[0].steps[0].time) / 86_400;
+    words.extend((day > 0).then(|| format!("on day {day}")));
+    words.extend((!step.created.is_empty()).then(|| format!("creating {}", step.created.len())));
+    words.join(" ")
+}
+
+/// Hardhat 3 needs Node.js 22. If the installed one is older, conda-forge's is fetched.
+fn path_with_node_22() -> OsString {
+    let path = env::var_os("PATH").unwrap();
+    let check = Command::new("node").args(["-e", "process.exit(+(parseInt(process.versions.node) < 22))"]).status();
+    if check.is_ok_and(|status| status.success()) {
+        return path;
+    }
+    let (folder, _lock) = (cache().join("node-22"), lock("node-22"));
+    if !folder.join("bin/npx").is_file() {
+        let mut command = Command::new("micromamba");
+        command
+            .args(["create", "--yes", "--quiet", "--channel", "conda-forge", "--prefix"])
+            .arg(&folder)
+            .arg("nodejs=22");
+        let output = command.output().expect("Hardhat 3 needs Node.js 22 or micromamba on PATH");
+        assert!(output.status.success(), "{output:?}");
+    }
+    env::join_paths([folder.join("bin")].into_iter().chain(env::split_paths(&path))).unwrap()
+}
