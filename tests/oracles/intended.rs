@@ -1,6 +1,10 @@
 //! Patterns of audited code that resemble a bug, each beside the bug that it resembles.
 
-use crate::{exploits::reported, support::exploits::signed};
+use crate::{
+    exploits::reported,
+    given,
+    support::{exploits::signed, sandbox::Sandbox},
+};
 
 #[track_caller]
 fn check(members: &str, calls: &str, expected: &str) {
@@ -117,4 +121,17 @@ fn a_callee_may_wait_for_a_time_or_for_an_input_that_is_hard_to_find() {
         check_with(gate, members, calls, "");
     }
     check_with(gate, members, "range(1)", "warning[requirement]");
+}
+
+#[test]
+fn an_old_getter_is_not_blamed_on_the_function_that_shares_its_code() {
+    let mut sandbox = Sandbox::new("");
+    sandbox.write("foundry.toml", "[profile.default]\noptimizer = true\n");
+    let source = "pragma solidity ^0.5.0; contract A { address[] public members; uint[] public dues; uint locks;
+        modifier locked() { uint own = ++locks; _; require(own == locks); }
+        function due(uint i) public view returns (uint) { return dues[i]; }
+        function join(uint n) public locked { members.push(msg.sender); dues.push(n); } }";
+    sandbox.write("src/A.sol", source);
+    let build = sandbox.build();
+    assert_eq!(["members(0)", "dues(0)", "due(0)"].map(|call| given::findings(&build, "A", call).len()), [0, 0, 1]);
 }

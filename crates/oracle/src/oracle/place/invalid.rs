@@ -8,7 +8,7 @@
 use super::{
     frame_position::{FramePosition, RunningFunction, Walker, place, shared},
     guard::{call_of_guard, is_guard},
-    syntax::{Syntax, function_around},
+    syntax::{Syntax, function_around, names_variable},
 };
 use crate::{
     code::{Block, BlockId, Exit, Program, ProgramId},
@@ -75,7 +75,9 @@ impl Invalids {
             None => {
                 let look =
                     InvalidSearch { build, program, syntax: &self.syntax, selected, shared, optimized, position };
-                let found = look.locate(failure.pc, *failing, before);
+                // The optimizer may merge a getter's check with that of a function.
+                let is_getter = selected.is_empty() && names_variable(build, program, failure.selector);
+                let found = look.locate(failure.pc, *failing, before).filter(|_| !is_getter);
                 if self.known.len() < MAX_KNOWN {
                     self.known.insert(key, found);
                 }

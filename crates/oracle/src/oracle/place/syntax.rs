@@ -127,6 +127,13 @@ impl Syntax {
     }
 }
 
+/// Whether the function with this selector has the name of a state variable. Before 0.6 the AST does not mark getters.
+pub(super) fn names_variable(build: &Build, program: &Program, selector: Option<[u8; 4]>) -> bool {
+    let function = build.contract(program.contract).abi.functions().find(|it| Some(it.selector().0) == selector);
+    let contracts = build.sources.iter().flat_map(|source| &source.ast.declarations.contracts);
+    function.is_some_and(|function| contracts.flat_map(|it| &it.variables).any(|it| it.name == function.name))
+}
+
 /// The function or modifier that a range lies in.
 pub(super) fn function_around(build: &Build, (source, span): SourceRange) -> Option<SourceRange> {
     build.source(source).ast.function_at(span).map(|node| (source, node.span))
