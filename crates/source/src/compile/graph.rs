@@ -82,23 +82,35 @@ impl Graph {
     }
 
     /// The graph of one project file, without wrappers. Production files are added if contracts may be named without an
-    /// import. If the file has no deployable contract, `with_callers` adds the contracts that import it.
+    /// import, or if they create the file's contracts. If it has no deployable contract, `with_callers` adds the
+    /// contracts that import it.
     pub(super) fn of_file(project: &Project, trusted: bool, file: &Path, with_callers: bool) -> Self {
         let own: BTreeSet<PathBuf> = project.files_and_tests().into_iter().collect();
         let names_others = project.role(file) == FileRole::Test || !project.config.world.is_empty();
         let mut files = if names_others { project.files() } else { Vec::new() };
         files.extend(own.get(file).cloned());
-        let has_contract = || {
-            let bounds = (!trusted).then(|| project.own_folders());
-            let header = read_source(file, bounds.as_deref()).ok().and_then(|text| Header::read(&text).ok());
-            header.is_some_and(|header| !header.contracts.is_empty())
-        };
-        if with_callers && !has_contract() {
-            files.extend(Self::follow(project, trusted, project.files(), &BTreeMap::new()).callers(project, file));
+        let bounds = (!trusted).then(|| project.own_folders());
+        let header = read_source(file, bounds.as_deref()).ok().and_then(|text| Header::read(&text).ok());
+        let contracts = header.map(|header| header.contracts).unwrap_or_default();
+        if !names_others && (with_callers || !contracts.is_empty()) {
+            let production = Self::follow(project, trusted, project.files(), &BTreeMap::new());
+            let is_needed = |name: &String| contracts.is_empty() || production.creates(name, &contracts);
+            let callers = production.callers(project, file).into_iter();
+            files.extend(callers.filter(|path| is_needed(&source_name(&project.root, path))));
         }
         let mut graph = Self::follow(project, trusted, files, &BTreeMap::new());
         graph.files.values_mut().for_each(|file| file.foreign = !own.contains(&file.path));
         graph
+    }
+
+    /// Whether a file can be compiled, and it or a direct import, such as a base, deploys one of these contracts.
+    fn creates(&self, name: &str, contracts: &[String]) -> bool {
+        let deploys = |file: &File| contracts.iter().any(|it| file.header.deploys.contains(it));
+        let is_base = |file: &&File| !contracts.iter().any(|it| file.header.contracts.contains(it));
+        self.files.get(name).is_some_and(|file| {
+            let mut bases = file.imports.iter().filter_map(|it| self.files.get(it)).filter(is_base);
+            self.is_whole(name) && (deploys(file) || bases.any(deploys))
+        })
     }
 
     /// The production files with deployable contracts that import this one.
