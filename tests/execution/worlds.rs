@@ -384,7 +384,7 @@ fn a_contract_that_calls_its_deployer_is_made_by_its_factory() {
         contract C { uint256 n; constructor() { n = 1; } modifier paid() { require(F(msg.sender).fee() > 0); _; }
             function f() external paid {} }";
     assert_eq!(world(source)[0], "C = C()");
-    // If the deployer is never called, it is the owner account.
+    // If no function succeeds in the factory's instance, the owner account deploys it.
     let source = "contract F { function make() external returns (C) { return new C(); } }
         contract C { address owner; constructor() { owner = msg.sender; } function f() external view { require(msg.sender == owner); } }";
     assert_eq!(world(source)[0], "C = C()");

@@ -3,7 +3,10 @@
 
 use alloy_primitives::Address;
 use foundry_compilers::artifacts::StorageLayout;
-use std::{collections::BTreeSet, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 use super::env::BlockReads;
 use super::interface::{Function, FunctionId, Interface};
@@ -131,6 +134,10 @@ pub struct CallTable {
     pub signs: bool,
     /// The arguments of the main instance's constructor that a configuration fixes, by their index.
     pub(crate) fixed_arguments: Vec<(usize, super::value::Value)>,
+    /// The instances that a configuration adds, each with its constructor arguments if they are fixed.
+    pub(crate) added: BTreeMap<InstanceId, Option<Vec<super::value::Value>>>,
+    /// The address of the main instance in stored sequences that deploy it, if a factory creates it now.
+    pub(crate) former_main: Option<Address>,
 }
 
 impl CallTable {
@@ -164,6 +171,8 @@ impl CallTable {
             unused: BTreeSet::new(),
             signs: false,
             fixed_arguments: Vec::new(),
+            added: BTreeMap::new(),
+            former_main: None,
         }
     }
 

@@ -70,6 +70,9 @@ impl CallTable {
     /// Converts a sequence that was stored under another configuration, or by an earlier release.
     #[doc(hidden)]
     pub fn conform(&self, mut sequence: Sequence) -> Sequence {
+        if let Some(former) = self.former_main.filter(|_| sequence.setup.main().is_some()) {
+            sequence = sequence.with_addresses(|it| *it = if *it == former { self.main().address } else { *it });
+        }
         sequence.setup.deployments_mut().for_each(|deployment| self.fix_arguments(deployment));
         let Some((tests, setup)) =
             self.test_rules().and_then(|tests| Some((tests, self.setup_of(tests.setup.as_ref()?))))
@@ -93,12 +96,18 @@ impl CallTable {
         for (at, value) in self.fixed_arguments.iter().filter(|_| deployment.instance == InstanceId::MAIN) {
             deployment.arguments[*at].clone_from(value);
         }
+        if let Some(Some(fixed)) = self.added.get(&deployment.instance) {
+            deployment.arguments.clone_from(fixed);
+        }
     }
 
     /// Whether a setup has the arguments that a configuration fixes.
     #[doc(hidden)]
     pub fn has_fixed_arguments(&self, setup: &Setup) -> bool {
         setup.main().is_none_or(|main| self.fixed_arguments.iter().all(|(at, value)| main.arguments[*at] == *value))
+            && setup.deployments().all(|it| {
+                self.added.get(&it.instance).and_then(Option::as_ref).is_none_or(|fixed| it.arguments == *fixed)
+            })
     }
 
     /// Whether the harness allows a sequence as it is.

@@ -2,8 +2,10 @@
 //! parameter of type `IERC20`, or an `address` that the source casts to one, gets a contract of the build that has
 //! those functions, or else a stub. Nothing is deployed here.
 
+mod added;
 pub(super) mod alternatives;
 mod naming;
+mod stated;
 
 pub(super) use naming::name;
 
@@ -71,6 +73,12 @@ pub(super) struct Dependencies {
     pub(super) created_at: Option<Address>,
     /// The instances that only other candidate worlds deploy.
     unused: BTreeSet<InstanceId>,
+    /// The instances that the configuration adds.
+    pub(super) added: added::Added,
+    /// The factory of a main instance that other candidate worlds, and so stored sequences, deploy directly.
+    pub(super) creator: Option<InstanceId>,
+    /// The first instance that a candidate world adds to the declared ones.
+    first_appended: Option<InstanceId>,
 }
 
 impl Dependencies {
@@ -85,6 +93,9 @@ impl Dependencies {
             placed: BTreeMap::new(),
             created_at: None,
             unused: BTreeSet::new(),
+            added: added::Added::default(),
+            creator: None,
+            first_appended: None,
         };
         match factory {
             None => drop(dependencies.add(Blueprint::Contract(main), choice)),
@@ -93,6 +104,7 @@ impl Dependencies {
                 dependencies.add(Blueprint::Contract(factory), choice);
             }
         }
+        dependencies.add_configured(choice);
         if choice.asked.is_some() {
             dependencies.provide_untyped(main, choice);
         }
@@ -246,6 +258,16 @@ impl Dependencies {
         }
     }
 
+    /// The instance that creates the main one, if any does.
+    pub(super) fn factory(&self) -> InstanceId {
+        self.creator.unwrap_or(InstanceId(1))
+    }
+
+    /// Whether a candidate world adds this instance to the declared ones.
+    pub(super) fn is_appended(&self, id: InstanceId) -> bool {
+        self.first_appended.is_some_and(|first| id >= first)
+    }
+
     /// The catch-all stub.
     pub(super) fn catch_all_stub(&self) -> Option<InstanceId> {
         let is_it = |blueprint: &Blueprint| *blueprint == Blueprint::StandIn(ANY_CONTRACT.to_owned());
@@ -316,6 +338,7 @@ impl Dependencies {
 
     /// Adds instances until `count` of them match a type that the instance `at` needs.
     fn provide(&mut self, name: &str, count: usize, main: ContractId, at: usize, choice: Choice<'_>) {
+        let count = self.beyond_added(name, count, choice);
         // The main instance serves any dependency that needs its type.
         if at > 0 && fits(&self.blueprints[0], name, choice) {
             return;
@@ -344,6 +367,7 @@ impl Dependencies {
             let instances = (0..).map(InstanceId).zip(&self.blueprints);
             let mut found: Vec<InstanceId> =
                 instances.filter(|(_, blueprint)| fits(blueprint, name, choice)).map(|(id, _)| id).collect();
+            found.splice(0..0, self.added_for(name, choice));
             // The main instance is passed to itself only if nothing else matches, or if the type is its own contract.
             if found.len() > 1 {
                 found.retain(|id| {
@@ -388,7 +412,7 @@ impl Dependencies {
         let main = order.iter().position(|id| *id == InstanceId::MAIN).unwrap_or(order.len());
         order.splice(main..main, before);
         order.extend(after);
-        order
+        self.added.sorted(order)
     }
 
     fn visit(&self, id: InstanceId, seen: &mut BTreeSet<InstanceId>, order: &mut Vec<InstanceId>) {
@@ -414,8 +438,11 @@ impl Dependencies {
         let is_fuzzed = |id: InstanceId, function: &Function| {
             self.blueprints[usize::from(id.0)].mock().is_none_or(|mock| mock.is_fuzzed(&function.name))
         };
-        CallTable::new(self.instances(build), self.fitting(), BlockReads::default())
-            .restricted(self.unused.clone(), is_fuzzed)
+        let mut calls = CallTable::new(self.instances(build), self.fitting(), BlockReads::default());
+        calls.former_main = self.creator.map(|_| World::address(InstanceId::MAIN));
+        calls = calls.restricted(self.unused.clone(), is_fuzzed);
+        calls.added = self.added.values(&calls);
+        calls
     }
 
     fn address(&self, id: InstanceId) -> Address {
@@ -436,11 +463,13 @@ impl Dependencies {
             let (of, called) = blueprint.mock().map_or((of, of), |mock| mock.names());
             // Its creator supplies the constructor arguments.
             let interface = match blueprint {
-                Blueprint::Created(_) => Arc::new(interface.as_ref().clone().with_constructor_of(None)),
+                Blueprint::Created(_) if at > 0 || self.creator.is_none() => {
+                    Arc::new(interface.as_ref().clone().with_constructor_of(None))
+                }
                 _ => interface.clone(),
             };
             let instance = Instance {
-                name: name(called, &instances),
+                name: self.added.name(InstanceId(at)).cloned().unwrap_or_else(|| name(called, &instances)),
                 contract: of.to_owned(),
                 address: self.address(InstanceId(at)),
                 interface,

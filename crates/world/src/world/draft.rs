@@ -8,7 +8,7 @@ use super::{
 use crate::{
     code::{Programs, Stage},
     compile::{Build, ContractId},
-    evm::{DRAWN_CONSTRUCTOR_GAS, Executor, Outcome, Snapshot, Status},
+    evm::{DRAWN_CONSTRUCTOR_GAS, Executor, Observation, Outcome, Snapshot, Status},
     input::{CallId, Deployment, Dictionary, EnvStep, Field, Generator, InstanceId, Transaction, Type, Value},
 };
 use alloy_json_abi::Function as AbiFunction;
@@ -105,13 +105,17 @@ impl<'a> Draft<'a> {
             }
         }
         // A factory or another dependency replaces a contract that fails to deploy, and stored sequences rely on that.
-        let has_no_other_way = id == InstanceId::MAIN && factories(self.build, self.programs, self.main).is_empty();
+        let has_no_other_way = match id {
+            InstanceId::MAIN => factories(self.build, self.programs, self.main).is_empty(),
+            _ => self.dependencies.is_appended(id),
+        };
         let (deployment, after) = self.repaired(&rejected.filter(|_| has_no_other_way)?, state)?;
         Some(self.with_owners(deployment, after, state))
     }
 
     fn repaired(&mut self, plain: &Deployment, state: &Snapshot) -> Option<(Deployment, Snapshot)> {
-        self.repair(&plain.arguments, |draft, arguments| {
+        let interface = self.generator.calls.instance(plain.instance).interface.clone();
+        self.repair(&interface.constructor.inputs, &plain.arguments, |draft, arguments| {
             let mut deployment = Deployment { arguments, ..plain.clone() };
             draft.generator.calls.fix_arguments(&mut deployment);
             draft.executor.limit_constructors(Some(PLAIN_CONSTRUCTOR_GAS));
@@ -174,9 +178,9 @@ impl<'a> Draft<'a> {
         transaction
     }
 
-    /// The number of branches that the last call executed.
-    pub(super) fn branches(&self) -> u64 {
-        self.executor.observation().length
+    /// The observation of the last call.
+    pub(super) fn observation(&self) -> &Observation {
+        self.executor.observation()
     }
 
     /// A call with default arguments.

@@ -4,15 +4,12 @@ use super::{action::Action, blueprint::minimal_proxy_of, clones::implementation_
 use crate::{
     code::Stage,
     evm::{Snapshot, Status},
-    input::{CallId, InstanceId, Transaction},
+    input::{CallId, Transaction},
 };
 use alloy_primitives::Address;
 
 /// Attempts for each function of a factory, each with other arguments. Heuristic.
 const TRIES: usize = 64;
-
-/// The index of the factory among the instances.
-pub(super) const FACTORY: InstanceId = InstanceId(1);
 
 impl Draft<'_> {
     /// A call of the factory that creates the main instance, and the state after it. Default arguments are changed one
@@ -20,10 +17,10 @@ impl Draft<'_> {
     pub(super) fn create_main(&mut self, state: &Snapshot) -> Option<(Transaction, Snapshot)> {
         let table = self.generator.calls.clone();
         let functions: Vec<CallId> =
-            table.state_changing().iter().copied().filter(|call| call.target == FACTORY).collect();
+            table.state_changing().iter().copied().filter(|call| call.target == self.dependencies.factory()).collect();
         let plain: Vec<Transaction> = functions.iter().map(|call| self.plain_call(*call)).collect();
         let repaired = plain.iter().find_map(|call| {
-            self.repair(&call.arguments, |draft, arguments| {
+            self.repair(&table.function(call.call).inputs, &call.arguments, |draft, arguments| {
                 let call = Transaction { arguments, ..call.clone() };
                 draft.creating(&call, state).map(|after| (call, after))
             })
@@ -43,6 +40,11 @@ impl Draft<'_> {
         if outcome.status != Status::Success || after.has_created_the_same(state) {
             return None;
         }
+        self.locate_main(state, &after).then_some(after)
+    }
+
+    /// Records the address of the main instance, if it was created between two states.
+    pub(super) fn locate_main(&mut self, state: &Snapshot, after: &Snapshot) -> bool {
         let is_main = |at: &Address| {
             let code = after.code(*at);
             // A clone without arguments behaves like the contract itself.
@@ -50,8 +52,9 @@ impl Draft<'_> {
             let programs = self.programs.recognise(&cloned.map_or(code, |it| after.code(it)), Stage::Runtime);
             programs.iter().any(|id| self.programs.get(*id).contract == self.main)
         };
-        self.dependencies.created_at = Some(after.created().filter(|at| !state.has_code(*at)).find(is_main)?);
+        let Some(address) = after.created().filter(|at| !state.has_code(*at)).find(is_main) else { return false };
+        self.dependencies.created_at = Some(address);
         self.renew_calls();
-        Some(after)
+        true
     }
 }

@@ -4,6 +4,7 @@
 mod action;
 mod actors;
 pub mod attacker;
+mod attempts;
 mod blueprint;
 mod candidate_cache;
 mod clones;
@@ -26,11 +27,14 @@ mod inference;
 mod inherited;
 mod initializer;
 mod mocks;
+mod permissions;
 mod plan;
 mod planner;
 mod plans;
 mod proxies;
 mod ranking;
+#[doc(hidden)]
+pub mod recorded;
 mod registration;
 mod registries;
 mod rehearsal;

@@ -5,10 +5,10 @@ use super::{
     action::Action,
     blueprint::Blueprint,
     configured_values::fixed_arguments,
+    creators::factories,
     dependencies::Dependencies,
     draft::Draft,
     environment::{World, WorldError},
-    factories::FACTORY,
 };
 use crate::{
     compile::ContractId,
@@ -64,6 +64,9 @@ impl Draft<'_> {
             match self.deploy(id, &state) {
                 Some((deployment, after)) => {
                     steps.push(SetupStep::Deploy(deployment));
+                    if self.dependencies.creator == Some(id) && !self.has_creating_function(id) {
+                        is_deployed &= self.locate_main(&state, &after);
+                    }
                     state = after;
                 }
                 None if id == InstanceId::MAIN => {
@@ -71,7 +74,11 @@ impl Draft<'_> {
                     steps.push(SetupStep::Deploy(self.first_deployment(id)));
                 }
                 None => match self.dependencies.blueprints[usize::from(id.0)] {
-                    Blueprint::Contract(contract) if !self.is_needed_by_main(id) => return Err(contract),
+                    Blueprint::Contract(contract)
+                        if !self.is_needed_by_main(id) && self.dependencies.added.name(id).is_none() =>
+                    {
+                        return Err(contract);
+                    }
                     _ => is_deployed = false,
                 },
             }
@@ -80,7 +87,7 @@ impl Draft<'_> {
                 steps.push(SetupStep::Call(answer));
             }
         }
-        if is_deployed && self.is_created() {
+        if is_deployed && self.is_created() && self.dependencies.created_at.is_none() {
             match self.create_main(&state) {
                 Some((call, after)) => {
                     steps.push(SetupStep::Call(call));
@@ -93,7 +100,8 @@ impl Draft<'_> {
         if is_deployed {
             let registered = self.register(state);
             steps.extend(registered.calls.into_iter().map(SetupStep::Call));
-            let wiring = self.wire(registered.state);
+            let configured = self.configured_calls(config, None).unwrap_or_default();
+            let wiring = self.wire(registered.state, &configured);
             is_locked = wiring.is_locked && !steps.iter().any(|step| self.initializes(step));
             let funding = self.fund(wiring.state);
             steps.extend(wiring.calls.into_iter().chain(funding.calls).map(SetupStep::Call));
@@ -101,7 +109,8 @@ impl Draft<'_> {
         }
         let refused = if is_deployed { self.reverting_selectors(&state) } else { BTreeSet::new() };
         let dependencies = self.dependencies.clone();
-        let configured = self.configured_calls(config, is_deployed.then_some(state));
+        let configured =
+            self.check_added(config, &state).and_then(|()| self.configured_calls(config, is_deployed.then_some(state)));
         let plan = configured.map(|calls| {
             let configured_calls = calls.len();
             steps.extend(calls.into_iter().map(SetupStep::Call));
@@ -117,13 +126,19 @@ impl Draft<'_> {
         self.dependencies.blueprints[0] == Blueprint::Created(self.main)
     }
 
+    /// Whether a factory creates the main instance in a function, and not only in its constructor.
+    fn has_creating_function(&self, factory: InstanceId) -> bool {
+        let contract = self.dependencies.blueprints[usize::from(factory.0)].contract();
+        contract.is_some_and(|it| factories(self.build, self.programs, self.main).contains(&it))
+    }
+
     /// Whether an instance is the main one's factory or implementation.
     fn is_needed_by_main(&self, id: InstanceId) -> bool {
         match self.dependencies.blueprints[0] {
             Blueprint::Proxy { implementation, .. } | Blueprint::Delegator { implementation, .. } => {
                 implementation == id
             }
-            Blueprint::Created(_) => id == FACTORY,
+            Blueprint::Created(_) => id == self.dependencies.factory(),
             Blueprint::Contract(_) | Blueprint::StandIn(_) | Blueprint::SetUp(_) => false,
         }
     }

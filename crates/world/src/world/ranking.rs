@@ -2,28 +2,35 @@
 //! to build while its seeds hold, so an edit of a function body costs one replay of them and no search.
 
 use super::{
+    action::Action,
+    attempts::Attempts,
     candidate_cache::CandidateCache,
+    configured_values::fixed_arguments,
     dependencies::{
         Choice,
-        alternatives::{Alternatives, Picks},
+        alternatives::{Alternatives, Extension, Picks},
     },
     environment::{World, WorldError},
+    permissions::Permissions,
     plan::{Plan, Settled},
     rehearsal::{Rehearsal, is_grant},
 };
 use crate::{
     code::Programs,
-    input::{CallTable, InstanceId, Setup, SetupStep, Transaction},
+    evm::Status,
+    input::{CallId, CallTable, InstanceId, Setup, SetupStep, Transaction},
     names,
 };
 use alloy_primitives::Bytes;
-use std::sync::Arc;
+use std::{mem, sync::Arc};
 
 /// The most candidates that are rehearsed for one contract. A heuristic.
 const MAX_CANDIDATES: usize = 6;
 /// A contract without dependencies is rehearsed only if it has at least this many state-changing functions. Random
 /// calls quickly cover smaller contracts.
 const MANY_FUNCTIONS: usize = 8;
+/// The most permissions that are tried for one candidate. Each costs a rehearsal. A heuristic.
+const MAX_PERMISSIONS: usize = 6;
 
 /// The best candidate of a build.
 #[derive(Debug, Clone)]
@@ -32,6 +39,9 @@ pub(super) struct Winner {
     /// The table that the grants and seeds refer to, and the code that they last ran on.
     calls: CallTable,
     creations: Vec<Bytes>,
+    /// The drafted setup, and the same with permissions.
+    drafted: Setup,
+    permitted: Setup,
     grants: Grants,
     rehearsal: Rehearsal,
 }
@@ -47,6 +57,8 @@ struct Grants {
 struct Candidate {
     picks: Picks,
     plan: Plan,
+    /// The setup before permissions were added.
+    drafted: Setup,
     is_locked: bool,
     rehearsal: Rehearsal,
 }
@@ -96,6 +108,10 @@ impl Ranking<'_> {
         if plan.configured_calls > 0 && !winner.grants.calls.is_empty() {
             return None;
         }
+        if winner.permitted != winner.drafted {
+            let drafted = mem::replace(&mut plan.setup, winner.permitted.clone());
+            (drafted == winner.drafted && self.is_allowed(&plan, &plan.setup) && self.sets_up(&plan)).then_some(())?;
+        }
         plan.setup = winner.grants.added_to(&plan);
         let Rehearsal { score, full_score, .. } = winner.rehearsal;
         // After a low score, rank again: the edit may have made another candidate work.
@@ -112,7 +128,8 @@ impl Ranking<'_> {
         let swaps = &self.alternatives.swaps;
         let own: Picks = swaps.iter().map(|swap| swap.is_preferred.then_some(0)).collect();
         let mocked: Picks = swaps.iter().map(|swap| swap.is_mock.then_some(0)).collect();
-        let (ordinary, last): (Vec<_>, Vec<_>) = swaps.iter().enumerate().partition(|it| it.1.substitutes.is_empty());
+        let (ordinary, last): (Vec<_>, Vec<_>) =
+            swaps.iter().enumerate().filter(|it| it.1.extension.is_none()).partition(|it| it.1.substitutes.is_empty());
         let last = Vec::from_iter(last.into_iter().map(|(at, swap)| (at, self.alternatives.replaces_stand_in(swap))));
         let changes = ordinary.into_iter().flat_map(|(at, swap)| {
             let options = (0..swap.options.len()).map(Some).chain((!swap.is_needed).then_some(None));
@@ -120,8 +137,11 @@ impl Ranking<'_> {
         });
         let changes: Vec<(usize, Option<usize>)> = changes.collect();
         let incumbent = incumbent.filter(|picks| picks.iter().zip(&own).all(|(pick, own)| pick >= own));
+        let extensions = Vec::from_iter(swaps.iter().enumerate().filter_map(|(at, swap)| Some((at, swap.extension?))));
+        let unextended = |(at, pick): (usize, &Option<usize>)| pick.filter(|_| extensions.iter().all(|it| it.0 != at));
+        let incumbent = incumbent.map(|picks| Picks::from_iter(picks.iter().enumerate().map(unextended)));
         let (mut best, mut seen) = (None, Vec::new());
-        for picks in incumbent.into_iter().chain([&own, &mocked]) {
+        for picks in incumbent.iter().chain([&own, &mocked]) {
             self.challenge(&mut best, &mut seen, picks.clone());
         }
         for (at, pick) in changes {
@@ -148,10 +168,16 @@ impl Ranking<'_> {
             }
         }
         let mut best = best?;
+        self.add_permissions(&mut best);
+        for (at, extension) in extensions {
+            best = self.extended(&best, at, extension).unwrap_or(best);
+        }
+        let permitted = best.plan.setup.clone();
         let grants = self.move_grants_to_setup(&mut best);
-        let Candidate { picks, plan, rehearsal, .. } = best;
+        let Candidate { picks, plan, drafted, mut rehearsal, .. } = best;
+        rehearsal.attempts = Attempts::default();
         let (calls, creations) = (plan.calls.clone(), plan.world.creations.clone());
-        Some((plan, Winner { picks, calls, creations, grants, rehearsal }))
+        Some((plan, Winner { picks, calls, creations, drafted, permitted, grants, rehearsal }))
     }
 
     /// Rehearses a candidate, which replaces the best one if it is better.
@@ -161,13 +187,86 @@ impl Ranking<'_> {
             return;
         }
         seen.push(picks.clone());
-        let Some((plan, is_locked)) = self.plan(&picks) else { return };
+        let Some(candidate) = self.candidate(picks) else { return };
+        let merit = |it: &Candidate| (!it.is_locked, it.rehearsal.score);
+        if best.as_ref().is_none_or(|best| merit(&candidate) > merit(best)) {
+            *best = Some(candidate);
+        }
+    }
+
+    fn candidate(&mut self, picks: Picks) -> Option<Candidate> {
+        let (plan, is_locked) = self.plan(&picks)?;
         let rehearsal = Rehearsal::of(&plan, self.programs);
         let Rehearsal { score, full_score, .. } = rehearsal;
         tracing::debug!(contract = %plan.calls.main().name, ?picks, score, full_score, "world rehearsed");
-        if best.as_ref().is_none_or(|best| (!is_locked, score) > (!best.is_locked, best.rehearsal.score)) {
-            *best = Some(Candidate { picks, plan, is_locked, rehearsal });
+        Some(Candidate { picks, drafted: plan.setup.clone(), plan, is_locked, rehearsal })
+    }
+
+    /// The best candidate with the extension of the swap `at`, if that improves it.
+    fn extended(&mut self, best: &Candidate, at: usize, extension: Extension) -> Option<Candidate> {
+        let before = &best.rehearsal;
+        let is_wanted = match extension {
+            Extension::Setters => before.score < before.full_score,
+            Extension::Factory(_) => best.plan.setup.main().is_some(),
+        };
+        let mut picks = is_wanted.then(|| best.picks.clone())?;
+        picks[at] = Some(0);
+        let mut larger = self.candidate(picks)?;
+        self.add_permissions(&mut larger);
+        let (after, calls, steps) = (&larger.rehearsal, &larger.plan.calls, larger.plan.setup.as_calls());
+        let is_better = match extension {
+            // A rehearsal may miss the way from a dependency's function to those of the main instance.
+            Extension::Setters => {
+                let mut opened = after.attempts.effective.difference(&before.attempts.effective);
+                let needed_wiring = |call: &CallId| {
+                    best.plan.calls.is_used(call.target)
+                        && calls.function(*call).inputs.iter().all(|it| it.ty.contract_types().is_empty())
+                };
+                after.score > before.score || (after.score == before.score && opened.any(needed_wiring))
+            }
+            // Functions that only the factory may call lower the score, as they should. An instance that was deployed
+            // before the main one cannot know its address.
+            Extension::Factory(_) => {
+                after.attempts.effective.iter().any(|call| call.target == InstanceId::MAIN)
+                    && !steps.iter().any(|step| step.names(World::address(InstanceId::MAIN), calls))
+            }
+        };
+        is_better.then_some(larger)
+    }
+
+    /// Gives instances the permissions that they lack on each other, unless fewer functions succeed then.
+    fn add_permissions(&self, Candidate { plan, rehearsal, .. }: &mut Candidate) {
+        if plan.configured_calls > 0 || plan.calls.deployed().count() < 2 {
+            return;
         }
+        let mut permissions = Permissions::new(plan, self.programs);
+        for _ in 0..MAX_PERMISSIONS {
+            let Some(setup) = permissions.next_setup(plan, &rehearsal.attempts) else { break };
+            if !self.is_allowed(plan, &setup) {
+                continue;
+            }
+            let without = mem::replace(&mut plan.setup, setup);
+            let again = Rehearsal::of(plan, self.programs);
+            tracing::debug!(contract = %plan.calls.main().name, score = again.score, "permission rehearsed");
+            if again.score >= rehearsal.score { *rehearsal = again } else { plan.setup = without }
+        }
+    }
+
+    /// Whether an edited setup keeps the arguments that the configuration fixes.
+    fn is_allowed(&self, plan: &Plan, setup: &Setup) -> bool {
+        let mut calls = plan.calls.clone();
+        calls.fixed_arguments = fixed_arguments(self.choice.configured.1, &calls).unwrap_or_default();
+        calls.has_fixed_arguments(setup)
+    }
+
+    /// Whether each step of a plan's setup succeeds.
+    fn sets_up(&self, Plan { world, calls, setup, .. }: &Plan) -> bool {
+        let mut executor = world.executor(self.programs);
+        let act = |state, step| {
+            let (outcome, after) = world.act(&mut executor, calls, Action::of(step), &state);
+            (outcome.status == Status::Success).then_some(after)
+        };
+        setup.steps().iter().try_fold(world.genesis.clone(), act).is_some()
     }
 
     /// The plan of a candidate and whether its initializers all revert; `None` if it cannot be deployed.
@@ -178,7 +277,7 @@ impl Ranking<'_> {
             return None;
         }
         let dependencies = self.alternatives.pick(picks);
-        let world = World::new(build, programs, &dependencies.blueprints).ok()?;
+        let world = World::new(build, programs, self.alternatives.blueprints()).ok()?;
         let settled = self.tried.settle(dependencies, world, build, programs, config).ok()?;
         Some((settled.plan.ok().filter(|_| settled.is_deployed)?, settled.is_locked))
     }

@@ -28,8 +28,9 @@ pub(super) struct Wiring {
 }
 
 impl Draft<'_> {
-    /// Finds the calls that wire a world, in which all instances are deployed.
-    pub(super) fn wire(&mut self, mut state: Snapshot) -> Wiring {
+    /// Finds the calls that wire a world, in which all instances are deployed. A function that succeeds only once
+    /// is left to the `configured` calls, if they call it.
+    pub(super) fn wire(&mut self, mut state: Snapshot, configured: &[Transaction]) -> Wiring {
         let table = self.generator.calls.clone();
         let candidates: Vec<(CallId, bool)> = table
             .state_changing()
@@ -48,6 +49,10 @@ impl Draft<'_> {
                 if let Some((transaction, after)) = self.wiring_call(*call, *initializes, &state) {
                     is_locked &= !(*initializes && call.target == InstanceId::MAIN);
                     done.insert(*call);
+                    let is_configured = configured.iter().any(|it| it.call == *call);
+                    if is_configured && self.act(Action::Call(&transaction), &after).0.status != Status::Success {
+                        continue;
+                    }
                     calls.push(transaction);
                     state = after;
                 }
@@ -71,7 +76,7 @@ impl Draft<'_> {
                 (outcome.status == Status::Success).then_some((call, after))
             };
             let done = match initializes && attempt == 0 {
-                true => self.repair(&transaction.arguments, run),
+                true => self.repair(&self.generator.calls.clone().function(call).inputs, &transaction.arguments, run),
                 false => run(self, transaction.arguments.clone()),
             };
             let Some((transaction, after)) = done else { continue };

@@ -192,7 +192,10 @@ impl Plan {
                 SetupStep::Deploy(deployment)
                     if deployment.instance == InstanceId::MAIN
                         && (transactions.is_empty()
-                            || !is_etched(harness) && Signer::at(deployment.sender).is_none()) =>
+                            || !is_etched(harness)
+                                && !is_created
+                                && harness.recorded().is_none()
+                                && Signer::at(deployment.sender).is_none()) =>
                 {
                     let may_create = may_create && !transactions.is_empty();
                     creation = Some(deployments::main(&mut writer, deployment, project, &alias, may_create));
@@ -201,13 +204,12 @@ impl Plan {
                 SetupStep::Deploy(deployment) => {
                     Preparation::Deploy(Box::new(deployments::other(&mut writer, deployment, project, may_create)))
                 }
-                SetupStep::Call(transaction) => {
-                    Preparation::Call(Box::new(writer.call(transaction, replayed, Expect::Success)))
-                }
+                SetupStep::Call(transaction) => Preparation::Call(Box::new(writer.test_step(transaction, replayed))),
             };
             if creation.is_some() || is_created { after.push(prepared) } else { before.push(prepared) }
         }
         let given = given.or_else(|| funded_senders(&writer, transactions));
+        let given = given.or_else(|| super::test_steps::recorded_accounts(&writer, sequence, transactions));
         let expects = expectations(finding, transactions, evidence);
         let calls = transactions.iter().zip(steps).zip(expects);
         let mut calls: Vec<Call> = calls.map(|((call, step), expect)| writer.call(call, step, expect)).collect();
@@ -257,7 +259,7 @@ impl Plan {
 }
 
 /// The suite for tests that import the contract.
-fn importing(path: &Path, harness: &Harness) -> Suite {
+pub(super) fn importing(path: &Path, harness: &Harness) -> Suite {
     let contract = harness.compiled();
     let source = harness.build.source(contract.source);
     let alias = alias(&contract.name, &accounts(harness));
@@ -269,7 +271,7 @@ fn importing(path: &Path, harness: &Harness) -> Suite {
 }
 
 /// The suite for tests that load the contract from its artifact, as needed with an older compiler.
-fn of_code(harness: &Harness, note: String) -> Suite {
+pub(super) fn of_code(harness: &Harness, note: String) -> Suite {
     let name = &harness.compiled().name;
     Suite {
         contract: name.clone(),
@@ -479,7 +481,7 @@ fn alias(name: &str, accounts: &[Account]) -> String {
 
 /// Checks that the project does not pin a compiler too old for tests. An old contract's test needs a second, newer
 /// compiler.
-fn check_compiler(project: &Project) -> Result<(), RegressionError> {
+pub(super) fn check_compiler(project: &Project) -> Result<(), RegressionError> {
     // Forge does not read the compiler setting of `bellwether.toml` or of an editor.
     match (&project.compiler.solc, &project.config.solc) {
         (Some(SolcChoice::Version(version)), None) if *version < OLDEST => {

@@ -4,18 +4,17 @@
 //! All candidates share one list of instances, which only appends to the list that declared types give. An instance that a candidate
 //! does not use keeps its name and address, so a stored sequence replays whichever candidate is chosen.
 
+mod extensions;
+mod forced_ether;
 mod substitutes;
 
 use super::{Choice, Dependencies, candidates, counted, interface};
 use crate::{
-    code::Stage,
     compile::{ContractId, TRANSFERRED_TOKEN},
     input::{Function, InstanceId, Setup},
     names::{self, is_called_initializer},
-    spec::hook,
     world::{blueprint::Blueprint, inference::infer_types, mocks::Mock, wanted_type::ANY_CONTRACT},
 };
-use revm::bytecode::opcode::{BALANCE, SELFBALANCE};
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
@@ -53,11 +52,25 @@ pub(in crate::world) struct Swap {
     pub(in crate::world) is_preferred: bool,
     /// `(old, new)` pairs of instances, replaced for every type. Such a swap has one option, and is tried last.
     pub(in crate::world) substitutes: Vec<(InstanceId, InstanceId)>,
+    /// Set if the swap only adds instances. Such a swap has one option, and is tried on the best of the other candidates.
+    pub(in crate::world) extension: Option<Extension>,
+    /// The instances for types that only this swap provides.
+    fitting: BTreeMap<String, Vec<InstanceId>>,
+}
+
+/// The instances that a swap adds.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(in crate::world) enum Extension {
+    /// The contracts that the setters of dependencies take.
+    Setters,
+    /// This factory, which creates the main instance, and its dependencies.
+    Factory(InstanceId),
 }
 
 impl Alternatives {
     pub(in crate::world) fn of(declared: &Dependencies, setup: Option<&Setup>, choice: Choice<'_>) -> Self {
-        let mut all = Dependencies { created_at: None, ..declared.clone() };
+        let first_appended = Some(InstanceId(declared.blueprints.len() as u16));
+        let mut all = Dependencies { created_at: None, first_appended, ..declared.clone() };
         all.provide_inferred(choice);
         let (standards, others) = all.demand(choice);
         let placed = all.placed.clone();
@@ -69,7 +82,9 @@ impl Alternatives {
         }
         for (id, address) in placed {
             let Blueprint::StandIn(name) = this.all.blueprint(id) else { continue };
-            let Some(mock) = mock_for(name, choice).filter(|_| !this.is_configured(&[id], choice)) else { continue };
+            let Some(mock) = mock_for(name, choice).filter(|_| !this.all.is_configured(&[id], choice)) else {
+                continue;
+            };
             let replacement = this.all.add(Blueprint::of_mock(mock), choice);
             this.all.placed.insert(replacement, address);
             let options = vec![vec![replacement]];
@@ -88,18 +103,32 @@ impl Alternatives {
                 runners_up(&name, choice).map(|contract| vec![Blueprint::Contract(contract); count]).collect();
             this.add_swap(vec![name], options, declared.blueprints.len(), choice);
         }
-        if may_depend_on_forced_ether(choice) {
+        if forced_ether::may_break_a_check(choice.build, choice.programs, choice.configured.0) {
             this.all.add(Blueprint::of_mock(Mock::EtherForcer), choice);
         }
         if let Some(setup) = setup {
             this.add_substitutes(setup, choice);
+            this.add_extensions(choice);
         }
         this
+    }
+
+    /// The blueprints from which all candidates take their code.
+    pub(in crate::world) fn blueprints(&self) -> &[Blueprint] {
+        &self.all.blueprints
     }
 
     /// The instances of one candidate.
     pub(in crate::world) fn pick(&self, picks: &Picks) -> Dependencies {
         let mut world = self.all.clone();
+        for (swap, _) in self.swaps.iter().zip(picks).filter(|(_, pick)| pick.is_some()) {
+            for (name, ids) in &swap.fitting {
+                world.fitting.entry(name.clone()).or_default().splice(0..0, ids.iter().copied());
+            }
+            if let (Some(Extension::Factory(id)), Some(main)) = (swap.extension, world.blueprints[0].contract()) {
+                (world.creator, world.blueprints[0]) = (Some(id), Blueprint::Created(main));
+            }
+        }
         for (swap, pick) in self.swaps.iter().zip(picks) {
             let others = swap.options.iter().enumerate().filter(|(at, _)| Some(*at) != *pick);
             world.unused.extend(others.flat_map(|(_, option)| option));
@@ -109,8 +138,13 @@ impl Alternatives {
             for name in &swap.types {
                 let fitting = world.fitting.entry(name.clone()).or_default();
                 // Mutated setups still use the stub, to model a token that returns false or a feed with a negative
-                // price.
-                fitting.retain(|id| matches!(self.all.blueprint(*id), Blueprint::StandIn(_) | Blueprint::Created(_)));
+                // price. A stub in place of an authority would authorize every account.
+                fitting.retain(|id| match self.all.blueprint(*id) {
+                    Blueprint::StandIn(_) => {
+                        !chosen.iter().filter_map(|it| self.all.blueprint(*it).mock()).any(Mock::grants_rights)
+                    }
+                    other => matches!(other, Blueprint::Created(_)),
+                });
                 fitting.splice(0..0, chosen.iter().copied());
             }
         }
@@ -141,7 +175,7 @@ impl Alternatives {
         let is_deployed = |id: &InstanceId| !matches!(all.blueprint(*id), Blueprint::Created(_));
         let replaced: BTreeSet<InstanceId> = fitting.filter(|id| *id != InstanceId::MAIN).filter(is_deployed).collect();
         let replaced = Vec::from_iter(replaced);
-        if options.is_empty() || replaced.is_empty() || self.is_configured(&replaced, choice) {
+        if options.is_empty() || replaced.is_empty() || self.all.is_configured(&replaced, choice) {
             return;
         }
         let is_mock = options[0][0].mock().is_some();
@@ -173,22 +207,6 @@ impl Alternatives {
         let options = options.into_iter().map(add).collect();
         self.swaps.push(Swap { types, retired, options, is_mock, is_needed, is_preferred, ..Swap::default() });
     }
-
-    /// Whether a call in `bellwether.toml` names one of these instances, which then has to stay.
-    fn is_configured(&self, ids: &[InstanceId], choice: Choice<'_>) -> bool {
-        choice.configured.1.calls.iter().any(|call| {
-            let instances = self.all.instances(choice.build);
-            let mut words = call.text.split(|letter: char| !letter.is_alphanumeric() && letter != '_');
-            words.any(|word| ids.iter().any(|id| instances[usize::from(id.0)].name == word))
-        })
-    }
-}
-
-/// Whether the main contract has annotations, and its instrumented code reads an ether balance.
-fn may_depend_on_forced_ether(Choice { build, programs, configured: (main, _), .. }: Choice<'_>) -> bool {
-    let program = programs.get(programs.id(main, Stage::Runtime));
-    let mut instructions = program.instructions[..program.mapped_instructions()].iter();
-    hook::is_in(&build.contract(main).runtime.code) && instructions.any(|it| matches!(it.opcode, BALANCE | SELFBALANCE))
 }
 
 /// For each standard, the types that belong to it and the most instances that one function takes.

@@ -1,5 +1,6 @@
 //! Substitutes for unusable dependencies of the declared world. A contract that cannot be initialized gets a proxy. A
-//! stub is replaced by the real contract, if that contract's constructor failed for lack of distinct arguments.
+//! stub is replaced by the real contract, if that contract's constructor failed for lack of distinct arguments or of
+//! numbers within its bounds.
 
 use super::{Alternatives, Swap};
 use crate::{
@@ -12,16 +13,28 @@ use crate::{
 };
 use std::collections::BTreeSet;
 
+/// The likely reason why a constructor failed.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Lack {
+    /// One instance was passed for several parameter types.
+    Instances,
+    /// Its numbers were not repaired.
+    Numbers,
+}
+
 impl Alternatives {
     /// Adds the substitute swaps. `setup` is the declared world's setup.
     pub(super) fn add_substitutes(&mut self, setup: &Setup, choice: Choice<'_>) {
         let all = &self.all;
         let given = all.fitting.values().flatten().chain(all.kept.iter().flat_map(|it| &it.1));
         let dependencies = BTreeSet::from_iter(given.copied().filter(|id| {
-            !all.is_subject(usize::from(id.0)) && !all.placed.contains_key(id) && !self.is_configured(&[*id], choice)
+            !all.is_subject(usize::from(id.0))
+                && !all.placed.contains_key(id)
+                && !self.all.is_configured(&[*id], choice)
         }));
-        self.substitute(&dependencies, |all, id| all.add_refused(id, choice));
+        self.substitute(&dependencies, |all, id| all.add_refused(id, Lack::Instances, choice));
         self.substitute(&dependencies, |all, id| all.add_proxy(id, setup, choice));
+        self.substitute(&dependencies, |all, id| all.add_refused(id, Lack::Numbers, choice));
     }
 
     /// One swap for all instances that get a substitute, since a function often needs several of them.
@@ -77,18 +90,22 @@ impl Dependencies {
         is_locked.then(|| self.add(Blueprint::Proxy { implementation: id, contract, by: None }, choice))
     }
 
-    /// Adds the real contract for a stub, if its deployment failed with one instance passed for several constructor
-    /// parameter types.
-    fn add_refused(&mut self, id: InstanceId, choice: Choice<'_>) -> Option<InstanceId> {
+    /// Adds the real contract for a stub, if its deployment failed for this reason.
+    fn add_refused(&mut self, id: InstanceId, lack: Lack, choice: Choice<'_>) -> Option<InstanceId> {
         let Blueprint::StandIn(name) = self.blueprint(id) else { return None };
         let best = candidates(name, Choice { refused: &BTreeSet::new(), ..choice }).into_iter().next();
         let contract = best.filter(|it| choice.refused.contains(it))?;
-        let wanted = counted(&interface(contract, choice).constructor);
+        let constructor = interface(contract, choice).constructor;
+        let wanted = counted(&constructor);
         let needed = |name: &str| -> usize {
             let rivals = wanted.iter().filter(|it| fits(&blueprint_of(it.0, &candidates(it.0, choice)), name, choice));
             rivals.map(|it| it.1).sum()
         };
-        wanted.iter().find(|(name, count)| needed(name) > **count)?;
+        let likely = match wanted.iter().any(|(name, count)| needed(name) > *count) {
+            true => Lack::Instances,
+            false => constructor.inputs.iter().any(|input| !input.ty.is_address()).then_some(Lack::Numbers)?,
+        };
+        (likely == lack).then_some(())?;
 
         let mut larger = self.clone();
         let real = larger.add(Blueprint::Contract(contract), choice);

@@ -1,0 +1,125 @@
+//! An [`Extension`] adds the contracts that belong to a world although no parameter of the main contract asks for them:
+//! those that the setters of its dependencies take, and its factory.
+
+use super::{Alternatives, Extension, Swap, mock_for};
+use crate::{
+    code::Stage,
+    input::{Function, InstanceId, Type},
+    world::{
+        blueprint::Blueprint,
+        creators::creators,
+        dependencies::{Choice, MAX_INSTANCES, blueprint_of, can_be_given, candidates, counted},
+        inference::infer_types,
+        initializer::is_initializer,
+    },
+};
+use revm::bytecode::opcode::CALLER;
+use std::sync::Arc;
+
+/// The most instances that one extension adds. Heuristic.
+const MAX_ADDED: usize = 8;
+
+impl Alternatives {
+    /// Adds the swaps of the extensions.
+    pub(super) fn add_extensions(&mut self, choice: Choice<'_>) {
+        let Choice { build, programs, configured: (main, config), .. } = choice;
+        // Configured calls were written for the world without extensions.
+        if !config.calls.is_empty() {
+            return;
+        }
+        let is_dependency = |id: &InstanceId| {
+            !self.all.is_subject(usize::from(id.0))
+                && matches!(self.all.blueprint(*id), Blueprint::Contract(it) if *it != main)
+        };
+        let dependencies = Vec::from_iter(self.shared().filter(is_dependency));
+        self.extend(Extension::Setters, &dependencies, self.all.blueprints.len(), choice);
+
+        if self.all.blueprints[0] != Blueprint::Contract(main) || !config.parameters.is_empty() {
+            return;
+        }
+        let constructor = programs.get(programs.id(main, Stage::Creation));
+        let depends_on_creator =
+            constructor.instructions[..constructor.mapped_instructions()].iter().any(|it| it.opcode == CALLER)
+                || self.all.interfaces[0]
+                    .functions
+                    .iter()
+                    .any(|it| it.can_change_state() && is_initializer(build, Some(main), it));
+        for contract in if depends_on_creator { creators(build, programs, main) } else { Vec::new() } {
+            let (before, blueprint) = (self.all.blueprints.len(), Blueprint::Contract(contract));
+            let known = self.shared().find(|id| *self.all.blueprint(*id) == blueprint);
+            let factory = known.unwrap_or_else(|| {
+                let id = self.all.add(blueprint, choice);
+                self.all.interfaces[before] =
+                    Arc::new(infer_types(build, programs, contract, &self.all.interfaces[before]));
+                id
+            });
+            self.extend(Extension::Factory(factory), known.as_slice(), before, choice);
+        }
+    }
+
+    /// The instances that are no option of a swap.
+    fn shared(&self) -> impl Iterator<Item = InstanceId> {
+        let is_optional = |id: &InstanceId| self.swaps.iter().flat_map(|it| &it.options).any(|it| it.contains(id));
+        self.ids_from(0).filter(move |id| !is_optional(id))
+    }
+
+    fn ids_from(&self, first: usize) -> impl Iterator<Item = InstanceId> + use<> {
+        (first as u16..self.all.blueprints.len() as u16).map(InstanceId)
+    }
+
+    /// Adds a swap with the transitive dependencies of the `known` instances and of those from index `first` on.
+    fn extend(&mut self, extension: Extension, known: &[InstanceId], first: usize, choice: Choice<'_>) {
+        let mut swap = Swap { extension: Some(extension), ..Swap::default() };
+        let mut served = 0;
+        while let Some(id) = known.iter().copied().chain(self.ids_from(first)).nth(served) {
+            served += 1;
+            let Some(contract) = self.all.blueprint(id).contract() else { continue };
+            let interface = self.all.interfaces[usize::from(id.0)].clone();
+            let functions = interface.functions.iter().filter(|it| {
+                it.can_change_state()
+                    && (extension == Extension::Factory(id)
+                        || is_setter(it)
+                        || is_initializer(choice.build, Some(contract), it))
+            });
+            for (name, count) in [&interface.constructor].into_iter().chain(functions).flat_map(counted) {
+                self.supply(&mut swap, &name, count, first, choice);
+            }
+        }
+        // All candidates share their code, so one contract that cannot be linked would fail them all.
+        let links = |it| &choice.build.contract(it).creation.links;
+        let added = self.all.blueprints[first..].iter().flat_map(Blueprint::code);
+        let is_linked = added.into_iter().any(|it| !links(it).is_empty());
+        if is_linked || (extension == Extension::Setters && first == self.all.blueprints.len()) {
+            self.all.blueprints.truncate(first);
+            self.all.interfaces.truncate(first);
+            return;
+        }
+        swap.options.push(self.ids_from(first).collect());
+        self.swaps.push(swap);
+    }
+
+    /// Finds or adds the instances for a type that no candidate provides.
+    fn supply(&mut self, swap: &mut Swap, name: &str, count: usize, first: usize, choice: Choice<'_>) {
+        let is_given =
+            |id: &InstanceId| *id == InstanceId::MAIN || !matches!(self.all.blueprint(*id), Blueprint::Created(_));
+        if self.all.fitting.get(name).is_some_and(|ids| ids.iter().any(is_given)) {
+            return;
+        }
+        let mock = mock_for(name, choice);
+        let fitting = swap.fitting.entry(name.to_owned()).or_insert_with(|| {
+            let is_retired = |id: &InstanceId| self.swaps.iter().any(|it| it.retired.contains(id));
+            // A vault is a token, but not its own asset.
+            let others = self.shared().skip(usize::from(mock.is_some())).filter(|id| !is_retired(id));
+            others.filter(|id| can_be_given(self.all.blueprint(*id), name, choice)).collect()
+        });
+        while fitting.len() < count && self.all.blueprints.len() < MAX_INSTANCES.min(first + MAX_ADDED) {
+            let blueprint = mock.map_or_else(|| blueprint_of(name, &candidates(name, choice)), Blueprint::of_mock);
+            fitting.push(self.all.add(blueprint, choice));
+        }
+    }
+}
+
+/// Whether a function takes only addresses and flags.
+fn is_setter(function: &Function) -> bool {
+    function.inputs.iter().all(|input| input.ty.is_address() || input.ty == Type::Bool)
+}

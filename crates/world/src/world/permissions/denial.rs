@@ -1,0 +1,57 @@
+//! A [`Denial`] is a reverted call that a missing permission of an instance may explain: the instance made the call, or
+//! it queried another instance before it reverted.
+
+use crate::{
+    evm::{CallKind, CallNode, Observation},
+    input::InstanceId,
+    world::plan::Plan,
+};
+use alloy_primitives::{Address, U256};
+use std::collections::BTreeSet;
+
+/// The most keys of one denial. Heuristic.
+const MAX_KEYS: usize = 4;
+
+pub(super) struct Denial {
+    /// The call in which the revert began.
+    pub(super) call: CallNode,
+    /// The addresses of the instances that may lack a permission.
+    pub(super) grantees: Vec<Address>,
+    /// The instances that may grant it.
+    pub(super) authorities: BTreeSet<InstanceId>,
+    /// The hashes by which the transaction last looked something up, such as a role or a node.
+    pub(super) keys: Vec<U256>,
+}
+
+impl Denial {
+    /// The denial in the detailed observation of a reverted transaction.
+    pub(super) fn of(seen: &Observation, plan: &Plan) -> Option<Self> {
+        let nodes = seen.calls.nodes();
+        let failed_last =
+            |at: &usize| nodes.iter().rposition(|it| it.parent == Some(*at)).filter(|last| !nodes[*last].success);
+        let failed = std::iter::successors(nodes.first().filter(|it| !it.success).map(|_| 0), failed_last);
+        let at = failed.filter(|at| nodes[*at].kind == CallKind::Call).last()?;
+        let call = nodes[at].clone();
+        // Mocks and stubs have no permissions to grant.
+        let contract =
+            |address| plan.calls.at(address).filter(|id| plan.blueprints[usize::from(id.0)].contract().is_some());
+        let queries = nodes[at + 1..].iter().filter(|it| it.target != call.target && it.logs.is_empty());
+        let queries = queries.filter(|it| it.storage.iter().all(|access| access.stored.is_none()));
+        let mut authorities = BTreeSet::from_iter(queries.filter_map(|it| contract(it.target)));
+        let mut grantees = Vec::from_iter((!authorities.is_empty()).then_some(call.target));
+        if contract(call.caller).is_some() && call.caller != call.target {
+            authorities.insert(contract(call.target)?);
+            grantees.insert(0, call.caller);
+        }
+        let mut distinct = BTreeSet::new();
+        let keys = seen.preimages.iter().rev().filter(|it| it.bytes.len() == 64);
+        let keys = keys.map(|it| U256::from_be_slice(&it.bytes[..32]));
+        let keys = keys.filter(|key| distinct.insert(*key) && !is_address(*key)).take(MAX_KEYS).collect();
+        (!grantees.is_empty()).then_some(Self { call, grantees, authorities, keys })
+    }
+}
+
+/// Whether a word has the size of a contract's address.
+fn is_address(word: U256) -> bool {
+    (129..=160).contains(&word.bit_len())
+}
