@@ -2,7 +2,7 @@
 //! reaches `ecrecover`, and replaces the placeholder with a real signature. Mutated, shrunk and rebuilt calls are thus
 //! re-signed.
 
-use super::cheatcodes::keys::{Signed, account_of};
+use super::cheatcodes::keys::{Signed, account_of, development_key};
 use alloy_primitives::{Address, B256, U256};
 use dashmap::DashMap;
 use k256::ecdsa::SigningKey;
@@ -41,16 +41,32 @@ pub struct Signer {
 
 /// The signers by ascending address, the order that multisigs require.
 pub static SIGNERS: LazyLock<[Signer; 3]> = LazyLock::new(|| {
-    let mut signers = [0xbe11_0001_u32, 0xbe11_0002, 0xbe11_0003].map(U256::from).map(|secret| {
-        let key = SigningKey::from_slice(&secret.to_be_bytes::<32>()).expect("a number below the curve order");
-        Signer { name: "", address: account_of(&key), secret, key }
-    });
+    let mut signers = [0xbe11_0001_u32, 0xbe11_0002, 0xbe11_0003].map(U256::from).map(|secret| Signer::new("", secret));
     signers.sort_by_key(|signer| signer.address);
     signers.iter_mut().zip(["signer1", "signer2", "signer3"]).for_each(|(signer, name)| signer.name = name);
     signers
 });
 
+/// The placeholder index of the first of Hardhat's default accounts.
+const FIRST_DEVELOPER: u8 = 0xa0;
+
+/// Hardhat's default accounts, which sign in recordings.
+static DEVELOPERS: LazyLock<Vec<Signer>> = LazyLock::new(|| {
+    let named = |index| Some(Signer::new(format!("account{index}").leak(), development_key(index)?));
+    (0..20).map_while(named).collect()
+});
+
+/// The placeholder index of one of Hardhat's default accounts.
+pub fn development_signer(account: Address) -> Option<u8> {
+    DEVELOPERS.iter().position(|it| it.address == account).map(|at| FIRST_DEVELOPER + at as u8)
+}
+
 impl Signer {
+    fn new(name: &'static str, secret: U256) -> Self {
+        let key = SigningKey::from_slice(&secret.to_be_bytes::<32>()).expect("a number below the curve order");
+        Self { name, address: account_of(&key), secret, key }
+    }
+
     pub fn at(address: Address) -> Option<&'static Self> {
         SIGNERS.iter().find(|signer| signer.address == address)
     }
@@ -71,7 +87,8 @@ impl Signer {
 
     /// The signer of the placeholder that these bytes start with.
     pub fn of_placeholder(bytes: &[u8]) -> Option<&'static Self> {
-        SIGNERS.get(usize::from(*bytes.strip_prefix(MARK)?.get(1)?))
+        let index = *bytes.strip_prefix(MARK)?.get(1)?;
+        index.checked_sub(FIRST_DEVELOPER).map_or(SIGNERS.get(usize::from(index)), |at| DEVELOPERS.get(usize::from(at)))
     }
 }
 

@@ -5,13 +5,16 @@
 mod checkpoints;
 mod members;
 mod recorded;
+mod recorded_world;
 mod set_up_world;
+mod source;
 mod start;
 mod step;
 
 pub use checkpoints::Checkpoints;
 pub use members::Member;
 pub use recorded::RecordedRun;
+pub use source::WorldSource;
 pub use step::Step;
 
 pub use crate::world::Action;
@@ -29,6 +32,7 @@ use crate::{
         crytic::config_of,
         foundry::{is_suite, only_sets_up},
         implementation_of, inherited_definition,
+        recorded::RecordedWorld,
     },
 };
 use alloy_primitives::{Address, Bytes};
@@ -69,6 +73,7 @@ pub struct Harness {
     pub recorded_setup: OnceLock<Option<Vec<RecordedRun>>>,
     /// For a contract fuzzed in a test's world, the test contract whose `setUp()` builds it.
     suite: Option<ContractId>,
+    recorded: Option<RecordedWorld>,
 }
 
 /// The kind of contract that a session fuzzes.
@@ -113,7 +118,7 @@ pub struct Key {
     /// Its name.
     pub name: String,
     /// The source and the name of the test contract whose `setUp()` makes the world; `None` for the contract's own
-    /// world.
+    /// world. For a recording, both are its file.
     pub suite: Option<(String, String)>,
 }
 
@@ -182,6 +187,7 @@ impl Harness {
             reads_origin,
             kind,
             suite: None,
+            recorded: None,
             recorded_setup: OnceLock::new(),
             crytic,
         })
@@ -265,7 +271,8 @@ impl Harness {
             (file.to_owned(), name.to_owned())
         };
         let (file, name) = qualified(self.contract);
-        Key { file, name, suite: self.suite.map(qualified) }
+        let recording = self.recorded().map(|it| (it.history.file.clone(), it.history.file.clone()));
+        Key { file, name, suite: self.suite.map(qualified).or(recording) }
     }
 
     /// The functions of the main instance.
@@ -315,7 +322,7 @@ impl Harness {
         let ids = (0..self.calls.instances().len() as u16).map(InstanceId);
         // In a test contract's world, `Created` instances are only guesses at the contracts that its tests deploy.
         let is_member =
-            |id: &InstanceId| self.calls.is_used(*id) && !(self.suite.is_some() && self.calls.is_created(*id));
+            |id: &InstanceId| self.calls.is_used(*id) && !(self.observed_in().is_some() && self.calls.is_created(*id));
         ids.filter(is_member).map(|id| self.member(id)).collect()
     }
 
@@ -335,7 +342,12 @@ impl Harness {
     pub fn conform(&self, sequence: Sequence) -> Sequence {
         let mut sequence = self.calls.conform(sequence);
         if !self.has_fixed_setup() {
+            if !self.calls.has_added_instances(&sequence.setup) {
+                sequence.setup = self.setup.clone();
+            }
             sequence.setup = with_configured_calls(&sequence.setup, &self.setup, self.configured_calls);
+        } else if self.recorded.is_some() && !self.has_recorded_fixture(&sequence.setup) {
+            sequence.setup = self.setup.clone();
         }
         sequence
     }
@@ -343,8 +355,8 @@ impl Harness {
     /// The world in one line: `Pool(stakeToken_ = token, feed_ = a stand-in for IPriceFeed)`.
     pub fn told_world(&self) -> String {
         let main = self.member(InstanceId::MAIN);
-        match self.suite() {
-            Some(suite) => format!("{}, in the world that setUp() of {} makes", main.contract, suite.name),
+        match self.observed_in() {
+            Some(origin) => format!("{}, in {}", main.contract, Self::describe_observed(origin)),
             None => members::describe(&self.calls, &main),
         }
     }
@@ -385,8 +397,10 @@ impl Harness {
             && self.world.genesis == other.world.genesis
             && self.setup == other.setup
             && self.calls.fixed_arguments == other.calls.fixed_arguments
+            && self.calls.added == other.calls.added
             && self.crytic == other.crytic
             && self.suite.is_some() == other.suite.is_some()
+            && self.recorded().zip(other.recorded()).is_none_or(|(own, others)| own.is_like(others))
             && self.calls.takes_the_same(&other.calls)
             && self.runs_code_of(other.contract, &other.programs)
             && other.code.iter().all(|id| self.programs.agree_on(&other.programs, *id))

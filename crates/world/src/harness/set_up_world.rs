@@ -3,8 +3,8 @@
 use super::{Harness, HarnessKind, block_reads, checks_signatures, code_of, reads};
 use crate::{
     budget::{QUICK_BLOCKS, within},
-    code::Stage,
-    compile::ContractId,
+    code::{Programs, Stage},
+    compile::{Build, ContractId},
     input::InstanceId,
     world::{
         Plan,
@@ -69,8 +69,13 @@ impl Harness {
 
     fn made_with(suite: &Self, set_up: SetUpWorld<'_>, contract: ContractId, kinds: &[ContractId]) -> Option<Self> {
         let Self { build, programs, .. } = suite;
-        let Plan { world, calls, setup, configured_calls, blueprints } =
-            set_up.with_main_and_kinds(contract, kinds, build, programs)?;
+        let plan = set_up.with_main_and_kinds(contract, kinds, build, programs)?;
+        Some(Self { suite: Some(suite.contract), ..Self::observed(build, programs, contract, plan) })
+    }
+
+    /// The harness of a production contract in a world that the project makes.
+    pub(super) fn observed(build: &Arc<Build>, programs: &Arc<Programs>, contract: ContractId, plan: Plan) -> Self {
+        let Plan { world, calls, setup, configured_calls, blueprints } = plan;
         // Leave test code out of the dictionary and the coverage targets.
         let called = calls.calls().iter().map(|call| usize::from(call.target.0));
         let called: BTreeSet<usize> = called.chain([usize::from(InstanceId::MAIN.0)]).collect();
@@ -80,7 +85,7 @@ impl Harness {
         let reads_origin = reads(programs, &code, opcode::ORIGIN);
         let mut calls = calls.with_block_reads(block_reads);
         calls.signs = checks_signatures(build, contract, &calls);
-        Some(Self {
+        Self {
             build: build.clone(),
             programs: programs.clone(),
             contract,
@@ -94,8 +99,9 @@ impl Harness {
             kind: HarnessKind::Contract,
             crytic: None,
             recorded_setup: OnceLock::new(),
-            suite: Some(suite.contract),
-        })
+            suite: None,
+            recorded: None,
+        }
     }
 }
 

@@ -45,9 +45,16 @@ impl Harness {
         matches!(step, SetupStep::Call(call) if self.cheat_step(call.call) == Some(CheatStep::Mark))
     }
 
-    /// The setup steps that replay a test.
+    /// The setup steps that replay a test. A recorded fixture ends with a mark that labels the test address.
     #[doc(hidden)]
     pub fn test_steps<'a>(&self, setup: &'a Setup) -> &'a [SetupStep] {
+        if self.recorded.is_some() {
+            let is_of_fixture = |step: &SetupStep| {
+                self.is_mark(step)
+                    && matches!(step, SetupStep::Call(it) if it.arguments[0] == Value::Address(TEST_ADDRESS))
+            };
+            return setup.steps().iter().rposition(is_of_fixture).map_or(&[], |last| &setup.steps()[last + 1..]);
+        }
         let is_of_suite = |step: &&SetupStep| match step {
             SetupStep::Deploy(_) => true,
             SetupStep::Call(call) => self.is_test_call(call.call),

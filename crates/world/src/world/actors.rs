@@ -38,9 +38,14 @@ pub const STRANGERS_CONTRACT: Address = address!("0x5712a49e72c0d8be41f6093bd52e
 /// The code of that contract: `STOP`.
 pub(super) const ATTACKER_CONTRACT_CODE: [u8; 1] = [0];
 
-/// Whether an account is a deployer: the owner, the first signer, a test contract, or Echidna's and Medusa's deployer.
+/// The first of Hardhat's default accounts.
+const HARDHAT_DEPLOYER: Address = address!("0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266");
+
+/// Whether an account is a deployer: the owner, the first signer, a test contract, or the default deployer of Hardhat,
+/// Echidna or Medusa.
 pub fn is_deployer(account: Address) -> bool {
     account == TEST_ADDRESS
+        || account == HARDHAT_DEPLOYER
         || account == SIGNERS[0].address
         || account == crate::project::crytic::DEPLOYER
         || ACTORS.iter().any(|actor| actor.role == ActorRole::Deployer && actor.address == account)

@@ -59,7 +59,7 @@ impl CheatStep {
 }
 
 /// The `vm` instance, with a name that is unique among `others`.
-pub(super) fn instance(others: &[Instance]) -> Instance {
+pub(in crate::world) fn instance(others: &[Instance]) -> Instance {
     Instance {
         name: name("Vm", others),
         contract: "Vm".to_owned(),

@@ -174,7 +174,12 @@ pub(in crate::world) fn artifact(build: &Build, name: &str) -> Option<ContractId
 }
 
 /// The addresses of the instances that match each contract type of any parameter.
-pub(super) fn fitting(instances: &[Instance], blueprints: &[Blueprint], build: &Build, programs: &Programs) -> Fitting {
+pub(in crate::world) fn fitting(
+    instances: &[Instance],
+    blueprints: &[Blueprint],
+    build: &Build,
+    programs: &Programs,
+) -> Fitting {
     let types = programs.contract_types(build);
     let mut fitting = Fitting::new();
     let functions = instances.iter().flat_map(|instance| &instance.interface.functions);

@@ -1,0 +1,99 @@
+//! Makes the harness of a contract in the world of a recording.
+
+use super::Harness;
+use crate::{
+    code::Programs,
+    compile::{Build, ContractId},
+    evm::Instruments,
+    input::Setup,
+    recording::{FOLDER, Recording},
+    world::recorded::{History, RecordedSeed, RecordedWorld},
+};
+use std::{path::Path, sync::Arc};
+
+impl Harness {
+    /// `None` if no recorded fixture deploys the contract on the history's build.
+    #[doc(hidden)]
+    pub fn recorded_in(history: &Arc<History>, contract: ContractId) -> Option<Self> {
+        let (plan, recorded) = RecordedWorld::plan(history, contract)?;
+        Some(Self { recorded: Some(recorded), ..Self::observed(&history.build, &history.programs, contract, plan) })
+    }
+
+    /// Reads the recording `file` of the project at `root`. The error says why it gives the contract no world.
+    #[doc(hidden)]
+    pub fn recorded_at(
+        root: &Path,
+        file: &str,
+        (build, programs): (&Arc<Build>, &Arc<Programs>),
+        contract: ContractId,
+    ) -> Result<Self, String> {
+        let path = root.join(FOLDER).join(Path::new(file).file_name().unwrap_or_default());
+        let recording = Arc::new(Recording::read(&path).map_err(|error| error.to_string())?);
+        let history = Arc::new(History::new(build, programs, file, &recording).map_err(|error| error.to_string())?);
+        Self::recorded_in(&history, contract).ok_or_else(|| {
+            let cause = history
+                .problems
+                .iter()
+                .min_by_key(|it| it.contract != Some(contract))
+                .map(|it| format!(" ({})", it.why));
+            format!(
+                "it no longer deploys a {}{}; run `bellwether record` again",
+                build.contract(contract).name,
+                cause.unwrap_or_default()
+            )
+        })
+    }
+
+    /// The harness of a contract of another build, in the same recording.
+    #[doc(hidden)]
+    pub fn recorded_on(&self, build: &Arc<Build>, programs: &Arc<Programs>, contract: ContractId) -> Option<Self> {
+        let History { file, recording, .. } = &*self.recorded()?.history;
+        Self::recorded_in(&Arc::new(History::new(build, programs, file, recording).ok()?), contract)
+    }
+
+    /// The recording that makes the world, if one does.
+    #[doc(hidden)]
+    pub fn recorded(&self) -> Option<&RecordedWorld> {
+        self.recorded.as_ref()
+    }
+
+    /// The name of the test contract, or the file of the recording, that makes a production contract's world.
+    #[doc(hidden)]
+    pub fn observed_in(&self) -> Option<&str> {
+        self.suite().map(|it| it.name.as_str()).or(self.recorded().map(|it| it.history.file.as_str()))
+    }
+
+    /// Words the result of [`observed_in`](Self::observed_in).
+    #[doc(hidden)]
+    pub fn describe_observed(origin: &str) -> String {
+        match Self::is_recording(origin) {
+            true => format!("the world of the recording {origin}"),
+            false => format!("the world that setUp() of {origin} makes"),
+        }
+    }
+
+    /// Whether the origin of a world is a recording, and not a test contract or its source.
+    #[doc(hidden)]
+    pub fn is_recording(origin: &str) -> bool {
+        crate::recording::is_recording(origin.as_ref())
+    }
+
+    /// The recorded tests, which are translated on first use.
+    #[doc(hidden)]
+    pub fn recorded_seeds(&self) -> &[RecordedSeed] {
+        self.recorded().map_or(&[], |recorded| {
+            recorded.seeds(self.as_set_up_world(), || {
+                let mut executor = self.executor();
+                executor.set_instruments(&Instruments { calls: true, ..Instruments::default() });
+                executor
+            })
+        })
+    }
+
+    /// Whether a setup starts with a whole fixture of the current recording.
+    pub(super) fn has_recorded_fixture(&self, setup: &Setup) -> bool {
+        let fixture = &setup.steps()[..setup.steps().len() - self.test_steps(setup).len()];
+        fixture == self.setup.steps()
+            || self.recorded_seeds().iter().any(|it| !it.is_broken && it.setup.steps() == fixture)
+    }
+}

@@ -1,0 +1,135 @@
+//! A [`History`] is a recording as it runs on one build: which contracts each step involves, and how it ends.
+
+use super::code::{Chain, Code};
+use crate::{
+    code::{BlockId, ProgramId, Programs},
+    compile::{Build, ContractId},
+    evm::BlockSet,
+    recording::Recording,
+};
+use alloy_primitives::{Address, Bytes, U256};
+use std::{collections::BTreeSet, sync::Arc};
+
+/// A recording, replayed on a build.
+#[derive(Debug)]
+pub struct History {
+    /// The recording's file, relative to the project.
+    pub file: String,
+    /// The parts that cannot be used.
+    pub problems: Vec<Problem>,
+    /// The external functions that succeeded, each by its code and selector.
+    pub returned: BTreeSet<(ProgramId, [u8; 4])>,
+    pub(crate) recording: Arc<Recording>,
+    pub(crate) build: Arc<Build>,
+    pub(crate) programs: Arc<Programs>,
+    pub(super) blocks: BlockSet,
+    pub(super) chain: Chain,
+    pub(super) accounts: Vec<Account>,
+    pub(super) steps: Vec<Step>,
+}
+
+/// A reason why recorded steps are not used.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Problem {
+    /// The contract that it concerns, if the build has it.
+    pub contract: Option<ContractId>,
+    /// The cause, as a clause.
+    pub why: String,
+    /// The number of steps that it costs.
+    pub steps: usize,
+}
+
+/// A contract of the recorded chain. Two branches of a recording may have different ones at one address.
+#[derive(Debug, Default)]
+pub(super) struct Account {
+    pub(super) address: Address,
+    /// The index of the step that creates it.
+    pub(super) born: usize,
+    /// `None` unless a transaction deploys it directly.
+    pub(super) code: Option<Code>,
+    /// The contract of its own code.
+    pub(super) contract: Option<ContractId>,
+    /// If it is a proxy, the accounts that it has forwarded calls to.
+    pub(super) implementations: Vec<usize>,
+    /// If it could not be created, the index of the problem.
+    pub(super) missing: Option<usize>,
+}
+
+/// A recorded step. Its addresses are those of the replay.
+#[derive(Debug)]
+pub(super) struct Step {
+    pub(super) previous: Option<usize>,
+    pub(super) segment: usize,
+    pub(super) sender: Address,
+    /// The callee, the new contract, or the cheatcode address.
+    pub(super) target: Address,
+    pub(super) value: U256,
+    /// Calldata, or a constructor's arguments.
+    pub(super) data: Bytes,
+    pub(super) time: u64,
+    pub(super) block: u64,
+    pub(super) kind: StepKind,
+    pub(super) ending: Ending,
+    /// Whether any of its calls panics, even if the caller goes on.
+    pub(super) panics: bool,
+    /// The accounts that it calls, creates or names.
+    pub(super) accounts: BTreeSet<usize>,
+    /// The accounts that its code creates, in order.
+    pub(super) created: Vec<usize>,
+    pub(super) runs: BTreeSet<Run>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum StepKind {
+    Deploy {
+        account: usize,
+        reads_clock: bool,
+    },
+    Call,
+    Initializer,
+    /// A cheatcode, or a call in the name of a contract.
+    Cheat,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Ending {
+    Success,
+    /// An assertion or a compiler's check fails.
+    Panic,
+    Revert,
+    /// It was not run, since it involves a missing account.
+    Skipped,
+}
+
+/// A contract's code ran on an account.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Run {
+    pub(super) contract: ContractId,
+    pub(super) account: usize,
+    /// A hash of the contract's blocks that the step entered.
+    pub(super) path: u64,
+}
+
+impl History {
+    /// Whether a recorded step entered a block.
+    pub fn has_block(&self, program: ProgramId, block: BlockId) -> bool {
+        self.blocks.of(program)(block)
+    }
+
+    /// The contract whose functions an account has: for a proxy, that of its first implementation.
+    pub(super) fn role(&self, account: usize) -> Option<ContractId> {
+        let own = &self.accounts[account];
+        own.implementations.first().and_then(|it| self.accounts[*it].contract).or(own.contract)
+    }
+
+    /// The index of the segment that creates an account.
+    pub(super) fn birthplace(&self, account: usize) -> usize {
+        self.steps[self.accounts[account].born].segment
+    }
+}
+
+impl Step {
+    pub(super) fn is_deployment(&self) -> bool {
+        matches!(self.kind, StepKind::Deploy { .. })
+    }
+}

@@ -1,0 +1,18 @@
+//! Worlds from a recording of the project's tests or deployment. The recording is replayed once on the current build
+//! (`replay`). The steps that concern one instance in one test are a scenario (`scenario`, `choice`). All scenarios of a
+//! contract share a call table (`table`), into which they are translated (`translate`).
+
+mod addresses;
+mod choice;
+mod code;
+mod history;
+mod plan;
+mod replay;
+mod scenario;
+mod signatures;
+mod table;
+mod translate;
+
+pub use history::{History, Problem};
+pub use plan::RecordedWorld;
+pub use translate::{RecordedSeed, SeedStep};

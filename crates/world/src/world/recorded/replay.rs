@@ -1,0 +1,339 @@
+//! Replays a recording on the current build. Deployments keep their recorded addresses. A contract that `CREATE2` puts
+//! elsewhere, because its code has changed, is followed to its new address.
+
+use super::{
+    addresses,
+    code::{self, Chain, Code},
+    history::{Account, Ending, History, Problem, Run, Step, StepKind},
+    signatures::with_placeholders,
+};
+use crate::{
+    budget::{self, within},
+    code::{PANIC_SELECTOR, Programs, Stage},
+    compile::{Build, ContractId},
+    evm::{
+        CHEATCODE_ADDRESS, Call, CallKind, CallTarget, Executor, FailureKind, Instruments, Moment, Outcome, Snapshot,
+        Status, TEST_ADDRESS, spread,
+    },
+    input::{Value, encode::encode},
+    names::is_called_initializer,
+    recording::{self, Action, Recording},
+    world::environment::WorldError,
+};
+use alloy_primitives::{Address, Bytes, U256, keccak256, map::AddressMap};
+use revm::bytecode::opcode;
+use std::{collections::BTreeSet, sync::Arc};
+
+/// The most steps, and the most basic blocks, of a replay. Heuristic: it is repeated after each save.
+const MAX_STEPS: usize = 20_000;
+const MAX_BLOCKS: u64 = 1 << 26;
+
+/// The end of one branch of the recording.
+#[derive(Clone)]
+struct Head {
+    state: Snapshot,
+    last: Option<usize>,
+    accounts: AddressMap<usize>,
+    /// Recorded addresses that differ in the replay.
+    moved: AddressMap<Address>,
+}
+
+struct Replay {
+    history: History,
+    executor: Executor,
+}
+
+impl History {
+    /// Replays the recording in `file`.
+    ///
+    /// # Errors
+    ///
+    /// If a linked library cannot be deployed.
+    pub fn new(
+        build: &Arc<Build>,
+        programs: &Arc<Programs>,
+        file: &str,
+        recording: &Arc<Recording>,
+    ) -> Result<Self, WorldError> {
+        let chain = Chain::new(build, programs, recording)?;
+        let mut executor = chain.world.executor(programs);
+        executor.set_instruments(&Instruments { calls: true, ..Instruments::default() });
+        let history = Self {
+            file: file.to_owned(),
+            problems: Vec::new(),
+            returned: BTreeSet::new(),
+            recording: recording.clone(),
+            build: build.clone(),
+            programs: programs.clone(),
+            blocks: Default::default(),
+            chain,
+            accounts: Vec::new(),
+            steps: Vec::new(),
+        };
+        let mut replay = Replay { history, executor };
+        let _ = within(MAX_BLOCKS, || replay.segments(recording));
+        budget::check();
+        let (mut history, all) = (replay.history, recording.segments.iter().map(|it| it.steps.len()).sum::<usize>());
+        let done = history.steps.len();
+        if done < all {
+            let why = format!("only the first {done} fit into the limits of a replay");
+            history.problems.push(Problem { contract: None, why, steps: all - done });
+        }
+        Ok(history)
+    }
+}
+
+/// The contracts that the code of the executor's last call created, in order.
+pub(super) fn created_by(executor: &Executor) -> Vec<Address> {
+    let inner = executor.observation().calls.nodes().iter().filter(|it| it.kind == CallKind::Create && it.depth > 0);
+    inner.map(|it| it.target).filter(|it| executor.after().has_code(*it)).collect()
+}
+
+impl Replay {
+    fn segments(&mut self, recording: &Recording) {
+        let state = self.history.chain.world.genesis.clone();
+        let genesis = Head { state, last: None, accounts: AddressMap::default(), moved: AddressMap::default() };
+        let mut last_child = vec![None; recording.segments.len()];
+        for (at, segment) in recording.segments.iter().enumerate() {
+            segment.parent.into_iter().for_each(|parent| last_child[parent] = Some(at));
+        }
+        let mut heads: Vec<Option<Head>> = Vec::new();
+        for (at, segment) in recording.segments.iter().enumerate() {
+            let of = |it: usize| if last_child[it] == Some(at) { heads[it].take() } else { heads[it].clone() };
+            let mut head = segment.parent.and_then(of).unwrap_or_else(|| genesis.clone());
+            for recorded in &segment.steps {
+                if self.history.steps.len() == MAX_STEPS {
+                    return;
+                }
+                let mut step = self.read(&mut head, at, recorded);
+                self.perform(&mut head, &mut step, recorded);
+                head.last = Some(self.history.steps.len());
+                self.history.steps.push(step);
+            }
+            heads.push(last_child[at].map(|_| head));
+        }
+    }
+
+    /// A step with the addresses of the replay, before it has run.
+    fn read(&mut self, head: &mut Head, segment: usize, recorded: &recording::Step) -> Step {
+        let (build, recording) = (self.history.build.clone(), self.history.recording.clone());
+        let mut named = Vec::new();
+        let mut cheat = |signature: &str, address: Address, rest: &[Value]| {
+            let mut data = keccak256(signature)[..4].to_vec();
+            encode(&[&[Value::Address(address)], rest].concat(), &mut data);
+            named.push(address);
+            (StepKind::Cheat, TEST_ADDRESS, CHEATCODE_ADDRESS, U256::ZERO, data)
+        };
+        let (kind, sender, target, value, data) = match &recorded.action {
+            Action::Deploy(deploy) => {
+                let (account, stored) = (self.add(head, deploy.address), &recording.contracts[&deploy.contract]);
+                let arguments = match Code::of(&build, stored, &deploy.arguments) {
+                    Ok((code, arguments)) => {
+                        // Compiled code is linked to the libraries of the first block.
+                        named.extend(deploy.libraries.values().filter(|_| code.contract().is_none()));
+                        let account = &mut self.history.accounts[account];
+                        (account.contract, account.code) = (code.contract(), Some(code));
+                        arguments
+                    }
+                    Err(why) => {
+                        self.history.accounts[account].missing = Some(self.problem(code::find(&build, stored), why));
+                        Vec::new()
+                    }
+                };
+                let sender = deploy.create2.filter(|_| deploy.value.is_zero()).map_or(deploy.from, |it| it.factory);
+                (StepKind::Deploy { account, reads_clock: false }, sender, deploy.address, deploy.value, arguments)
+            }
+            Action::Call(call) => {
+                named.push(call.from);
+                let kind = if call.from.is_zero() || head.state.has_code(head.follow(call.from)) {
+                    StepKind::Cheat
+                } else if function_name(&recorded.action).is_some_and(is_called_initializer) {
+                    StepKind::Initializer
+                } else {
+                    StepKind::Call
+                };
+                (kind, call.from, call.to, call.value, call.data.to_vec())
+            }
+            Action::SetBalance { address, balance } => {
+                cheat("deal(address,uint256)", *address, &[Value::Uint(*balance, 256)])
+            }
+            Action::SetStorage { address, slot, value } => {
+                cheat("store(address,bytes32,bytes32)", *address, &[*slot, *value].map(|it| Value::Uint(it, 256)))
+            }
+            Action::SetCode { address, contract, code } => {
+                if !head.accounts.contains_key(&head.follow(*address)) {
+                    self.add(head, *address);
+                }
+                let compiled = contract.as_ref().and_then(|key| code::find(&build, &recording.contracts[key]));
+                let code = compiled.map_or(code, |id| &build.contract(id).runtime.code);
+                cheat("etch(address,bytes)", *address, &[Value::Bytes(code.to_vec())])
+            }
+        };
+        let data = addresses::replaced(&data, &head.moved);
+        let named = named.into_iter().chain([target]).filter_map(|it| head.accounts.get(&head.follow(it)).copied());
+        Step {
+            previous: head.last,
+            segment,
+            sender: head.follow(sender),
+            target: head.follow(target),
+            value,
+            accounts: named.chain(addresses::find(&data, &head.accounts).map(|(_, account)| account)).collect(),
+            data: data.into(),
+            time: recorded.time,
+            block: recorded.block,
+            kind,
+            ending: Ending::Skipped,
+            panics: false,
+            created: Vec::new(),
+            runs: BTreeSet::new(),
+        }
+    }
+
+    /// Runs a step, unless it involves a missing contract. What a failed step should have created is missing from then on.
+    fn perform(&mut self, head: &mut Head, step: &mut Step, recorded: &recording::Step) {
+        let mut problem = step.accounts.iter().find_map(|it| self.history.accounts[*it].missing);
+        if problem.is_none() {
+            let outcome = self.run_signed(head, step);
+            head.state = self.executor.commit();
+            step.panics = self
+                .executor
+                .observation()
+                .failures
+                .iter()
+                .any(|it| matches!(it.kind, FailureKind::Invalid | FailureKind::Panic(_)));
+            step.ending = match outcome.status {
+                Status::Success => Ending::Success,
+                _ if step.panics || outcome.output.starts_with(&PANIC_SELECTOR.to_be_bytes()) => Ending::Panic,
+                _ => Ending::Revert,
+            };
+            self.add_created(head, step, recorded, &outcome);
+            self.observe(head, step);
+            problem = (step.ending != Ending::Success).then(|| self.failure(head, step, recorded, &outcome));
+        }
+        let Some(problem) = problem else { return };
+        self.history.problems[problem].steps += 1;
+        let mut lost = Vec::from_iter(recorded.created.iter().map(|address| self.add(head, *address)));
+        if let StepKind::Deploy { account, .. } = step.kind {
+            lost.push(account);
+        }
+        lost.into_iter().for_each(|it| self.history.accounts[it].missing = Some(problem));
+    }
+
+    /// Runs a step with placeholders for its signatures, unless it works only with the recorded ones.
+    fn run_signed(&mut self, head: &Head, step: &mut Step) -> Outcome {
+        if let Some(signed) = with_placeholders(&step.data, &self.history.recording.signers).map(Bytes::from) {
+            let outcome = self.run(head, step, &signed);
+            if outcome.status == Status::Success && !self.executor.signatures().is_empty() {
+                step.data = signed;
+                return outcome;
+            } else if self.run(head, step, &step.data).status != Status::Success {
+                step.data = signed;
+            }
+        }
+        self.run(head, step, &step.data)
+    }
+
+    fn run(&mut self, head: &Head, step: &Step, data: &Bytes) -> Outcome {
+        let target = if let StepKind::Deploy { account, .. } = step.kind
+            && let Some(code) = &self.history.accounts[account].code
+        {
+            CallTarget::Create(step.target, [&self.history.chain.creation(code)[..], data].concat().into())
+        } else {
+            CallTarget::Account(step.target, data.clone())
+        };
+        let moment = Moment { timestamp: step.time, number: step.block, ..head.state.moment() };
+        self.executor.run(&head.state, &Call { sender: step.sender, target, value: step.value, moment, scripted: None })
+    }
+
+    /// Adds the contracts that a step's code created, and pairs them with the recorded ones.
+    fn add_created(&mut self, head: &mut Head, step: &mut Step, recorded: &recording::Step, outcome: &Outcome) {
+        let mut created = created_by(&self.executor);
+        for address in &created {
+            let (account, programs) = (self.add(head, *address), &self.history.programs);
+            let code = head.state.code(*address);
+            let contract = programs.recognise(&code, Stage::Runtime).first().map(|id| programs.get(*id).contract);
+            self.history.accounts[account].contract = contract;
+            step.created.push(account);
+        }
+        let gone = Vec::from_iter(recorded.created.iter().copied().filter(|it| !created.contains(it)));
+        created.retain(|it| !recorded.created.contains(it));
+        // A recording lists them in the order in which events name them.
+        let mut logged = Vec::new();
+        for log in outcome.logs.iter().filter(|_| created.len() > 1) {
+            logged.extend([&log.address[..], &log.topics().concat(), &log.data.data].concat());
+        }
+        created.sort_by_cached_key(|it| memchr::memmem::find(&logged, it.as_slice()).unwrap_or(usize::MAX));
+        head.moved.extend(gone.into_iter().zip(created));
+    }
+
+    /// Records which code ran on which accounts, and which of them are proxies.
+    fn observe(&mut self, head: &Head, step: &mut Step) {
+        let History { accounts, programs, blocks, returned, .. } = &mut self.history;
+        let (observation, nodes) = (self.executor.observation(), self.executor.observation().calls.nodes());
+        blocks.add(&observation.blocks);
+        returned.extend(self.executor.returned());
+        let mut runs = BTreeSet::new();
+        for node in nodes {
+            let Some(&account) = head.accounts.get(&node.target) else { continue };
+            step.accounts.insert(account);
+            let code = if node.kind == CallKind::Create { Some(&account) } else { head.accounts.get(&node.code) };
+            let Some(&code) = code else { continue };
+            step.accounts.insert(code);
+            let forwards =
+                node.parent.is_some_and(|it| nodes[it].kind == CallKind::Create || nodes[it].input == node.input);
+            if code != account && forwards && !accounts[account].implementations.contains(&code) {
+                accounts[account].implementations.push(code);
+            }
+            runs.extend(accounts[code].contract.filter(|_| code == account || forwards).map(|it| (it, account)));
+        }
+        step.runs.extend(runs.into_iter().map(|(contract, account)| {
+            let program = programs.first_like(programs.id(contract, Stage::Runtime));
+            let own = observation.blocks.iter().filter(|it| programs.first_like(it.program) == program);
+            Run { contract, account, path: own.fold(0, |path, it| path ^ spread(!u64::from(it.block.0))) }
+        }));
+        if let StepKind::Deploy { reads_clock, .. } = &mut step.kind {
+            let ran = BTreeSet::from_iter(observation.blocks.iter().map(|it| it.program));
+            let reads = |id| [opcode::TIMESTAMP, opcode::NUMBER].iter().any(|it| programs.get(id).has_opcode(*it));
+            *reads_clock = ran.is_empty() || ran.into_iter().any(reads);
+        }
+    }
+
+    /// The problem of a step that succeeded when it was recorded.
+    fn failure(&mut self, head: &Head, step: &Step, recorded: &recording::Step, outcome: &Outcome) -> usize {
+        let contract = head.accounts.get(&step.target).and_then(|it| self.history.role(*it));
+        let name = contract.map_or_else(|| step.target.to_string(), |id| self.history.build.contract(id).name.clone());
+        let what = match function_name(&recorded.action) {
+            Some(function) => format!("`{name}.{}`", function.escape_debug()),
+            None if step.is_deployment() => format!("`new {name}`"),
+            None => format!("a call of `{name}`"),
+        };
+        self.problem(contract, format!("{what} now ends with {}", outcome.told(|_| None)))
+    }
+
+    fn problem(&mut self, contract: Option<ContractId>, why: String) -> usize {
+        let problems = &mut self.history.problems;
+        problems.iter().position(|it| it.why == why).unwrap_or_else(|| {
+            problems.push(Problem { contract, why, steps: 0 });
+            problems.len() - 1
+        })
+    }
+
+    /// Adds an account that the current step creates.
+    fn add(&mut self, head: &mut Head, address: Address) -> usize {
+        let History { accounts, steps, .. } = &mut self.history;
+        head.accounts.insert(address, accounts.len());
+        accounts.push(Account { address, born: steps.len(), ..Account::default() });
+        accounts.len() - 1
+    }
+}
+
+impl Head {
+    fn follow(&self, recorded: Address) -> Address {
+        self.moved.get(&recorded).copied().unwrap_or(recorded)
+    }
+}
+
+fn function_name(action: &Action) -> Option<&str> {
+    let Action::Call(call) = action else { return None };
+    call.function.as_ref()?.split('(').next()
+}
