@@ -6,6 +6,8 @@ mod compat;
 pub mod corpus;
 pub mod diff;
 pub mod fuzz;
+#[doc(hidden)]
+pub mod recorder;
 pub mod report;
 mod search;
 #[doc(hidden)]
@@ -13,6 +15,8 @@ pub mod suggest;
 pub mod tuning;
 
 pub use api::*;
+#[doc(hidden)]
+pub use bellwether_world::recording;
 pub use compat::{archive, subject};
 
 use bellwether_fork::budget;

@@ -132,7 +132,11 @@ impl Replayed {
         let contract = saved.contract(&build).map_err(is_gone)?;
         let suite = saved.suite(&build).map_err(is_gone)?;
         let programs = Arc::new(Programs::of(&build));
-        let harness = Harness::with_config(build.clone(), programs, suite.unwrap_or(contract), &project.config)?;
+        let harness = match saved.recording() {
+            Some(file) => Harness::recorded_at(&project.root, file, (&build, &programs), contract)
+                .map_err(|why| anyhow!("the finding cannot be replayed in {file}: {why}"))?,
+            None => Harness::with_config(build.clone(), programs, suite.unwrap_or(contract), &project.config)?,
+        };
         let harness = match suite {
             None => harness,
             Some(suite) => saved.harness_in(&harness, contract).ok_or_else(|| {

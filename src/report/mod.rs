@@ -19,6 +19,7 @@ mod lcov;
 mod path;
 mod problem;
 mod reach;
+mod recording;
 #[cfg(test)]
 mod sample;
 mod sarif;

@@ -20,6 +20,8 @@ pub(super) struct Reach {
     pub(super) tests: Vec<FileCoverage>,
     /// The functions that succeeded in a test and never for the fuzzer: file, line and name.
     only_in_tests: Vec<(String, u32, String)>,
+    /// The number of functions that succeeded in a test.
+    in_tests: usize,
     calls: u64,
     reverts: u64,
 }
@@ -43,12 +45,17 @@ impl Reach {
         self.fuzzer.extend(of(Callers::Fuzzer));
         self.tests.extend(of(Callers::Tests));
         let Some(campaign) = campaign else { return };
-        for (id, span) in &campaign.succeeded(build, Callers::Tests) - &campaign.succeeded(build, Callers::Fuzzer) {
+        let own = campaign.succeeded(build, Callers::Fuzzer);
+        for (id, span) in campaign.succeeded(build, Callers::Tests) {
             let source = build.source(id);
             if project.role(&source.path) == FileRole::Contract
                 && is_production(&source.name)
                 && source.ast.function_at(span).is_some()
             {
+                self.in_tests += 1;
+                if own.contains(&(id, span)) {
+                    continue;
+                }
                 let line = source.lines.line(span.start);
                 self.only_in_tests.push((path(name, &source.name), line, function_name(build, (id, span))));
             }
@@ -80,6 +87,7 @@ impl Reach {
                 "only_tests": self.lines(false, true),
                 "neither": self.lines(false, false),
             },
+            "succeed_in_tests": self.in_tests,
             "succeed_only_in_tests": self.only_in_tests.iter().map(function).collect::<Value>(),
             "calls": self.calls,
             "reverts": self.reverts,

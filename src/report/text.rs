@@ -150,7 +150,10 @@ fn contract(text: &mut String, paint: Paint, report: &Report, contract: &Contrac
             parts.push(contract.branch_summary());
             parts.push(counted(contract.executions, "transaction"));
             parts.extend(
-                contract.suite.as_ref().map(|suite| format!("also in the world that setUp() of {suite} makes")),
+                contract
+                    .suite
+                    .as_ref()
+                    .map(|suite| format!("also in {}", crate::harness::Harness::describe_observed(suite))),
             );
         }
     }

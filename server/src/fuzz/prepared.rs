@@ -255,6 +255,7 @@ impl Prepared {
         let products = self.project.config.products();
         let executions = report.add_campaign(&self.name, &campaign, &products, elapsed, waited);
         self.report_coverage(arguments, &options.contracts_of(&self.build), Some(&campaign), report);
+        report.suggest_recording(&self.name, &self.project);
         report.mark_known(&self.name, known);
         report.add_ignores(&self.name, &self.project, &self.build, &campaign);
         if let Some(joined) = run.joined {

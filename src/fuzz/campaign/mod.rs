@@ -9,6 +9,7 @@ mod oversize;
 mod planning;
 mod reach;
 mod rebase;
+mod recordings;
 mod seed_sources;
 mod suite_choice;
 mod unreplayed;

@@ -51,7 +51,7 @@ pub struct Campaign {
     pub(super) numbering: Mutex<Numbering>,
     /// How the worlds of the last build were planned.
     pub(super) plans: Plans,
-    /// The deploy scripts of the last build that fail.
+    /// The deploy scripts of the last build that fail, and the unusable parts of recordings.
     pub(super) unused_scripts: Mutex<Vec<Remark>>,
     /// The builds that storage layouts are compared with.
     pub(super) baseline: Mutex<Baseline>,

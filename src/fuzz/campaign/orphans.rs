@@ -82,6 +82,10 @@ impl Orphans {
             let contract = saved.contract(build).ok().filter(|id| key.is_some() && selected.contains(id));
             *skip = saved.not_compiled(build).or_else(|| {
                 let (contract, suite) = (contract?, saved.suite(build).ok()?);
+                if let Some(file) = saved.recording() {
+                    let reason = format!("{file} no longer deploys a `{}`", saved.contract);
+                    return Some(Skip::new(NOT_REPLAYED, reason, "run `bellwether record` again"));
+                }
                 let (name, deployer) = (&saved.contract, &build.contract(suite.unwrap_or(contract)).name);
                 let session = sessions.values().find(|it| !it.is_outdated && Some(it.harness.contract) == suite);
                 let setup_failure = session.and_then(|it| it.harness.world.setup_failure.as_ref());
@@ -114,6 +118,6 @@ fn key_in(build: &Build, Earlier { saved, finding, .. }: &Earlier) -> Option<Key
     };
     let (file, name) = named(saved.contract(build).ok()?);
     let existed = finding.as_ref().is_some_and(|it| it.harness.build.find_contract(&file, &name).is_some());
-    let suite = saved.suite(build).ok()?.map(named);
+    let suite = saved.suite(build).ok()?.map(named).or_else(|| saved.suite.clone());
     (file == saved.contract_file || !existed).then_some(Key { file, name, suite })
 }

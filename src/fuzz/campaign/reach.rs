@@ -5,10 +5,10 @@ use crate::{
     code::{BlockId, ProgramId},
     compile::{Build, SourceRange},
     fuzz::session::{Session, callers::Callers},
-    world::inherited_definition,
+    world::{inherited_definition, recorded::History},
 };
 use std::{
-    collections::BTreeSet,
+    collections::{BTreeMap, BTreeSet},
     sync::{Arc, PoisonError},
 };
 
@@ -19,11 +19,20 @@ impl Campaign {
         self.sessions().values().filter(is_theirs).cloned().collect()
     }
 
+    /// The recordings on a build, if these callers include tests.
+    fn histories_of(&self, build: &Arc<Build>, callers: Callers) -> Vec<Arc<History>> {
+        let sessions = self.sessions_of(build, Callers::All).into_iter().filter(|_| callers == Callers::Tests);
+        let histories =
+            sessions.filter_map(|it| it.harness.recorded().map(|it| (it.history.file.clone(), it.history.clone())));
+        BTreeMap::from_iter(histories).into_values().collect()
+    }
+
     /// A predicate for the blocks that these callers have entered.
     pub(crate) fn entered(&self, build: &Arc<Build>, callers: Callers) -> impl Fn(ProgramId, BlockId) -> bool + use<> {
-        let sessions = self.sessions_of(build, callers);
+        let (sessions, histories) = (self.sessions_of(build, callers), self.histories_of(build, callers));
         move |program, block| {
             sessions.iter().filter_map(|it| it.coverage_of(callers)).any(|it| it.has_block(program, block))
+                || histories.iter().any(|it| it.has_block(program, block))
         }
     }
 
@@ -33,6 +42,8 @@ impl Campaign {
         for session in &sessions {
             functions.extend(&*session.shared.succeeded_functions.lock().unwrap_or_else(PoisonError::into_inner));
         }
+        functions.extend(self.histories_of(build, callers).iter().flat_map(|it| &it.returned));
+        let sessions = self.sessions_of(build, Callers::All);
         let definition = |(program, selector): (ProgramId, [u8; 4])| {
             let programs = &sessions[0].harness.programs;
             let contract = programs.get(program).contract;

@@ -13,6 +13,7 @@ use super::{
     orphans::Orphans,
     oversize::oversize,
     planning::{Planned, Planning, unused_script},
+    recordings::{Recordings, lacks_code},
     seed_sources::SeedSources,
     suite_choice,
 };
@@ -29,6 +30,7 @@ use crate::{
         session::{
             Session,
             findings::Earlier,
+            link_worlds,
             sessions::{Sessions, is_product, rank_support},
         },
         target::Targets,
@@ -148,13 +150,15 @@ impl Campaign {
             return true;
         }
         // The fuzzers go on with the old build meanwhile.
-        let planned = turn.planning.all(&ids);
+        let planning = &turn.planning;
+        let (planned, recordings) = rayon::join(|| planning.all(&ids), || Recordings::plan(planning, &ids));
         let has_session = |id: ContractId| {
             self.sessions().keys().any(|key| (key.file.as_str(), key.name.as_str()) == build.qualified_name(id))
         };
-        let is_interrupted = planned.iter().any(|(id, planned)| planned.is_err() && has_session(*id));
+        let is_interrupted = planned.iter().any(|(id, planned)| planned.is_err() && has_session(*id))
+            || recordings.is_interrupted && self.sessions().values().any(|it| it.harness.recorded().is_some());
         if !is_interrupted {
-            turn.later_build(planned);
+            turn.later_build(planned, recordings);
         }
         !is_interrupted
     }
@@ -178,7 +182,12 @@ impl Rebase<'_> {
         let mut add = |planned, is_last| {
             let (mut contracts, mut new) = (self.contracts(planned, &mut Sessions::new()), Sessions::new());
             if is_last {
-                self.add_set_up_worlds(&sessions, &mut contracts, &mut Sessions::new());
+                self.add_set_up_worlds(
+                    &sessions,
+                    Recordings::plan(&planning, &ids),
+                    &mut contracts,
+                    &mut Sessions::new(),
+                );
             }
             self.open(contracts, &mut new);
             sessions.extend(new.clone());
@@ -193,7 +202,7 @@ impl Rebase<'_> {
     }
 
     /// Moves the sessions to the planned worlds.
-    fn later_build(&mut self, planned: Vec<Planned>) {
+    fn later_build(&mut self, planned: Vec<Planned>, recordings: Recordings) {
         let (campaign, count) = (self.campaign, planned.len());
         campaign.queue.begin(self.generation);
         // Records the tests that pass on the old build.
@@ -202,7 +211,7 @@ impl Rebase<'_> {
         let layouts = campaign.layout_findings();
         let (mut old, mut sessions) = (campaign.sessions().clone(), Sessions::new());
         let mut contracts = self.contracts(planned, &mut old);
-        self.add_set_up_worlds(&sessions, &mut contracts, &mut old);
+        self.add_set_up_worlds(&sessions, recordings, &mut contracts, &mut old);
         self.open(contracts, &mut sessions);
         for (key, session) in old {
             if self.is_of_last_good_code(&key, &session) {
@@ -243,12 +252,21 @@ impl Rebase<'_> {
             now.is_some_and(|now| session.harness.runs_code_of(now, &self.programs))
         };
         let comes_later = |file: &String| self.build.later.contains(file);
-        fails(&key.file) || key.suite.as_ref().is_some_and(|(file, _)| comes_later(file) || fails(file) && is_same())
+        let is_awaited = |file: &String| comes_later(file) || fails(file) && is_same();
+        fails(&key.file)
+            || key.suite.as_ref().is_some_and(|(file, _)| is_awaited(file))
+            || lacks_code(&session.harness, is_awaited)
     }
 
     /// Adds each production contract that a test's `setUp()` deploys, in that test's world, in addition to its inferred
     /// world. Reports the contracts that have no world at all.
-    fn add_set_up_worlds(&mut self, opened: &Sessions, contracts: &mut Vec<Contract>, old: &mut Sessions) {
+    fn add_set_up_worlds(
+        &mut self,
+        opened: &Sessions,
+        recordings: Recordings,
+        contracts: &mut Vec<Contract>,
+        old: &mut Sessions,
+    ) {
         let harnesses = contracts.iter().map(|contract| &contract.harness);
         let harnesses = opened.values().map(|session| &session.harness).chain(harnesses);
         let suites = harnesses.filter(|harness| harness.kind() == HarnessKind::Test);
@@ -271,6 +289,7 @@ impl Rebase<'_> {
             }
         }
         self.suites = suites;
+        self.add_recorded_worlds(recordings, contracts, old);
         for session in opened.values().filter(|session| self.made.contains(&session.harness.contract)) {
             session.set_has_other_world();
         }
@@ -279,6 +298,20 @@ impl Rebase<'_> {
                 self.campaign.history().add_worldless(contract, why.clone());
                 let (generation, build) = (self.generation, self.build.clone());
                 (self.campaign.listener)(Event::Worldless { generation, build, contract, why });
+            }
+        }
+    }
+
+    /// Adds each contract that a recording deploys, in that recording's world.
+    fn add_recorded_worlds(&mut self, recordings: Recordings, contracts: &mut Vec<Contract>, old: &mut Sessions) {
+        let Recordings { worlds, remarks, .. } = recordings;
+        self.campaign.unused_scripts.lock().unwrap_or_else(PoisonError::into_inner).extend(remarks);
+        for harness in worlds.into_iter().map(Arc::new) {
+            let key = harness.key();
+            self.made.insert(harness.contract);
+            if !old.get(&key).is_some_and(|session| self.is_of_last_good_code(&key, session)) {
+                let lineage = self.lineage(&key, old.remove(&key), &harness);
+                contracts.push(Contract { key, harness, lineage });
             }
         }
     }
@@ -358,6 +391,7 @@ impl Rebase<'_> {
     fn start(&self, sessions: &Sessions, new: &Sessions, count: usize) {
         let campaign = self.campaign;
         rank_support(sessions, self.config);
+        link_worlds(sessions);
         campaign.share_memory(sessions, self.config);
         campaign.sessions().clone_from(sessions);
         let fuzzers = self.options.workers.max(1).div_ceil(count.max(sessions.len()).max(1));
@@ -544,7 +578,7 @@ impl Rebase<'_> {
 
     /// Records whether a session's contract is also fuzzed in another world.
     fn record_other_world(&self, session: &Session) {
-        if session.harness.suite().is_none() && self.made.contains(&session.harness.contract) {
+        if session.harness.observed_in().is_none() && self.made.contains(&session.harness.contract) {
             session.set_has_other_world();
         }
     }

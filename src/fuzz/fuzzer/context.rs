@@ -81,6 +81,8 @@ pub(super) struct Context {
     pub(super) has_unrun_tests: bool,
     /// Whether a fuzz test has not had its first inputs. Until then, slow unit tests wait and other fuzz tests have a gas cap.
     pub(super) has_untried_tests: bool,
+    /// Whether a recorded test has yet to be repeated.
+    pub(super) has_recorded_tests: bool,
     /// The stages and techniques that a benchmark switched off.
     pub(super) without: Vec<String>,
     pub(super) invariants: Invariants,
@@ -118,6 +120,7 @@ impl Context {
         let max_depth = harness.calls.rules().max_calls.map_or(tuning.max_depth, |calls| calls.min(tuning.max_depth));
         Self {
             has_unrun_tests: true,
+            has_recorded_tests: false,
             has_untried_tests: harness.calls.rules().properties.iter().any(|it| it.kind.is_drawn()),
             cost: Cost::of(harness.kind()),
             credit: Credit::default(),
@@ -220,6 +223,7 @@ impl Context {
 fn accounts(harness: &Harness) -> Vec<Address> {
     match harness.crytic().filter(|_| harness.has_fixed_setup()) {
         Some(config) => [config.senders(), &[config.deployer()], &harness.world.people].concat(),
+        None if harness.recorded().is_some() => harness.senders(),
         None => World::senders(),
     }
 }

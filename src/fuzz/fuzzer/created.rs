@@ -16,7 +16,10 @@ impl Context {
     /// Points a call to a created contract at an instance that exists in `state`. If there is none, substitutes a call
     /// to the main instance.
     pub(super) fn direct(&mut self, state: &State, transaction: &mut Transaction) {
-        if !self.session.harness.calls.is_created(transaction.call.target) {
+        let (harness, target) = (&self.session.harness, transaction.call.target);
+        // The fixtures of a recording differ in their instances.
+        let exists = || state.snapshot.has_code(transaction.at.unwrap_or(harness.calls.instance(target).address));
+        if harness.recorded().map_or(!harness.calls.is_created(target), |_| target == InstanceId::MAIN || exists()) {
             return;
         }
         let there = self.instances_of(state, transaction.call.target);
@@ -63,7 +66,7 @@ impl Context {
     fn kind_of(&mut self, snapshot: &Snapshot, at: Address) -> Option<InstanceId> {
         let harness = &self.session.harness;
         // A contract created by `setUp()` has its own instance, or is an implementation that is not called directly.
-        if harness.suite().is_some() && harness.calls.at(at).is_some() {
+        if harness.observed_in().is_some() && harness.calls.at(at).is_some() {
             return None;
         }
         let kind = || harness.created_kind(&snapshot.code(at));

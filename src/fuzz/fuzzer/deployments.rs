@@ -75,6 +75,13 @@ impl Context {
             if attempt == PATIENT_DEPLOYMENTS && self.roots.is_empty() {
                 // Perhaps one of the addresses has to be a contract, such as an implementation that a stub returns.
                 self.know_instances();
+                // A contract without dependencies has had only random arguments so far.
+                let planned = self.session.harness.setup.clone();
+                if planned.steps().len() == 1
+                    && let (_, Some(snapshot)) = self.try_setup(executor, &planned)
+                {
+                    self.keep_root(Arc::new(State::root(snapshot, planned, &self.session.meter)));
+                }
             }
             // If the dependencies cannot be deployed, the main instance may work without them.
             let alone = attempt >= PATIENT_DEPLOYMENTS && attempt % 2 == 1 && self.roots.is_empty();
@@ -227,7 +234,7 @@ impl Context {
             let observation = step.executor.observation();
             let path = observation.path;
             session.cover(observation);
-            if session.harness.suite().is_none() && session.harness.kind() != HarnessKind::Test {
+            if session.harness.observed_in().is_none() && session.harness.kind() != HarnessKind::Test {
                 self.credit.add(&session, step.executor, None, step.outcome);
             } else if step.outcome.status == Status::Success {
                 session.credit_test_setup(step.executor);

@@ -98,6 +98,11 @@ impl Fuzzer {
         self.cx.cost.total
     }
 
+    /// Whether a recorded test has yet to be repeated.
+    pub(crate) fn has_recorded_tests(&self) -> bool {
+        self.cx.has_recorded_tests
+    }
+
     /// The rounds until its next turn.
     pub(crate) fn rounds(&self) -> u64 {
         let SearchParameters { idle_after, most_rounds, elsewhere_rounds, .. } = *self.cx.tuning;

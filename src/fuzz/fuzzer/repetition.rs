@@ -15,10 +15,28 @@ use std::{collections::BTreeMap, ops::ControlFlow, sync::Arc};
 
 /// Senders from tests are not added once the fuzzer has this many senders. Heuristic.
 const MAX_SENDERS: usize = 16;
-/// The maximum number of steps of a setup. Heuristic.
+/// The maximum number of test steps of a setup. Heuristic.
 const MAX_STEPS: usize = 128;
 /// The maximum number of mutations of a test's call whose branches the fuzzer has not covered by itself. Heuristic.
 const MAX_VARIANTS: usize = 6;
+/// Calls that are tried right after a test. Heuristic.
+const CALLS_BEYOND: usize = 8;
+
+impl Context {
+    /// Tries a few calls on the state after a test.
+    pub(super) fn call_beyond(
+        &mut self,
+        executor: &mut Executor,
+        state: &Arc<State>,
+        budget: &mut TransactionBudget<'_>,
+    ) {
+        for _ in 0..CALLS_BEYOND {
+            let Some(mut transaction) = self.state_changing().filter(|_| !budget.is_spent()) else { return };
+            self.reuse_arguments(state, &mut transaction);
+            self.execute(executor, state, transaction, KeepState::IfNewPath, budget);
+        }
+    }
+}
 
 /// The progress of a test's replay.
 #[derive(Clone)]
@@ -56,14 +74,10 @@ impl Repetition {
             }
             let next = if recorded.is_cheat {
                 budget.spend();
-                self.cheat(cx, executor, name, call)
+                self.cheat(cx, executor, name, SetupStep::Call(call))
             } else {
-                let senders = &mut cx.generator.senders;
-                // As a sender, a test's helper contract would make calls that its code cannot make.
-                let is_account = has_fixed_senders && !self.state.snapshot.has_code(call.sender);
-                if is_account && senders.len() < MAX_SENDERS && !senders.contains(&call.sender) {
-                    senders.push(call.sender);
-                    cx.generator.accounts.push(call.sender);
+                if has_fixed_senders {
+                    self.know_sender(cx, call.sender);
                 }
                 self.call(cx, executor, call, budget)
             };
@@ -76,8 +90,28 @@ impl Repetition {
         ControlFlow::Continue(())
     }
 
+    /// Lets the fuzzer use one of the test's accounts.
+    pub(super) fn know_sender(&self, cx: &mut Context, sender: Address) {
+        let senders = &mut cx.generator.senders;
+        // As a sender, a test's helper contract would make calls that its code cannot make.
+        if !self.state.snapshot.has_code(sender) && senders.len() < MAX_SENDERS && !senders.contains(&sender) {
+            senders.push(sender);
+            cx.generator.accounts.push(sender);
+        }
+    }
+
+    /// Moves the calls so far into the setup, if the sequence has no room for another.
+    pub(super) fn make_room(&mut self, cx: &mut Context, executor: &mut Executor, name: &str) {
+        if self.state.depth >= cx.max_depth
+            && let Some(mark) = cx.session.harness.mark(name)
+            && let Some(root) = self.cheat(cx, executor, name, SetupStep::Call(mark))
+        {
+            self.state = root;
+        }
+    }
+
     /// Makes a call, and then mutations of it from the same state. Returns the state after it if it succeeds.
-    fn call(
+    pub(super) fn call(
         &self,
         cx: &mut Context,
         executor: &mut Executor,
@@ -102,21 +136,30 @@ impl Repetition {
     }
 
     /// Runs a test-only step. Returns a new root state whose setup includes that step and all earlier calls.
-    fn cheat(&self, cx: &mut Context, executor: &mut Executor, name: &str, step: Transaction) -> Option<Arc<State>> {
+    pub(super) fn cheat(
+        &self,
+        cx: &mut Context,
+        executor: &mut Executor,
+        name: &str,
+        step: SetupStep,
+    ) -> Option<Arc<State>> {
         let (harness, state) = (cx.session.harness.clone(), &self.state);
-        if state.setup.steps().len() + state.depth >= MAX_STEPS {
+        if harness.test_steps(&state.setup).len() + state.depth >= MAX_STEPS {
             return None;
         }
         cx.session.count();
-        let mark = (harness.repeated_test(&state.setup) != Some(name)).then(|| harness.mark(name)).flatten();
+        let mark = (harness.repeated_test(&state.setup) != Some(name))
+            .then(|| harness.mark(name))
+            .flatten()
+            .map(SetupStep::Call);
         let mut snapshot = state.snapshot.clone();
         for step in mark.iter().chain([&step]) {
-            let (outcome, after) = harness.world.act(executor, &harness.calls, Action::Call(step), &snapshot);
+            let (outcome, after) = harness.world.act(executor, &harness.calls, Action::of(step), &snapshot);
             cx.cost.total += outcome.gas.min(super::cost::gas_of(&outcome, executor.observation()));
             snapshot = (outcome.status == Status::Success).then_some(after)?;
         }
         cx.know_created(&snapshot);
-        let added = state.last_calls(state.depth).into_iter().cloned().chain(mark).chain([step]).map(SetupStep::Call);
+        let added = state.last_calls(state.depth).into_iter().cloned().map(SetupStep::Call).chain(mark).chain([step]);
         let setup = Setup::new(state.setup.steps().iter().cloned().chain(added).collect())?;
         Some(Arc::new(State::root_beside(&cx.roots[0], snapshot, setup, &cx.session.meter)))
     }

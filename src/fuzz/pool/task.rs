@@ -93,6 +93,8 @@ impl Task {
     /// The rounds until its next turn. They grow with the time since the last new coverage.
     pub(super) fn rounds(&self) -> u64 {
         match &self.work {
+            // Recorded tests are few, and the contracts with expensive fixtures need them most.
+            Work::Fuzz(fuzzer) if fuzzer.has_recorded_tests() => 1,
             Work::Fuzz(fuzzer) => fuzzer.rounds() * self.overdraft.clamp(1, MAX_OVERDRAFT),
             Work::Shrink(_) => 1,
             Work::Diff(differ) => differ.rounds(),
@@ -104,6 +106,7 @@ impl Task {
         match &mut self.work {
             Work::Fuzz(fuzzer) => {
                 let slice = (SLICE_GAS / (fuzzer.gas() / fuzzer.transactions().max(1)).max(1)).clamp(1, SLICE);
+                let slice = if fuzzer.has_recorded_tests() { SLICE } else { slice };
                 let (gas, blocks) = (fuzzer.gas(), budget::used());
                 let transactions = fuzzer.run(executor, slice.min(most), most, stop);
                 self.overdraft = ((fuzzer.gas() - gas) / SLICE_GAS).max((budget::used() - blocks) / SLICE_BLOCKS);

@@ -70,6 +70,8 @@ pub struct Session {
     has_reported_undeployable: AtomicBool,
     /// Whether the contract is fuzzed in the world of a test contract as well.
     has_other_world: AtomicBool,
+    /// For an inferred world, the sessions of its contract in the project's own worlds.
+    pub(super) real_worlds: Mutex<Vec<std::sync::Weak<Session>>>,
     support: AtomicBool,
     pub(super) tests_per_product: AtomicU64,
     /// The lookahead analysis, with the version of its targets; dropped when the targets no longer guide the fuzzers.
@@ -93,7 +95,7 @@ impl Session {
         let meter = MemoryAccount::new();
         Self {
             coverage: Coverage::new(harness.programs.clone(), meter.clone()),
-            own_coverage: harness.suite().map(|_| Coverage::new(harness.programs.clone(), meter.clone())),
+            own_coverage: harness.observed_in().map(|_| Coverage::new(harness.programs.clone(), meter.clone())),
             targets: Arc::default(),
             meter,
             harness,
@@ -112,6 +114,7 @@ impl Session {
             shrinks: ShrinkQueue::default(),
             has_reported_undeployable: AtomicBool::new(false),
             has_other_world: AtomicBool::new(false),
+            real_worlds: Mutex::default(),
             support: AtomicBool::new(false),
             tests_per_product: AtomicU64::new(1),
             lookahead: Mutex::default(),
@@ -152,6 +155,7 @@ impl Session {
             shrinks: ShrinkQueue::default(),
             has_reported_undeployable: AtomicBool::new(false),
             has_other_world: AtomicBool::new(false),
+            real_worlds: Mutex::default(),
             support: AtomicBool::new(false),
             tests_per_product: AtomicU64::new(1),
             lookahead: Mutex::default(),

@@ -28,6 +28,7 @@ impl Finding {
         let plan = |id| Harness::with_config(before.clone(), programs.clone(), id, config).ok();
         let harness = Arc::new(match saved.suite(build).ok()? {
             Some(suite) => saved.harness_in(&plan(predecessor(before, build, suite)?)?, contract)?,
+            None if self.harness.recorded().is_some() => self.harness.recorded_on(before, programs, contract)?,
             None => plan(contract)?,
         });
         let compared = LayoutChecks::of(before, config).findings(&harness, config, self.discovery);

@@ -102,6 +102,13 @@ fn setup_line(harness: &Harness, sequence: &Sequence, setup: &[Step]) -> Option<
     if harness.kind() == HarnessKind::Test && setup.len() > 1 {
         return Some(Step { call: format!("{}.{}", harness.compiled().name, last.call), ..last.clone() });
     }
+    if let Some(file) = harness.recorded().filter(|_| !sequence.transactions.is_empty()).map(|it| &it.history.file) {
+        let steps = sequence.setup.steps().iter().zip(setup).filter(|(step, _)| !harness.is_mark(step));
+        let (call, count) = (format!("a fixture of {file}"), steps.clone().count());
+        let ending = format!("{} ({count} step{})", last.ending, if count == 1 { "" } else { "s" });
+        let sender = steps.last().map_or(last, |(_, it)| it).sender.clone();
+        return Some(Step { call, ending, sender, ..last.clone() });
+    }
     if harness.has_fixed_setup() || sequence.transactions.is_empty() || setup.len() == 1 {
         return Some(last.clone());
     }
@@ -137,7 +144,7 @@ fn reason(harness: &Harness, step: &harness::Step<'_>, names: Names<'_>) -> Opti
     }
     let is_own = |call: &&CallNode| call.depth == 1 && call.kind != CallKind::Create;
     let call = step.executor.observation().calls.nodes().iter().rfind(is_own)?;
-    let callee = harness.calls.at(call.target).filter(|_| !call.success)?;
+    let callee = harness.calls.at(call.target).filter(|_| !call.success && call.kind != CallKind::Delegate)?;
     let decoded = Transaction { value: call.value, ..Transaction::decode(&call.input, callee, &harness.calls).ok()? };
     let [caller, callee] = [call.caller, call.target].map(|address| sender(names, address));
     let function = display_call(&decoded, &harness.calls, names);

@@ -2,6 +2,7 @@
 
 mod aim;
 mod answer;
+mod backlog;
 mod call_from_state;
 mod crossover;
 mod deploy;
@@ -13,7 +14,9 @@ mod live_values;
 mod mutate_last;
 mod mutate_sequence;
 mod pay_in;
+mod prerequisites;
 mod recombine;
+mod recorded;
 mod rehearsed;
 mod repay;
 mod replay;
@@ -39,6 +42,7 @@ impl Stages {
     pub(super) fn new(cx: &Context) -> Self {
         let calls = &cx.session.harness.calls;
         let mut stages = Self(vec![
+            ("from-recording", Box::new(recorded::FromRecording::default())),
             ("replay", Box::new(replay::Replay::default())),
             ("deploy", Box::new(deploy::Deploy::default())),
             ("unit-tests", Box::new(unit_tests::UnitTests::of(calls))),
@@ -51,7 +55,9 @@ impl Stages {
             ("pay-in", Box::new(pay_in::PayIn)),
             ("withdraw", Box::new(withdraw::Withdraw::AtOnce)),
             ("finish", Box::new(finish::Finish)),
+            ("backlog", Box::new(backlog::Backlog)),
             ("aim", Box::new(aim::Aim::default())),
+            ("prerequisites", Box::new(prerequisites::Prerequisites::default())),
             ("search", Box::new(search::JustMissed::new(cx.session.tuning.clone()))),
             ("withdraw", Box::new(withdraw::Withdraw::NowAndThen)),
             ("falsify", Box::new(falsify::Falsify)),

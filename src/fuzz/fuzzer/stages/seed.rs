@@ -12,9 +12,6 @@ use crate::{
 };
 use std::collections::BTreeMap;
 
-/// Calls that are tried right after a test. Heuristic.
-const CALLS_BEYOND: usize = 8;
-
 #[derive(Default)]
 pub(super) struct FromTests {
     seeds: Seeds,
@@ -59,11 +56,7 @@ impl Stage for FromTests {
         if seed.is_unit_test && !std::sync::Arc::ptr_eq(&state, &root) {
             cx.keep_state(&state);
         }
-        for _ in 0..CALLS_BEYOND {
-            let Some(mut transaction) = cx.state_changing().filter(|_| !budget.is_spent()) else { return };
-            cx.reuse_arguments(&state, &mut transaction);
-            cx.execute(executor, &state, transaction, KeepState::IfNewPath, budget);
-        }
+        cx.call_beyond(executor, &state, budget);
     }
 
     fn join(&mut self, session: &Session) {

@@ -23,10 +23,14 @@ fn deploy(
     untyped: impl FnOnce(&Writer<'_>) -> Code,
 ) -> Creation {
     let sender = writer.address(deployment.sender);
-    let code = match may_create.then(|| writer.create(deployment)).flatten() {
+    // A recording's own bytecode is in no support file.
+    let has_type =
+        writer.harness.recorded().is_none() || writer.harness.deployed_contract(deployment.instance).is_some();
+    let code = match (may_create && has_type).then(|| writer.create(deployment)).flatten() {
         Some(code) => code,
         None => {
-            let untyped = from_support_file(writer, deployment).unwrap_or_else(|| untyped(writer));
+            let untyped =
+                has_type.then(|| from_support_file(writer, deployment)).flatten().unwrap_or_else(|| untyped(writer));
             writer.deployed(deployment.instance);
             untyped
         }
@@ -55,14 +59,17 @@ pub(super) fn other(writer: &mut Writer<'_>, deployment: &Deployment, project: &
         }
     };
     let name = instance_name(suite, harness, deployment.instance);
-    let place =
-        if World::is_at_fixed_address(deployment.instance, &harness.calls) || Signer::at(deployment.sender).is_some() {
-            Place::Fixed(instance.address)
-        } else if suite.style.frees_addresses {
-            Place::Anywhere
-        } else {
-            Place::Nonce(deployment.instance.0)
-        };
+    let place = if harness.recorded().is_some() {
+        let nonce = (0..=u16::MAX).find(|nonce| deployment.sender.create(u64::from(*nonce)) == instance.address);
+        nonce.map_or(Place::Fixed(instance.address), Place::Nonce)
+    } else if World::is_at_fixed_address(deployment.instance, &harness.calls) || Signer::at(deployment.sender).is_some()
+    {
+        Place::Fixed(instance.address)
+    } else if suite.style.frees_addresses {
+        Place::Anywhere
+    } else {
+        Place::Nonce(deployment.instance.0)
+    };
     let creation = deploy(writer, deployment, may_create && !matches!(place, Place::Fixed(_)), |writer| Code::Bytes {
         creation: creation_code(harness, deployment.instance, project),
         arguments: encoded(deployment, writer.literals(&deployment.arguments, &instance.interface.constructor.inputs)),
@@ -72,7 +79,9 @@ pub(super) fn other(writer: &mut Writer<'_>, deployment: &Deployment, project: &
 
 /// An expression for an instance's creation code. A compiled contract's code is read from its artifact.
 fn creation_code(harness: &Harness, instance: InstanceId, project: &Project) -> String {
-    let Some(contract) = harness.deployed_contract(instance) else {
+    // A stored sequence may deploy the main instance that a factory creates now.
+    let created = (harness.calls.instance(instance).origin == Origin::Created).then_some(harness.contract);
+    let Some(contract) = harness.deployed_contract(instance).or(created) else {
         return format!("hex\"{}\"", hex::encode(harness.world.creation(instance)));
     };
     let contract = harness.build.contract(contract);

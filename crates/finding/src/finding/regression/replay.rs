@@ -96,6 +96,15 @@ impl<'a> Replayed<'a> {
     ///
     /// If no test can detect it.
     pub(super) fn evidence(&self, finding: &Finding) -> Result<Evidence, RegressionError> {
+        let harness = self.last.harness;
+        if harness.recorded().is_some()
+            && finding.sequence.setup.main().is_none()
+            && self.steps.iter().any(|step| !step.signatures.is_empty())
+        {
+            return Err(RegressionError::NotVisible {
+                why: "its signatures depend on the address that a factory gives the contract, which may differ under forge",
+            });
+        }
         if let Some(evidence) = finding.stored.map(Evidence::Reads).or_else(|| finding.witness.evidence(&self.last)) {
             return Ok(evidence);
         }

@@ -4,15 +4,16 @@ use super::{
     calls::Writer,
     layout::Data,
     replay::ReplayedStep,
-    write::{Call, Code, Creation, Expect, Form, Other, Place},
+    write::{Call, Code, Creation, Expect, Form, Given, Other, Place},
 };
 use crate::{
     compile::{ContractId, SourceId},
     harness::Harness,
-    input::{Interface, Setup, SetupStep, Transaction, Value, encode::decode, print::solidity_string},
+    input::{Interface, Sequence, Setup, SetupStep, Transaction, Value, encode::decode, print::solidity_string},
     world::foundry::CheatStep,
 };
 use alloy_primitives::hex;
+use std::collections::BTreeSet;
 
 impl Writer<'_> {
     /// A step of the setup after the inherited `setUp()`.
@@ -24,7 +25,8 @@ impl Writer<'_> {
         let form = match step {
             CheatStep::Mark => {
                 let test = call.arguments.last().and_then(|name| name.as_str()).unwrap_or_default();
-                Form::Comment(format!("The preparation is that of {}().", test.escape_debug()))
+                let call = if self.harness.recorded().is_some() { "" } else { "()" };
+                Form::Comment(format!("The preparation is that of {}{call}.", test.escape_debug()))
             }
             CheatStep::Deal | CheatStep::Store | CheatStep::Etch | CheatStep::Mock => {
                 // A selector is passed as bytes: a literal would fit both overloads.
@@ -60,6 +62,14 @@ impl Writer<'_> {
             creation: Creation { sender: written.sender.clone(), value: value.as_uint()?.0, code },
         })
     }
+}
+
+/// Funds the senders of a recorded world, if the test makes any calls.
+pub(super) fn recorded_accounts(writer: &Writer<'_>, sequence: &Sequence, calls: &[Transaction]) -> Option<Given> {
+    let genesis = writer.harness.recorded().filter(|_| !calls.is_empty()).map(|_| &writer.harness.world.genesis)?;
+    let senders = BTreeSet::from_iter(sequence.setup.as_calls().iter().chain(calls).map(|it| it.sender));
+    let funded = senders.into_iter().filter(|it| writer.name(*it).is_none() && !genesis.balance(*it).is_zero());
+    Some(Given { instances: Vec::new(), balances: funded.map(|it| (it.to_string(), genesis.balance(it))).collect() })
 }
 
 /// The files of the contracts that the test steps of a setup deploy.

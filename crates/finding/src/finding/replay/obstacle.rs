@@ -81,11 +81,11 @@ impl Run<'_> {
         }
         // Test steps are calls like any other, except for their cheatcodes.
         let planned = sequence.setup.steps().len() - harness.test_steps(&sequence.setup).len();
-        if at >= planned && harness.cheat_step(call).is_none() {
+        if at >= planned && !is_required && harness.cheat_step(call).is_none() {
             return ControlFlow::Break(None);
         }
         let repaired = with_planned_arguments(harness, sequence, |index| index == at);
-        let is_rejection = repaired.is_none() && self.accepts_planned(call);
+        let is_rejection = repaired.is_none() && harness.recorded().is_none() && self.accepts_planned(call);
         ControlFlow::Break((!is_rejection).then(|| Obstacle::new(failure(), "make the setup succeed again", repaired)))
     }
 

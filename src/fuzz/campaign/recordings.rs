@@ -1,0 +1,133 @@
+//! [`Recordings`] are the project's recordings on one build: the worlds that they give, and remarks on the parts that
+//! cannot be used.
+
+use super::planning::Planning;
+use crate::{
+    budget::Budget,
+    compile::{Build, ContractId},
+    fuzz::session::{remarks::Remark, sessions::is_product},
+    harness::{Harness, HarnessKind},
+    project::Products,
+    recording::{self, Recording},
+    world::recorded::{History, Problem},
+};
+use rayon::iter::{IntoParallelRefIterator, ParallelIterator};
+use std::{cmp::Reverse, path::Path, sync::Arc};
+
+/// The most recordings that are used, and the most problems that are listed for each. Heuristic.
+const MAX_FILES: usize = 8;
+const MAX_PROBLEMS: usize = 12;
+
+#[derive(Default)]
+pub(super) struct Recordings {
+    pub(super) worlds: Vec<Harness>,
+    pub(super) remarks: Vec<Remark>,
+    pub(super) is_interrupted: bool,
+}
+
+impl Recordings {
+    /// Reads and replays the recordings, and plans the worlds of the `selected` contracts.
+    pub(super) fn plan(planning: &Planning<'_>, selected: &[ContractId]) -> Self {
+        let (mut all, build) = (Self::default(), planning.build);
+        let Some(root) = root_of(build) else { return all };
+        for (index, path) in recording::files(root).into_iter().enumerate() {
+            let file = format!("{}/{}", recording::FOLDER, path.file_name().unwrap_or_default().to_string_lossy());
+            let whole = Remark { path, file, line: 1, message: String::new() };
+            let result = match index < MAX_FILES {
+                true => all.add(planning, selected, &whole),
+                false => Err(format!(
+                    "the recording is not used, since only {MAX_FILES} are; delete those that are outdated"
+                )),
+            };
+            all.remarks.extend(result.err().map(|message| Remark { message, ..whole }));
+        }
+        all
+    }
+
+    /// Adds one recording. `whole` is the location of its file.
+    fn add(&mut self, planning: &Planning<'_>, selected: &[ContractId], whole: &Remark) -> Result<(), String> {
+        let (Planning { build, programs, config, stop, .. }, file) = (planning, &whole.file);
+        let recording = Arc::new(Recording::read(&whole.path).map_err(|error| error.to_string())?);
+        let history = Budget::until(stop.clone()).run(|| History::new(build, programs, file, &recording));
+        self.is_interrupted |= history.is_err();
+        let history =
+            history.map_err(|_| "the run ended while the recording was being replayed; allow more `--seconds`")?;
+        let history = Arc::new(history.map_err(|error| format!("the recording is not used: {error}"))?);
+        let products = build.products(config);
+        let wanted = selected.par_iter().filter(|id| has_production_code(build, &products, **id));
+        let worlds: Vec<Harness> = wanted.filter_map(|id| Harness::recorded_in(&history, *id)).collect();
+
+        let mut remark = |contract: Option<ContractId>, message: String| {
+            let own = contract.map(|id| build.contract(id)).filter(|it| !build.source(it.source).foreign);
+            self.remarks.push(match own.map(|it| (build.source(it.source), it.span.start)) {
+                Some((it, start)) => {
+                    Remark { path: it.path.clone(), file: it.name.clone(), line: it.lines.line(start), message }
+                }
+                None => Remark { message, ..whole.clone() },
+            });
+        };
+        for sentence in recording.left_out.iter().take(MAX_PROBLEMS) {
+            remark(None, format!("left out of the recording: {}", sentence.replace(char::is_control, " ")));
+        }
+        // Files that are compiled later are not missing.
+        for Problem { contract, why, steps } in
+            largest(&history.problems).into_iter().filter(|_| build.later.is_empty())
+        {
+            let steps = if steps == 1 { "1 step".to_owned() } else { format!("{steps} steps") };
+            remark(
+                contract,
+                format!(
+                    "{steps} of {file} cannot be replayed: {why}; if the code or the tests have changed, run `bellwether record` again"
+                ),
+            );
+        }
+        for harness in &worlds {
+            if let Some(count @ 1..) = harness.recorded().map(|it| it.left_out) {
+                let name = &harness.compiled().name;
+                remark(
+                    None,
+                    format!(
+                        "{count} of the tests of `{name}` are not fully used as seeds: they are too large, or deploy it in another way; record them under another `--name`"
+                    ),
+                );
+            }
+        }
+        self.worlds.extend(worlds);
+        Ok(())
+    }
+}
+
+/// Whether a recorded world has a contract whose file has no code in this build.
+pub(super) fn lacks_code(harness: &Harness, is_missing: impl Fn(&String) -> bool) -> bool {
+    let contracts = harness.calls.deployed().flat_map(|(id, _)| harness.blueprint(id).code());
+    let mut files = contracts.map(|id| &harness.build.source(harness.build.contract(id).source).name);
+    harness.recorded().is_some() && files.any(is_missing)
+}
+
+/// The problems that cost the most steps, and one that sums up the rest.
+fn largest(problems: &[Problem]) -> Vec<Problem> {
+    let mut problems = problems.to_vec();
+    problems.sort_by_key(|it| Reverse(it.steps));
+    if problems.len() > MAX_PROBLEMS + 1 {
+        let rest = problems.split_off(MAX_PROBLEMS);
+        let (why, steps) = (format!("{} further causes", rest.len()), rest.iter().map(|it| it.steps).sum());
+        problems.push(Problem { contract: None, why, steps });
+    }
+    problems
+}
+
+/// The project's root: the folder that the names of its own sources are relative to.
+fn root_of(build: &Build) -> Option<&Path> {
+    let own = build.sources.iter().filter(|it| !it.foreign && it.path.ends_with(&it.name));
+    own.filter_map(|it| it.path.ancestors().nth(Path::new(&it.name).components().count())).next()
+}
+
+/// Whether a contract is production code, or a test's subclass or wrapper of some.
+fn has_production_code(build: &Build, products: &Products, id: ContractId) -> bool {
+    let contract = build.contract(id);
+    let sources = std::collections::BTreeSet::from_iter(contract.runtime.map.iter().filter_map(|it| it.source));
+    let mut others = sources.into_iter().filter(|it| *it != contract.source).map(|it| build.source(it));
+    is_product(build, products, id)
+        || HarnessKind::of(build, id) == HarnessKind::Contract
+            && others.any(|it| !it.foreign && products.support(&it.name, "").is_none())
+}
