@@ -54,7 +54,8 @@ impl TestRun {
             }
             Err(error) => (MessageType::ERROR, format!("cannot start `bellwether record`: {error}")),
         };
-        let advice = if kind == MessageType::WARNING { " (The server's log has the tests' output.)" } else { "" };
+        let advice = format!(" (For the tests' output, run `bellwether record -- {}`.)", self.command);
+        let advice = if kind == MessageType::WARNING { advice.as_str() } else { "" };
         Outgoing::Show(kind, format!("Bellwether: {summary}{advice}"))
     }
 
