@@ -124,7 +124,7 @@ async function generateTests(running: Client): Promise<void> {
 /** A generated test does not compile without its support file. */
 async function saveSupportFile(saved: TextDocument): Promise<void> {
   const isWaiting = (document: TextDocument) => document.isDirty && document.fileName.endsWith("Support.bellwether.sol");
-  if (saved.fileName.endsWith(".bellwether.t.sol")) {
+  if (saved.fileName.endsWith(".bellwether.t.sol") || saved.fileName.endsWith("World.t.sol")) {
     await Promise.all(workspace.textDocuments.filter(isWaiting).map((document) => document.save()));
   }
 }

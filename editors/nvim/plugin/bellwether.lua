@@ -54,7 +54,7 @@ vim.api.nvim_create_autocmd('DiagnosticChanged', {
 -- A generated test does not compile without its support file.
 vim.api.nvim_create_autocmd('BufWritePre', {
   group = group,
-  pattern = '*.bellwether.t.sol',
+  pattern = { '*.bellwether.t.sol', '*World.t.sol' },
   nested = true,
   callback = function()
     for _, buffer in ipairs(vim.fn.getbufinfo({ bufmodified = 1 })) do

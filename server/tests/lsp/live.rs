@@ -143,7 +143,7 @@ fn each_quick_fix_gives_a_world_once_it_is_filled_in() {
             function open() external { assert(++count < 2); }
         }";
     for (title, file, blank, filled) in [
-        ("Write a setUp()", "test/SafeWorld.t.sol", "uint256 code;", "uint256 code = 7391256084;"),
+        ("Write a setUp()", "test/SafeWorld.t.sol", "code: 1e24", "code: 7391256084"),
         ("Add [world.Safe]", "bellwether.toml", "# constructor.code = \"0\"", "constructor.code = \"7391256084\""),
     ] {
         let project = Project::files(&[("foundry.toml", ""), ("src/Safe.sol", source)]);

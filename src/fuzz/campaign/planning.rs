@@ -7,7 +7,10 @@ use crate::{
     fuzz::session::remarks::Remark,
     harness::Harness,
     project::Config,
-    world::{Plans, WorldError, foundry::is_script},
+    world::{
+        Plans, WorldError,
+        foundry::{is_dedicated_world, is_script},
+    },
 };
 use rayon::iter::{IntoParallelRefIterator, ParallelBridge, ParallelIterator};
 use std::{
@@ -23,15 +26,20 @@ const MAX_WAIT: Duration = Duration::from_secs(1);
 /// A contract with its world, or the reason why it has none.
 pub(super) type Planned = (ContractId, Result<Result<Harness, WorldError>, Interrupted>);
 
-/// A remark on a deploy script that failed and so cannot be used as a world.
+/// A remark on a deploy script, or a `setUp()` without tests, that failed and so cannot be used as a world.
 pub(super) fn unused_script(build: &Build, (id, planned): &Planned) -> Option<Remark> {
-    let error = planned.as_ref().ok()?.as_ref().err().filter(|_| is_script(build, *id))?;
+    let error = match planned.as_ref().ok()? {
+        Ok(harness) => harness.world.setup_failure.clone()?,
+        Err(error) => error.to_string(),
+    };
+    let (what, remedy) = if is_script(build, *id) {
+        ("the deploy script", "give it defaults with `vm.envOr`, or deploy the contracts in a `setUp()`")
+    } else {
+        is_dedicated_world(build, *id).then_some(("the contract", "correct its `setUp()`"))?
+    };
     let contract = build.contract(*id);
     let source = build.source(contract.source);
-    let message = format!(
-        "the deploy script `{}` is not used as a world: {error}; give it defaults with `vm.envOr`, or deploy the contracts in a `setUp()`",
-        contract.name
-    );
+    let message = format!("{what} `{}` is not used as a world: {error}; {remedy}", contract.name);
     Some(Remark {
         path: source.path.clone(),
         file: source.name.clone(),

@@ -7,3 +7,4 @@ pub(super) mod outlines;
 pub(super) mod survey;
 mod unreached;
 pub(super) mod variables;
+mod working_setup;

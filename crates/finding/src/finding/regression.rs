@@ -22,6 +22,7 @@ mod support;
 mod support_file;
 mod test_steps;
 mod verify;
+mod world_file;
 mod write;
 
 use super::model::Finding;
@@ -85,7 +86,8 @@ pub fn regression_path(finding: &Finding, project: &Project) -> PathBuf {
 /// The file for the generated tests of a world.
 pub fn test_path(harness: &Harness, project: &Project) -> PathBuf {
     let (build, contract) = (&harness.build, harness.compiled());
-    let suite = harness.suite().map(|suite| format!("In{}", suite.name)).unwrap_or_default();
+    let suite = harness.suite().map(|suite| suite.name.as_str()).or(harness.recorded().map(|_| "Recording"));
+    let suite = suite.map(|name| format!("In{name}")).unwrap_or_default();
     let file = format!("{}{suite}.bellwether.t.sol", contract.name);
     let shares = |other: &&std::sync::Arc<crate::compile::Contract>| {
         let source = build.source(other.source);

@@ -17,6 +17,7 @@ pub fn world_entry(build: &Build, contract: ContractId) -> String {
     let contract = build.contract(contract);
     let interface = Interface::new(&contract.abi, &|_| None);
     let mut text = format!("[world.{}]\n", contract.name);
+    text += "# instances.token = \"BuiltinERC20\" # Or one of your contracts: \"Token(alice, 1e18)\".\n";
     for input in interface.constructor.inputs.iter().filter(|input| !input.name.is_empty()) {
         let _ = match input.ty.is_contract() {
             true => writeln!(text, "# parameters.{} = \"stand-in\"", input.name),
@@ -38,7 +39,8 @@ fn example(ty: &Type) -> String {
     if ty.is_address() { "alice".to_owned() } else { to_text(&ty.zero()) }
 }
 
-/// The path and the text of a test contract whose `setUp()` deploys a contract.
+/// The path and the text of a test contract whose `setUp()` deploys a contract with blank arguments. It serves where no
+/// inferred world can be written.
 pub fn set_up_file(build: &Build, contract: ContractId, project: &Project) -> (PathBuf, String) {
     let contract = build.contract(contract);
     let (source, name) = (build.source(contract.source), &contract.name);

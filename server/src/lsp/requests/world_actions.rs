@@ -1,16 +1,18 @@
 //! Quick fixes that scaffold a deployment for a contract that is not fuzzed or has functions that never succeed.
 
-use super::file_edits;
+use super::{file_edits, record};
 use crate::lsp::{client::command::SHOW_TEST, lenses::head, project::results::Results, view::View};
 use bellwether::{
+    code::Programs,
     compile::{Build, ContractId, SourceRange},
-    finding::{FileChange, scaffold},
-    harness::HarnessKind,
+    finding::{FileChange, TestFiles, scaffold},
+    harness::{Harness, HarnessKind},
+    input::Setup,
     project::{CONFIG_FILE, Project},
 };
 use ropey::Rope;
 use serde_json::json;
-use std::path::Path;
+use std::{path::Path, sync::Arc};
 use tower_lsp_server::ls_types::{CodeAction, CodeActionKind, CodeActionOrCommand, Command, Range};
 
 /// The actions for the contracts whose name, or whose always reverting function, is on the lines of a range.
@@ -37,19 +39,47 @@ pub(super) fn actions(view: &View, results: &Results, path: &Path, range: Range)
         left_out.map(|it| (&it.build, it.contract)).chain(blocked.map(|it| (&it.harness.build, it.harness.contract)));
     let contracts =
         contracts.filter(|(build, id)| HarnessKind::of(build, *id) == HarnessKind::Contract && !build.is_wrapper(*id));
-    let fixes =
-        contracts.flat_map(|(build, id)| [set_up, world_entry].map(|fix| fix(view, &compiled.project, build, id)));
-    fixes.flatten().filter_map(|(title, change)| action(view, title, &change)).collect()
+    let mut contracts = contracts.peekable();
+    let recording = contracts.peek().and_then(|_| record::action(compiled));
+    let fixes = contracts.flat_map(|(build, id)| {
+        [set_up(view, results, &compiled.project, build, id), world_entry(view, &compiled.project, build, id)]
+    });
+    recording.into_iter().chain(fixes.flatten().filter_map(|(title, changes)| action(view, title, &changes))).collect()
 }
 
-fn set_up(view: &View, project: &Project, build: &Build, contract: ContractId) -> Option<(String, FileChange)> {
-    let (path, after) = scaffold::set_up_file(build, contract, project);
-    let is_free = project.may_write_test(&path) && file_edits::text(&view.documents, &path).ok()?.is_none();
+/// A title, and the changes. The first changed file is opened.
+type Fix = (String, Vec<FileChange>);
+
+fn set_up(view: &View, results: &Results, project: &Project, build: &Arc<Build>, contract: ContractId) -> Option<Fix> {
+    let (path, blank) = scaffold::set_up_file(build, contract, project);
+    let read = |path: &Path| file_edits::text(&view.documents, path);
+    if !project.may_write_test(&path) || read(&path).ok()?.is_some() {
+        return None;
+    }
+    let inferred = inferred_world(results, project, build, contract)
+        .and_then(|(harness, setup)| TestFiles::read(&path, project, read).ok()?.world(&harness, &setup, project));
     let title = format!("Write a setUp() that deploys {}", build.contract(contract).name);
-    is_free.then_some((title, FileChange { path, before: None, after }))
+    Some((title, inferred.unwrap_or_else(|| vec![FileChange { path, before: None, after: blank }])))
 }
 
-fn world_entry(view: &View, project: &Project, build: &Build, contract: ContractId) -> Option<(String, FileChange)> {
+/// The inferred world of a contract's session. It is planned again if the survey does not have it.
+fn inferred_world(
+    results: &Results,
+    project: &Project,
+    build: &Arc<Build>,
+    contract: ContractId,
+) -> Option<(Arc<Harness>, Setup)> {
+    let mut known = results.survey().contracts.iter().filter(|it| Arc::ptr_eq(&it.harness.build, build));
+    let is_inferred = |it: &Harness| it.contract == contract && it.suite().is_none() && it.recorded().is_none();
+    if let Some(survey) = known.clone().find(|it| is_inferred(&it.harness)) {
+        return Some((survey.harness.clone(), survey.working_setup().unwrap_or_else(|| survey.harness.setup.clone())));
+    }
+    let programs = known.next().map_or_else(|| Arc::new(Programs::of(build)), |it| it.harness.programs.clone());
+    let harness = Arc::new(Harness::with_config(build.clone(), programs, contract, &project.config).ok()?);
+    Some((harness.clone(), harness.setup.clone()))
+}
+
+fn world_entry(view: &View, project: &Project, build: &Build, contract: ContractId) -> Option<Fix> {
     let (path, name) = (project.root.join(CONFIG_FILE), &build.contract(contract).name);
     let before = file_edits::text(&view.documents, &path).ok()?;
     let old = before.as_deref().unwrap_or_default();
@@ -66,10 +96,11 @@ fn world_entry(view: &View, project: &Project, build: &Build, contract: Contract
     let after = old.to_owned() + &if old.contains("\r\n") { entry.replace('\n', "\r\n") } else { entry };
     let is_writable = !path.is_symlink();
     (is_writable && !has_entry)
-        .then(|| (format!("Add [world.{name}] to {CONFIG_FILE}"), FileChange { path, before, after }))
+        .then(|| (format!("Add [world.{name}] to {CONFIG_FILE}"), vec![FileChange { path, before, after }]))
 }
 
-fn action(view: &View, title: String, change: &FileChange) -> Option<CodeActionOrCommand> {
+fn action(view: &View, title: String, changes: &[FileChange]) -> Option<CodeActionOrCommand> {
+    let change = changes.first()?;
     let start = change.before.as_ref().map_or(0, String::len);
     let at = view.documents.encoding.range(&Rope::from_str(&change.after), start..start);
     let arguments = Some(vec![json!(view.documents.uri(&change.path)?), json!(at)]);
@@ -77,7 +108,7 @@ fn action(view: &View, title: String, change: &FileChange) -> Option<CodeActionO
     Some(CodeActionOrCommand::CodeAction(CodeAction {
         title,
         kind: Some(CodeActionKind::QUICKFIX),
-        edit: Some(file_edits::of_changes(&view.documents, view.capabilities, std::slice::from_ref(change))?),
+        edit: Some(file_edits::of_changes(&view.documents, view.capabilities, changes)?),
         command: view.capabilities.show_document.then_some(open),
         ..CodeAction::default()
     }))

@@ -9,9 +9,13 @@ use super::{
     style::Style,
     support_file,
     verify::{Verified, VerifyError, verify},
+    world_file::WorldFile,
     write::Suite,
 };
-use crate::{compile::Compiler, finding::model::Finding, project::Project, syntax::tokens::tokens};
+use crate::{
+    compile::Compiler, finding::model::Finding, harness::Harness, input::Setup, project::Project,
+    syntax::tokens::tokens,
+};
 use std::path::{Path, PathBuf};
 
 /// The file name used to verify a test whose destination is outside the project.
@@ -117,14 +121,32 @@ impl TestFiles {
         let after = change.apply(existing.as_deref().unwrap_or_default());
         let mut changes = vec![FileChange { path: self.path.clone(), before: self.text.clone(), after }];
         if style.shares_support {
-            let new = || support_file::text(style.has_forge_std, &Suite::base_members());
-            let after =
-                support_file::with_imported(self.support.clone().unwrap_or_else(new), mocks.iter().map(String::as_str));
-            if self.support.as_ref() != Some(&after) {
-                changes.push(FileChange { path: self.support_path.clone(), before: self.support.clone(), after });
-            }
+            changes.extend(self.support_with(&mocks, style.has_forge_std));
         }
         Ok(GeneratedTest { name, changes })
+    }
+
+    /// The change that creates the support file or adds these mocks to it, if one is needed.
+    fn support_with(&self, mocks: &[String], has_forge_std: bool) -> Option<FileChange> {
+        let new = || support_file::text(has_forge_std, &Suite::base_members());
+        let after =
+            support_file::with_imported(self.support.clone().unwrap_or_else(new), mocks.iter().map(String::as_str));
+        (self.support.as_ref() != Some(&after)).then(|| FileChange {
+            path: self.support_path.clone(),
+            before: self.support.clone(),
+            after,
+        })
+    }
+
+    /// A new file whose `setUp()` builds an inferred world, then the support file if that changes. `None` if the
+    /// project's compiler is too old, or the support file may not be written.
+    pub fn world(&self, harness: &Harness, setup: &Setup, project: &Project) -> Option<Vec<FileChange>> {
+        let WorldFile { text, mocks } = WorldFile::of(&self.path, harness, setup, project)?;
+        let has_forge_std = support_file::has_forge_std(self.support.as_deref(), project);
+        let support = (!mocks.is_empty()).then(|| self.support_with(&mocks, has_forge_std)).flatten();
+        let world = FileChange { path: self.path.clone(), before: self.text.clone(), after: text };
+        let changes = Vec::from_iter([world].into_iter().chain(support));
+        changes.iter().all(|it| project.may_write_test(&it.path)).then_some(changes)
     }
 
     /// The first of the [`drafts`](Self::drafts) that compiles and fails because of the finding.

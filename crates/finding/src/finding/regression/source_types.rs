@@ -44,6 +44,8 @@ pub(super) struct SourceTypes<'a> {
     /// The compiler of the test.
     solc: Version,
     pub(super) imports: BTreeMap<String, Provider>,
+    /// The file that declares each imported name, since two files may declare the same one.
+    declarers: BTreeMap<String, Option<SourceId>>,
     /// Pending statements that must precede the expressions returned so far.
     pub(super) statements: Vec<String>,
     /// The contract type of each variable.
@@ -62,9 +64,9 @@ struct ContractType<'a> {
 
 impl<'a> SourceTypes<'a> {
     pub(super) fn new(harness: &'a Harness, solc: &Version, taken: impl IntoIterator<Item = String>) -> Self {
-        let (imports, statements, variables) = Default::default();
+        let (imports, declarers, statements, variables) = Default::default();
         let solc = Version::new(solc.major, solc.minor, solc.patch);
-        Self { harness, solc, imports, statements, variables, taken: taken.into_iter().collect() }
+        Self { harness, solc, imports, declarers, statements, variables, taken: taken.into_iter().collect() }
     }
 
     /// Records that a variable has a contract type.
@@ -94,23 +96,47 @@ impl<'a> SourceTypes<'a> {
     ) -> Option<(String, Vec<String>)> {
         match self.harness.calls.instance(id).origin {
             Origin::StandIn => {
-                self.imports.insert(STAND_IN.to_owned(), Provider::SupportFile);
+                self.import(STAND_IN, None)?;
                 Some((STAND_IN.to_owned(), Vec::new()))
             }
             Origin::Proxy(implementation) if self.harness.deployed_contract(id).is_none() => {
                 let address = names(self.harness.calls.instance(implementation).address)?;
-                self.imports.insert(PROXY.to_owned(), Provider::SupportFile);
+                self.import(PROXY, None)?;
                 Some((PROXY.to_owned(), vec![address]))
             }
-            Origin::Deployed => self.attempt(|types| {
-                let contract = types.type_of(id)?;
-                let inputs = contract.abi.constructor.as_ref().map_or(&[][..], |it| &it.inputs);
-                let arguments = types.arguments(contract, values, inputs, names)?;
-                types.import(contract.name, contract.source)?;
-                Some((contract.name.to_owned(), arguments))
-            }),
+            Origin::Deployed => self.construction(self.type_of(id)?, values, names),
             _ => None,
         }
+    }
+
+    /// Like [`Self::creation`], for a proxy contract of the project.
+    pub(super) fn proxy_creation(
+        &mut self,
+        id: InstanceId,
+        values: &[Value],
+        names: Names<'_>,
+    ) -> Option<(String, Vec<String>)> {
+        self.construction(self.contract_type(self.harness.deployed_contract(id)?), values, names)
+    }
+
+    fn construction(
+        &mut self,
+        contract: ContractType<'_>,
+        values: &[Value],
+        names: Names<'_>,
+    ) -> Option<(String, Vec<String>)> {
+        self.attempt(|types| {
+            let inputs = contract.abi.constructor.as_ref().map_or(&[][..], |it| &it.inputs);
+            let arguments = types.arguments(contract, values, inputs, names)?;
+            types.import(contract.name, contract.source)?;
+            Some((contract.name.to_owned(), arguments))
+        })
+    }
+
+    /// The contract type of an instance, and an `address` expression cast to it.
+    pub(super) fn as_instance(&mut self, id: InstanceId, address: &str) -> Option<(String, String)> {
+        let contract = self.type_of(id)?;
+        Some((contract.name.to_owned(), self.cast(contract, address)?))
     }
 
     /// The receiver and the arguments of a call, whose callee is at the expression `address`.
@@ -166,10 +192,18 @@ impl<'a> SourceTypes<'a> {
         ContractType { name: &contract.name, abi: &contract.abi, source: Some(contract.source) }
     }
 
-    fn import(&mut self, name: &str, from: Option<SourceId>) -> Option<()> {
-        let is_usable = from.is_none_or(|source| compiles_with(&self.harness.build, source, &self.solc));
+    fn import(&mut self, name: &str, declarer: Option<SourceId>) -> Option<()> {
+        self.import_from(name, declarer, declarer)
+    }
+
+    /// Imports a name from a file that has it in scope. `None` stands for the support file.
+    fn import_from(&mut self, name: &str, declarer: Option<SourceId>, from: Option<SourceId>) -> Option<()> {
+        let is_usable =
+            from.map_or(self.solc.minor >= 8, |source| compiles_with(&self.harness.build, source, &self.solc));
         let provider = from.map_or(Provider::SupportFile, Provider::Source);
-        (is_usable && !RESERVED.contains(&name)).then(|| {
+        let is_free = !RESERVED.contains(&name) && self.declarers.get(name).is_none_or(|known| *known == declarer);
+        (is_usable && is_free).then(|| {
+            self.declarers.insert(name.to_owned(), declarer);
             self.imports.entry(name.to_owned()).or_insert(provider);
         })
     }
@@ -212,7 +246,8 @@ impl<'a> SourceTypes<'a> {
     fn import_type(&mut self, owner: ContractType<'_>, ty: &str) -> Option<()> {
         let (build, name, declarer) = (&self.harness.build, top_name(ty), self.declarer(owner, ty)?);
         let names_it = |id: &SourceId| tokens(&build.source(*id).text).iter().any(|token| token.text == name);
-        self.import(name, owner.source.filter(|id| build.source(declarer).foreign && names_it(id)).or(Some(declarer)))
+        let from = owner.source.filter(|id| build.source(declarer).foreign && names_it(id)).unwrap_or(declarer);
+        self.import_from(name, Some(declarer), Some(from))
     }
 
     fn arguments(

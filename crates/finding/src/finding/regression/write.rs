@@ -1,7 +1,7 @@
 //! Writes tests as Solidity, formatted like `forge fmt`: a whole file, or the members that one test adds to a contract. The
 //! content of the test is decided before, in its plan.
 
-mod body;
+pub(super) mod body;
 mod evidence;
 
 use super::{
@@ -403,7 +403,7 @@ impl Suite {
     }
 }
 
-fn set_up_body(accounts: &[Account], start: Moment, chain_id: u64) -> String {
+pub(super) fn set_up_body(accounts: &[Account], start: Moment, chain_id: u64) -> String {
     let mut body = Lines::default();
     body.line(&format!("vm.chainId({chain_id});"));
     body.moment(start);
@@ -416,11 +416,11 @@ fn set_up_body(accounts: &[Account], start: Moment, chain_id: u64) -> String {
 /// The interface of the cheatcodes and its instance, in a contract that inherits a test contract.
 const OWN_VM: (&str, &str) = ("BellwetherVm", "BELLWETHER_VM");
 
-fn name_of(declaration: &str) -> &str {
+pub(super) fn name_of(declaration: &str) -> &str {
     declaration.split('(').next().unwrap_or_default()
 }
 
-fn constant(account: &Account) -> String {
+pub(super) fn constant(account: &Account) -> String {
     format!("    address constant {} = {};\n", account.name, account.address)
 }
 
@@ -472,7 +472,7 @@ impl Test {
 }
 
 /// Whether code uses this identifier, other than as a member of something.
-fn uses(code: &str, name: &str) -> bool {
+pub(super) fn uses(code: &str, name: &str) -> bool {
     tokens(code).iter().any(|token| token.text == name && !code[..token.start].ends_with('.'))
 }
 

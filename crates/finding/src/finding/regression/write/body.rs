@@ -18,7 +18,42 @@ use crate::{
 use alloy_primitives::U256;
 
 /// Local variables that statements share, with their types.
-const LOCALS: [(&str, &str); 3] = [("bool", "success"), ("bytes memory", "result"), ("bytes memory", "code")];
+pub(in crate::finding::regression) const LOCALS: [(&str, &str); 3] =
+    [("bool", "success"), ("bytes memory", "result"), ("bytes memory", "code")];
+
+impl Preparation {
+    /// The statements of this step, without the prank of its sender.
+    pub(in crate::finding::regression) fn unpranked(mut self) -> String {
+        let sender = match &mut self {
+            Self::Deploy(other) => &mut other.creation.sender,
+            Self::Call(call) => &mut call.sender,
+        };
+        "address(this)".clone_into(sender);
+        let (name, comment, creation, given, after, calls, subject, question) = Default::default();
+        let (message, pin, origin, variables, abi, imports) = Default::default();
+        // Without a last call, nothing reads the evidence.
+        let (before, evidence) = (vec![self], Evidence::Refused);
+        Test {
+            name,
+            comment,
+            before,
+            creation,
+            given,
+            after,
+            calls,
+            evidence,
+            subject,
+            question,
+            message,
+            pin,
+            origin,
+            variables,
+            abi,
+            imports,
+        }
+        .statements()
+    }
+}
 
 impl Test {
     /// The lines between the function's braces.
@@ -32,10 +67,7 @@ impl Test {
         for (name, expression) in instances.filter(|(name, _)| uses(&statements, name)) {
             head.line(&format!("address {name} = {expression};"));
         }
-        if statements.to_lowercase().contains(&format!("{STRANGERS_CONTRACT:x}")) {
-            head.line("// A contract that accepts every call and returns nothing.");
-            head.line(&format!("vm.etch({STRANGERS_CONTRACT}, hex\"00\");"));
-        }
+        etch_stranger(&statements, &mut head);
         head.blank();
         head.text + &statements
     }
@@ -248,6 +280,14 @@ impl Test {
     }
 }
 
+/// Creates the outside contract of inferred worlds, if the statements have its address.
+pub(in crate::finding::regression) fn etch_stranger(statements: &str, head: &mut Lines) {
+    if statements.to_lowercase().contains(&format!("{STRANGERS_CONTRACT:x}")) {
+        head.line("// A contract that accepts every call and returns nothing.");
+        head.line(&format!("vm.etch({STRANGERS_CONTRACT}, hex\"00\");"));
+    }
+}
+
 /// Turns an account into the attacker's contract.
 fn react(AttackerCallback { account, does, then, answer }: &AttackerCallback, body: &mut Lines) {
     let arguments = |it: &CallBack| [account.clone(), it.target.clone(), amount(it.value), it.data.expression()];
@@ -265,7 +305,7 @@ fn react(AttackerCallback { account, does, then, answer }: &AttackerCallback, bo
 }
 
 /// Call options such as `{value: 1 ether}`, or nothing.
-fn options(value: U256, gas: Option<&str>) -> String {
+pub(in crate::finding::regression) fn options(value: U256, gas: Option<&str>) -> String {
     let value = (!value.is_zero()).then(|| format!("value: {}", amount(value)));
     let options: Vec<String> = value.into_iter().chain(gas.map(|gas| format!("gas: {gas}"))).collect();
     if options.is_empty() { String::new() } else { format!("{{{}}}", options.join(", ")) }
