@@ -17,7 +17,7 @@ const EXECUTIONS: u64 = 100_000;
 const WITHOUT_NOTES: &str = "harness";
 
 /// File, line and oracle.
-pub type Notes = BTreeSet<(String, u32, String)>;
+type Notes = BTreeSet<(String, u32, String)>;
 
 /// How often each counterexample is reported, by fixture and note.
 type Stories = BTreeMap<(String, (String, u32, String)), BTreeMap<String, u64>>;
@@ -104,7 +104,7 @@ fn projects() -> Vec<PathBuf> {
 }
 
 /// The notes of this kind in the project's sources.
-pub fn notes(project: &Project, kind: &str) -> Notes {
+fn notes(project: &Project, kind: &str) -> Notes {
     let mut notes = Notes::new();
     for file in project.files() {
         let text = std::fs::read_to_string(&file).expect("a source");

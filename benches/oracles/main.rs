@@ -3,18 +3,16 @@
 //! ```text
 //! cargo bench --bench oracles
 //! cargo bench --bench oracles -- fixtures --seeds 3
-//! cargo bench --bench oracles -- labelled --seeds 1
 //! cargo bench --bench oracles -- speed [--folder PROJECT] [--executions N] [--only CONTRACT,...]
 //! cargo bench --bench oracles -- dataset --folder smartbugs-curated [--executions N] [--only PATH,...]
 //! cargo bench --bench oracles -- audited solmate @uniswap/v2-core --seconds 60
 //! ```
 //!
 //! - `fixtures` compares the findings in `fixtures/` with the notes in the sources, for several seeds.
-//! - `labelled` does the same for `benches/labelled`.
 //! - `speed` compares the throughput with all oracles and with `assertion` alone.
 //! - `audited` lists the findings in unmodified audited packages, each of which needs review.
 //!
-//! Without an argument these four run, which takes half an hour plus compiling. The output is Markdown.
+//! Without an argument these three run. The output is Markdown.
 
 #[allow(dead_code, reason = "shared with the tests")]
 #[path = "../../tests/support/cache.rs"]
@@ -29,7 +27,6 @@ mod fixtures;
 #[allow(dead_code, reason = "the bench on packages uses the rest")]
 #[path = "../packages/install.rs"]
 mod install;
-mod labelled;
 #[allow(dead_code, reason = "the bench on packages uses the rest")]
 #[path = "../packages/list.rs"]
 mod list;
@@ -46,7 +43,7 @@ use std::{path::PathBuf, process::ExitCode, time::Duration};
 use subject::Subject;
 use support::report::{line, say};
 
-const PARTS: [&str; 5] = ["dataset", "fixtures", "labelled", "speed", "audited"];
+const PARTS: [&str; 4] = ["dataset", "fixtures", "speed", "audited"];
 /// Packages that were audited, and are on npm as they were.
 const AUDITED: [&str; 8] = [
     "@openzeppelin/contracts@5.7.0",
@@ -76,9 +73,6 @@ fn main() -> ExitCode {
     }
     if wanted.has("fixtures") {
         fixtures::measure(wanted.seeds);
-    }
-    if wanted.has("labelled") {
-        labelled::measure(wanted.seeds, wanted.executions.unwrap_or(labelled::EXECUTIONS), |name| wanted.matches(name));
     }
     if wanted.has("speed") {
         speed::measure(wanted.folder.as_deref(), wanted.seeds, executions, |name| wanted.matches(name));

@@ -125,6 +125,7 @@ notes_are_found! {
     notes_of_narrow: "narrow",
     notes_of_overflow: "overflow",
     notes_of_pairs: "pairs",
+    notes_of_patterns: "patterns",
     notes_of_payments: "payments",
     notes_of_places: "places",
     notes_of_pool: "pool",
