@@ -365,7 +365,7 @@ fn a_check_that_needs_an_extreme_constructor_argument_is_information() {
             function share() external view returns (uint256) { return 1 / (total == 0 || weight >> 200 == 0 ? 1 : 0 * total); } }",
         expect![[r#"
             information[compiler-check] 5: division by zero: add(), share()
-              The same calls pass the check after the planned setup. Reported as information: it needs a deployment with extreme numbers.
+              Earlier calls caused the failure: the same call does not fail here right after setup, and no other arguments avoid it. Reported as information: it needs a deployment with extreme numbers.
         "#]],
     );
 }

@@ -37,6 +37,9 @@ impl Session {
         let runs = oracles.take_trial_runs();
         self.shared.count_trial_runs(runs);
         let (finding, config) = (appraised?, self.config());
+        if let Some(annotation) = &finding.witness.annotation {
+            self.shared.tallies().add_counterexample(annotation.id, finding.is_contradicted());
+        }
         if finding.is_contradicted() {
             self.findings.defer_invented(violation, runs + finding.sequence.len() as u64);
             self.set_aside(oracles, finding.under(&config));
@@ -51,6 +54,13 @@ impl Session {
             Some(Assumption::MockSeizure(helper)) => {
                 let reason = format!("a failure needs `{helper}` of a mock, which takes another account's tokens");
                 oracles.skip_triage(reason, "add the token's file to `include` if the real token can do that");
+            }
+            // Only the planned setup is worth a note.
+            Some(Assumption::InferredCallee) if finding.sequence.setup != self.harness.setup => {
+                let planned = Sequence { setup: self.harness.setup.clone(), ..finding.sequence };
+                if let Ok(shown) = self.describe(oracles, planned, finding.violation, finding.discovery) {
+                    self.publish(Arc::new(shown));
+                }
             }
             Some(Assumption::InferredCallee) => {
                 let finding = Arc::new(finding);

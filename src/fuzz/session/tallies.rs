@@ -13,6 +13,8 @@ use variable_changes::VariableChanges;
 pub(crate) struct Tallies {
     pub(crate) checks: BTreeMap<AnnotationId, Tally>,
     pub(crate) variables: VariableChanges,
+    /// For each annotation with a counterexample, whether the project contradicts all of them.
+    contradicted: BTreeMap<AnnotationId, bool>,
 }
 
 #[derive(Debug, Clone, Copy, Default)]
@@ -44,6 +46,11 @@ impl Tallies {
         }
     }
 
+    pub(crate) fn add_counterexample(&mut self, id: AnnotationId, is_contradicted: bool) {
+        *self.contradicted.entry(id).or_insert(true) &= is_contradicted;
+    }
+
+    /// Leaves out the failures that need a world which the project contradicts.
     pub(crate) fn merge(&mut self, others: &Self) {
         self.variables.merge(&others.variables);
         for (id, other) in &others.checks {
@@ -52,7 +59,7 @@ impl Tallies {
                 held: tally.held + other.held,
                 changed: tally.changed + other.changed,
                 vacuous: tally.vacuous + other.vacuous,
-                broken: tally.broken + other.broken,
+                broken: tally.broken + if others.contradicted.get(id) == Some(&true) { 0 } else { other.broken },
                 already_broken: tally.already_broken + other.already_broken,
                 error: tally.error.or(other.error),
             };

@@ -22,7 +22,7 @@ use crate::{
     compile::{SourceId, Span},
     evm::{BlockSet, BlockVisit, Executor},
     harness::{Checkpoints, Harness},
-    input::{Sequence, Setup, SetupStep},
+    input::{Sequence, SetupStep},
     oracle::{Cause, OracleSet, Violation, function_place},
     project::Level,
     witness::Witness,
@@ -263,7 +263,7 @@ fn describe_as_it_is(
         path: source.path.clone(),
         span: place.span,
         lines: text_range(harness, place.source, place.span),
-        message: format!("{what}: {}{}", setup_prefix(harness, &sequence.setup), story.calls(", ")),
+        message: format!("{what}: {}{}", setup_prefix(harness, &sequence), story.calls(", ")),
         what,
         discovery,
         summary: summary.of(harness, &sequence, &story),
@@ -303,7 +303,10 @@ pub(super) fn text_range(harness: &Harness, source: SourceId, span: Span) -> Tex
 }
 
 /// The test functions that build a finding's state, as a prefix for its list of calls.
-fn setup_prefix(harness: &Harness, setup: &Setup) -> String {
+fn setup_prefix(harness: &Harness, Sequence { setup, transactions }: &Sequence) -> String {
+    if transactions.is_empty() && harness.repeated_test(setup).is_none() {
+        return String::new();
+    }
     if harness.recorded().is_some() {
         let test = harness.repeated_test(setup).map(|test| format!("part of the test {test:?}, "));
         return format!("recorded fixture, {}", test.unwrap_or_default());

@@ -3,6 +3,7 @@
 use super::model::Finding;
 use crate::{
     compile::SourceRange,
+    experiment::Law,
     harness::{HarnessKind, WorldSource},
     oracle::{Cause, PlaceKind, SAMPLED, is_layout_change},
     project::Level,
@@ -89,8 +90,11 @@ fn explains(cause: &Finding, exploit: &Finding) -> bool {
         let last = |it: &Finding| it.sequence.transactions.last().map(|call| call.call);
         cause.harness.key() == harness.key() && last(cause) == last(exploit)
     };
+    // A revert cannot be the cause of an attack whose calls all succeed.
+    let only_reverts = matches!(cause.violation.oracle, "compiler-check" | "checked-arithmetic");
     // A token-standard violation is independent of other bugs in the function.
     exploit.violation.oracle != "token-standard"
+        && (!only_reverts || exploit.witness.law == Some(Law::Succeeds))
         && order(cause) < order(exploit)
         && cause.level <= exploit.level
         && (cause.source().is_real() || !exploit.source().is_real())

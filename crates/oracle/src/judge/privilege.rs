@@ -90,7 +90,7 @@ fn guarded_call(lab: &mut Lab<'_>, whole: &Scenario, last: &Run) -> Judgement {
         if denied.succeeded() && !has_effect(last.last()) {
             return None;
         }
-        let is_bare = lab.sequence.setup.steps().len() < lab.harness.setup.steps().len();
+        let is_bare = lab.lacks_steps_of(&lab.harness.setup);
         let start = if is_bare { lab.starts().into_iter().next()? } else { at_start.start };
         let held = guard(lab, &start, &call);
         let (holder, guard) = held.or_else(|| vacant_guard(lab, whole, &start, &call))?;

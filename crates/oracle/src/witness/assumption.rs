@@ -34,7 +34,7 @@ pub enum Assumption {
     LyingToken,
     /// A call comes before an initializer that nothing protects.
     OpenInitializer(String),
-    /// A call comes before an initializer that a deploy script sends separately.
+    /// A call comes before an initializer that a deploy script leaves to a later transaction.
     LateInitializer { initializer: String, script: String },
 
     /// A contract that is initialized when it is created is not.
@@ -104,7 +104,7 @@ impl fmt::Display for Assumption {
             ),
             Self::LateInitializer { initializer, script } => write!(
                 f,
-                "`{script}` calls `{initializer}` in a transaction of its own, which an attacker can front-run, so make that call in the deploying transaction"
+                "`{script}` leaves `{initializer}` to a later transaction, which an attacker can front-run, so make that call in the deploying transaction"
             ),
             Self::Uninitialized(name) => write!(f, "it needs a deployment without `{name}`"),
             Self::BareImplementation => write!(f, "it needs a call of an implementation without its proxy"),

@@ -14,6 +14,7 @@ const LOCKED: &str = "/// #invariant owner != address(0);
         constructor() { _disableInitializers(); }
         function _disableInitializers() internal { ready = true; }
         function initialize() external initializer { owner = msg.sender; }
+        function hand(address to) external { require(msg.sender == owner && to != address(0)); owner = to; }
         function add() external { n++; assert(owner != address(0)); } }";
 
 const NONE: [&str; 0] = [];
@@ -87,7 +88,9 @@ fn a_known_finding_moves_to_a_new_test_world_without_a_search() {
 
 #[test]
 fn a_locked_implementation_is_judged_only_behind_an_initialized_proxy() {
-    assert_eq!(verdicts(&project(LOCKED, None)), NONE);
+    let text = String::from_utf8(run(&project(LOCKED, None), &[]).stdout).unwrap();
+    assert!(text.contains("\n0 findings") && text.contains("annotations: 1 of 1 held"), "{text}");
+    assert_eq!(verdicts(&tested(LOCKED, "c = new C();", "")), NONE);
     let buggy = LOCKED.replace("assert(owner != address(0))", "assert(owner != address(0) && n < 3)");
     let [found] = &findings(&project(&buggy, None))[..] else { panic!("one finding") };
     assert_eq!(found["message"], "assertion can fail: add(), add(), add()");
@@ -95,22 +98,31 @@ fn a_locked_implementation_is_judged_only_behind_an_initialized_proxy() {
 
 #[test]
 fn a_script_decides_whether_an_initializer_can_be_front_run() {
-    let takeovers = |deployment: &str| {
+    let takeovers = |deployment: &str, is_tested: bool| {
         let script = format!(
-            "contract Front {{ address immutable code;
+            "contract Proxy {{ address immutable code;
                 constructor(C it, bytes memory data) {{ code = address(it); if (data.length > 0) pass(address(it), data); }}
                 fallback(bytes calldata data) external returns (bytes memory) {{ return pass(code, data); }}
                 function pass(address to, bytes memory data) private returns (bytes memory) {{
                     (bool ok, bytes memory result) = to.delegatecall(data); require(ok); return result; }} }}
             contract Deploy {{ function run() external {{ vm.startBroadcast(); {deployment}; }} }}"
         );
-        let mut all = verdicts(&project(LOCKED, Some(("script/Deploy.s.sol", &script))));
+        let project = project(LOCKED, Some(("script/Deploy.s.sol", &script)));
+        if is_tested {
+            let other = tested(LOCKED, "c = new C();", "");
+            std::fs::rename(other.root().join("test"), project.root().join("test")).unwrap();
+        }
+        let mut all = verdicts(&project);
         all.retain(|it| it.contains("access-control"));
         all
     };
-    assert_eq!(takeovers("new Front(new C(), abi.encodeCall(C.initialize, ()))"), NONE);
-    assert_eq!(takeovers("C(address(new Front(new C(), ''))).initialize()"), ["information access-control varied"]);
-    assert_eq!(takeovers("new Front(new C(), '')"), ["warning access-control observed"]);
+    assert_eq!(takeovers("new Proxy(new C(), abi.encodeCall(C.initialize, ()))", false), NONE);
+    assert_eq!(takeovers("new Proxy(new C(), '')", false), ["warning access-control observed"]);
+    assert_eq!(takeovers("new Proxy(new C(), '')", true).len(), 1);
+    assert_eq!(
+        takeovers("C(address(new Proxy(new C(), ''))).initialize()", true),
+        ["information access-control varied"]
+    );
 }
 
 #[test]

@@ -10,7 +10,7 @@ use crate::{
     project::Products,
     world::foundry::may_cheat,
 };
-use alloy_primitives::U256;
+use alloy_primitives::{Address, U256};
 use revm::bytecode::opcode;
 
 /// The production code that creates a contract with `new`.
@@ -42,8 +42,9 @@ pub(super) fn has_selector(program: &Program, function: &Function) -> bool {
     program.constants().iter().any(|it| Some(stripped(*it)) == selector)
 }
 
-/// The name of a deploy script or recorded deployment that makes this call itself, and so in a transaction of its own.
-pub(super) fn script_that_sends(harness: &Harness, call: CallId) -> Option<String> {
+/// The name of a deploy script or recorded deployment that sends an initializer in a transaction of its own, or never
+/// calls its proxy at all.
+pub(super) fn script_that_postpones(harness: &Harness, call: CallId) -> Option<String> {
     let Harness { programs, calls, .. } = harness;
     let (function, code) = (calls.function(call), programs.id(harness.contract_of(call.target)?, Stage::Runtime));
     let sends = |step: &Executed| {
@@ -58,7 +59,24 @@ pub(super) fn script_that_sends(harness: &Harness, call: CallId) -> Option<Strin
                 })
         })
     };
-    harness.deployments().find(|(_, it)| Executed::planned(it, &it.setup).iter().any(sends)).map(|(name, _)| name)
+    let postpones = |script: &Harness| {
+        let steps = Executed::planned(script, &script.setup);
+        let is_unused_proxy = |(address, contract): &(Address, ContractId)| {
+            Some(*contract) == harness.contract_of(call.target)
+                && steps.last().is_some_and(|it| {
+                    it.after.has_code(*address)
+                        && !programs.recognise(&it.after.code(*address), Stage::Runtime).contains(&code)
+                })
+                && steps
+                    .iter()
+                    .flat_map(|it| &it.nodes)
+                    .filter(|it| it.target == *address)
+                    .map(|it| it.kind)
+                    .eq([CallKind::Create])
+        };
+        steps.iter().any(sends) || script.as_set_up_world().contracts().iter().any(is_unused_proxy)
+    };
+    harness.deployments().find(|(_, it)| postpones(it)).map(|(name, _)| name)
 }
 
 pub(super) fn is_production(Harness { build, .. }: &Harness, products: &Products, id: ContractId) -> bool {

@@ -3,10 +3,10 @@
 use super::case::{Case, Executed, Suspicion, callee};
 use crate::{
     code::Layout,
-    evm::{FailureKind, Instruments},
+    evm::{CallKind, FailureKind, Instruments, TEST_ADDRESS},
     finding::model::Finding,
-    harness::Harness,
-    input::{InstanceId, Origin, Sequence, Setup, SetupStep, Transaction},
+    harness::{Action, Harness},
+    input::{CallId, InstanceId, Origin, Sequence, Setup, SetupStep, Transaction},
     names::is_called_initializer,
     oracle::{OracleSet, is_unauthorised},
     witness::Assumption,
@@ -23,7 +23,8 @@ pub(super) fn bare(case: &Case, _: &mut OracleSet) -> Option<Suspicion> {
     (!is_destroyed(&case.finding, target)).then_some(Suspicion { assumption: Assumption::BareImplementation, controls })
 }
 
-/// Whether a call goes to an upgradeable dependency that no step initializes, such as the original of a factory's clones.
+/// Whether a call goes to an upgradeable instance that no step initializes: a dependency, such as the original of a
+/// factory's clones, or a contract whose constructor only set the flag of its initializer.
 fn is_never_initialized(case: &Case, call: &Transaction) -> bool {
     let (harness, target) = (&case.finding.harness, call.call.target);
     let (instance, address) = (harness.calls.instance(target), callee(harness, call));
@@ -32,11 +33,25 @@ fn is_never_initialized(case: &Case, call: &Transaction) -> bool {
     let is_initialized = |step: &Executed| {
         step.nodes.iter().any(|it| it.target == address && it.success && selectors.contains(&it.selector()))
     };
-    target != InstanceId::MAIN
+    let is_locked = || {
+        let (mut executor, Some(end)) = (harness.executor(), case.setup().last()) else { return false };
+        executor.set_detailed(true);
+        end.after.words(address).filter(|it| !it.is_zero()).count() == 1
+            && instance.interface.functions.iter().filter(|it| selectors.contains(&it.selector)).all(|it| {
+                let call = Transaction::with_nothing(CallId { target, function: it.id }, TEST_ADDRESS, &harness.calls);
+                harness.world.act(&mut executor, &harness.calls, Action::Call(&call), &end.after);
+                let mut frames = executor.observation().calls.nodes().iter();
+                frames.all(|it| {
+                    !it.success && it.kind != CallKind::Delegate && it.storage.iter().all(|it| it.stored.is_none())
+                })
+            })
+    };
+    (target != InstanceId::MAIN || harness.has_fixed_setup())
         && !selectors.is_empty()
         && is_upgradeable(harness, target)
         && case.setup().last().is_some_and(|it| it.after.has_code(address))
         && !case.steps().iter().any(is_initialized)
+        && (target != InstanceId::MAIN || is_locked())
 }
 
 pub(super) fn is_upgradeable(harness: &Harness, id: InstanceId) -> bool {

@@ -3,7 +3,7 @@
 
 use super::{
     case::{Case, Executed, Suspicion, succeeds},
-    deployers::{creators, is_called_by_factory, script_that_sends},
+    deployers::{creators, is_called_by_factory, script_that_postpones},
     implementation::{is_destroyed, is_upgradeable, on_implementation},
 };
 use crate::{
@@ -86,7 +86,7 @@ fn before(finding: &Finding, initializer: CallId, oracles: &mut OracleSet) -> Op
         let is_doubtful = is_takeover || is_upgradeable(harness, target) && is_called_initializer(&name);
         return is_doubtful.then_some(Assumption::OpenInitializer(name));
     }
-    let script = oracles.scripts.entry(initializer).or_insert_with(|| script_that_sends(harness, initializer));
+    let script = oracles.scripts.entry(initializer).or_insert_with(|| script_that_postpones(harness, initializer));
     Some(match script.clone() {
         Some(script) => Assumption::LateInitializer { initializer: name, script },
         None if is_takeover && is_open_on_implementation(finding, initializer) => Assumption::OpenInitializer(name),
