@@ -169,10 +169,17 @@ impl<'a> Lab<'a> {
                 self.planned = run.map(|it| Rc::new(it.end().clone()));
             }
         }
-        let whole = self.start.iter().filter(|_| own.steps().len() >= planned.steps().len());
+        let whole = self.start.iter().filter(|_| !self.lacks_steps_of(planned));
         let starts = Vec::from_iter(self.planned.iter().chain(whole).cloned());
         self.is_undeployed = starts.is_empty() && self.start.is_some();
         starts
+    }
+
+    /// Whether the sequence's setup is shorter than `planned`. The forcer configures nothing, so it does not count.
+    pub(crate) fn lacks_steps_of(&self, planned: &Setup) -> bool {
+        let count = |setup: &Setup| setup.as_calls().iter().filter(|it| !self.harness.forces_ether(it)).count();
+        let own = &self.sequence.setup;
+        own.steps().len() < planned.steps().len() && count(own) < count(planned)
     }
 
     /// The instance at an address after the setup.
