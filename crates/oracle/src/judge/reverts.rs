@@ -16,6 +16,7 @@ use crate::{
     world::ACTORS,
 };
 use alloy_primitives::{Address, Bytes, U256};
+use revm::bytecode::opcode;
 use std::{
     collections::{BTreeSet, VecDeque},
     ops::Range,
@@ -30,6 +31,16 @@ const CHANGES: [u8; 3] = [1, 2, 7];
 const LARGE: U256 = U256::ONE.wrapping_shl(128);
 /// The most calls that are derived from comparisons. Heuristic.
 const MAX_COMPARED: usize = 64;
+/// The instructions other than SLOAD whose result changes with time or with other calls.
+const ENVIRONMENT: [u8; 7] = [
+    opcode::TIMESTAMP,
+    opcode::NUMBER,
+    opcode::BALANCE,
+    opcode::SELFBALANCE,
+    opcode::EXTCODESIZE,
+    opcode::EXTCODEHASH,
+    opcode::TLOAD,
+];
 /// Bytes of a selector.
 const SELECTOR: usize = 4;
 /// Bytes of a word.
@@ -82,7 +93,7 @@ fn reverts_for_all_others(
 }
 
 /// Whether the callee succeeds or reads state for calldata that differs only in the `differing` words. Also tries the
-/// values that the callee compares those words with.
+/// values that the callee compares those words with. A check of those words that no try passes proves nothing.
 fn accepts_others(lab: &mut Lab<'_>, state: &Snapshot, reverted: &RevertedCall, differing: &[usize]) -> bool {
     let Ok(asked) = Transaction::decode(&reverted.input, reverted.id, &lab.harness.calls) else { return false };
     let asked = Transaction { sender: reverted.caller, at: Some(reverted.by), ..asked };
@@ -93,6 +104,7 @@ fn accepts_others(lab: &mut Lab<'_>, state: &Snapshot, reverted: &RevertedCall, 
     let mut open: VecDeque<Bytes> = std::iter::once(reverted.input.clone()).chain(others).collect();
     let mut asked_for: BTreeSet<Bytes> = open.iter().cloned().collect();
     let most = open.len() + MAX_COMPARED;
+    let (mut furthest, mut depth) = (reverted.input.clone(), 0);
     while let Some(input) = open.pop_front() {
         let target = CallTarget::Account(by, input.clone());
         let outcome = lab.runner.executor.run(state, &Call { target, ..call.clone() });
@@ -100,6 +112,9 @@ fn accepts_others(lab: &mut Lab<'_>, state: &Snapshot, reverted: &RevertedCall, 
         let nodes = observation.calls.nodes();
         if outcome.status == Status::Success || (!nodes.is_empty() && reads_state(nodes, 0)) {
             return true;
+        }
+        if observation.length > depth {
+            (furthest, depth) = (input.clone(), observation.length);
         }
         for word in differing {
             let Some(own) = input.get(place_of(*word)).map(U256::from_be_slice) else { continue };
@@ -113,7 +128,19 @@ fn accepts_others(lab: &mut Lab<'_>, state: &Snapshot, reverted: &RevertedCall, 
             }
         }
     }
-    false
+    let mut rejection = |input: Bytes| {
+        lab.runner.executor.run(state, &Call { target: CallTarget::Account(by, input), ..call.clone() });
+        let seen = lab.runner.executor.observation();
+        // A function such as that of a Merkle proof hides its comparison behind a `bool`.
+        (seen.path, (seen.branches.last().copied(), seen.preimages.last().map(|it| it.hash)))
+    };
+    let (path, operands) = rejection(furthest.clone());
+    differing.iter().any(|word| {
+        let mut near = furthest.to_vec();
+        near[place_of(*word).end - 1] ^= 1;
+        let (other_path, others) = rejection(near.into());
+        other_path == path && others != operands
+    })
 }
 
 /// Whether the transaction passes a part of the callee's calldata.
@@ -124,7 +151,7 @@ fn passes_on_arguments(lab: &Lab<'_>, transaction: &Transaction, reverted: &Reve
     has_part(passed, &reverted.input) || words.any(|word| has_part(passed, word))
 }
 
-/// The call that reverts, if its callee reads no storage and makes no call, and its arguments do not come from storage.
+/// The call that reverts, if its callee reads no state and makes no call, and its arguments do not come from storage.
 fn reverted_call(
     lab: &mut Lab<'_>,
     state: &Snapshot,
@@ -160,6 +187,14 @@ fn reverted_call(
     // An unconditional revert is intended, as in a mock.
     let (programs, of) = (&lab.harness.programs, lab.harness.contract_of(id)?);
     let code = programs.first_like(programs.id(of, Stage::Runtime));
+    let visits = observation.blocks.iter().filter(|it| programs.first_like(it.program) == code);
+    let mut instructions = visits.flat_map(|it| {
+        let program = programs.get(it.program);
+        program.instructions_of(program.block(it.block))
+    });
+    if instructions.any(|it| ENVIRONMENT.contains(&it.opcode)) {
+        return None;
+    }
     let is_condition = |branch: &Branch| branch.in_source && programs.first_like(branch.program) == code;
     // Via-IR puts checks in helper functions without a source location.
     let has_check = || lab.harness.build.contract(of).is_through_ir() && decides(lab, id, selector);
