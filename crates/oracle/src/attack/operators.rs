@@ -16,7 +16,7 @@ use crate::{
         Run, Scenario, Select,
     },
     input::{BlockWords, Deed, EnvStep, Reaction, Transaction},
-    world::World,
+    world::{World, users},
 };
 use alloy_primitives::{U256, keccak256};
 use std::collections::BTreeSet;
@@ -185,6 +185,16 @@ impl Ordinary {
         }
         Some(then(&open, &[full.call]))
     }
+}
+
+/// Right after the setup, a user makes a call in the name of each depositor of the setup. No call of the sequence leads to those accounts.
+pub(crate) fn against_setup_deposits(lab: &Lab<'_>, call: &Transaction) -> Vec<Scenario> {
+    let attacks = lab.setup_deposits().filter(|it| it.is_at_rest).filter_map(|deposit| {
+        let call = own(&lab.harness.calls, call, users().rfind(|it| *it != deposit.holder)?);
+        let call = sized(lab, &Transaction { value: U256::ZERO, ..call }, deposit.amount);
+        Some(addressed(lab, &call, deposit.holder).into_iter().skip(1))
+    });
+    attacks.flatten().filter_map(|it| lab.scenario_of(vec![it])).collect()
 }
 
 /// One scenario for each user that the last call calls, in which that user reverts.

@@ -13,6 +13,7 @@ use crate::{
         Lab, Ordinary,
         calls::has_bytes,
         effects::{has_effect, is_user},
+        operators::against_setup_deposits,
     },
     evm::Status,
     experiment::Record,
@@ -64,6 +65,9 @@ impl Oracle for AccessControl {
                     let Some(ordinary) = ordinary else { return NotApplicable };
                     first_exploit(lab, |lab| ordinary.copies(lab), if_succeeds(unguarded::judge))
                 })
+        });
+        let judgement = judgement.or_try_if(lab.may_search, || {
+            first_exploit(lab, |lab| against_setup_deposits(lab, &run.last().transaction), if_succeeds(loss::judge))
         });
         lab.unfocus(judgement).weight(lab)
     }

@@ -48,9 +48,11 @@ fn a_second_instance_of_a_setup_or_a_test_is_judged() {
     let source = format!(
         "contract Bank {{ {ERASABLE} constructor(bool shared) {{ isShared = shared && msg.sender.code.length > 0; }} }}"
     );
-    for (set_up, body) in [("new Bank(true); new Bank(false);", ""), ("", "new Bank(true).put{value: 1 ether}();")] {
+    for (set_up, body) in [("new Bank(false); bank = new Bank(true);", ""), ("", "bank = new Bank(true);")] {
         let test = format!(
-            "contract BankTest {{ function setUp() public {{ new Bank(false); {set_up} }} function test_it() public {{ {body} }} }}"
+            "contract BankTest {{ Bank bank; receive() external payable {{}}
+            function setUp() public {{ new Bank(false); {set_up} }}
+            function test_it() public {{ {body} bank.put{{value: 1 ether}}(); bank.take(); }} }}"
         );
         check(SPOILED, &source, &test);
     }
@@ -165,7 +167,8 @@ fn a_burn_that_is_only_logged_is_no_price() {
 fn forced_ether_breaks_an_exact_balance() {
     let source = "contract Bank { mapping(address => uint) held; uint total;
         function put() external payable { held[msg.sender] += msg.value; total += msg.value; }
-        function take() external { uint funds = address(this).balance; assert(funds == total /*fix || funds > total */);
+        function cash() internal view returns (uint) { return address(this).balance; }
+        function take() external { uint funds = cash(); assert(funds == total /*fix || funds > total */);
             uint n = held[msg.sender]; held[msg.sender] = 0; total -= n; payable(msg.sender).transfer(n); } }";
     check("assertion can fail", source, "");
 }
