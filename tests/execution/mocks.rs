@@ -57,7 +57,7 @@ fn the_shipped_bytecode_is_compiled_from_the_shipped_source() {
         Sandbox::new(&format!("//- foundry.toml\n{settings}\n//- src/mocks.sol\n{}", read("mocks.sol"))).build();
     let shipped: Value = serde_json::from_str(&read("mocks.json")).unwrap();
     let mocks: Vec<_> = build.contracts.iter().filter(|contract| contract.is_deployable()).collect();
-    assert_eq!(mocks.len(), 9);
+    assert_eq!(mocks.len(), 12);
     for mock in mocks {
         let (code, length) = mock.runtime.code.split_last_chunk().unwrap();
         let without_metadata = &code[..code.len() - usize::from(u16::from_be_bytes(*length)) - 1];

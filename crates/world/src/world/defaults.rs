@@ -7,7 +7,7 @@ use crate::{
     input::{Generator, Parameter, Type, Value},
     names::{ENDS, FEW, MOMENTS, PARTS, PERIODS, PRICES, STARTS, Words, words},
 };
-use alloy_primitives::{Address, I256, U256};
+use alloy_primitives::{Address, B256, I256, U256, b256};
 use std::collections::BTreeSet;
 
 /// The default amount, ample for all actors: a million tokens with 18 decimals. Heuristic.
@@ -24,6 +24,11 @@ const ITEMS: usize = 2;
 pub(super) const PERIOD: u64 = 86_400;
 /// Seconds until a deadline. Heuristic.
 const UNTIL_END: u64 = 30 * PERIOD;
+/// The base point of the curve P-256 (SEC 2), which is a valid public key. Random coordinates never are.
+const PUBLIC_KEY: [B256; 2] = [
+    b256!("0x6b17d1f2e12c4247f8bce6e563a440f277037d812deb33a0f4a13945d898c296"),
+    b256!("0x4fe342e2fe1a7f9b8ee7eb4a7c0f9e162bce33576b315ececbb6406837bf51f5"),
+];
 
 /// Replaces arguments with defaults.
 pub(super) struct Defaults<'a> {
@@ -49,6 +54,17 @@ impl<'a> Defaults<'a> {
         for (value, parameter) in values.iter_mut().zip(parameters) {
             self.replace(value, &parameter.ty, &parameter.name);
         }
+        let is_word = |it: &Parameter| it.ty == Type::FixedBytes(32);
+        if let Some(at) = parameters.windows(2).position(|pair| pair.iter().all(is_word))
+            && let Some(pair) = values.get_mut(at..at + 2).filter(|_| self.is_for_setup())
+        {
+            pair.clone_from_slice(&PUBLIC_KEY.map(|word| Value::FixedBytes(word, 32)));
+        }
+    }
+
+    /// Whether the arguments are for a setup step. A trial call always chooses its amount.
+    fn is_for_setup(&self) -> bool {
+        self.amount.is_none()
     }
 
     fn replace(&mut self, value: &mut Value, ty: &Type, name: &str) {
@@ -79,9 +95,13 @@ impl<'a> Defaults<'a> {
             (Value::Array(items), Type::Array(inner)) => {
                 items.resize(ITEMS, inner.zero());
                 items.iter_mut().for_each(|item| self.replace(item, inner, name));
-                // An address array gets distinct accounts.
-                for (item, account) in items.iter_mut().zip(World::senders()).filter(|_| **inner == Type::Address) {
-                    *item = Value::Address(account);
+                // An address array gets distinct accounts. So does a list of signers, which ERC-7913 encodes as bytes.
+                for (item, account) in items.iter_mut().zip(World::senders()) {
+                    match **inner {
+                        Type::Address => *item = Value::Address(account),
+                        Type::Bytes if self.is_for_setup() => *item = Value::Bytes(account.to_vec()),
+                        _ => {}
+                    }
                 }
             }
             (Value::FixedArray(items), Type::FixedArray(inner, _)) => {

@@ -6,6 +6,7 @@ use super::{
     collections::APPROVE_ALL,
     draft::{Draft, Prepared},
     environment::World,
+    mocks::Mock,
 };
 use crate::{
     evm::{Snapshot, Status, selectors::TRANSFER_FROM},
@@ -57,7 +58,26 @@ impl Draft<'_> {
             }
         }
         others().for_each(|id| self.fund_collection(id, &spenders, &mut prepared));
+        others().for_each(|id| self.empower(id, &mut prepared));
         prepared
+    }
+
+    /// Makes the main instance the admin of a built-in timelock, and each holder of a voting token (ERC-5805) its own
+    /// delegate.
+    fn empower(&mut self, target: InstanceId, prepared: &mut Prepared) {
+        let table = self.generator.calls.clone();
+        let interface = &table.instance(target).interface;
+        let (signature, calls) = if self.dependencies.blueprints[usize::from(target.0)].mock() == Some(Mock::Timelock) {
+            ("handOver(address)", vec![(World::owner(), table.main().address)])
+        } else if interface.by_signature("delegates(address)").is_some() {
+            ("delegate(address)", World::senders().into_iter().map(|holder| (holder, holder)).collect())
+        } else {
+            return;
+        };
+        let Some(call) = interface.by_signature(signature).map(|it| CallId { target, function: it.id }) else { return };
+        for (sender, account) in calls {
+            self.prepare(transaction(call, sender, vec![Value::Address(account)]), prepared);
+        }
     }
 
     /// Finds a call that funds a holder, and the resulting state. The call is `None` if the holder already has tokens.

@@ -1,5 +1,5 @@
-//! The built-in [`Mock`]s: standard tokens, a price feed and a sender of ether. They are compiled ahead of time (`mocks.sol`, `mocks.json`), so they work
-//! with whichever compiler a project uses.
+//! The built-in [`Mock`]s: standard tokens, a price feed, parts of governance and a sender of ether. They are compiled
+//! ahead of time (`mocks.sol`, `mocks.json`), so they work with whichever compiler a project uses.
 
 use crate::{input::Interface, names};
 use alloy_json_abi::JsonAbi;
@@ -17,8 +17,15 @@ pub const MOCKS_SOURCE: &str = include_str!("mocks.sol");
 /// The prefix of a mock's type name. The space prevents clashes with Solidity types.
 const BUILT_IN: &str = "built-in ";
 /// Extensions that token types often declare and callers seldom need. A mock fits a type without implementing them.
-const OPTIONAL: [&str; 6] =
-    ["permit", "nonces", "DOMAIN_SEPARATOR", "PERMIT_TYPEHASH", "increaseAllowance", "decreaseAllowance"];
+const OPTIONAL: [&str; 7] = [
+    "permit",
+    "nonces",
+    "DOMAIN_SEPARATOR",
+    "PERMIT_TYPEHASH",
+    "increaseAllowance",
+    "decreaseAllowance",
+    "delegateBySig",
+];
 
 /// A built-in contract.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -36,6 +43,11 @@ pub(super) enum Mock {
     CallbackToken,
     /// Forces ether into any account.
     EtherForcer,
+    /// Voting power (ERC-5805).
+    Votes,
+    Timelock,
+    /// Decides who may call a function.
+    Authority,
 }
 
 /// A contract in the output of `solc --combined-json`.
@@ -61,7 +73,7 @@ impl Mock {
         (self.names().0, &self.artifact().abi)
     }
 
-    pub(super) const ALL: [Self; 9] = [
+    pub(super) const ALL: [Self; 12] = [
         Self::Erc20,
         Self::Usdc,
         Self::Weth,
@@ -71,6 +83,9 @@ impl Mock {
         Self::FeeToken,
         Self::CallbackToken,
         Self::EtherForcer,
+        Self::Votes,
+        Self::Timelock,
+        Self::Authority,
     ];
 
     /// The mock that implements a contract type.
@@ -78,6 +93,10 @@ impl Mock {
         // Some projects declare an empty `IERC20` so that all transfers go through a library.
         if abi.functions.is_empty() {
             return name.to_lowercase().ends_with("erc20").then_some(Self::Erc20);
+        }
+        // The rest of an authority's interface serves its administrators.
+        if abi.function("canCall").into_iter().flatten().any(|it| it.signature() == "canCall(address,address,bytes4)") {
+            return Some(Self::Authority);
         }
         // ERC-20 and ERC-721 share the selectors of `transferFrom`, `approve` and `balanceOf`.
         let mut inputs = abi.functions().flat_map(|function| &function.inputs);
@@ -97,8 +116,8 @@ impl Mock {
             Self::Erc20 | Self::Usdc => !is_nft,
             // Many vaults also have `deposit()` and `withdraw(uint256)`.
             Self::Weth => names::WRAPPED_ETHER.is_in(name),
-            Self::Erc721 | Self::Erc1155 | Self::PriceFeed => true,
-            Self::FeeToken | Self::CallbackToken | Self::EtherForcer => false,
+            Self::Erc721 | Self::Erc1155 | Self::PriceFeed | Self::Votes | Self::Timelock => true,
+            Self::FeeToken | Self::CallbackToken | Self::EtherForcer | Self::Authority => false,
         };
         Self::ALL.into_iter().filter(is_candidate).find(fits)
     }
@@ -111,7 +130,9 @@ impl Mock {
             Self::Erc721 => &["ownerOf", "transferFrom", "safeTransferFrom"],
             Self::Erc1155 => &["safeTransferFrom", "safeBatchTransferFrom"],
             Self::PriceFeed => &["latestRoundData", "latestAnswer"],
-            Self::EtherForcer => &[],
+            Self::Votes => &["getPastVotes"],
+            Self::Timelock => &["executeTransaction"],
+            Self::EtherForcer | Self::Authority => &[],
         }
     }
 
@@ -126,7 +147,15 @@ impl Mock {
             }
             Self::PriceFeed => function == "setPrice",
             Self::EtherForcer => true,
+            Self::Votes => matches!(function, "mint" | "delegate"),
+            Self::Timelock => false,
+            Self::Authority => matches!(function, "admit" | "execute"),
         }
+    }
+
+    /// Whether it decides who may act. A stub in its place would give every account the same rights.
+    pub(super) fn grants_rights(self) -> bool {
+        matches!(self, Self::Votes | Self::Timelock | Self::Authority)
     }
 
     /// The names of its contract and of its first instance. Stored sequences refer to the latter.
@@ -141,6 +170,9 @@ impl Mock {
             Self::FeeToken => ("BuiltinFeeToken", "mockFeeToken"),
             Self::CallbackToken => ("BuiltinCallbackToken", "mockCallbackToken"),
             Self::EtherForcer => ("BuiltinEtherForcer", "forcer"),
+            Self::Votes => ("BuiltinVotes", "mockVotes"),
+            Self::Timelock => ("BuiltinTimelock", "mockTimelock"),
+            Self::Authority => ("BuiltinAuthority", "mockAuthority"),
         }
     }
 

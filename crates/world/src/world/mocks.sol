@@ -295,3 +295,127 @@ contract BuiltinEtherForcer {
         assembly { pop(create(callvalue(), add(code, 32), mload(code))) }
     }
 }
+
+// Voting power by block number (ERC-5805). The deployer starts with all of it, so no proposal passes without its consent.
+contract BuiltinVotes is Mintable {
+    struct Checkpoint { uint48 since; uint208 votes; }
+
+    mapping(address => uint256) private units;
+    mapping(address => address) public delegates;
+    mapping(address => Checkpoint[]) private history;
+    Checkpoint[] private supply;
+
+    constructor() {
+        delegates[msg.sender] = msg.sender;
+        mint(msg.sender, 1e27);
+    }
+
+    function clock() external view returns (uint48) { return uint48(block.number); }
+    function CLOCK_MODE() external pure returns (string memory) { return "mode=blocknumber&from=default"; }
+    function getVotes(address account) public view returns (uint256) { return valueAt(history[account], block.number); }
+    function getPastVotes(address account, uint256 time) external view returns (uint256) { return past(history[account], time); }
+    function getPastTotalSupply(uint256 time) external view returns (uint256) { return past(supply, time); }
+
+    function mint(address to, uint256 amount) public onlyMinter {
+        uint256 total = valueAt(supply, block.number);
+        require(amount <= type(uint96).max - total, "supply cap");
+        units[to] += amount;
+        record(supply, total + amount);
+        move(address(0), delegates[to], amount);
+    }
+
+    function delegate(address to) external {
+        move(delegates[msg.sender], to, units[msg.sender]);
+        delegates[msg.sender] = to;
+    }
+
+    function move(address from, address to, uint256 amount) private {
+        if (from != address(0)) record(history[from], getVotes(from) - amount);
+        if (to != address(0)) record(history[to], getVotes(to) + amount);
+    }
+
+    function record(Checkpoint[] storage all, uint256 votes) private { all.push(Checkpoint(uint48(block.number), uint208(votes))); }
+
+    function past(Checkpoint[] storage all, uint256 time) private view returns (uint256) {
+        require(time < block.number, "not in the past");
+        return valueAt(all, time);
+    }
+
+    function valueAt(Checkpoint[] storage all, uint256 time) private view returns (uint256) {
+        for (uint256 i = all.length; i > 0; i--) if (all[i - 1].since <= time) return all[i - 1].votes;
+        return 0;
+    }
+}
+
+abstract contract BuiltinForwarder {
+    function forward(address target, uint256 value, bytes memory data) internal returns (bytes memory) {
+        (bool ok, bytes memory output) = target.call{value: value}(data);
+        if (!ok) assembly { revert(add(output, 32), mload(output)) }
+        return output;
+    }
+}
+
+// A timelock with Compound's interface.
+contract BuiltinTimelock is BuiltinForwarder {
+    uint256 public constant GRACE_PERIOD = 14 days;
+    uint256 public constant MINIMUM_DELAY = 2 days;
+    uint256 public constant MAXIMUM_DELAY = 30 days;
+    uint256 public delay = MINIMUM_DELAY;
+    address public admin = msg.sender;
+    address public pendingAdmin;
+    mapping(bytes32 => bool) public queuedTransactions;
+
+    modifier only(address account) {
+        require(msg.sender == account, "not authorized");
+        _;
+    }
+
+    receive() external payable {}
+
+    // The setup's shortcut. The new admin may still call `acceptAdmin`.
+    function handOver(address next) external only(admin) { admin = pendingAdmin = next; }
+    function setPendingAdmin(address next) external only(address(this)) { pendingAdmin = next; }
+    function acceptAdmin() external only(pendingAdmin) { (admin, pendingAdmin) = (msg.sender, address(0)); }
+
+    function setDelay(uint256 next) external only(address(this)) {
+        require(MINIMUM_DELAY <= next && next <= MAXIMUM_DELAY, "out of range");
+        delay = next;
+    }
+
+    function queueTransaction(address to, uint256 value, string memory name, bytes memory data, uint256 eta) external only(admin) returns (bytes32 id) {
+        require(eta >= block.timestamp + delay, "too early");
+        id = keccak256(abi.encode(to, value, name, data, eta));
+        queuedTransactions[id] = true;
+    }
+
+    function cancelTransaction(address to, uint256 value, string memory name, bytes memory data, uint256 eta) public only(admin) {
+        delete queuedTransactions[keccak256(abi.encode(to, value, name, data, eta))];
+    }
+
+    function executeTransaction(address to, uint256 value, string memory name, bytes memory data, uint256 eta) external payable returns (bytes memory) {
+        require(queuedTransactions[keccak256(abi.encode(to, value, name, data, eta))], "not queued");
+        require(eta <= block.timestamp && block.timestamp <= eta + GRACE_PERIOD, "not due");
+        cancelTransaction(to, value, name, data, eta);
+        return forward(to, value, bytes(name).length == 0 ? data : abi.encodePacked(bytes4(keccak256(bytes(name))), data));
+    }
+}
+
+// An authority with ds-auth's `canCall`, which allows the deployer and the accounts that it admits. Other queries get zeros.
+contract BuiltinAuthority is BuiltinForwarder {
+    address private deployer = msg.sender;
+    mapping(address => bool) private isAdmitted;
+
+    modifier onlyDeployer() {
+        require(msg.sender == deployer, "not the deployer");
+        _;
+    }
+
+    fallback() external { assembly { return(0x80, 256) } }
+
+    function canCall(address account, address, bytes4) external view returns (bool allowed, uint32 delay) {
+        return (account == deployer || isAdmitted[account], 0);
+    }
+
+    function admit(address account) external onlyDeployer { isAdmitted[account] = true; }
+    function execute(address target, bytes memory data) external onlyDeployer { forward(target, 0, data); }
+}

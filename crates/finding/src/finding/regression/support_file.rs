@@ -74,11 +74,22 @@ pub(super) fn with_imported<'a>(mut text: String, names: impl Iterator<Item = &'
             _ if tokens(&text).iter().any(|token| token.text == name) => continue,
             PROXY => include_str!("support/proxy.sol"),
             STAND_IN => definitions(world::stand_in::SOURCE, "// Stands in"),
-            _ => definitions(world::MOCKS_SOURCE, "abstract contract"),
+            _ => &missing_mocks(&text),
         };
         let _ = write!(text, "\n{source}");
     }
     text
+}
+
+/// The mocks that a support file lacks. The file of an earlier release has only some of them.
+fn missing_mocks(text: &str) -> String {
+    let declared = |source: &str| -> Vec<String> {
+        let tokens = tokens(source);
+        let heads = tokens.windows(2).filter(|pair| pair[0].text == "contract" || pair[0].text == "interface");
+        heads.map(|pair| pair[1].text.to_owned()).collect()
+    };
+    let (present, all) = (declared(text), definitions(world::MOCKS_SOURCE, "abstract contract"));
+    all.split_inclusive("\n}\n").filter(|mock| declared(mock).iter().all(|name| !present.contains(name))).collect()
 }
 
 /// A source without its licence and pragma.
@@ -99,6 +110,15 @@ fn with_attacker(helper: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_file_with_some_mocks_gets_only_the_others() {
+        let (earlier, _) = world::MOCKS_SOURCE.split_once("contract BuiltinVotes").unwrap();
+        let text = with_imported(earlier.to_owned(), ["BuiltinVotes"].into_iter());
+        for contract in ["Mintable", "BuiltinERC20", "BuiltinVotes"] {
+            assert_eq!(text.matches(&format!("contract {contract} ")).count(), 1, "{contract}");
+        }
+    }
 
     #[test]
     fn the_attacker_and_the_mocks_are_source_code() {
