@@ -1,8 +1,9 @@
-//! Files that are compiled only to make better worlds: deploy scripts, and the implementations of interfaces from dependencies. An error
-//! in one of them is a note, never a diagnostic.
+//! Files that are compiled only to make better worlds: deploy scripts, and the dependencies' contracts that production code calls. An
+//! error in one of them is a note, never a diagnostic.
 
 use super::{file::File, header::Header};
 use crate::{
+    names,
     project::{FileRole, Project, read_text},
     syntax::tokens::tokens,
 };
@@ -24,7 +25,9 @@ pub(super) fn unused(name: &str, why: &str) -> String {
 
 /// The optional files of a project.
 pub(super) fn files(project: &Project, files: &Files) -> Vec<PathBuf> {
-    scripts(project, files).take(MAX_FILES).chain(implementations(project, files).into_iter().take(MAX_FILES)).collect()
+    let kinds = [implementations(project, files), parameter_types(project, files)];
+    let dependencies = BTreeSet::from_iter(kinds.into_iter().flat_map(|paths| paths.into_iter().take(MAX_FILES)));
+    scripts(project, files).take(MAX_FILES).chain(dependencies).collect()
 }
 
 fn with_role<'a>(project: &'a Project, files: &'a Files, role: FileRole) -> impl Iterator<Item = &'a File> {
@@ -32,7 +35,8 @@ fn with_role<'a>(project: &'a Project, files: &'a Files, role: FileRole) -> impl
     files.values().filter(is_own)
 }
 
-/// The scripts with a `run()` that deploy a production contract which no test deploys.
+/// The scripts with a `run()` that deploy a production contract which no test deploys, or that may leave a proxy
+/// uninitialized.
 fn scripts<'a>(project: &'a Project, files: &'a Files) -> impl Iterator<Item = PathBuf> {
     let scripts = project.script_files();
     let mut undeployed = BTreeSet::new();
@@ -43,7 +47,9 @@ fn scripts<'a>(project: &'a Project, files: &'a Files) -> impl Iterator<Item = P
     }
     scripts.into_iter().filter(move |path| {
         let text = read_text(path).unwrap_or_default();
-        let deploys = |header: Header| header.deploys.iter().any(|name| undeployed.contains(name));
+        let has_empty_data = ["\"\"", "''", "bytes(0)"].iter().any(|it| text.contains(it));
+        let is_wanted = |name: &String| undeployed.contains(name) || has_empty_data && name.contains("Proxy");
+        let deploys = |header: Header| header.deploys.iter().any(is_wanted);
         text.contains("function run()") && Header::read(&text).is_ok_and(deploys)
     })
 }
@@ -67,6 +73,31 @@ fn implementations(project: &Project, files: &Files) -> BTreeSet<PathBuf> {
         }
     }
     found
+}
+
+/// The files of dependencies with a deployable contract that production code takes as a parameter, such as a timelock.
+fn parameter_types(project: &Project, files: &Files) -> BTreeSet<PathBuf> {
+    let mut found = BTreeSet::new();
+    for file in with_role(project, files, FileRole::Contract) {
+        // Tokens have built-in mocks.
+        let is_taken = |name: &String| {
+            !name.starts_with("ERC") && !names::WRAPPED_ETHER.is_in(name) && takes_type(&file.text, name)
+        };
+        let imported = file.imports.iter().filter_map(|name| files.get(name));
+        let taken = imported.filter(|it| it.foreign && it.header.contracts.iter().any(is_taken));
+        found.extend(taken.map(|it| it.path.clone()).filter(|path| project.role(path) == FileRole::Dependency));
+    }
+    found
+}
+
+/// Whether a source has a named parameter of a type.
+fn takes_type(text: &str, name: &str) -> bool {
+    tokens(text).windows(4).any(|it| {
+        matches!(it[0].text, "(" | ",")
+            && it[1].text == name
+            && it[2].text.starts_with(|first: char| first.is_alphabetic() || first == '_')
+            && matches!(it[3].text, ")" | ",")
+    })
 }
 
 /// Whether a source converts to a type or declares a variable of it, and does not only inherit it.
