@@ -2,6 +2,8 @@
 //! enum out of range, `pop` on an empty array, a call of an uninitialised function pointer. Checked arithmetic counts
 //! only where it fails every call of a function.
 
+mod inherited;
+
 use super::{
     check,
     execution::Execution,
@@ -54,7 +56,8 @@ impl Oracle for CompilerCheck {
     }
 
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
-        Some(check::weigh(violation, trial))
+        let weight = check::weigh(violation, trial);
+        (inherited::rejects_input(trial, violation, &weight.grounds) != Some(true)).then_some(weight)
     }
 
     fn evidence(&self, violation: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {
