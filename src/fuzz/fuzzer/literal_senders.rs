@@ -6,7 +6,7 @@ use crate::{
     code::Stage,
     evm::{Branch, Operator},
     harness::{Harness, HarnessKind},
-    input::Transaction,
+    input::{Origin, Transaction},
 };
 use alloy_primitives::{Address, U256};
 
@@ -30,8 +30,15 @@ impl Context {
     }
 }
 
+/// Whether an address belongs to a party whose code the world lacks, and which may therefore make any call: a literal,
+/// or a stub, such as a bridge's gateway.
+pub(super) fn is_outsider(harness: &Harness, account: Address) -> bool {
+    is_literal(harness, account)
+        || harness.calls.deployed().any(|(_, it)| it.address == account && it.origin == Origin::StandIn)
+}
+
 /// Whether the contract's code holds this address, and its world has no contract there.
-pub(super) fn is_literal(harness: &Harness, account: Address) -> bool {
+fn is_literal(harness: &Harness, account: Address) -> bool {
     let word: U256 = account.into_word().into();
     let holds = |stage| harness.programs.get(harness.programs.id(harness.contract, stage)).constants().contains(&word);
     harness.kind() == HarnessKind::Contract

@@ -1,7 +1,7 @@
 //! Turns records from other machines into sequences to replay. Records are untrusted: a sequence that this session
 //! could not have generated is rejected, and the rest are judged like a stored corpus.
 
-use super::{context::Context, literal_senders::is_literal};
+use super::{context::Context, literal_senders::is_outsider};
 use crate::{
     corpus::exchange::Refusal,
     finding::last_violations,
@@ -115,7 +115,7 @@ fn rejected(harness: &Harness, generator: &Generator, transaction: &Transaction)
         return None;
     }
     let reacting = transaction.reaction.as_ref().map(|reaction| reaction.account);
-    if !generator.senders.contains(&transaction.sender) && !is_literal(harness, transaction.sender) {
+    if !generator.senders.contains(&transaction.sender) && !is_outsider(harness, transaction.sender) {
         Some("is sent by somebody who is not in this world")
     } else if reacting.is_some_and(|account| !generator.senders.contains(&account)) {
         Some("has code at the account of somebody who is not in this world")

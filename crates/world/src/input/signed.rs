@@ -13,7 +13,8 @@ use crate::{
     names,
 };
 use alloy_primitives::{Address, U256};
-use rand::{Rng, RngExt};
+use rand::{Rng, RngExt, SeedableRng};
+use rand_chacha::ChaCha8Rng;
 
 /// Whether these parameters hold a signature, by their types or names.
 pub fn takes_signature(parameters: &[Parameter]) -> bool {
@@ -81,7 +82,7 @@ fn fill<R: Rng + ?Sized>(rng: &mut R, parameters: &[Parameter], values: &mut [Va
 }
 
 fn fill_value<R: Rng + ?Sized>(rng: &mut R, ty: &Type, value: &mut Value, (signer, serial): (u8, u8)) -> bool {
-    let packed = |signer| [&placeholder_r(signer, serial)[..], &PLACEHOLDER_S[..], &[PLACEHOLDER_V]].concat();
+    let packed = |signer| packed_placeholder(signer, serial);
     match (ty, value) {
         (Type::Bytes, Value::Bytes(bytes)) => {
             *bytes = match rng.random_range(0..8) {
@@ -100,7 +101,27 @@ fn fill_value<R: Rng + ?Sized>(rng: &mut R, ty: &Type, value: &mut Value, (signe
     }
 }
 
+fn packed_placeholder(signer: u8, serial: u8) -> Vec<u8> {
+    [&placeholder_r(signer, serial)[..], &PLACEHOLDER_S[..], &[PLACEHOLDER_V]].concat()
+}
+
 impl Transaction {
+    /// If the function takes a signature, has the first signer sign, and passes that signer as the first address.
+    #[doc(hidden)]
+    pub fn sign_plainly(&mut self, calls: &CallTable) {
+        let parameters = &calls.function(self.call).inputs;
+        if !takes_signature(parameters) {
+            return;
+        }
+        fill(&mut ChaCha8Rng::seed_from_u64(0), parameters, &mut self.arguments, 0);
+        for (serial, (parameter, value)) in (0..=u8::MAX).zip(parameters.iter().zip(&mut self.arguments)) {
+            if parameter.ty == Type::Bytes && is_named_signature(parameter) {
+                *value = Value::Bytes(packed_placeholder(0, serial));
+            }
+        }
+        self.arguments.iter_mut().flat_map(addresses_mut).take(1).for_each(|it| *it = SIGNERS[0].address);
+    }
+
     /// Whether the transaction carries a signature, which implies the signer's consent.
     #[doc(hidden)]
     pub fn is_signed(&self, calls: &CallTable) -> bool {

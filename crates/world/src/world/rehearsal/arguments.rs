@@ -17,6 +17,14 @@ const WAIT: u64 = 31 * 86_400;
 /// The most words of one call that are varied. A heuristic.
 const MAX_VARIED: usize = 12;
 
+impl Generator {
+    /// A call with default arguments, in which each amount is 1 and each plain address is the sender's.
+    #[doc(hidden)]
+    pub fn modest_call(&self, call: CallId, sender: Address) -> Transaction {
+        Transaction { value: U256::ZERO, ..default_call(self, call, [sender; 2], 1) }
+    }
+}
+
 /// A call that passes `account` for each plain address and `amount` for each amount.
 pub(super) fn default_call(
     generator: &Generator,

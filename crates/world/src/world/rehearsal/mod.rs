@@ -10,7 +10,7 @@ mod runner;
 
 pub(super) use enablers::is_grant;
 
-use super::{environment::World, plan::Plan};
+use super::{attempts::Attempts, environment::World, plan::Plan};
 use crate::{
     code::Programs,
     evm::Snapshot,
@@ -40,6 +40,7 @@ pub(super) struct Rehearsal {
     pub(super) score: usize,
     /// The highest possible score.
     pub(super) full_score: usize,
+    pub(super) attempts: Attempts,
 }
 
 impl Rehearsal {
@@ -79,7 +80,7 @@ impl Rehearsal {
             goals.iter().filter_map(|goal| found.get(goal)).map(|(it, _)| 1 + usize::from(*it > Ending::NoEffect));
         let score = points.sum::<usize>() + 2 * wired.len();
         seeds.extend(found.into_values().map(|(_, seed)| seed));
-        Self { seeds, score, full_score }
+        Self { seeds, score, full_score, attempts: search.runner.attempts }
     }
 
     /// Whether no seed reverts on a new build. A failing `assert` does not count, so adding one leaves the world as it is.

@@ -3,7 +3,7 @@
 use crate::{
     evm::{Executor, FailureKind, Snapshot, Status},
     input::{CallTable, Setup, Transaction},
-    world::{action::Action, environment::World},
+    world::{action::Action, attempts::Attempts, environment::World},
 };
 use alloy_primitives::{Address, U256};
 use std::{collections::BTreeSet, rc::Rc};
@@ -51,11 +51,12 @@ pub(super) struct Runner<'a> {
     calls: &'a CallTable,
     executor: Executor,
     gas: u64,
+    pub(super) attempts: Attempts,
 }
 
 impl<'a> Runner<'a> {
     pub(super) fn new(world: &'a World, calls: &'a CallTable, executor: Executor) -> Self {
-        Self { world, calls, executor, gas: 0 }
+        Self { world, calls, executor, gas: 0, attempts: Attempts::default() }
     }
 
     pub(super) fn is_spent(&self) -> bool {
@@ -86,7 +87,13 @@ impl<'a> Runner<'a> {
             seen.branches.iter().filter(|it| it.in_source).map(|it| (it.program, it.pc)).collect();
         let returned = outcome.output.first_chunk::<32>().map(|word| U256::from_be_bytes(*word));
         let returned = returned.filter(|_| outcome.status == Status::Success);
-        Rc::new(Ran { call, ending, depth: branches.len() + reads.len(), reads, writes, returned, after })
+        let depth = branches.len() + reads.len();
+        match ending {
+            Ending::Reverted => self.attempts.record_revert(&call, state, depth),
+            Ending::NoEffect => {}
+            Ending::Asserted | Ending::Effect => drop(self.attempts.effective.insert(call.call)),
+        }
+        Rc::new(Ran { call, ending, depth, reads, writes, returned, after })
     }
 
     /// Runs calls in turn, up to and including the first one that fails.
