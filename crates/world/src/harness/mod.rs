@@ -4,6 +4,7 @@
 
 mod checkpoints;
 mod members;
+mod provenance;
 mod recorded;
 mod recorded_world;
 mod set_up_world;

@@ -137,7 +137,7 @@ impl Replay {
                     }
                     Err(why) => {
                         self.history.accounts[account].missing = Some(self.problem(code::find(&build, stored), why));
-                        Vec::new()
+                        deploy.arguments.to_vec()
                     }
                 };
                 let sender = deploy.create2.filter(|_| deploy.value.is_zero()).map_or(deploy.from, |it| it.factory);
