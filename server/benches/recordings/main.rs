@@ -2,6 +2,7 @@
 //!
 //! Assertions that always fail are planted on random lines that the recorded transactions reach. All are planted at
 //! once. One may hide another, so those that were reported are removed and the run is repeated, from an empty corpus.
+//! If none was, each half is planted separately. An assertion is missed only if it is not reported on its own.
 
 #![allow(clippy::disallowed_macros, reason = "a benchmark's output is not the protocol")]
 
@@ -80,11 +81,17 @@ fn measure_plants(root: &Path, tested: &Lines, arguments: &Arguments) {
     sites.shuffle(&mut ChaCha8Rng::seed_from_u64(arguments.seed));
     sites.truncate(arguments.plants);
     let (mut open, mut rounds) = (Lines::from_iter(sites.clone()), Vec::new());
-    while !open.is_empty() && rounds.last() != Some(&0) {
-        let _planted = Planted::new(root, &open);
-        let reported = &failed_assertions(&fuzz(root, arguments).0) & &open;
+    let mut batches = vec![open.clone()];
+    while let Some(batch) = batches.pop() {
+        let _planted = Planted::new(root, &batch);
+        let reported = &failed_assertions(&fuzz(root, arguments).0) & &batch;
         rounds.push(reported.len());
         open = &open - &reported;
+        let rest = Vec::from_iter(&batch - &reported);
+        let size = if reported.is_empty() { rest.len().div_ceil(2) } else { rest.len() };
+        batches.extend(
+            rest.chunks(size.max(1)).filter(|it| it.len() < batch.len()).map(|it| Lines::from_iter(it.to_vec())),
+        );
     }
     println!("  plants: {} of {} reported, by round {rounds:?}", sites.len() - open.len(), sites.len());
     open.iter().for_each(|(file, line)| println!("    missed: {file}:{line}"));
