@@ -27,3 +27,4 @@ mod report_schema;
 mod reports;
 mod suggest;
 mod verdicts;
+mod worlds;

@@ -273,7 +273,7 @@ impl<'a> Reader<'a> {
                     for (entry, node) in entries {
                         match node.text() {
                             Some(text) => {
-                                drop(world.parameters.insert(format!("{prefix}{entry}"), written(text, node)))
+                                drop(world.parameters.insert(format!("{prefix}{entry}"), written(text, node)));
                             }
                             None => self.wrong(&format!("{key}.{entry}"), expected, node),
                         }

@@ -215,7 +215,7 @@ impl Walk<'_> {
         );
         match opcode {
             op::SSTORE if inputs[1] != ZERO => {
-                *frame.writes.entry(self.terms.region(inputs[0])).or_default() |= inputs[1].bits()
+                *frame.writes.entry(self.terms.region(inputs[0])).or_default() |= inputs[1].bits();
             }
             op::MSTORE if inputs[0] == ZERO => frame.scratch[0] = inputs[1],
             op::MSTORE if inputs[0] == number(32) => frame.scratch[1] = inputs[1],

@@ -151,7 +151,7 @@ impl<'a> Flow<'a> {
                     value.member(&if target[0].text == "{" { item[0].text.to_owned() } else { at.to_string() });
                 match item {
                     [.., before, last] if last.is_word() && before.text != "." => {
-                        self.assign(frame, "let", &item[item.len() - 1..], member)
+                        self.assign(frame, "let", &item[item.len() - 1..], member);
                     }
                     _ => self.assign(frame, previous, item, member),
                 }

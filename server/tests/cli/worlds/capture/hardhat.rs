@@ -89,7 +89,7 @@ fn describe(recording: &Recording, step: &Step) -> String {
         Action::SetBalance { .. } => words.push("balance".to_owned()),
         Action::SetStorage { .. } => words.push("storage".to_owned()),
         Action::SetCode { contract, .. } => {
-            words.push(contract.as_ref().map_or("code".to_owned(), |it| format!("code of {it}")))
+            words.push(contract.as_ref().map_or("code".to_owned(), |it| format!("code of {it}")));
         }
     }
     let day = (step.time + 3600 - recording.segments[0].steps[0].time) / 86_400;

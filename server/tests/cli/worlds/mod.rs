@@ -1,0 +1,10 @@
+//! Worlds: where they come from, and what is reported in them.
+
+mod audited;
+mod capture;
+mod judges;
+mod planner;
+mod recorded;
+mod sources;
+mod stated;
+mod wizard;
