@@ -1,7 +1,9 @@
 //! Overflows and truncations, and near misses that are intended or unreachable.
 
 use crate::given;
-use crate::support::{sandbox::Sandbox, told};
+use crate::support::{campaign, sandbox::Sandbox, told};
+use alloy_primitives::U256;
+use bellwether::project::Config;
 use expect_test::{Expect, expect};
 
 /// Compares the level, oracle, line, message and explanation of each finding.
@@ -181,7 +183,7 @@ fn a_wrapped_payment_is_reported() {
             require(msg.value > 100);
             unchecked { payable(msg.sender).transfer(count * 2); } } }";
     let build = Sandbox::single(source).build();
-    let wraps = format!("alice: pay{{value: 101}}({})", alloy_primitives::U256::ONE << 255);
+    let wraps = format!("alice: pay{{value: 101}}({})", U256::ONE << 255);
     assert_eq!(given::verdict(&build, "A", &wraps), "error[overflow]");
     assert_eq!(given::verdict(&build, "A", "alice: pay{value: 101}(50)"), "");
 }
@@ -717,4 +719,38 @@ fn arithmetic_on_a_hash_may_wrap() {
                 unchecked { z = x + 0x9e3779b97f4a7c15; z = (z ^ (z >> 30)) * 0xbf58476d1ce4e5b9; } } }",
         expect![[""]],
     );
+}
+
+/// A token of which the deployer holds everything, with a batch payment under this condition.
+fn batch_token(condition: &str) -> String {
+    format!(
+        "contract A {{ address owner = msg.sender; mapping(address => uint256) public balanceOf;
+            constructor() {{ balanceOf[owner] = 1e24; }}
+            function transfer(address to, uint256 n) external {{ balanceOf[msg.sender] -= n; balanceOf[to] += n; }}
+            function pay(address a, address b, uint256 n) external {{
+                uint256 total; unchecked {{ total = n * 2; }}
+                require({condition});
+                balanceOf[msg.sender] -= total; balanceOf[a] += n; balanceOf[b] += n; }} }}"
+    )
+}
+
+#[test]
+fn a_token_balance_is_no_privilege() {
+    let [open, guarded] = ["true", "msg.sender == owner"].map(|it| Sandbox::single(&batch_token(it)).build());
+    // The first needs two distinct recipients, and the second also a balance.
+    for excess in [0_u64, 1] {
+        let pay = format!("pay(owner, alice, {})", (U256::ONE << 255_usize) + U256::from(excess));
+        assert!(!given::verdict(&open, "A", &pay).contains("information[overflow]"));
+        assert!(given::verdict(&open, "A", &format!("transfer(bob, 2); bob: {pay}")).contains("error[overflow]"));
+        assert!(given::verdict(&guarded, "A", &pay).contains("information[overflow]"));
+    }
+}
+
+#[test]
+fn an_overflow_of_the_only_holder_is_shown_with_a_user() {
+    let build = Sandbox::single(&batch_token("n == 2 ** 255 + 1e20")).build();
+    for seed in campaign::SEEDS {
+        let found = told::text(&campaign::fuzz_build(&build, &Config::default(), seed, 3_000).findings);
+        assert!(found.contains("error[overflow]"), "seed {seed}: {found}");
+    }
 }

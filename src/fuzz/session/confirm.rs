@@ -208,7 +208,10 @@ impl Session {
         self.shared.count_trial_runs(runs);
         if !is_claimed {
             self.findings.defer(violation, runs);
-            return false;
+            return oracles.take_referral().is_some_and(|(other, transactions)| {
+                self.findings.get(&other).is_none_or(|known| known.is_provisional())
+                    && self.confirm(oracles, &Sequence { setup: sequence.setup.clone(), transactions }, other)
+            });
         }
         self.confirm(oracles, sequence, violation)
     }

@@ -66,6 +66,8 @@ pub struct Lab<'a> {
     pub(crate) is_undeployed: bool,
     /// Whether an attack was set aside because one of the project's mocks decides on its sender.
     pub(crate) has_mock_authority: bool,
+    /// Another violation that the experiments have shown, with its transactions. It needs its own triage.
+    pub(crate) referral: Option<(Violation, Vec<Transaction>)>,
     pub(crate) proofs: Proofs,
     /// The runs that are not charged to the search.
     pub(crate) free_runs: u64,
@@ -111,6 +113,7 @@ impl<'a> Lab<'a> {
             judgement: Checked::NotApplicable,
             is_undeployed: false,
             has_mock_authority: false,
+            referral: None,
             proofs: Proofs::default(),
             free_runs: 0,
             subject: Subject::main(&harness.calls),

@@ -120,7 +120,7 @@ fn in_role(lab: &mut Lab<'_>, scenario: &Scenario, role: Role, violation: &Viola
 }
 
 /// Whether the attack needs a call in which another account names the attacker and moves no assets, as a grant of a role does.
-fn needs_grant(lab: &mut Lab<'_>, attack: &Scenario, user: Address, violation: &Violation) -> bool {
+pub(super) fn needs_grant(lab: &mut Lab<'_>, attack: &Scenario, user: Address, violation: &Violation) -> bool {
     let table = &lab.harness.calls;
     let mentions = |call: &Transaction| call.sender != user && has_part(&call.calldata(table), &user[..]);
     let Some(run) = attack.calls.iter().any(mentions).then(|| lab.runner.run(attack)).flatten() else { return false };

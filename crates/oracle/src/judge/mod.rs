@@ -11,6 +11,7 @@ pub(crate) mod checks;
 pub(crate) mod gain;
 pub(crate) mod growth;
 pub(crate) mod hijack;
+pub(crate) mod holders;
 mod interference;
 pub(crate) mod isolation;
 mod judgement;

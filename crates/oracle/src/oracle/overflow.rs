@@ -20,7 +20,7 @@ use crate::{
     judge::{
         arithmetic,
         attacker::{self, StrangerPower, Strangers},
-        caveats, operands,
+        caveats, holders, operands,
     },
     project::Level,
     witness::{Arrival, Cause, Evidence, Grounds, Place, Replay, Violation},
@@ -78,14 +78,20 @@ impl Oracle for Overflow {
 
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
         let difference = arithmetic::difference(trial, violation).conclude(trial)?;
-        let Strangers { power, attack } =
-            attacker::unprivileged_with_victims(trial, &Violation { cause: cause(difference.wrap.kind), ..*violation });
+        let unprivileged = Violation { cause: cause(difference.wrap.kind), ..*violation };
+        let Strangers { power, attack } = Some(attacker::unprivileged_with_victims(trial, &unprivileged))
+            .filter(|it| it.power != StrangerPower::None)
+            .or_else(|| holders::any_holder(trial, &unprivileged, MAX_BITS))
+            .unwrap_or_default();
         if trial.is_undeployed {
             return None;
         }
         if power == StrangerPower::None || caveats::needs_privileged_signature(trial) {
             trial.lower(Level::Information, "only a privileged account can trigger it");
         } else if violation.cause == PRIVILEGED {
+            // The search may never repeat these arguments with another sender.
+            let attack = trial.scenario_of(attack)?;
+            trial.referral = trial.shows(&attack, &[], &unprivileged).then_some((unprivileged, attack.calls));
             return None;
         } else if !arithmetic::survives_capping(trial, MAX_BITS, attack, violation) {
             trial.lower(Level::Information, format!("it needs an amount above 2^{MAX_BITS} from a privileged account"));

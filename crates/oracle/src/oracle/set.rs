@@ -70,6 +70,7 @@ pub struct OracleSet {
     pub roles: Arc<Roles>,
     /// The result of the latest triage, until it is taken.
     last_triage: Checked<(), ()>,
+    referral: Option<(Violation, Vec<Transaction>)>,
     /// Whether sampled oracles search for attacks.
     #[doc(hidden)]
     pub may_search: bool,
@@ -107,6 +108,7 @@ impl OracleSet {
             made: Arc::default(),
             roles: Arc::default(),
             last_triage: Checked::NotApplicable,
+            referral: None,
             may_search: true,
             products: Arc::new(Config::default().products()),
             scripts: BTreeMap::new(),
@@ -206,6 +208,7 @@ impl OracleSet {
         sequence: &Sequence,
         last: Option<LastCall<'_>>,
     ) -> Checked<(), Witness> {
+        self.referral = None;
         let mut triage = self.run_experiments(violation, harness, sequence, last);
         self.last_triage = match &mut triage {
             Checked::Held(()) => Checked::Held(()),
@@ -225,6 +228,12 @@ impl OracleSet {
     #[doc(hidden)]
     pub fn take_triage(&mut self) -> Checked<(), ()> {
         std::mem::replace(&mut self.last_triage, Checked::NotApplicable)
+    }
+
+    /// Another violation that the latest triage came across, with the transactions that show it after the same setup.
+    #[doc(hidden)]
+    pub fn take_referral(&mut self) -> Option<(Violation, Vec<Transaction>)> {
+        self.referral.take()
     }
 
     /// Records that the latest triage's witness was set aside.
@@ -281,7 +290,9 @@ impl OracleSet {
         let (runs, witness) = (trial.runner.runs().saturating_sub(trial.free_runs), std::mem::take(&mut trial.witness));
         let missing = missing.map(|why| Skip::new(NOT_CHECKED, format!("did not run: {why}"), ""));
         let unproven = missing.or_else(|| trial.gap(false)).map_or_else(|| trial.judgement.clone(), Checked::Skipped);
+        let referral = trial.referral.take();
         drop(trial);
+        self.referral = referral;
         self.trial_runs += runs;
         self.runs += runs;
         weight.map_or(unproven, |weight| Checked::Violated(witness.with_triage(weight)))
