@@ -12,6 +12,7 @@ mod collisions;
 mod ether_theft;
 mod exploits;
 mod false_alarms;
+mod histories;
 mod intended;
 mod ledger;
 mod levels;

@@ -161,7 +161,11 @@ impl Context {
         if is_sampled && outcome.status == Status::Success {
             Arc::make_mut(&mut self.oracles.roles).learn(&session.harness.calls, transaction, executor, &outcome);
         }
-        let skipped = group.map_or(SAMPLED.map(|_| true), |group| self.sampling.skipped(group, self.clock));
+        let mut skipped = group.map_or(SAMPLED.map(|_| true), |group| self.sampling.skipped(group, self.clock));
+        let revisiting = group.and_then(|group| self.sampling.revisit(group, skipped, state, self.clock));
+        if let Some(oracle) = revisiting {
+            skipped[oracle] = false;
+        }
         self.sampling.postpone(group, skipped, state, transaction);
         let (violations, missing) = reads::with_last_miss(|| self.oracles.judge_without(skipped, executor, &outcome));
         missing.into_iter().for_each(|missing| self.records.record_missing(transaction.call, missing));
@@ -198,7 +202,9 @@ impl Context {
             }
             let runs = self.oracles.runs() - before;
             self.cost.total += runs * outcome.gas.min(TRIAL_GAS);
-            if let Some((group, oracle)) = group.zip(SAMPLED.iter().position(|id| *id == violation.oracle)) {
+            if revisiting.is_some_and(|oracle| SAMPLED[oracle] == violation.oracle) {
+                self.sampling.count_revisit(runs);
+            } else if let Some((group, oracle)) = group.zip(SAMPLED.iter().position(|id| *id == violation.oracle)) {
                 self.sampling.count(group, oracle, runs, self.clock);
             }
         }

@@ -11,6 +11,7 @@ mod deployments;
 mod execute;
 mod failed_deployment;
 mod guidance;
+mod histories;
 mod invariants;
 mod keys;
 mod leads;

@@ -2,6 +2,7 @@
 //! fixed share of the runs, split between functions and their paths. A short run would then leave most functions unjudged, so the
 //! first call with each kind of effect may overdraw that share. If even that is spent, a call that moves assets waits in a backlog.
 
+use super::histories::Histories;
 use crate::{
     attack::effects::{is_user, panics, sends_ether},
     corpus::State,
@@ -32,6 +33,8 @@ const OVERHEAD: u64 = 4;
 const PATH_GROUPS: u64 = 8;
 /// Divides the share of calls that have no effect. Heuristic.
 const IDLE_DIVISOR: u64 = 4;
+/// The oracle that is also sampled by history. It checks a call in the given state, whereas the others build attacks.
+const BY_HISTORY: &str = "token-standard";
 
 type PerOracle<T> = [T; SAMPLED.len()];
 
@@ -91,12 +94,18 @@ pub(super) struct Sampling {
     /// Skipped calls of the kinds that an oracle has never judged, each with the state before it.
     backlog: PerOracle<VecDeque<(Kind, Arc<State>, Transaction)>>,
     postponed: HashMap<Kind, PerOracle<u8>>,
+    histories: Histories,
+}
+
+/// An oracle's share of runs after `clock` transactions.
+fn allowed(clock: u64) -> u64 {
+    (clock + 3 * clock.min(EARLY)) / SHARE
 }
 
 impl Sampling {
     /// Which oracles skip a call of this group, after `clock` transactions.
     pub(super) fn skipped(&self, group: SampleGroup, clock: u64) -> PerOracle<bool> {
-        let allowed = (clock + 3 * clock.min(EARLY)) / SHARE;
+        let allowed = allowed(clock);
         let [spent, due] = [self.spent.get(&group), self.due.get(&group.0)].map(|it| it.copied().unwrap_or_default());
         let has_effect = matches!(group.0.effect, Effect::Storage | Effect::Assets);
         let share = if has_effect { allowed } else { allowed / IDLE_DIVISOR };
@@ -107,6 +116,23 @@ impl Sampling {
             let is_taken = self.takes_all || is_affordable || is_first && self.total[at] < clock / limit;
             !is_taken || group.0.effect == Effect::Panic && !samples_panics(SAMPLED[at])
         })
+    }
+
+    /// The oracle that takes a skipped call after all, because it has judged that kind only after other functions.
+    pub(super) fn revisit(
+        &mut self,
+        group: SampleGroup,
+        skipped: PerOracle<bool>,
+        state: &State,
+        clock: u64,
+    ) -> Option<usize> {
+        let kind = Some(group.0).filter(|it| it.effect == Effect::Assets)?;
+        let oracle = SAMPLED.iter().position(|it| *it == BY_HISTORY).filter(|at| skipped[*at])?;
+        (self.due.get(&kind)?[oracle] > 0 && self.histories.admit(state, kind.call, allowed(clock))).then_some(oracle)
+    }
+
+    pub(super) fn count_revisit(&mut self, runs: u64) {
+        self.histories.spent += runs + OVERHEAD;
     }
 
     /// Keeps a call that moves assets for the oracles that skip it, and have judged none of its kind.
