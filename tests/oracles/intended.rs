@@ -135,3 +135,10 @@ fn an_old_getter_is_not_blamed_on_the_function_that_shares_its_code() {
     let build = sandbox.build();
     assert_eq!(["members(0)", "dues(0)", "due(0)"].map(|call| given::findings(&build, "A", call).len()), [0, 0, 1]);
 }
+
+#[test]
+fn wraps_that_cancel_within_an_expression_give_the_exact_result() {
+    let members = "uint n; function set(uint a, uint b, uint c) external { unchecked { n = c + (a - b) * 3; } }";
+    check(members, "alice: set(1, 5, 20)", "");
+    check(members, "alice: set(1, 5, 2)", "error[overflow]");
+}

@@ -4,6 +4,8 @@
 //!
 //! Nor are amounts of more than [`MAX_BITS`] bits that no caller passes, and timestamps that are decades away.
 
+mod cancelling;
+
 use super::{
     execution::Execution,
     intent,
@@ -60,8 +62,17 @@ impl Oracle for Overflow {
         if call.moment.timestamp > START.timestamp + MAX_AGE {
             return;
         }
-        for (index, failure) in execution.observation().failures.iter().enumerate() {
+        let (failures, mut cancelled) = (&execution.observation().failures, 0);
+        for (index, failure) in failures.iter().enumerate() {
+            if index >= cancelled && index + 1 < failures.len() {
+                let wraps = failures[index..].iter().map_while(|it| {
+                    let FailureKind::Wrap(wrap) = it.kind else { return None };
+                    Some((wrap, place(execution.build, execution.programs, it)?))
+                });
+                cancelled = index + cancelling::cancelling(wraps).unwrap_or(0);
+            }
             if let FailureKind::Wrap(wrap) = failure.kind
+                && index >= cancelled
                 && is_realistic(&wrap, call)
                 && !is_compilers_offset(execution, failure, &wrap)
                 && let Some(place) = place(execution.build, execution.programs, failure)
