@@ -19,7 +19,7 @@ table! {
         "test tests testing tester testers mock mocks mocked stub stubs fake fakes spec specs certora harness \
          harnesses example examples sample samples script scripts echidna medusa halmos fuzz fuzzing";
     SUPPORT_CONTRACTS: "The first or last word of a contract", "It is a test, a mock or an example.",
-        "test tests tester mock mocks mocked harness echidna example stub fake";
+        "test tests tester mock mocks mocked harness echidna example stub fake dummy";
     HARNESSES: "A contract or its path", "Each `assert` in it is a property, also before Solidity 0.8.",
         "echidna medusa crytic halmos fuzz fuzzing harness invariant invariants property properties";
     INITIALIZERS: "The first word of a function, `setup`, or `…_init`", "The setup calls it, and a takeover before that call is information.",

@@ -1,6 +1,6 @@
 # The rules of ERC-721.
 has: ["ownerOf(uint256)"]
-lacks: ["allowance(address,address)"]
+lacks: ["allowance(address,address)", "balanceOf(address,uint256)"]
 getters: ["balanceOf(address)", "getApproved(uint256)", "supportsInterface(bytes4)"]
 events: ["Transfer(address,address,uint256)", "Approval(address,address,uint256)"]
 hooks: ["onERC721Received(address,address,uint256,bytes)"]
