@@ -17,6 +17,7 @@ const PAGES: &[(&str, &str)] = &[
     ("properties.md", include_str!("../../../docs/properties.md")),
     ("search.md", include_str!("../../../docs/search.md")),
     ("settings.md", include_str!("../../../docs/settings.md")),
+    ("worlds.md", include_str!("../../../docs/worlds.md")),
     ("oracles/README.md", include_str!("../../../docs/oracles/README.md")),
     ("oracles/access-control.md", include_str!("../../../docs/oracles/access-control.md")),
     ("oracles/annotation.md", include_str!("../../../docs/oracles/annotation.md")),

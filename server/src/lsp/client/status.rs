@@ -178,8 +178,13 @@ mod tests {
         assert_eq!(cells("count"), counts);
         let editor = format!("\n## `{}`\n", focus_tracker::ACTIVE_EDITOR);
         assert!(page.contains(&editor));
-        let commands =
-            Capabilities { apply_edit: true, show_document: true, code_lens: true, ..Capabilities::default() };
+        let commands = Capabilities {
+            apply_edit: true,
+            show_document: true,
+            code_lens: true,
+            code_action_literals: true,
+            ..Capabilities::default()
+        };
         assert_eq!(cells("command"), commands.commands().collect::<Vec<_>>());
     }
 
