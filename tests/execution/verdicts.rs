@@ -123,11 +123,13 @@ fn medusa_deploys_its_targets_in_order_with_their_arguments() {
 #[test]
 fn medusas_own_cheatcodes_work_in_its_harnesses() {
     let source = "pragma solidity ^0.8.20;
-        interface Vm { function prankHere(address) external; function parseBytes(string calldata) external returns (bytes memory);
+        interface Vm { function prankHere(address) external; function prank(address) external; function parseBytes(string calldata) external returns (bytes memory);
             function parseBytes32(string calldata) external returns (bytes32); }
         contract Harness { Vm constant vm = Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);
             function sender() external returns (address) { vm.prankHere(address(7)); return msg.sender; } //= passed
             function pranks() external { address own = msg.sender; assert(this.sender() == address(7) && msg.sender == own); } //= passed
+            function who(bytes32) external returns (address) { return msg.sender; } //= passed
+            function hashes() external { vm.prank(address(77)); assert(this.who(sha256('a')) == address(77)); } //= passed
             function parses() external { assert(vm.parseBytes('0xa').length == 3 && vm.parseBytes32('ab') == 'ab'); } //= passed
         }";
     check(source, "//- medusa.json\n{ \"fuzzing\": { \"targetContracts\": [\"Harness\"] } }", 200);

@@ -184,7 +184,13 @@ fn interpreter_result(result: &mut FrameResult) -> &mut InterpreterResult {
 }
 
 fn end_call(machine: &mut Machine, cheats: &mut Cheats, ending: Ending, result: &mut FrameResult) {
-    end_pranks(machine, cheats, ending.depth);
+    // In Echidna, a call of a precompile does not use up a prank.
+    let skips_prank = !ending.is_creation
+        && machine.journaled_state.database.chain_or_forge().lenient_cheatcodes
+        && machine.journaled_state.warm_addresses.precompiles().contains(&ending.target);
+    if !skips_prank {
+        end_pranks(machine, cheats, ending.depth);
+    }
     if !ending.is_creation && end_assumption(cheats, ending, result) {
         return;
     }
