@@ -28,6 +28,8 @@ pub enum Assumption {
     MockHelper(String),
     /// The fuzzer acts for a contract that the project does not have.
     UnknownContract,
+    /// The contracts at hard-coded addresses are as the planner deploys them.
+    GuessedDeployment,
     /// The caller passes its own contract, which answers wrongly.
     CallersContract,
     /// The attacker's token misreports balances.
@@ -66,6 +68,7 @@ impl Assumption {
             | Self::MockBalances
             | Self::MockHelper(_)
             | Self::UnknownContract
+            | Self::GuessedDeployment
             | Self::CallersContract
             | Self::LyingToken
             | Self::OpenInitializer(_)
@@ -96,6 +99,9 @@ impl fmt::Display for Assumption {
             Self::MockBalances => write!(f, "a mock changes the balances, {ADD}"),
             Self::MockHelper(call) => write!(f, "it needs `{call}`, which only a mock has"),
             Self::UnknownContract => write!(f, "it needs the fuzzer to act as a trusted dependency, {ADD}"),
+            Self::GuessedDeployment => {
+                write!(f, "it needs guessed contracts at hard-coded addresses, so deploy them in the harness")
+            }
             Self::CallersContract => write!(f, "it needs a contract that the caller passes and that answers wrongly"),
             Self::LyingToken => write!(f, "it needs a token of the attacker that misreports its balances"),
             Self::OpenInitializer(name) => write!(

@@ -181,3 +181,24 @@ fn a_judge_accepts_the_state_of_a_test_unless_no_transaction_can_make_it() {
     assert_eq!(after("vm.prank(address(c)); c.unlock()"), NONE);
     assert_eq!(after("vm.store(address(c), 0, bytes32(uint(0x101)))"), NONE);
 }
+
+#[test]
+fn a_harness_is_not_blamed_for_guessed_contracts() {
+    let source = "contract Engine { address public fuel; constructor(address it) { fuel = it; } }
+        contract EngineFuzz { Engine engine = Engine(0x48BaCB9266a570d521063EF5dD96e61686DbE788);
+            function check() external { assert(engine.fuel() == address(77)); } }";
+    let found = findings(&project(source, None));
+    assert!(
+        matches!(&found[..], [it] if it["severity"] == "information" && it["assumptions"].to_string().contains("guessed")),
+        "{found:?}"
+    );
+}
+
+#[test]
+fn a_proxy_may_mirror_a_private_variable_without_its_underscore() {
+    let source = "contract C { bool _paused; function pause() external { _paused = true; } }
+        contract CProxy { bool NAME; address immutable code = address(new C());
+            fallback() external { (bool ok,) = code.delegatecall(msg.data); require(ok); } }";
+    let collides = |name| verdicts(&project(&source.replace("NAME", name), None)).concat().contains("layout-collision");
+    assert_eq!(["paused", "locked"].map(collides), [false, true]);
+}

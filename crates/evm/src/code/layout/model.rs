@@ -69,9 +69,10 @@ impl Field {
         self.ty.packed_bytes().is_some()
     }
 
-    /// Whether both fields have the same offset and type, and the same name unless they are structs.
+    /// Whether both fields have the same offset and type, and the same name apart from outer underscores unless they are structs.
     pub fn is_same(&self, other: &Self) -> bool {
-        let is_alike = self.name == other.name || matches!(self.ty, Type::Struct(_));
+        let is_alike =
+            self.name.trim_matches('_') == other.name.trim_matches('_') || matches!(self.ty, Type::Struct(_));
         self.begin == other.begin && self.type_name == other.type_name && is_alike
     }
 

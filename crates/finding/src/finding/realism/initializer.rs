@@ -52,6 +52,19 @@ pub(super) fn front_run(case: &Case, oracles: &mut OracleSet) -> Option<Suspicio
     Some(Suspicion { assumption, controls: Vec::new() })
 }
 
+/// The initializer of a test's own instance reverts, because the fuzzer has put calls between the deployment and it.
+pub(super) fn delayed(case: &Case, _: &mut OracleSet) -> Option<Suspicion> {
+    let Finding { harness, sequence, .. } = &case.finding;
+    let (last, earlier) = sequence.transactions.split_last()?;
+    let name = &harness.calls.function(last.call).name;
+    let is_delayed = harness.calls.is_created(last.call.target)
+        && is_called_initializer(name)
+        && harness.repeated_test(&sequence.setup).is_some()
+        && !case.steps().last()?.succeeded
+        && case.setup().last()?.after.has_code(last.at?);
+    is_delayed.then(|| case.suspect(&Vec::from_iter(0..earlier.len()), Assumption::Uninitialized(name.clone())))?
+}
+
 /// What a finding assumes that comes before this initializer. `None` if an attacker can bring that about.
 fn before(finding: &Finding, initializer: CallId, oracles: &mut OracleSet) -> Option<Assumption> {
     let Finding { harness, sequence, violation, .. } = finding;

@@ -27,16 +27,18 @@ use std::sync::Arc;
 type Detector = fn(&Case, &mut OracleSet) -> Option<Suspicion>;
 
 /// Those that change the setup come first, since the others keep it.
-const DETECTORS: [Detector; 9] = [
+const DETECTORS: [Detector; 11] = [
     test_steps::impossible,
     implementation::bare,
     roles::trusted_contract,
     initializer::left_out,
     initializer::front_run,
+    initializer::delayed,
     roles::factory,
     roles::stand_in_sender,
     mock_helpers::called,
     variation::inferred_callee,
+    variation::guessed_deployment,
 ];
 
 /// The most real form of a finding, with its source and assumptions. `confirm` makes the finding for another sequence,

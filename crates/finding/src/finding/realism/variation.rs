@@ -7,8 +7,9 @@ use super::{
 use crate::{
     finding::model::Finding,
     input::{FunctionKind, Sequence},
-    oracle::{ANNOTATION, OracleSet},
+    oracle::{ANNOTATION, OracleSet, is_harness},
     witness::Assumption,
+    world::World,
 };
 
 /// A call that always reverts is a fact about the world, unless the project's own code created the callee and gave it
@@ -28,6 +29,18 @@ pub(super) fn inferred_callee(case: &Case, _: &mut OracleSet) -> Option<Suspicio
         step.nodes.first().is_some_and(|it| it.target == callee) || !is_constant && !step.call.arguments.is_empty()
     });
     is_inferred.then(|| Suspicion { assumption: Assumption::InferredCallee, controls: Vec::new() })
+}
+
+/// A harness checks contracts at hard-coded addresses, which the planner filled in place of the harness's own tool.
+pub(super) fn guessed_deployment(case: &Case, _: &mut OracleSet) -> Option<Suspicion> {
+    let harness = &case.finding.harness;
+    if harness.source().is_real() || !is_harness(harness) {
+        return None;
+    }
+    let mut called = case.steps().last()?.nodes.iter().filter_map(|it| harness.calls.at(it.target));
+    called
+        .any(|id| World::is_at_fixed_address(id, &harness.calls))
+        .then(|| Suspicion { assumption: Assumption::GuessedDeployment, controls: Vec::new() })
 }
 
 /// The variations that a finding needs and that a real deployment may have too.
