@@ -48,6 +48,11 @@ fn by_every_user(
         lab.sighting(&attack, violation).filter(|it| it.run.succeeded())?;
         attacks.push((user, attack));
     }
-    let (_, attack) = attacks.into_iter().find(|(user, attack)| !needs_grant(lab, attack, *user, violation))?;
+    // The added transfer is no grant, even if the ledger does not know the token.
+    let earlier = Vec::from_iter(scenario.calls[..scenario.last()].iter().map(|it| it.calldata(&lab.harness.calls)));
+    let is_named = |user: &[u8]| earlier.iter().any(|data| data.windows(20).any(|it| it == user));
+    let (_, attack) = attacks
+        .into_iter()
+        .find(|(user, attack)| !is_named(&user[..]) || !needs_grant(lab, attack, *user, violation))?;
     Some(Strangers { power: StrangerPower::Reach, attack: attack.calls })
 }
