@@ -142,3 +142,14 @@ fn wraps_that_cancel_within_an_expression_give_the_exact_result() {
     check(members, "alice: set(1, 5, 20)", "");
     check(members, "alice: set(1, 5, 2)", "error[overflow]");
 }
+
+#[test]
+fn a_queued_call_that_reverts_is_not_the_executors_fault() {
+    let target = "contract Target { function reverts() external pure { revert('no'); } }";
+    let members = "Target target = new Target(); bytes queued;
+        function queue(bytes calldata data) external { queued = data; }
+        function run() external { (bool ok,) = address(target).call(queued); require(ok); }
+        function direct() external view { target.reverts(); }";
+    check_with(target, members, "queue(0x3bccbbc9); run()", "");
+    check_with(target, members, "direct()", "warning[requirement]");
+}

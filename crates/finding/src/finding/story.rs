@@ -298,8 +298,8 @@ impl CreatedNames {
 
     fn name(&self, address: Address) -> Option<String> {
         let label = || {
-            // Tests label accounts "alice" and "owner" too, and may use one label twice.
-            let label = self.state.as_ref()?.label(address)?;
+            // Tests label accounts "alice" and "owner" too, and may use one label twice. The zero address holds the marks of a setup.
+            let label = self.state.as_ref()?.label(address).filter(|_| !address.is_zero())?;
             Some(format!("{}@{}", label.escape_debug(), &address.to_string()[38..]))
         };
         self.created.get(&address).map(|(_, name)| name.clone()).or_else(label)

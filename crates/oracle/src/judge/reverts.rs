@@ -53,10 +53,22 @@ pub(crate) fn judge(lab: &mut Lab<'_>, violation: &Violation) -> Judgement<()> {
         let (before, transaction) = (last.before.clone(), last.transaction.clone());
         lab.runner.executor.set_detailed(true);
         let reverted = reverted_call(lab, &before, &transaction, violation);
-        let is_always = reverted.map(|it| reverts_for_all_others(lab, &before, &transaction, violation, &it));
+        let is_always = reverted
+            .filter(|it| !was_queued(lab, it))
+            .map(|it| reverts_for_all_others(lab, &before, &transaction, violation, &it));
         lab.runner.executor.set_detailed(false);
         Some(Judgement::of(is_always?.then_some(())))
     })
+}
+
+/// Whether an earlier call passed the whole calldata, as for a proposal or a queue.
+fn was_queued(lab: &Lab<'_>, reverted: &RevertedCall) -> bool {
+    let calls = [lab.sequence.setup.as_calls(), lab.sequence.transactions.clone()].concat();
+    let passes = |call: &Transaction| {
+        let data = call.calldata(&lab.harness.calls);
+        data.windows(reverted.input.len().max(SELECTOR)).skip(SELECTOR).any(|it| *it == reverted.input[..])
+    };
+    calls.iter().rev().skip(1).any(passes)
 }
 
 /// Whether the callee reverts for every call of the function, and for other values in the arguments that vary between them.
