@@ -178,7 +178,7 @@ fn a_report_adds_the_build_and_time_to_a_saved_finding() {
         ReportedFinding { project: "somewhere".to_owned(), finding: finding.clone(), known: None, copies: Vec::new() }
             .to_json();
     let fields = |json: &serde_json::Value| json.as_object().unwrap().keys().cloned().collect::<Vec<_>>().join(" ");
-    let head = "id oracle swc severity contract contract_file project file line column end_line end_column message because values executions";
+    let head = "format id oracle swc severity contract contract_file source project file line column end_line end_column message because values executions";
     assert_eq!(fields(&saved), format!("{head} seed sequence"));
     assert_eq!(fields(&reported), format!("{head} elapsed_ms build seed sequence"));
     assert!(saved.as_object().unwrap().iter().all(|(field, value)| reported[field] == *value));

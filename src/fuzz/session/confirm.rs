@@ -208,12 +208,17 @@ impl Session {
         self.shared.count_trial_runs(runs);
         if !is_claimed {
             self.findings.defer(violation, runs);
-            return oracles.take_referral().is_some_and(|(other, transactions)| {
-                self.findings.get(&other).is_none_or(|known| known.is_provisional())
-                    && self.confirm(oracles, &Sequence { setup: sequence.setup.clone(), transactions }, other)
-            });
+            return self.confirm_referral(oracles, sequence);
         }
         self.confirm(oracles, sequence, violation)
+    }
+
+    /// Confirms the other violation that the latest triage of this sequence came across, if any.
+    pub(super) fn confirm_referral(&self, oracles: &mut OracleSet, sequence: &Sequence) -> bool {
+        oracles.take_referral().is_some_and(|(other, transactions)| {
+            self.findings.get(&other).is_none_or(|known| known.is_provisional())
+                && self.confirm(oracles, &Sequence { setup: sequence.setup.clone(), transactions }, other)
+        })
     }
 
     /// Confirms a claimed violation and reports the finding with its full sequence, which is shrunk later. Returns whether it is

@@ -109,6 +109,10 @@ impl Shrinks {
     fn finish(&mut self, job: &Job) -> Option<Job> {
         let original = self.session.findings.get(&job.violation)?;
         let shorter = self.session.claimed(&mut self.oracles, &original, job.shrinker.best());
+        if shorter.is_none() && self.session.confirm_referral(&mut self.oracles, job.shrinker.best()) {
+            // The smaller amounts need no privilege, and that finding replaces this one.
+            return None;
+        }
         if shorter.is_none() && job.condition == Condition::Shown {
             let shrinker = Shrinker::of(original.sequence.clone());
             return Some(Job { violation: job.violation, shrinker, condition: Condition::Claimed, gas: 0 });
