@@ -56,12 +56,12 @@ pub(super) fn front_run(case: &Case, oracles: &mut OracleSet) -> Option<Suspicio
 pub(super) fn delayed(case: &Case, _: &mut OracleSet) -> Option<Suspicion> {
     let Finding { harness, sequence, .. } = &case.finding;
     let (last, earlier) = sequence.transactions.split_last()?;
-    let name = &harness.calls.function(last.call).name;
-    let is_delayed = harness.calls.is_created(last.call.target)
-        && is_called_initializer(name)
-        && harness.repeated_test(&sequence.setup).is_some()
-        && !case.steps().last()?.succeeded
-        && case.setup().last()?.after.has_code(last.at?);
+    harness.repeated_test(&sequence.setup).filter(|_| harness.calls.is_created(last.call.target))?;
+    // A proxy takes the call in its fallback function.
+    let (data, mut functions) =
+        (last.calldata(&harness.calls), harness.build.contracts.iter().flat_map(|it| it.abi.functions()));
+    let name = &functions.find(|it| is_called_initializer(&it.name) && data.starts_with(&it.selector()[..]))?.name;
+    let is_delayed = !case.steps().last()?.succeeded && case.setup().last()?.after.has_code(last.at?);
     is_delayed.then(|| case.suspect(&Vec::from_iter(0..earlier.len()), Assumption::Uninitialized(name.clone())))?
 }
 
