@@ -166,7 +166,7 @@ fn contracts_are_fuzzed_in_the_state_of_set_up() {
     check(
         &ended.findings,
         expect![[r#"
-            Vault in VaultTest, line 42: assertion: assertion can fail: VaultTest.setUp(), deposit(777)
+            Vault in VaultTest, line 42: assertion: assertion can fail: VaultTest.setUp(), token.mint(owner, 777), deposit(777)
               These calls make the assertion fail.
             Vault in VaultTest, line 49: ether-theft: anyone can take ether: VaultTest.setUp(), collect{value: 1 wei}(), empty(alice)
               The net gain of alice is 1 wei; without the attacker's calls, it is 0. Any unprivileged account can do this, and takes more when others deposit more.
@@ -317,16 +317,28 @@ fn the_regression_test_inherits_the_test_contract() {
 
             // Finding ba09e3d3a5caef8a: assertion can fail, src/Vault.sol:42.
             //   1. forge: VaultTest.setUp() → ok
-            //   2. VaultTest.alice: deposit(777) → panic 0x01: assertion failed
+            //   2. VaultTest: token.mint(owner, 777) → ok
+            //        token: balanceOf[owner]: 0 → 777
+            //   3. owner: deposit(777) → panic 0x01: assertion failed
             //        before the revert, total: 1200 → 1977
             function test_regression_assertion_deposit() public {
+                address ownerAccount = 0x000000000000000000000000000000000000F00D;
+
+                BELLWETHER_VM.deal(ownerAccount, 1_000_000 ether);
+
+                TokenAbi(address(token)).mint(ownerAccount, 777);
+
                 bytes memory panic = abi.encodeWithSignature("Panic(uint256)", 0x01);
-                BELLWETHER_VM.prank(alice);
+                BELLWETHER_VM.prank(ownerAccount);
                 try VaultAbi(address(vault)).deposit(777) {}
                 catch (bytes memory reason) {
                     require(keccak256(reason) != keccak256(panic), "assertion can fail: src/Vault.sol:42");
                 }
             }
+        }
+
+        interface TokenAbi {
+            function mint(address, uint256) external;
         }
 
         interface VaultAbi {

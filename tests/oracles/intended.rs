@@ -145,7 +145,7 @@ fn wraps_that_cancel_within_an_expression_give_the_exact_result() {
 
 #[test]
 fn a_queued_call_that_reverts_is_not_the_executors_fault() {
-    let target = "contract Target { function reverts() external pure { revert('no'); } }";
+    let target = "contract Target { function reverts() external pure { require(false, 'no'); } }";
     let members = "Target target = new Target(); bytes queued;
         function queue(bytes calldata data) external { queued = data; }
         function run() external { (bool ok,) = address(target).call(queued); require(ok); }

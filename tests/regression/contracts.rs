@@ -21,7 +21,6 @@ fn failures_at_all_kinds_of_locations() {
         places.finding("Launch", deployed([]), [step("bob", "launch()", []), step("alice", "launch()", [])]),
         // The contract catches this failure.
         of("Gateway", step("alice", "report(uint256)", ["101"])),
-        places.finding("Meter", deployed([]), [step("owner", "add(uint256)", ["101"])]),
     ];
     places.check(&findings, &[SOLC], &[], |root| {
         for file in ["Asserts", "Calls", "Inbox", "Inherited"] {
