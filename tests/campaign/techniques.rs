@@ -50,7 +50,7 @@ fn check(without: &[&str], source: &str) {
 #[test]
 fn prediction_solves_a_linear_equation() {
     check(
-        &["prediction"],
+        &["prediction", "just-missed"],
         "contract A { function f(uint256 a, uint256 b) external pure {
             unchecked { if (3 * a + b == 77_777_777_123 && a > b + 4_444_444) { assert(false); } }
         } }",
