@@ -99,6 +99,7 @@ impl StatusThrottle {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::collections::BTreeSet;
 
     fn status(state: ServerState) -> StatusParams {
         StatusParams {
@@ -185,7 +186,9 @@ mod tests {
             code_action_literals: true,
             ..Capabilities::default()
         };
-        assert_eq!(cells("command"), commands.commands().collect::<Vec<_>>());
+        // No single client gets all commands.
+        let all = commands.commands().chain(Capabilities { code_action_literals: false, ..commands }.commands());
+        assert_eq!(BTreeSet::from_iter(cells("command").iter().map(|it| &it[..])), all.collect());
     }
 
     #[test]
