@@ -206,7 +206,8 @@ fn a_proxy_may_mirror_a_private_variable_without_its_underscore() {
 #[test]
 fn the_fuzzer_does_not_come_between_a_tests_deployment_and_its_initializer() {
     let source = "contract C { uint public supply; function mint() external { supply++; } }
-        contract Manager { bool ready; function initialize(C c) external { require(!ready); ready = true; assert(c.supply() == 0); } }";
-    let found = findings(&tested(source, "c = new C();", "Manager m = new Manager(); m.initialize(c);"));
+        contract Manager { bool ready; C c; constructor(C it) { c = it; }
+            function initialize() external { require(!ready); ready = true; assert(c.supply() == 0); } }";
+    let found = findings(&tested(source, "c = new C();", "Manager m = new Manager(c); m.initialize();"));
     assert!(found.iter().all(|it| it["source"] != "observed"), "{found:?}");
 }
