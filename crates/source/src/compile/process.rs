@@ -1,5 +1,9 @@
 //! A [`Process`] is a child process in its own process group (on Windows, a job), so that killing it kills its
 //! descendants. Every wait has a timeout, even on a suspended process, and no process outlives [`Processes::stop`].
+//! On Unix, none outlives this process either.
+
+#[cfg(unix)]
+mod watchdog;
 
 use process_wrap::std::{ChildWrapper, CommandWrap};
 use std::{
@@ -29,6 +33,8 @@ struct Running {
 struct Child {
     wrapped: Box<dyn ChildWrapper>,
     ended: Option<ExitStatus>,
+    #[cfg(unix)]
+    watchdog: Option<watchdog::Watchdog>,
 }
 
 /// A process that is killed, with its descendants, on drop.
@@ -90,7 +96,13 @@ impl Processes {
         if running.stopped {
             return Err(std::io::Error::other("everything is being stopped"));
         }
-        let child = Arc::new(Mutex::new(Child { wrapped: wrap.spawn()?, ended: None }));
+        let wrapped = wrap.spawn()?;
+        let child = Arc::new(Mutex::new(Child {
+            #[cfg(unix)]
+            watchdog: watchdog::Watchdog::of(wrapped.id()),
+            wrapped,
+            ended: None,
+        }));
         running.children.retain(|child| child.strong_count() > 0);
         running.children.push(Arc::downgrade(&child));
         Ok(Process { child })
@@ -178,6 +190,8 @@ fn end(child: &Mutex<Child>) -> std::io::Result<ExitStatus> {
     }
     // The process may have exited already, while its descendants still run.
     let _ = child.wrapped.start_kill();
+    #[cfg(unix)]
+    drop(child.watchdog.take());
     let status = child.wrapped.wait()?;
     child.ended = Some(status);
     Ok(status)
