@@ -6,7 +6,7 @@ use bellwether::{
     fuzz::{Campaign, Event, Focus, Options, Pool},
     project::Config,
 };
-use std::{path::PathBuf, sync::Arc};
+use std::{path::PathBuf, sync::Arc, time::Duration};
 
 const SLOTS: &str = "contract Slots {
     mapping(uint256 => uint256) public slots;
@@ -90,6 +90,32 @@ fn the_focused_project_has_priority() {
     // The focused file gets seven of eight slices. The two other campaigns share the eighth.
     let had = race(&pool, &[one, two], 5_000);
     assert!((50_000..100_000).contains(&had[0]) && (3_500..7_500).contains(&had[1]), "{had:?}");
+}
+
+#[test]
+fn a_search_without_discoveries_goes_quiet_and_returns_with_a_build() {
+    let member = Member::of_one_worker(&Pool::new(false), SLOTS);
+    member.campaign.taper_after(Some(Duration::from_millis(120)));
+    member.campaign.set_paused(false);
+    while !matches!(member.events.recv(), Event::Quiet { generation: 1 }) {}
+    let before = member.executions();
+    std::thread::sleep(Duration::from_millis(50));
+    assert!(before > 0 && member.executions() == before);
+    member.campaign.rebase(&member.build, &Config::default(), 2);
+    while !matches!(member.events.recv(), Event::Quiet { generation: 2 }) {}
+    assert!(member.executions() > before);
+}
+
+#[test]
+fn a_contract_with_many_branches_gets_more_transactions_than_one_without() {
+    let branches = String::from_iter((0..20).map(|at| format!("if (a == {at}) n = {at};")));
+    let source = format!("contract Core {{ uint256 n; function f(uint256 a) external {{ {branches} }} }} {SLOTS}");
+    let options = Options { workers: 1, executions: Some(20_000), ..Options::default() };
+    let member = Member::join(&Pool::new(false), &source, options);
+    member.campaign.set_paused(false);
+    while !matches!(member.events.recv(), Event::Quiet { .. }) {}
+    let [core, slots] = [0, 1].map(|at| member.campaign.progress()[at].executions);
+    assert!(slots > 1_000 && 2 * core > 3 * slots, "{core} and {slots}");
 }
 
 #[test]

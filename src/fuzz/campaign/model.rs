@@ -149,6 +149,16 @@ impl Campaign {
             |session: &&Arc<Session>| session.generation == generation && session.is_quiet() && session.has_received();
         let tasks = self.sessions().values().filter(wakes).flat_map(|session| task::fuzzers(session, 1)).collect();
         self.queue.add(generation, tasks);
+        if self.sessions().values().any(|session| session.has_received()) {
+            self.queue.resume();
+        }
+    }
+
+    /// Lets the search taper off once it has run for `full_speed` after a build, unless it keeps finding new coverage. The
+    /// campaign is then quiet until the next build. With `None`, the default, results do not depend on time.
+    #[doc(hidden)]
+    pub fn taper_after(&self, full_speed: Option<Duration>) {
+        self.queue.taper_after(full_speed);
     }
 
     /// Sets the RNG seed. Takes effect at the next rebase, which may be to the current build.

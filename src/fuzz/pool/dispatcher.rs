@@ -1,19 +1,20 @@
 //! The [`Dispatcher`] decides which campaign of a pool gets the next slice. [Rank](super::fair_queue) decides first, so
 //! the open file has priority in any project. Within a rank, the campaign that has run the fewest transactions wins.
-//! The dispatcher also divides the memory among sessions.
+//! Tests and the corpus of a new build take [`Precedence`] over that order. The dispatcher also divides the memory among sessions.
 
 use super::{
-    fair_queue::{Rank, Round},
+    fair_queue::{Rank, Round, Turn},
     membership::{MemberId, Membership},
+    precedence::Precedence,
     task::{SLICE, Spent, Task},
     waiting::Waiting,
 };
-use crate::fuzz::session::Session;
+use crate::fuzz::session::{Session, priority::Priority};
 use std::{
     collections::{BTreeMap, BTreeSet},
     panic::{AssertUnwindSafe, catch_unwind},
     sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError, Weak},
-    time::Duration,
+    time::{Duration, Instant},
 };
 
 /// The state that threads and campaigns of a pool share, with a condition variable for its changes.
@@ -28,6 +29,7 @@ pub(crate) struct State {
     members: BTreeMap<MemberId, Member>,
     next: u64,
     round: Round,
+    precedence: Precedence,
     /// The transaction count of the campaign that ran last, per rank. A campaign that wakes up starts from this count,
     /// so that idle time earns no priority.
     floor: [u64; Rank::ALL.len()],
@@ -110,13 +112,17 @@ impl Dispatcher {
                 state.threads -= 1;
                 return None;
             }
+            let shortest_rest = state.end_rests();
             if let Some(slice) = state.pop(true) {
                 return Some(slice);
             }
             rest(&|id, generation| {
                 state.members.get(&id).is_some_and(|member| member.membership.generation() == generation)
             });
-            state = self.wait(state);
+            state = match shortest_rest {
+                Some(left) => self.changed.wait_timeout(state, left).unwrap_or_else(PoisonError::into_inner).0,
+                None => self.wait(state),
+            };
         }
     }
 
@@ -129,12 +135,17 @@ impl Dispatcher {
     /// and its cost. Tasks of an older build are returned: they have to be migrated first, and the slice lasts until then.
     fn take_back(&self, membership: &Membership, tasks: Vec<Task>, spent: Option<(Rank, u64, Spent)>) -> Vec<Task> {
         let mut state = self.lock();
+        let threads = state.threads;
         let Some(member) = state.members.get_mut(&membership.id) else { return Vec::new() };
         if let Some((rank, most, spent)) = spent {
             // A full slice was charged when it was taken.
             let had = &mut member.spent[rank as usize];
             *had = (*had + spent.all).saturating_sub(SLICE);
             member.waiting.refund(most - spent.transactions, spent.gas);
+            if let Some(pace) = &mut member.waiting.pace {
+                pace.count(spent.took, spent.has_discovered, threads, Instant::now());
+            }
+            state.precedence.count(spent.priority, spent.blocks);
         }
         let mut behind = Vec::new();
         for task in tasks {
@@ -213,6 +224,13 @@ impl Dispatcher {
 }
 
 impl Member {
+    /// The highest priority among the runnable tasks of a rank, and the first turn that has it.
+    fn most_urgent(&self, rank: Rank, is_free: bool) -> Option<(Priority, Turn)> {
+        let runnable = self.waiting.tasks.iter(rank).filter(|(_, task)| is_free || !task.needs_thread);
+        let most_urgent = runnable.map(|(turn, task)| (task.priority, *turn)).min();
+        most_urgent.filter(|_| !self.waiting.paused && !self.waiting.is_spent())
+    }
+
     /// All waiting tasks; each has to be given back.
     fn take_tasks(&mut self) -> (Arc<Membership>, Vec<Task>) {
         (self.membership.clone(), self.waiting.take_tasks())
@@ -240,6 +258,11 @@ impl State {
         self.members.get_mut(&id).map(|member| &mut member.waiting)
     }
 
+    /// Ends the rests that are over, and returns the time until the next one is.
+    fn end_rests(&mut self) -> Option<Duration> {
+        self.members.values_mut().filter_map(|member| member.waiting.pace.as_mut()?.rest(Instant::now())).min()
+    }
+
     /// Adds a waiting task.
     pub(crate) fn push(&mut self, id: MemberId, task: Task) {
         let Some(member) = self.members.get_mut(&id) else { return };
@@ -251,7 +274,25 @@ impl State {
         member.waiting.push(rank, task);
     }
 
+    /// The most urgent task, if it goes ahead of the fair queue.
+    fn pop_urgent(&mut self, is_free: bool) -> Option<Slice> {
+        let members = || self.members.values();
+        let urgent = members().flat_map(|member| Rank::ALL.map(|rank| (member, rank))).filter_map(|(member, rank)| {
+            let (priority, turn) = member.most_urgent(rank, is_free)?;
+            Some((priority, rank, member.spent[rank as usize], member.membership.id, turn))
+        });
+        let (priority, rank, _, id, turn) = urgent.min()?;
+        let open_file_waits = members().any(|member| member.waiting.next(Rank::OpenFile, is_free).is_some());
+        let member = self.members.get_mut(&id).filter(|_| self.precedence.admits(priority, open_file_waits))?;
+        let (task, most) = member.waiting.take_at(rank, turn)?;
+        member.spent[rank as usize] += SLICE;
+        Some(Slice { membership: member.membership.clone(), task, most, rank })
+    }
+
     fn pop(&mut self, is_free: bool) -> Option<Slice> {
+        if let Some(slice) = self.pop_urgent(is_free) {
+            return Some(slice);
+        }
         let members = &mut self.members;
         let turns = |rank| members.values().filter_map(move |member| member.waiting.next(rank, is_free));
         let rank = self.round.next(|rank| turns(rank).map(|turn| turn.rounds).min())?;

@@ -182,6 +182,11 @@ impl<T> FairQueue<T> {
         self.waiting[rank as usize].iter().find(|(_, item)| may_go(item)).map(|(turn, _)| *turn)
     }
 
+    /// The items of a rank, in the order of their turns.
+    pub(super) fn iter(&self, rank: Rank) -> impl Iterator<Item = (&Turn, &T)> {
+        self.waiting[rank as usize].iter()
+    }
+
     /// Removes the item at position `turn` of a rank.
     pub(crate) fn take(&mut self, rank: Rank, turn: Turn) -> Option<T> {
         let round = &mut self.rounds[rank as usize];

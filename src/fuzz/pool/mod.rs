@@ -2,9 +2,12 @@
 
 pub(super) mod differ;
 mod dispatcher;
+mod effort;
 pub(super) mod fair_queue;
 mod membership;
 mod model;
+mod pace;
+mod precedence;
 pub(super) mod queue;
 pub(super) mod task;
 mod waiting;

@@ -5,6 +5,7 @@ use super::{
     dispatcher::Dispatcher,
     fair_queue::{Focus, Ranks},
     membership::{MemberId, Membership},
+    pace::Pace,
     task::Task,
     waiting::Waiting,
 };
@@ -76,6 +77,7 @@ impl Queue {
             let late = std::mem::take(&mut waiting.parked);
             if late.is_empty() {
                 (waiting.quiet, waiting.rebasing) = (false, false);
+                waiting.restart();
                 tasks.into_iter().for_each(|task| state.push(self.membership.id, task));
                 break state.waiting(self.membership.id).is_some_and(Waiting::becomes_idle);
             }
@@ -96,6 +98,7 @@ impl Queue {
             return;
         }
         waiting.quiet = false;
+        waiting.resume();
         tasks.into_iter().for_each(|task| state.push(self.membership.id, task));
         drop(state);
         self.dispatcher.notify();
@@ -104,6 +107,21 @@ impl Queue {
     /// Sets whether more tasks will come for this generation, so that the campaign does not go idle yet.
     pub(crate) fn expect_more(&self, expects: bool) {
         self.change(|waiting| waiting.expects_more = expects);
+    }
+
+    /// Sets the time after a build from which the search tapers off.
+    pub(crate) fn taper_after(&self, full_speed: Option<Duration>) {
+        self.change(|waiting| {
+            if waiting.pace.as_ref().map(|pace| pace.full_speed) != full_speed {
+                waiting.resume();
+                waiting.pace = full_speed.map(Pace::new);
+            }
+        });
+    }
+
+    /// Continues a search that has tapered off.
+    pub(crate) fn resume(&self) {
+        self.change(Waiting::resume);
     }
 
     /// The path of the open file.

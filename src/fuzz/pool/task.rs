@@ -7,10 +7,10 @@ use crate::{
     evm::Executor,
     fuzz::{
         fuzzer::Fuzzer,
-        session::{Session, sessions::Sessions, shrinks::Shrinks},
+        session::{Session, priority::Priority, sessions::Sessions, shrinks::Shrinks},
     },
 };
-use std::{cell::Cell, collections::HashMap, sync::Arc};
+use std::{cell::Cell, collections::HashMap, sync::Arc, time::Duration};
 
 /// Transactions in one slice. They are counted, not timed, so that one worker is deterministic; and few, so that a contract
 /// whose calls take milliseconds does not keep the others waiting. Heuristic.
@@ -38,6 +38,8 @@ pub(crate) struct Task {
     pub(crate) generation: u64,
     /// The cached rank, with the focus version that it was computed for.
     pub(crate) rank: Cell<Option<(u64, Rank)>>,
+    /// The priority of its next slice.
+    pub(super) priority: Priority,
     /// The cost of the last slice, in ordinary slices. The task waits that many turns.
     overdraft: u64,
     /// Whether the last slice was too long to run nested in another slice, so that the task needs a free thread.
@@ -53,13 +55,22 @@ pub(crate) struct Spent {
     pub(crate) all: u64,
     /// Gas for shrinking.
     pub(super) gas: u64,
+    /// The basic blocks that ran.
+    pub(super) blocks: u64,
+    /// The priority with which the slice began.
+    pub(super) priority: Priority,
+    /// The time that it took. Zero for a nested slice, whose time counts for the slice below.
+    pub(super) took: Duration,
+    /// Whether its session had new coverage or a new finding.
+    pub(super) has_discovered: bool,
     /// Whether the task is done for good.
     pub(super) done: bool,
 }
 
 impl Task {
     fn new(work: Work, index: usize, generation: u64) -> Self {
-        Self { work, index, generation, rank: Cell::new(None), overdraft: 0, needs_thread: false }
+        let priority = if let Work::Fuzz(fuzzer) = &work { fuzzer.priority() } else { Priority::Search };
+        Self { work, priority, index, generation, rank: Cell::new(None), overdraft: 0, needs_thread: false }
     }
 
     pub(super) fn fuzz(fuzzer: Fuzzer, index: usize, generation: u64) -> Self {
@@ -90,11 +101,17 @@ impl Task {
         }
     }
 
+    /// Whether its work is open-ended, so that no verdict or finding waits for it.
+    pub(super) fn searches(&self) -> bool {
+        self.priority == Priority::Search && self.fuzzes()
+    }
+
     /// The rounds until its next turn. They grow with the time since the last new coverage.
     pub(super) fn rounds(&self) -> u64 {
         match &self.work {
             // Recorded tests are few, and the contracts with expensive fixtures need them most.
             Work::Fuzz(fuzzer) if fuzzer.has_recorded_tests() => 1,
+            Work::Fuzz(_) if self.priority < Priority::Search => self.overdraft.clamp(1, MAX_OVERDRAFT),
             Work::Fuzz(fuzzer) => fuzzer.rounds() * self.overdraft.clamp(1, MAX_OVERDRAFT),
             Work::Shrink(_) => 1,
             Work::Diff(differ) => differ.rounds(),
@@ -103,24 +120,32 @@ impl Task {
 
     /// Runs one slice, with at most `most` fuzzing transactions.
     pub(crate) fn run(&mut self, executor: &mut Executor, most: u64, stop: &dyn Fn() -> bool) -> Spent {
-        match &mut self.work {
+        let (priority, blocks) = (self.priority, budget::used());
+        let spent = match &mut self.work {
             Work::Fuzz(fuzzer) => {
                 let slice = (SLICE_GAS / (fuzzer.gas() / fuzzer.transactions().max(1)).max(1)).clamp(1, SLICE);
-                let slice = if fuzzer.has_recorded_tests() { SLICE } else { slice };
-                let (gas, blocks) = (fuzzer.gas(), budget::used());
+                let slice = match priority {
+                    // One step runs a batch of tests. The next step may be less urgent than the tests of another contract.
+                    Priority::UnitTests | Priority::FuzzTests | Priority::OtherTests => 1,
+                    _ if fuzzer.has_recorded_tests() => SLICE,
+                    _ => slice,
+                };
+                let gas = fuzzer.gas();
                 let transactions = fuzzer.run(executor, slice.min(most), most, stop);
+                self.priority = fuzzer.priority();
                 self.overdraft = ((fuzzer.gas() - gas) / SLICE_GAS).max((budget::used() - blocks) / SLICE_BLOCKS);
                 Spent { transactions, all: transactions, ..Spent::default() }
             }
             Work::Diff(differ) => {
                 let (all, gas) = differ.run(stop);
-                Spent { transactions: all.min(most), all, gas, done: false }
+                Spent { transactions: all.min(most), all, gas, ..Spent::default() }
             }
             Work::Shrink(shrinks) => {
                 let slice = shrinks.run(executor, stop);
-                Spent { transactions: 0, all: slice.transactions, gas: slice.gas, done: slice.done }
+                Spent { all: slice.transactions, gas: slice.gas, done: slice.done, ..Spent::default() }
             }
-        }
+        };
+        Spent { blocks: budget::used() - blocks, priority, ..spent }
     }
 
     /// Drops entries and states that its session has evicted.

@@ -1,8 +1,10 @@
 //! [`Waiting`] holds the waiting tasks of one campaign and the rest of its budget.
 
 use super::{
+    effort::Effort,
     fair_queue::{FairQueue, Rank, Ranks, Turn},
-    task::{OVERTIME, SLICE, Task},
+    pace::Pace,
+    task::{OVERTIME, SLICE, Task, Work},
 };
 
 /// Gas that shrinking may take after the budget is spent or the campaign is ended: a few hundred thousand transactions.
@@ -29,6 +31,9 @@ pub(crate) struct Waiting {
     last_gas: u64,
     pub(crate) paused: bool,
     pub(super) quiet: bool,
+    effort: Effort,
+    /// `None` if the search always runs at full speed.
+    pub(super) pace: Option<Pace>,
 }
 
 impl Waiting {
@@ -45,30 +50,54 @@ impl Waiting {
     }
 
     pub(crate) fn push(&mut self, rank: Rank, task: Task) {
-        self.tasks.push(rank, task.rounds(), task);
+        // The open file gets its full share.
+        let is_weighed = rank != Rank::OpenFile && task.searches() && matches!(task.work, Work::Fuzz(_));
+        let delay = self.effort.delay(task.session());
+        self.tasks.push(rank, task.rounds() * if is_weighed { delay } else { 1 }, task);
+    }
+
+    /// Returns to full effort, for a new build.
+    pub(super) fn restart(&mut self) {
+        self.effort = Effort::default();
+        self.pace = self.pace.as_ref().map(|pace| Pace::new(pace.full_speed));
+    }
+
+    /// Continues a search that has tapered off, for work that arrived between builds.
+    pub(super) fn resume(&mut self) {
+        if let Some(pace) = &mut self.pace {
+            self.quiet &= !pace.is_exhausted();
+            pace.resume();
+        }
     }
 
     /// Whether fuzzing is over, so that only shrinking continues.
-    fn is_spent(&self) -> bool {
+    pub(super) fn is_spent(&self) -> bool {
         self.ended || self.budget == Some(0)
     }
 
     /// The queue position of this rank's next runnable task. `is_free` is false if the thread has a suspended slice.
     pub(crate) fn next(&self, rank: Rank, is_free: bool) -> Option<Turn> {
-        self.left(rank, is_free).filter(|_| !self.paused)
+        let is_resting = self.pace.as_ref().is_some_and(Pace::is_resting);
+        self.left(rank, |task| (is_free || !task.needs_thread) && !(is_resting && task.searches()))
+            .filter(|_| !self.paused)
     }
 
-    fn left(&self, rank: Rank, is_free: bool) -> Option<Turn> {
-        let fits = |task: &Task| is_free || !task.needs_thread;
+    fn left(&self, rank: Rank, fits: impl Fn(&Task) -> bool) -> Option<Turn> {
+        let is_exhausted = self.pace.as_ref().is_some_and(Pace::is_exhausted);
         match self.is_spent() {
-            false => self.tasks.first(rank, fits),
+            false => self.tasks.first(rank, |task| fits(task) && !(is_exhausted && task.searches())),
             true => self.tasks.first(rank, |task| fits(task) && !task.fuzzes()).filter(|_| self.last_gas > 0),
         }
     }
 
     /// Takes the next task of a rank, with its limit of fuzzing transactions.
     pub(crate) fn take(&mut self, rank: Rank, is_free: bool) -> Option<(Task, u64)> {
-        let task = self.left(rank, is_free).and_then(|turn| self.tasks.take(rank, turn))?;
+        self.take_at(rank, self.next(rank, is_free)?)
+    }
+
+    /// Like `take`, for the task at a position of the queue.
+    pub(super) fn take_at(&mut self, rank: Rank, turn: Turn) -> Option<(Task, u64)> {
+        let task = self.tasks.take(rank, turn)?;
         let most = self.budget.map_or(SLICE + OVERTIME, |left| left.min(SLICE + OVERTIME));
         let most = if task.fuzzes() { most } else { 0 };
         if let Some(left) = &mut self.budget {
@@ -97,7 +126,7 @@ impl Waiting {
 
     /// Whether the campaign has just run out of work. True once each time that it goes idle.
     pub(super) fn becomes_idle(&mut self) -> bool {
-        let done = self.running == 0 && !Rank::ALL.into_iter().any(|rank| self.left(rank, true).is_some());
+        let done = self.running == 0 && !Rank::ALL.into_iter().any(|rank| self.left(rank, |_| true).is_some());
         let becomes_idle = done && !self.quiet && !self.rebasing && !self.expects_more;
         self.quiet |= becomes_idle;
         becomes_idle

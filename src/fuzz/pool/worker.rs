@@ -24,6 +24,7 @@ use std::{
     panic::{AssertUnwindSafe, catch_unwind},
     sync::Arc,
     thread::JoinHandle,
+    time::{Duration, Instant},
 };
 
 /// The maximum number of executors cached per thread. Each project needs an executor, plus another for contracts whose
@@ -148,6 +149,7 @@ fn run_slice(dispatcher: &Arc<Dispatcher>, executors: &mut Executors, slice: Sli
             }
         });
     }
+    let (started, last_discovery) = (Instant::now(), session.shared.last_discovery());
     let ran = catch_unwind(AssertUnwindSafe(|| {
         let executor = executors.of(membership.id, generation, &session.harness);
         let ended = budget.run(|| (task.run(executor, most, &*stop), is_exhausted()));
@@ -165,6 +167,8 @@ fn run_slice(dispatcher: &Arc<Dispatcher>, executors: &mut Executors, slice: Sli
             (replace(&membership, task, panic.as_ref()), Spent { transactions: most, all: most, ..Spent::default() })
         }
     };
+    let took = if below.is_none() { started.elapsed() } else { Duration::ZERO };
+    let spent = Spent { took, has_discovered: session.shared.last_discovery() != last_discovery, ..spent };
     let back = task.into_iter().chain(task::shrink(&session)).collect();
     dispatcher.give_back(&membership, back, Some((rank, most, spent)));
 }

@@ -161,10 +161,15 @@ impl SessionShared {
         self.novelty.store(self.executions(), Ordering::Relaxed);
     }
 
+    /// The transaction count at the last new coverage or finding.
+    pub(crate) fn last_discovery(&self) -> u64 {
+        self.novelty.load(Ordering::Relaxed)
+    }
+
     /// Whether more than `quiet_after` consecutive transactions found nothing new, or the contract cannot be deployed.
     /// The threshold grows after a long search: see [`QUIET_FACTOR`].
     pub(crate) fn is_quiet(&self, quiet_after: u64) -> bool {
-        let novelty = self.novelty.load(Ordering::Relaxed);
+        let novelty = self.last_discovery();
         let enough = novelty.saturating_mul(QUIET_FACTOR).max(novelty.saturating_add(quiet_after));
         self.is_undeployable() || self.is_finished() || self.executions() > enough
     }
