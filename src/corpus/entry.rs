@@ -50,7 +50,8 @@ impl Entry {
         taken: PathInfo,
         meter: &Arc<MemoryAccount>,
     ) -> Self {
-        let PathInfo { path, edges, length, covers_more, missed } = taken;
+        let PathInfo { path, edges, length, covers_more, mut missed } = taken;
+        missed.shrink_to_fit();
         let own = size_of::<Self>() + missed.capacity() * size_of::<(Objective, U256)>();
         let charge = meter.charge(own as u64 + memory::of_transaction(&transaction));
         Self { state, transaction, path, edges, length, missed, covers_more, lookahead: Mutex::default(), charge }
