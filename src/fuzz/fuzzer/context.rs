@@ -2,23 +2,20 @@
 //! contract. Its methods run transactions (`execute.rs`), deploy worlds, and pick inputs.
 
 use super::{
-    callback_candidate::CallbackCandidate, cost::Cost, credit::Credit, guidance::Guidance, invariants::Invariants,
-    keys::KnownKeys, mutations::Mutations, patience::Patience, rerun::Rerun, sampling::Sampling, successes::Successes,
-    unpaid::UnpaidCall, withdrawals::Withdrawals,
+    cost::Cost, credit::Credit, dictionary::dictionary, guidance::Guidance, invariants::Invariants, keys::KnownKeys,
+    leads::Leads, mutations::Mutations, patience::Patience, sampling::Sampling, setups::Setups, successes::Successes,
 };
 use crate::{
-    code::Stage,
-    compile::ContractId,
     corpus::{LocalCorpus, Shared, State},
     evm::signatures::SIGNERS,
     evm::{Executor, spread},
     fuzz::session::{Session, call_records::CallRecords},
-    harness::{Checkpoints, Harness, HarnessKind},
-    input::{Dictionary, Generator, InstanceId, Setup, Transaction},
+    harness::{Harness, HarnessKind},
+    input::{Generator, InstanceId, Setup, Transaction},
     oracle::OracleSet,
     search::{PackedSlots, Search},
     tuning::SearchParameters,
-    world::{INITIAL_BALANCE, STRANGERS_CONTRACT, World},
+    world::{INITIAL_BALANCE, World},
 };
 use alloy_primitives::{
     Address, B256, U256,
@@ -26,7 +23,7 @@ use alloy_primitives::{
 };
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
-use std::{collections::BTreeSet, sync::Arc};
+use std::sync::Arc;
 
 /// The setup or call that a fuzzer is running. The whole sequence is built from it only on request.
 pub(super) enum InFlight {
@@ -62,12 +59,7 @@ pub(super) struct Context {
     pub(super) selectors: HashSet<U256>,
     /// The maximum number of calls that lead to a kept state.
     pub(super) max_depth: usize,
-    /// Gas that was spent on deployments.
-    pub(super) deployment_gas: u64,
-    /// The states along the first setup that was run.
-    pub(super) first_setup: Checkpoints,
-    /// Steps of setups that were run.
-    pub(super) setup_steps: usize,
+    pub(super) setups: Setups,
     /// The instance that represents each contract created at run time, keyed by address and code hash.
     pub(super) created_kinds: HashMap<(Address, B256), Option<InstanceId>>,
     pub(super) keys: KnownKeys,
@@ -88,12 +80,7 @@ pub(super) struct Context {
     pub(super) invariants: Invariants,
     /// The call outcomes since the last slice.
     pub(super) records: CallRecords,
-    /// Transactions that call an EOA, to be rerun with a contract at its address.
-    pub(super) callback_candidates: Rerun<CallbackCandidate>,
-    /// Transactions in which a contract lacks ether, to be rerun after a deposit.
-    pub(super) unpaid: Rerun<UnpaidCall>,
-    /// The ether deposits and withdrawals seen so far.
-    pub(super) withdrawals: Withdrawals,
+    pub(super) leads: Leads,
     /// Whether the contract is assigned to other machines of the fleet.
     pub(super) is_assigned_elsewhere: bool,
     /// The setup or call that is being run, reported if it panics.
@@ -150,16 +137,12 @@ impl Context {
             clock: 0,
             selectors: selectors(harness),
             max_depth,
-            deployment_gas: 0,
-            first_setup: Checkpoints::default(),
-            setup_steps: 0,
+            setups: Setups::default(),
             created_kinds: HashMap::default(),
             keys: KnownKeys::default(),
             invariants: Invariants::default(),
             records: CallRecords::default(),
-            callback_candidates: Rerun::default(),
-            unpaid: Rerun::default(),
-            withdrawals: Withdrawals::default(),
+            leads: Leads::default(),
             is_assigned_elsewhere: false,
             in_flight: InFlight::Nothing,
             session,
@@ -212,9 +195,7 @@ impl Context {
             self.corpus.retain(&kept);
             self.search.retain(&kept, &self.session.meter);
             self.guidance.picked = None;
-            let _ = self.callback_candidates.take();
-            let _ = self.unpaid.take();
-            let _ = self.withdrawals.take();
+            self.leads.clear();
         }
     }
 }
@@ -250,34 +231,6 @@ fn packed(harness: &Harness) -> PackedSlots {
         }
     }
     packed
-}
-
-/// The constants and string literals of the contracts under test, and the address of an unprivileged contract.
-pub(crate) fn dictionary(session: &Session) -> Dictionary {
-    let harness = &session.harness;
-    let (build, programs) = (&harness.build, &harness.programs);
-    let (mut words, mut strings) = (BTreeSet::new(), Vec::new());
-    for contract in subjects(harness) {
-        let own = [Stage::Creation, Stage::Runtime].map(|stage| programs.get(programs.id(contract, stage)));
-        let constants = || own.iter().flat_map(|program| program.constants());
-        let arithmetic = programs.arithmetic(build).of_program(programs.id(contract, Stage::Runtime));
-        let boundary_words = arithmetic.map(|arithmetic| arithmetic.telling_words(constants())).unwrap_or_default();
-        words.extend(constants().copied().chain(boundary_words));
-        strings.extend(&build.source(build.contract(contract).source).ast.strings);
-    }
-    let mut dictionary = Dictionary::from_words(words);
-    dictionary.insert_stranger(STRANGERS_CONTRACT);
-    for string in strings {
-        dictionary.insert_string(string.clone());
-    }
-    dictionary
-}
-
-/// The contracts under test: the session's own, and for a test contract also its targets.
-fn subjects(harness: &Harness) -> BTreeSet<ContractId> {
-    let called = harness.calls.calls().iter().filter_map(|call| harness.contract_of(call.target));
-    let called = called.filter(|_| harness.kind() != HarnessKind::Contract);
-    called.chain([harness.contract]).collect()
 }
 
 /// A salt for the seed, distinct for each fuzzer of each contract.

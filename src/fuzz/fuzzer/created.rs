@@ -69,7 +69,7 @@ impl Context {
         if harness.observed_in().is_some() && harness.calls.at(at).is_some() {
             return None;
         }
-        let kind = || harness.created_kind(&snapshot.code(at));
+        let kind = || harness.kind_at(snapshot, at);
         *self.created_kinds.entry((at, snapshot.code_hash(at))).or_insert_with(kind)
     }
 }

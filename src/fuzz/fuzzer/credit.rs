@@ -3,8 +3,9 @@
 use crate::{
     corpus::PrefixHash,
     evm::{Executor, Outcome, Status},
-    fuzz::session::Session,
-    input::Transaction,
+    fuzz::session::{Session, tallies::Tallies},
+    harness::Harness,
+    input::{CallId, Setup, Transaction},
 };
 use alloy_primitives::map::HashSet;
 
@@ -19,6 +20,8 @@ pub(super) struct Credit {
     known: HashSet<u64>,
     /// The edges of the last call that was copied from a test.
     last_copy: Option<u64>,
+    /// The results of annotations that the session has not received yet.
+    tallies: Tallies,
 }
 
 impl Credit {
@@ -33,6 +36,20 @@ impl Credit {
         self.last_copy.is_some_and(|edges| !self.known.contains(&edges))
     }
 
+    /// Records the variables that the executor's last call changed. The call succeeded.
+    pub(super) fn add_changes(&mut self, harness: &Harness, setup: &Setup, call: CallId, executor: &Executor) {
+        if !harness.programs.annotations().all.is_empty() {
+            self.tallies.variables.add(harness, setup, call, executor);
+        }
+    }
+
+    /// Hands the tallies to the session, whose lock is thus taken once in a slice.
+    pub(super) fn flush(&mut self, session: &Session) {
+        session.shared.tallies().merge(&self.tallies);
+        // Merging the variables again changes nothing, and they cache the layouts' answers.
+        self.tallies.checks.clear();
+    }
+
     /// Credits the executor's last call, which was this transaction or else a step of a setup.
     pub(super) fn add(
         &mut self,
@@ -42,10 +59,10 @@ impl Credit {
         outcome: &Outcome,
     ) {
         if !executor.checks().is_empty() {
-            session.shared.tallies().add(executor.checks(), outcome.status == Status::Success);
+            self.tallies.add(executor.checks(), outcome.status == Status::Success);
         }
         if transaction.is_none() && !session.harness.programs.annotations().all.is_empty() {
-            session.shared.tallies().variables.add_setup(executor);
+            self.tallies.variables.add_setup(executor);
         }
         let is_test = transaction.is_some_and(|it| session.harness.calls.property(it.call).is_some());
         let is_own_success = outcome.status == Status::Success && !is_test;

@@ -69,7 +69,7 @@ impl Context {
         let mut failures = FailedDeployments::default();
         let attempts = if self.has_choice() { MAX_DEPLOYMENTS } else { 1 };
         for attempt in 0..attempts {
-            if budget.is_stopped() || self.deployment_gas > MAX_DEPLOYMENT_GAS {
+            if budget.is_stopped() || self.setups.gas > MAX_DEPLOYMENT_GAS {
                 break;
             }
             if attempt == PATIENT_DEPLOYMENTS && self.roots.is_empty() {
@@ -91,7 +91,7 @@ impl Context {
                 Err(failure) => failure.into_iter().for_each(|failure| failures.add(failure)),
             }
             // One deployment is enough to start; others are tried later.
-            let is_enough = attempt >= EAGER_DEPLOYMENTS || self.setup_steps >= EAGER_STEPS;
+            let is_enough = attempt >= EAGER_DEPLOYMENTS || self.setups.steps >= EAGER_STEPS;
             if is_enough && !self.roots.is_empty() {
                 return;
             }
@@ -131,7 +131,7 @@ impl Context {
             setup = base.with_signers(World::owner(), &World::senders()).unwrap_or(setup);
         }
         let (outcome, snapshot) = self.try_setup(executor, &setup);
-        self.deployment_gas = self.deployment_gas.saturating_add(outcome.gas);
+        self.setups.gas = self.setups.gas.saturating_add(outcome.gas);
         let Some(snapshot) = snapshot else {
             let harness = &self.session.harness;
             let creates_main =
@@ -172,7 +172,7 @@ impl Context {
             let sender = planned.main().map_or_else(World::owner, |main| main.sender);
             return Setup::of(Deployment { sender, ..main });
         }
-        if self.roots.is_empty() && self.deployment_gas == 0 {
+        if self.roots.is_empty() && self.setups.gas == 0 {
             return planned.clone();
         }
         // The setup's calls may hide bugs of the unconfigured state.
@@ -227,7 +227,7 @@ impl Context {
         if !session.harness.calls.has_fixed_arguments(setup) {
             return (Outcome::failed(Status::Refused, Bytes::new(), 0), None);
         }
-        let mut first = mem::take(&mut self.first_setup);
+        let mut first = mem::take(&mut self.setups.first);
         let is_first = self.roots.is_empty() && session.harness.kind() == HarnessKind::Contract;
         executor.keep_preimages(is_first && session.techniques.dictionary);
         let ended = session.harness.set_up_from(executor, setup, &mut first, |step| {
@@ -242,7 +242,7 @@ impl Context {
             if is_first && step.outcome.status == Status::Success {
                 learn_keys(&mut self.generator, step);
             }
-            self.setup_steps += 1;
+            self.setups.steps += 1;
             self.cost.total += gas_of(step.outcome, observation);
             if self.roots.is_empty() && step.outcome.status == Status::Success {
                 self.cost.largest_step = self.cost.largest_step.max(step.outcome.gas);
@@ -257,7 +257,7 @@ impl Context {
             }
         });
         executor.keep_preimages(false);
-        self.first_setup = first;
+        self.setups.first = first;
         ended
     }
 

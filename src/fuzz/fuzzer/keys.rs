@@ -1,6 +1,7 @@
 //! Mapping keys and ids that calls compute, for use as arguments of other calls. In a commit-reveal scheme, the reveal
 //! looks up a hash of its arguments, so it succeeds after a commit that passes this hash.
 
+use super::feedback::Facts;
 use crate::{
     corpus::Keys,
     evm::{Observation, Outcome},
@@ -49,12 +50,16 @@ impl KnownKeys {
         self.trials.get(&call).copied().flatten().is_none_or(|calls| calls < TRIAL_CALLS)
     }
 
-    /// Counts a call of a function, which had these keys.
-    pub(super) fn record_call(&mut self, call: CallId, covers_more: bool, keys: &Keys) {
-        let trial = self.trials.entry(call).or_insert(Some(0));
+    /// Counts a call, and returns its keys. Deriving them from hashes is slow, so that is put off (`None`) unless the call
+    /// became an entry.
+    pub(super) fn record_call(&mut self, facts: &Facts<'_>, has_hashes: bool, is_entry: bool) -> Option<Keys> {
+        let derive = || hashed(facts.transaction, &facts.session.harness.calls, facts.observation());
+        let keys = if has_hashes { is_entry.then(derive) } else { Some(Keys::default()) };
+        let trial = self.trials.entry(facts.transaction.call).or_insert(Some(0));
         *trial = trial
-            .filter(|_| *keys == Keys::default())
-            .map(|calls| if covers_more { 0 } else { calls.saturating_add(1) });
+            .filter(|_| keys.as_ref().is_none_or(|keys| *keys == Keys::default()))
+            .map(|calls| if facts.novelty.covers_more { 0 } else { calls.saturating_add(1) });
+        keys
     }
 
     /// Records the hashes that a call looked up. The first call is kept for each hash.

@@ -1,28 +1,32 @@
 //! Address literals in the code, such as a hard-coded owner. A literal becomes a sender once a call has compared
 //! `msg.sender` with it.
 
-use super::context::Context;
+use super::feedback::{Facts, Feedback};
 use crate::{
     code::Stage,
-    evm::{Branch, Operator},
+    evm::Operator,
     harness::{Harness, HarnessKind},
-    input::{Origin, Transaction},
+    input::{Generator, Origin},
 };
 use alloy_primitives::{Address, U256};
 
 /// The most senders of a world, once literals are added. Heuristic.
 const MAX_SENDERS: usize = 7;
 
-impl Context {
+impl Feedback for Generator {
     /// Adds the literal that a call compared its sender with.
-    pub(super) fn learn_sender(&mut self, call: &Transaction, branches: &[Branch]) {
+    fn observe(&mut self, facts: &Facts<'_>) {
+        if !facts.novelty.covers_more {
+            return;
+        }
+        let (call, branches) = (facts.transaction, &facts.observation().branches);
         let sender: U256 = call.sender.into_word().into();
         let equalities = branches.iter().filter(|it| matches!(it.operator, Operator::Equal | Operator::Differ));
         let others =
             equalities.filter(|it| it.left == sender || it.right == sender).map(|it| it.left ^ it.right ^ sender);
         for account in others.filter(|word| word.bit_len() <= 160).map(|word| Address::from_word(word.into())) {
-            let senders = &mut self.generator.senders;
-            if senders.len() < MAX_SENDERS && !senders.contains(&account) && is_literal(&self.session.harness, account)
+            let senders = &mut self.senders;
+            if senders.len() < MAX_SENDERS && !senders.contains(&account) && is_literal(&facts.session.harness, account)
             {
                 senders.push(account);
             }

@@ -6,7 +6,13 @@ use super::{
     context::{Context, InFlight},
     stages::Stages,
 };
-use crate::{budget::catch, evm::Executor, fuzz::session::Session, input::Sequence, tuning::SearchParameters};
+use crate::{
+    budget::catch,
+    evm::Executor,
+    fuzz::session::{Session, priority::Priority},
+    input::Sequence,
+    tuning::SearchParameters,
+};
 use std::sync::Arc;
 
 /// One worker's part of a session.
@@ -58,6 +64,7 @@ impl Fuzzer {
             }
         }
         self.cx.session.shared.merge_from(&mut self.cx.records);
+        self.cx.credit.flush(&self.cx.session);
         // Nothing runs now, and the last call would keep the states that led to it alive.
         self.cx.in_flight = InFlight::Nothing;
         self.cx.follow_evictions();
@@ -101,6 +108,11 @@ impl Fuzzer {
     /// Whether a recorded test has yet to be repeated.
     pub(crate) fn has_recorded_tests(&self) -> bool {
         self.cx.has_recorded_tests
+    }
+
+    /// How urgent its next step is.
+    pub(crate) fn priority(&self) -> Priority {
+        self.stages.priority(&self.cx)
     }
 
     /// The rounds until its next turn.

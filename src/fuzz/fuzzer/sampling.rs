@@ -9,7 +9,7 @@ use crate::{
     evm::{Executor, Outcome, Status},
     experiment::Transfer,
     input::{CallId, Transaction},
-    oracle::{SAMPLED, samples_panics},
+    oracle::{SAMPLED, checks_conformance, samples_panics},
 };
 use alloy_primitives::map::HashMap;
 use std::{collections::VecDeque, sync::Arc};
@@ -33,8 +33,6 @@ const OVERHEAD: u64 = 4;
 const PATH_GROUPS: u64 = 8;
 /// Divides the share of calls that have no effect. Heuristic.
 const IDLE_DIVISOR: u64 = 4;
-/// The oracle that is also sampled by history. It checks a call in the given state, whereas the others build attacks.
-const BY_HISTORY: &str = "token-standard";
 
 type PerOracle<T> = [T; SAMPLED.len()];
 
@@ -127,7 +125,7 @@ impl Sampling {
         clock: u64,
     ) -> Option<usize> {
         let kind = Some(group.0).filter(|it| it.effect == Effect::Assets)?;
-        let oracle = SAMPLED.iter().position(|it| *it == BY_HISTORY).filter(|at| skipped[*at])?;
+        let oracle = SAMPLED.iter().position(|it| checks_conformance(it)).filter(|at| skipped[*at])?;
         (self.due.get(&kind)?[oracle] > 0 && self.histories.admit(state, kind.call, allowed(clock))).then_some(oracle)
     }
 

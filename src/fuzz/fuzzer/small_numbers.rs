@@ -23,21 +23,21 @@ impl Context {
         let Some(first) = self.roots.first().filter(|_| !harness.has_fixed_setup()).cloned() else { return };
         let Some(at) = first.setup.steps().iter().position(deploys_main) else { return };
         let constructor = &harness.calls.main().interface.constructor;
-        let most_steps = self.setup_steps + MAX_STEPS;
+        let most_steps = self.setups.steps + MAX_STEPS;
         let (mut smallest, mut calls) = (None, first.setup.as_calls());
         let is_number = |field: &Field| matches!(field.leaf(constructor), Some(Type::Uint(_) | Type::Int(_)));
         let words = calls[at].words(&harness.calls).into_iter();
         let numbers: Vec<(Field, U256)> = words.filter(|(field, _)| is_number(field)).collect();
         for (field, word) in numbers {
             for number in (0..=MAX_SMALL).map(U256::from).take_while(|number| *number < word) {
-                if budget.is_stopped() || self.setup_steps >= most_steps {
+                if budget.is_stopped() || self.setups.steps >= most_steps {
                     break;
                 }
                 let mut tried = calls.clone();
                 tried[at].set_word(constructor, &field, number);
                 let setup = first.setup.with_words_of(&tried);
                 let (outcome, snapshot) = self.set_up(executor, &setup);
-                self.deployment_gas = self.deployment_gas.saturating_add(outcome.gas);
+                self.setups.gas = self.setups.gas.saturating_add(outcome.gas);
                 if let Some(snapshot) = snapshot.filter(|_| !number.is_zero()) {
                     smallest = Some(State::root(snapshot, setup, &self.session.meter));
                     calls = tried;

@@ -53,6 +53,7 @@ pub use self::{
     layout_collision::LAYOUT_COLLISION,
     place::{Located, MergedCode, TracedFrames},
     set::{SAMPLED, fails_tests, is_stated, is_unauthorised},
+    token_standard::checks_conformance,
 };
 pub use self::{
     execution::Execution,

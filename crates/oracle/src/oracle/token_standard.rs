@@ -1,7 +1,7 @@
 //! `token-standard`: a call breaks a rule of ERC-20, ERC-721, ERC-1155, ERC-2612 or ERC-4626.
 
 use super::{
-    entry::{dispatched, function_place},
+    entry::{entered, function_place},
     execution::Execution,
     interface::{Needs, Oracle, Trial},
     meta::{OracleMeta, oracle_meta},
@@ -10,9 +10,9 @@ use super::{
 };
 use crate::{
     code::Stage,
-    experiment::{Conformance, Intervention::Replace, Law},
+    experiment::{Conformance, Intervention::Replace, Law, Scenario},
     harness::Harness,
-    input::{CallId, CallTable, Function, FunctionKind, Interface, Transaction, Value},
+    input::{CallId, CallTable, InstanceId, Transaction, Value},
     judge::{
         caveats::leaves_balances_to_mock,
         first_violation, judged,
@@ -31,6 +31,11 @@ use alloy_primitives::U256;
 
 const META: OracleMeta = oracle_meta!("token-standard", "Token standard violation");
 
+/// Whether a sampled oracle checks a call in the given state, whereas the others build attacks around it.
+pub fn checks_conformance(oracle: &str) -> bool {
+    oracle == META.id
+}
+
 type Rules = (&'static Standard, &'static FunctionRules);
 
 #[derive(Debug)]
@@ -46,30 +51,27 @@ impl Oracle for TokenStandard {
     }
 
     fn applies_to(&self, calls: &CallTable) -> bool {
-        let interface = &calls.main().interface;
-        interface.functions.iter().any(|function| rules_of(interface, function).next().is_some())
+        let mut subjects =
+            calls.calls().iter().filter(|it| it.target == InstanceId::MAIN || calls.is_created(it.target));
+        subjects.any(|call| rules_of(calls, *call).next().is_some())
     }
 
     fn after_transaction(&self, execution: &Execution<'_>, violations: &mut Violations<'_>) {
-        if let Some((harness, function)) = dispatched(execution)
+        if let Some((harness, call)) = entered(execution)
             && execution.call.scripted.is_none()
-            && rules_of(harness.interface(), function).next().is_some()
-            && runs_own_code(harness, execution)
+            && rules_of(&harness.calls, call).next().is_some()
+            && runs_own_code(harness, call.target, execution)
         {
-            violations
-                .add(function_place(harness, CallId::main(function.id)), Cause::Other("token standard is violated"));
+            violations.add(function_place(harness, call), Cause::Other("token standard is violated"));
         }
     }
 
     fn weigh(&self, _: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
-        trial.focus_on_deployed()?;
-        let (table, scenario, last) = (&trial.harness.calls, trial.scenario()?, trial.last_call()?);
-        // A mock can return an index or a balance that no real dependency would.
-        if scenario.calls.iter().any(|it| table.function(it.call).kind == FunctionKind::Answer) {
-            return None;
-        }
-        let rules = Vec::from_iter(rules_of(trial.harness.interface(), table.function(last.calls[0].call)));
-        let conformance = first_violation(variants(trial, &rules, &last.calls[0])?, |calls| {
+        trial.focus()?;
+        let last = trial.without_answers()?;
+        let (table, scenario) = (&trial.harness.calls, trial.scenario()?);
+        let rules = Vec::from_iter(rules_of(table, last.calls[0].call));
+        let conformance = first_violation(variants(trial, &rules, &last)?, |calls| {
             judged(trial, |trial| {
                 let run = trial.runner.run(&trial.vary(&last, &[Replace(0, calls.clone())]))?;
                 // A proxy that was upgraded to one of the fuzzer's accounts is no longer a token.
@@ -118,13 +120,15 @@ impl Oracle for TokenStandard {
 }
 
 /// Whether the transaction ran the token's code. Its account may be empty, or a proxy that now points elsewhere.
-fn runs_own_code(harness: &Harness, execution: &Execution<'_>) -> bool {
-    let own = harness.programs.first_like(harness.programs.id(harness.contract, Stage::Runtime));
+fn runs_own_code(harness: &Harness, token: InstanceId, execution: &Execution<'_>) -> bool {
+    let contract = harness.contract_of(token).unwrap_or(harness.contract);
+    let own = harness.programs.first_like(harness.programs.id(contract, Stage::Runtime));
     execution.observation().blocks.iter().any(|it| harness.programs.first_like(it.program) == own)
 }
 
 /// The rules for a function, by the standards that the ABI shows.
-fn rules_of<'a>(interface: &'a Interface, function: &'a Function) -> impl Iterator<Item = Rules> + 'a {
+fn rules_of(table: &CallTable, call: CallId) -> impl Iterator<Item = Rules> {
+    let (interface, function) = (&*table.instance(call.target).interface, table.function(call));
     let has = |signature: &String| interface.by_signature(signature).is_some();
     let all = STANDARDS.iter().flat_map(|standard| standard.functions.iter().map(move |rules| (standard, rules)));
     all.filter(move |(standard, rules)| {
@@ -142,9 +146,9 @@ fn names_function(rules: &[Rules]) -> bool {
 
 /// The variants to check: the call itself, the call with the arguments that the rules suggest, and an NFT transfer or
 /// vault withdrawal after an approval.
-fn variants(trial: &mut Trial<'_>, rules: &[Rules], call: &Transaction) -> Option<Vec<Vec<Transaction>>> {
-    let table = &trial.harness.calls;
-    let run = trial.runner.run(&trial.last_call()?)?;
+fn variants(trial: &mut Trial<'_>, rules: &[Rules], last: &Scenario) -> Option<Vec<Vec<Transaction>>> {
+    let (table, call) = (&trial.harness.calls, &last.calls[0]);
+    let run = trial.runner.run(last)?;
     let mut all = vec![call.clone()];
     for (rules, arguments) in rules.iter().flat_map(|rules| rules.1.tries.iter().map(move |it| (*rules, it))) {
         let changed = Conformance::new(&mut trial.runner, rules, run.last(), None).assigned(arguments);
@@ -154,7 +158,7 @@ fn variants(trial: &mut Trial<'_>, rules: &[Rules], call: &Transaction) -> Optio
         [Value::Address(from), _, id] | [Value::Address(from), _, id, Value::Bytes(_)]
             if is_actor(*from)
                 && names_function(rules)
-                && trial.harness.interface().by_signature("ownerOf(uint256)").is_some() =>
+                && table.instance(call.call.target).interface.by_signature("ownerOf(uint256)").is_some() =>
         {
             let spender = users().find(|it| !call.names(*it, table)).unwrap_or(call.sender);
             trial

@@ -34,11 +34,11 @@ pub(super) struct Answer;
 
 impl Stage for Answer {
     fn is_due(&mut self, cx: &mut Context) -> bool {
-        cx.callback_candidates.is_waiting()
+        cx.leads.callback_candidates.is_waiting()
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
-        if let Some(call) = cx.callback_candidates.take() {
+        if let Some(call) = cx.leads.callback_candidates.take() {
             answer(cx, executor, call, budget);
         }
     }
@@ -149,7 +149,8 @@ fn call_back(
     let outcome = cx.run_and_judge(executor, state, &transaction);
     cx.record(executor, state, &transaction, &outcome);
     // The re-entered function may owe more ether than the contract has.
-    cx.record_unpaid(executor.observation().unpaid, state, &transaction, false);
+    let calls = &cx.session.harness.calls;
+    cx.leads.record_unpaid(executor.observation().unpaid, state, &transaction, calls, cx.max_depth, false);
     if cx.session.coverage.would_grow(executor.observation()) {
         search_call_back(cx, executor, state, transaction, budget);
     }

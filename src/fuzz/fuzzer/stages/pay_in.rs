@@ -21,11 +21,11 @@ pub(super) struct PayIn;
 
 impl Stage for PayIn {
     fn is_due(&mut self, cx: &mut Context) -> bool {
-        cx.unpaid.is_waiting()
+        cx.leads.unpaid.is_waiting()
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
-        if let Some(call) = cx.unpaid.take() {
+        if let Some(call) = cx.leads.unpaid.take() {
             pay_in(cx, executor, call, budget);
         }
     }
@@ -79,7 +79,7 @@ fn payments(cx: &mut Context, state: &State, transaction: &Transaction, unpaid: 
         payment.value = payment.value.max(unpaid.missing);
     }
     // These keep their `msg.value`, which may have to match an argument.
-    let elsewhere = cx.withdrawals.payments().filter(|made| is_payable(made.call)).take(MAX_ELSEWHERE).cloned();
+    let elsewhere = cx.leads.withdrawals.payments().filter(|made| is_payable(made.call)).take(MAX_ELSEWHERE).cloned();
     let mut payments: Vec<Transaction> = raised.into_iter().chain(elsewhere).collect();
     for (index, payment) in payments.iter_mut().enumerate() {
         payment.sender = payers[index % payers.len()];

@@ -35,13 +35,15 @@ pub(super) enum Withdraw {
 impl Stage for Withdraw {
     fn is_due(&mut self, cx: &mut Context) -> bool {
         match self {
-            Self::AtOnce => cx.withdrawals.is_waiting(),
-            Self::NowAndThen => !cx.withdrawals.is_empty() && cx.rng.random_range(0..cx.tuning.withdraw_interval) == 0,
+            Self::AtOnce => cx.leads.withdrawals.is_waiting(),
+            Self::NowAndThen => {
+                !cx.leads.withdrawals.is_empty() && cx.rng.random_range(0..cx.tuning.withdraw_interval) == 0
+            }
         }
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
-        let state = cx.withdrawals.take().unwrap_or_else(|| cx.pick_state());
+        let state = cx.leads.withdrawals.take().unwrap_or_else(|| cx.pick_state());
         withdraw(cx, executor, &state, budget);
     }
 }
@@ -55,7 +57,7 @@ fn withdraw(cx: &mut Context, executor: &mut Executor, state: &Arc<State>, budge
     let stored = before.snapshot.changes(&state.snapshot).into_iter().filter(|(.., is)| !is.is_zero());
     let words: BTreeSet<U256> = stored.map(|(.., word)| word).collect();
     let words: Vec<U256> = words.into_iter().rev().take(MAX_AMOUNTS).collect();
-    let known: Vec<Withdrawal> = cx.withdrawals.known().take(MAX_FUNCTIONS).cloned().collect();
+    let known: Vec<Withdrawal> = cx.leads.withdrawals.known().take(MAX_FUNCTIONS).cloned().collect();
     for withdrawal in known {
         for mut transaction in withdrawal.by(made.sender, &words, &cx.session.harness.calls) {
             if budget.is_spent() {
@@ -120,7 +122,7 @@ fn underpay(
     let (before, made) = state.from.as_ref()?;
     let calls = cx.session.harness.calls.clone();
     let mut other = made.clone();
-    other.value = other.value.min(cx.withdrawals.least(made.call)?);
+    other.value = other.value.min(cx.leads.withdrawals.least(made.call)?);
     if cx.rng.random()
         && let Some((field, word)) = passed_words(made, &calls).choose(&mut cx.rng)
     {

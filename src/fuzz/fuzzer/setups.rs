@@ -1,0 +1,13 @@
+//! [`Setups`] counts a fuzzer's work on deployments, and keeps the states that later setups resume from.
+
+use crate::harness::Checkpoints;
+
+#[derive(Default)]
+pub(super) struct Setups {
+    /// Gas that was spent on deployments.
+    pub(super) gas: u64,
+    /// The states along the first setup that was run.
+    pub(super) first: Checkpoints,
+    /// Steps of setups that were run.
+    pub(super) steps: usize,
+}
