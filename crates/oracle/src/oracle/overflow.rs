@@ -63,19 +63,22 @@ impl Oracle for Overflow {
             return;
         }
         let (failures, mut cancelled) = (&execution.observation().failures, 0);
+        let is_candidate = |it: &Failure| matches!(&it.kind, FailureKind::Wrap(wrap) if is_realistic(wrap, call));
+        if !failures.iter().any(is_candidate) {
+            return;
+        }
+        let wraps = Vec::from_iter(failures.iter().map(|it| {
+            let FailureKind::Wrap(wrap) = it.kind else { return None };
+            Some((wrap, place(execution.build, execution.programs, it)?))
+        }));
         for (index, failure) in failures.iter().enumerate() {
             if index >= cancelled && index + 1 < failures.len() {
-                let wraps = failures[index..].iter().map_while(|it| {
-                    let FailureKind::Wrap(wrap) = it.kind else { return None };
-                    Some((wrap, place(execution.build, execution.programs, it)?))
-                });
-                cancelled = index + cancelling::cancelling(wraps).unwrap_or(0);
+                cancelled = index + cancelling::cancelling(wraps[index..].iter().map_while(|it| *it)).unwrap_or(0);
             }
-            if let FailureKind::Wrap(wrap) = failure.kind
+            if let Some((wrap, place)) = wraps[index]
                 && index >= cancelled
-                && is_realistic(&wrap, call)
+                && is_candidate(failure)
                 && !is_compilers_offset(execution, failure, &wrap)
-                && let Some(place) = place(execution.build, execution.programs, failure)
             {
                 let place = violations.arithmetic(execution, index, place);
                 violations.add_failure(
