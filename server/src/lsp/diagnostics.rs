@@ -13,7 +13,7 @@ use super::{
     },
 };
 use bellwether::{
-    compile::{self, Severity, SourceId, Span},
+    compile::{self, AnnotationFix, Severity, SourceId, Span},
     finding::{BEHAVIOUR, Finding, Pattern, Step, TurningPoint},
     fuzz::IdleIgnore,
     project::{CompilerDiagnostics, FileRole, Level, ProjectError},
@@ -229,13 +229,22 @@ impl DiagnosticsContext<'_> {
         Some(Diagnostic { range, ..shown })
     }
 
-    /// The errors in a file's annotations, skipping annotations edited since the build.
-    fn of_invalid_annotations(self, compiled: &Compiled, path: &Path) -> impl Iterator<Item = Diagnostic> {
-        compiled.build.annotation_errors().into_iter().filter_map(move |((source, span), message)| {
-            let source = Some(compiled.build.source(source)).filter(|it| it.path == path)?;
-            let range = self.documents.locate(path, &source.text, span, None)?.unedited()?;
-            Some(Diagnostic { range, ..ours(None, DiagnosticSeverity::ERROR, message) })
-        })
+    /// The errors in a file's annotations, skipping annotations edited since the build. A near miss may be an ordinary
+    /// comment, so it is only a warning.
+    fn of_invalid_annotations(self, compiled: &Compiled, path: &Path) -> Vec<Diagnostic> {
+        let mut errors = compiled.build.annotation_errors();
+        errors.retain(|((source, _), _)| compiled.build.source(*source).path == path);
+        let Some(text) = errors.first().map(|((source, _), _)| &compiled.build.source(*source).text) else {
+            return Vec::new();
+        };
+        let near_misses = BTreeSet::from_iter(AnnotationFix::of_near_misses(text).iter().map(|it| it.span));
+        let tracker = self.documents.tracker(path, text, None);
+        let diagnostics = errors.into_iter().filter_map(|((_, span), message)| {
+            let severity =
+                if near_misses.contains(&span) { DiagnosticSeverity::WARNING } else { DiagnosticSeverity::ERROR };
+            Some(Diagnostic { range: tracker.locate(span)?.unedited()?, ..ours(None, severity, message) })
+        });
+        diagnostics.collect()
     }
 
     /// The diagnostic of a changed line that was not reached; `None` while the line is being edited.

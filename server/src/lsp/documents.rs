@@ -244,11 +244,10 @@ impl Documents {
         self.open.get(path).map(|document| &**document)
     }
 
-    /// The text of a line of an open document, up to a position.
-    pub(super) fn line_before(&self, path: &Path, at: Position) -> Option<String> {
-        let text = &self.get(path)?.text;
-        let [start, end] = [Position::new(at.line, 0), at].map(|it| self.encoding.offset(text, it));
-        Some(text.get_byte_slice(start..end)?.to_string())
+    /// The text of an open document, and the offset of a position in it.
+    pub(super) fn text_at(&self, path: &Path, at: Position) -> Option<(String, usize)> {
+        let document = self.get(path)?;
+        Some((document.text(), self.encoding.offset(&document.text, at)))
     }
 
     /// The URI of a file, as the client spells it if the file is open.

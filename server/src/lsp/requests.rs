@@ -1,6 +1,7 @@
 //! Read-only request handlers, one per file. Each computes its response from the newest view, sends no messages, and
 //! has no access to events or mutable state.
 
+mod annotation_actions;
 mod behaviour_actions;
 pub(super) mod code_action;
 pub(super) mod code_lens;

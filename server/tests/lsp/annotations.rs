@@ -1,4 +1,4 @@
-//! Annotations in the editor: errors, lenses and completion.
+//! Annotations in the editor: errors, lenses, completion and quick fixes.
 
 use crate::{
     client::{Client, project::Project, uri},
@@ -26,7 +26,10 @@ fn annotations_get_squiggles_lenses_and_completion() {
     shown.sort_by_key(|it| it["range"]["start"]["line"].as_u64());
     assert!(shown[0]["message"].as_str().unwrap().starts_with("invariant can be broken: add("), "{shown:?}");
     assert!(
-        shown[1]["message"].as_str().unwrap().starts_with("invalid annotation: Undeclared identifier"),
+        shown[1]["message"]
+            .as_str()
+            .unwrap()
+            .starts_with("invalid annotation: `totl` is not declared; did you mean `total`?"),
         "{shown:?}"
     );
     assert_eq!(
@@ -46,6 +49,17 @@ fn annotations_get_squiggles_lenses_and_completion() {
         (&items[1]["label"], &items[1]["textEdit"]["range"]["start"]["character"]),
         (&json!("if_succeeds"), &json!(9))
     );
+    let at = json!({ "textDocument": { "uri": uri(&path) }, "position": { "line": 5, "character": 21 } });
+    let items = client.request("textDocument/completion", at);
+    assert_eq!((&items[0]["label"], &items[1]["detail"]), (&json!("amount"), &json!("uint256 total")));
+
+    let start = |line| json!({ "start": { "line": line, "character": 0 }, "end": { "line": line, "character": 0 } });
+    client.change(&path, json!([{ "range": start(5), "text": "/// if_succeeds total > 0;\n" }]));
+    for (line, new) in [(2, "total"), (5, "#if_succeeds")] {
+        let at =
+            json!({ "textDocument": { "uri": uri(&path) }, "range": start(line), "context": { "diagnostics": [] } });
+        assert_eq!(client.request("textDocument/codeAction", at)[0]["edit"]["changes"][uri(&path)][0]["newText"], new);
+    }
     client.shut_down_while_fuzzing();
 }
 

@@ -9,7 +9,10 @@ use super::{
     standard_json::{self, Request, read_source_map},
 };
 use crate::{
-    spec::{AFTER, AnnotationId, BEFORE, Instrumenter, Location, Rewritten, SourceFile},
+    spec::{
+        AFTER, Annotation, AnnotationId, BEFORE, Instrumenter, Kind, Location, Rewritten, SourceFile, Visible,
+        unknown_name,
+    },
     syntax::Span,
 };
 use alloy_primitives::keccak256;
@@ -20,7 +23,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// The key under which a contract's output lists the selectors of its `BEFORE` and `AFTER` functions.
 pub(super) const ENTRIES: &str = "annotationEntries";
-/// The maximum number of compiler runs. After that, the remaining annotations are rejected.
+/// solc stops at the first of some errors. After this many runs, an error also rejects the later annotations of its file.
 const MAX_ROUNDS: usize = 24;
 
 /// One run of the compiler.
@@ -40,13 +43,28 @@ pub(super) fn compile(
     if !affected.iter().any(|name| request.with_code.contains(*name)) {
         return Ok((run(input)?, BTreeMap::new()));
     }
+    let unparsed = annotated.iter().map(|id| {
+        let error =
+            |it: &Annotation| if let Kind::Invalid(why) = &it.kind { Some((it.id, Err(why.clone()))) } else { None };
+        Some((
+            graph.closures.name(*id).to_owned(),
+            graph.file(*id).annotations.iter().map(error).collect::<Option<Results>>()?,
+        ))
+    });
+    if let Some(results) = unparsed.collect() {
+        return Ok((run(input)?, results));
+    }
+    // An annotation may name the private variables of imported bases.
+    let related =
+        ids().filter(|id| annotated.iter().any(|it| graph.depends_on(*id, *it) || graph.depends_on(*it, *id)));
+    let related = Vec::from_iter(related.map(|id| graph.closures.name(id)));
     let mut analysis = selecting(input, |output| !output.starts_with("evm."));
-    affected.iter().for_each(|name| analysis["settings"]["outputSelection"][name][""] = json!(["ast"]));
+    related.iter().for_each(|name| analysis["settings"]["outputSelection"][name][""] = json!(["ast"]));
     let mut output = run(&analysis)?;
     if errors(&output).next().is_some() {
         return Ok((output, BTreeMap::new()));
     }
-    let files = Vec::from_iter(affected.iter().map(|name| {
+    let files = Vec::from_iter(related.iter().map(|name| {
         let file = &graph.files[*name];
         SourceFile { name, text: &file.text, tree: &output["sources"][name]["ast"], annotations: &file.annotations }
     }));
@@ -74,7 +92,7 @@ fn instrumented<'a>(
     instrumenter: &mut Instrumenter<'a>,
     run: &Run<'_>,
 ) -> Result<(Value, BTreeMap<&'a str, Rewritten>), SolcError> {
-    let mut rounds = 0;
+    let (mut rounds, mut scopes) = (0, BTreeMap::new());
     loop {
         rounds += 1;
         let rewritten = instrumenter.rewrite();
@@ -101,12 +119,21 @@ fn instrumented<'a>(
         for name in probed.into_iter().filter(|_| failures.is_empty()) {
             instrumenter.learn(&rewritten[name], &output["sources"][name]["ast"]);
         }
-        for error in &failures {
-            for id in suspects(error, &rewritten) {
-                advances |= instrumenter.reject(id, describe(error));
-            }
+        let mut later = Vec::new();
+        for (error, id) in failures.iter().flat_map(|it| suspects(it, &rewritten).into_iter().map(move |id| (it, id))) {
+            let found = files.iter().find_map(|file| Some((file, file.annotations.iter().position(|it| it.id == id)?)));
+            let Some((file, at)) = found else { continue };
+            let visible = scopes.entry(file.name).or_insert_with(|| visible(graph, file));
+            let unknown = located(error, &rewritten).and_then(|(copy, span)| {
+                unknown_name::describe(&error.message, span.text(&copy.text), &file.annotations[at], visible)
+            });
+            advances |= instrumenter.reject(id, unknown.unwrap_or_else(|| describe(error)));
+            later.extend((rounds >= MAX_ROUNDS).then(|| &file.annotations[at..]));
         }
-        if !advances || rounds >= MAX_ROUNDS {
+        for annotation in later.into_iter().flatten() {
+            instrumenter.reject(annotation.id, "too many annotations above it have errors; fix those first".to_owned());
+        }
+        if !advances || rounds >= 2 * MAX_ROUNDS {
             let why = failures.first().map_or_else(|| "`let` is nested too deeply".to_owned(), describe);
             for annotation in files.iter().flat_map(|file| file.annotations) {
                 instrumenter.reject(annotation.id, format!("the annotated code does not compile: {why}"));
@@ -128,12 +155,19 @@ fn errors(output: &Value) -> impl Iterator<Item = Error> {
     standard_json::read_errors(output).into_iter().filter(|error| error.severity.is_error())
 }
 
+/// The instrumented file and the span that an error marks.
+fn located<'a>(error: &Error, rewritten: &'a BTreeMap<&str, Rewritten>) -> Option<(&'a Rewritten, Span)> {
+    let at = error.source_location.as_ref()?;
+    Some((rewritten.get(at.file.as_str())?, Span::new(at.start.try_into().ok()?, at.end.try_into().ok()?)))
+}
+
 fn suspects(error: &Error, rewritten: &BTreeMap<&str, Rewritten>) -> Vec<AnnotationId> {
-    let located = error.source_location.as_ref().and_then(|at| {
-        let span = Span::new(at.start.try_into().ok()?, at.end.try_into().ok()?);
-        Some(rewritten.get(at.file.as_str())?.suspects(span))
-    });
-    located.unwrap_or_default()
+    located(error, rewritten).map(|(file, span)| file.suspects(span)).unwrap_or_default()
+}
+
+fn visible<'a>(graph: &'a Graph, file: &SourceFile<'a>) -> Visible<'a> {
+    let imported = graph.closures.of_file(file.name).into_iter().flat_map(|it| graph.closures.names(it));
+    Visible::new(file.text, imported.map(|name| &*graph.files[name].text))
 }
 
 /// The compiler's message, unless it mentions generated code.

@@ -1,113 +1,124 @@
-//! Finds the annotations in the documentation comments of a source.
+//! Finds the annotations in the comments of a source.
 
 use super::{
     annotation::{Annotation, AnnotationId, Kind},
-    lexer::is_word,
+    comment_blocks::{Block, blocks, lines, window, without_tag},
+    keywords::is_keyword,
+    lexer::{is_word, tokens},
     macros::Macros,
+    near_miss::NearMiss,
     parser::{Parsed, SyntaxError, parse},
 };
-use crate::syntax::{Comments, Span};
-use std::collections::BTreeMap;
+use crate::syntax::{self, Span};
+use std::cell::LazyCell;
 
-/// The keywords and their descriptions.
-pub(super) const KEYWORDS: [(&str, &str); 11] = [
-    ("invariant", "Holds after every call of the contract"),
-    ("if_succeeds", "Holds after the function or statement succeeds"),
-    ("if_updated", "Holds after every write to the variable"),
-    ("if_assigned", "Holds after an assignment to this part of the variable"),
-    ("assert", "Holds before the statement"),
-    ("let", "Names a value for later annotations in the block"),
-    ("define", "Defines a function for annotations"),
-    ("const", "Defines a constant for annotations"),
-    ("macro", "Applies a set of annotations"),
-    ("require", "Makes the fuzzer discard calls for which it is false"),
-    ("try", "Makes the fuzzer try to make it true"),
-];
 const TAG: &str = "@custom:scribble";
-/// The maximum number of annotations per file.
-const MAX_ANNOTATIONS: usize = 4_096;
+/// The most annotations that are checked in one contract, and in one file. They bound solc's time.
+const MAX_PER_CONTRACT: usize = 256;
+const MAX_PER_FILE: usize = 1_024;
+/// The longest label, name or literal, in bytes.
+const MAX_TOKEN: usize = 1_000;
 
-/// The annotations of a source, with macros expanded. An annotation with a syntax error is [`Kind::Invalid`].
+/// The annotations of a source, with macros expanded. A syntax error, a near miss and the first annotation of each contract
+/// that is over a limit are [`Kind::Invalid`].
 pub(crate) fn read(file: &str, text: &str, macros: &Macros<'_>) -> Vec<Annotation> {
-    let mut all = Vec::new();
-    for (anchor, (offset, comment)) in documentation(text) {
-        let mut from = 0;
-        while let Some(start) = comment[from..].find('#').map(|at| from + at) {
-            let Some(Parsed { kind, message, end }) = parsed(&comment, from, start) else {
-                from = start + 1;
-                continue;
+    let ends = LazyCell::new(|| {
+        let closing = syntax::tokens::tokens(text).into_iter().filter(|it| (it.text, it.depth) == ("}", 0));
+        Vec::from_iter(closing.map(|it| it.start as u32))
+    });
+    let (mut all, mut contract, mut first, mut is_full) = (Vec::new(), 0, 0, false);
+    for block in blocks(text) {
+        for (span, found) in scan(&block) {
+            let owner = ends.partition_point(|end| *end < block.anchor);
+            if owner != contract {
+                (contract, first, is_full) = (owner, all.len(), false);
+            }
+            if is_full {
+                break;
+            }
+            let (kind, message) = match found {
+                Found::Annotation(parsed) => (parsed.kind, parsed.message),
+                Found::NearMiss(miss) => (Kind::Invalid(miss.message), None),
             };
-            from = end;
-            let span = Span::new(offset + start as u32, offset + end as u32);
-            let written = Annotation { id: AnnotationId::new(file, 0), span, anchor, member: None, message, kind };
-            all.extend(macros.expand(written));
+            let id = AnnotationId::new(file, 0);
+            for mut it in macros.expand(Annotation { id, span, anchor: block.anchor, member: None, message, kind }) {
+                is_full = all.len() - first >= MAX_PER_CONTRACT || all.len() >= MAX_PER_FILE;
+                if is_full {
+                    let why = format!(
+                        "only the first {MAX_PER_CONTRACT} annotations of a contract and {MAX_PER_FILE} of a file are \
+                         checked; join this and the later ones with `&&`, or move them to a base contract in another file"
+                    );
+                    all.push(Annotation { kind: Kind::Invalid(why), ..it });
+                    break;
+                }
+                if it.message.take_if(|label| label.len() > MAX_TOKEN).is_some() {
+                    it.kind = too_long();
+                }
+                all.push(it);
+            }
         }
     }
-    if let Some(last) = all.get_mut(MAX_ANNOTATIONS) {
-        last.kind = Kind::Invalid(format!("only the first {MAX_ANNOTATIONS} annotations of a file are read"));
-    }
-    let numbered = (0..=MAX_ANNOTATIONS as u16).zip(all);
-    numbered.map(|(index, it)| Annotation { id: AnnotationId::new(file, index), ..it }).collect()
+    (0..=u16::MAX).zip(all).map(|(index, it)| Annotation { id: AnnotationId::new(file, index), ..it }).collect()
 }
 
-/// Parses the annotation at a `#`, unless the `#` is part of prose. The text before `from` is already parsed.
-fn parsed(comment: &str, from: usize, start: usize) -> Option<Parsed> {
-    let line = comment[..start].rfind(['\n', '\r']).map_or(0, |at| at + 1);
-    let before = comment[if comment[..from].ends_with(';') { line.max(from) } else { line }..start].trim();
-    let is_tagged = before.ends_with(TAG);
-    let word = comment[start + 1..].split(|it| !is_word(it)).next().unwrap_or_default();
-    if !is_tagged && !before.is_empty() {
-        return None;
-    }
-    let invalid = |SyntaxError { message, end }| Parsed { kind: Kind::Invalid(message), message: None, end };
-    let distances = KEYWORDS.iter().map(|(keyword, _)| (strsim::levenshtein(word, keyword), keyword));
-    match distances.min()? {
-        (1..=2, keyword) if keyword.len() > 6 => {
-            let message = format!("`#{word}` is not an annotation; did you mean `#{keyword}`?");
-            Some(invalid(SyntaxError { message, end: start + 1 + word.len() }))
+pub(super) enum Found {
+    Annotation(Parsed),
+    NearMiss(NearMiss),
+}
+
+/// The annotations and near misses of a block, in order, with their spans in the source.
+pub(super) fn scan(block: &Block<'_>) -> Vec<(Span, Found)> {
+    let mut found = Vec::new();
+    for (text, is_doc) in [(&block.documentation, true), (&block.plain, false)] {
+        let mut from = 0;
+        for (start, line) in lines(text) {
+            let (head, end) = (start + line.len() - without_tag(line).len(), start + line.len());
+            if let Some(miss) = (head >= from).then(|| NearMiss::at(block, is_doc, head..end)).flatten() {
+                from = miss.end;
+                found.push((block.span(head..from), Found::NearMiss(miss)));
+            }
+            // A second pair of slashes comments an annotation out.
+            if !is_doc || text[head..].starts_with("//") {
+                continue;
+            }
+            let mut is_quoted = false;
+            for (at, sign) in line.match_indices(['#', '`']).map(|(at, sign)| (start + at, sign)) {
+                is_quoted ^= sign == "`" && at >= from;
+                if sign == "`" || is_quoted || at < from {
+                    continue;
+                }
+                let is_first = at == head || from > start && text[from..at].trim_start().is_empty();
+                if let Some(parsed) = parsed(text, at, is_first) {
+                    from = if parsed.kind == too_long() { end } else { at + parsed.end };
+                    found.push((block.span(at..at + parsed.end), Found::Annotation(parsed)));
+                }
+            }
         }
-        (distance, _) => (distance == 0 || is_tagged).then(|| parse(comment, start).unwrap_or_else(invalid)),
+    }
+    found.sort_by_key(|(span, _)| *span);
+    found
+}
+
+/// Parses the annotation at a `#`, unless the `#` is part of prose. Its end is counted from the `#`.
+fn parsed(comment: &str, start: usize, is_first: bool) -> Option<Parsed> {
+    let (before, text) = (&comment[..start], window(comment, start));
+    let word = text[1..].split(|it| !is_word(it)).next().unwrap_or_default();
+    let is_tagged = before.trim_end().ends_with(TAG);
+    (is_tagged || is_keyword(word) && (is_first || before.ends_with(char::is_whitespace))).then_some(())?;
+    if tokens(text, 1).take_while(|it| !matches!(it.text, ";" | "#")).any(|it| it.text.len() > MAX_TOKEN) {
+        return Some(Parsed { kind: too_long(), message: None, end: 1 + word.len() });
+    }
+    match parse(text, 0) {
+        Ok(parsed) => Some(parsed),
+        Err(SyntaxError { message, end }) => {
+            let is_code = lines(text).next().is_some_and(|(_, line)| line.contains(['=', '<', '>', '{']));
+            (is_first || is_tagged || is_code).then_some(Parsed { kind: Kind::Invalid(message), message: None, end })
+        }
     }
 }
 
-/// The comment blocks that contain a `#`, keyed by the offset of the code that follows. Each has its own offset, and
-/// its text with the comment markers blanked.
-fn documentation(text: &str) -> BTreeMap<u32, (u32, String)> {
-    let mut blocks = BTreeMap::new();
-    if !text.contains('#') {
-        return blocks;
-    }
-    let comments = Comments::of(text);
-    let spans = Vec::from_iter(comments.spans());
-    for run in spans.chunk_by(|one, next| Span::new(one.end, next.start).text(text).trim().is_empty()) {
-        let (start, end) = (run[0].start, run[run.len() - 1].end);
-        if !Span::new(start, end).text(text).contains('#') {
-            continue;
-        }
-        let mut block = String::new();
-        for comment in run {
-            block.push_str(Span::new(start + block.len() as u32, comment.start).text(text));
-            block.push_str(&without_markers(comment.text(text)));
-        }
-        let anchor = text.len() - text[end as usize..].trim_start().len();
-        blocks.insert(anchor as u32, (start, block));
-    }
-    blocks
-}
-
-/// Blanks the comment markers, preserving the length. A non-doc comment becomes all spaces.
-fn without_markers(comment: &str) -> String {
-    let blank = |line: &str, markers: &[char]| {
-        let rest = line.trim_start_matches([' ', '\t']).trim_start_matches(markers);
-        " ".repeat(line.len() - rest.len()) + rest
-    };
-    match comment.strip_prefix("/**").and_then(|rest| rest.strip_suffix("*/")) {
-        Some(inside) => {
-            format!("   {}  ", String::from_iter(inside.split_inclusive(['\n', '\r']).map(|line| blank(line, &['*']))))
-        }
-        None if comment.starts_with("///") => blank(comment, &['/']),
-        None => " ".repeat(comment.len()),
-    }
+fn too_long() -> Kind {
+    Kind::Invalid(format!("it has a label or a word of more than {MAX_TOKEN} bytes; shorten it"))
 }
 
 #[cfg(test)]
@@ -135,7 +146,9 @@ mod tests {
     #[test]
     fn prose_and_ordinary_comments_are_not_annotations() {
         assert_eq!(
-            found("// #assert a;\n/* #assert a; */\n/// # Usage\n/// see #assert and #12\nf('/// #assert a;');"),
+            found(
+                "// /// #assert a;\n/// as in ` #assert a;`\n/// # Usage\n/// see #assert and #12\nf('/// #assert a;');"
+            ),
             []
         );
     }
@@ -143,13 +156,37 @@ mod tests {
     #[test]
     fn an_error_does_not_affect_other_annotations() {
         let expected = [
-            ("#invarient", "`#invarient` is not an annotation; did you mean `#invariant`?"),
+            ("#invarient x;", "`#invarient` is not an annotation; did you mean `#invariant`?"),
             ("#assert a", "expected `;` at its end"),
             ("#assert b;", "b"),
         ];
         assert_eq!(
             found("/// #invarient x;\n/// #assert a\n/// #assert b;\nf();"),
             expected.map(|(a, b)| (a, b.to_owned()))
+        );
+    }
+
+    #[test]
+    fn an_annotation_may_follow_a_tag_or_prose() {
+        let text = "/// @dev #assert a;\n/// @notice Sets it. #assert b;\nf();";
+        assert_eq!(Vec::from_iter(found(text).into_iter().map(|it| it.1)), ["a", "b"]);
+    }
+
+    #[test]
+    fn a_huge_label_is_one_short_error() {
+        let text = format!("/// #assert \"{}\" a;\n/// #assert b;\nf();", "é #assert ".repeat(100_000));
+        let expected =
+            [("#assert", "it has a label or a word of more than 1000 bytes; shorten it"), ("#assert b;", "b")];
+        assert_eq!(found(&text), expected.map(|(a, b)| (a, b.to_owned())));
+    }
+
+    #[test]
+    fn a_contract_over_the_limit_leaves_room_for_the_next() {
+        let text =
+            format!("{}contract A {{}}\n/// #invariant b;\ncontract B {{}}", "/// #invariant a;\n".repeat(5_000));
+        let all = found(&text);
+        assert!(
+            matches!(&all[MAX_PER_CONTRACT..], [(_, limit), (_, next)] if limit.contains("only the first") && next == "b")
         );
     }
 }

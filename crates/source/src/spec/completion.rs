@@ -1,45 +1,85 @@
 //! The words that can be typed in an annotation.
 
-use super::{comments::KEYWORDS, lexer::is_word};
+use super::{
+    comment_blocks::{blocks, is_documentation, lines, without_tag},
+    keywords::{BUILT_INS, KEYWORDS, is_keyword},
+    lexer::{is_word, tokens},
+    visible::{NameKind, Visible, VisibleName},
+};
 
-const BUILT_INS: [(&str, &str); 7] = [
-    ("old", "The value of an expression before the annotated code ran"),
-    ("$result", "The function's return value"),
-    ("forall", "Holds for each index, key or number: forall (address a in balances) …"),
-    ("let", "Names a value: let x := … in …"),
-    ("sum", "The sum of an array or a mapping, or of a member of its structs"),
-    ("unchecked_sum", "A sum that wraps around"),
-    ("eq_encoded", "Whether two values have the same ABI encoding"),
-];
-
-/// Completions for a line that ends at the cursor: the number of characters to replace, and the words with their
-/// descriptions.
-pub fn annotation_completions(line: &str) -> Option<(usize, &'static [(&'static str, &'static str)])> {
-    let comment = ["///", "/**", "*"].iter().find_map(|start| line.trim_start().strip_prefix(start))?;
-    let comment = comment.trim_start_matches('/').trim_start();
-    let annotation = comment.strip_prefix("@custom:scribble").unwrap_or(comment).trim_start().strip_prefix('#')?;
-    let before = annotation.trim_end_matches(is_word);
-    let is_inside =
-        KEYWORDS.iter().any(|(it, _)| before.starts_with(it)) && !before.contains(';') && !before.ends_with('.');
-    let words: &[_] = if before.is_empty() { &KEYWORDS } else { &BUILT_INS };
-    (before.is_empty() || is_inside).then_some((annotation.len() - before.len(), words))
+/// The completions at an offset of a source, the nearest first, and the number of characters before it that they replace.
+/// `None` outside of an annotation.
+pub fn annotation_completions<'a>(
+    source: &'a str,
+    cursor: usize,
+    imported: impl IntoIterator<Item = &'a str>,
+) -> Option<(usize, Vec<VisibleName<'a>>)> {
+    let block = blocks(source).into_iter().rfind(|it| (it.start() as usize) < cursor)?;
+    let comment = block.comments.iter().find(|it| (it.start as usize..=it.end as usize).contains(&cursor))?;
+    let typed = block
+        .documentation
+        .get(..cursor - block.start() as usize)
+        .filter(|_| is_documentation(comment.text(source)))?;
+    let before = typed.trim_end_matches(is_word);
+    let words = |all: &'static [(&str, &str)]| {
+        all.iter().map(|(name, detail)| VisibleName { name, kind: NameKind::Keyword, detail: (*detail).to_owned() })
+    };
+    let length = typed.len() - before.len();
+    if without_tag(lines(before).last()?.1) == "#" {
+        return Some((length, words(KEYWORDS).collect()));
+    }
+    let starts_annotation = |at: &usize| before[at + 1..].split(|it| !is_word(it)).next().is_some_and(is_keyword);
+    let start = before.rmatch_indices('#').map(|(at, _)| at).find(starts_annotation)?;
+    if tokens(before, start).any(|it| it.text == ";" || it.text.starts_with(['"', '\'']) && it.string().is_none()) {
+        return None;
+    }
+    let (visible, anchor) = (Visible::new(source, imported), block.anchor as usize);
+    if let Some(base) = before[start..].strip_suffix('.').filter(|it| !it.ends_with('.')) {
+        return Some((length, visible.members(anchor, base)));
+    }
+    let keyword = tokens(before, start + 1).next()?.text;
+    let is_allowed = |it: &VisibleName<'_>| match it.name {
+        "$result" => keyword == "if_succeeds" && block.precedes(&["function"]),
+        "old" => keyword.starts_with("if_"),
+        _ => it.kind != NameKind::Function || !it.detail.contains(" external"),
+    };
+    let bound = visible.bound_names(block.start() as usize + start..cursor);
+    Some((length, bound.into_iter().chain(visible.names(anchor)).chain(words(BUILT_INS)).filter(is_allowed).collect()))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
+    const BASE: &str = "contract Base { uint private supply; function hidden() private view {}
+        /// @custom:storage-location erc7201:base
+        struct Main { uint cap; } }";
+
+    fn completed(comment: &str) -> Option<String> {
+        let start = format!("contract A is Base {{ struct P {{ uint debt; }} mapping(address => P) all;\n{comment}");
+        let source = format!("{start}\nfunction f(uint n) external {{}} function g(uint m) external view {{}} }}");
+        let (_, names) = annotation_completions(&source, start.len(), [BASE])?;
+        Some(Vec::from_iter(names.iter().map(|it| it.name)).join(" "))
+    }
+
     #[test]
-    fn keywords_follow_the_hash_and_built_ins_follow_a_keyword() {
-        for (line, expected) in [
-            ("  /// #if_s", Some((4, "invariant"))),
-            (" * @custom:scribble #", Some((0, "invariant"))),
-            ("/// #if_succeeds x == $re", Some((3, "old"))),
-            ("/// #assert a.", None),
-            ("/// # Heading", None),
-            ("// #", None),
+    fn keywords_names_and_members_complete() {
+        for (comment, start) in [
+            ("/// @dev #if_s", "invariant if_succeeds"),
+            ("/// #if_succeeds forall (address a in all)\n/// su", "a n P all supply Main cap A msg"),
+            ("/// #if_succeeds 1 < old(all[msg.sender].", "debt"),
+            ("/// #if_succeeds this.", "g"),
+            ("/// #if_succeeds msg.s", "sender"),
         ] {
-            assert_eq!(annotation_completions(line).map(|(typed, words)| (typed, words[0].0)), expected, "{line}");
+            let found = completed(comment).unwrap();
+            assert!(found.starts_with(start), "{comment}: {found}");
+        }
+    }
+
+    #[test]
+    fn nothing_completes_in_prose_or_in_a_label() {
+        for comment in ["/// # Heading", "// #", "/// #assert a; b", "/// #assert \"the "] {
+            assert_eq!(completed(comment), None, "{comment}");
         }
     }
 }

@@ -3,9 +3,9 @@ local M = {}
 
 local namespace = vim.api.nvim_create_namespace('bellwether.annotations')
 local start = vim.regex(
-  [[\v^\s*(///+|/?\*+)\s*(\@custom:scribble\s+)?\zs#(invariant|if_succeeds|if_updated|if_assigned|assert|let|define|const|macro|require|try)>]]
+  [[\v^\s*(///+|/?\*+)\s*(\@(dev|notice|custom:scribble)\s+)?\zs#(invariant|if_succeeds|if_updated|if_assigned|succeeds_if|reverts_iff?|assert|let|define|const|macro|require|try)>]]
 )
-local word = vim.regex([[\v<(old|forall|let|in|sum|unchecked_sum|eq_encoded)>|\$result|\=\=\>]])
+local word = vim.regex([[\v<(old|forall|exists|let|in|sum|unchecked_sum|eq_encoded)>|\$result|\=\=\>]])
 
 ---@param buffer integer
 ---@param row integer

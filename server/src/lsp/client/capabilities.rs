@@ -142,7 +142,7 @@ impl Capabilities {
             text_document_sync: Some(sync.into()),
             hover_provider: Some(HoverProviderCapability::Simple(true)),
             completion_provider: Some(CompletionOptions {
-                trigger_characters: Some(vec!["#".to_owned()]),
+                trigger_characters: Some(vec!["#".to_owned(), ".".to_owned()]),
                 ..CompletionOptions::default()
             }),
             code_action_provider: Some(CodeActionProviderCapability::Options(CodeActionOptions {

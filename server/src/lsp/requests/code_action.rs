@@ -4,7 +4,7 @@
 //! command.
 
 use super::{
-    behaviour_actions,
+    annotation_actions, behaviour_actions,
     ignore::{WrittenIgnore, ignore},
     regression_test::{WrittenTest, draft_test, write_test},
     suggestions, world_actions,
@@ -46,7 +46,7 @@ pub(crate) fn code_actions(
             .iter()
             .any(|diagnostic| diagnostic.data.as_ref().and_then(|data| data.as_str()) == Some(&finding.id))
     };
-    let mut actions = Vec::new();
+    let mut actions = annotation_actions::actions(view, path, range);
     for results in &view.projects {
         let Some(compiled) = &results.compiled else { continue };
         for finding in results.findings().filter(|finding| finding.path == path) {

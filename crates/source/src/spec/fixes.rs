@@ -1,0 +1,157 @@
+//! An [`AnnotationFix`] turns a near miss into an annotation, or corrects a name in one.
+
+use super::{
+    comment_blocks::{Block, blocks, is_documentation, lines, without_markers},
+    comments::{Found, scan},
+    lexer::tokens,
+    near_miss::NearMiss,
+    unknown_name,
+};
+use crate::syntax::Span;
+
+/// The edits of a quick fix.
+#[derive(Debug)]
+pub struct AnnotationFix {
+    /// The annotation.
+    pub span: Span,
+    /// The name of the action.
+    pub title: String,
+    /// Replacements in the source, in order.
+    pub edits: Vec<(Span, String)>,
+}
+
+impl AnnotationFix {
+    /// The fixes for the near misses of a source, which need not compile.
+    pub fn of_near_misses(source: &str) -> Vec<Self> {
+        let of_block = |block: Block<'_>| {
+            // solc rejects documentation before most other code, and a second comment would replace the first.
+            let may_document = block.documentation.trim().is_empty()
+                && block.precedes(&["contract", "abstract", "interface", "library", "function", "constructor"]);
+            Vec::from_iter(scan(&block).into_iter().filter_map(|(span, found)| match found {
+                Found::NearMiss(miss) => {
+                    Self::of_near_miss(&block, span, &miss, if may_document { "///" } else { "////" })
+                }
+                Found::Annotation(_) => None,
+            }))
+        };
+        blocks(source).into_iter().flat_map(of_block).collect()
+    }
+
+    /// The fix for the annotation at `span`, if its error proposes another name.
+    pub fn of_error(source: &str, span: Span, error: &str) -> Option<Self> {
+        let (wrong, right) = unknown_name::proposal(error)?;
+        let uses = tokens(source.get(..span.end as usize)?, span.start as usize).skip(2).filter(|it| it.text == wrong);
+        let edits = Vec::from_iter(uses.map(|it| (Span::new(it.start as u32, it.end() as u32), right.to_owned())));
+        (!edits.is_empty()).then(|| Self { span, title: format!("Change {wrong} to {right}"), edits })
+    }
+
+    fn of_near_miss(block: &Block<'_>, span: Span, miss: &NearMiss, slashes: &str) -> Option<Self> {
+        let keyword = format!("#{}", miss.keyword?);
+        let title = format!("Check this comment as {keyword}");
+        let mut edits = vec![(block.span(miss.head.clone()), keyword.clone())];
+        edits.extend(miss.lacks_semicolon.then(|| (Span::new(span.end, span.end), ";".to_owned())));
+        let later = &block.comments[block.comments.partition_point(|it| it.end <= span.start)..];
+        for comment in later.iter().take_while(|it| it.start < span.end) {
+            let (text, opening) = (comment.text(block.source), Span::new(comment.start, comment.start + 2));
+            match text {
+                _ if is_documentation(text) => {}
+                _ if text.starts_with("//") => edits.push((opening, slashes.to_owned())),
+                _ if slashes == "///" => edits.push((opening, "/**".to_owned())),
+                _ => {
+                    // Only line comments can hold an annotation here, so it moves out of the block comment.
+                    comment.contains(span).then_some(())?;
+                    let words = Vec::from_iter(lines(&block.plain[miss.head.end..miss.end]).map(|(_, it)| it.trim()));
+                    let end = if miss.lacks_semicolon { ";" } else { "" };
+                    let moved =
+                        format!("{slashes} {keyword} {}{end}{}", words.join(" "), line_break(block.source, *comment));
+                    let is_alone = text.len() < 2 * span.len() as usize + 16
+                        && without_markers(text).trim().len() == span.len() as usize;
+                    let next = block.source.len() - block.source[comment.end as usize..].trim_start().len();
+                    edits = match is_alone {
+                        true => vec![(Span::new(comment.start, next as u32), moved)],
+                        false => vec![(Span::new(comment.start, comment.start), moved), (span, String::new())],
+                    };
+                }
+            }
+        }
+        edits.sort();
+        Some(Self { span, title, edits })
+    }
+}
+
+/// The line ending before a comment's line, with that line's indentation.
+fn line_break(source: &str, comment: Span) -> String {
+    let (above, line) = source[..comment.start as usize].rsplit_once('\n').unwrap_or_default();
+    format!("{}\n{}", if above.ends_with('\r') { "\r" } else { "" }, &line[..line.len() - line.trim_start().len()])
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::spec::{comments::read, macros::Macros};
+    use proptest::prelude::*;
+
+    fn applied(source: &str, fix: &AnnotationFix) -> String {
+        fix.edits.iter().rfold(source.to_owned(), |mut text, (span, new)| {
+            text.replace_range(span.start as usize..span.end as usize, new);
+            text
+        })
+    }
+
+    #[test]
+    fn a_fixed_near_miss_is_an_annotation() {
+        for (before, after, code) in [
+            ("// #if_succeeds a <\n// b;", "/// #if_succeeds a <\n/// b;", "function"),
+            ("/// if_succeeds {:msg \"m\"} a;", "/// #if_succeeds {:msg \"m\"} a;", "function"),
+            ("/// @dev #if succeeds a > 1", "/// @dev #if_succeeds a > 1;", "function"),
+            ("//ifSucceeds a;", "///#if_succeeds a;", "function"),
+            ("/// #ensures a;", "/// #if_succeeds a;", "function"),
+            ("/// @invariant a == b;", "/// #invariant a == b;", "contract"),
+            ("/* #Invarient a; */", "/** #invariant a; */", "contract"),
+            ("/** Doc. */\n// #invariant a;", "/** Doc. */\n//// #invariant a;", "contract"),
+            ("/* #assert a; */", "//// #assert a;", "uint x;"),
+        ] {
+            let source = format!("{before}\n{code}");
+            let fixed = applied(&source, &AnnotationFix::of_near_misses(&source)[0]);
+            assert_eq!(fixed, format!("{after}\n{code}"));
+            assert!(matches!(&read("A", &fixed, &Macros::standard())[..], [only] if only.kind.condition().is_some()));
+        }
+    }
+
+    #[test]
+    fn prose_and_commented_out_code_are_no_near_misses() {
+        for comment in [
+            "// require(a > 0);",
+            "/// assert(a == b);",
+            "// let x := 1;",
+            "// invariant a == b;",
+            "/// Invariant: a == b;",
+            "/// invariant holds;",
+            "/// #Invariants",
+            "/// #required for a > 0",
+            "/// reverts if a > b;",
+            "// #define N 5",
+            "/// #1 a > b;",
+            "/// @custom:invariant a == b",
+            "// /// #invariant a;",
+        ] {
+            assert_eq!(read("A", &format!("{comment}\ncontract A {{}}"), &Macros::standard()), [], "{comment}");
+        }
+    }
+
+    proptest! {
+        #![proptest_config(ProptestConfig {
+            failure_persistence: None, rng_seed: prop::test_runner::RngSeed::Fixed(1), ..ProptestConfig::default()
+        })]
+
+        #[test]
+        fn edits_are_disjoint_and_change_the_source(
+            source in r"((//|///|/\*|/\*\*) ?[#@]?(assert|if_suceeds)( a| a>1|é|;|\r\n|\n|\*/){0,5}){1,4}"
+        ) {
+            for fix in AnnotationFix::of_near_misses(&source) {
+                prop_assert!(fix.edits.windows(2).all(|pair| pair[0].0.end <= pair[1].0.start));
+                prop_assert_ne!(&applied(&source, &fix), &source);
+            }
+        }
+    }
+}

@@ -1,0 +1,43 @@
+//! Quick fixes for a comment that is nearly an annotation, and for a misspelt name in one.
+
+use crate::lsp::view::View;
+use bellwether::compile::AnnotationFix;
+use std::path::Path;
+use tower_lsp_server::ls_types::{CodeAction, CodeActionKind, CodeActionOrCommand, Range, TextEdit, WorkspaceEdit};
+
+/// The fixes for the annotations on the lines of a range.
+pub(super) fn actions(view: &View, path: &Path, range: Range) -> Vec<CodeActionOrCommand> {
+    let Some(document) = view.documents.get(path).filter(|_| view.capabilities.code_action_literals) else {
+        return Vec::new();
+    };
+    let text = document.text();
+    let mut actions = offered(view, path, range, &text, AnnotationFix::of_near_misses(&text));
+    for build in view.projects.iter().filter_map(|it| Some(&it.compiled.as_ref()?.build)) {
+        let Some(id) = build.source_at(path) else { continue };
+        let text = &build.source(id).text;
+        let errors = build.annotation_errors().into_iter().filter(|((source, _), _)| *source == id);
+        let fixes = errors.filter_map(|((_, span), error)| AnnotationFix::of_error(text, span, &error));
+        actions.extend(offered(view, path, range, text, fixes.collect()));
+    }
+    actions
+}
+
+/// The actions for the fixes in a version of the text, unless their annotations were edited since.
+fn offered(view: &View, path: &Path, range: Range, text: &str, fixes: Vec<AnnotationFix>) -> Vec<CodeActionOrCommand> {
+    let tracker = view.documents.tracker(path, text, None);
+    let action = |AnnotationFix { span, title, edits }| {
+        tracker
+            .locate(span)?
+            .unedited()
+            .filter(|at| at.start.line <= range.end.line && range.start.line <= at.end.line)?;
+        let edits = edits.into_iter().map(|(span, new)| Some(TextEdit::new(tracker.locate(span)?.range, new)));
+        Some(CodeActionOrCommand::CodeAction(CodeAction {
+            title,
+            kind: Some(CodeActionKind::QUICKFIX),
+            is_preferred: Some(true),
+            edit: Some(WorkspaceEdit::new([(view.documents.uri(path)?, edits.collect::<Option<_>>()?)].into())),
+            ..CodeAction::default()
+        }))
+    };
+    fixes.into_iter().filter_map(action).collect()
+}
