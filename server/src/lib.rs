@@ -19,7 +19,6 @@ mod repository;
 mod roots;
 mod seed;
 mod suggest;
-mod suggestion_search;
 mod trust;
 mod user_file;
 

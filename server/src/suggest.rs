@@ -2,31 +2,39 @@
 
 use crate::{
     baseline::first_error,
+    deadline::Deadline,
     fork_arguments::ForkArguments,
     output::{self, Format},
     roots::given_file,
     seed::random_seed,
-    suggestion_search::SuggestionSearch,
     trust,
 };
-use anyhow::{Result, bail};
+use anyhow::{Context, Result, bail};
 use bellwether::{
-    compile::{Compiler, ContractId, Timeouts, Toolchain, cache_folder},
-    fuzz::Options,
-    project::Config,
+    compile::{Build, Compiler, ContractId, Timeouts, Toolchain, cache_folder},
+    fuzz::{Campaign, Event, Options},
+    harness::HarnessKind,
+    oracle::OracleMeta,
+    project::{Config, Level},
     suggest::Suggestions,
 };
 use serde_json::json;
 use std::{
+    collections::BTreeMap,
     path::PathBuf,
     process::ExitCode,
     sync::{
         Arc,
         atomic::{AtomicBool, Ordering},
+        mpsc,
     },
     thread::available_parallelism,
     time::Duration,
 };
+
+/// The default time for fuzzing, in seconds. Heuristic.
+const SECONDS_PER_CONTRACT: u32 = 2;
+const MAX_SECONDS: u32 = 60;
 
 /// Options of `bellwether suggest`.
 #[derive(Debug, clap::Args)]
@@ -35,9 +43,9 @@ pub(crate) struct Arguments {
     /// A project's folder, or a .sol file
     #[arg(default_value = ".")]
     path: PathBuf,
-    /// Fuzz for this many seconds
-    #[arg(long, value_name = "N", default_value_t = 60, value_parser = clap::value_parser!(u32).range(1..))]
-    seconds: u32,
+    /// Fuzz for this many seconds [default: 2 for each contract, up to 60]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
+    seconds: Option<u32>,
     /// Fuzz for about this many transactions instead
     #[arg(long, value_name = "N", conflicts_with = "seconds")]
     executions: Option<u64>,
@@ -85,7 +93,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     notes.iter().for_each(|note| output::line(&format!("note: {note}")));
     output::line(&match suggestions.len() {
         0 => format!(
-            "No candidate held often enough (seed {seed}). Allow more time, or add tests that change more state."
+            "No new rule across functions held often enough (seed {seed}). Allow more `--seconds`, or add tests."
         ),
         _ => format!("These held in this run (seed {seed}). Copy those that the code is meant to keep."),
     });
@@ -95,33 +103,86 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
 fn find(arguments: &Arguments, toolchain: &Toolchain, seed: u64, interrupted: &Arc<AtomicBool>) -> Result<Suggestions> {
     let mut project = trust::open(&arguments.path, arguments.trust)?;
     arguments.fork.configure(&mut project);
-    project.configure(Config { solc: arguments.solc.clone(), ..Config::default() });
+    // Only the corpus is needed. Annotations stay on, so that those already written are known.
+    let level = |id| if id == "annotation" { Level::Error } else { Level::Off };
+    let oracles = OracleMeta::ids().map(|id| (id.to_owned(), level(id))).collect();
+    project.configure(Config { solc: arguments.solc.clone(), oracles, levels: Some(Vec::new()), ..Config::default() });
     trust::print_warnings(&project);
     let file = given_file(&arguments.path, &project)?;
     let files = file.clone().map_or_else(|| project.files_and_tests(), |file| vec![file]);
-    let mut search = SuggestionSearch {
-        compiler: Compiler::sharing(toolchain, &cache_folder(&project), &project.root, &project.root, arguments.trust),
-        project,
-        files,
-        workers: arguments.workers.unwrap_or_else(|| available_parallelism().map_or(1, usize::from)),
-        seed,
-        time: Duration::from_secs(arguments.seconds.into()),
-        executions: arguments.executions,
-        interrupted: interrupted.clone(),
-    };
-    let build = search.build();
+    let mut compiler =
+        Compiler::sharing(toolchain, &cache_folder(&project), &project.root, &project.root, arguments.trust);
+    let build = Arc::new(compiler.build_overlaid(&project, files, &BTreeMap::new()));
 
-    let products = search.project.config.products();
+    let products = project.config.products();
     let is_wanted = |id: &ContractId| {
         let (contract, source) = (build.contract(*id), build.source(build.contract(*id).source));
         let is_product = || products.support(&source.name, &contract.name).is_none();
-        !source.foreign && file.as_ref().map_or_else(is_product, |file| *file == source.path)
+        !source.foreign
+            && HarnessKind::of(&build, *id) == HarnessKind::Contract
+            && file.as_ref().map_or_else(is_product, |file| *file == source.path)
     };
     let contracts = Vec::from_iter(Options::default().contracts_of(&build).into_iter().filter(is_wanted));
     if contracts.is_empty() && build.failed.is_empty() {
         bail!("{}: no deployable contract; give a project's folder or a .sol file with one", arguments.path.display());
     } else if contracts.is_empty() {
-        bail!("the project does not compile: {}; fix that first", first_error(&search.project, &build));
+        bail!("the project does not compile: {}; fix that first", first_error(&project, &build));
     }
-    search.run(&build, &contracts, |round| output::note(&format!("round {round} of 3")))
+    let campaign = explore(arguments, (&build, &project.config), &contracts, seed, interrupted)?;
+    let (survey, mut found) = (campaign.survey(), Suggestions::default());
+    for id in contracts {
+        match survey.contracts.iter().find(|it| it.harness.contract == id) {
+            Some(contract) => found.add(contract, seed, &|| interrupted.load(Ordering::SeqCst)),
+            None => found
+                .notes
+                .push(format!("{}: not fuzzed; run `bellwether fuzz` for the reason", build.contract(id).name)),
+        }
+    }
+    found.notes.extend(
+        build.failed.iter().map(|file| format!("{file} does not compile; run `bellwether fuzz` for the error")),
+    );
+    Ok(found)
+}
+
+/// A campaign that has fuzzed the contracts, and ended.
+fn explore(
+    arguments: &Arguments,
+    (build, config): (&Arc<Build>, &Config),
+    contracts: &[ContractId],
+    seed: u64,
+    interrupted: &Arc<AtomicBool>,
+) -> Result<Campaign> {
+    let options = Options {
+        workers: arguments.workers.unwrap_or_else(|| available_parallelism().map_or(1, usize::from)),
+        seed,
+        executions: arguments.executions,
+        until_quiet: true,
+        contracts: contracts
+            .iter()
+            .map(|id| build.qualified_name(*id))
+            .map(|(file, name)| format!("{file}:{name}"))
+            .collect(),
+        ..Options::default()
+    };
+    let (send, events) = mpsc::channel();
+    // The receiver is gone once fuzzing is over.
+    let campaign = Campaign::start(options, Arc::new(move |event| drop(send.send(event))));
+    let campaign = campaign.context("cannot start the fuzzing threads")?;
+    let seconds = arguments.seconds.unwrap_or(MAX_SECONDS.min(SECONDS_PER_CONTRACT * contracts.len() as u32));
+    let mut deadline =
+        Deadline::new(arguments.executions.is_none().then_some(Duration::from_secs(seconds.into())), interrupted);
+    campaign.set_paused(true);
+    campaign.rebase_until(build, config, 1, deadline.stop());
+    campaign.set_paused(false);
+    deadline.start_if(true);
+    while !deadline.has_passed() && !deadline.is_final() {
+        match events.recv_timeout(Deadline::TICK) {
+            Ok(Event::Quiet { .. }) => break,
+            Ok(Event::Panicked { report, .. }) => bail!("internal error, please report it: {report}"),
+            _ => {}
+        }
+    }
+    campaign.end();
+    campaign.wind_up(Deadline::WIND_UP);
+    Ok(campaign)
 }

@@ -31,6 +31,7 @@ pub use crate::corpus::Share;
 pub use campaign::Campaign;
 pub use campaign::branch_survey::{BranchSurvey, BranchSurveys, add_branches};
 pub use campaign::unused_suppressions::IdleIgnore;
+pub(crate) use coverage::explored::Explored;
 pub use coverage::never_succeeded::NeverSucceeded;
 pub use coverage::survey::{
     AlwaysReverted, BlockState, ContractSurvey, FileSurvey, FunctionSurvey, ProgramSurvey, Survey,

@@ -1,184 +1,165 @@
-//! The [`Candidate`]s of a contract: which of its terms are related, and how.
+//! The [`Candidate`]s of a contract: which of its terms are related, and the evidence for each relation.
 
 use super::{
-    terms::{Sort, Term, Terms},
-    trial::{Place, Results, Tried},
+    limits::Limit,
+    reader::Value,
+    terms::{Sort, Term},
 };
+use alloy_primitives::U512;
 use std::collections::BTreeSet;
 
-const NUMBERS: &[Sort] = &[Sort::Number, Sort::Sum, Sort::Asset, Sort::View];
-const SETTINGS: &[Sort] = &[Sort::Account, Sort::Setting];
-/// The maximum number of terms whose pairwise sums are compared with an asset balance. Heuristic.
-const MAX_PAIRED: usize = 4;
+// These limits are heuristics.
+/// The most terms of one sort. The number of candidates grows with its square.
+const MAX_TERMS: usize = 32;
+/// The most terms whose pairwise sums are compared with an asset.
+const MAX_PAIRED: usize = 12;
+/// The fewest checks that count as evidence.
+pub(super) const MIN_CHECKS: u64 = 10;
+/// The fewest distinct values that show a relation between numbers to be no coincidence.
+pub(super) const MIN_WITNESSES: usize = 3;
 
-/// The kind of a suggestion. Between equally useful suggestions, the earlier kind wins.
+/// How a candidate's first term relates to the sum of the others, the most useful first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Kind {
-    Sum,
-    Solvency,
-    Quote,
-    Access,
-    Function,
-    Bound,
-    Monotonic,
+pub(super) enum Relation {
+    /// A sum equals its total.
+    Total,
+    /// An asset covers debts.
+    Covers,
+    /// A price or a number never falls.
+    Rises,
+    /// A sum is at most its total.
+    PartOf,
+    /// A number is at most its limit.
+    AtMost,
+    /// Only an account changes a variable.
+    ChangedBy,
 }
 
-impl Kind {
-    pub(super) fn name(self) -> &'static str {
-        match self {
-            Self::Sum => "sum",
-            Self::Solvency => "solvency",
-            Self::Quote => "quote",
-            Self::Access => "access",
-            Self::Function => "function",
-            Self::Bound => "bound",
-            Self::Monotonic => "monotonic",
-        }
-    }
-}
-
-#[derive(Debug, Clone)]
+#[derive(Debug)]
 pub(super) struct Candidate {
-    pub(super) kind: Kind,
-    /// The grouping key. Among candidates with the same kind and subject, the first that holds implies or replaces the
-    /// others.
-    pub(super) subject: String,
-    pub(super) tried: Tried,
-    /// A probe that must be true at least once, or the candidate is trivial. For an inequality, it checks that the
-    /// bound is tight.
-    pub(super) witness: Option<Tried>,
+    pub(super) relation: Relation,
+    /// Indices of terms.
+    pub(super) terms: Vec<usize>,
+    /// The calls that changed its terms.
+    pub(super) checks: u64,
+    /// The signatures of the functions of those calls.
+    writers: BTreeSet<String>,
+    witnesses: BTreeSet<U512>,
 }
 
-/// The probes for an increase and a decrease of a numeric term. For other terms, both probes detect any change.
-fn moves(terms: &Terms, term: &Term) -> Option<[Tried; 2]> {
-    let (place, text) = (terms.home(&[term])?, &term.text);
-    let operators = if NUMBERS.contains(&term.sort) { [">", "<"] } else { ["!="; 2] };
-    Some(operators.map(|operator| Tried::probe(place, &format!("{text} {operator} old({text})"))))
+/// A successful call of the contract.
+pub(super) struct Change<'a> {
+    /// Its signature and sender; `None` if it came through another contract.
+    pub(super) call: Option<(&'a str, U512)>,
+    /// The values of the terms, by index.
+    pub(super) before: &'a [Option<Value>],
+    pub(super) after: &'a [Option<Value>],
 }
 
-/// The probes that show which terms change.
-pub(super) fn movement_probes(terms: &Terms) -> BTreeSet<Tried> {
-    terms.of_sorts(NUMBERS).chain(terms.of_sorts(SETTINGS)).filter_map(|term| moves(terms, term)).flatten().collect()
+/// All candidates. Among those with the same first term, an earlier one is stronger.
+pub(super) fn candidates(terms: &[Term], limits: &BTreeSet<Limit>) -> Vec<Candidate> {
+    let of = |sorts: &[Sort]| {
+        Vec::from_iter(
+            sorts.iter().flat_map(|sort| (0..terms.len()).filter(|at| terms[*at].sort == *sort).take(MAX_TERMS)),
+        )
+    };
+    let mut all = Vec::new();
+    let mut add = |relation, terms: &[usize]| {
+        all.push(Candidate {
+            relation,
+            terms: terms.to_vec(),
+            checks: 0,
+            writers: BTreeSet::new(),
+            witnesses: BTreeSet::new(),
+        });
+    };
+    let booked = of(&[Sort::Number, Sort::Sum]);
+    let paired = &booked[..booked.len().min(MAX_PAIRED)];
+    let pairs =
+        || paired.iter().enumerate().flat_map(|(at, one)| paired[at + 1..].iter().map(move |other| (*one, *other)));
+    for sum in of(&[Sort::Sum]) {
+        booked.iter().filter(|it| **it != sum).for_each(|total| add(Relation::Total, &[sum, *total]));
+        of(&[Sort::Number]).into_iter().for_each(|total| add(Relation::PartOf, &[sum, total]));
+    }
+    for asset in of(&[Sort::Asset]) {
+        pairs().for_each(|(one, other)| add(Relation::Covers, &[asset, one, other]));
+        booked.iter().for_each(|debt| add(Relation::Covers, &[asset, *debt]));
+    }
+    of(&[Sort::Price, Sort::Number]).into_iter().for_each(|it| add(Relation::Rises, &[it]));
+    limits.iter().for_each(|it| add(Relation::AtMost, &[it.number, it.most]));
+    for changed in of(&[Sort::Account, Sort::Setting, Sort::Number]) {
+        of(&[Sort::Account]).into_iter().for_each(|account| add(Relation::ChangedBy, &[changed, account]));
+    }
+    all.sort_by_key(|it| it.relation);
+    all
 }
 
-/// The candidates among the terms that changed, the stronger before the weaker.
-pub(super) fn candidates(terms: &Terms, movement: &Results) -> Vec<Candidate> {
-    let mut builder = Builder { terms, movement, all: Vec::new() };
-    builder.sums();
-    builder.solvency();
-    builder.access();
-    builder.bounds();
-    builder.monotonic();
-    builder.all
-}
-
-struct Builder<'a> {
-    terms: &'a Terms,
-    movement: &'a Results,
-    all: Vec<Candidate>,
-}
-
-impl<'a> Builder<'a> {
-    /// The numbers of calls after which a term had risen and had fallen.
-    fn counts(&self, term: &Term) -> [u64; 2] {
-        moves(self.terms, term).map(|probes| probes.map(|it| self.movement.count(&it))).unwrap_or_default()
+impl Candidate {
+    /// Whether it is an invariant that is false for these values.
+    pub(super) fn is_false(&self, values: &[Option<Value>]) -> bool {
+        self.sides(values).is_some_and(|(left, right)| match self.relation {
+            Relation::Total => left != right,
+            Relation::Covers => left < right,
+            Relation::PartOf | Relation::AtMost => left > right,
+            Relation::Rises | Relation::ChangedBy => false,
+        })
     }
 
-    fn changing(&self, sorts: &'a [Sort]) -> Vec<&'a Term> {
-        self.terms.of_sorts(sorts).filter(|term| self.counts(term) != [0; 2]).collect()
-    }
-
-    fn relation(&mut self, kind: Kind, terms: &[&Term], tried: impl Fn(&Place) -> Tried, witness: Option<String>) {
-        let Some(place) = self.terms.home(terms) else { return };
-        let witness = witness.map(|it| Tried::probe(place, &it));
-        self.all.push(Candidate { kind, subject: terms[0].text.clone(), tried: tried(place), witness });
-    }
-
-    fn invariant(&mut self, kind: Kind, terms: &[&Term], condition: &str, witness: Option<String>) {
-        self.relation(kind, terms, |place| Tried::invariant(place, condition), witness);
-    }
-
-    /// Adds a postcondition. Terms with equal change counts share a subject, as a variable and its getter do.
-    fn postcondition(&mut self, kind: Kind, terms: &[&Term], condition: &str) {
-        let Some(place) = self.terms.home(terms) else { return };
-        let subject = format!("{:?}", self.counts(terms[0]));
-        self.all.push(Candidate { kind, subject, tried: Tried::postcondition(place, condition), witness: None });
-    }
-
-    fn sums(&mut self) {
-        for sum in self.changing(&[Sort::Sum]) {
-            let totals = self.changing(&[Sort::Number, Sort::View]);
-            // If two terms are always equal, they rise and fall in the same calls.
-            for total in &totals {
-                if self.counts(total).map(|it| it > 0) == self.counts(sum).map(|it| it > 0) {
-                    self.invariant(Kind::Sum, &[sum, total], &format!("{} == {}", sum.text, total.text), None);
-                    // Where both sides can wrap around, `sum` reverts.
-                    let wrapping = format!("unchecked_{} == {}", sum.text, total.text);
-                    self.invariant(Kind::Sum, &[sum, total], &wrapping, None);
-                }
+    /// Adds the evidence of a call. Returns whether the candidate survives it.
+    pub(super) fn survives(&mut self, Change { call, before, after }: &Change<'_>) -> bool {
+        // As for an annotation, a call is not blamed for what a cheatcode or another contract broke.
+        let Some((old, account)) = self.sides(before).filter(|_| !self.is_false(before)) else { return true };
+        let Some((left, right)) = self.sides(after) else { return false };
+        let entries = |at: usize| after[self.terms[at]].map_or(0, |it| it.entries);
+        let has_changed = |at: &usize| before[*at] != after[*at];
+        let (is_check, is_witness) = match self.relation {
+            _ if self.is_false(after) => return false,
+            Relation::Rises if left < old => return false,
+            Relation::ChangedBy if left != old && call.is_none_or(|it| it.1 != account) => return false,
+            Relation::Rises | Relation::ChangedBy => (left != old, true),
+            // One entry may be a copy of the variable, as a checkpoint of an index is. Several that add up to it are amounts.
+            Relation::Total | Relation::PartOf => {
+                (self.terms.iter().any(has_changed), left == right && entries(0) > entries(1).max(1))
             }
-            for total in totals.iter().filter(|it| it.sort == Sort::Number) {
-                let (left, right) = (&sum.text, &total.text);
-                let witness = format!("{right} > 1 && {left} == {right}");
-                self.invariant(Kind::Sum, &[sum, total], &format!("{left} <= {right}"), Some(witness));
+            Relation::Covers => {
+                let are_real = self.terms.iter().all(|at| after[*at].is_some_and(|it| it.number > U512::ONE));
+                let moves_alike = left != old && left + account == old + right;
+                (self.terms[1..].iter().any(has_changed), are_real && left == right && moves_alike)
             }
+            Relation::AtMost => (self.terms.iter().any(has_changed), left == right && left > U512::ONE),
+        };
+        if is_check {
+            self.checks += 1;
+            self.writers.extend(call.filter(|_| self.writers.len() < 2).map(|it| it.0.to_owned()));
+            self.witnesses.extend((is_witness && self.witnesses.len() < MIN_WITNESSES).then_some(left));
         }
+        true
     }
 
-    fn solvency(&mut self) {
-        let booked = self.changing(&[Sort::Number, Sort::Sum]);
-        let paired = &booked[..booked.len().min(MAX_PAIRED)];
-        let pairs =
-            paired.iter().enumerate().flat_map(|(at, one)| paired[at + 1..].iter().map(move |it| vec![*one, it]));
-        let debts = Vec::from_iter(pairs.chain(booked.iter().map(|it| vec![*it])));
-        for asset in self.changing(&[Sort::Asset]) {
-            for parts in &debts {
-                let debt = Vec::from_iter(parts.iter().map(|it| it.text.as_str())).join(" + ");
-                let are_real = String::from_iter(parts.iter().map(|it| format!("{} > 1 && ", it.text)));
-                let (terms, witness) = ([&[asset], &parts[..]].concat(), format!("{are_real}{} == {debt}", asset.text));
-                let covered = format!("{} >= {debt}", asset.text);
-                // Stronger: no call changes the surplus. `old` sees the ether of the call as already paid.
-                let less = String::from_iter(parts.iter().map(|it| format!(" - {}", it.text)));
-                let paid = if asset.is_ether() { " - msg.value" } else { "" };
-                let kept = format!("{covered} && {0}{less} == old({0}{paid}{less})", asset.text);
-                self.relation(
-                    Kind::Solvency,
-                    &terms,
-                    |place| Tried::postcondition(place, &kept),
-                    Some(witness.clone()),
-                );
-                self.invariant(Kind::Solvency, &terms, &covered, Some(witness));
-            }
-        }
+    /// Whether it held often and tightly enough. A rule about what only one function writes would restate that function.
+    pub(super) fn is_supported(&self) -> bool {
+        let needed = if matches!(self.relation, Relation::AtMost | Relation::ChangedBy) { 1 } else { MIN_WITNESSES };
+        self.checks >= MIN_CHECKS && self.writers.len() > 1 && self.witnesses.len() >= needed
     }
 
-    fn access(&mut self) {
-        for changed in self.changing(&[Sort::Account, Sort::Setting, Sort::Number]) {
-            for account in self.terms.of_sorts(&[Sort::Account]) {
-                let condition = format!("{0} != old({0}) ==> msg.sender == old({1})", changed.text, account.text);
-                self.postcondition(Kind::Access, &[changed, account], &condition);
-            }
-        }
-    }
-
-    fn bounds(&mut self) {
-        for number in self.changing(&[Sort::Number]) {
-            for (operator, limit) in self.terms.limits.iter().filter(|(_, limit)| limit.text != number.text) {
-                let (left, right, less) = (&number.text, &limit.text, if *operator == "<" { " - 1" } else { "" });
-                let witness = format!("{left} > 1 && {right} > 1 && {left} == {right}{less}");
-                self.invariant(Kind::Bound, &[number, limit], &format!("{left} {operator} {right}"), Some(witness));
+    /// Its kind in reports, its keyword and its condition.
+    pub(super) fn text(&self, terms: &[Term]) -> (&'static str, &'static str, String) {
+        let left = &terms[self.terms[0]].text;
+        let right = Vec::from_iter(self.terms[1..].iter().map(|at| terms[*at].text.as_str())).join(" + ");
+        match self.relation {
+            Relation::Total => ("sum", "invariant", format!("{left} == {right}")),
+            Relation::PartOf => ("sum", "invariant", format!("{left} <= {right}")),
+            Relation::Covers => ("solvency", "invariant", format!("{left} >= {right}")),
+            Relation::AtMost => ("bound", "invariant", format!("{left} <= {right}")),
+            Relation::Rises => ("monotonic", "if_succeeds", format!("{left} >= old({left})")),
+            Relation::ChangedBy => {
+                ("access", "if_succeeds", format!("{left} != old({left}) ==> msg.sender == old({right})"))
             }
         }
     }
 
-    fn monotonic(&mut self) {
-        for term in self.changing(&[Sort::Number, Sort::View, Sort::Sum]) {
-            let operator = match self.counts(term) {
-                [_, 0] => ">=",
-                [0, _] => "<=",
-                _ => continue,
-            };
-            self.postcondition(Kind::Monotonic, &[term], &format!("{0} {operator} old({0})", term.text));
-        }
+    fn sides(&self, values: &[Option<Value>]) -> Option<(U512, U512)> {
+        let mut numbers = self.terms.iter().map(|at| values[*at].map(|it| it.number));
+        Some((numbers.next()??, numbers.sum::<Option<U512>>()?))
     }
 }

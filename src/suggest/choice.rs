@@ -1,30 +1,28 @@
-//! Chooses the [`Suggestions`] among the candidates and clauses that held.
+//! Chooses the [`Suggestions`] among the candidates that held.
 
 use super::{
-    candidates::{Candidate, Kind},
-    clauses::Clause,
-    facts::{Claim, Fact},
-    trial::{Results, Tried},
+    candidates::{Candidate, Relation, candidates},
+    limits::limits,
+    quotes::quotes,
+    terms::{Origin, Term, terms},
+    trial::{GAS, Survivors, Trial},
 };
 use crate::{
     compile::{Build, SourceRange},
-    spec::{Expression, parse_expression},
-    syntax::tokens::tokens,
+    experiment::StateNames,
+    fork::reads::{self, OnMiss},
+    fuzz::ContractSurvey,
+    spec::parse_expression,
 };
+use rand::SeedableRng;
+use rand_chacha::ChaCha8Rng;
 use serde::Serialize;
-use std::{
-    cmp::Reverse,
-    collections::{BTreeMap, BTreeSet},
-};
+use std::collections::BTreeSet;
 
 /// The most suggestions for one contract.
 const MAX_SUGGESTIONS: usize = 5;
-/// The most clauses in a function's postcondition. Heuristic, for readability.
-const MAX_CLAUSES: usize = 6;
-/// A longer annotation gets a line for each clause.
-const MAX_LINE: usize = 100;
 
-/// The result of [`suggest`](super::suggest).
+/// Annotations for some contracts.
 #[derive(Debug, Default, Serialize)]
 pub struct Suggestions {
     /// The suggestions, grouped by contract, most useful first.
@@ -44,143 +42,140 @@ pub struct Suggestion {
     pub contract: String,
     /// The annotated function; `None` for an annotation on the whole contract.
     pub function: Option<String>,
-    /// `sum`, `solvency`, `quote`, `access`, `function`, `bound` or `monotonic`.
+    /// `sum`, `solvency`, `quote`, `access`, `bound` or `monotonic`.
     pub kind: &'static str,
     /// The annotation from its `#` to its `;`.
     pub annotation: String,
-    /// The annotation as a comment of one or more lines. Below existing NatSpec, the lines start with four slashes, so
+    /// The annotation as a comment. Below existing NatSpec, it starts with four slashes, so
     /// that solc parses that NatSpec as before.
     pub comment: String,
     /// The byte offset of the annotated declaration.
     #[serde(skip)]
     pub offset: u32,
-    /// The number of non-vacuous checks that the annotation passed in the last round.
+    /// The number of non-vacuous checks that the annotation passed.
     pub checks: u64,
 }
 
-/// A possible suggestion.
-struct Offer {
-    kind: Kind,
-    tried: Tried,
-    /// The statements whose results the annotation constrains.
-    statements: BTreeSet<SourceRange>,
-    checks: u64,
-}
-
-/// Picks suggestions greedily, by the number of statements that no earlier pick constrains. Skips implied and existing
-/// annotations.
-pub(super) fn choose(
-    build: &Build,
-    (candidates, clauses): (&[Candidate], &[Clause]),
-    facts: &[Fact],
-    results: &Results,
-) -> Vec<Suggestion> {
-    let offers =
-        of_contracts(build, candidates, facts, results).into_iter().chain(of_functions(build, clauses, results));
-    let mut by_contract = BTreeMap::<_, Vec<Offer>>::new();
-    for offer in offers {
-        by_contract.entry((offer.tried.place.range.0, offer.tried.place.contract.clone())).or_default().push(offer);
-    }
-    let chosen = by_contract.into_values().flat_map(|mut offers| {
-        let mut constrained = BTreeSet::new();
-        let next = move || {
-            // A rule of the whole contract also constrains the code that is yet to be written.
-            let gain = |it: &Offer| {
-                it.statements.difference(&constrained).count() + usize::from(it.tried.place.function.is_none())
-            };
-            let best = (0..offers.len()).min_by_key(|at| (Reverse(gain(&offers[*at])), offers[*at].kind))?;
-            let best = (gain(&offers[best]) > 0).then(|| offers.remove(best))?;
-            constrained.extend(best.statements.iter().copied());
-            Some(best)
+impl Suggestions {
+    /// Adds the suggestions for a contract of a campaign that still exists, except those that it already states. The work is
+    /// bounded by gas, and ends early once `stop` is true.
+    pub fn add(&mut self, survey: &ContractSurvey, seed: u64, stop: &dyn Fn() -> bool) {
+        let (build, id, contract) = (&*survey.harness.build, survey.harness.contract, survey.harness.compiled());
+        let names = StateNames::of(build, id);
+        let mut terms = terms(build, id, &names);
+        let limits = limits(build, id, &names, &mut terms);
+        let mut left = Survivors {
+            candidates: candidates(&terms, &limits),
+            quotes: quotes(build, id, &names),
+            succeeded: BTreeSet::new(),
         };
-        std::iter::from_fn(next).take(MAX_SUGGESTIONS)
-    });
-    chosen.map(|offer| describe(build, offer)).collect()
-}
-
-fn of_contracts(build: &Build, held: &[Candidate], facts: &[Fact], results: &Results) -> Vec<Offer> {
-    let (mut subjects, mut texts, written) = (BTreeSet::new(), BTreeSet::new(), build.annotations());
-    let distinct = held.iter().filter(|it| {
-        subjects.insert((&it.tried.place, it.kind, &it.subject)) & texts.insert(&it.tried)
-            && !parse_expression(it.tried.condition()).is_ok_and(|parsed| written.states(it.tried.place.range, &parsed))
-    });
-    let offer = |Candidate { kind, tried, .. }: &Candidate| {
-        let words = tokens(&tried.text);
-        let is_named = |it: &Expression| {
-            it.name().is_some_and(|name| {
-                !matches!(name, "msg" | "address" | "this") && words.iter().any(|it| it.text == name)
-            })
-        };
-        let is_constrained = |fact: &&Fact| match (&fact.claim, kind) {
-            (Claim::Writes(target, ..), Kind::Sum | Kind::Solvency | Kind::Access) => is_named(root(target)),
-            (Claim::Requires(condition), Kind::Access | Kind::Bound) => condition.any(&is_named),
-            _ => false,
-        };
-        let statements = facts.iter().filter(is_constrained).map(|it| it.statement).collect();
-        Offer { kind: *kind, tried: tried.clone(), statements, checks: results.count(tried) }
-    };
-    distinct.map(offer).collect()
-}
-
-/// The state variable that a target is a part of.
-fn root(target: &Expression) -> &Expression {
-    target.parts().first().map_or(target, |base| root(base))
-}
-
-fn of_functions(build: &Build, held: &[Clause], results: &Results) -> Vec<Offer> {
-    let (mut by_function, mut subjects, written) =
-        (BTreeMap::<_, Vec<&Clause>>::new(), BTreeSet::new(), build.annotations());
-    for clause in held.iter().filter(|it| subjects.insert((&it.function, &it.subject))) {
-        if !written.states(clause.function.range, &clause.expression()) {
-            by_function.entry(&clause.function).or_default().push(clause);
+        let (worlds, mut rng) = (survey.explored(), ChaCha8Rng::seed_from_u64(seed));
+        for world in &worlds {
+            let gas = GAS / worlds.len() as u64;
+            reads::with_policy(OnMiss::Drop, || Trial::run(world, (&terms, &mut left), &mut rng, gas, stop));
         }
+
+        let is_new = |places: &[SourceRange], condition: &str| {
+            parse_expression(condition)
+                .is_ok_and(|it| places.iter().all(|place| !build.annotations().states(*place, &it)))
+        };
+        let of_contract = strongest(&left.candidates, &terms).into_iter().filter_map(|it| {
+            let (kind, keyword, condition) = it.text(&terms);
+            is_new(&names.bases, &condition).then_some(())?;
+            Suggestion::new(
+                build,
+                (contract.source, contract.span),
+                kind,
+                format!("#{keyword} {condition};"),
+                it.checks,
+            )
+        });
+        left.quotes.retain(|it| it.is_supported());
+        left.quotes.dedup_by_key(|it| it.definition);
+        let of_functions = left.quotes.iter().filter(|it| is_new(&[it.definition], &it.condition)).filter_map(|it| {
+            Suggestion::new(build, it.definition, "quote", format!("#if_succeeds {};", it.condition), it.checks)
+        });
+        // Two contracts may inherit one function.
+        let is_first = |new: &Suggestion| {
+            self.suggestions
+                .iter()
+                .all(|it| (&it.file, it.offset, &it.annotation) != (&new.file, new.offset, &new.annotation))
+        };
+        let chosen = Vec::from_iter(of_contract.chain(of_functions).filter(is_first).take(MAX_SUGGESTIONS));
+        self.suggestions.extend(chosen);
+        let doubt = match worlds.is_empty() {
+            true => Some("it is being deployed again; ask once more".to_owned()),
+            false => doubt(survey, &left.succeeded),
+        };
+        let cut_short =
+            stop().then(|| "time ran out before all checks were made; `bellwether suggest` makes them all".to_owned());
+        self.notes.extend(doubt.into_iter().chain(cut_short).map(|it| format!("{}: {it}", contract.name)));
     }
-    let offers = by_function.into_iter().map(|(function, mut clauses)| {
-        clauses.truncate(MAX_CLAUSES);
-        let texts = Vec::from_iter(clauses.iter().map(|it| match it.expression() {
-            weak @ (Expression::Binary("==>" | "||", _) | Expression::Conditional(_)) if clauses.len() > 1 => {
-                format!("({weak})")
+}
+
+/// The supported candidates that no earlier one implies or repeats.
+fn strongest<'a>(candidates: &'a [Candidate], terms: &[Term]) -> Vec<&'a Candidate> {
+    let mut chosen = Vec::<&Candidate>::new();
+    for next in candidates.iter().filter(|it| it.is_supported()) {
+        let replaces = |it: &&Candidate| match (it.relation, next.relation) {
+            (Relation::Total, Relation::PartOf) => it.terms[0] == next.terms[0],
+            (one, other) if one != other => false,
+            (Relation::Rises, _) => true,
+            // A getter changes in the same calls as its variable.
+            _ if matches!(terms[next.terms[0]].origin, Origin::View(_) | Origin::Token(_))
+                && it.checks == next.checks =>
+            {
+                true
             }
-            strong => strong.to_string(),
-        }));
-        let tried = Tried::postcondition(function, &texts.join(" && "));
-        Offer {
-            kind: if clauses.iter().all(|it| it.statement.is_none()) { Kind::Quote } else { Kind::Function },
-
-            statements: clauses.iter().map(|it| it.statement.unwrap_or(function.range)).collect(),
-            checks: clauses.iter().map(|it| results.count(&it.support())).min().unwrap_or_default(),
-            tried,
-        }
-    });
-    offers.collect()
-}
-
-fn describe(build: &Build, Offer { kind, tried, checks, .. }: Offer) -> Suggestion {
-    let (source, offset) = (build.source(tried.place.range.0), tried.place.range.1.start);
-    let above = source.text[..offset as usize].trim_end().lines().next_back().unwrap_or_default().trim_start();
-    let slashes = if above.starts_with("///") || above.ends_with("*/") { "////" } else { "///" };
-    Suggestion {
-        file: source.name.clone(),
-        line: source.lines.line(offset),
-        contract: tried.place.contract,
-        function: tried.place.function,
-        kind: kind.name(),
-        comment: comment(slashes, &tried.text),
-        annotation: tried.text,
-        offset,
-        checks,
-    }
-}
-
-fn comment(slashes: &str, annotation: &str) -> String {
-    let (mut text, mut depth) = (format!("{slashes} "), 0);
-    for (at, part) in annotation.split(" && ").enumerate() {
-        text += &match at {
-            0 => part.to_owned(),
-            _ if depth == 0 && annotation.len() > MAX_LINE => format!("\n{slashes}     && {part}"),
-            _ => format!(" && {part}"),
+            _ => it.terms[0] == next.terms[0],
         };
-        depth += part.matches('(').count() as isize - part.matches(')').count() as isize;
+        if !chosen.iter().any(replaces) {
+            chosen.push(next);
+        }
     }
-    text
+    chosen
+}
+
+/// Why a contract's suggestions may be missing or wrong.
+fn doubt(survey: &ContractSurvey, succeeded: &BTreeSet<String>) -> Option<String> {
+    let functions = survey.harness.interface().functions.iter();
+    let failed = functions.filter(|it| it.can_change_state() && !succeeded.contains(&it.signature));
+    let mut names = Vec::from_iter(failed.map(|it| it.name.as_str()));
+    names.dedup();
+    match names[..] {
+        _ if survey.harness.compiled().storage.is_none() => {
+            Some("rules about variables need a storage layout, which solc gives from 0.5.13 on".to_owned())
+        }
+        [] => None,
+        _ if succeeded.is_empty() => Some("no call succeeded; run `bellwether fuzz` for the reason".to_owned()),
+        _ => Some(format!(
+            "no call of {} succeeded, so no rule was tried on that code; add a test that calls it",
+            names.join(", ")
+        )),
+    }
+}
+
+impl Suggestion {
+    fn new(
+        build: &Build,
+        (source, span): SourceRange,
+        kind: &'static str,
+        annotation: String,
+        checks: u64,
+    ) -> Option<Self> {
+        let source = build.source(source);
+        let above = source.text[..span.start as usize].trim_end().lines().next_back().unwrap_or_default().trim_start();
+        let slashes = if above.starts_with("//") || above.ends_with("*/") { "////" } else { "///" };
+        Some(Self {
+            file: source.name.clone(),
+            line: source.lines.line(span.start),
+            contract: source.ast.contract_at(span)?.name.clone(),
+            function: source.ast.function_at(span).map(|it| it.name.clone()),
+            kind,
+            comment: format!("{slashes} {annotation}"),
+            annotation,
+            offset: span.start,
+            checks,
+        })
+    }
 }

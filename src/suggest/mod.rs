@@ -1,13 +1,13 @@
-//! Suggests annotations. Candidates are built from a contract's types and statements, compiled into a copy of its source, and fuzzed together with
-//! the project's tests. Those that were neither refuted nor trivial are offered.
+//! Suggests annotations that span several functions. Candidates are built from a contract's types, and evaluated on the states
+//! of a running campaign's corpus and of a short walk from them. Nothing is compiled. Those that were neither refuted nor
+//! trivial are offered.
 
 mod candidates;
 mod choice;
-mod clauses;
-mod facts;
-mod rounds;
+mod limits;
+mod quotes;
+mod reader;
 mod terms;
 mod trial;
 
 pub use choice::{Suggestion, Suggestions};
-pub use rounds::{Round, suggest};

@@ -1,117 +1,201 @@
-//! A trial puts annotations into copies of the sources, and reads their verdicts from a run on those copies.
+//! A [`Trial`] tries to refute candidates in one world. It replays the corpus, which has each path once, and then walks on from
+//! those states with the calls that succeeded, so that several accounts hold odd amounts.
 
+use super::{
+    candidates::{Candidate, Change, Relation},
+    quotes::Quote,
+    reader::{Reader, State, Value},
+    terms::Term,
+};
 use crate::{
-    compile::{Build, SourceRange, Span},
-    fuzz::{Survey, verdict::AnnotationVerdict},
+    evm::{Executor, Moment, Status},
+    fuzz::Explored,
+    harness::{Action, Harness},
+    input::{CallId, Field, Generator, InstanceId, Sequence, Setup, Transaction, Type},
 };
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    path::PathBuf,
-    sync::Arc,
+use alloy_primitives::{U256, U512};
+use rand::{
+    RngExt,
+    seq::{IndexedRandom, IteratorRandom},
 };
+use rand_chacha::ChaCha8Rng;
+use std::collections::{BTreeMap, BTreeSet};
 
-/// A contract or a function.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Place {
-    pub(super) range: SourceRange,
-    pub(super) contract: String,
-    pub(super) function: Option<String>,
+// These limits are heuristics.
+/// The gas for all worlds of a contract. Half of it is kept for the walks.
+pub(super) const GAS: u64 = 1_200_000_000;
+/// The gas that stands for the work around a call.
+const STEP_GAS: u64 = 50_000;
+/// The calls of one walk.
+const WALK: usize = 24;
+
+/// The candidates that no call has refuted.
+pub(super) struct Survivors {
+    pub(super) candidates: Vec<Candidate>,
+    pub(super) quotes: Vec<Quote>,
+    /// The signatures of the contract's functions that succeeded, in a setup or after it.
+    pub(super) succeeded: BTreeSet<String>,
 }
 
-impl Place {
-    pub(super) fn of(build: &Build, range: SourceRange) -> Option<Self> {
-        let ast = &build.source(range.0).ast;
-        let function = ast.function_at(range.1).map(|node| node.name.clone());
-        Some(Self { range, contract: ast.contract_at(range.1)?.name.clone(), function })
-    }
-}
-
-/// An annotation from its `#` to its `;`, and the declaration that it annotates.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Tried {
-    pub(super) place: Place,
-    pub(super) text: String,
-}
-
-impl Tried {
-    pub(super) fn invariant(place: &Place, condition: &str) -> Self {
-        Self { place: place.clone(), text: format!("#invariant {condition};") }
-    }
-
-    pub(super) fn postcondition(place: &Place, condition: &str) -> Self {
-        Self { place: place.clone(), text: format!("#if_succeeds {condition};") }
-    }
-
-    pub(super) fn condition(&self) -> &str {
-        self.text.split_once(' ').map_or("", |(_, rest)| rest.trim_end_matches(';'))
-    }
-
-    /// An annotation that cannot fail, and whose checks count the calls after which a condition was true.
-    pub(super) fn probe(place: &Place, condition: &str) -> Self {
-        Self::postcondition(place, &format!("{condition} ==> true"))
-    }
-}
-
-/// The annotated copies of the sources.
 pub(super) struct Trial<'a> {
-    pub(super) texts: BTreeMap<PathBuf, Arc<str>>,
-    /// The inserted annotations, by file and offset of their `#` in the copy.
-    placed: BTreeMap<(PathBuf, u32), &'a Tried>,
+    harness: &'a Harness,
+    terms: &'a [Term],
+    left: &'a mut Survivors,
+    reader: Reader<'a>,
+    executor: Executor,
+    /// The replayed states, each with the calls that were made from it and the indices of their results.
+    tree: Vec<(State, Vec<(&'a Transaction, usize)>)>,
+    roots: Vec<(&'a Setup, Option<usize>)>,
+    /// The successful calls of each function, with the states that they led to.
+    successes: BTreeMap<CallId, Vec<(&'a Transaction, usize)>>,
+    gas: u64,
 }
 
 impl<'a> Trial<'a> {
-    pub(super) fn new(build: &Build, tried: &'a BTreeSet<Tried>) -> Self {
-        let (mut texts, mut placed) = (BTreeMap::new(), BTreeMap::new());
-        let sorted = Vec::from_iter(tried);
-        for of_file in sorted.chunk_by(|one, other| one.place.range.0 == other.place.range.0) {
-            let source = build.source(of_file[0].place.range.0);
-            let (mut text, mut copied) = (String::new(), 0);
-            for tried in of_file {
-                text.push_str(Span::new(copied, tried.place.range.1.start).text(&source.text));
-                copied = tried.place.range.1.start;
-                // solc does not read four slashes as documentation.
-                text.push_str("\n//// ");
-                placed.insert((source.path.clone(), text.len() as u32), *tried);
-                text.extend([&tried.text, "\n"]);
-            }
-            texts.insert(source.path.clone(), (text + &source.text[copied as usize..]).into());
-        }
-        Self { texts, placed }
-    }
-
-    pub(super) fn results(&self, survey: &Survey) -> Results {
-        let mut results = Results::default();
-        for contract in &survey.contracts {
-            for verdict in contract.annotations() {
-                let path = contract.harness.build.source(verdict.range.0).path.clone();
-                if let Some(tried) = self.placed.get(&(path, verdict.range.1.start)) {
-                    results.0.entry((*tried).clone()).or_default().push(verdict);
-                }
+    pub(super) fn run(
+        Explored { harness, sequences }: &'a Explored,
+        (terms, left): (&'a [Term], &'a mut Survivors),
+        rng: &mut ChaCha8Rng,
+        gas: u64,
+        stop: &dyn Fn() -> bool,
+    ) {
+        let (reader, mut executor) = (Reader::new(harness, terms), harness.executor());
+        executor.skip_annotations();
+        executor.keep_preimages(true);
+        let (tree, roots, successes) = Default::default();
+        let mut trial = Self { harness, terms, left, reader, executor, tree, roots, successes, gas: 0 };
+        let has_left = |trial: &Self, gas| trial.gas + trial.reader.gas < gas && !stop();
+        for sequence in sequences {
+            if has_left(&trial, gas / 2) {
+                trial.replay(sequence);
             }
         }
-        results
-    }
-}
-
-/// The verdicts on each annotation, one for each contract that has it.
-#[derive(Debug, Default)]
-pub(super) struct Results(BTreeMap<Tried, Vec<AnnotationVerdict>>);
-
-impl Results {
-    fn of(&self, tried: &Tried) -> impl Iterator<Item = &AnnotationVerdict> {
-        self.0.get(tried).into_iter().flatten()
+        let accounts = harness.senders().into_iter().chain([trial.reader.account]).collect();
+        let generator = Generator::new(harness.calls.clone(), harness.senders(), accounts);
+        while has_left(&trial, gas) && trial.walk(&generator, rng).is_some() {}
     }
 
-    /// The number of non-vacuous checks that an annotation passed. An invariant counts only after the state that it
-    /// reads has changed, and only if it is conclusive.
-    pub(super) fn count(&self, tried: &Tried) -> u64 {
-        let is_invariant = tried.text.starts_with("#invariant");
-        let conclusive = self.of(tried).filter(|it| !is_invariant || it.verdict.skip().is_none());
-        conclusive.map(|it| if is_invariant { it.changed } else { it.checks }).max().unwrap_or_default()
+    fn replay(&mut self, sequence: &'a Sequence) -> Option<()> {
+        let known = self.roots.iter().find(|it| *it.0 == sequence.setup).map(|it| it.1);
+        let mut at = known.unwrap_or_else(|| self.deploy(&sequence.setup))?;
+        for transaction in &sequence.transactions {
+            if let Some((_, next)) = self.tree[at].1.iter().find(|it| it.0 == transaction) {
+                at = *next;
+                continue;
+            }
+            let ((state, has_succeeded), next) = (self.step(&self.tree[at].0.clone(), transaction), self.tree.len());
+            if has_succeeded {
+                self.successes.entry(transaction.call).or_default().push((transaction, next));
+            }
+            self.tree[at].1.push((transaction, next));
+            self.tree.push((state, Vec::new()));
+            at = next;
+        }
+        Some(())
     }
 
-    /// Whether an annotation was violated, does not compile, or could not always be evaluated.
-    pub(super) fn has_failed(&self, tried: &Tried) -> bool {
-        self.of(tried).any(|it| it.has_error || it.verdict.is_violated())
+    fn deploy(&mut self, setup: &'a Setup) -> Option<usize> {
+        let mut state = self.reader.genesis();
+        let (_, deployed) = self.harness.set_up(&mut self.executor, setup, |step| {
+            // Most of a deployment's gas pays for its code, which takes no time.
+            self.gas += STEP_GAS + step.outcome.gas / 8;
+            state = self.reader.after(&state, step.after.clone(), &step.executor.observation().preimages);
+            if let (Action::Call(it), Status::Success) = (step.action, &step.outcome.status)
+                && it.call.target == InstanceId::MAIN
+            {
+                self.left.succeeded.insert(self.harness.calls.function(it.call).signature.clone());
+            }
+        });
+        let root = deployed.map(|snapshot| {
+            state.snapshot = snapshot;
+            // A test's setup may write to storage with cheatcodes.
+            if !self.harness.has_fixed_setup() {
+                let values = self.values(&state, state.snapshot.moment());
+                self.left.candidates.retain(|it| !it.is_false(&values));
+            }
+            self.tree.push((state, Vec::new()));
+            self.tree.len() - 1
+        });
+        self.roots.push((setup, root));
+        root
+    }
+
+    /// `None` if there is no state to start from, or nothing to call.
+    fn walk(&mut self, generator: &Generator, rng: &mut ChaCha8Rng) -> Option<()> {
+        let calls = &self.harness.calls;
+        let start = self.successes.values().choose(rng).and_then(|it| it.choose(rng)).map_or(0, |it| it.1);
+        let mut state = self.tree.get(start)?.0.clone();
+        self.gas += STEP_GAS;
+        for _ in 0..WALK {
+            let wants_own = rng.random_ratio(3, 4);
+            let known = self.successes.iter().filter(|(call, _)| !wants_own || call.target == InstanceId::MAIN);
+            let mut transaction = match known.choose(rng).and_then(|it| it.1.choose(rng)) {
+                Some((known, _)) if rng.random_ratio(7, 8) => Transaction::clone(known),
+                _ => generator.state_changing_transaction(rng)?,
+            };
+            match rng.random_range(0..4) {
+                0 => drop(generator.mutate_transaction(rng, &mut transaction)),
+                1 => transaction.put_in_place(transaction.sender, *generator.senders.choose(rng)?, calls),
+                _ => {}
+            }
+            // A stored word empties a position or meets a limit, and a part of it leaves remainders.
+            let function = calls.function(transaction.call);
+            let is_amount = |field: &Field| match field {
+                Field::Argument { .. } => field.leaf(function).is_some_and(|it| matches!(it, Type::Uint(_))),
+                _ => *field == Field::Value,
+            };
+            let field = transaction.words(calls).into_iter().map(|it| it.0).filter(is_amount).choose(rng);
+            if let Some(field) = field.filter(|_| rng.random()) {
+                let stored = BTreeSet::from_iter(state.snapshot.words(self.reader.account)).into_iter().choose(rng);
+                let drawn = U256::from(rng.random::<u64>() >> rng.random_range(0..60));
+                let word = stored.filter(|_| rng.random()).map_or(drawn, |it| it / U256::from(rng.random_range(1..4)));
+                generator.set_word(&mut transaction, &field, word);
+            }
+            if calls.restrict(&mut transaction) && !self.harness.is_test_call(transaction.call) {
+                state = self.step(&state, &transaction).0;
+            }
+        }
+        Some(())
+    }
+
+    /// Runs a call, and shows it to the candidates. Returns the next state, and whether a state-changing function succeeded.
+    fn step(&mut self, before: &State, transaction: &Transaction) -> (State, bool) {
+        let (harness, account) = (self.harness, self.reader.account);
+        let call = harness.call(Action::Call(transaction), before.snapshot.moment());
+        let outcome = self.executor.run(&before.snapshot, &call);
+        self.gas += STEP_GAS + outcome.gas;
+        let after = self.reader.after(before, self.executor.commit(), &self.executor.observation().preimages);
+        let function = harness.calls.function(transaction.call);
+        if outcome.status != Status::Success || !function.can_change_state() || harness.is_test_call(transaction.call) {
+            return (after, false);
+        }
+        let is_own = transaction.call.target == InstanceId::MAIN;
+        if is_own {
+            self.left.succeeded.insert(function.signature.clone());
+            self.left.quotes.retain_mut(|it| it.survives(&mut self.reader, &before.snapshot, &call, &outcome.output));
+        }
+        if is_own || self.executor.observation().writes.iter().any(|it| it.address == account) {
+            let [old, new] = [before, &after].map(|it| self.values(it, call.moment));
+            let sender = U512::from_be_slice(call.sender.as_slice());
+            let change = Change { call: is_own.then_some((&function.signature, sender)), before: &old, after: &new };
+            // That a copy of the clock never falls says nothing about the contract.
+            let is_clock = |at: usize| {
+                old[at] != new[at]
+                    && new[at].is_some_and(|it| {
+                        [call.moment.timestamp, call.moment.number].map(U512::from).contains(&it.number)
+                    })
+            };
+            self.left
+                .candidates
+                .retain_mut(|it| it.survives(&change) && !(it.relation == Relation::Rises && is_clock(it.terms[0])));
+        }
+        (after, true)
+    }
+
+    /// The values of the terms that are still in a candidate.
+    fn values(&mut self, state: &State, moment: Moment) -> Vec<Option<Value>> {
+        let mut is_used = vec![false; self.terms.len()];
+        self.left.candidates.iter().flat_map(|it| &it.terms).for_each(|at| is_used[*at] = true);
+        (0..self.terms.len()).map(|at| is_used[at].then(|| self.reader.value(at, state, moment)).flatten()).collect()
     }
 }

@@ -38,6 +38,16 @@ fn no_hint_unless_exactly_one_function_breaks_the_rule() {
 }
 
 #[test]
+fn a_checkpoint_of_an_index_is_not_summed() {
+    let source = "contract Rewards {
+        uint256 storedIndex; mapping(address => uint256) paidIndex;
+        function open(uint64 n) external { require(storedIndex == 0); storedIndex = n; paidIndex[msg.sender] = n; }
+        function accrue(uint64 n) external { storedIndex += n; }
+    }";
+    assert_eq!(hints(source), [""; 0]);
+}
+
+#[test]
 fn a_comment_silences_the_hint() {
     let ignored = BANK.replace("function quit", "// bellwether-ignore hint: it counts all deposits\nfunction quit");
     assert_eq!(hints(&ignored.replace("held; booked -= n;", "held;")), [""; 0]);

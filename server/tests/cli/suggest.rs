@@ -5,13 +5,14 @@ use std::{fs, path::Path};
 
 const BANK: &str = "pragma solidity ^0.8.20;
 contract Bank {
-    uint256 constant MOST = 500;
+    uint256 constant MOST = 5e20;
     address private boss = msg.sender;
     uint256 private fee;
     uint256 private booked;
     uint256 private unused;
     mapping(address => uint256) private held;
     function setFee(uint256 next) external { require(msg.sender == boss && next <= MOST); fee = next; }
+    function waive() external { require(msg.sender == boss); fee = 0; }
     function deposit() external payable { held[msg.sender] += msg.value; booked += msg.value; }
     function withdraw(uint256 amount) external { held[msg.sender] -= amount; booked -= amount; payable(msg.sender).transfer(amount); }
     function quote(uint64 n) external view returns (uint256) { return n + fee; }
@@ -22,7 +23,7 @@ contract Bank {
 
 fn run(folder: &Path, arguments: &[&str]) -> (i32, String) {
     let mut command = crate::support::executable();
-    command.args(arguments).args(["--executions", "16000", "--workers", "1", "--seed", "1"]);
+    command.args(arguments).args(["--executions", "6000", "--workers", "1", "--seed", "1"]);
     let output = command.current_dir(folder).output().unwrap();
     let text = if output.stdout.is_empty() { output.stderr } else { output.stdout };
     (output.status.code().unwrap(), String::from_utf8(text).unwrap())
@@ -46,25 +47,17 @@ fn valid_annotations_are_suggested_once_and_catch_a_bug() {
         Vec::from_iter(found.iter().map(|(line, text)| (*line, text.as_str()))),
         [
             (2, "#invariant sum(held) == booked;"),
+            (2, "#invariant address(this).balance >= booked;"),
+            (2, "#invariant fee <= MOST;"),
             (2, "#if_succeeds fee != old(fee) ==> msg.sender == old(boss);"),
-            (14, "#if_succeeds $result == old(this.quote(n)) && unused == 0;"),
-            (
-                2,
-                "#if_succeeds address(this).balance >= booked \
-                 && address(this).balance - booked == old(address(this).balance - msg.value - booked);"
-            ),
-            (
-                11,
-                "#if_succeeds held[msg.sender] == old(held[msg.sender]) - amount && booked == old(booked) - amount \
-                 && address(this).balance == old(address(this).balance) - amount;"
-            ),
+            (15, "#if_succeeds $result == old(this.quote(n));"),
         ]
     );
     let above = |line| found.iter().filter(move |it| it.0 == line).map(|it| format!("/// {}\n", it.1));
     let accepted = String::from_iter((1..).zip(BANK.lines()).flat_map(|(at, it)| above(at).chain([format!("{it}\n")])));
-    let next = suggested(folder.path(), &accepted);
-    assert!(next.iter().all(|(_, text)| !accepted.contains(text)), "{next:?}");
-    assert!(next.iter().any(|(_, text)| text.contains("<= MOST")), "{next:?}");
+    assert_eq!(suggested(folder.path(), &accepted), []);
+    let (_, text) = run(folder.path(), &["fuzz"]);
+    assert!(text.contains("annotations: 5 of 5 held"), "{text}");
 
     fs::write(folder.path().join("Bank.sol"), accepted.replace("booked -= amount;", "")).unwrap();
     let (code, text) = run(folder.path(), &["fuzz"]);
@@ -79,11 +72,51 @@ fn broken_properties_are_not_suggested() {
     let found = Vec::from_iter(suggested(folder.path(), &broken).into_iter().map(|it| it.1)).join("\n");
     assert!(found.contains("sum(held) <= booked") && found.contains("balance >= sum(held)"), "{found}");
     assert!(
-        ["== booked", ">= booked", "boss", "<= MOST;", "<= MOST &&", "old(unused)"]
-            .iter()
-            .all(|it| !found.contains(it)),
+        ["== booked", ">= booked", "boss", "<= MOST;", "old(unused)"].iter().all(|it| !found.contains(it)),
         "{found}"
     );
+}
+
+const POOL: &str = "pragma solidity ^0.8.20;
+interface IERC20 {
+    function balanceOf(address) external view returns (uint256);
+    function transfer(address, uint256) external returns (bool);
+    function transferFrom(address, address, uint256) external returns (bool);
+}
+contract Pool {
+    IERC20 private immutable _coin;
+    uint256 storedIndex; uint256 staked;
+    mapping(address => uint256) paidIndex; mapping(address => uint256) stakes;
+    constructor(IERC20 asset) { _coin = asset; }
+    modifier accrues { storedIndex += 1000; paidIndex[msg.sender] = storedIndex; _; }
+    function stake(uint64 n) external accrues { stakes[msg.sender] += n; staked += n; require(_coin.transferFrom(msg.sender, address(this), n)); }
+    function leave(uint64 n) external accrues { stakes[msg.sender] -= n; staked -= n; require(_coin.transfer(msg.sender, n)); }
+}
+";
+
+#[test]
+fn amounts_are_summed_and_checkpoints_are_not() {
+    let found = suggested(tempfile::tempdir().unwrap().path(), POOL);
+    let expected = [
+        "#invariant sum(stakes) == staked;",
+        "#invariant _coin.balanceOf(address(this)) >= staked;",
+        "#if_succeeds storedIndex >= old(storedIndex);",
+    ];
+    assert_eq!(Vec::from_iter(found.into_iter().map(|it| it.1)), expected);
+}
+
+#[test]
+fn the_annotation_in_a_hint_is_valid_as_written() {
+    let folder = tempfile::tempdir().unwrap();
+    let fuzzed = |source: &str| {
+        fs::write(folder.path().join("Pool.sol"), source).unwrap();
+        run(folder.path(), &["fuzz"]).1
+    };
+    let leaking = POOL.replace("transfer(msg.sender, n)", "transfer(msg.sender, n + n / 8)");
+    let text = fuzzed(&leaking);
+    let comment = text.split('`').find(|it| it.starts_with("/// #invariant _coin.")).expect(&text);
+    let text = fuzzed(&leaking.replace("contract Pool", &format!("{comment}\ncontract Pool")));
+    assert!(text.contains("invariant can be broken") && !text.contains("invalid"), "{text}");
 }
 
 #[test]

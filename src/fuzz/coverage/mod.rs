@@ -1,6 +1,7 @@
 //! Coverage by source line, and why code was not reached.
 
 mod assertions;
+pub(super) mod explored;
 pub(super) mod never_succeeded;
 mod obstacles;
 pub(super) mod outlines;

@@ -91,6 +91,8 @@ pub struct ContractSurvey {
     pub(crate) tallies: Arc<Tallies>,
     /// The session with the highest coverage, for further queries while it exists.
     pub(crate) session: Weak<Session>,
+    /// Its sessions in all worlds.
+    pub(crate) sessions: Vec<Weak<Session>>,
 }
 
 /// The coverage summary of a function in one contract.
@@ -407,6 +409,7 @@ impl Worlds<'_> {
             assertions_hold: self.assertions_hold(),
             functions: functions.into_values().collect(),
             session: Arc::downgrade(self.farthest()),
+            sessions: self.sessions().iter().map(|it| Arc::downgrade(it)).collect(),
         }
     }
 }

@@ -11,7 +11,8 @@ use std::{
     sync::Arc,
 };
 
-/// The calls sampled for each function, and as many again on new paths. Heuristic.
+/// The first calls that are sampled for each function, and as many again on new paths. As many later ones follow at this
+/// distance, when more accounts have a balance. Heuristic.
 const MAX_SAMPLES: u32 = 32;
 
 #[derive(Debug, Default)]
@@ -22,6 +23,8 @@ pub(crate) struct Bookkeeping {
     samples: BTreeMap<(CallId, bool), u32>,
     /// One example per function and shape of its movement.
     pub(super) examples: BTreeMap<(CallId, Movement), Example>,
+    /// The rules whose variable was seen to add up several entries.
+    pub(super) totals: BTreeSet<Rule>,
 }
 
 #[derive(Debug)]
@@ -29,6 +32,8 @@ pub(super) struct Example {
     pub(super) sequence: Sequence,
     /// The values before and after the last call. Computed only for suspects, since that needs a replay.
     pub(super) values: Option<[Movement; 2]>,
+    /// The expressions for the contract's token balances after the replay, by the tokens' names in the world.
+    pub(super) balances: BTreeMap<String, String>,
 }
 
 impl Example {
@@ -47,14 +52,16 @@ impl Bookkeeping {
         let accounting = self.accounting.get_or_insert_with(find).clone();
         let count = self.samples.entry(key).or_default();
         *count = count.saturating_add(1);
-        accounting.filter(|_| *count <= MAX_SAMPLES)
+        accounting
+            .filter(|_| *count <= MAX_SAMPLES || *count <= MAX_SAMPLES.pow(2) && count.is_multiple_of(MAX_SAMPLES))
     }
 
     /// The functions that change both sides of each rule alike.
     fn keepers(&self) -> BTreeMap<Rule, BTreeSet<CallId>> {
         let mut keepers = BTreeMap::<_, BTreeSet<_>>::new();
         for (call, shape) in self.examples.keys() {
-            shape.rules().for_each(|rule| keepers.entry(rule).or_default().extend([*call]));
+            let rules = shape.rules().filter(|rule| !rule.is_total() || self.totals.contains(rule));
+            rules.for_each(|rule| keepers.entry(rule).or_default().extend([*call]));
         }
         keepers
     }

@@ -3,15 +3,15 @@
 
 use super::{bookkeeping::Example, model::Session, remarks::Remark};
 use crate::{
-    code::Lineage,
-    compile::NodeKind,
     corpus::State,
-    experiment::{Balances, Movement},
+    evm::Snapshot,
+    experiment::{Balances, Movement, StateNames, TokenName},
     finding::{HINT, ignored_at, tell},
     harness::{Action, Harness, Step},
     input::{CallId, InstanceId, Sequence, Transaction},
     spec::{Expression, parse_expression},
 };
+use std::collections::BTreeMap;
 
 /// The most calls that shrinking tries to drop from an example. Heuristic.
 const MAX_DROPS: usize = 12;
@@ -38,7 +38,10 @@ impl Session {
 
         let (key, rule, sequence) = {
             let mut all = self.shared.bookkeeping();
-            let example = || Example { sequence: state.sequence_with(transaction), values: None };
+            let preimages = &step.executor.observation().preimages;
+            all.totals.extend(movement.rules().filter(|it| accounting.adds_up(it, [before, step.after], preimages)));
+            let example =
+                || Example { sequence: state.sequence_with(transaction), values: None, balances: BTreeMap::new() };
             all.examples.entry((transaction.call, movement.shape())).or_insert_with(example);
             let (key, rule, _) = all.suspects().into_iter().find(|it| all.examples[it.0].values.is_none())?;
             (key.clone(), rule, all.examples[key].sequence.clone())
@@ -49,7 +52,7 @@ impl Session {
                 values[0] = values[1].clone();
                 values[1].merge(&read(step).0);
             });
-            Example { sequence, values: Some(values) }
+            Example { sequence, values: Some(values), balances: BTreeMap::new() }
         };
         let mut best = replay(sequence);
         for at in (0..best.sequence.transactions.len() - 1).rev().take(MAX_DROPS) {
@@ -57,6 +60,9 @@ impl Session {
             shorter.transactions.remove(at);
             best = Some(replay(shorter)).filter(|it| it.breaks(&rule)).unwrap_or(best);
         }
+        let mut last = before.clone();
+        harness.run(&mut executor, &best.sequence, |step| last = step.after.clone());
+        best.balances = token_balances(harness, &last);
         self.shared.bookkeeping().examples.insert(key, best);
         Some(())
     }
@@ -66,19 +72,22 @@ impl Session {
         let (harness, all) = (&*self.harness, self.shared.bookkeeping());
         let name = |call: &CallId| format!("`{}`", harness.calls.function(*call).name);
         let hints = all.suspects().into_iter().filter_map(|(key, rule, keepers)| {
-            let sequence = &all.examples.get(key).filter(|it| it.breaks(&rule))?.sequence;
+            let Example { sequence, balances, .. } = all.examples.get(key).filter(|it| it.breaks(&rule))?;
+            let rule = rule.condition(balances)?;
             let (source, span) = harness.definition(key.0)?;
             let source =
                 Some(harness.build.source(source)).filter(|it| !it.foreign && ignored_at(it, span, HINT).is_none())?;
             let message = format!(
-                "`{rule}` is kept by {}, and only {} breaks it: {}. If it must hold, state it as an `#invariant`; \
+                "`{rule}` is kept by {}, and only {} breaks it: {}. If it must hold, write \
+                 `/// #invariant {rule};` above the contract `{}`; \
                  if not, write `// bellwether-ignore {HINT}: why` above the function",
                 Vec::from_iter(keepers.iter().map(name)).join(", "),
                 name(&key.0),
                 tell(harness, sequence).calls(", "),
+                harness.compiled().name,
             );
             let (path, file, line) = (source.path.clone(), source.name.clone(), source.lines.line(span.start));
-            let is_stated = parse_expression(&rule.to_string()).is_ok_and(|rule| states(harness, &rule));
+            let is_stated = parse_expression(&rule).is_ok_and(|rule| states(harness, &rule));
             (!is_stated).then_some(Remark { path, file, line, message })
         });
         hints.collect()
@@ -87,10 +96,15 @@ impl Session {
 
 /// Whether the contract or one of its bases has this invariant.
 fn states(harness: &Harness, rule: &Expression) -> bool {
-    let (build, own) = (&harness.build, harness.compiled());
-    Lineage::of(build, own.source, &own.name).contracts.iter().any(|(source, base)| {
-        let mut nodes = build.source(*source).ast.nodes.iter();
-        let definition = nodes.find(|it| it.kind == NodeKind::Contract && it.name == base.name);
-        definition.is_some_and(|it| harness.programs.annotations().states((*source, it.span), rule))
-    })
+    StateNames::of(&harness.build, harness.contract)
+        .bases
+        .iter()
+        .any(|it| harness.programs.annotations().states(*it, rule))
+}
+
+/// The expression for the contract's balance of each token that it can name, by the token's name in the world.
+fn token_balances(harness: &Harness, state: &Snapshot) -> BTreeMap<String, String> {
+    let (names, mut executor) = (StateNames::of(&harness.build, harness.contract), harness.executor());
+    let tokens = TokenName::all(&harness.build, harness.contract, &names).into_iter().rev();
+    tokens.filter_map(|it| Some((harness.name_of(it.address(harness, &mut executor, state)?)?, it.balance))).collect()
 }

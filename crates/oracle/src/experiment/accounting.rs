@@ -1,9 +1,12 @@
 //! An [`AccountingLayout`] measures how a call changes a contract's variables, the sums of its mappings and its assets. A [`Rule`]
 //! relates two of these quantities. It needs no instrumentation, only the call's hash preimages.
 
-use super::ledger::{Amount, Asset, Ledger};
+use super::{
+    ledger::{Amount, Asset, Ledger},
+    state_names::StateNames,
+};
 use crate::{
-    code::{Layout, StorageField, StorageType},
+    code::{StorageField, StorageType},
     compile::{Build, ContractId},
     evm::{Preimage, Snapshot},
     harness::Harness,
@@ -13,12 +16,14 @@ use std::{collections::BTreeMap, fmt};
 
 /// The maximum number of slots attributed to a struct in a mapping. Later slots count as unknown. Heuristic.
 const MAX_MEMBERS: u64 = 32;
+const BALANCE: &str = ".balanceOf(address(this))";
 
 /// A number that an annotation can name, with its text.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 enum Quantity {
     Variable(String),
     Sum(String),
+    /// Ether or a token, with the name that the world gives it.
     Held(String),
 }
 
@@ -71,6 +76,19 @@ impl Movement {
 pub struct Rule(Quantity, Quantity);
 
 impl Rule {
+    /// Whether it equates a sum with a variable.
+    pub fn is_total(&self) -> bool {
+        matches!(self.0, Quantity::Sum(_))
+    }
+
+    /// The rule as an annotation states it. `balances` has the contract's expression for each token, by its name in the
+    /// world. `None` if there is none for the rule's token.
+    pub fn condition(&self, balances: &BTreeMap<String, String>) -> Option<String> {
+        let token = if let Quantity::Held(text) = &self.0 { text.strip_suffix(BALANCE) } else { None };
+        let Some(token) = token else { return Some(self.to_string()) };
+        Some(Self(Quantity::Held(balances.get(token)?.clone()), self.1.clone()).to_string())
+    }
+
     /// Whether the rule holds for these values, or is preserved by these changes.
     pub fn holds(&self, movement: &Movement) -> bool {
         let [left, right] = [&self.0, &self.1].map(|it| movement.0.get(it).copied().unwrap_or_default());
@@ -120,14 +138,43 @@ impl Cell {
 pub struct AccountingLayout {
     account: Address,
     cells: Vec<Cell>,
+    /// The first slots of the variables, which are hashes in a namespace.
+    roots: Vec<U256>,
 }
 
 impl AccountingLayout {
     /// Collects a contract's quantities; `None` if it stores no unsigned integer, or the compiler gives no layout.
     pub fn of(build: &Build, contract: ContractId, account: Address) -> Option<Self> {
-        let layout = Layout::of(build, contract)?;
-        let cells = Vec::from_iter(layout.fields.iter().flat_map(|field| cells(&layout, field)));
-        (!cells.is_empty()).then_some(Self { account, cells })
+        let names = StateNames::of(build, contract);
+        let cells = Vec::from_iter(names.layout.fields.iter().flat_map(|field| cells(&names, field)));
+        let roots = names.layout.fields.iter().map(|it| (it.begin >> 5_usize).saturating_to()).collect();
+        (!cells.is_empty()).then_some(Self { account, cells, roots })
+    }
+
+    /// The mapping entries that a call changed: the text of each one's sum, and its old and new value.
+    pub fn entries(&self, states: [&Snapshot; 2], preimages: &[Preimage]) -> Vec<(&str, [U512; 2])> {
+        let sums = self.changed(states, preimages).into_iter().filter_map(|(quantity, values)| match quantity {
+            Quantity::Sum(text) => Some((text.as_str(), values.map(Amount::into_raw))),
+            _ => None,
+        });
+        sums.collect()
+    }
+
+    /// Whether a call that keeps a rule shows its variable to add up several entries. An entry that is only a copy of the
+    /// variable, as a checkpoint of an index is, is never less than it after a write.
+    pub fn adds_up(&self, Rule(sum, total): &Rule, states: [&Snapshot; 2], preimages: &[Preimage]) -> bool {
+        let changed = self.changed(states, preimages);
+        let of = |quantity: &Quantity| changed.iter().find(|it| it.0 == quantity).map(|it| it.1[1]);
+        of(sum).zip(of(total)).is_some_and(|(entry, total)| entry < total)
+    }
+
+    fn changed(&self, [before, after]: [&Snapshot; 2], preimages: &[Preimage]) -> Vec<(&Quantity, [Amount; 2])> {
+        let own = before.changes(after).into_iter().filter(|change| change.0 == self.account);
+        let cells = own.flat_map(|(_, slot, old, new)| {
+            let cells = self.cells.iter().filter(move |cell| cell.is_at(slot, preimages));
+            cells.map(move |cell| (&cell.quantity, [old, new].map(|word| cell.value(word))))
+        });
+        cells.filter(|(_, [old, new])| old != new).collect()
     }
 
     /// Whether the contract has the variables of a rule.
@@ -144,19 +191,20 @@ impl AccountingLayout {
         preimages: &[Preimage],
         ledger: &Ledger,
     ) -> (Movement, bool) {
-        let (mut movement, mut is_complete) = (Movement::default(), true);
-        for (_, slot, old, new) in before.changes(after).into_iter().filter(|change| change.0 == self.account) {
-            let is_below = |it: &Preimage| slot.wrapping_sub(it.hash.into()) < U256::from(MAX_MEMBERS);
-            is_complete &= slot.bit_len() <= 64 || preimages.iter().any(is_below);
-            for cell in self.cells.iter().filter(|cell| cell.is_at(slot, preimages)) {
-                movement.add(cell.quantity.clone(), cell.value(new) - cell.value(old));
-            }
+        let is_complete =
+            before.changes(after).into_iter().filter(|change| change.0 == self.account).all(|(_, slot, ..)| {
+                let mut starts = preimages.iter().map(|it| it.hash.into()).chain(self.roots.iter().copied());
+                slot.bit_len() <= 64 || starts.any(|start| slot.wrapping_sub(start) < U256::from(MAX_MEMBERS))
+            });
+        let mut movement = Movement::default();
+        for (quantity, [old, new]) in self.changed([before, after], preimages) {
+            movement.add(quantity.clone(), new - old);
         }
         for (asset, _, amount) in ledger.entries().filter(|entry| entry.1 == self.account) {
             let text = match asset {
                 Asset::Ether => Some("address(this).balance".to_owned()),
                 Asset::Erc20(token) if token != self.account => {
-                    harness.name_of(token).map(|name| format!("{name}.balanceOf(address(this))"))
+                    harness.name_of(token).map(|name| format!("{name}{BALANCE}"))
                 }
                 _ => None,
             };
@@ -166,21 +214,21 @@ impl AccountingLayout {
     }
 }
 
-fn cells(layout: &Layout, field: &StorageField) -> Vec<Cell> {
+fn cells(names: &StateNames, field: &StorageField) -> Vec<Cell> {
     let (mut item, mut depth) = (&field.ty, 0);
     while let StorageType::Mapping(_, inner) = item {
         (item, depth) = (inner, depth + 1);
     }
     let cell = |name: String, ty: &StorageType, start: usize| {
         let StorageType::Value(ty, length) = ty else { return None };
-        let quantity = if depth == 0 { Quantity::Variable(name) } else { Quantity::Sum(format!("sum({name})")) };
+        let quantity = if depth == 0 { Quantity::Variable(name) } else { Quantity::Sum(names.sum(&name)) };
         let root = (field.begin >> 5_usize).saturating_to();
         ty.starts_with("uint").then_some(Cell { quantity, root, depth, bytes: (start, *length as usize) })
     };
     let StorageType::Struct(name) = item else {
         return Vec::from_iter(cell(field.name.clone(), item, usize::from(field.begin.byte(0) % 32)));
     };
-    let members = layout.structs.get(name).into_iter().flatten();
+    let members = names.layout.structs.get(name).into_iter().flatten();
     members.filter_map(|it| cell(format!("{}.{}", field.name, it.name), &it.ty, it.begin.saturating_to())).collect()
 }
 

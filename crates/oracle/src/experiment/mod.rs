@@ -12,7 +12,9 @@ pub(crate) mod panics;
 mod relation;
 mod run;
 mod runner;
+mod state_names;
 mod stub;
+mod token_names;
 
 pub use self::{
     accounting::{AccountingLayout, Movement, Rule},
@@ -21,6 +23,8 @@ pub use self::{
     law::{Law, Term},
     ledger::{Amount, Asset, Ledger, Transfer, magnitude},
     observable::Divergence,
+    state_names::StateNames,
+    token_names::TokenName,
 };
 pub(crate) use self::{
     balances::OUTSIDER,

@@ -1,5 +1,5 @@
-//! The code action *Suggest annotations* on a contract's name. Its command fuzzes for a while, and then has the client insert the
-//! suggestions as unsaved comments.
+//! The code action *Suggest annotations* on a contract's name. Its command reads the running campaign, and has the client insert
+//! the suggestions as unsaved comments.
 
 use crate::{
     lsp::{
@@ -8,32 +8,29 @@ use crate::{
         view::View,
     },
     seed::random_seed,
-    suggestion_search::SuggestionSearch,
 };
 use bellwether::{
     compile::{Build, Span},
-    fuzz::Options,
     harness::HarnessKind,
-    project::{FileRole, Project},
     suggest::{Suggestion, Suggestions},
 };
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::{
     collections::HashMap,
-    path::{Path, PathBuf},
+    path::Path,
     sync::{
         Arc,
         atomic::{AtomicBool, Ordering},
     },
-    time::Duration,
+    time::{Duration, Instant},
 };
 use tower_lsp_server::ls_types::{
     CodeAction, CodeActionKind, CodeActionOrCommand, Command, MessageType, Range, TextEdit, Uri, WorkspaceEdit,
 };
 
 /// The command's time budget. Heuristic: the user is waiting.
-const TIME: Duration = Duration::from_secs(30);
+const TIME: Duration = Duration::from_secs(4);
 
 /// A guard that stops the search on drop, such as when the client cancels the request.
 #[derive(Debug, Default)]
@@ -70,40 +67,30 @@ pub(super) fn actions(view: &View, path: &Path, range: Range) -> Vec<CodeActionO
     names.into_iter().filter_map(action).collect()
 }
 
-/// Fuzzes the saved contract that the arguments name, with the tests that mention it.
+/// The suggestions for the contract that the arguments name, and the build that they refer to.
 pub(crate) fn search(
     view: &View,
     arguments: Vec<Value>,
     interrupted: Arc<AtomicBool>,
-) -> Result<(Build, Suggestions), String> {
+) -> Result<(Arc<Build>, Suggestions), String> {
     let (uri, name) = <(Uri, String)>::deserialize(Value::Array(arguments))
         .map_err(|_| "the arguments must be a file and the name of a contract".to_owned())?;
     let path = view.path(&uri).ok_or_else(|| format!("{} is not a file", uri.as_str()))?;
-    let mut builds = view.projects.iter().filter_map(|results| results.compiled.as_ref());
-    let compiled = builds.find(|it| it.build.source_at(&path).is_some());
-    let compiled = compiled.ok_or_else(|| format!("{} is not compiled; fix its errors and save it", path.display()))?;
-    let project = Project::clone(&compiled.project);
-    let is_its_test = |file: &PathBuf| {
-        project.role(file) == FileRole::Test && std::fs::read_to_string(file).is_ok_and(|text| text.contains(&name))
-    };
-    let mut search = SuggestionSearch {
-        compiler: compiled.verifier.compiler(&project),
-        files: project.files_and_tests().into_iter().filter(is_its_test).chain([path.clone()]).collect(),
-        workers: project.config.workers.unwrap_or(1),
-        seed: project.config.seed.unwrap_or_else(random_seed),
-        time: TIME,
-        executions: None,
-        interrupted,
-        project,
-    };
-    let build = search.build();
-    let mut contracts = Options::default().contracts_of(&build);
-    contracts.retain(|id| build.contract(*id).name == name && build.source(build.contract(*id).source).path == path);
-    if contracts.is_empty() {
-        return Err(format!("{} has no deployable contract {name}; fix its errors and save it", path.display()));
-    }
-    let found = search.run(&build, &contracts, |_| ()).map_err(|error| format!("{error:#}"))?;
-    Ok((build, found))
+    let mut contracts =
+        view.projects.iter().flat_map(|results| results.survey().contracts.iter().map(move |it| (results, it)));
+    let found = contracts.find(|(_, it)| {
+        it.harness.compiled().name == name && it.harness.build.source(it.harness.compiled().source).path == path
+    });
+    let (results, contract) = found.ok_or_else(|| {
+        format!(
+            "{} has no deployable contract {name} that is being fuzzed; fix its errors, save it and ask again",
+            path.display()
+        )
+    })?;
+    let seed = results.compiled.as_ref().and_then(|it| it.project.config.seed).unwrap_or_else(random_seed);
+    let (mut found, start) = (Suggestions::default(), Instant::now());
+    found.add(contract, seed, &|| interrupted.load(Ordering::SeqCst) || start.elapsed() > TIME);
+    Ok((contract.harness.build.clone(), found))
 }
 
 /// The edit that inserts the suggestions into the texts as they are now, and a message.
@@ -117,8 +104,8 @@ pub(crate) fn insert(view: &View, build: &Build, Suggestions { suggestions, note
         }
     }
     let result = match suggestions.is_empty() {
-        true => "No candidate held often enough. `bellwether suggest` can run longer.",
-        false => "The inserted annotations held while they were fuzzed. Keep those that the code is meant to keep.",
+        true => "No new rule across functions held often enough. Ask again when more code is covered.",
+        false => "The inserted rules have held so far. Keep the intended ones, and save to fuzz them.",
     };
     let notes = String::from_iter(notes.iter().flat_map(|note| [" ", note, "."]));
     let edit = (!changes.is_empty()).then(|| Outgoing::ApplyEdit(Box::new(WorkspaceEdit::new(changes)), None));

@@ -1,0 +1,110 @@
+//! A [`TokenName`] is an expression by which an annotation reads its contract's balance of a token.
+
+use super::state_names::StateNames;
+use crate::{
+    code::StorageType,
+    compile::{Build, ContractId},
+    evm::{Call, CallTarget, Executor, Snapshot, Status},
+    harness::Harness,
+    syntax::tokens::tokens,
+};
+use alloy_json_abi::{Function, InternalType, StateMutability::View};
+use alloy_primitives::{Address, U256};
+
+#[derive(Debug, Clone)]
+pub struct TokenName {
+    /// `token.balanceOf(address(this))`.
+    pub balance: String,
+    source: Source,
+}
+
+/// Where the token's address is kept.
+#[derive(Debug, Clone)]
+enum Source {
+    Storage {
+        slot: U256,
+        byte: usize,
+    },
+    Getter([u8; 4]),
+    /// The contract's only immutable of a token's type, without a getter.
+    Immutable,
+}
+
+impl TokenName {
+    /// The variables and getters that may hold a token. A plain address counts if the contract's file names a type to
+    /// convert it to.
+    pub fn all(build: &Build, id: ContractId, names: &StateNames) -> Vec<Self> {
+        let (contract, imported) = (build.contract(id), build.imported_by(build.contract(id).source));
+        let is_token = |ty: &str| {
+            let is_balance = |it: &Function| it.state_mutability == View && it.signature() == "balanceOf(address)";
+            let mut named =
+                build.contracts.iter().filter(|it| it.name == ty && imported.contains(&it.source)).peekable();
+            named.peek().is_some() && named.all(|it| it.abi.functions().any(is_balance))
+        };
+        let words = tokens(&build.source(contract.source).text);
+        let in_scope = words.windows(3).filter(|it| it[0].text != "." && it[2].text != "as").map(|it| it[1].text);
+        let types = std::collections::BTreeSet::from_iter(in_scope).into_iter().filter(|it| is_token(it));
+        // An address converts only to a contract that cannot receive ether.
+        let abis = types.filter_map(|ty| Some((&build.contracts.iter().find(|it| it.name == ty)?.abi, ty)));
+        let cast =
+            abis.filter(|(abi, _)| abi.receive.is_none() && abi.fallback.is_none()).min_by_key(|(abi, _)| abi.len());
+        let name = |text: &str, ty: Option<&str>, source| {
+            let token = match ty {
+                Some(ty) if is_token(ty) => text.to_owned(),
+                Some(_) => format!("{}(address({text}))", cast?.1),
+                None => format!("{}({text})", cast?.1),
+            };
+            Some(Self { balance: format!("{token}.balanceOf(address(this))"), source })
+        };
+        let fields = &names.layout.fields;
+        let addresses = fields.iter().filter(|it| it.ty == StorageType::Contract || it.type_name == "address");
+        let mut all = Vec::from_iter(addresses.filter_map(|it| {
+            let source = Source::Storage {
+                slot: (it.begin >> 5_usize).saturating_to(),
+                byte: usize::from(it.begin.byte(0) % 32),
+            };
+            name(&it.name, it.type_name.strip_prefix("contract "), source)
+        }));
+        for getter in contract.abi.functions().filter(|it| it.state_mutability == View && it.inputs.is_empty()) {
+            if let [output] = &getter.outputs[..]
+                && output.ty == "address"
+                && fields.iter().all(|it| it.name != getter.name)
+            {
+                let ty = output.internal_type.as_ref().and_then(InternalType::as_contract);
+                all.extend(name(&names.getter(build, getter), ty, Source::Getter(getter.selector().0)));
+            }
+        }
+        let own = tokens(contract.span.text(&build.source(contract.source).text));
+        let declarations = own.split(|it| matches!(it.text, ";" | "{" | "}" | "="));
+        let immutables = declarations.filter(|it| it.iter().any(|it| it.text == "immutable") && is_token(it[0].text));
+        if let [[ty, .., last]] = Vec::from_iter(immutables)[..]
+            && contract.abi.function(last.text).is_none()
+        {
+            all.extend(name(last.text, Some(ty.text), Source::Immutable));
+        }
+        all
+    }
+
+    /// The token in a state of the main instance.
+    pub fn address(&self, harness: &Harness, executor: &mut Executor, state: &Snapshot) -> Option<Address> {
+        let account = harness.calls.main().address;
+        match self.source {
+            Source::Storage { slot, byte } => {
+                Some(Address::from_word((state.slot(account, slot) >> (byte * 8)).into()))
+            }
+            Source::Getter(selector) => {
+                let target = CallTarget::Account(account, selector.into());
+                let call = Call { sender: account, target, value: U256::ZERO, moment: state.moment(), scripted: None };
+                let outcome = Some(executor.run(state, &call)).filter(|it| it.status == Status::Success)?;
+                outcome.output.get(12..32).map(Address::from_slice)
+            }
+            Source::Immutable => {
+                let (code, instances) = (state.code(account), harness.calls.instances().iter());
+                let others =
+                    instances.filter(|it| it.interface.is_token() && it.address != account).map(|it| it.address);
+                let mut embedded = others.filter(|it| code.windows(20).any(|bytes| bytes == it.as_slice()));
+                embedded.next().filter(|_| embedded.next().is_none())
+            }
+        }
+    }
+}

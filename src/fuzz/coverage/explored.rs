@@ -1,0 +1,31 @@
+//! [`Explored`] is a copy of a session's corpus, for analyses that run beside the campaign.
+
+use super::survey::ContractSurvey;
+use crate::{corpus::Shared, harness::Harness, input::Sequence};
+use std::sync::{Arc, Weak};
+
+/// The most corpus entries that are copied from one session. Heuristic.
+const MAX_SEQUENCES: usize = 4_000;
+
+pub(crate) struct Explored {
+    pub(crate) harness: Arc<Harness>,
+    /// The planned setup, the findings, and then the corpus, starting with the entries that added coverage.
+    pub(crate) sequences: Vec<Sequence>,
+}
+
+impl ContractSurvey {
+    /// The corpus of each world of the contract whose session still exists.
+    pub(crate) fn explored(&self) -> Vec<Explored> {
+        let worlds = self.sessions.iter().filter_map(Weak::upgrade).map(|session| {
+            let planned = Sequence { setup: session.harness.setup.clone(), transactions: Vec::new() };
+            let findings = session.findings().into_iter().filter(|it| Arc::ptr_eq(&it.harness, &session.harness));
+            let corpus = session.shared.shared().into_iter().take(MAX_SEQUENCES).map(|shared| match shared {
+                Shared::Entry(entry) => entry.state.sequence_with(&entry.transaction),
+                Shared::State(state) => state.sequence(),
+            });
+            let sequences = [planned].into_iter().chain(findings.map(|it| it.sequence.clone())).chain(corpus).collect();
+            Explored { harness: session.harness.clone(), sequences }
+        });
+        worlds.collect()
+    }
+}
