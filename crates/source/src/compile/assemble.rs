@@ -1,5 +1,5 @@
 //! Assembles compiled files into a [`Build`], and assigns source and contract ids. A file's output is parsed again only
-//! if it changed, or the id of a source in its source maps did.
+//! if it changed.
 
 use super::{
     annotations::Annotations,
@@ -48,6 +48,22 @@ struct ReadFile {
     contracts: Result<Vec<Arc<Contract>>, String>,
 }
 
+impl ReadFile {
+    /// Source ids shift whenever a file joins or leaves the build.
+    fn renumbered(mut self, source: SourceId, sources: BTreeMap<u32, SourceId>) -> Self {
+        if (self.source, &self.sources) != (source, &sources) {
+            let moved = BTreeMap::from_iter(self.sources.values().copied().zip(sources.values().copied()));
+            for contract in self.contracts.iter_mut().flatten().map(Arc::make_mut) {
+                contract.source = source;
+                for element in contract.creation.map.iter_mut().chain(&mut contract.runtime.map) {
+                    element.source = element.source.and_then(|id| moved.get(&id).copied());
+                }
+            }
+        }
+        Self { source, sources, ..self }
+    }
+}
+
 impl Assembler {
     pub(super) fn assemble(
         &mut self,
@@ -74,7 +90,7 @@ impl Assembler {
         let mut kept = HashMap::new();
         for (id, output) in &compiled {
             let (file, name) = (graph.file(*id), graph.closures.name(*id));
-            let role = project.role(&file.path);
+            let role = file.role;
             build.sources.push(Arc::new(Source {
                 path: file.path.clone(),
                 name: name.to_owned(),
@@ -124,9 +140,10 @@ impl Assembler {
 
     fn read(&mut self, output: &Output, source: SourceId, numbers: &HashMap<&str, SourceId>) -> ReadFile {
         let file = &output.file;
-        let sources = file.ids.iter().filter_map(|(id, name)| Some((*id, *numbers.get(name.as_str())?))).collect();
-        if let Some(known) = self.read.remove(&output.key).filter(|it| it.source == source && it.sources == sources) {
-            return known;
+        let sources: BTreeMap<_, _> =
+            file.ids.iter().filter_map(|(id, name)| Some((*id, *numbers.get(name.as_str())?))).collect();
+        if let Some(known) = self.read.remove(&output.key).filter(|it| it.sources.keys().eq(sources.keys())) {
+            return known.renumbered(source, sources);
         }
         let contracts = file.contracts.iter().map(|(name, json)| {
             let read = contract(&self.pinned, name, source, output, json, &sources);

@@ -2,9 +2,11 @@
 //! cause, and compiles the rest. Failures are cached by content, so the bisection is not repeated for unchanged files.
 
 mod import_order;
+mod reuse;
 
 use super::{
     annotated,
+    artifacts::Artifacts,
     build::Diagnostic,
     cache::{Cache, hash},
     closures::FileId,
@@ -12,6 +14,7 @@ use super::{
     deep_json,
     file::File,
     graph::Graph,
+    imports::relative_remappings,
     inlining::{Inlining, Inputs},
     link,
     message::Message,
@@ -22,10 +25,12 @@ use super::{
 use crate::project::{EvmVersion, FileRole, ProfileId, Project};
 use crate::syntax::storage_layout;
 use fixedbitset::FixedBitSet;
+use reuse::Graft;
 use serde_json::Value;
 use std::{
     cell::RefCell,
     collections::{BTreeMap, BTreeSet, HashMap},
+    rc::Rc,
     sync::Arc,
     time::Instant,
 };
@@ -113,8 +118,15 @@ pub(super) struct Batch<'a> {
     cache: &'a mut Cache,
     failures: &'a mut Failures,
     keys: HashMap<(FileId, bool), String>,
-    /// The compiler and its settings, as they enter each cache key.
-    stem: [String; 2],
+    /// The cache hits since the last compilation.
+    found: HashMap<(FileId, bool), (String, Arc<CompiledFile>)>,
+    /// A hash of the compiler and its settings, which enters each cache key.
+    stem: String,
+    /// The same for an incremental build, without the remappings that depend on which files are in the graph.
+    incremental_stem: String,
+    artifacts: Option<&'a Artifacts>,
+    /// Whether an incremental build accepts the entries of ordinary builds, which the next edit outdates.
+    accepts_exact: bool,
     /// Libraries that are linked. They need code, even if they belong to a dependency.
     libraries: BTreeSet<FileId>,
     /// Files that are known to compile on their own.
@@ -139,8 +151,15 @@ impl<'a> Batch<'a> {
     ) -> Self {
         let options = project.code_options(profile, solc.version());
         let settings = standard_json::settings(&options, graph, solc.version(), how);
+        let stem = |settings: &Value| hash([solc.version().to_string().as_str(), &settings.to_string()]);
+        let mut configured = settings.clone();
+        configured["remappings"] = relative_remappings(project).iter().map(ToString::to_string).collect();
         Self {
-            stem: [solc.version().to_string(), settings.to_string()],
+            stem: stem(&settings),
+            incremental_stem: stem(&configured),
+            found: HashMap::new(),
+            artifacts: None,
+            accepts_exact: false,
             evm_version: standard_json::evm_version(&options, solc.version()),
             code_settings: standard_json::code_settings(&options, solc.version(), how).to_string().into(),
             project,
@@ -173,11 +192,32 @@ impl<'a> Batch<'a> {
         Self { inlining: Some(inlining), is_cancelled, ..self }
     }
 
+    pub(super) fn accepting_exact(self, accepts_exact: bool) -> Self {
+        Self { accepts_exact, ..self }
+    }
+
+    /// Takes bytecode from `artifacts` where they match.
+    pub(super) fn reusing(self, artifacts: Option<&'a Artifacts>) -> Self {
+        Self { artifacts, ..self }
+    }
+
+    /// Whether a file is not cached, but needs no code generation.
+    pub(super) fn has_artifact(&mut self, id: FileId) -> bool {
+        let key = self.key(id, true);
+        self.find(id, true).is_none()
+            && self.artifacts.is_some_and(|it| it.has(self.graph, id, &key, (self.solc.version(), &self.settings)))
+    }
+
+    /// The errors that a file had when it was last compiled with the same text and imports.
+    fn known_errors(&self, id: FileId) -> Option<Arc<[Message]>> {
+        if self.failures.known.is_empty() { None } else { self.failures.get(&self.exact_key(id, true)) }
+    }
+
     /// Looks these files up in the cache without running solc. The project's own imports are left to their own batches.
     pub(super) fn look_up(mut self, files: Vec<FileId>) -> BatchOutcome {
         let mut uncached = BTreeMap::new();
         for id in files {
-            if let Some(errors) = self.failures.get(&self.exact_key(id, true)) {
+            if let Some(errors) = self.known_errors(id) {
                 self.failed.insert(id, errors);
             } else if self.is_cached(id) {
                 self.compiled.push(id);
@@ -211,8 +251,7 @@ impl<'a> Batch<'a> {
     fn solve(&mut self, files: Vec<FileId>) -> Result<(), SolcError> {
         let mut open = Vec::new();
         for id in files {
-            let key = self.exact_key(id, true);
-            match self.failures.get(&key) {
+            match self.known_errors(id) {
                 Some(errors) => drop(self.failed.insert(id, errors)),
                 None => open.push(id),
             }
@@ -348,12 +387,16 @@ impl<'a> Batch<'a> {
         loop {
             with_code.extend(self.libraries.iter().copied().filter(|id| all.contains(*id)));
             let wanted = all.ones().map(|id| (id, with_code.contains(id)));
-            let missing: Vec<_> = wanted.filter(|(id, code)| self.find(*id, *code).is_none()).collect();
+            let mut missing: Vec<_> = wanted.filter(|(id, code)| self.find(*id, *code).is_none()).collect();
+            if self.attempts == 1 {
+                missing.chunks(FILES_AT_ONCE).try_for_each(|part| self.reuse(part))?;
+                missing.retain(|(id, code)| self.find(*id, *code).is_none());
+            }
             let (mut errors, mut done) = (Vec::new(), 0);
             let files = missing.len();
             for part in self.parts(missing) {
                 self.stages.report(CompileStage::Compiling { done, files });
-                errors.extend(deep_json::with_stack(|| self.compile(&part))?);
+                errors.extend(deep_json::with_stack(|| self.compile(&part, BTreeMap::new()))?);
                 done += part.len();
             }
             let linked = self.libraries_without_code(&with_code);
@@ -364,6 +407,25 @@ impl<'a> Batch<'a> {
         }
     }
 
+    /// Caches the files whose code is in the artifacts. Errors are left for the ordinary compilation to report.
+    fn reuse(&mut self, missing: &[(FileId, bool)]) -> Result<(), SolcError> {
+        let (Some(artifacts), graph, mut read) = (self.artifacts, self.graph, HashMap::new()) else { return Ok(()) };
+        let wanted = (self.solc.version(), &self.settings);
+        let mut find = |id| read.entry(id).or_insert_with(|| artifacts.find(graph, id, wanted).map(Rc::new)).clone();
+        let with_code = missing.iter().filter(|(_, code)| *code).map(|(id, _)| *id);
+        let graft = |id| Some((id, Graft::of(graph, id, self.inputs(id, true).as_deref(), &mut find)?));
+        let grafts = BTreeMap::from_iter(with_code.filter_map(graft));
+        if grafts.is_empty() {
+            return Ok(());
+        }
+        tracing::debug!(files = grafts.len(), "bytecode is taken from the project's build output");
+        let imported = graph.closures.union(grafts.keys().copied());
+        let is_covered = |(id, code): &(FileId, bool)| grafts.contains_key(id) || !code && imported.contains(*id);
+        let covered = Vec::from_iter(missing.iter().copied().filter(is_covered));
+        self.stages.report(CompileStage::Compiling { done: 0, files: covered.len() });
+        deep_json::with_stack(|| self.compile(&covered, grafts)).map(drop)
+    }
+
     /// Splits files into solc requests. With via-IR, tests come last because they take longest.
     fn parts(&self, missing: Vec<(FileId, bool)>) -> Vec<Vec<(FileId, bool)>> {
         let split = |files: Vec<(FileId, bool)>, at_once: usize| -> Vec<_> {
@@ -372,14 +434,18 @@ impl<'a> Batch<'a> {
         if self.settings["viaIR"] != true {
             return split(missing, FILES_AT_ONCE);
         }
-        let is_test = |(id, _): &(FileId, bool)| self.project.role(&self.graph.file(*id).path) == FileRole::Test;
+        let is_test = |(id, _): &(FileId, bool)| self.graph.file(*id).role == FileRole::Test;
         let (tests, others): (Vec<_>, Vec<_>) = missing.into_iter().partition(is_test);
         let others = split(others, FILES_AT_ONCE_VIA_IR);
         others.into_iter().chain(split(tests, TESTS_AT_ONCE_VIA_IR)).collect()
     }
 
-    /// Runs the compiler, and keeps its output; or returns the errors.
-    fn compile(&mut self, wanted: &[(FileId, bool)]) -> Result<Vec<Message>, SolcError> {
+    /// Runs the compiler, and keeps its output; or returns the errors. With `grafts`, it generates no code.
+    fn compile(
+        &mut self,
+        wanted: &[(FileId, bool)],
+        mut grafts: BTreeMap<FileId, Graft>,
+    ) -> Result<Vec<Message>, SolcError> {
         let (project, graph) = (self.project, self.graph);
         let name = |id: FileId| graph.closures.name(id).to_owned();
         let sources = graph.closures.union(wanted.iter().map(|(id, _)| *id));
@@ -387,6 +453,7 @@ impl<'a> Batch<'a> {
             sources: &sources.ones().map(name).collect(),
             wanted: &wanted.iter().map(|(id, _)| name(*id)).collect(),
             with_code: &wanted.iter().filter(|(_, code)| *code).map(|(id, _)| name(*id)).collect(),
+            only_analysis: !grafts.is_empty(),
             all_trees: !storage_layout::is_emitted_by(self.solc.version()),
         };
         let mut input = standard_json::input(graph, &self.settings, &request);
@@ -394,7 +461,8 @@ impl<'a> Batch<'a> {
             wanted.iter().filter_map(|(id, code)| Some((*id, self.inputs(*id, *code)?))).collect();
         // solc compiles linked contracts anyway, and their bytecode is needed to locate them in the tests.
         let linked = inputs.values().flat_map(|inputs| &inputs.linked).map(|(id, contract)| (name(*id), contract));
-        let extra: BTreeSet<_> = linked.filter(|(file, _)| !request.with_code.contains(file)).collect();
+        let extra: BTreeSet<_> =
+            linked.filter(|(file, _)| grafts.is_empty() && !request.with_code.contains(file)).collect();
         for (file, contract) in &extra {
             input["settings"]["outputSelection"][file][contract] = serde_json::json!(["abi", "evm.bytecode.object"]);
         }
@@ -415,11 +483,7 @@ impl<'a> Batch<'a> {
         if request.all_trees {
             storage_layout::add(&mut output);
         }
-        let embeddings = inputs.iter().map(|(id, inputs)| {
-            let linked: Vec<_> = inputs.linked.iter().map(|(id, it)| (graph.closures.name(*id), it.as_str())).collect();
-            let literals = inputs.inlined.iter().flat_map(|id| &graph.file(*id).header.long_hex);
-            (*id, link::embeddings(&output, graph.closures.name(*id), &linked, literals))
-        });
+        let embeddings = inputs.iter().map(|(id, inputs)| (*id, link::embeddings(&output, graph, *id, inputs)));
         let mut embeddings: BTreeMap<_, _> = embeddings.collect();
         for (file, contract) in &extra {
             if let Some(json) =
@@ -447,21 +511,32 @@ impl<'a> Batch<'a> {
                 annotations: annotations.remove(graph.closures.name(id)).filter(|_| code).unwrap_or_default(),
                 ..file
             };
-            let key = self.key(id, code);
-            self.cache.insert(key, file);
+            let complete = match grafts.remove(&id) {
+                Some(graft) => graft.onto(file),
+                None => Some(file),
+            };
+            if let Some(file) = complete {
+                let key = self.key(id, code);
+                self.cache.insert(key, file);
+            }
         }
+        self.found.clear();
         Ok(Vec::new())
     }
 
     /// Looks a file up in the cache. An entry with bytecode also satisfies a request without `code`.
     fn find(&mut self, id: FileId, code: bool) -> Option<(String, Arc<CompiledFile>)> {
-        let with_code = self.key(id, true);
-        if let Some(file) = self.cache.get(&with_code) {
-            return Some((with_code, file));
+        if let Some(found) = self.found.get(&(id, code)) {
+            return Some(found.clone());
         }
-        let without = self.key(id, false);
-        let file = (!code).then(|| self.cache.get(&without)).flatten()?;
-        Some((without, file))
+        let found = self.entry(id, true).or_else(|| if code { None } else { self.entry(id, false) })?;
+        self.found.insert((id, code), found.clone());
+        Some(found)
+    }
+
+    fn entry(&mut self, id: FileId, code: bool) -> Option<(String, Arc<CompiledFile>)> {
+        let keys = [Some(self.key(id, code)), self.accepts_exact.then(|| self.exact_key(id, code))];
+        keys.into_iter().flatten().find_map(|key| self.cache.get(&key).map(|file| (key, file)))
     }
 
     /// A hash over everything that affects the output for a file.
@@ -480,16 +555,14 @@ impl<'a> Batch<'a> {
 
     fn key_over(&self, id: FileId, code: bool, inputs: Option<&Inputs>) -> String {
         let graph = self.graph;
-        let mut parts =
-            vec![self.stem[0].as_str(), &self.stem[1], graph.closures.name(id), if code { "code" } else { "ast" }];
-        for file in graph.closures.of_id(id).ones() {
-            match self.inlining.zip(inputs).filter(|(_, inputs)| !inputs.inlined.contains(&file)) {
-                Some((inlining, _)) => parts.extend([graph.closures.name(file), inlining.interface(file)]),
-                None => parts.push(&graph.file(file).digest),
-            }
-        }
-        parts.extend(inputs.iter().flat_map(|inputs| &inputs.linked).map(|(_, name)| name.as_str()));
-        hash(parts)
+        let file = [graph.closures.name(id), if code { "code" } else { "ast" }].into_iter();
+        let Some((inlining, inputs)) = self.inlining.zip(inputs) else {
+            let texts = graph.closures.of_id(id).ones().map(|id| graph.file(id).digest.as_str());
+            return hash(file.chain([self.stem.as_str()]).chain(texts));
+        };
+        let sources = inlining.fingerprint(graph, id, inputs).to_string();
+        let linked = inputs.linked.iter().map(|(_, name)| name.as_str());
+        hash(file.chain([self.incremental_stem.as_str(), &sources]).chain(linked))
     }
 
     /// The inputs that determine a file's output in an incremental build.

@@ -11,7 +11,7 @@ use std::{
     collections::{BTreeMap, BTreeSet},
     path::{Path, PathBuf},
     sync::Arc,
-    time::SystemTime,
+    time::{Duration, Instant, SystemTime},
 };
 
 /// The version of the folder's layout and of an entry's first line.
@@ -21,6 +21,8 @@ const FORMAT_VERSION: &str = "33";
 const CODE_HASH: &str = env!("BELLWETHER_CODE_HASH");
 /// The disk space for one project's compiled files. A heuristic.
 const MAX_BYTES: u64 = 256 << 20;
+/// The minimum time between two prunings, each of which lists every entry. A heuristic.
+const PRUNE_INTERVAL: Duration = Duration::from_secs(60);
 
 /// Compiled files in memory and, if it is writable, on disk:
 ///
@@ -40,6 +42,7 @@ pub(super) struct Cache {
     has_warned: bool,
     /// Whether the folder was pruned since the last write.
     tidy: bool,
+    pruned: Option<Instant>,
 }
 
 impl Cache {
@@ -53,6 +56,7 @@ impl Cache {
             used: BTreeSet::new(),
             has_warned: false,
             tidy: false,
+            pruned: None,
         }
     }
 
@@ -117,7 +121,8 @@ impl Cache {
     /// is undone.
     pub(super) fn retain(&mut self, keys: &BTreeSet<String>) {
         self.files.retain(|key, _| keys.contains(key));
-        if !std::mem::replace(&mut self.tidy, true) {
+        if !self.tidy && self.pruned.is_none_or(|at| at.elapsed() > PRUNE_INTERVAL) {
+            (self.tidy, self.pruned) = (true, Some(Instant::now()));
             let now = SystemTime::now();
             prune(&self.folder, keys, now, MAX_BYTES);
             for older in evict::older_formats(&self.project.join("build"), FORMAT_VERSION) {
@@ -204,7 +209,6 @@ pub fn tagged<'a>(name: &str, parts: impl IntoIterator<Item = &'a str>) -> Strin
 mod tests {
     use super::*;
     use evict::MIN_AGE;
-    use std::time::Duration;
 
     #[test]
     fn the_hash_depends_on_part_boundaries() {

@@ -17,7 +17,7 @@ use super::{
 use crate::project::{FileRole, InlineConfig, ProfileId, Project, SolcChoice};
 use semver::{Version, VersionReq};
 use std::{
-    collections::{BTreeMap, BTreeSet, HashMap, VecDeque},
+    collections::{BTreeMap, BTreeSet, HashMap, HashSet, VecDeque},
     ops::ControlFlow,
     sync::Arc,
 };
@@ -79,6 +79,8 @@ pub(super) struct Incremental<'a> {
     pub(super) is_cancelled: &'a dyn Fn() -> bool,
     /// Whether to skip solc. Cache misses then become [`Uncached`].
     pub(super) only_cached: bool,
+    /// Whether no save follows, so that a cached test is as good without links.
+    pub(super) is_last: bool,
 }
 
 /// A file that is not in the cache, and how it is to be compiled.
@@ -183,7 +185,9 @@ pub(super) fn units(
         let closure: Vec<&str> = graph.closures.names(graph.closures.of_id(id)).collect();
         let profile = project.profile_of(name, &closure);
         let (lacks_profile, (profile, restricted)) = (profile.is_none(), profile.unwrap_or_default());
-        let asked = closure.iter().flat_map(|name| graph.files[*name].header.pragmas.iter().cloned());
+        let asked = closure.iter().flat_map(|name| graph.files[*name].header.pragmas.iter());
+        let mut seen = HashSet::new();
+        let asked = asked.filter(|pragma| seen.insert(*pragma)).cloned();
         let mut requirements: Vec<Pragma> = asked.chain(restricted.into_iter().map(Pragma::from)).collect();
         requirements.sort_by_cached_key(|pragma| pragma.around(None).to_string());
         requirements.dedup();
@@ -213,7 +217,7 @@ pub(super) fn units(
         })
     };
     let mut units: Vec<_> = names.into_iter().filter_map(unit).collect();
-    follow_tests(project, graph, &mut units);
+    follow_tests(graph, &mut units);
     units
 }
 
@@ -223,11 +227,11 @@ pub(super) fn plain(version: &Version) -> Version {
 
 /// Compiles files with the same solc release as their tests, if their pragmas allow it. Otherwise a test would deploy
 /// bytecode that is not in the build and cannot be mapped to source lines.
-fn follow_tests(project: &Project, graph: &Graph, units: &mut [PendingFile]) {
+fn follow_tests(graph: &Graph, units: &mut [PendingFile]) {
     if units.iter().all(|unit| unit.candidates.front() == units[0].candidates.front()) {
         return;
     }
-    let tests = units.iter().filter(|unit| project.role(&graph.file(unit.id).path) == FileRole::Test);
+    let tests = units.iter().filter(|unit| graph.file(unit.id).role == FileRole::Test);
     let mut open: Vec<_> = tests.filter_map(|test| Some((test.id, test.candidates.front()?.clone()))).collect();
     while let Some((id, version)) = open.pop() {
         for unit in units.iter_mut().filter(|unit| graph.depends_on(id, unit.id) || graph.depends_on(unit.id, id)) {

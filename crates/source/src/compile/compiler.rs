@@ -1,6 +1,7 @@
 //! A [`Compiler`] makes the builds of one project: it tries compilers and settings for each file until one accepts it.
 
 use super::{
+    artifacts::Artifacts,
     assemble::{Assembler, CompiledProject},
     batch::{Batch, Failures},
     build::Build,
@@ -50,6 +51,10 @@ pub struct Compiler {
     /// The folder that `trusted` applies to.
     workspace: PathBuf,
     pub(super) failures: Failures,
+    /// The build output of forge or Hardhat, if the workspace is trusted.
+    pub(super) artifacts: Option<Arc<Artifacts>>,
+    /// The sources as they were last read.
+    sources: Arc<Graph>,
     assembler: Assembler,
     stages: StageReporter,
     /// The files of the last build that left out no tests.
@@ -78,6 +83,8 @@ impl Compiler {
             cache_folder: cache.to_owned(),
             workspace: workspace.to_owned(),
             failures: Failures::default(),
+            artifacts: None,
+            sources: Arc::default(),
             assembler: Assembler::default(),
             stages: StageReporter::default(),
             last: KnownFiles::default(),
@@ -110,7 +117,7 @@ impl Compiler {
 
     /// Compiles what changed. An error becomes a diagnostic of the build, and the rest is still compiled.
     pub fn build(&mut self, project: &Project) -> Build {
-        let graph = self.graph(project);
+        let graph = self.graph(project, &BTreeMap::new());
         self.build_graph(project, &graph, BTreeSet::new())
     }
 
@@ -118,7 +125,7 @@ impl Compiler {
     /// Nothing is deferred if only tests changed since the last full build. [`Build::later`] lists the deferred tests,
     /// which keep their last good code until the next full build.
     pub fn build_before_tests(&mut self, project: &Project) -> Build {
-        let graph = self.graph(project);
+        let graph = self.graph(project, &BTreeMap::new());
         let later = self.last.outdated_tests(project, &graph);
         self.build_graph(project, &graph, later)
     }
@@ -137,6 +144,16 @@ impl Compiler {
         files: Vec<PathBuf>,
         texts: &BTreeMap<PathBuf, Arc<str>>,
     ) -> Build {
+        let graph = self.overlaid_graph(project, files, texts);
+        self.build_graph(project, &graph, BTreeSet::new())
+    }
+
+    pub(super) fn overlaid_graph(
+        &self,
+        project: &Project,
+        files: Vec<PathBuf>,
+        texts: &BTreeMap<PathBuf, Arc<str>>,
+    ) -> Graph {
         let names = Vec::from_iter(files.iter().map(|path| source_name(&project.root, path)));
         let written = |(path, name): (PathBuf, &String)| {
             if is_wrapper(name) { project.root.join(wrapped_file(name)) } else { path }
@@ -144,16 +161,17 @@ impl Compiler {
         let files = files.into_iter().zip(&names).map(written).collect();
         let wrapped =
             names.iter().filter(|name| is_wrapper(name)).map(|it| (wrapped_file(it).to_owned(), Wrapped::All));
-        let graph = Graph::follow(project, self.trusted, files, texts).wrap(project, &wrapped.collect());
-        self.build_graph(project, &graph, BTreeSet::new())
+        Graph::follow(project, self.trusted, files, texts).wrap(project, &wrapped.collect(), &self.sources)
     }
 
-    pub(super) fn graph(&self, project: &Project) -> Graph {
-        let graph = match &self.only {
+    /// Reads the sources, with `unsaved` texts overriding the files on disk.
+    pub(super) fn graph(&mut self, project: &Project, unsaved: &BTreeMap<PathBuf, Arc<str>>) -> Arc<Graph> {
+        let graph = match self.only.as_ref().filter(|_| unsaved.is_empty()) {
             Some(file) => Graph::of_file(project, self.trusted, file, self.edited.contains(file)),
-            None => Graph::of_project(project, self.trusted, &BTreeMap::new()),
+            None => Graph::of_project(project, self.trusted, unsaved, &self.sources),
         };
-        graph.with_wrappers(project, &self.edited)
+        self.sources = Arc::new(graph.with_wrappers(project, &self.edited, &self.sources));
+        self.sources.clone()
     }
 
     fn build_graph(&mut self, project: &Project, graph: &Graph, later: BTreeSet<String>) -> Build {
@@ -171,6 +189,9 @@ impl Compiler {
     /// Begins a build. Returns the project's own files that can be compiled.
     pub(super) fn begin<'a>(&mut self, project: &'a Project, graph: &'a Graph) -> (Compilation<'a>, Vec<PendingFile>) {
         self.toolchain.begin(project.offline);
+        if self.trusted {
+            self.artifacts.get_or_insert_with(|| Arc::new(Artifacts::new(project, graph)));
+        }
         let own =
             graph.files.iter().filter(|(name, file)| !file.foreign || is_wrapper(name)).map(|(name, _)| name.as_str());
         let (whole, broken): (Vec<_>, Vec<_>) = own.partition(|name| graph.is_whole(name));
@@ -188,9 +209,8 @@ impl Compiler {
             notes: BTreeMap::new(),
             pending: BTreeMap::new(),
         };
-        let units = units(project, graph, [whole, graph.deployed_dependencies(project)].concat(), &|| {
-            self.toolchain.published()
-        });
+        let units =
+            units(project, graph, [whole, graph.deployed_dependencies()].concat(), &|| self.toolchain.published());
         units.iter().for_each(|unit| compilation.record_ignored_settings(unit));
         (compilation, units)
     }
@@ -309,10 +329,10 @@ impl Compiler {
         for ((_, profile, how), (solc, units)) in batches {
             let files = units.iter().map(|unit| unit.id).collect();
             let batch = Batch::new(project, graph, &solc, profile, how, &mut self.cache, &mut self.failures);
-            let batch = batch.with_progress(&self.stages);
+            let batch = batch.with_progress(&self.stages).reusing(self.artifacts.as_deref());
             let mut outcome = match incremental {
                 Some(it) if it.only_cached => batch.incremental(it.inlining, it.is_cancelled).look_up(files),
-                Some(it) => batch.incremental(it.inlining, it.is_cancelled).run(files),
+                Some(it) => batch.incremental(it.inlining, it.is_cancelled).accepting_exact(it.is_last).run(files),
                 None => batch.run(files),
             };
             if how == CodeGeneration::Fast {

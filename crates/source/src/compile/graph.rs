@@ -7,15 +7,15 @@ use super::{
     closures::{Closures, FileId},
     file::File,
     header::Header,
-    imports::{add_remappings, in_stored_case, paths_config, relative_remappings, resolve, source_name},
+    imports::{ForgeRules, add_remappings, in_stored_case, relative_remappings, resolve, source_name},
     optional,
     wrapped_files::{self, Wrapped},
     wrappers,
 };
 use crate::project::{FileMap, FileRole, MAX_MIB, Project, read_bytes};
-use crate::spec::{self, Macros};
+use crate::spec::Macros;
 use crate::syntax::Span;
-use foundry_compilers::{ProjectPathsConfig, artifacts::remappings::Remapping};
+use foundry_compilers::artifacts::remappings::Remapping;
 use std::{
     collections::{BTreeMap, BTreeSet},
     io::ErrorKind,
@@ -51,24 +51,37 @@ pub(super) struct Graph {
     pub(super) notes: Vec<String>,
     /// The names of the files that are compiled only for worlds.
     pub(super) optional: BTreeSet<String>,
+    /// Whether annotations were read.
+    has_annotations: bool,
+    /// The generated wrappers, by a hash of the files that they were generated from.
+    generated: BTreeMap<String, Generated>,
+}
+
+/// The wrappers of one file by name, and the notes on its skipped code.
+#[derive(Debug, Clone, Default)]
+struct Generated {
+    files: Vec<(String, File)>,
+    notes: Vec<String>,
 }
 
 impl Graph {
     /// Follows imports from the project's files, its tests included. In a workspace that is not `trusted` nothing outside of its own folders is read.
     pub(super) fn read(project: &Project, trusted: bool) -> Self {
-        Self::read_with(project, trusted, &BTreeMap::new())
+        let none = Self::default();
+        Self::of_project(project, trusted, &BTreeMap::new(), &none).with_wrappers(project, &BTreeSet::new(), &none)
     }
 
-    /// Like `read`, with `texts` overriding the files on disk.
-    pub(super) fn read_with(project: &Project, trusted: bool, texts: &BTreeMap<PathBuf, Arc<str>>) -> Self {
-        Self::of_project(project, trusted, texts).with_wrappers(project, &BTreeSet::new())
-    }
-
-    /// The whole project, without wrappers.
-    pub(super) fn of_project(project: &Project, trusted: bool, texts: &BTreeMap<PathBuf, Arc<str>>) -> Self {
+    /// The whole project without wrappers, with `texts` overriding the files on disk. Every file is read, but analysed only
+    /// if its text differs in the `earlier` graph.
+    pub(super) fn of_project(
+        project: &Project,
+        trusted: bool,
+        texts: &BTreeMap<PathBuf, Arc<str>>,
+        earlier: &Self,
+    ) -> Self {
         let files = project.files_and_tests();
         let follow = |optional: &dyn Fn(&Self) -> Vec<PathBuf>| {
-            Self::follow_with(project, trusted, files.clone(), texts, optional)
+            Self::follow_with(project, trusted, files.clone(), texts, earlier, optional)
         };
         let mut graph = follow(&|graph| optional::files(project, &graph.files));
         let (whole, broken): (Vec<_>, Vec<_>) =
@@ -121,35 +134,25 @@ impl Graph {
     }
 
     /// Adds the wrappers that the project needs, and those of the `edited` files.
-    pub(super) fn with_wrappers(self, project: &Project, edited: &BTreeSet<PathBuf>) -> Self {
+    pub(super) fn with_wrappers(self, project: &Project, edited: &BTreeSet<PathBuf>, earlier: &Self) -> Self {
         let chosen = wrapped_files::choose(&self.files, &self.closures, project, edited);
-        self.wrap(project, &chosen)
+        self.wrap(project, &chosen, earlier)
     }
 
     /// Adds wrappers for these files.
-    pub(super) fn wrap(mut self, project: &Project, files: &BTreeMap<String, Wrapped>) -> Self {
+    pub(super) fn wrap(mut self, project: &Project, files: &BTreeMap<String, Wrapped>, earlier: &Self) -> Self {
         let mut added = Vec::new();
         for (name, wrapped) in files {
             let is_read = self.files.contains_key(name) && self.is_whole(name);
             let Some(closure) = self.closures.of_file(name).filter(|_| is_read) else { continue };
             let names = std::iter::once(name.as_str()).chain(self.closures.names(closure).filter(|it| it != name));
-            let texts: Vec<_> = names.filter_map(|name| Some((name, &*self.files.get(name)?.text))).collect();
-            for (wrapper, text) in wrappers::generate(&texts, *wrapped, &mut self.notes) {
-                let Ok(header) = Header::read(&text) else { continue };
-                let (path, digest) = (project.root.join(&wrapper), hash([&wrapper, &text].map(String::as_str)));
-                added.push((
-                    wrapper,
-                    File {
-                        path,
-                        text: text.into(),
-                        digest,
-                        header,
-                        annotations: Vec::new(),
-                        imports: [name.clone()].into(),
-                        foreign: true,
-                    },
-                ));
-            }
+            let sources = Vec::from_iter(names.map(|name| (name, &self.files[name])));
+            let key = format!("{wrapped:?} {}", hash(sources.iter().map(|(_, file)| file.digest.as_str())));
+            let generated =
+                earlier.generated.get(&key).cloned().unwrap_or_else(|| generate(project, &sources, *wrapped));
+            added.extend(generated.files.iter().cloned());
+            self.notes.extend(generated.notes.iter().cloned());
+            self.generated.insert(key, generated);
         }
         if !added.is_empty() {
             self.files.extend(added);
@@ -166,7 +169,7 @@ impl Graph {
         files: Vec<PathBuf>,
         texts: &BTreeMap<PathBuf, Arc<str>>,
     ) -> Self {
-        Self::follow_with(project, trusted, files, texts, &|_| Vec::new())
+        Self::follow_with(project, trusted, files, texts, &Self::default(), &|_| Vec::new())
     }
 
     /// Reads `files` and their imports, then the additional files that `optional` selects.
@@ -175,11 +178,14 @@ impl Graph {
         trusted: bool,
         files: Vec<PathBuf>,
         texts: &BTreeMap<PathBuf, Arc<str>>,
+        earlier: &Self,
         optional: &dyn Fn(&Self) -> Vec<PathBuf>,
     ) -> Self {
-        let (paths, macros) = (paths_config(project), Macros::of(project));
+        let (paths, macros) = (ForgeRules::of(project), Macros::of(project));
         let bounds = (!trusted).then(|| project.own_folders());
-        let mut graph = Self { remappings: relative_remappings(project), ..Self::default() };
+        let has_annotations = project.config.looks_for("annotation");
+        let mut nested = BTreeMap::new();
+        let mut graph = Self { remappings: relative_remappings(project), has_annotations, ..Self::default() };
         let texts = FileMap::from(texts.clone());
         let mut stored = BTreeMap::from_iter(files.iter().map(|path| (path.clone(), path.clone())));
         let mut queue: Vec<(PathBuf, bool)> = files.into_iter().map(|path| (path, false)).collect();
@@ -200,20 +206,29 @@ impl Graph {
             }
             if !unreadable.contains_key(&name) {
                 let text = texts.get(&path).map(|text| Ok(text.to_string()));
-                let with_header = |text: String| match Header::read(&text) {
-                    Ok(header) => Ok((text, header)),
-                    Err((span, message)) => Err(error_at(&path, Some(span), message)),
+                let role = project.role_among(&path, &mut nested);
+                let analyse = |text: String| {
+                    // Annotations are read again, since macros come from other files.
+                    let is_same = |it: &&File| {
+                        *it.text == text && (&it.path, it.role) == (&path, role) && it.annotations.is_empty()
+                    };
+                    if let Some(known) = earlier.files.get(&name).filter(is_same)
+                        && earlier.has_annotations == has_annotations
+                    {
+                        return Ok(known.clone());
+                    }
+                    let file = File::new(&name, role, path.clone(), text)
+                        .map_err(|(span, message)| error_at(&path, Some(span), message))?;
+                    Ok(if has_annotations && role != FileRole::Dependency {
+                        file.annotated(&name, &macros)
+                    } else {
+                        file
+                    })
                 };
-                match text.unwrap_or_else(|| read_source(&path, bounds.as_deref())).and_then(with_header) {
-                    Ok(source) => {
-                        graph.add(
-                            (project, &paths, &macros),
-                            (&texts, &mut stored),
-                            (name, path, foreign),
-                            source,
-                            &mut queue,
-                            &mut edges,
-                        );
+                match text.unwrap_or_else(|| read_source(&path, bounds.as_deref())).and_then(analyse) {
+                    Ok(file) => {
+                        let file = File { foreign, ..file };
+                        graph.add((project, &paths), (&texts, &mut stored), (name, file), &mut queue, &mut edges);
                         continue;
                     }
                     Err(error) => drop(unreadable.insert(name.clone(), error)),
@@ -237,20 +252,19 @@ impl Graph {
     /// Adds a file and queues its imports. `stored` caches [`in_stored_case`].
     fn add(
         &mut self,
-        (project, paths, macros): (&Project, &ProjectPathsConfig, &Macros<'_>),
+        (project, paths): (&Project, &ForgeRules),
         (texts, stored): (&FileMap<Arc<str>>, &mut BTreeMap<PathBuf, PathBuf>),
-        (name, path, foreign): (String, PathBuf, bool),
-        (text, header): (String, Header),
+        (name, file): (String, File),
         queue: &mut Vec<(PathBuf, bool)>,
         edges: &mut Vec<(MissingImport, String)>,
     ) {
         let mut imports = BTreeSet::new();
-        for (span, written) in &header.imports {
+        for (span, written) in &file.header.imports {
             let target = &super::unescape::import_path(Path::new(written));
             let statement =
                 MissingImport { importer: name.clone(), span: *span, target: target.to_string_lossy().into_owned() };
             let is_overlaid = |path: &Path| texts.contains_key(path);
-            let Some(found) = resolve(paths, &self.remappings, project, &path, target, &is_overlaid) else {
+            let Some(found) = resolve(paths, &self.remappings, project, &file.path, target, &is_overlaid) else {
                 self.missing.push(statement);
                 continue;
             };
@@ -260,13 +274,7 @@ impl Graph {
             imports.insert(found_name);
             queue.push((found, true));
         }
-        let is_annotated =
-            text.contains('#') && project.config.looks_for("annotation") && project.role(&path) != FileRole::Dependency;
-        let annotations = if is_annotated { spec::read(&name, &text, macros) } else { Vec::new() };
-        // Macros come from other files.
-        let expanded = (!annotations.is_empty()).then(|| format!("{annotations:?}"));
-        let digest = hash([name.as_str(), &text].into_iter().chain(expanded.as_deref()));
-        self.files.insert(name, File { path, text: text.into(), digest, header, annotations, imports, foreign });
+        self.files.insert(name, File { imports, ..file });
     }
 
     /// The file with this id.
@@ -311,15 +319,14 @@ impl Graph {
     }
 
     /// The optional files, and the dependencies whose contracts tests deploy. They need code of their own, as targets and as artifacts.
-    pub(super) fn deployed_dependencies(&self, project: &Project) -> Vec<&str> {
-        let tests =
-            self.files.values().filter(|file| matches!(project.role(&file.path), FileRole::Test | FileRole::Script));
+    pub(super) fn deployed_dependencies(&self) -> Vec<&str> {
+        let tests = self.files.values().filter(|file| matches!(file.role, FileRole::Test | FileRole::Script));
         let named = self.files.values().flat_map(|file| &file.header.artifacts);
         let deployed: BTreeSet<&String> = tests.flat_map(|file| &file.header.deploys).chain(named).collect();
         let is_deployed = |file: &File| {
             file.foreign
                 && file.header.contracts.iter().any(|name| deployed.contains(name))
-                && project.role(&file.path) == FileRole::Dependency
+                && file.role == FileRole::Dependency
         };
         let files = self
             .files
@@ -327,6 +334,17 @@ impl Graph {
             .filter(|(name, file)| (is_deployed(file) || self.optional.contains(*name)) && self.is_whole(name));
         files.map(|(name, _)| name.as_str()).collect()
     }
+}
+
+/// The wrappers of the first of `sources`. The rest are its imports.
+fn generate(project: &Project, sources: &[(&str, &File)], wrapped: Wrapped) -> Generated {
+    let (texts, mut notes) = (Vec::from_iter(sources.iter().map(|(name, file)| (*name, &*file.text))), Vec::new());
+    let files = wrappers::generate(&texts, wrapped, &mut notes).into_iter().filter_map(|(name, text)| {
+        let path = project.root.join(&name);
+        let file = File::new(&name, project.role(&path), path, text).ok()?;
+        Some((name, File { imports: [sources[0].0.to_owned()].into(), ..file }))
+    });
+    Generated { files: files.collect(), notes }
 }
 
 /// The text of a source, or the reason why there is none. With `bounds`, only files in one of these folders are read.

@@ -3,7 +3,8 @@
 use crate::project::{FileIdentity, Layout, Project, clean};
 use foundry_compilers::{ProjectPathsConfig, artifacts::remappings::Remapping};
 use std::{
-    collections::BTreeSet,
+    cell::RefCell,
+    collections::{BTreeSet, HashMap},
     path::{Path, PathBuf},
 };
 
@@ -54,7 +55,7 @@ pub(super) fn apply_remappings(remappings: &[Remapping], importer: &str, import:
 
 /// The file of an import. `remappings` are the project's, relative to its root, and `is_overlaid` says whether a file exists in memory.
 pub(super) fn resolve(
-    paths: &ProjectPathsConfig,
+    rules: &ForgeRules,
     remappings: &[Remapping],
     project: &Project,
     importer: &Path,
@@ -65,7 +66,7 @@ pub(super) fn resolve(
     let relative = import.starts_with(".") || import.starts_with("..");
     let beside = || folder.join(import);
     let in_root = || project.root.join(import);
-    let by_rules = || paths.resolve_import(folder, import).ok().map(|found| project.root.join(found));
+    let by_rules = || rules.resolve(folder, import).map(|found| project.root.join(found));
     // A pipe or device resolves too, so that reading it gives a precise error.
     let is_there =
         |path: &PathBuf| path.metadata().is_ok_and(|metadata| !metadata.is_dir()) || is_overlaid(&clean(path));
@@ -108,7 +109,24 @@ fn differs_in_case(one: &str, other: &str) -> bool {
     one != other && one.to_lowercase() == other.to_lowercase()
 }
 
-pub(super) fn paths_config(project: &Project) -> ProjectPathsConfig {
+/// forge's resolution of imports. The files of a folder share its results, for one build.
+pub(super) struct ForgeRules {
+    paths: ProjectPathsConfig,
+    resolved: RefCell<HashMap<[PathBuf; 2], Option<PathBuf>>>,
+}
+
+impl ForgeRules {
+    pub(super) fn of(project: &Project) -> Self {
+        Self { paths: paths_config(project), resolved: RefCell::default() }
+    }
+
+    fn resolve(&self, folder: &Path, import: &Path) -> Option<PathBuf> {
+        let resolve = || self.paths.resolve_import(folder, import).ok();
+        self.resolved.borrow_mut().entry([folder.to_owned(), import.to_owned()]).or_insert_with(resolve).clone()
+    }
+}
+
+fn paths_config(project: &Project) -> ProjectPathsConfig {
     let sources = project.sources.first().cloned().unwrap_or_else(|| project.root.clone());
     let sources = if sources.is_file() { project.root.clone() } else { sources };
     let mut paths: ProjectPathsConfig = ProjectPathsConfig::builder()

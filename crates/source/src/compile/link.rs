@@ -4,7 +4,10 @@
 
 use super::{
     build::{Build, Contract, ContractId},
+    closures::FileId,
     compiled::Embedding,
+    graph::Graph,
+    inlining::Inputs,
     metadata::Pinned,
     standard_json::read_code,
     stub::Stub,
@@ -13,18 +16,16 @@ use alloy_primitives::{B256, Bytes, keccak256};
 use serde_json::Value;
 use std::{cmp::Reverse, collections::BTreeMap, sync::Arc};
 
-/// Locates the `linked` contracts (file and name) in the bytecode of the contracts of `file`. `literals` are the
-/// sources' long hex literals: an embedding is ambiguous if the same bytecode is pasted into one.
-pub(super) fn embeddings<'a>(
-    output: &Value,
-    file: &str,
-    linked: &[(&str, &str)],
-    literals: impl Iterator<Item = &'a String>,
-) -> Vec<Embedding> {
+/// Locates the linked contracts in the bytecode of a file's contracts. An embedding is ambiguous if the same bytecode is
+/// pasted into a literal.
+pub(super) fn embeddings(output: &Value, graph: &Graph, id: FileId, inputs: &Inputs) -> Vec<Embedding> {
+    let file = graph.closures.name(id);
+    let linked = inputs.linked.iter().map(|(id, name)| (graph.closures.name(*id), name.as_str()));
+    let literals = inputs.inlined.iter().flat_map(|id| &graph.file(*id).header.long_hex);
     let code = |contract: &Value, kind: &str| {
         read_code(contract["evm"][kind]["object"].as_str().unwrap_or_default(), &Pinned::default())
     };
-    let created = linked.iter().map(|(file, name)| (*file, *name, code(&output["contracts"][file][name], "bytecode")));
+    let created = linked.map(|(file, name)| (file, name, code(&output["contracts"][file][name], "bytecode")));
     let mut created: Vec<_> = created.filter(|(.., code)| !code.is_empty()).collect();
     // A contract embedded in another linked contract is replaced along with the outer one.
     created.sort_by_key(|(.., code)| Reverse(code.len()));
@@ -63,6 +64,7 @@ pub(super) fn embeddings<'a>(
 /// Links the contracts of these files to the current bytecode of the contracts that they embed. Returns the files that
 /// cannot be linked and must be recompiled.
 pub(super) fn link<'a>(build: &mut Build, files: impl Iterator<Item = (&'a str, &'a [Embedding])>) -> Vec<String> {
+    let _phase = tracing::trace_span!(target: "phase", "link").entered();
     let mut linker = Linker { build, open: BTreeMap::new(), hashes: BTreeMap::new(), failed: Vec::new() };
     for (file, embeddings) in files {
         for embedding in embeddings {

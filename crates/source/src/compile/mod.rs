@@ -3,6 +3,7 @@
 
 mod annotated;
 mod annotations;
+mod artifacts;
 mod assemble;
 mod batch;
 mod build;
@@ -24,9 +25,11 @@ mod header;
 mod imports;
 mod incremental;
 mod inlining;
+mod interface;
 mod known_files;
 mod left_out;
 mod link;
+mod linked;
 mod message;
 mod metadata;
 mod names;
@@ -46,12 +49,13 @@ mod standard_json;
 mod stub;
 mod toolchain;
 mod unescape;
+mod usage;
 mod versions;
 mod wrapped_files;
 mod wrappers;
 
 #[doc(hidden)]
-pub use crate::spec::annotation_completions;
+pub use crate::spec::{AnnotationFix, NameKind, annotation_completions};
 pub use crate::syntax::{
     AddressFlow, Ast, Comments, ContractDeclaration, ContractKind, Decider, Decision, Declarations, Enum, Holder,
     IntegerType, LineIndex, MemberWrite, Node, NodeKind, Operation, OperationKind, Parameters, Placements,

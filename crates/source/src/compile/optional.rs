@@ -30,8 +30,8 @@ pub(super) fn files(project: &Project, files: &Files) -> Vec<PathBuf> {
     scripts(project, files).take(MAX_FILES).chain(dependencies).collect()
 }
 
-fn with_role<'a>(project: &'a Project, files: &'a Files, role: FileRole) -> impl Iterator<Item = &'a File> {
-    let is_own = move |file: &&File| (role == FileRole::Script || !file.foreign) && project.role(&file.path) == role;
+fn with_role(files: &Files, role: FileRole) -> impl Iterator<Item = &File> {
+    let is_own = move |file: &&File| (role == FileRole::Script || !file.foreign) && file.role == role;
     files.values().filter(is_own)
 }
 
@@ -41,8 +41,8 @@ fn scripts<'a>(project: &'a Project, files: &'a Files) -> impl Iterator<Item = P
     let scripts = project.script_files();
     let mut undeployed = BTreeSet::new();
     if !scripts.is_empty() {
-        undeployed.extend(with_role(project, files, FileRole::Contract).flat_map(|file| &file.header.contracts));
-        let tests = with_role(project, files, FileRole::Test).chain(with_role(project, files, FileRole::Script));
+        undeployed.extend(with_role(files, FileRole::Contract).flat_map(|file| &file.header.contracts));
+        let tests = with_role(files, FileRole::Test).chain(with_role(files, FileRole::Script));
         undeployed = &undeployed - &tests.flat_map(|file| &file.header.deploys).collect();
     }
     scripts.into_iter().filter(move |path| {
@@ -65,7 +65,7 @@ fn implementations(project: &Project, files: &Files) -> BTreeSet<PathBuf> {
             let mut candidates = imported.path.ancestors().skip(1).take(2).map(|it| it.join(format!("{name}.sol")));
             found.extend(candidates.find(|path| {
                 path.is_file()
-                    && project.role(&file.path) == FileRole::Contract
+                    && file.role == FileRole::Contract
                     && project.role(path) == FileRole::Dependency
                     && uses_type(&file.text, interface)
                     && defines(path, name)
@@ -78,7 +78,7 @@ fn implementations(project: &Project, files: &Files) -> BTreeSet<PathBuf> {
 /// The files of dependencies with a deployable contract that production code takes as a parameter, such as a timelock.
 fn parameter_types(project: &Project, files: &Files) -> BTreeSet<PathBuf> {
     let mut found = BTreeSet::new();
-    for file in with_role(project, files, FileRole::Contract) {
+    for file in with_role(files, FileRole::Contract) {
         // Tokens have built-in mocks.
         let is_taken = |name: &String| {
             !name.starts_with("ERC") && !names::WRAPPED_ETHER.is_in(name) && takes_type(&file.text, name)

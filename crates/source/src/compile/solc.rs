@@ -257,6 +257,11 @@ impl Solc {
         Self { version: self.version.clone(), kind, environment }
     }
 
+    /// Whether it starts anew for each compilation, so that no instance is faster than another.
+    pub(super) fn is_native(&self) -> bool {
+        matches!(self.kind, SolcKind::Native(_))
+    }
+
     /// The version, with its commit.
     pub(super) fn version(&self) -> &Version {
         &self.version
@@ -318,12 +323,11 @@ impl Solc {
     fn run(&self, path: &Path, input: &str, wait: Wait<'_>) -> Result<Value, AnswerError> {
         let mut command = self.environment.command(path);
         command.arg("--standard-json");
-        let output = self.environment.processes.run_within(command, input.as_bytes().to_vec(), wait).map_err(
-            |error| match error {
-                RunError::Start(source) => AnswerError::Start(source),
-                RunError::Hung => AnswerError::Hung,
-            },
-        )?;
+        let run = || self.environment.processes.run_within(command, input.as_bytes().to_vec(), wait);
+        let output = waiting(run).map_err(|error| match error {
+            RunError::Start(source) => AnswerError::Start(source),
+            RunError::Hung => AnswerError::Hung,
+        })?;
         deep_json::parse(&output.stdout).map_err(|error| {
             let complaint = String::from_utf8_lossy(&output.stderr);
             match complaint.lines().rev().find(|line| !line.trim().is_empty()) {
@@ -434,7 +438,7 @@ impl Worker {
     }
 
     fn line(&mut self, wait: Wait<'_>) -> Result<Value, AnswerError> {
-        match wait.receive(&self.answers) {
+        match waiting(|| wait.receive(&self.answers)) {
             Ok(Ok(line)) => deep_json::parse(line.as_bytes()).map_err(|error| AnswerError::unreadable(&error)),
             Ok(Err(error)) => Err(AnswerError::Malformed(error.to_string())),
             Err(RecvTimeoutError::Timeout) => Err(AnswerError::Hung),
@@ -443,6 +447,11 @@ impl Worker {
             }
         }
     }
+}
+
+/// Counts a wait as solc's time in the timeline of a save.
+pub(super) fn waiting<T>(wait: impl FnOnce() -> T) -> T {
+    tracing::trace_span!(target: "phase", "solc").in_scope(wait)
 }
 
 /// Forwards each line until the process exits.

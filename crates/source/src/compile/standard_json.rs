@@ -22,6 +22,8 @@ pub(super) struct Request<'a> {
     pub(super) wanted: &'a BTreeSet<String>,
     /// The sources whose contracts are compiled to code.
     pub(super) with_code: &'a BTreeSet<String>,
+    /// Whether that code is left out, because an artifact has it.
+    pub(super) only_analysis: bool,
     /// Whether the syntax trees of the other sources are needed, too.
     pub(super) all_trees: bool,
 }
@@ -35,7 +37,7 @@ pub(super) fn evm_version(options: &CodeOptions, solc: &Version) -> EvmVersion {
 }
 
 /// The default EVM version of a solc release (its release notes).
-fn default_evm_version(solc: &Version) -> EvmVersion {
+pub(super) fn default_evm_version(solc: &Version) -> EvmVersion {
     match (solc.minor, solc.patch) {
         (..=4, ..=20) => EvmVersion::Homestead,
         (..=4, _) | (5, ..=4) => EvmVersion::Byzantium,
@@ -174,9 +176,10 @@ pub(super) fn input(graph: &Graph, settings: &Value, request: &Request<'_>) -> V
         "evm.deployedBytecode.linkReferences",
         "evm.deployedBytecode.immutableReferences",
     ];
+    let code = if request.only_analysis { &code[..2] } else { &code[..] };
     let wanted = request.wanted.iter().map(|name| {
         // Dependencies need only their ABI.
-        let of_contracts = if request.with_code.contains(name) { &code[..] } else { &code[..1] };
+        let of_contracts = if request.with_code.contains(name) { code } else { &code[..1] };
         (name.clone(), json!({ "": ["ast"], "*": of_contracts }))
     });
     let others = request.sources.iter().filter(|name| request.all_trees && !request.wanted.contains(*name));
@@ -219,7 +222,7 @@ pub(super) fn read_code(object: &str, pinned: &Pinned) -> Bytes {
 }
 
 /// Decodes hex. Library placeholders (`__$…$__`, or the older `__Name____`) become zeros.
-fn decode(object: &str) -> Vec<u8> {
+pub(super) fn decode(object: &str) -> Vec<u8> {
     let text = object.strip_prefix("0x").unwrap_or(object).as_bytes();
     let nibble = |byte: u8| (byte as char).to_digit(16).unwrap_or(0) as u8;
     let mut code = Vec::with_capacity(text.len() / 2);

@@ -23,8 +23,7 @@ pub(super) fn choose(
     project: &Project,
     edited: &BTreeSet<PathBuf>,
 ) -> BTreeMap<String, Wrapped> {
-    let (tests, others): (Vec<_>, Vec<_>) =
-        files.iter().partition(|(_, file)| project.role(&file.path) == FileRole::Test);
+    let (tests, others): (Vec<_>, Vec<_>) = files.iter().partition(|(_, file)| file.role == FileRole::Test);
     let [tested, used] =
         [tests, others].map(|files| BTreeSet::from_iter(files.into_iter().flat_map(|(_, file)| &file.imports)));
     let products = || files.iter().filter(|(name, file)| is_product(project, name, file));
@@ -48,5 +47,5 @@ pub(super) fn deployable<'a>(files: &'a BTreeMap<String, File>, project: &'a Pro
 }
 
 fn is_product(project: &Project, name: &str, file: &File) -> bool {
-    project.role(&file.path) == FileRole::Contract && project.config.products().support(name, "").is_none()
+    file.role == FileRole::Contract && project.config.products().support(name, "").is_none()
 }

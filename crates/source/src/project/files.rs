@@ -1,7 +1,7 @@
 //! The files of a project, and the [`FileRole`] of each. Roles follow from paths and names alone: no file is opened.
 
 use std::{
-    collections::{BTreeSet, VecDeque},
+    collections::{BTreeMap, BTreeSet, VecDeque},
     fs,
     path::{Path, PathBuf},
 };
@@ -59,18 +59,19 @@ impl Project {
     /// tests and scripts. A file that is compiled only when imported is a dependency, as are the files of a nested
     /// project.
     pub fn role(&self, file: &Path) -> FileRole {
+        self.role_among(file, &mut BTreeMap::new())
+    }
+
+    /// [`role`](Self::role) for one of many files. `roots` remembers which folders are the roots of projects.
+    pub(crate) fn role_among(&self, file: &Path, roots: &mut BTreeMap<PathBuf, bool>) -> FileRole {
         let file = self.inside(file);
-        let is_nested = || {
-            let folders = file.ancestors().skip(1);
-            folders.take_while(|folder| *folder != self.root && folder.starts_with(&self.root)).any(is_root)
-        };
-        if self.sources.contains(&file) {
-            FileRole::Contract
-        } else if is_nested() {
-            FileRole::Dependency
-        } else {
-            self.role_of(&file)
-        }
+        let role = self.role_of(&file);
+        let mut folders =
+            file.ancestors().skip(1).take_while(|folder| *folder != self.root && folder.starts_with(&self.root));
+        let is_nested = role != FileRole::Dependency
+            && !self.sources.contains(&file)
+            && folders.any(|folder| *roots.entry(folder.to_owned()).or_insert_with(|| is_root(folder)));
+        if is_nested { FileRole::Dependency } else { role }
     }
 
     /// Whether the setting `exclude` keeps the file's contracts from being fuzzed.

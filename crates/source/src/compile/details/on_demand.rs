@@ -73,7 +73,7 @@ impl OnDemand {
         let roots = [self.project.files_and_tests(), self.project.script_files()].concat();
         let files = Graph::follow(&self.project, self.trusted, roots, &self.texts).files.into_iter();
         let files = files.map(|(name, file)| {
-            let contracts = [file.header.contracts, file.header.libraries].concat();
+            let contracts = [&file.header.contracts[..], &file.header.libraries].concat();
             LazyFile { name, path: file.path, contracts, compiled: OnceLock::new() }
         });
         files.collect()

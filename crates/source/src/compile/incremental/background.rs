@@ -3,6 +3,7 @@
 
 use crate::{
     compile::{
+        artifacts::Artifacts,
         batch::{Batch, Failures},
         cache::Cache,
         closures::FileId,
@@ -38,6 +39,7 @@ pub(super) struct Job {
     /// Each file with its cache key.
     pub(super) files: BTreeMap<FileId, String>,
     pub(super) cache: Cache,
+    pub(super) artifacts: Option<Arc<Artifacts>>,
 }
 
 /// The results of a job.
@@ -117,6 +119,7 @@ fn work(orders: &Receiver<Order>, notify: &dyn Fn()) {
         let compile = || {
             let _span = tracing::debug_span!("background").entered();
             let batch = Batch::new(&job.project, &job.graph, solc, job.profile, job.how, &mut job.cache, &mut failures);
+            let batch = batch.reusing(job.artifacts.as_deref());
             let outcome = batch.incremental(&job.inlining, &is_cancelled).run(job.files.keys().copied().collect());
             outcome.unanswered.map(|error| error.to_string())
         };

@@ -1,13 +1,16 @@
 //! A [`Draft`] compiles unsaved text ahead of time. Its results are cache entries, so a save of the same text needs no solc.
 
 use super::background::{Background, Finished, IDLE, Job, Running};
-use crate::compile::{deep_json, graph::Graph, header::Header};
+use crate::compile::{deep_json, graph::Graph, header::Header, solc::waiting};
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     path::PathBuf,
     sync::{Arc, Mutex, PoisonError},
-    time::Instant,
+    time::{Duration, Instant},
 };
+
+/// The time that a new process of npm's solc needs to catch up with a warm one. Heuristic.
+const COLD_START: Duration = Duration::from_secs(1);
 
 /// The unsaved contents of files, by path.
 pub type Unsaved = BTreeMap<PathBuf, Arc<str>>;
@@ -16,11 +19,21 @@ pub type Unsaved = BTreeMap<PathBuf, Arc<str>>;
 #[derive(Debug)]
 pub(super) struct Draft {
     thread: Background,
-    running: Option<(Running, Arc<Graph>)>,
+    running: Option<Drafting>,
     /// When the last job ended. A cold process is slower than the warm one that compiles saves.
     last_answer: Arc<Mutex<Option<Instant>>>,
-    /// Whether waiting for the running job is no slower than compiling its files again.
-    is_worth_waiting: bool,
+}
+
+/// A job whose results were not taken yet.
+#[derive(Debug)]
+struct Drafting {
+    job: Running,
+    /// The cache keys of its files.
+    keys: BTreeSet<String>,
+    /// The digests of those files and their imports, by name.
+    sources: BTreeMap<String, String>,
+    /// From then on, waiting for it is no slower than compiling its files again.
+    is_ahead_at: Instant,
 }
 
 impl Draft {
@@ -29,30 +42,51 @@ impl Draft {
         let answer = last_answer.clone();
         let thread =
             Background::start(move || *answer.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now()))?;
-        Ok(Self { thread, running: None, last_answer, is_worth_waiting: false })
+        Ok(Self { thread, running: None, last_answer })
     }
 
-    /// Runs a job, replacing the previous job. A save blocks only on production files.
+    /// Runs a job in place of the previous one, unless that compiles the same. A save blocks only on production files.
     pub(super) fn run(&mut self, job: Job, has_production_files: bool) {
+        let (graph, keys) = (&job.graph, BTreeSet::from_iter(job.files.values().cloned()));
+        if self.running.as_ref().is_some_and(|running| running.keys == keys) {
+            return;
+        }
         let last_answer = *self.last_answer.lock().unwrap_or_else(PoisonError::into_inner);
         // Cancelling a job ends its process.
         let is_warm = self.running.is_none() && last_answer.is_some_and(|at| at.elapsed() < IDLE);
-        self.is_worth_waiting = is_warm || !has_production_files;
-        let graph = job.graph.clone();
-        self.running = Some((self.thread.run(job), graph));
+        let is_behind = !is_warm && has_production_files && !job.solc.is_native();
+        let is_ahead_at = Instant::now() + if is_behind { COLD_START } else { Duration::ZERO };
+        let imported = graph.closures.union(job.files.keys().copied());
+        let sources =
+            graph.closures.names(&imported).map(|it| (it.to_owned(), graph.files[it].digest.clone())).collect();
+        self.running = Some(Drafting { job: self.thread.run(job), keys, sources, is_ahead_at });
     }
 
-    /// Takes the last job's results for a build of `graph`. May wait for a job on identical sources; cancels any other
-    /// job.
-    pub(super) fn take(&mut self, graph: &Graph, gives_up: &dyn Fn() -> bool) -> Option<Finished> {
-        let (running, drafted) = self.running.take()?;
-        let is_same = drafted.files.values().map(|it| &it.digest).eq(graph.files.values().map(|it| &it.digest));
-        if is_same && self.is_worth_waiting { running.wait(gives_up) } else { running.finished() }
+    /// Takes the last job's results for a build of `graph`. Waits for a job whose texts are all saved now, and cancels one
+    /// whose files were `changed` otherwise. Any other job goes on.
+    pub(super) fn take(
+        &mut self,
+        graph: &Graph,
+        changed: &BTreeSet<String>,
+        gives_up: &dyn Fn() -> bool,
+    ) -> Option<Finished> {
+        let sources = &self.running.as_ref()?.sources;
+        let differs = |name: &&String| graph.files.get(*name).map(|file| &file.digest) != sources.get(*name);
+        let unsaved = BTreeSet::from_iter(sources.keys().filter(differs).cloned());
+        if !unsaved.is_empty() && unsaved.is_disjoint(changed) {
+            return self.finished();
+        }
+        let Drafting { job, is_ahead_at, .. } = self.running.take()?;
+        if unsaved.is_empty() && is_ahead_at <= Instant::now() {
+            waiting(|| job.wait(gives_up))
+        } else {
+            job.finished()
+        }
     }
 
     /// The results of the last job, if it has finished.
     pub(super) fn finished(&mut self) -> Option<Finished> {
-        let finished = self.running.as_ref()?.0.finished()?;
+        let finished = self.running.as_ref()?.job.finished()?;
         self.running = None;
         Some(finished)
     }

@@ -1,6 +1,6 @@
 //! An [`IncrementalCompiler`] answers a save as soon as the production contracts are compiled.
 //!
-//! - A file is recompiled only if it inlines a changed body, or imports a changed interface (`inlining.rs`).
+//! - A file is recompiled only if it inlines a changed body, or uses a changed declaration (`inlining.rs`).
 //! - Tests are linked to the new code of the contracts that they deploy (`link.rs`).
 //! - Tests that do need solc are compiled in the background, and join a later build.
 //! - So are the production files of a large project that were never compiled, except the open file and its imports (`first.rs`).
@@ -20,12 +20,12 @@ use super::{
     compiler::Compiler,
     graph::Graph,
     inlining::Inlining,
-    link,
+    linked::link_tests,
     names::Names,
     standard_json::CodeGeneration,
     stub::Stub,
 };
-use crate::project::{FileRole, Project, read_text};
+use crate::project::{Project, read_text};
 use background::{Background, Finished, Job, Running};
 use backlog::Backlog;
 use draft::Draft;
@@ -147,20 +147,19 @@ impl IncrementalCompiler {
     pub fn draft(&mut self, project: &Project, unsaved: &Unsaved) {
         let finished = self.draft.finished();
         self.keep(finished);
-        let graph = Arc::new(Graph::read_with(project, self.compiler.trusted, unsaved));
-        let names = graph
-            .files
-            .values()
-            .map(|file| self.names.get(&file.digest).cloned().unwrap_or_else(|| Arc::new(Names::of(file))));
+        let graph = self.compiler.graph(project, unsaved);
+        let names = graph.files.iter().map(|(name, file)| {
+            self.names.get(&file.digest).cloned().unwrap_or_else(|| Arc::new(Names::of(name, file)))
+        });
         let names = names.collect();
         let (mut compilation, mut units) = self.compiler.begin(project, &graph);
-        let (inlining, tests) = self.inlining(project, &graph, names, &units);
+        let (inlining, tests) = self.inlining(&graph, names, &units);
         if project.compiler.via_ir {
             self.choose_fast(&mut compilation, &inlining, &mut units, &tests);
         }
         let is_awaited = |id: FileId| !tests.contains(&id) && self.built.contains(graph.closures.name(id));
         units.retain(|unit| is_awaited(unit.id) || unsaved.contains_key(&graph.file(unit.id).path));
-        let look_up = Incremental { inlining: &inlining, is_cancelled: &|| false, only_cached: true };
+        let look_up = Incremental { inlining: &inlining, is_cancelled: &|| false, only_cached: true, is_last: false };
         self.compiler.compile(&mut compilation, units, Some(look_up));
         let Some(first) = compilation.uncached.first() else { return };
         let fits =
@@ -176,15 +175,15 @@ impl IncrementalCompiler {
     /// If `was_saved` returns true and a source has changed on disk, a long compilation is cancelled and the build is
     /// incomplete.
     pub fn build(&mut self, project: &Project, was_saved: &dyn Fn() -> bool) -> Build {
-        let (started, graph) = (Instant::now(), Arc::new(self.graph(project)));
+        let (started, graph) = (Instant::now(), self.compiler.graph(project, &self.unsaved));
         let is_edited = || {
             let mut own = graph.files.values().filter(|file| !file.foreign);
             own.any(|file| !read_text(&file.path).is_ok_and(|text| *text == *file.text))
         };
         let is_cancelled = || started.elapsed() > CANCEL_AFTER && was_saved() && is_edited();
         self.collect();
-        let names = self.read_names(&graph);
-        let drafted = self.draft.take(&graph, &is_cancelled);
+        let (names, changed) = self.read_names(&graph);
+        let drafted = self.draft.take(&graph, &changed, &is_cancelled);
         self.keep(drafted);
         loop {
             let (build, unlinkable) = self.attempt(project, &graph, names.clone(), &is_cancelled);
@@ -193,13 +192,6 @@ impl IncrementalCompiler {
                 return build;
             }
             self.unlinkable.extend(unlinkable);
-        }
-    }
-
-    fn graph(&self, project: &Project) -> Graph {
-        match self.unsaved.is_empty() {
-            true => self.compiler.graph(project),
-            false => Graph::read_with(project, self.compiler.trusted, &self.unsaved),
         }
     }
 
@@ -222,22 +214,22 @@ impl IncrementalCompiler {
         }
     }
 
-    /// The names in each file. Records and reports which files changed.
-    fn read_names(&mut self, graph: &Graph) -> Vec<Arc<Names>> {
+    /// The names in each file, and the files that changed. Records and reports those.
+    fn read_names(&mut self, graph: &Graph) -> (Vec<Arc<Names>>, BTreeSet<String>) {
         let known = std::mem::take(&mut self.names);
         let changed = graph.files.iter().filter(|(_, file)| !file.foreign && !known.contains_key(&file.digest));
         let changed: BTreeSet<String> = changed.map(|(name, _)| name.clone()).collect();
         if let Some(first) = changed.first() {
             (self.listener)(CompilerEvent::Compiling(and_others(first, changed.len())));
-            self.changed = changed;
+            self.changed.clone_from(&changed);
             self.unanswered.clear();
         }
-        let read = graph.files.values().map(|file| {
-            let names = known.get(&file.digest).cloned().unwrap_or_else(|| Arc::new(Names::of(file)));
+        let read = graph.files.iter().map(|(name, file)| {
+            let names = known.get(&file.digest).cloned().unwrap_or_else(|| Arc::new(Names::of(name, file)));
             self.names.insert(file.digest.clone(), names.clone());
             names
         });
-        read.collect()
+        (read.collect(), changed)
     }
 
     /// A build, and the tests in it that could not be linked.
@@ -249,7 +241,7 @@ impl IncrementalCompiler {
         is_cancelled: &dyn Fn() -> bool,
     ) -> (Build, Vec<String>) {
         let (mut compilation, mut units) = self.compiler.begin(project, graph);
-        let (inlining, tests) = self.inlining(project, graph, names, &units);
+        let (inlining, tests) = self.inlining(graph, names, &units);
         let mut backlog = Backlog::default();
         if project.compiler.via_ir {
             backlog.via_ir = self.choose_fast(&mut compilation, &inlining, &mut units, &tests);
@@ -260,7 +252,7 @@ impl IncrementalCompiler {
         let production_names: Vec<&str> = production.iter().map(|unit| graph.closures.name(unit.id)).collect();
         let rest = first::deferrable(graph, &production, &self.built, self.open.as_deref());
         deferred.extend(production.extract_if(.., |unit| rest.contains(&unit.id)));
-        let incremental = Incremental { inlining: &inlining, is_cancelled, only_cached: false };
+        let incremental = Incremental { inlining: &inlining, is_cancelled, only_cached: false, is_last: false };
         self.compiler.compile(&mut compilation, production, Some(incremental));
         self.compiler.compile(&mut compilation, deferred, Some(Incremental { only_cached: true, ..incremental }));
         self.needs_via_ir.append(&mut compilation.too_deep);
@@ -269,14 +261,11 @@ impl IncrementalCompiler {
         let built = production_names.into_iter().filter(|name| !compilation.later.contains(*name));
         self.built.extend(built.map(str::to_owned));
 
-        let files: Vec<_> = compilation.compiled.iter().map(|(id, output)| (*id, output.file.clone())).collect();
         let fast: BTreeSet<_> = compilation.fast.iter().map(|id| &graph.file(*id).path).collect();
-        let mut build = self.compiler.finish(compilation);
+        let (mut build, unlinkable) = self.compiler.finish_linked(compilation);
         build.diagnostics.retain(|it| {
             !(fast.contains(&it.file) && it.code.as_deref().is_some_and(|code| SIZE_WARNINGS.contains(&code)))
         });
-        let embeddings = files.iter().map(|(id, file)| (graph.closures.name(*id), &file.embeddings[..]));
-        let unlinkable = link::link(&mut build, embeddings);
         let measuring = tests.iter().filter(|id| inlining.measures_gas(graph, **id)).map(|id| &graph.file(*id).path);
         self.mark_provisional(&build, &fast, &measuring.collect());
         // Keep the background job while a file has errors: its output is probably needed after the fix.
@@ -299,19 +288,11 @@ impl IncrementalCompiler {
     /// The inlining dependencies of each file, and the files to defer.
     fn inlining(
         &self,
-        project: &Project,
         graph: &Graph,
         names: Vec<Arc<Names>>,
         units: &[PendingFile],
     ) -> (Arc<Inlining>, BTreeSet<FileId>) {
-        let mut inlining = Inlining::of(graph, names);
-        let tests = tests(project, graph, &inlining, units);
-        let versions: BTreeMap<_, _> =
-            units.iter().map(|unit| (unit.id, (unit.candidates.front(), unit.profile))).collect();
-        for test in tests.iter().filter(|test| !self.unlinkable.contains(graph.closures.name(**test))) {
-            inlining.link(graph, *test, |file| versions.get(&file) == versions.get(test));
-        }
-        (Arc::new(inlining), tests)
+        link_tests(graph, names, units, &|_, test| !self.unlinkable.contains(graph.closures.name(test)))
     }
 
     /// The job for some files that share a compiler and its settings.
@@ -325,11 +306,12 @@ impl IncrementalCompiler {
             how: files[0].how,
             files: files.iter().map(|file| (file.id, file.key.clone())).collect(),
             cache: self.compiler.cache.clone(),
+            artifacts: self.compiler.artifacts.clone(),
         }
     }
 
-    /// Switches files that have no via-IR build to the fast build. Returns the files to compile with via-IR in the
-    /// background.
+    /// Switches files that have no via-IR build, cached or among the artifacts, to the fast build. Returns the files to
+    /// compile with via-IR in the background.
     fn choose_fast(
         &mut self,
         compilation: &mut Compilation<'_>,
@@ -343,10 +325,12 @@ impl IncrementalCompiler {
             !self.needs_via_ir.contains(name) && !self.unlinkable.contains(name) && !inlining.inputs(id).reads_bytecode
         };
         let mut uncached = Vec::new();
-        for (solc, profile, files) in self.compiler.by_compiler(compilation, units) {
-            let Compiler { cache, failures, .. } = &mut self.compiler;
+        for (solc, profile, mut files) in self.compiler.by_compiler(compilation, units) {
+            let Compiler { cache, failures, artifacts, .. } = &mut self.compiler;
             let batch = Batch::new(project, graph, &solc, profile, CodeGeneration::Configured, cache, failures);
-            let missing = batch.incremental(inlining, &|| false).look_up(files).uncached;
+            let mut batch = batch.incremental(inlining, &|| false).reusing(artifacts.as_deref());
+            files.retain(|id| !batch.has_artifact(*id));
+            let missing = batch.look_up(files).uncached;
             uncached.extend(Uncached::all(project, &solc, profile, CodeGeneration::Configured, missing));
         }
         // A factory and the contracts that it creates need the same settings, or the created code is not recognised.
@@ -403,16 +387,4 @@ impl IncrementalCompiler {
         let current = self.running.as_ref().and_then(|(_, files)| files.values().min());
         self.status = current.map(|name| backlog.describe(name));
     }
-}
-
-/// The files to defer: tests, their handlers, and optional files. Plain mocks are not deferred, since worlds deploy
-/// them.
-fn tests(project: &Project, graph: &Graph, inlining: &Inlining, units: &[PendingFile]) -> BTreeSet<FileId> {
-    let is_test = |id: &FileId| {
-        inlining.has_tests(*id) && project.role(&graph.file(*id).path) == FileRole::Test
-            || graph.optional.contains(graph.closures.name(*id))
-    };
-    let (tests, others): (Vec<_>, Vec<_>) = units.iter().map(|unit| unit.id).partition(is_test);
-    let needed = graph.closures.union(others);
-    tests.into_iter().filter(|id| !needed.contains(*id)).collect()
 }
