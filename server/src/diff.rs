@@ -108,7 +108,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
         || Compiler::sharing(&toolchain, &cache_folder(&project), &project.root, &project.root, arguments.trust);
     let file = given_file(&arguments.path, &project)?;
     let edited = baseline.edited(&project).chain(file.clone()).collect();
-    let build = Arc::new(compiler().only(file.clone()).comparing(edited).build(&project));
+    let build = Arc::new(compiler().only(file.clone()).comparing(edited).build_linked(&project));
     let (before, seed) = (baseline.build_for(&project, &build, compiler)?, arguments.seed.unwrap_or_else(random_seed));
     let mut report = match &before {
         Some(before) => compare(arguments, &project, [before, &build], file.as_deref(), seed, &interrupted)?,

@@ -1,6 +1,6 @@
 //! The build of a [`Baseline`] that the behaviour diff needs.
 
-use super::revision::{Baseline, first_error, is_written, without_via_ir};
+use super::revision::{Baseline, Job, first_error, is_written, without_via_ir};
 use anyhow::{Result, bail};
 use bellwether::{
     compile::{Build, Compiler, Source, SourceId},
@@ -8,11 +8,7 @@ use bellwether::{
     harness::HarnessKind,
     project::Project,
 };
-use std::{
-    collections::BTreeSet,
-    path::{Path, PathBuf},
-    sync::Arc,
-};
+use std::{collections::BTreeSet, path::Path, sync::Arc};
 
 impl Baseline {
     /// Notes on the files that exist in only one version. If `only` is set, other files are not listed.
@@ -64,8 +60,8 @@ impl Baseline {
         );
         self.built.take_if(|(_, known)| !files.is_subset(known));
         let compile = || {
-            let roots: Vec<PathBuf> = files.iter().cloned().collect();
-            (Arc::new(compiler().build_overlaid(&without_via_ir(&earlier), roots, &texts)), files)
+            let job = Job { project: without_via_ir(&earlier), files: files.iter().cloned().collect(), texts };
+            (job.run(compiler()), files)
         };
         let (before, _) = self.built.get_or_insert_with(compile);
         // The diff reports each file that fails. Without any, it would see no edit.

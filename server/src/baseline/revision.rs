@@ -14,7 +14,7 @@ use bellwether::{
 use std::{
     collections::{BTreeMap, BTreeSet},
     path::{Path, PathBuf},
-    sync::Arc,
+    sync::{Arc, Mutex, PoisonError},
 };
 
 /// Source texts by absolute path.
@@ -184,14 +184,21 @@ impl Baseline {
 
 /// Some files of a baseline, ready to be compiled.
 pub(super) struct Job {
-    project: Project,
+    pub(super) project: Project,
     pub(super) files: Vec<PathBuf>,
-    texts: Texts,
+    pub(super) texts: Texts,
 }
 
+type Turn = Arc<Mutex<()>>;
+
 impl Job {
+    /// Jobs with the same settings take turns, so that the second finds their common files in the cache.
     pub(super) fn run(self, mut compiler: Compiler) -> Arc<Build> {
-        Arc::new(compiler.build_overlaid(&self.project, self.files, &self.texts))
+        static TURNS: Mutex<BTreeMap<(PathBuf, bool), Turn>> = Mutex::new(BTreeMap::new());
+        let key = (self.project.root.clone(), self.project.compiler.via_ir);
+        let turn = TURNS.lock().unwrap_or_else(PoisonError::into_inner).entry(key).or_default().clone();
+        let _turn = turn.lock().unwrap_or_else(PoisonError::into_inner);
+        Arc::new(compiler.build_baseline(&self.project, self.files, &self.texts))
     }
 }
 

@@ -1,0 +1,7 @@
+//! What solc is spared: unchanged tests, drafts, the baseline, and the output of other tools.
+
+#![cfg(unix)]
+
+mod artifacts;
+mod linking;
+mod workspace;
