@@ -51,7 +51,7 @@ fn finding(reported: &ReportedFinding, is_open: bool) -> Markup {
             @if let Some(ignored) = &finding.ignored { p.aside { "Ignored: " (ignored.reason) } }
             (excerpt(finding))
             @if let Some(compared) = finding.comparison.told() { p.compared { (with_code(&compared)) } }
-            ol.story { @for it in &finding.story.steps { (step(it)) } }
+            ol.story { @for it in &finding.story.folded() { (step(it)) } }
             p { (with_code(&finding.because)) }
             @if !copies.is_empty() {
                 p { "The same in" }

@@ -16,6 +16,7 @@ mod fix;
 mod identity;
 mod ignore;
 mod line_values;
+mod loops;
 mod model;
 mod moved;
 mod on_base;
@@ -40,6 +41,7 @@ mod wrapper;
 
 pub use self::{
     ignore::{HINT, NON_ORACLES, ignored_at},
+    loops::Loop,
     regression::{Assertion, pinning_test, test_path, verify_pin},
     signatures::Signatures,
     slots::Slots,

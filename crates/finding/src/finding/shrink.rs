@@ -16,14 +16,17 @@ mod large;
 mod nested;
 mod passes;
 mod repeats;
+mod rounds;
 mod setup;
 mod test_steps;
 mod together;
 
+use super::loops::Loop;
 use crate::{harness::Harness, input::Sequence};
 use attempt::{Attempt, MAX_TRIES};
 use passes::Step;
 pub(super) use repeats::merged_repeats;
+use rounds::{long_loop, resized};
 
 /// The smallest sequence found for which `fails` still holds. `fails` must hold for `sequence`.
 pub fn shrink(harness: &Harness, sequence: &Sequence, mut fails: impl FnMut(&Sequence) -> bool) -> Sequence {
@@ -61,9 +64,18 @@ impl Shrinker {
     /// `None`. Returns whether shrinking has finished.
     pub fn run(&mut self, harness: &Harness, mut fails: impl FnMut(&Sequence) -> Option<bool>) -> bool {
         loop {
+            let folded = long_loop(&self.best).filter(|_| self.step.folds_loop());
+            let best = folded.map_or_else(|| self.best.clone(), |of| resized(&self.best, of, 1));
+            let unrolled = |sequence: &Sequence, of: Loop| resized(sequence, Loop { rounds: 1, ..of }, of.rounds);
+            let length = best.transactions.len();
+            let mut fails = |candidate: &Sequence| match folded {
+                None => fails(candidate),
+                Some(of) if candidate.transactions.len() == length => fails(&unrolled(candidate, of)),
+                Some(_) => Some(false),
+            };
             let mut attempt = Attempt {
                 harness,
-                best: self.best.clone(),
+                best,
                 fails: &mut fails,
                 answers: &mut self.answers,
                 asked: 0,
@@ -74,10 +86,10 @@ impl Shrinker {
             if attempt.interrupted {
                 return false;
             }
-            self.best = attempt.best;
+            let best = attempt.best;
+            self.best = folded.map_or_else(|| best.clone(), |of| unrolled(&best, of));
             self.answers.clear();
-            let Some(next) = self.step.next(&self.best, self.best != self.before).filter(|_| self.tries < MAX_TRIES)
-            else {
+            let Some(next) = self.step.next(&best, self.best != self.before).filter(|_| self.tries < MAX_TRIES) else {
                 return true;
             };
             if next == Step::FIRST {

@@ -3,6 +3,7 @@
 
 use super::escape::{code_span, escape_markdown};
 use super::{
+    loops::Loop,
     signatures::decoded_error,
     slots::{Slots, number},
 };
@@ -22,6 +23,9 @@ use crate::{
 use alloy_primitives::{Address, U256};
 use foundry_compilers::artifacts::StorageLayout;
 use std::{cell::RefCell, collections::BTreeMap, fmt::Write};
+
+/// The maximum number of changes that are shown for a loop, or for a call in a summary.
+pub(super) const MAX_CHANGES: usize = 5;
 
 /// A variable that a call changed.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -71,6 +75,34 @@ impl Step {
         self.changes.iter().map(describe)
     }
 
+    /// Whether two steps differ at most in their changes.
+    pub(super) fn repeats(&self, other: &Self) -> bool {
+        !self.is_setup
+            && (&self.call, &self.sender, &self.ending, &self.wait)
+                == (&other.call, &other.sender, &other.ending, &other.wait)
+    }
+
+    /// Rounds of `period` steps as one step with their combined changes: `(open(), bob: close()) × 50`.
+    pub(super) fn of_rounds(steps: &[Self], period: usize) -> Self {
+        let mut changes: Vec<Change> = Vec::new();
+        for change in steps.iter().flat_map(|step| &step.changes) {
+            let has_room = changes.len() < MAX_CHANGES;
+            match changes.iter_mut().find(|known| known.name == change.name) {
+                Some(known) => known.after.clone_from(&change.after),
+                None => changes.extend(has_room.then(|| change.clone())),
+            }
+        }
+        let (first, rounds) = (&steps[0], steps.len() / period);
+        let later = String::from_iter(steps[1..period].iter().map(|step| {
+            let wait = if step.wait.is_empty() { String::new() } else { format!("after {} ", step.wait) };
+            let sender = if step.sender == first.sender { String::new() } else { format!("{}: ", step.sender) };
+            format!(", {wait}{sender}{}", step.call)
+        }));
+        let round = if period == 1 { first.call.clone() } else { format!("({}{later})", first.call) };
+        let wait = if first.wait.is_empty() { String::new() } else { format!("{} each", first.wait) };
+        Self { call: format!("{round} × {rounds}"), wait, changes, ..first.clone() }
+    }
+
     /// The prefix for a change that was rolled back.
     fn until(&self) -> &'static str {
         if self.failed { "before the revert, " } else { "" }
@@ -78,17 +110,27 @@ impl Step {
 }
 
 impl Story {
+    /// The steps, with each loop as one.
+    #[doc(hidden)]
+    pub fn folded(&self) -> Vec<Step> {
+        let step = |of: Loop| match &self.steps[of.range()] {
+            [only] => only.clone(),
+            steps => Step::of_rounds(steps, of.period),
+        };
+        Loop::split(&self.steps, Step::repeats).into_iter().map(step).collect()
+    }
+
     /// The calls after the setup, on one line. Without such calls, the last setup step.
     pub fn calls(&self, separator: &str) -> String {
         let setup = self.steps.iter().filter(|step| step.is_setup).count();
         let skip = setup.min(self.steps.len().saturating_sub(1));
-        self.steps.iter().skip(skip).map(|step| step.call.as_str()).collect::<Vec<_>>().join(separator)
+        self.folded().iter().skip(skip).map(|step| step.call.as_str()).collect::<Vec<_>>().join(separator)
     }
 
     /// Numbered lines of plain text, indented by two spaces.
     pub fn to_text(&self) -> String {
         let mut text = String::new();
-        for (number, step) in self.steps.iter().enumerate() {
+        for (number, step) in self.folded().iter().enumerate() {
             let wait = if step.wait.is_empty() { String::new() } else { format!("after {}, ", step.wait) };
             let _ = writeln!(text, "  {}. {wait}{}: {} → {}", number + 1, step.sender, step.call, step.ending);
             for change in step.told_changes() {
@@ -107,7 +149,7 @@ impl Story {
     #[doc(hidden)]
     pub fn to_linked_markdown(&self, link: impl Fn(&Step) -> Option<String>) -> String {
         let mut text = String::new();
-        for (number, step) in self.steps.iter().enumerate() {
+        for (number, step) in self.folded().iter().enumerate() {
             let wait = if step.wait.is_empty() { String::new() } else { format!("*{} later*, ", step.wait) };
             let verb = if step.call.starts_with("new ") { "deploys" } else { "calls" };
             let [sender, ending] = [&step.sender, &step.ending].map(|text| escape_markdown(text));
@@ -263,7 +305,7 @@ impl CreatedNames {
         new.reverse();
         for at in new {
             let code = state.code(at);
-            let kind = harness.created_kind(&code);
+            let kind = harness.kind_at(state, at);
             let recognised = || {
                 let program = *harness.programs.recognise(&code, Stage::Runtime).first()?;
                 Some(&harness.build.contract(harness.programs.get(program).contract).name)

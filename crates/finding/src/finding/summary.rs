@@ -1,7 +1,7 @@
 //! Abridges a counterexample for hovers and terminals: the setup takes one line, repeated calls appear once, and only
 //! state that the failing call depends on is shown. The trace has the rest.
 
-use super::story::{Change, Step, Story, ending, sender};
+use super::story::{Change, MAX_CHANGES, Step, Story, ending, sender};
 use crate::{
     evm::{CHEATCODE_ADDRESS, CallKind, CallNode, Outcome, SlotAccess, Status},
     harness::{self, Harness, HarnessKind},
@@ -14,8 +14,6 @@ use alloy_dyn_abi::DynSolType;
 use alloy_primitives::{Log, keccak256};
 use std::cmp::Reverse;
 
-/// The maximum number of changes that are shown for one call.
-const MAX_CHANGES: usize = 5;
 /// The minimum number of consecutive identical calls that are folded into one step.
 const MIN_REPEATS: usize = 3;
 /// The maximum number of characters shown of a logged failure.
@@ -70,10 +68,8 @@ impl Summary {
             last.ending = reason;
         }
         let (setup, calls) = steps.split_at(steps.iter().filter(|step| step.is_setup).count());
-        let is_repeat = |one: &Step, next: &Step| {
-            (&one.call, &one.sender, &one.ending, &one.wait) == (&next.call, &next.sender, &next.ending, &next.wait)
-        };
-        let calls = calls.chunk_by(is_repeat).flat_map(folded);
+        let calls = Story { steps: calls.to_vec() }.folded();
+        let calls = calls.chunk_by(Step::repeats).flat_map(folded);
         let repeated = harness.test_steps(&sequence.setup);
         let (setup, of_test) = setup.split_at(setup.len().saturating_sub(repeated.len()));
         let of_test = of_test.iter().zip(repeated).filter(|(_, step)| !harness.is_mark(step)).map(|(it, _)| it.clone());
@@ -120,18 +116,7 @@ fn setup_line(harness: &Harness, sequence: &Sequence, setup: &[Step]) -> Option<
 
 /// A run of identical calls as one step with their combined changes.
 fn folded(run: &[Step]) -> Vec<Step> {
-    if run.len() < MIN_REPEATS {
-        return run.to_vec();
-    }
-    let mut changes: Vec<Change> = Vec::new();
-    for change in run.iter().flat_map(|step| &step.changes) {
-        match changes.iter_mut().find(|known| known.name == change.name) {
-            Some(known) => known.after.clone_from(&change.after),
-            None => changes.push(change.clone()),
-        }
-    }
-    changes.truncate(MAX_CHANGES);
-    vec![Step { call: format!("{} × {}", run[0].call, run.len()), changes, ..run[0].clone() }]
+    if run.len() < MIN_REPEATS { run.to_vec() } else { vec![Step::of_rounds(run, 1)] }
 }
 
 /// Why a test failed: the assertion that ds-test logged, or the call whose revert bubbled up.

@@ -7,11 +7,11 @@ use super::{
     replay::{CreatedContract, ReplayedStep},
     reserved::RESERVED,
     source_types::{SourceTypes, abi_entry},
-    write::{AttackerCallback, Call, CallBack, CallbackAction, Code, Expect, Form, Suite},
+    write::{AttackerCallback, Call, CallBack, CallbackAction, Code, Expect, Form, Repeats, Suite},
 };
 use crate::{
     evm::{CHEATCODE_ADDRESS, DEFAULT_SENDER, Snapshot, signatures::Signature},
-    finding::story::wait,
+    finding::{loops::Loop, story::wait},
     harness::{Action, Harness},
     input::{Deed, Deployment, FunctionKind, InstanceId, Parameter, Reaction, Transaction, Value, print::Names},
     oracle::{Evidence, Expected},
@@ -161,11 +161,42 @@ impl<'a> Writer<'a> {
                 .as_deref()
                 .map(|reaction| Box::new(self.attacker_callback(reaction, transaction))),
             statements: self.take_statements(),
+            repeats: None,
         };
         if let (Some(created), Some(name)) = (created, &call.creates) {
             self.declare(created.address, name.clone());
         }
         call
+    }
+
+    /// The calls of a sequence. Of a loop, only the last round is written.
+    pub(super) fn calls(
+        &mut self,
+        transactions: &[Transaction],
+        steps: &[ReplayedStep],
+        expects: Vec<Expect>,
+    ) -> Vec<Call> {
+        let all =
+            Vec::from_iter(transactions.iter().zip(steps).zip(expects).map(|((call, step), it)| (call, step, it)));
+        let loops = Loop::split(&all, |(call, step, expect), (next, next_step, next_expect)| {
+            // A signature differs in each round, and a prank is stopped only once.
+            (call, step.succeeded, expect) == (next, next_step.succeeded, next_expect)
+                && step.signatures.is_empty()
+                && step.before.stop_cheatcode().is_none()
+        });
+        let mut calls = Vec::new();
+        for of in loops {
+            let round = of.range().end - of.period..of.range().end;
+            let repeats = (of.rounds > 1).then(|| {
+                let [earlier, later] = [round.start - of.period, round.start].map(|at| steps[at].before.moment());
+                let seconds = later.timestamp.saturating_sub(earlier.timestamp);
+                Repeats { of, seconds, blocks: later.number.saturating_sub(earlier.number) }
+            });
+            calls.extend(
+                all[round].iter().map(|(call, step, expect)| Call { repeats, ..self.call(call, step, *expect) }),
+            );
+        }
+        calls
     }
 
     fn typed(&self, transaction: &Transaction, creates: bool) -> Option<Form> {

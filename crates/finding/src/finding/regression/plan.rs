@@ -211,8 +211,7 @@ impl Plan {
         let given = given.or_else(|| funded_senders(&writer, transactions));
         let given = given.or_else(|| super::test_steps::recorded_accounts(&writer, sequence, transactions));
         let expects = expectations(finding, transactions, evidence);
-        let calls = transactions.iter().zip(steps).zip(expects);
-        let mut calls: Vec<Call> = calls.map(|((call, step), expect)| writer.call(call, step, expect)).collect();
+        let mut calls = writer.calls(transactions, steps, expects);
         let question = question(&writer, evidence)?;
         if let (Evidence::Tells(_), Some(last), Some((callee, _))) = (evidence, calls.last_mut(), &question) {
             read_during_callback(last, callee);

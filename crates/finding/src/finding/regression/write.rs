@@ -14,6 +14,7 @@ use super::{
 };
 use crate::{
     evm::{CHEATCODE_ADDRESS, Moment, START},
+    finding::loops::Loop,
     input::print::amount,
     oracle::Evidence,
     syntax::tokens::{renamed, tokens},
@@ -184,6 +185,16 @@ pub(super) struct Call {
     pub(super) reaction: Option<Box<AttackerCallback>>,
     /// Statements that build its arguments.
     pub(super) statements: Vec<String>,
+    /// The loop whose last round it belongs to.
+    pub(super) repeats: Option<Repeats>,
+}
+
+/// A loop, and the time that one round takes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Repeats {
+    pub(super) of: Loop,
+    pub(super) seconds: u64,
+    pub(super) blocks: u64,
 }
 
 /// The syntax of a call.

@@ -1,9 +1,11 @@
 //! The passes of the shrinker, in the order of one round. Rounds are repeated until one changes nothing.
 
-use super::attempt::Attempt;
+use super::{attempt::Attempt, rounds::long_loop};
 use crate::input::Sequence;
 
 enum Pass {
+    /// Removes calls.
+    Length,
     Sequence(fn(&mut Attempt<'_>)),
     /// Runs only if the fuzzer generated the setup.
     Setup(fn(&mut Attempt<'_>)),
@@ -14,7 +16,7 @@ enum Pass {
 const PASSES: [Pass; 19] = [
     Pass::Setup(|it| it.drop_unused_instances()),
     Pass::Sequence(|it| it.drop_test_steps()),
-    Pass::Sequence(|it| it.drop_calls()),
+    Pass::Length,
     Pass::Sequence(|it| it.drop_reactions()),
     Pass::Sequence(|it| it.rename_accounts()),
     Pass::Sequence(|it| it.rename_created()),
@@ -45,9 +47,18 @@ pub(super) enum Step {
 impl Step {
     pub(super) const FIRST: Self = Self::Pass(0, 0);
 
+    /// Whether the step sees one round of a long loop, and so changes all rounds alike.
+    pub(super) fn folds_loop(self) -> bool {
+        !matches!(self, Self::Pass(pass, _) if matches!(PASSES[pass], Pass::Length))
+    }
+
     pub(super) fn make(self, attempt: &mut Attempt<'_>) {
         let Self::Pass(pass, call) = self else { return attempt.round_large() };
         match PASSES[pass] {
+            Pass::Length => match long_loop(&attempt.best) {
+                Some(of) => attempt.shorten_loop(of),
+                None => attempt.drop_calls(),
+            },
             Pass::Sequence(run) => run(attempt),
             Pass::Setup(run) if !attempt.harness.has_fixed_setup() => run(attempt),
             Pass::Call(run) if call < attempt.best.transactions.len() => run(attempt, call),

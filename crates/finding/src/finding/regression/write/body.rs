@@ -2,7 +2,7 @@
 
 use super::{
     AttackerCallback, Call, CallBack, CallbackAction, Code, Creation, Expect, Form, GAS, Other, Place, Preparation,
-    Test, uses,
+    Repeats, Test, uses,
 };
 use crate::{
     evm::Moment,
@@ -95,8 +95,42 @@ impl Test {
             }
         }
         self.prepare(&self.after, &mut block, &mut body);
-        self.calls.iter().for_each(|call| self.step(call, &mut block, &mut body));
+        for calls in self.calls.chunk_by(|one, next| one.repeats == next.repeats) {
+            match calls[0].repeats {
+                Some(repeats) => self.repeat(calls, repeats, &mut block, &mut body),
+                None => calls.iter().for_each(|call| self.step(call, &mut block, &mut body)),
+            }
+        }
         body.text
+    }
+
+    /// Writes a loop, given the calls of its last round.
+    fn repeat(
+        &self,
+        round: &[Call],
+        Repeats { of, seconds, blocks }: Repeats,
+        block: &mut Option<Moment>,
+        body: &mut Lines,
+    ) {
+        // Via-IR assumes that `block.timestamp` is constant within a call, so the time is computed from the index.
+        let in_round = |last: u64, step: u64| {
+            let first = last.saturating_sub(step.saturating_mul(of.rounds as u64 - 1));
+            format!("{} + i * {}", grouped(&first.to_string()), grouped(&step.to_string()))
+        };
+        body.blank();
+        body.line(&format!("for (uint256 i = 0; i < {}; i++) {{", of.rounds));
+        body.indent = "    ";
+        for call in round {
+            if let Some((moment, _)) = &call.moment {
+                body.line(&format!("vm.warp({});", in_round(moment.timestamp, seconds)));
+                body.line(&format!("vm.roll({});", in_round(moment.number, blocks)));
+                body.block(*moment, block.replace(*moment));
+            }
+            call.statements.iter().for_each(|statement| body.line(statement));
+            self.one_call(call, body);
+        }
+        body.indent = "";
+        body.line("}");
     }
 
     fn prepare(&self, steps: &[Preparation], block: &mut Option<Moment>, body: &mut Lines) {

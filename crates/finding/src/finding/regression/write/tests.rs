@@ -44,6 +44,7 @@ fn call<const N: usize>(arguments: [&str; N]) -> Call {
         creates: None,
         reaction: None,
         statements: Vec::new(),
+        repeats: None,
     }
 }
 
