@@ -91,6 +91,8 @@ pub struct Targets {
     version: AtomicU64,
     /// Whether the proofs of unreachability were started.
     proved: AtomicBool,
+    /// The targets that annotations need. They guide the fuzzers, and are not reported.
+    of_annotations: Option<Box<Self>>,
 }
 
 impl Targets {
@@ -156,6 +158,16 @@ impl Targets {
         Self::new(groups.into_iter().map(|((line, fails), blocks)| (line, fails, blocks)), true)
     }
 
+    /// Adds the targets of annotations, each as its blocks.
+    pub(super) fn with_annotations(self, harness: &Harness, targets: Vec<Vec<At>>) -> Self {
+        let of_annotations = (!targets.is_empty()).then(|| {
+            let lines = Lines::of(&harness.build, &harness.programs);
+            let line = |(program, block): &At| lines.outer_line(*program, *block);
+            Box::new(Self::new(targets.into_iter().filter_map(|it| Some((line(it.first()?), false, it))), true))
+        });
+        Self { of_annotations, ..self }
+    }
+
     fn new(groups: impl Iterator<Item = (Line, bool, Vec<At>)>, named: bool) -> Self {
         let list: Vec<Target> = groups
             .map(|((source, line), fails, mut blocks)| {
@@ -200,36 +212,47 @@ impl Targets {
 
     /// Whether the schedule is used: the targets guide the fuzzers, and at least one of them is open.
     pub(super) fn guide(&self) -> bool {
+        self.has_open_named() || self.of_annotations.as_ref().is_some_and(|it| it.guide())
+    }
+
+    /// Whether a target of the user or of a change is open.
+    pub(super) fn has_open_named(&self) -> bool {
         self.named && self.open() > 0
     }
 
     /// A number that is incremented whenever the set of open targets changes.
     pub(super) fn version(&self) -> u64 {
-        self.version.load(Ordering::Acquire)
+        self.version.load(Ordering::Acquire) + self.of_annotations.as_ref().map_or(0, |it| it.version())
     }
 
-    /// The blocks of the open targets.
+    /// The blocks of the open targets that guide the fuzzers.
     pub(super) fn open_blocks(&self) -> Vec<At> {
+        let of_annotations = self.of_annotations.iter().flat_map(|it| it.open_blocks());
+        self.open_named_blocks().into_iter().chain(of_annotations).collect()
+    }
+
+    /// The blocks of the open targets of the user or of a change.
+    pub(super) fn open_named_blocks(&self) -> Vec<At> {
         let states = self.lock();
-        let open = self.list.iter().zip(states.iter()).filter(|(_, state)| **state == TargetState::Open);
+        let open = self.list.iter().zip(states.iter()).filter(|(_, state)| self.named && **state == TargetState::Open);
         open.flat_map(|(target, _)| target.blocks.iter().copied()).collect()
     }
 
-    /// Whether a block belongs to an open target.
+    /// Whether a block belongs to an open target that guides the fuzzers.
     pub(super) fn is_open_at(&self, at: At) -> bool {
         let states = self.lock();
         let is_open = |number: &u32| states[*number as usize] == TargetState::Open;
-        self.at.get(&at).is_some_and(|targets| targets.iter().any(is_open))
+        self.named && self.at.get(&at).is_some_and(|targets| targets.iter().any(is_open))
+            || self.of_annotations.as_ref().is_some_and(|it| it.is_open_at(at))
     }
 
     /// Marks the targets that a run entered as reached. Only needed for runs that covered something new.
     pub(super) fn reach(&self, observation: &Observation, now: impl Fn() -> (u64, Duration)) {
-        if self.open() == 0 {
-            return;
+        for targets in self.layers().filter(|it| it.open() > 0) {
+            let entered = observation.blocks.iter().filter_map(|visit| targets.at.get(&(visit.program, visit.block)));
+            let (executions, elapsed) = now();
+            targets.end(entered.flatten().copied(), TargetState::Reached { executions, elapsed });
         }
-        let entered = observation.blocks.iter().filter_map(|visit| self.at.get(&(visit.program, visit.block)));
-        let (executions, elapsed) = now();
-        self.end(entered.flatten().copied(), TargetState::Reached { executions, elapsed });
     }
 
     /// Marks the targets that are covered before the session starts as reached.
@@ -238,6 +261,7 @@ impl Targets {
         let covered = self.list.iter().zip(0..).filter(|(target, _)| target.blocks.iter().any(is_covered));
         let state = TargetState::Reached { executions: 0, elapsed: Duration::ZERO };
         self.end(covered.map(|(_, number)| number), state);
+        self.of_annotations.iter().for_each(|it| it.reach_covered(coverage));
     }
 
     /// True for the first caller, which then makes the proofs.
@@ -247,6 +271,15 @@ impl Targets {
 
     /// Marks the targets without a reachable block as unreachable.
     pub(super) fn prove(&self, mut is_reachable: impl FnMut(At) -> bool) {
+        self.layers().for_each(|it| it.prove_listed(&mut is_reachable));
+    }
+
+    /// These targets, and those of annotations.
+    fn layers(&self) -> impl Iterator<Item = &Self> {
+        std::iter::once(self).chain(self.of_annotations.as_deref())
+    }
+
+    fn prove_listed(&self, mut is_reachable: impl FnMut(At) -> bool) {
         let open: Vec<u32> = {
             let states = self.lock();
             (0..self.list.len() as u32).filter(|number| states[*number as usize] == TargetState::Open).collect()

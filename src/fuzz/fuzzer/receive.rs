@@ -4,7 +4,7 @@
 use super::{context::Context, literal_senders::is_outsider};
 use crate::{
     corpus::exchange::Refusal,
-    finding::last_violations,
+    finding::{Loop, last_violations},
     fuzz::session::Session,
     harness::Harness,
     input::{Generator, Sequence, SetupStep, Transaction},
@@ -30,7 +30,8 @@ impl Context {
         for record in records {
             let shared = record.read(&session.harness.calls);
             let read = shared.and_then(|shared| {
-                match possible(&session.harness, &self.generator, self.max_depth, shared.sequence) {
+                let max_depth = if Loop::is_allowed(&session.harness) { Loop::MAX_CALLS } else { self.max_depth };
+                match possible(&session.harness, &self.generator, max_depth, shared.sequence) {
                     Ok(sequence) => Ok((sequence, shared.finding)),
                     Err(why) => Err(Refusal::NotOurs(why)),
                 }
@@ -50,11 +51,12 @@ impl Context {
         session.shared.replays.add(findings, entries);
     }
 
-    /// Runs the sampled oracles on a sequence, since an ordinary replay may skip them.
+    /// Runs the sampled oracles on a sequence, since an ordinary replay may skip them. It would not get to the end of
+    /// a loop, so there all oracles run.
     fn confirm_sampled(&mut self, sequence: &Sequence) {
         let harness = &self.session.harness;
         for violation in last_violations(harness, &mut harness.executor(), &mut self.oracles, sequence) {
-            if SAMPLED.contains(&violation.oracle) {
+            if SAMPLED.contains(&violation.oracle) || sequence.transactions.len() > self.max_depth + 1 {
                 let confirm = || self.session.confirm(&mut self.oracles, sequence, violation);
                 self.session.claim(violation, None, || 0, confirm);
             }

@@ -29,7 +29,8 @@ impl Targets {
             named: self.named,
             states: Mutex::new(self.states()),
             open: AtomicUsize::new(self.open()),
-            version: AtomicU64::new(self.version()),
+            version: AtomicU64::new(self.version.load(Ordering::Acquire)),
+            of_annotations: self.of_annotations.as_ref().map(|it| Box::new(it.migrate_to(before, harness))),
             proved: AtomicBool::new(self.proved.load(Ordering::Relaxed)),
         }
     }

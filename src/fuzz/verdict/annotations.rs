@@ -5,12 +5,20 @@ use crate::{
     code::Lineage,
     compile::{CompiledAnnotation, SourceRange, Span},
     fuzz::{
-        coverage::{survey::ContractSurvey, variables::Unchanged},
+        coverage::{
+            never_succeeded::NeverSucceeded,
+            survey::ContractSurvey,
+            variables::{Needed, Unchanged},
+        },
         session::tallies::Tally,
     },
     input::print::listed,
     spec::Kind,
 };
+
+const WAIT: &str = "let the fuzzer run longer, or add a test that gets there";
+/// The most reverting functions that a verdict names.
+const MAX_BLOCKERS: usize = 3;
 
 /// The verdict on an annotation. All annotations from one `#macro` are merged, keeping the worst verdict.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -30,7 +38,7 @@ pub struct AnnotationVerdict {
 }
 
 impl ContractSurvey {
-    /// The annotations of the contract, of its bases, and of the library functions in its code, in the order of their sources.
+    /// The annotations of the contract, of its bases, and of the library and free functions in its code, in source order.
     /// Definitions and hints for the fuzzer are listed only if they have an error.
     #[doc(hidden)]
     pub fn annotations(&self) -> Vec<AnnotationVerdict> {
@@ -42,17 +50,21 @@ impl ContractSurvey {
         let judged = all.iter().filter_map(|(id, annotation)| {
             let (source, subject) =
                 (annotation.source, Span::new(annotation.written.anchor, annotation.written.anchor + 1));
-            let owner = &build.source(source).ast.contract_at(subject)?.name;
+            let owner = build.source(source).ast.contract_at(subject).map(|it| &it.name);
             let is_in_code =
                 || self.functions.iter().any(|it| it.definition.0 == source && it.definition.1.contains(subject));
             let mut tally = self.tallies.checks.get(id).copied().unwrap_or_default();
-            let Unchanged { variables, is_all } = self.unchanged.get(id).cloned().unwrap_or_default();
+            let Unchanged { variables, is_all, writers, callers } = self.unchanged.get(id).cloned().unwrap_or_default();
             if is_all && matches!(annotation.written.kind, Kind::Invariant(_)) {
                 // Checks compare whole slots, so they also count changes to a packed neighbour.
                 tally.changed = 0;
             }
-            let verdict = verdict(annotation, tally, &variables)
-                .filter(|_| bases.iter().any(|it| (it.0, &it.1.name) == (source, owner)) || is_in_code())?;
+            let blocker = || match tally.held + tally.vacuous {
+                0 if !callers.is_empty() => self.blocker(&callers, Some("does not get there")),
+                _ => self.blocker(&writers, (!variables.is_empty()).then_some("makes no such change")),
+            };
+            let verdict = verdict(annotation, tally, &variables, blocker)
+                .filter(|_| bases.iter().any(|it| (it.0, Some(&it.1.name)) == (source, owner)) || is_in_code())?;
             Some(AnnotationVerdict {
                 range: annotation.range(),
                 subject,
@@ -68,10 +80,33 @@ impl ContractSurvey {
         judged
     }
 
+    /// The call that an annotation waits for, and the remedy. If all `needed` functions succeed, `otherwise` says what they
+    /// fail to do.
+    fn blocker(&self, needed: &[Needed], otherwise: Option<&str>) -> Option<(String, &'static str)> {
+        let names = |has_succeeded: bool| {
+            Vec::from_iter(needed.iter().filter(|it| it.has_succeeded == has_succeeded).map(|it| it.name.clone()))
+        };
+        let (failing, succeeding) = (names(false), names(true));
+        let never = self.never_succeeded.iter().filter(|it| failing.contains(&it.function));
+        let never = Vec::from_iter(never.take(MAX_BLOCKERS).map(ToString::to_string));
+        Some(if !never.is_empty() {
+            (never.join(", "), NeverSucceeded::REMEDY)
+        } else if !failing.is_empty() {
+            (format!("no call of {} has succeeded yet", listed(&failing)), WAIT)
+        } else {
+            let otherwise = otherwise.filter(|_| !succeeding.is_empty())?;
+            (format!("calling {} {otherwise} so far", listed(&succeeding)), WAIT)
+        })
+    }
+
     /// The verdict on the first inconclusive annotation that `is_wanted` accepts.
-    pub(super) fn unchecked_annotation(&self, is_wanted: impl Fn(&AnnotationVerdict) -> bool) -> Option<Verdict> {
-        self.annotations().into_iter().filter(is_wanted).find_map(|it| {
-            let Verdict::Skipped(skip) = it.verdict else { return None };
+    pub(super) fn unchecked_annotation(
+        &self,
+        annotations: &[AnnotationVerdict],
+        is_wanted: impl Fn(&AnnotationVerdict) -> bool,
+    ) -> Option<Verdict> {
+        annotations.iter().filter(|it| is_wanted(it)).find_map(|it| {
+            let Verdict::Skipped(skip) = it.verdict.clone() else { return None };
             let source = self.harness.build.source(it.range.0);
             let reason = format!("{}:{}: {}", source.name, source.lines.line(it.range.1.start), skip.reason);
             Some(Verdict::skipped(format!("annotation {}", skip.label), reason, skip.remedy))
@@ -80,8 +115,16 @@ impl ContractSurvey {
 }
 
 /// `unchanged` are the variables in the annotation that could change and never did.
-fn verdict(annotation: &CompiledAnnotation, tally: Tally, unchanged: &[String]) -> Option<Verdict> {
-    const WAIT: &str = "let the fuzzer run longer, or add a test that gets there";
+fn verdict(
+    annotation: &CompiledAnnotation,
+    tally: Tally,
+    unchanged: &[String],
+    blocker: impl Fn() -> Option<(String, &'static str)>,
+) -> Option<Verdict> {
+    let waiting = |label: &str, reason: &str| match blocker() {
+        Some((call, remedy)) => Verdict::skipped(label, format!("{reason}; {call}"), remedy),
+        None => Verdict::skipped(label, reason, WAIT),
+    };
     let Tally { held, changed, vacuous, broken, already_broken, error } = tally;
     let kind = &annotation.written.kind;
     let is_vacuous = changed == 0 && matches!(kind, Kind::Invariant(_));
@@ -98,18 +141,15 @@ fn verdict(annotation: &CompiledAnnotation, tally: Tally, unchanged: &[String]) 
             "it was false before each call",
             "do not break it with cheatcodes in `setUp()`",
         ),
-        _ if held == 0 && vacuous > 0 => Verdict::skipped(
-            "vacuous",
-            "its antecedent was never true, its range was always empty, or it calls a stand-in",
-            WAIT,
-        ),
-        _ if held == 0 => Verdict::skipped("not checked yet", "no successful call has reached it", WAIT),
-        _ if !unchanged.is_empty() => Verdict::skipped(
+        _ if held == 0 && vacuous > 0 => {
+            waiting("vacuous", "its antecedent was never true, its range was always empty, or it calls a stand-in")
+        }
+        _ if held == 0 => waiting("not checked yet", "no successful call has reached it"),
+        _ if !unchanged.is_empty() => waiting(
             if is_vacuous { "vacuous" } else { "partly checked" },
-            format!("no call has changed {}", listed(unchanged)),
-            WAIT,
+            &format!("no call has changed {}", listed(unchanged)),
         ),
-        _ if is_vacuous => Verdict::skipped("vacuous", "no call has changed the state that it reads", WAIT),
+        _ if is_vacuous => waiting("vacuous", "no call has changed the state that it reads"),
         _ => Verdict::Held(Checks { annotations: 1, ..Checks::default() }),
     })
 }

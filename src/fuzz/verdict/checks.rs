@@ -1,6 +1,7 @@
 //! Counts the tests, invariants, annotations and assertions that ran on a contract or a function, and held.
 
 use super::{
+    annotations::AnnotationVerdict,
     model::Checks,
     test_list::{Test, Tests},
 };
@@ -8,7 +9,7 @@ use crate::{code::Stage, compile::SourceRange, fuzz::coverage::survey::ContractS
 
 impl ContractSurvey {
     /// A test checks a contract if it runs its bytecode or a function in its body. A shared base is not enough.
-    pub(super) fn checks(&self, tests: &Tests) -> Checks {
+    pub(super) fn checks(&self, tests: &Tests, annotations: &[AnnotationVerdict]) -> Checks {
         let (build, programs, id) = (&self.harness.build, &self.harness.programs, self.harness.contract);
         let runtime = programs.first_like(programs.id(id, Stage::Runtime));
         let (source, name) = build.shown_at(id);
@@ -20,7 +21,7 @@ impl ContractSurvey {
                 || test.checked.functions.iter().any(|it| it.0 == source && body.contains(it.1))
         };
         Checks {
-            annotations: self.annotations().iter().filter(|it| it.verdict.is_held()).count(),
+            annotations: annotations.iter().filter(|it| it.verdict.is_held()).count(),
             assertions: self.held_assertions.len(),
             token_standard: !self.held_standard.is_empty(),
             ..of_tests(tests.on(build).iter().filter(runs_it))
@@ -28,7 +29,12 @@ impl ContractSurvey {
     }
 
     /// The annotations of a contract check each of its state-changing external functions.
-    pub(super) fn function_checks(&self, function @ (source, span): SourceRange, tests: &Tests) -> Checks {
+    pub(super) fn function_checks(
+        &self,
+        function @ (source, span): SourceRange,
+        tests: &Tests,
+        annotations: &[AnnotationVerdict],
+    ) -> Checks {
         let build = &self.harness.build;
         let is_inside = |(of, inner): SourceRange| of == source && span.contains(inner);
         let is_on_contract = |(of, subject): SourceRange| {
@@ -38,7 +44,7 @@ impl ContractSurvey {
             let selector = build.source(source).ast.function_at(span).and_then(|node| node.selector);
             selector.and_then(|it| self.harness.interface().by_selector(it)).is_some_and(|it| it.can_change_state())
         };
-        let held = self.annotations().into_iter().filter(|it| it.verdict.is_held()).map(|it| (it.range.0, it.subject));
+        let held = annotations.iter().filter(|it| it.verdict.is_held()).map(|it| (it.range.0, it.subject));
         Checks {
             annotations: held.filter(|it| is_inside(*it) || is_on_contract(*it) && is_entry()).count(),
             assertions: self.held_assertions.iter().filter(|it| is_inside(**it)).count(),

@@ -16,7 +16,7 @@ use crate::{
     input::print::{counted, listed},
     witness::Skip,
 };
-use std::collections::BTreeSet;
+use std::{cell::LazyCell, collections::BTreeSet};
 
 /// The label of a contract with functions or tests that have not run to their end.
 pub(crate) const PARTLY_FUZZED: &str = "partly fuzzed";
@@ -33,29 +33,31 @@ impl ContractSurvey {
     #[doc(hidden)]
     pub fn verdict(&self, findings: usize, tests: &Tests) -> Verdict {
         let functions = self.functions.iter().map(|function| function.definition).collect();
+        let annotations = LazyCell::new(|| self.annotations());
         let blame = Blame { contract: self, tests, functions };
         let failed = blame.violation(findings).or_else(|| self.gap(tests)).or_else(|| blame.doubt());
         // A test can fail with a finding that is suppressed or known.
         let failing = self.own_tests(tests).filter(|test| test.failure().is_some()).count() as u64;
         failed
             .or_else(|| (failing > 0).then(|| Verdict::Violated(counted(failing, "failing test"))))
-            .or_else(|| self.unchecked_annotation(|_| true))
+            .or_else(|| self.unchecked_annotation(&annotations, |_| true))
             .or_else(|| self.skipped_oracles.clone().map(Verdict::Skipped))
-            .unwrap_or_else(|| self.checks(tests).verdict())
+            .unwrap_or_else(|| self.checks(tests, &annotations).verdict())
     }
 
     /// The verdict on one of the contract's functions.
     #[doc(hidden)]
     pub fn function_verdict(&self, function: &FunctionSurvey, findings: usize, tests: &Tests) -> Verdict {
+        let annotations = LazyCell::new(|| self.annotations());
         let blame = Blame { contract: self, tests, functions: BTreeSet::from([function.definition]) };
         let (source, span) = function.definition;
         blame
             .violation(findings)
             .or_else(|| blame.doubt())
             .or_else(|| (!self.has_passed(function)).then(|| self.why_not_passed(function)))
-            .or_else(|| self.unchecked_annotation(|it| it.range.0 == source && span.contains(it.subject)))
+            .or_else(|| self.unchecked_annotation(&annotations, |it| it.range.0 == source && span.contains(it.subject)))
             .or_else(|| self.skipped_oracles.clone().map(Verdict::Skipped))
-            .unwrap_or_else(|| self.function_checks(function.definition, tests).verdict())
+            .unwrap_or_else(|| self.function_checks(function.definition, tests, &annotations).verdict())
     }
 
     /// The functions that were not checked to the end, each with its name and the reason.

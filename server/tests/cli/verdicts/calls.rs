@@ -22,12 +22,12 @@ fn named<'a>(list: &'a Value, name: &str) -> &'a Value {
     list.as_array().unwrap().iter().find(|it| it["name"] == name).unwrap_or_else(|| panic!("no {name} in {list}"))
 }
 
-/// Each annotation in `source` is followed by `=> ` and `holds`, or its reason without the remedy.
+/// Each annotation in `source` is followed by `=> ` and `holds`, or its reason without the blocking call and the remedy.
 #[track_caller]
 fn check_annotations(settings: &str, source: &str) {
     let report = fuzz(settings, source, "");
     let found = report["annotations"].as_array().unwrap().iter().map(|it| match it["reason"].as_str() {
-        Some(reason) => reason.rsplit_once(": ").unwrap().0,
+        Some(reason) => reason.split_once("; ").or(reason.rsplit_once(": ")).unwrap().0,
         None => it["status"].as_str().unwrap(),
     });
     let expected = source.lines().filter_map(|line| Some(line.split_once("; => ")?.1));

@@ -1,5 +1,6 @@
 //! Seeing no failure is not a pass: each verdict needs its evidence.
 
+mod annotation_search;
 mod builds;
 mod calls;
 mod diffs;

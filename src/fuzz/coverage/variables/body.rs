@@ -3,11 +3,11 @@
 
 use super::path::INDEX;
 use crate::{
-    compile::{Node, NodeKind, Source},
+    compile::{Node, NodeKind, Source, Span},
     syntax::tokens::{Token, tokens},
 };
 use alloy_primitives::U256;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The keywords that an expression may follow. After any other word, a name is being declared.
 const BEFORE_EXPRESSION: [&str; 8] = ["return", "delete", "else", "do", "emit", "try", "if", "switch"];
@@ -17,8 +17,8 @@ pub(super) struct Body<'a> {
     /// Its parameters and local variables.
     pub(super) locals: BTreeSet<&'a str>,
     pub(super) uses: Vec<Use<'a>>,
-    /// The steps of each write through a storage pointer.
-    pub(super) pointer_writes: Vec<Vec<&'a str>>,
+    /// The steps and the range of each write through a storage pointer.
+    pub(super) pointer_writes: Vec<(Vec<&'a str>, Span)>,
     /// Each member of a storage pointer or of a call's result, which may be a namespace.
     pub(super) pointer_uses: Vec<Use<'a>>,
     /// The slots that `sstore` writes by number.
@@ -31,7 +31,8 @@ pub(super) struct Body<'a> {
 pub(super) struct Use<'a> {
     pub(super) name: &'a str,
     pub(super) steps: Vec<&'a str>,
-    pub(super) is_written: bool,
+    /// The range of the write, if it is written. For assembly, that of the function.
+    pub(super) write: Option<Span>,
 }
 
 impl<'a> Body<'a> {
@@ -39,9 +40,10 @@ impl<'a> Body<'a> {
         let tokens = tokens(function.span.text(&source.text));
         let text = |at: usize| tokens.get(at).map_or("", |token| token.text);
         let writes = source.ast.nodes.iter().filter(|it| it.kind == NodeKind::Write && function.span.contains(it.span));
-        let starts = writes
-            .map(|it| tokens.partition_point(|token| token.start < (it.span.start - function.span.start) as usize));
-        let written = BTreeSet::from_iter(starts.flat_map(|start| targets(&tokens, start)));
+        let written = BTreeMap::from_iter(writes.flat_map(|it| {
+            let start = tokens.partition_point(|token| token.start < (it.span.start - function.span.start) as usize);
+            targets(&tokens, start).into_iter().map(|at| (at, it.span))
+        }));
         let stores = tokens.iter().any(|token| matches!(token.text, "sstore" | "tstore"));
         let (mut body, mut pointers) = (Self::default(), BTreeSet::new());
         // The first two tokens are the keyword and the function's own name.
@@ -57,17 +59,17 @@ impl<'a> Body<'a> {
                 pointers.extend(matches!(before, "storage" | "var").then_some(name));
             } else {
                 let (steps, has_call) = steps(&tokens, at + 1);
-                let is_written = written.contains(&at) || stores && steps == ["slot"];
+                let write = written.get(&at).copied().or((stores && steps == ["slot"]).then_some(function.span));
                 // An assignment to the pointer itself only moves it.
                 if !steps.is_empty() && (has_call || pointers.contains(name)) {
-                    body.pointer_writes.extend(is_written.then(|| steps.clone()));
-                    body.pointer_uses.push(Use { name: steps[0], steps: steps[1..].to_vec(), is_written });
+                    body.pointer_writes.extend(write.map(|span| (steps.clone(), span)));
+                    body.pointer_uses.push(Use { name: steps[0], steps: steps[1..].to_vec(), write });
                 }
                 if name == "sstore" {
                     body.stored_slots.extend(text(at + 2).parse::<U256>().ok());
                 }
                 if !body.locals.contains(name) {
-                    body.uses.push(Use { name, steps, is_written });
+                    body.uses.push(Use { name, steps, write });
                 }
             }
         }

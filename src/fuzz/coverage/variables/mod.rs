@@ -4,18 +4,26 @@
 mod body;
 mod named;
 mod path;
+mod targets;
 mod writers;
 
 use crate::{
     code::{Layout, Lineage, Stage},
-    compile::SourceRange,
-    fuzz::session::{successes::Ran, tallies::variable_changes::VariableChanges},
+    compile::{SourceRange, Span},
+    fuzz::{
+        session::{successes::Ran, tallies::variable_changes::VariableChanges},
+        target::At,
+    },
     harness::Harness,
+    input::FunctionKind,
     spec::AnnotationId,
 };
 use named::Named;
 use path::{INDEX, Path};
-use std::{cell::LazyCell, collections::BTreeMap};
+use std::{
+    cell::LazyCell,
+    collections::{BTreeMap, BTreeSet},
+};
 use writers::{Entry, Writers};
 
 /// The variables of each annotation of a contract. They depend only on the build.
@@ -24,6 +32,8 @@ pub(crate) struct AnnotatedVariables {
     of_annotations: BTreeMap<AnnotationId, Variables>,
     /// The declarations of the transient variables.
     transient: Vec<Option<SourceRange>>,
+    /// The writes of all these variables.
+    writes: BTreeSet<SourceRange>,
 }
 
 #[derive(Debug)]
@@ -31,6 +41,8 @@ struct Variables {
     /// Each variable, with the entry points that may write it.
     paths: Vec<(Path, Vec<Entry>)>,
     reads_more: bool,
+    /// The entry points that may run the annotated function.
+    callers: Vec<Entry>,
 }
 
 /// The state of an annotation that no call has changed.
@@ -40,6 +52,27 @@ pub(crate) struct Unchanged {
     pub(crate) variables: Vec<String>,
     /// Whether nothing that it reads has changed.
     pub(crate) is_all: bool,
+    /// The functions that may write `variables`, or any that it reads if all have changed.
+    pub(crate) writers: Vec<Needed>,
+    /// The functions that may run the annotated function.
+    pub(crate) callers: Vec<Needed>,
+}
+
+/// An external function that an annotation depends on.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Needed {
+    pub(crate) name: String,
+    /// Whether a call of it has succeeded after the setup.
+    pub(crate) has_succeeded: bool,
+}
+
+/// The lookahead targets of a contract's annotations, each as its blocks: the writes of their variables, and their
+/// clauses, which run once their antecedents hold.
+pub(in crate::fuzz) fn annotation_targets(harness: &Harness) -> Vec<Vec<At>> {
+    if harness.programs.annotations().all.is_empty() {
+        return Vec::new();
+    }
+    targets::of(harness, &AnnotatedVariables::of(harness).writes)
 }
 
 impl AnnotatedVariables {
@@ -54,14 +87,20 @@ impl AnnotatedVariables {
         let lineage = Lineage::of(build, harness.compiled().source, &harness.compiled().name);
         let writers = LazyCell::new(|| Writers::of(build, &lineage));
         let own = annotations.all.iter().filter(|(_, it)| lineage.contracts.iter().any(|(of, _)| *of == it.source));
+        let mut writes = BTreeSet::new();
         let variables = own.filter_map(|(id, annotation)| {
             let Named { paths, reads_more, .. } = Named::of(build, annotations, &layout, &writers, annotation)?;
-            let paths = Vec::from_iter(
-                paths.iter().map(|(variable, path)| (path.clone(), writers.of_path(&layout, variable, path))),
-            );
-            (!paths.is_empty()).then_some((*id, Variables { paths, reads_more }))
+            let paths = Vec::from_iter(paths.into_iter().map(|(variable, path)| {
+                let (entries, ranges): (_, Vec<_>) = writers.of_path(&layout, variable, &path).into_iter().unzip();
+                writes.extend(ranges.into_iter().flatten());
+                (path, entries)
+            }));
+            let anchor = annotation.written.anchor;
+            let callers = writers.callers((annotation.source, Span::new(anchor, anchor + 1)));
+            Some((*id, Variables { paths, reads_more, callers }))
         });
-        Self { of_annotations: variables.collect(), transient: transient.iter().map(|it| it.declaration).collect() }
+        let of_annotations = variables.collect();
+        Self { of_annotations, transient: transient.iter().map(|it| it.declaration).collect(), writes }
     }
 
     /// What has not changed for each annotation. `in_set_up` are the calls of tests' `setUp()` functions.
@@ -91,12 +130,24 @@ impl AnnotatedVariables {
             parts.iter().any(|it| it.declaration == path.declaration && path.contains(&it.name))
                 || (path.text.contains(INDEX) || !path.is_value()) && writers.iter().any(has_untraced_change)
         };
-        let unchanged = |Variables { paths, reads_more }: &Variables| {
-            let same = Vec::from_iter(paths.iter().filter(|(path, writers)| !has_changed(path, writers)));
-            let writable = same.iter().filter(|(_, writers)| !writers.iter().all(is_initializer));
+        let needed = |entries: Vec<&Entry>| {
+            let functions = harness.interface().functions.iter().filter(|it| it.kind == FunctionKind::Function);
+            let functions = functions.filter(|it| entries.contains(&&it.selector) && !is_initializer(&it.selector));
+            Vec::from_iter(BTreeSet::from_iter(functions.map(|it| Needed {
+                name: it.name.clone(),
+                has_succeeded: it.selector.is_some_and(|it| changes.after_setup.contains(&(program, it))),
+            })))
+        };
+        let unchanged = |Variables { paths, reads_more, callers }: &Variables| {
+            let mut same = Vec::from_iter(paths.iter().filter(|(path, writers)| !has_changed(path, writers)));
+            let is_all = !reads_more && !paths.is_empty() && same.len() == paths.len();
+            same.retain(|(_, writers)| !writers.iter().all(is_initializer));
+            let wanted = paths.iter().filter(|it| same.is_empty() || same.contains(it));
             Unchanged {
-                variables: writable.map(|(path, _)| path.text.clone()).collect(),
-                is_all: !reads_more && same.len() == paths.len(),
+                variables: same.iter().map(|(path, _)| path.text.clone()).collect(),
+                is_all,
+                writers: needed(wanted.flat_map(|(_, writers)| writers).collect()),
+                callers: needed(callers.iter().collect()),
             }
         };
         self.of_annotations.iter().map(|(id, variables)| (*id, unchanged(variables))).collect()

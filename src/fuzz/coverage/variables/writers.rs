@@ -4,7 +4,7 @@
 use super::{body::Body, path::Path};
 use crate::{
     code::{Layout, Lineage, StorageField, StorageType},
-    compile::{Build, ContractKind, Node, NodeKind, Source},
+    compile::{Build, ContractKind, Node, NodeKind, Source, SourceId, SourceRange},
 };
 use alloy_primitives::U512;
 use std::{
@@ -24,6 +24,7 @@ pub(super) struct Writers<'a> {
 }
 
 struct Function<'a> {
+    id: SourceId,
     source: &'a Source,
     node: &'a Node,
     /// Its contract's position in the lineage; `None` for a library or free function.
@@ -60,19 +61,36 @@ impl<'a> Writers<'a> {
         matches!(name, "this" | "super") || self.bases.contains(name)
     }
 
-    /// The entry points that may write a part of a variable.
-    pub(super) fn of_path(&self, layout: &Layout, variable: &StorageField, path: &Path) -> Vec<Entry> {
+    /// The entry points that may write a part of a variable, each with the writes.
+    pub(super) fn of_path(
+        &self,
+        layout: &Layout,
+        variable: &StorageField,
+        path: &Path,
+    ) -> Vec<(Entry, Vec<SourceRange>)> {
         let writes = |reached: &BTreeSet<usize>| {
-            let bodies = || reached.iter().map(|at| self.functions[*at].body());
-            let is_stored = bodies().flat_map(|it| &it.stored_slots).any(|it| U512::from(*it) == variable.begin >> 5);
-            is_stored
-                || self.uses(layout, reached, variable).iter().any(|(used, is_written)| {
-                    let mut indirect = bodies().flat_map(|it| &it.pointer_writes);
-                    used.overlaps(path)
-                        && (*is_written || !used.is_value() && indirect.any(|steps| may_hit(layout, steps, path)))
-                })
+            let mut uses = self.uses(layout, reached, variable);
+            uses.retain(|(used, _)| used.overlaps(path));
+            let has_pointer = uses.iter().any(|(used, _)| !used.is_value());
+            let mut writes = Vec::from_iter(uses.iter().filter_map(|(_, write)| *write));
+            for function in reached.iter().map(|at| &self.functions[*at]) {
+                let Body { stored_slots, pointer_writes, .. } = function.body();
+                let is_stored = stored_slots.iter().any(|it| U512::from(*it) == variable.begin >> 5);
+                writes.extend(is_stored.then_some((function.id, function.node.span)));
+                let indirect = pointer_writes.iter().filter(|(steps, _)| has_pointer && may_hit(layout, steps, path));
+                writes.extend(indirect.map(|(_, span)| (function.id, *span)));
+            }
+            writes
         };
-        self.entries.iter().filter(|(_, reached)| writes(reached)).map(|(entry, _)| *entry).collect()
+        let all = self.entries.iter().map(|(entry, reached)| (*entry, writes(reached)));
+        all.filter(|(_, writes)| !writes.is_empty()).collect()
+    }
+
+    /// The entry points that may run the code at a range.
+    pub(super) fn callers(&self, (source, span): SourceRange) -> Vec<Entry> {
+        let function = self.functions.iter().position(|it| it.id == source && it.node.span.contains(span));
+        let callers = self.entries.iter().filter(|(_, reached)| function.is_some_and(|it| reached.contains(&it)));
+        callers.map(|(entry, _)| *entry).collect()
     }
 
     /// The variables that a call of the contract's own function may read.
@@ -82,14 +100,22 @@ impl<'a> Writers<'a> {
         layout.variables().flat_map(uses).collect()
     }
 
-    /// The parts of a variable that some functions use, each with whether it is written there.
-    fn uses(&self, layout: &Layout, functions: &BTreeSet<usize>, variable: &StorageField) -> Vec<(Path, bool)> {
+    /// The parts of a variable that some functions use, each with the write, if it is one.
+    fn uses(
+        &self,
+        layout: &Layout,
+        functions: &BTreeSet<usize>,
+        variable: &StorageField,
+    ) -> Vec<(Path, Option<SourceRange>)> {
         let is_namespaced = !layout.fields.contains(variable);
         let functions = functions.iter().map(|at| &self.functions[*at]).filter(|it| is_namespaced || it.base.is_some());
-        let uses = functions.flat_map(|it| if is_namespaced { &it.body().pointer_uses } else { &it.body().uses });
-        let own = uses.filter_map(|it| {
+        let uses = functions.flat_map(|function| {
+            let uses = if is_namespaced { &function.body().pointer_uses } else { &function.body().uses };
+            uses.iter().map(|it| (function.id, it))
+        });
+        let own = uses.filter_map(|(source, it)| {
             let (name, steps) = if self.is_self(it.name) { it.steps.split_first()? } else { (&it.name, &it.steps[..]) };
-            (*name == variable.name).then(|| (Path::of(layout, variable, steps), it.is_written))
+            (*name == variable.name).then(|| (Path::of(layout, variable, steps), it.write.map(|span| (source, span))))
         });
         own.collect()
     }
@@ -132,7 +158,7 @@ fn functions<'a>(build: &'a Build, lineage: &Lineage<'_>) -> Vec<Function<'a>> {
             // Before 0.5, a constructor may have the name of its contract.
             let has_runtime_code = node.span.text(&source.text).ends_with('}') && Some(&node.name) != owner;
             if has_runtime_code && (base.is_some() || owner.is_none_or(is_library)) {
-                found.push(Function { source, node, base, body: OnceCell::new() });
+                found.push(Function { id: *id, source, node, base, body: OnceCell::new() });
             }
         }
     }

@@ -1,9 +1,11 @@
 //! The [`Stages`] of the fuzzing loop, in one table. Each step goes to the first stage that is due, or else to one drawn by weight.
+//! In a test contract, tests that have not run yet go before the table.
 
 mod aim;
 mod answer;
 mod backlog;
 mod call_from_state;
+mod counters;
 mod crossover;
 mod deploy;
 mod falsify;
@@ -31,9 +33,15 @@ mod walk;
 mod withdraw;
 
 use super::{budget::TransactionBudget, context::Context};
-use crate::{evm::Executor, fuzz::session::Session};
+use crate::{
+    evm::Executor,
+    fuzz::session::{Session, priority::Priority},
+    harness::HarnessKind,
+};
 use rand::RngExt;
 use stage::Stage;
+
+const DEPLOY: &str = "deploy";
 
 /// The stages of one fuzzer, each with the name that switches it off.
 pub(super) struct Stages(Vec<(&'static str, Box<dyn Stage>)>);
@@ -44,8 +52,8 @@ impl Stages {
         let mut stages = Self(vec![
             ("from-recording", Box::new(recorded::FromRecording::default())),
             ("replay", Box::new(replay::Replay::default())),
-            ("deploy", Box::new(deploy::Deploy::default())),
-            ("unit-tests", Box::new(unit_tests::UnitTests::of(calls))),
+            (DEPLOY, Box::new(deploy::Deploy::default())),
+            ("unit-tests", Box::new(unit_tests::UnitTests::of(&cx.session))),
             ("first-runs", Box::new(first_runs::FirstRuns::of(calls))),
             ("rehearsed", Box::new(rehearsed::Rehearsed::default())),
             ("uninitialized", Box::new(uninitialized::Uninitialized::default())),
@@ -56,6 +64,7 @@ impl Stages {
             ("withdraw", Box::new(withdraw::Withdraw::AtOnce)),
             ("finish", Box::new(finish::Finish)),
             ("backlog", Box::new(backlog::Backlog)),
+            ("counters", Box::new(counters::Counters::of(cx))),
             ("aim", Box::new(aim::Aim::default())),
             ("prerequisites", Box::new(prerequisites::Prerequisites::default())),
             ("search", Box::new(search::JustMissed::new(cx.session.tuning.clone()))),
@@ -82,9 +91,24 @@ impl Stages {
 
     /// Chooses a stage, and runs it.
     pub(super) fn step(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
-        let due = self.0.iter_mut().position(|(_, stage)| stage.is_due(cx));
+        let due = self.for_tests(cx).or_else(|| self.0.iter_mut().position(|(_, stage)| stage.is_due(cx)));
         let at = due.unwrap_or_else(|| self.draw(cx));
         self.0[at].1.run(cx, executor, budget);
+    }
+
+    /// The priority of the most urgent stage. Code of an earlier build has none.
+    pub(super) fn priority(&self, cx: &Context) -> Priority {
+        let priorities = self.0.iter().map(|(_, stage)| stage.priority(cx));
+        priorities.min().filter(|_| !cx.session.is_outdated && !cx.session.replays_only).unwrap_or(Priority::Search)
+    }
+
+    /// The index of the stage with the most urgent of the tests that have not run, or of the deployment that they need.
+    fn for_tests(&mut self, cx: &mut Context) -> Option<usize> {
+        let has_tests = (cx.has_unrun_tests || cx.has_untried_tests) && cx.session.harness.kind() == HarnessKind::Test;
+        let priority = has_tests.then(|| self.priority(cx)).filter(|priority| *priority <= Priority::OtherTests)?;
+        self.0
+            .iter_mut()
+            .position(|(name, stage)| *name == DEPLOY && stage.is_due(cx) || stage.priority(cx) == priority)
     }
 
     /// The index of a stage, drawn by weight. The last stage if all weights are zero.

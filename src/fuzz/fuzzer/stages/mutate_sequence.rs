@@ -30,6 +30,10 @@ pub(super) fn mutate_sequence_of(
     entry: &Entry,
     budget: &mut TransactionBudget<'_>,
 ) {
+    if entry.state.depth > cx.max_depth {
+        // The entry follows a loop, which `execute` would not repeat.
+        return;
+    }
     let mut transactions = entry.state.sequence_with(&entry.transaction).transactions;
     let mut at = cx.rng.random_range(0..transactions.len());
     match cx.rng.random_range(0..5_u32) {
