@@ -6,13 +6,15 @@ use super::{
     domain::Words,
     reach::{Beyond, Reach},
     state::AbstractState,
-    suffix::{ForwardAnalysis, GRAPH, GraphNode, VisitOrder},
+    suffix::{AnalysisLimits, ForwardAnalysis, GraphNode, VisitOrder},
 };
 use crate::code::BlockId;
 use std::collections::VecDeque;
 
 /// Sentinel for an infinite or unknown distance.
 pub(super) const FAR: u32 = u32::MAX;
+/// The coarse visits that count as one. Heuristic.
+const COARSE_VISITS: u32 = 16;
 
 /// The control-flow graph of a program.
 #[derive(Debug)]
@@ -29,31 +31,34 @@ pub(super) struct ControlFlowGraph {
     before: Vec<Vec<u32>>,
     /// The exits from the program within each block.
     beyond: Vec<Reach>,
+    /// The blocks that were visited to build it, with coarse visits at a discount.
+    pub(super) visits: u32,
 }
 
 impl ControlFlowGraph {
-    pub(super) fn new(code: &Code, words: &mut Words) -> Self {
+    pub(super) fn new(code: &Code, words: &mut Words, limits: AnalysisLimits) -> Self {
         let count = code.program.blocks.len();
         let nothing = Reach::nothing(count);
         if count == 0 {
             let (from, place, before, beyond) = Default::default();
-            return Self { entry: nothing, from, is_complete: true, place, before, beyond };
+            return Self { entry: nothing, from, is_complete: true, place, before, beyond, visits: 0 };
         }
         let state = AbstractState::entry(words);
-        let order = VisitOrder { distance: None, place: None, limits: GRAPH };
+        let order = VisitOrder { distance: None, place: None, limits };
         let mut search = ForwardAnalysis::new(code, words, BlockId(0), 0, &state, order);
         search.run(None);
-        let ForwardAnalysis { nodes, mut reach, .. } = search;
+        let ForwardAnalysis { nodes, mut reach, visits, .. } = search;
         reach.add(BlockId(0));
         let order = postorder(&nodes);
         let ahead = closure(&nodes, &order, count);
         let mut flow = Self {
             is_complete: !reach.goes_beyond(Beyond::Anything),
             entry: reach,
-            from: vec![nothing.clone(); count],
+            from: vec![nothing; count],
             place: vec![FAR; count],
             before: vec![Vec::new(); count],
-            beyond: vec![nothing; count],
+            beyond: vec![Reach::nothing(0); count],
+            visits: if limits.is_coarse { visits / COARSE_VISITS } else { visits },
         };
         for (place, node) in (0..).zip(order.iter().rev()) {
             let at = nodes[*node as usize].block.0 as usize;
@@ -71,6 +76,11 @@ impl ControlFlowGraph {
             }
         }
         flow
+    }
+
+    /// Its approximate size in memory.
+    pub(super) fn bytes(&self) -> usize {
+        self.from.len() * (self.from.len() / 8 + 4 * size_of::<Reach>())
     }
 
     /// Whether the graph alone proves that the goal cannot be reached from a block.

@@ -9,6 +9,7 @@ mod calls;
 mod code;
 mod control_flow;
 mod domain;
+mod graph_cache;
 mod memory;
 mod prefix;
 mod reach;
@@ -37,13 +38,15 @@ use reach::{Beyond, Reach};
 use revm::bytecode::opcode;
 use state::AbstractState;
 use std::sync::Arc;
-use suffix::{ForwardAnalysis, POINT, VisitOrder};
+use suffix::{COARSE_GRAPH, ForwardAnalysis, GRAPH, POINT, VisitOrder};
 use targets::{CallsToTarget, TargetBlocks};
 
 /// Split points are limited to this many leading instructions of a path (paper, §5).
 const MAX_LOCATIONS: u64 = 8192;
 /// The most blocks visited by the searches for one path. Beyond this, a target is assumed reachable. Heuristic.
 const MAX_VISITS: u64 = 2_048;
+/// Guidance uses a coarse graph for a program with more blocks, whose precise graph may take seconds. Heuristic.
+const LARGE_PROGRAM: usize = 512;
 /// The most path points whose reachable blocks are cached. Heuristic.
 const MAX_POINTS: usize = 1 << 14;
 /// The most interned words kept between paths. Heuristic.
@@ -130,7 +133,7 @@ pub struct Lookahead {
     distances: Vec<Option<TargetDistances>>,
     words: Words,
     codes: Vec<Option<Code>>,
-    graphs: Vec<Option<ControlFlowGraph>>,
+    graphs: Vec<Option<Arc<ControlFlowGraph>>>,
     points: HashMap<u64, KnownReach>,
     /// Whether a target is assumed reachable from every point.
     is_blind: bool,
@@ -170,7 +173,7 @@ impl Lookahead {
 
     /// A variant for guiding the search. It ignores reentrancy, which would put a target just ahead of every token
     /// transfer. Distances are known only in programs with targets, and their external calls are assumed to reach no
-    /// target. The results are not proofs.
+    /// target. The distances are not proofs. Large programs get a coarse graph, which proves fewer blocks unreachable.
     #[doc(hidden)]
     pub fn direct(self) -> Self {
         Self { is_direct: true, ..self }
@@ -186,6 +189,18 @@ impl Lookahead {
     /// Counts of the work done so far.
     pub fn work(&self) -> WorkCounts {
         self.work
+    }
+
+    /// The blocks visited so far. A cached graph counts in full, so that the number does not depend on other sessions.
+    #[doc(hidden)]
+    pub fn cost(&self) -> u64 {
+        self.work.visits + self.graphs.iter().flatten().map(|graph| u64::from(graph.visits)).sum::<u64>()
+    }
+
+    /// Whether a program has a target block.
+    #[doc(hidden)]
+    pub fn has_targets_in(&self, program: ProgramId) -> bool {
+        self.targets.programs().any(|(holder, _)| holder == program)
     }
 
     /// Whether a call of this program may reach a target, in any state. False is a proof.
@@ -257,8 +272,8 @@ impl Lookahead {
             match *step {
                 TraceStep::Enter(program) => {
                     open.push(OpenFrame { program, block: None, key, is_ahead_of_caller: None });
-                    if let Some(program) = program {
-                        self.prepare(program);
+                    if let Some(program) = program.filter(|_| locations < MAX_LOCATIONS) {
+                        self.code(program);
                     }
                 }
                 TraceStep::Leave(_) => {
@@ -372,12 +387,11 @@ impl Lookahead {
         is_ahead
     }
 
-    /// Prepares a program: its code for the analysis, its graph, and its distances to targets.
+    /// Prepares a program: its graph, and its distances to targets.
     fn prepare(&mut self, program: ProgramId) {
         self.graph(program);
-        self.code(program);
         if self.distances[program.0 as usize].is_none() {
-            let holds_targets = self.targets.programs().any(|(holder, _)| holder == program);
+            let holds_targets = self.has_targets_in(program);
             let calls = if self.is_direct && holds_targets { CallsToTarget::default() } else { self.calls_to_target() };
             let goal = self.targets.goal(&self.programs, program, calls);
             let mut distance = self.graph(program).distances(&goal);
@@ -396,12 +410,10 @@ impl Lookahead {
     }
 
     fn graph(&mut self, program: ProgramId) -> &ControlFlowGraph {
-        if self.graphs[program.0 as usize].is_none() {
-            let (code, words) = self.code(program);
-            let graph = ControlFlowGraph::new(code, words);
-            self.graphs[program.0 as usize] = Some(graph);
-        }
-        self.graphs[program.0 as usize].as_ref().expect("made above if it was not there")
+        let code = self.programs.get(program);
+        let limits = if self.is_direct && code.code_blocks().len() > LARGE_PROGRAM { COARSE_GRAPH } else { GRAPH };
+        let cached = || graph_cache::graph_of(code, self.programs.loose(program), limits);
+        self.graphs[program.0 as usize].get_or_insert_with(cached)
     }
 
     /// The calls that may lead to a target.

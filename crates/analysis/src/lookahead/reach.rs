@@ -4,14 +4,12 @@
 use super::calls::Callee;
 use crate::code::BlockId;
 
-/// The number of kinds of exit.
-const BEYOND: usize = 5;
-
 /// A bit set of one program's blocks and exits.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Reach {
     bits: Vec<u64>,
-    blocks: u32,
+    /// One bit for each kind of exit.
+    exits: u8,
 }
 
 /// The kinds of exit from a program.
@@ -30,28 +28,17 @@ pub(super) enum Beyond {
 }
 
 impl Reach {
-    /// The empty set, for a program with this many blocks.
+    /// The empty set, for a program with this many blocks. With none, it holds only exits and allocates nothing.
     pub(super) fn nothing(blocks: usize) -> Self {
-        Self { bits: vec![0; (blocks + BEYOND).div_ceil(64)], blocks: blocks as u32 }
-    }
-
-    fn set(&mut self, bit: u32) -> bool {
-        let (word, mask) = (&mut self.bits[bit as usize / 64], 1 << (bit % 64));
-        let new = *word & mask == 0;
-        *word |= mask;
-        new
-    }
-
-    fn has(&self, bit: u32) -> bool {
-        self.bits[bit as usize / 64] & (1 << (bit % 64)) != 0
+        Self { bits: vec![0; blocks.div_ceil(64)], exits: 0 }
     }
 
     pub(super) fn add(&mut self, block: BlockId) {
-        self.set(block.0);
+        self.bits[block.0 as usize / 64] |= 1 << (block.0 % 64);
     }
 
     pub(super) fn add_beyond(&mut self, beyond: Beyond) {
-        self.set(self.blocks + beyond as u32);
+        self.exits |= 1 << beyond as u8;
     }
 
     /// Adds the code that a call may run.
@@ -64,20 +51,21 @@ impl Reach {
     }
 
     pub(super) fn contains(&self, block: BlockId) -> bool {
-        self.has(block.0)
+        self.bits.get(block.0 as usize / 64).is_some_and(|word| word & (1 << (block.0 % 64)) != 0)
     }
 
     pub(super) fn goes_beyond(&self, beyond: Beyond) -> bool {
-        self.has(self.blocks + beyond as u32)
+        self.exits & (1 << beyond as u8) != 0
     }
 
     pub(super) fn meets(&self, other: &Self) -> bool {
-        self.bits.iter().zip(&other.bits).any(|(a, b)| a & b != 0)
+        self.exits & other.exits != 0 || self.bits.iter().zip(&other.bits).any(|(a, b)| a & b != 0)
     }
 
     /// Adds the elements of `other`. Returns whether the set grew.
     pub(super) fn extend(&mut self, other: &Self) -> bool {
-        let mut new = false;
+        let mut new = other.exits & !self.exits != 0;
+        self.exits |= other.exits;
         for (a, b) in self.bits.iter_mut().zip(&other.bits) {
             new |= *b & !*a != 0;
             *a |= b;

@@ -172,9 +172,14 @@ impl AbstractState {
             let kept = if words.is_closed(*word) {
                 (other.resolve(words, *word) == *known).then_some(*word)
             } else {
-                let like = |(there, value): &&(Word, Word)| value == known && !words.is_closed(*there);
-                let alike: Vec<Word> = other.facts.iter().filter(like).map(|(there, _)| *there).collect();
-                let joined = alike.into_iter().find_map(|there| pairs.joined(words, *word, there));
+                // Two visits of a block mostly number their symbols alike.
+                let same = (other.fact(*word) == Some(*known)).then_some(*word);
+                let joined = same.and_then(|there| pairs.joined(words, *word, there)).or_else(|| {
+                    let alike = other.facts.iter().filter(|(_, value)| value == known);
+                    alike.copied().find_map(|(there, _)| {
+                        if words.is_closed(there) { None } else { pairs.joined(words, *word, there) }
+                    })
+                });
                 joined.filter(|word| words.value(*word).is_none())
             };
             facts.extend(kept.map(|word| (word, *known)));
@@ -190,12 +195,13 @@ impl AbstractState {
         coarse.memory.forget_all();
         coarse.storage.forget();
         coarse.transient.forget();
-        coarse.returned = coarse.any(words);
         for word in &self.stack {
             let kept = if words.value(*word).is_some() { *word } else { coarse.any(words) };
             coarse.stack.push(kept);
         }
-        coarse.canonical(words)
+        // The symbols are in canonical order.
+        coarse.returned = coarse.any(words);
+        coarse
     }
 }
 

@@ -16,18 +16,22 @@ use revm::bytecode::opcode;
 use std::collections::BTreeSet;
 
 /// The bounds of one analysis.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct AnalysisLimits {
     /// The most calling contexts per block. Recursion needs one per depth.
     contexts: u32,
     /// The most block states visited.
     pub(super) visits: u32,
+    /// Whether a state keeps only the constants on its stack from block to block.
+    pub(super) is_coarse: bool,
 }
 
 /// The bounds for the control-flow graph of a program, which is made once. Heuristic.
-pub(super) const GRAPH: AnalysisLimits = AnalysisLimits { contexts: 512, visits: 32_768 };
+pub(super) const GRAPH: AnalysisLimits = AnalysisLimits { contexts: 512, visits: 32_768, is_coarse: false };
+/// The bounds for a graph that resolves jumps, but refutes few branches. Heuristic.
+pub(super) const COARSE_GRAPH: AnalysisLimits = AnalysisLimits { contexts: 4_096, visits: 65_536, is_coarse: true };
 /// The bounds for one point of a path. Heuristic.
-pub(super) const POINT: AnalysisLimits = AnalysisLimits { contexts: 256, visits: 1_024 };
+pub(super) const POINT: AnalysisLimits = AnalysisLimits { contexts: 256, visits: 1_024, is_coarse: false };
 
 /// How often one return address may occur on the stack before the analysis gives up on the recursion. Heuristic.
 const MAX_RECURSION: usize = 12;
@@ -139,7 +143,7 @@ impl<'a> ForwardAnalysis<'a> {
     fn visit(&mut self, node: u32) {
         let GraphNode { block, from, ref state, .. } = self.nodes[node as usize];
         let mut state = state.clone();
-        let mut beyond = Reach::nothing(self.code.program.blocks.len());
+        let mut beyond = Reach::nothing(0);
         let mut from = from;
         let leaving = loop {
             match run(self.code, self.words, &mut state, block, from) {
@@ -222,7 +226,7 @@ impl<'a> ForwardAnalysis<'a> {
 
     /// Propagates a state into a block. `None` if the block has too many calling contexts.
     fn flow(&mut self, block: BlockId, from: u32, state: &AbstractState) -> Option<u32> {
-        let state = state.canonical(self.words);
+        let state = if self.order.limits.is_coarse { state.coarse(self.words) } else { state.canonical(self.words) };
         let destinations: Vec<(u32, Word)> = (0_u32..)
             .zip(&state.stack)
             .filter(|(_, word)| self.code.is_destination(self.words, **word))
@@ -234,6 +238,9 @@ impl<'a> ForwardAnalysis<'a> {
         let context = StateKey { block: block.0, from, height: state.stack.len() as u32, destinations };
         if let Some(&node) = self.index.get(&context) {
             let known = &mut self.nodes[node as usize];
+            if known.state == state {
+                return Some(node);
+            }
             let joined = known.state.join(&state, self.words);
             if joined != known.state {
                 known.joins += 1;
@@ -249,7 +256,7 @@ impl<'a> ForwardAnalysis<'a> {
             return None;
         }
         let node = self.nodes.len() as u32;
-        let beyond = Reach::nothing(self.code.program.blocks.len());
+        let beyond = Reach::nothing(0);
         self.nodes.push(GraphNode { block, from, state, joins: 0, next: Vec::new(), beyond });
         self.index.insert(context, node);
         let priority = self.priority(node);

@@ -167,6 +167,18 @@ fn check(text: &str, calldata: &[u64], expected: &[(&str, &str)]) {
     assert_eq!(cuts, expected);
 }
 
+#[test]
+fn builds_share_the_graph_of_equal_code_at_equal_cost() {
+    let [first, again, other] = [41, 41, 42].map(|number| {
+        let deployed = Deployed::assembled(&format!("{number} calldataload @a jumpi stop a: stop"));
+        let mut lookahead = Lookahead::new(deployed.programs.clone(), []);
+        assert!(lookahead.knows_jumps(deployed.runtime));
+        assert_eq!(lookahead.cost(), 3);
+        lookahead.graphs[deployed.runtime.0 as usize].clone().unwrap()
+    });
+    assert!(Arc::ptr_eq(&first, &again) && !Arc::ptr_eq(&first, &other));
+}
+
 /// Checks whether a program may send ether, whatever the state and the calldata.
 fn may_send_ether(text: &str, expected: bool) {
     let deployed = Deployed::assembled(text);

@@ -208,6 +208,7 @@ proptest! {
         let text = write(&blocks);
         let mut deployed = Deployed::assembled(&text);
         let mut lookahead = Lookahead::new(deployed.programs.clone(), []);
+let coarse = graph_cache::graph_of(deployed.programs.get(deployed.runtime), &[], COARSE_GRAPH);
         let rich = U256::from(1_000_000);
         for (a, b) in inputs {
             deployed.state = deployed.state.with_balance(deployed.address, rich);
@@ -218,7 +219,8 @@ proptest! {
             let entered = observation.entered();
             for (program, block) in &entered {
                 prop_assert!(lookahead.is_reachable(*program, *block));
-            }
+prop_assert!(*program != deployed.runtime || coarse.entry.contains(*block) || !coarse.is_complete);
+}
             for pick in &picks {
                 is_sound(&mut lookahead, observation, &[entered[pick.index(entered.len())]]);
             }
