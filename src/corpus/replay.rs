@@ -1,7 +1,7 @@
 //! A [`ReplayQueue`] holds the sequences of an earlier build or run that are still to be replayed on this build, in
 //! priority order. Shared prefixes, which are common, run only once.
 
-use super::state::State;
+use super::{inherited::InheritedCorpus, state::State};
 use crate::input::{
     BlockWords, CallId, Deed, Deployment, Sequence, Setup, SetupStep, Transaction, Value, encode::encode,
 };
@@ -34,16 +34,35 @@ pub(crate) struct ReplayQueue {
 
 #[derive(Debug, Default)]
 struct Parts {
-    left: VecDeque<Sequence>,
+    left: VecDeque<Arc<Sequence>>,
+    /// The sequences that follow `left`.
+    inherited: Option<InheritedCorpus>,
     /// The state after each prefix, by [`PrefixHash`].
     states: HashMap<u64, Arc<State>>,
+}
+
+impl Parts {
+    fn convert_inherited(&mut self) {
+        self.left.extend(self.inherited.take().into_iter().flat_map(InheritedCorpus::into_sequences).map(Arc::new));
+    }
+
+    fn len(&self) -> usize {
+        self.left.len() + self.inherited.as_ref().map_or(0, InheritedCorpus::len)
+    }
 }
 
 impl ReplayQueue {
     pub(crate) fn of(sequences: Vec<Sequence>) -> Self {
         let left = AtomicUsize::new(sequences.len());
-        let parts = Mutex::new(Parts { left: sequences.into(), ..Parts::default() });
+        let parts = Mutex::new(Parts { left: sequences.into_iter().map(Arc::new).collect(), ..Parts::default() });
         Self { parts, left, transactions: AtomicU64::new(0) }
+    }
+
+    /// Appends the corpus of the last build.
+    pub(crate) fn followed_by(self, inherited: InheritedCorpus) -> Self {
+        self.lock().inherited = Some(inherited);
+        self.record_remaining(&self.lock());
+        self
     }
 
     /// The number of sequences left.
@@ -72,7 +91,10 @@ impl ReplayQueue {
             return None;
         }
         let mut parts = self.lock();
-        let next = parts.left.pop_front();
+        if parts.left.is_empty() {
+            parts.convert_inherited();
+        }
+        let next = parts.left.pop_front().map(Arc::unwrap_or_clone);
         self.record_remaining(&parts);
         next
     }
@@ -81,17 +103,18 @@ impl ReplayQueue {
     /// they run.
     pub(crate) fn add(&self, findings: Vec<Sequence>, entries: Vec<Sequence>) {
         let mut parts = self.lock();
+        parts.convert_inherited();
         let room = MAX_ADDED.saturating_sub(parts.left.len());
-        findings.into_iter().take(room).rev().for_each(|sequence| parts.left.push_front(sequence));
+        findings.into_iter().take(room).rev().for_each(|sequence| parts.left.push_front(Arc::new(sequence)));
         let room = MAX_ADDED.saturating_sub(parts.left.len());
-        parts.left.extend(entries.into_iter().take(room));
+        parts.left.extend(entries.into_iter().take(room).map(Arc::new));
         self.record_remaining(&parts);
     }
 
     /// Puts back a sequence that was not replayed to its end, as the next one.
     pub(crate) fn put_back(&self, sequence: Sequence) {
         let mut parts = self.lock();
-        parts.left.push_front(sequence);
+        parts.left.push_front(Arc::new(sequence));
         self.record_remaining(&parts);
     }
 
@@ -102,8 +125,10 @@ impl ReplayQueue {
     }
 
     /// The sequences left to replay.
-    pub(crate) fn left(&self) -> Vec<Sequence> {
-        self.lock().left.iter().cloned().collect()
+    pub(crate) fn left(&self) -> Vec<Arc<Sequence>> {
+        let mut parts = self.lock();
+        parts.convert_inherited();
+        parts.left.iter().cloned().collect()
     }
 
     /// The state at the end of a prefix that was replayed already.
@@ -115,7 +140,7 @@ impl ReplayQueue {
     /// corpus keeps states.
     pub(crate) fn record(&self, way: PrefixHash, state: &Arc<State>) {
         let mut parts = self.lock();
-        if parts.left.is_empty() {
+        if self.is_done() {
             parts.states = HashMap::default();
         } else {
             parts.states.insert(way.0, state.clone());
@@ -123,7 +148,7 @@ impl ReplayQueue {
     }
 
     fn record_remaining(&self, parts: &Parts) {
-        self.left.store(parts.left.len(), Ordering::Relaxed);
+        self.left.store(parts.len(), Ordering::Relaxed);
     }
 
     fn lock(&self) -> MutexGuard<'_, Parts> {

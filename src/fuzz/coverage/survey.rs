@@ -224,14 +224,13 @@ impl Session {
         }
     }
 
-    /// Tries to prove the contract's uncovered blocks unreachable.
+    /// Tries to prove the open targets and the contract's uncovered blocks unreachable.
     pub(crate) fn prove_unreachable(&self) {
         let programs: &Programs = &self.harness.programs;
         let blocks = own_programs(&self.harness).into_iter();
         let blocks = blocks.flat_map(|id| programs.get(id).code_blocks().map(move |block| (id, block)));
         let open: Vec<At> = blocks.filter(|at| self.state_of(*at) == BlockState::Open).collect();
-        // One query for all blocks, because the jump analysis may be dropped after each query.
-        let unreachable = self.look_ahead(|lookahead| {
+        let unreachable = self.prove(|lookahead| {
             open.into_iter().filter(|(program, block)| !lookahead.is_reachable(*program, *block)).collect()
         });
         self.shared.set_unreachable(unreachable);

@@ -7,8 +7,9 @@ use crate::{
     corpus::{Entry, LookaheadResult, MemoryCharge, Objective},
     evm::{Edge, Executor},
     fuzz::{schedule::Configuration, session::Session},
-    harness::Action,
-    lookahead::{Ahead, SplitPoint},
+    harness::{Action, HarnessKind},
+    input::InstanceId,
+    lookahead::{Ahead, Lookahead, SplitPoint},
     search::TargetDistance,
 };
 use rand::RngExt;
@@ -29,16 +30,17 @@ impl Context {
         let session = self.session.clone();
         let targets = &session.targets;
         let looks = session.techniques.lookahead != Configuration::A;
-        let is_time = targets.guide() || session.executions() > self.tuning.late_proofs;
-        if looks && targets.open() > 0 && is_time && targets.begin_proofs() {
+        if looks && targets.guide() && targets.begin_proofs() {
             session.prove_targets();
         }
-        if looks && session.executions() > self.tuning.late_proofs && session.shared.begin_proving() {
+        if looks && session.shared.unreachable().is_none() && session.are_proofs_due() && session.shared.begin_proving()
+        {
             session.prove_unreachable();
         }
         if !self.guidance.is_on || self.guidance.version == Some(targets.version()) {
             return;
         }
+        session.start_steering();
         self.guidance.version = Some(targets.version());
         self.guidance.is_on = targets.guide();
         if !self.guidance.is_on {
@@ -82,7 +84,8 @@ impl Context {
     fn look_ahead(&mut self, executor: &mut Executor, entry: &Entry, budget: &mut TransactionBudget<'_>) {
         let session = self.session.clone();
         let version = session.targets.version();
-        if !self.guidance.schedule.looks_ahead() {
+        let is_test = session.harness.kind() == HarnessKind::Test && entry.transaction.call.target == InstanceId::MAIN;
+        if !self.guidance.schedule.looks_ahead() || is_test || !self.guidance.has_visits_left(self.cost.total) {
             return;
         }
         // After targets were reached there may be a shorter prefix, but the known one remains valid.
@@ -102,7 +105,11 @@ impl Context {
         let ahead = match cached.as_ref().filter(|cached| cached.version == version) {
             Some(cached) => cached.ahead.clone(),
             None => {
-                let ahead = Arc::new(session.look_ahead(|lookahead| lookahead.analyze(observation)));
+                let ahead = session.look_ahead(|lookahead| {
+                    let (before, ahead) = (lookahead.cost(), lookahead.analyze(observation));
+                    self.guidance.visits_left -= (lookahead.cost() - before) as i64;
+                    Arc::new(ahead)
+                });
                 let charge = charge(&session, &ahead);
                 *cached = Some(LookaheadResult { version, ahead: ahead.clone(), _charge: charge });
                 ahead
@@ -119,7 +126,7 @@ fn charge(session: &Session, ahead: &Ahead) -> MemoryCharge {
 
 /// The distance from an objective to the closest open target.
 pub(super) fn distance_to_target(session: &Session, objective: Objective) -> TargetDistance {
-    if !session.techniques.orders_objectives() || !session.targets.guide() {
+    if !session.techniques.orders_objectives() || !session.targets.guide() || !session.is_steering() {
         return TargetDistance::Unguided;
     }
     let Some((program, block)) = behind(session, objective) else { return TargetDistance::Blocks(u32::MAX) };
@@ -127,7 +134,14 @@ pub(super) fn distance_to_target(session: &Session, objective: Objective) -> Tar
         return TargetDistance::Zero;
     }
     let is_own = session.harness.programs.get(program).contract == session.harness.contract;
-    match session.look_ahead(|lookahead| lookahead.blocks_to_target(program, block)) {
+    // The graph of a dependency without targets gives no distances.
+    let distance = |lookahead: &mut Lookahead| match !session.is_test_code(program)
+        && (is_own || lookahead.has_targets_in(program))
+    {
+        true => lookahead.blocks_to_target(program, block),
+        false => Some(u32::MAX),
+    };
+    match session.look_ahead(distance) {
         Some(blocks) => TargetDistance::Blocks(blocks),
         None if is_own => TargetDistance::Unreachable,
         // The code that called this contract may still reach a target.

@@ -53,6 +53,8 @@ pub(crate) struct CallRecord {
     pub(crate) failing_blocks: BlockSet,
     /// For a test, the blocks that a sample of its passing runs entered and did not roll back.
     pub(crate) passing_blocks: BlockSet,
+    /// For a test, the blocks that a sample of its runs entered, in calls that reverted too.
+    pub(crate) entered_blocks: BlockSet,
     /// The last source branch before the first revert: the program and the byte offset of the JUMPI.
     pub(crate) reverted_at: Option<(ProgramId, u32)>,
     /// Whether any call reverted after a branch other than `reverted_at`.
@@ -108,6 +110,9 @@ impl CallRecords {
             record.unvalidated.extend(new.iter().cloned());
         }
         let is_test = kind.is_some_and(|kind| !kind.holds_in_all_states());
+        if is_test && !outcome.is_given_up() && record.calls - record.given_up <= RECORDED_RUNS {
+            record.entered_blocks.add(&observation.blocks);
+        }
         if is_test && outcome.status == Status::Success && record.succeeded <= RECORDED_RUNS {
             record.passing_blocks.add(executor.kept_blocks());
         }
@@ -198,6 +203,7 @@ impl CallRecords {
             record.unvalidated.extend(other.unvalidated);
             record.violations.extend(other.violations);
             record.failing_blocks.merge(&other.failing_blocks);
+            record.entered_blocks.merge(&other.entered_blocks);
             record.passing_blocks.merge(&other.passing_blocks);
             record.unsupported = record.unsupported.take().or(other.unsupported);
             if let Some((blocks, outcome)) = &other.furthest {

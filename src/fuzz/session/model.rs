@@ -3,18 +3,17 @@
 //! one, which shares everything but the findings.
 
 use super::{
-    call_records::CallRecords, exchange_handle::ExchangeHandle, findings::Findings, fuzz_runs, shared::SessionShared,
-    shrink_queue::ShrinkQueue, store_handle::StoreHandle,
+    call_records::CallRecords, exchange_handle::ExchangeHandle, findings::Findings, fuzz_runs, priority::Relevance,
+    shared::SessionShared, shrink_queue::ShrinkQueue, store_handle::StoreHandle,
 };
 use crate::{
     code::{CodeChange, Stage},
-    corpus::{Coverage, MemoryAccount, ReplayQueue, Share, Shared, exchange::GoalPart},
+    corpus::{Coverage, InheritedCorpus, MemoryAccount, ReplayQueue, Share, Shared, exchange::GoalPart},
     evm::Observation,
     finding::Finding,
     fuzz::{
         event::{Event, EventSink},
         options::QUIET_AFTER,
-        schedule::Configuration,
         target::Targets,
         techniques::Techniques,
     },
@@ -25,12 +24,9 @@ use crate::{
     project::{Config, Level},
     tuning::{SearchParameters, Tuning},
 };
-use std::{
-    sync::{
-        Arc, Mutex, MutexGuard, OnceLock, PoisonError, RwLock,
-        atomic::{AtomicBool, AtomicU64, Ordering},
-    },
-    time::{Duration, Instant},
+use std::sync::{
+    Arc, Mutex, MutexGuard, OnceLock, PoisonError, RwLock,
+    atomic::{AtomicBool, AtomicU64, Ordering},
 };
 
 /// At full branch coverage, and for mocks and stateless tests, the plateau threshold is divided by this. Heuristic.
@@ -75,7 +71,9 @@ pub struct Session {
     support: AtomicBool,
     pub(super) tests_per_product: AtomicU64,
     /// The lookahead analysis, with the version of its targets; dropped when the targets no longer guide the fuzzers.
-    lookahead: Mutex<Option<(u64, Lookahead)>>,
+    pub(super) lookahead: Mutex<Option<(u64, Lookahead)>>,
+    pub(super) is_steering: AtomicBool,
+    pub(crate) relevance: Relevance,
     listener: EventSink,
     /// The handle to the corpus store.
     pub(crate) part: Option<StoreHandle>,
@@ -118,6 +116,8 @@ impl Session {
             support: AtomicBool::new(false),
             tests_per_product: AtomicU64::new(1),
             lookahead: Mutex::default(),
+            is_steering: AtomicBool::new(false),
+            relevance: Relevance::default(),
             listener,
             part: None,
             exchange: None,
@@ -159,6 +159,8 @@ impl Session {
             support: AtomicBool::new(false),
             tests_per_product: AtomicU64::new(1),
             lookahead: Mutex::default(),
+            is_steering: AtomicBool::new(self.is_steering()),
+            relevance: self.relevance.clone(),
             listener: self.listener.clone(),
         }
     }
@@ -173,10 +175,20 @@ impl Session {
     /// Sets the corpus to replay.
     #[must_use]
     pub fn with_corpus(self, sequences: Vec<Sequence>) -> Self {
-        Self { shared: Arc::new(SessionShared::new(ReplayQueue::of(sequences))), ..self }
+        self.with_replays(ReplayQueue::of(sequences))
     }
 
-    /// Runs sequences ahead of the fuzzers, stopping at the first confirmed assertion failure. Returns whether there
+    #[must_use]
+    pub(crate) fn with_replays(self, replays: ReplayQueue) -> Self {
+        Self { shared: Arc::new(SessionShared::new(replays)), ..self }
+    }
+
+    #[must_use]
+    pub(crate) fn with_relevance(self, relevance: Relevance) -> Self {
+        Self { relevance, ..self }
+    }
+
+    /// Runs sequences beside the fuzzers, stopping at the first confirmed assertion failure. Returns whether there
     /// was a failure.
     pub(crate) fn probe(&self, sequences: &[Sequence]) -> bool {
         if sequences.is_empty() {
@@ -293,37 +305,6 @@ impl Session {
             self.targets.reach(observation, || (self.executions(), self.shared.started.elapsed()));
         }
         is_new
-    }
-
-    /// Queries the lookahead analysis for the targets that are open now.
-    pub(crate) fn look_ahead<T>(&self, ask: impl FnOnce(&mut Lookahead) -> T) -> T {
-        let started = Instant::now();
-        let mut kept = self.lookahead.lock().unwrap_or_else(PoisonError::into_inner);
-        let version = self.targets.version();
-        let (of, lookahead) = kept.get_or_insert_with(|| {
-            let lookahead = Lookahead::new(self.harness.programs.clone(), self.targets.open_blocks()).direct();
-            (version, if self.techniques.lookahead == Configuration::C { lookahead.blind() } else { lookahead })
-        });
-        if *of != version {
-            lookahead.set_targets(self.targets.open_blocks());
-            *of = version;
-        }
-        let answer = ask(lookahead);
-        if !self.targets.guide() {
-            *kept = None;
-        }
-        self.shared.count_lookahead(started.elapsed());
-        answer
-    }
-
-    /// The time spent on lookahead analysis.
-    pub fn lookahead_time(&self) -> Duration {
-        self.shared.lookahead_time()
-    }
-
-    /// Marks a target as unreachable if no call into the session's code can reach it.
-    pub(crate) fn prove_targets(&self) {
-        self.look_ahead(|lookahead| self.targets.prove(|(program, block)| lookahead.is_reachable(program, block)));
     }
 
     /// Counts a transaction, and returns the number of transactions so far.
@@ -518,15 +499,9 @@ impl Session {
         self.findings.take()
     }
 
-    /// The corpus as sequences for the interface of other code: entries that reached new code first, sequences that are still
-    /// to be replayed last.
-    pub(crate) fn corpus_for(&self, next: &Harness) -> Vec<Sequence> {
-        let shared = self.shared.shared();
-        let sequences = shared.into_iter().map(|shared| match shared {
-            Shared::Entry(entry) => entry.state.sequence_with(&entry.transaction),
-            Shared::State(state) => state.sequence(),
-        });
+    /// The corpus for the interface of other code: entries that reached new code first, sequences that are still to be replayed last.
+    pub(crate) fn corpus_for(&self, next: &Harness) -> InheritedCorpus {
         let adaptation = Adaptation::between(&self.harness.calls, &next.calls);
-        sequences.chain(self.shared.replays.left()).map(|sequence| adaptation.sequence(&sequence)).collect()
+        InheritedCorpus::new(self.shared.shared(), self.shared.replays.left(), adaptation)
     }
 }

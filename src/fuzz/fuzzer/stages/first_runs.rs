@@ -5,7 +5,7 @@ use crate::{
     evm::Executor,
     fuzz::{
         fuzzer::{budget::TransactionBudget, context::Context},
-        session::fuzz_runs::MAX_REJECTS,
+        session::{fuzz_runs::MAX_REJECTS, priority::Priority},
     },
     input::{CallId, CallTable},
     search::KeepState,
@@ -19,7 +19,9 @@ const FIRST_INPUTS: u32 = 4;
 const RUNS: u32 = 8;
 /// The rejection limit for a symbolic test, whose `require`s the search solves. Heuristic.
 const MAX_SYMBOLIC_REJECTS: u32 = 256;
-/// The transactions without new coverage after which tests get their remaining runs. Heuristic.
+/// A test loses its priority once it has this many rejected or capped inputs for each accepted one. Heuristic.
+const MAX_WASTED: u32 = 8;
+/// The transactions without new coverage after which tests get their remaining runs beyond their share. Heuristic.
 const PLATEAU: u64 = 128;
 /// Calls in one step, about as many as another stage makes.
 const BATCH: usize = 8;
@@ -29,8 +31,10 @@ const INVERSION_INTERVAL: u32 = 8;
 /// The fuzz tests that have had too few inputs.
 pub(super) struct FirstRuns {
     due: VecDeque<Inputs>,
-    /// The tests that lack only the project's number of runs. The search comes first, and its runs count too.
+    /// The tests that lack only the project's number of runs. The runs of the search count too.
     later: Vec<Inputs>,
+    /// The transactions that this stage has spent. It gets half of all while a test lacks runs.
+    spent: u64,
 }
 
 /// The inputs that a fuzz test has had.
@@ -47,6 +51,16 @@ impl Inputs {
     fn count(self) -> u32 {
         self.accepted + self.rejected + self.capped
     }
+
+    /// Whether the test may run edited code, and lacks its first inputs.
+    fn is_urgent(&self, cx: &Context) -> bool {
+        self.count() < FIRST_INPUTS && cx.session.relevance.affects(self.test)
+    }
+
+    /// Whether enough of its inputs count as runs.
+    fn advances(&self) -> bool {
+        self.rejected + self.capped < MAX_WASTED * (self.accepted + 1)
+    }
 }
 
 impl FirstRuns {
@@ -55,25 +69,45 @@ impl FirstRuns {
         Self {
             due: tests.map(|it| Inputs { test: it.call, accepted: 0, rejected: 0, capped: 0 }).collect(),
             later: Vec::new(),
+            spent: 0,
         }
     }
 }
 
 impl Stage for FirstRuns {
     fn is_due(&mut self, cx: &mut Context) -> bool {
+        let is_behind = 2 * self.spent < cx.clock;
         // A test that rejects most inputs must not hold up the others.
-        if cx.stale >= PLATEAU && self.due.iter().all(|it| it.rejected > it.accepted) {
+        if (is_behind || cx.stale >= PLATEAU) && self.due.iter().all(|it| it.rejected > it.accepted) {
             self.due.extend(self.later.drain(..).filter(|it| cx.session.lacks_runs(it.test)));
         }
-        self.due.front().is_some_and(|inputs| inputs.count() == 0 || cx.rng.random())
+        is_behind && self.due.iter().any(Inputs::advances)
+            || self.due.front().is_some_and(|inputs| inputs.count() == 0 || cx.rng.random())
+    }
+
+    fn priority(&self, cx: &Context) -> Priority {
+        if cx.has_untried_tests && self.due.iter().any(|inputs| inputs.is_urgent(cx)) {
+            Priority::FuzzTests
+        } else if self.due.iter().chain(&self.later).any(Inputs::advances) {
+            Priority::FuzzRuns
+        } else {
+            Priority::Search
+        }
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
+        let _phase = tracing::trace_span!(target: "phase", "tests").entered();
+        let is_urgent = self.priority(cx) == Priority::FuzzTests;
         for _ in 0..BATCH {
+            if is_urgent {
+                let Some(at) = self.due.iter().position(|inputs| inputs.is_urgent(cx)) else { return };
+                self.due.rotate_left(at);
+            }
             let Some(inputs) = self.due.front_mut().filter(|_| !budget.is_spent()) else { return };
             // An input that is interrupted counts as capped, and its test goes to the back.
             let before = *inputs;
             inputs.capped += 1;
+            self.spent += 1;
             self.due.rotate_left(1);
             let (after, is_due) = run_next(cx, executor, before, budget);
             self.due.pop_back();

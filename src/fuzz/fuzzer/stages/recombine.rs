@@ -28,22 +28,39 @@ impl Stage for Recombine {
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
-        let Some(mut example) = cx.successes.any_writer(&mut cx.rng) else { return };
-        let mut state = if cx.rng.random_ratio(3, 4) { example.state.clone() } else { cx.pick_state() };
-        for _ in 0..cx.rng.random_range(2..=2 * cx.tuning.max_walk) {
-            if budget.is_spent() || state.depth >= cx.max_depth {
-                return;
+        chain(cx, executor, budget, |cx| cx.successes.any_writer(&mut cx.rng), None);
+    }
+}
+
+/// Chains the examples that `draw` returns. `probe` is tried in each state on the way.
+pub(super) fn chain(
+    cx: &mut Context,
+    executor: &mut Executor,
+    budget: &mut TransactionBudget<'_>,
+    draw: fn(&mut Context) -> Option<Arc<Entry>>,
+    probe: Option<&Entry>,
+) {
+    let Some(mut example) = draw(cx) else { return };
+    let mut state = if cx.rng.random_ratio(3, 4) { example.state.clone() } else { cx.pick_state() };
+    for _ in 0..cx.rng.random_range(2..=2 * cx.tuning.max_walk) {
+        if budget.is_spent() || state.depth >= cx.max_depth {
+            return;
+        }
+        let mut call = varied(cx, &example.transaction);
+        follow_structs(cx, &state, &mut call);
+        let next = cx.execute(executor, &state, call, KeepState::Yes, budget).next;
+        state = next.or_else(|| enabled(cx, executor, &state, &example, budget)).unwrap_or(state);
+        if let Some(probe) = probe.filter(|_| !budget.is_spent()) {
+            let call = varied(cx, &probe.transaction);
+            if !cx.execute(executor, &state, call, KeepState::IfNewPath, budget).succeeded {
+                enabled(cx, executor, &state, probe, budget);
             }
-            let mut call = varied(cx, &example.transaction);
-            follow_structs(cx, &state, &mut call);
-            let next = cx.execute(executor, &state, call, KeepState::Yes, budget).next;
-            state = next.or_else(|| enabled(cx, executor, &state, &example, budget)).unwrap_or(state);
-            if !cx.rng.random_ratio(1, 6) {
-                // An example from the same deployment is more likely to succeed.
-                let others = Vec::from_iter((0..CANDIDATES).filter_map(|_| cx.successes.any_writer(&mut cx.rng)));
-                let other = others.iter().find(|it| Arc::ptr_eq(&it.state.setup, &state.setup)).or(others.first());
-                example = other.cloned().unwrap_or(example);
-            }
+        }
+        if !cx.rng.random_ratio(1, 6) {
+            // An example from the same deployment is more likely to succeed.
+            let others = Vec::from_iter((0..CANDIDATES).filter_map(|_| draw(cx)));
+            let other = others.iter().find(|it| Arc::ptr_eq(&it.state.setup, &state.setup)).or(others.first());
+            example = other.cloned().unwrap_or(example);
         }
     }
 }

@@ -6,8 +6,12 @@ use crate::{
     corpus::{PrefixHash, State},
     evm::Executor,
     fork::reads,
-    fuzz::fuzzer::{budget::TransactionBudget, context::Context},
-    input::{Sequence, Setup},
+    fuzz::{
+        fuzzer::{budget::TransactionBudget, context::Context},
+        session::priority::Priority,
+    },
+    harness::HarnessKind,
+    input::{PropertyKind, Sequence, Setup},
     search::KeepState,
 };
 use std::sync::Arc;
@@ -28,8 +32,18 @@ impl Stage for Replay {
         self.next.is_some() || only
     }
 
+    /// The corpus of a test contract has no priority of its own, since its entries are runs of its tests.
+    fn priority(&self, cx: &Context) -> Priority {
+        let (session, replays) = (&cx.session, &cx.session.shared.replays);
+        let is_minor = session.relevance.is_corpus_unaffected
+            || session.is_support()
+            || session.harness.kind() == HarnessKind::Test;
+        if is_minor || replays.is_done() || replays.may_wait() { Priority::Search } else { Priority::Corpus }
+    }
+
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
         let Some(sequence) = self.next.take() else { return cx.session.finish() };
+        let _phase = tracing::trace_span!(target: "phase", "replay").entered();
         cx.is_uncapped = true;
         match catch(|| reads::all_ran(|| replay(cx, executor, sequence.clone(), budget))) {
             Ok(Ok(())) => {}
@@ -49,6 +63,11 @@ impl Stage for Replay {
 /// Runs a sequence of an earlier build, starting after the longest prefix that was replayed before.
 fn replay(cx: &mut Context, executor: &mut Executor, sequence: Sequence, budget: &mut TransactionBudget<'_>) {
     let session = cx.session.clone();
+    let kind = sequence.transactions.last().and_then(|last| session.harness.calls.property(last.call));
+    // Unit tests have their own stage.
+    if kind == Some(PropertyKind::UnitTest) && !session.replays_only && !cx.roots.is_empty() {
+        return;
+    }
     let sequence = session.harness.conform(sequence);
     if cx.roots.is_empty() && !session.harness.test_steps(&sequence.setup).is_empty() {
         cx.first_deployments(executor, budget);
@@ -88,6 +107,9 @@ fn deploy_again(
     setup: &Setup,
     budget: &mut TransactionBudget<'_>,
 ) -> Option<Arc<State>> {
+    if let Some(root) = cx.roots.iter().find(|root| *root.setup == *setup) {
+        return Some(root.clone());
+    }
     if let (_, Some(snapshot)) = cx.set_up(executor, setup) {
         cx.know_created(&snapshot);
         let (setup, meter) = (setup.clone(), &cx.session.meter);

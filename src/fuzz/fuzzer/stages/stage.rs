@@ -4,7 +4,7 @@ use crate::{
     evm::Executor,
     fuzz::{
         fuzzer::{budget::TransactionBudget, context::Context},
-        session::Session,
+        session::{Session, priority::Priority},
     },
 };
 
@@ -18,6 +18,11 @@ pub(super) trait Stage: Send + Sync {
     /// The stage's weight in the random choice that is made when no stage is due.
     fn weight(&self, _: &Context) -> u32 {
         0
+    }
+
+    /// How urgent its next step is.
+    fn priority(&self, _: &Context) -> Priority {
+        Priority::Search
     }
 
     /// Takes a step. Any transaction may be interrupted.

@@ -1,0 +1,225 @@
+//! Rebasing moves the sessions of a campaign to a new build. If a contract runs the same code as before, whatever its name,
+//! file and lines are now, its session continues and only the findings are replayed. If the code changed, a new session replays
+//! the old corpus, entries that reached new code first, with the changed blocks as targets. A new contract is seeded with the
+//! corpus of a removed or changed contract that shares functions with it.
+//!
+//! Sessions that the last change ended are kept as retired sessions: if the next change undoes it, they continue.
+//!
+//! The findings of the old build are replayed and reported first; no fuzzer runs before that. Only a slow replay is left to
+//! the workers, who then go by [`Priority`](crate::fuzz::session::priority::Priority).
+
+mod carry;
+mod lineage;
+mod turn;
+mod worlds;
+
+use super::{
+    model::Campaign,
+    oversize::oversize,
+    planning::{Planned, Planning},
+    recordings::Recordings,
+};
+use crate::{
+    compile::{Build, ContractId},
+    corpus::exchange::Topic,
+    fuzz::{
+        event::Event,
+        pool::task,
+        session::{
+            link_worlds,
+            sessions::{Sessions, rank_support},
+        },
+    },
+    harness::HarnessKind,
+    project::Config,
+};
+use lineage::Contract;
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::{Arc, PoisonError},
+};
+use turn::Rebase;
+
+impl Campaign {
+    /// Moves every session to a new build. Findings are replayed before this returns; those that still fail and those that are
+    /// fixed have been reported by then. Contracts whose sources failed to compile keep their last session; sessions whose code
+    /// did not change continue.
+    pub fn rebase(&self, build: &Arc<Build>, config: &Config, generation: u64) {
+        self.rebase_until(build, config, generation, Arc::new(|| false));
+    }
+
+    /// Like `rebase`, but stops planning worlds once `stop` returns true. New contracts left unplanned get no world. If
+    /// a contract with a session is left unplanned, the campaign stays on its old build and this returns false.
+    #[doc(hidden)]
+    pub fn rebase_until(
+        &self,
+        build: &Arc<Build>,
+        config: &Config,
+        generation: u64,
+        stop: Arc<dyn Fn() -> bool + Send + Sync>,
+    ) -> bool {
+        let _rebasing = self.lock_rebase();
+        let numbered = self.numbering.lock().unwrap_or_else(PoisonError::into_inner).programs(build);
+        let (options, programs) = (self.options(), Arc::new(numbered));
+        let retired = self.retired.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        self.plans.retain(build);
+        let mut orphans = self.orphans().clone();
+        orphans.begin(build, config, options.archive.as_deref());
+        let mut turn = Rebase {
+            campaign: self,
+            options,
+            config,
+            build,
+            planning: Planning { plans: &self.plans, build, programs: programs.clone(), config, stop },
+            programs,
+            generation,
+            changes: Vec::new(),
+            retired,
+            ended: Sessions::new(),
+            back: Vec::new(),
+            worldless: BTreeMap::new(),
+            orphans,
+            made: BTreeSet::new(),
+            suites: Vec::new(),
+            edits: Vec::new(),
+        };
+        let ids = turn.options.contracts_of(build);
+        // With a transaction budget, all contracts start together, so that the budget is spent deterministically.
+        if self.sessions().is_empty() && turn.retired.is_empty() && turn.options.executions.is_none() {
+            turn.first_build(ids);
+            return true;
+        }
+        // The fuzzers go on with the old build meanwhile.
+        let planning = &turn.planning;
+        let (planned, recordings) = rayon::join(|| planning.all(&ids), || Recordings::plan(planning, &ids));
+        let has_session = |id: ContractId| {
+            self.sessions().keys().any(|key| (key.file.as_str(), key.name.as_str()) == build.qualified_name(id))
+        };
+        let is_interrupted = planned.iter().any(|(id, planned)| planned.is_err() && has_session(*id))
+            || recordings.is_interrupted && self.sessions().values().any(|it| it.harness.recorded().is_some());
+        if !is_interrupted {
+            turn.later_build(planned, recordings);
+        }
+        !is_interrupted
+    }
+}
+
+impl Rebase<'_> {
+    /// Opens a session for each contract as soon as its world is planned: the open file first, then tests, then
+    /// production contracts.
+    fn first_build(&mut self, mut ids: Vec<ContractId>) {
+        let (queue, products, count) = (&self.campaign.queue, self.build.products(self.config), ids.len());
+        let looked = queue.looked();
+        ids.sort_by_cached_key(|id| {
+            let (file, name) = self.build.qualified_name(*id);
+            let path = &self.build.source(self.build.shown_at(*id).0).path;
+            let is_test = HarnessKind::of(self.build, *id) == HarnessKind::Test;
+            (looked.as_ref() != Some(path), !is_test, products.support(file, name).is_some())
+        });
+        self.campaign.history().set_build(self.build);
+        queue.begin(self.generation);
+        queue.expect_more(true);
+        let (planning, mut sessions) = (self.planning.clone(), Sessions::new());
+        let mut add = |planned, is_last| {
+            let (mut contracts, mut new) = (self.contracts(planned, &mut Sessions::new()), Sessions::new());
+            if is_last {
+                self.add_set_up_worlds(
+                    &sessions,
+                    Recordings::plan(&planning, &ids),
+                    &mut contracts,
+                    &mut Sessions::new(),
+                );
+            }
+            self.open(contracts, &mut new);
+            sessions.extend(new.clone());
+            if is_last {
+                self.settle_orphans(&sessions);
+            }
+            queue.expect_more(!is_last);
+            self.start(&sessions, &new, count);
+        };
+        let last = planning.in_parts(&ids, |planned| add(planned, false));
+        add(last, true);
+    }
+
+    /// Moves the sessions to the planned worlds.
+    fn later_build(&mut self, planned: Vec<Planned>, recordings: Recordings) {
+        let (campaign, count) = (self.campaign, planned.len());
+        campaign.queue.begin(self.generation);
+        // Records the tests that pass on the old build.
+        campaign.tests();
+        campaign.history().set_build(self.build);
+        let layouts = campaign.layout_findings();
+        let (mut old, mut sessions) = (campaign.sessions().clone(), Sessions::new());
+        let mut contracts = self.contracts(planned, &mut old);
+        self.add_set_up_worlds(&sessions, recordings, &mut contracts, &mut old);
+        self.open(contracts, &mut sessions);
+        for (key, session) in old {
+            if self.is_of_last_good_code(&key, &session) {
+                let harness = session.harness.clone();
+                let lineage = self.lineage(&key, Some(session), &harness);
+                let session = self.session(harness, lineage);
+                campaign.compare_layout(&session, self.config);
+                sessions.insert(key, session);
+            } else {
+                self.orphans.add(&session, self.build);
+                self.ended.insert(key, session);
+            }
+        }
+        self.settle_orphans(&sessions);
+        if !self.ended.is_empty() || !self.back.is_empty() {
+            *campaign.retired.lock().unwrap_or_else(PoisonError::into_inner) = std::mem::take(&mut self.ended);
+        }
+        campaign.queue.expect_more(false);
+        self.start(&sessions, &sessions, count);
+        self.report_fixed((&layouts - &campaign.layout_findings()).into_iter().collect());
+    }
+
+    /// Replays the findings that waited for one of these sessions, and keeps the others.
+    fn settle_orphans(&mut self, sessions: &Sessions) {
+        let selected = self.options.contracts_of(self.build);
+        let gone = self.orphans.settle(self.build, sessions, &selected, &self.worldless);
+        *self.campaign.orphans() = std::mem::take(&mut self.orphans);
+        self.report_fixed(gone);
+    }
+
+    /// Opens a session for each of these contracts.
+    fn open(&mut self, contracts: Vec<Contract>, sessions: &mut Sessions) {
+        if let Some(exchange) = &self.options.exchange {
+            exchange.subscribe(&contracts.iter().map(|contract| Topic::of(&contract.key)).collect::<Vec<_>>());
+        }
+        for Contract { key, harness, lineage } in contracts {
+            // Tests are never deployed on a chain, and a contract that a test deploys is reported by its own session.
+            let is_test = harness.has_fixed_setup();
+            if let Some(what) = oversize(&harness).filter(|_| !is_test) {
+                (self.campaign.listener)(Event::Oversized {
+                    generation: self.generation,
+                    harness: harness.clone(),
+                    what,
+                });
+            }
+            let session = self.session(harness, lineage);
+            self.campaign.compare_layout(&session, self.config);
+            sessions.insert(key, session);
+        }
+    }
+
+    /// Starts the fuzzers of the `new` sessions, which `sessions` already includes. `count` is the expected total.
+    fn start(&self, sessions: &Sessions, new: &Sessions, count: usize) {
+        let campaign = self.campaign;
+        rank_support(sessions, self.config);
+        link_worlds(sessions);
+        campaign.share_memory(sessions, self.config);
+        campaign.sessions().clone_from(sessions);
+        let fuzzers = self.options.workers.max(1).div_ceil(count.max(sessions.len()).max(1));
+        let waiting = campaign.queue.unpark();
+        let busy = new.values().filter(|session| !session.is_quiet());
+        let missing = busy.flat_map(|session| {
+            let is_back = self.back.iter().any(|back| Arc::ptr_eq(back, session));
+            if is_back { task::fuzzers(session, fuzzers) } else { task::missing_fuzzers(session, fuzzers) }
+        });
+        let mut tasks = task::interleaved(waiting.into_iter().chain(missing).collect(), sessions);
+        tasks.extend(new.values().filter_map(task::shrink));
+        campaign.queue.fill(self.generation, tasks);
+    }
+}
