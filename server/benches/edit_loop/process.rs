@@ -42,6 +42,11 @@ pub(crate) fn processor_time(process: u32) -> Duration {
     TICK * (ticks(process) + descendants(process).into_iter().map(ticks).sum::<u32>())
 }
 
+/// CPU time of the server without its compilers.
+pub(crate) fn own_time(process: u32) -> Duration {
+    TICK * fields(process).iter().skip(11).take(2).filter_map(|ticks| ticks.parse::<u32>().ok()).sum::<u32>()
+}
+
 /// The processes that it started, directly or not, parents first.
 pub(crate) fn descendants(process: u32) -> Vec<u32> {
     let processes = std::fs::read_dir("/proc").into_iter().flatten().flatten();
