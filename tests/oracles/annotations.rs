@@ -1,5 +1,9 @@
 //! Annotations that are broken, hold, or are invalid.
 
+mod expressions;
+mod reverts;
+mod state;
+
 use crate::support::{
     campaign::{options, start},
     sandbox::Sandbox,
@@ -201,7 +205,7 @@ fn a_bad_annotation_is_reported_and_the_others_go_on() {
         /// #invariant total > 2**200 ==> false; => vacuous
         /// #invariant fixed_ == 0; => vacuous
         /// #invariant bump() > 0; => invalid: it changes state
-        /// #invariant totl > 0; => invalid: Undeclared identifier
+        /// #invariant totl > 0; => invalid: `totl` is not declared; did you mean `total`?
         /// #invariant total > ; => invalid: expected an expression before `;`
         /// #invariant old(total) == 0; => invalid: `old()` needs
         /// #assert true; => invalid: it must stand before a statement

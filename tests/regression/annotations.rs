@@ -3,7 +3,7 @@
 use crate::workplace::{FOUNDRY, SOLC, Workplace, write};
 
 /// Each contract with its bug and the fix.
-const CASES: [(&str, &str, &str); 5] = [
+const CASES: [(&str, &str, &str); 11] = [
     (
         "/// #invariant sum(positions.held) == issued;
         contract A { struct Position { uint64 since; uint128 held; } mapping(address => Position) positions; uint256 issued;
@@ -39,6 +39,52 @@ const CASES: [(&str, &str, &str); 5] = [
             function take() external { owner = msg.sender; } }",
         "{ owner",
         "{ if (msg.sender == owner) owner",
+    ),
+    (
+        "contract A { uint256 held;
+            /// #succeeds_if n <= held;
+            function spend(uint8 n) external { require(n < held); held -= n; } }",
+        "n < held",
+        "n <= held",
+    ),
+    (
+        "contract A { address owner = msg.sender; uint256 fee;
+            /// #reverts_iff msg.sender != owner;
+            function set(uint8 n) external { fee = n; } }",
+        "fee = n",
+        "require(msg.sender == owner); fee = n",
+    ),
+    (
+        "contract A { address[] roll;
+            /// #if_succeeds exists (uint256 i in roll) roll[i] == msg.sender;
+            function join() external { roll.push(address(this)); } }",
+        "address(this)",
+        "msg.sender",
+    ),
+    (
+        "abstract contract Base {
+            /// @custom:storage-location erc7201:example.main
+            struct Main { mapping(address => uint256) held; uint256 total; }
+            function earn(uint8 n) external { Main storage $;
+                assembly { $.slot := 0x183a6125c38840424c4a85fa12bab2ab606c4b6d0e7cc73c0c06ba5300eab500 }
+                $.held[msg.sender] += n; $.total += n; } }
+        /// #invariant sum(address a in held, 2 * held[a]) == Base.total;
+        contract A is Base {}",
+        "total += n",
+        "total += 2 * uint256(n)",
+    ),
+    (
+        "/// #if_succeeds forall (address a in credit) a != msg.sender ==> credit[a] == old(credit[a]);
+        contract A { mapping(address => uint256) credit; function earn(address to) external { credit[to] += 1; } }",
+        "credit[to]",
+        "credit[msg.sender]",
+    ),
+    (
+        "contract A { uint256 held = 9;
+            /// #if_succeeds held - old(held) >= 0 - n;
+            function spend(uint8 n) external { held -= 2 * n; } }",
+        "2 * n",
+        "n",
     ),
 ];
 

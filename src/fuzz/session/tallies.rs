@@ -31,10 +31,10 @@ pub(crate) struct Tally {
 impl Tallies {
     /// Adds the checks of a transaction. An unmet `vm.expect…` can fail it after all its frames returned.
     pub(crate) fn add(&mut self, checks: &[Check], succeeded: bool) {
-        for Check { id, result, .. } in checks {
+        for Check { id, result, is_of_revert, .. } in checks {
             let tally = self.checks.entry(*id).or_default();
             match result {
-                CheckResult::Held { .. } if !succeeded => {}
+                CheckResult::Held { .. } if !succeeded && !is_of_revert => {}
                 CheckResult::Held { is_changed } => {
                     (tally.held, tally.changed) = (tally.held + 1, tally.changed + u64::from(*is_changed))
                 }

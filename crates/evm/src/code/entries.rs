@@ -33,22 +33,24 @@ impl Entries {
         let own = annotations.all.values().filter(|it| sources.contains(&it.source));
         let read_only_storage = own.clone().all(|it| match (&it.written.kind, it.written.anchor) {
             (Kind::Invariant(condition), _) => !condition.any(&reads_more_than_storage),
-            (Kind::IfSucceeds(_) | Kind::Require(_) | Kind::Try(_), at) => {
+            (Kind::IfSucceeds(_) | Kind::Outcome(..) | Kind::Require(_) | Kind::Try(_), at) => {
                 it.written.member.is_some() || build.source(it.source).ast.function_at(Span::new(at, at + 1)).is_some()
             }
             _ => true,
         });
         let is_named = |field: &&Field| {
-            own.clone().any(|it| matches!(&it.written.kind, Kind::Invariant(condition) if condition.any(&|it| it.name() == Some(&field.name))))
+            own.clone().any(|it| matches!(&it.written.kind, Kind::Invariant(condition) if condition.any(&|it| it.qualified().is_some_and(|(_, name)| name == field.name))))
         };
         let slots = |field: &Field| {
             (field.begin >> 5_usize).saturating_to()..=(field.end.saturating_sub(U512::ONE) >> 5_usize).saturating_to()
         };
-        let variables = read_only_storage.then(|| match Layout::of(build, contract) {
+        // An initializer must be checked even if it sets none of the variables.
+        let is_upgradeable = Layout::is_upgradeable(build, contract);
+        let variables = (read_only_storage && !is_upgradeable).then(|| match Layout::of(build, contract) {
             Some(layout) => layout.fields.iter().filter(is_named).map(slots).collect(),
             None => vec![U256::ZERO..=U256::MAX],
         });
-        Self { before, after, views, is_upgradeable: Layout::is_upgradeable(build, contract), variables }
+        Self { before, after, views, is_upgradeable, variables }
     }
 }
 

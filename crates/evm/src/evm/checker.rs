@@ -6,11 +6,19 @@ use crate::{
     compile::Annotations,
     spec::{AnnotationId, Expression, hook::Hook},
 };
-use alloy_primitives::{Address, Bytes, U256, map::HashMap};
+use alloy_primitives::{Address, B256, Bytes, Signed, U256, map::HashMap};
 use revm::{
+    bytecode::Bytecode,
     context_interface::journaled_state::JournalCheckpoint,
     interpreter::{CallInput, Gas, InterpreterAction},
 };
+use std::collections::BTreeMap;
+
+/// The panic code of an arithmetic overflow.
+pub(super) const OVERFLOW: u8 = 0x11;
+
+/// A whole number. It holds the product of three words.
+pub(super) type Whole = Signed<1024, 16>;
 
 /// One evaluation of an annotation.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -21,6 +29,8 @@ pub struct Check {
     /// The depth of the call in which it was evaluated.
     pub(crate) depth: usize,
     pub result: CheckResult,
+    /// Whether it judges a revert, and so counts although its call failed.
+    pub is_of_revert: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -38,6 +48,8 @@ pub enum CheckResult {
         clause: u16,
         operands: Vec<(u16, U256)>,
         write: Option<SlotWrite>,
+        /// Whether a number in it needed more than 256 bits.
+        is_wide: bool,
     },
     /// An invariant that cheatcodes had broken before the call.
     AlreadyBroken,
@@ -56,6 +68,11 @@ impl EvaluationError {
     /// A description of the error, and a suggested fix.
     pub fn describe(self) -> (String, &'static str) {
         match self {
+            Self::Reverts(Some(OVERFLOW)) => (
+                "it overflows in an index, an argument, a bit operation or a called function, or exceeds 1,024 bits"
+                    .to_owned(),
+                "check whether these values are a bug; arithmetic in a comparison does not overflow",
+            ),
             Self::Reverts(code) => {
                 let cause = code.and_then(|code| super::panic::words(code.into())).map(|it| format!(" ({it})"));
                 (format!("it reverts{}", cause.unwrap_or_default()), "guard the part that reverts with `==>`")
@@ -78,8 +95,45 @@ pub(super) struct Evaluation {
     pub(super) error: Option<EvaluationError>,
     /// The bytes for the next `Copy`.
     pub(super) bytes: Bytes,
-    /// The keys of the mappings that the annotation iterates over, by slot.
-    pub(super) keys: HashMap<U256, Vec<Bytes>>,
+    /// The keys of the mappings that the annotation iterates over, by slot and flags.
+    pub(super) keys: HashMap<(U256, u16), Vec<Bytes>>,
+    /// Whether the contract is not initialized yet.
+    pub(super) is_skipped: bool,
+    pub(super) must_revert: Option<bool>,
+    /// Whether a number needed more than 256 bits.
+    pub(super) is_wide: bool,
+    /// The length of the table of large numbers when it started.
+    pub(super) first_number: usize,
+    pub(super) past: Option<Past>,
+}
+
+/// The values that have changed since a mark: those at the mark, or the present ones while the state is rewound.
+#[derive(Debug, Default)]
+pub(super) struct Past {
+    pub(super) is_rewound: bool,
+    pub(super) storage: BTreeMap<(Address, U256), U256>,
+    pub(super) transient: BTreeMap<(Address, U256), U256>,
+    pub(super) balances: BTreeMap<Address, U256>,
+    pub(super) code: BTreeMap<Address, (B256, Option<Bytecode>)>,
+}
+
+/// A point in a transaction, by the lengths of its journal and of its observed writes.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Mark {
+    pub(super) journal: usize,
+    pub(super) writes: usize,
+}
+
+/// How a running function must end.
+#[derive(Debug)]
+pub(super) struct Expectation {
+    pub(super) hook: Hook,
+    /// `None` if it may end either way.
+    pub(super) must_revert: Option<bool>,
+    pub(super) operands: Vec<(u16, U256)>,
+    pub(super) is_wide: bool,
+    /// Whether a revert would not be the contract's fault.
+    pub(super) is_excused: bool,
 }
 
 /// The value of an `old()` expression or a `#let`.
@@ -87,6 +141,8 @@ pub(super) struct Evaluation {
 pub(super) struct Saved {
     pub(super) hook: Hook,
     pub(super) value: Result<Bytes, EvaluationError>,
+    /// When it was saved.
+    pub(super) mark: Mark,
 }
 
 /// A checkpoint of a frame and the state, for undoing an annotation's execution.
@@ -119,6 +175,9 @@ pub(super) struct Call {
     /// The number of checks recorded before the call started.
     pub(super) first_check: usize,
     pub(super) saved: Vec<Saved>,
+    pub(super) caller: Address,
+    /// The expectations of the functions that are running in it, outermost first.
+    pub(super) expected: Vec<Expectation>,
     /// The entries that are still to be run, by selector.
     pub(super) entries: Vec<[u8; 4]>,
     /// The original calldata and value, saved while an entry runs.
@@ -136,6 +195,10 @@ pub(super) struct Checker {
     /// The checks so far, except those in reverted calls.
     pub(super) checks: Vec<Check>,
     pub(super) keys: Option<Keys>,
+    /// Whether keys that are set to zero must be remembered.
+    pub(super) has_quantifier: bool,
+    /// The whole numbers that do not fit a word.
+    pub(super) numbers: Vec<Whole>,
     /// Mocks whose return values the fuzzer generates.
     pub(super) stand_ins: Vec<Address>,
     pub(super) calls: Vec<Call>,
@@ -155,7 +218,9 @@ impl Checker {
         let mut conditions = annotations.all.values().filter_map(|it| it.written.kind.condition());
         let has_index = conditions.any(|it| it.any(&|part| matches!(part, Expression::Index(_))));
         let keys = (has_index || annotations.literals.is_some()).then(Keys::default);
-        (!annotations.all.is_empty()).then(|| Box::new(Self { keys, ..Self::default() }))
+        let mut expressions = annotations.all.values().flat_map(|it| it.written.kind.expressions());
+        let has_quantifier = expressions.any(|it| it.any(&|part| matches!(part, Expression::Forall { .. })));
+        (!annotations.all.is_empty()).then(|| Box::new(Self { keys, has_quantifier, ..Self::default() }))
     }
 
     /// Resets the per-transaction state.
@@ -163,6 +228,7 @@ impl Checker {
         self.checks.clear();
         self.calls.clear();
         self.forks.clear();
+        self.numbers.clear();
         self.request = None;
         self.keys.iter_mut().for_each(Keys::begin);
     }

@@ -1,9 +1,9 @@
-//! Finds the [`Keys`] of a mapping's nonzero entries. A transaction's hash preimages give the path to each written
+//! Finds the [`Keys`] of a mapping's entries. A transaction's hash preimages give the path to each written
 //! slot, and snapshots store these paths.
 
 use super::{
     recorder::Recorder,
-    snapshot::{MappingPath, Snapshot},
+    snapshot::{Cleared, MappingChanges, MappingPath, Snapshot},
 };
 use crate::code::{Derivation, DerivationStep, ProgramId, Programs, Stage};
 use alloy_primitives::{Address, Bytes, U256, keccak256, map::HashMap};
@@ -32,12 +32,35 @@ pub(super) struct Keys {
     inputs: Vec<u8>,
     /// The entry slots of constant keys, per program and mapping. The optimizer may have precomputed these hashes.
     constant: HashMap<(ProgramId, U256), BTreeMap<U256, Bytes>>,
+    /// The ranges of the observed writes that a `delete` made.
+    pub(super) deletions: Vec<Range<usize>>,
+    /// The writes of zero that the finished transaction has kept.
+    kept: Vec<Cleared>,
 }
 
 impl Keys {
     pub(super) fn begin(&mut self) {
         self.preimages.clear();
         self.inputs.clear();
+        self.deletions.clear();
+        self.kept.clear();
+    }
+
+    /// Called when the outermost call succeeds.
+    pub(super) fn finish(&mut self, recorder: &Recorder) {
+        self.kept = self.cleared(recorder, 0..usize::MAX).collect();
+    }
+
+    /// The writes of zero into mappings, among this range of the observed writes, that were not rolled back.
+    pub(super) fn cleared(&self, recorder: &Recorder, range: Range<usize>) -> impl Iterator<Item = Cleared> {
+        recorder.kept.writes.iter().filter(move |at| range.contains(*at)).filter_map(|at| {
+            let write = &recorder.observation.writes[*at];
+            let is_cleared = write.value.is_zero()
+                && is_hashed(write.slot)
+                && self.parent(write.slot).is_none_or(|(_, key)| !key.is_empty());
+            let is_deleted = || self.deletions.iter().any(|it| it.contains(at));
+            is_cleared.then(|| Cleared { account: write.address, slot: write.slot, is_deleted: is_deleted() })
+        })
     }
 
     pub(super) fn hashed(&mut self, hash: U256, input: &[u8]) {
@@ -49,11 +72,15 @@ impl Keys {
         }
     }
 
-    /// The paths of the slots that a transaction leaves nonzero, except `known` slots.
-    pub(super) fn paths(&self, changes: &EvmState, known: impl Fn(U256) -> bool) -> Vec<(U256, MappingPath)> {
+    /// The entries that a transaction has cleared, and the paths of the slots that it has set, except `known` slots.
+    pub(super) fn paths(&self, changes: &EvmState, known: impl Fn(U256) -> bool) -> MappingChanges {
         let slots = changes.values().flat_map(|account| &account.storage);
-        let new = slots.filter(|(slot, it)| !it.present_value.is_zero() && !known(**slot));
-        new.filter_map(|(slot, _)| Some((*slot, self.path(*slot)?))).collect()
+        let nonzero = slots.filter(|(_, it)| !it.present_value.is_zero()).map(|(slot, _)| *slot);
+        let new = nonzero.chain(self.kept.iter().map(|it| it.slot)).filter(|slot| !known(*slot));
+        MappingChanges {
+            paths: new.filter_map(|slot| Some((slot, self.path(slot)?))).collect(),
+            cleared: self.kept.clone(),
+        }
     }
 
     /// The parent slot and the key from which a slot was hashed.
@@ -71,19 +98,21 @@ impl Keys {
         (!path.is_empty()).then(|| path.into())
     }
 
-    /// The keys of the mapping at a slot, in order.
+    /// The keys of the mapping at a slot, in order: those of its nonzero slots and of the `zero` ones.
     pub(super) fn of(
         &mut self,
         journal: &Journal<Snapshot>,
         recorder: &Recorder,
         account: Address,
         mapping: U256,
+        zero: BTreeSet<U256>,
     ) -> Vec<Bytes> {
         let (state, loaded) = (&journal.database, journal.state.get(&account));
         let changed = loaded.into_iter().flat_map(|it| &it.storage).map(|(slot, it)| (*slot, it.present_value));
         let kept = state.storage_of(account).filter(|(slot, _)| loaded.is_none_or(|it| !it.storage.contains_key(slot)));
         let (mut keys, mut unexplained) = (BTreeSet::new(), Vec::new());
-        for (slot, _) in changed.chain(kept).filter(|(slot, word)| !word.is_zero() && is_hashed(*slot)) {
+        let nonzero = changed.chain(kept).filter(|(slot, word)| !word.is_zero() && is_hashed(*slot));
+        for slot in nonzero.map(|(slot, _)| slot).chain(zero) {
             let path = state.mapping_path(slot).cloned().or_else(|| self.path(slot));
             let path = path.as_deref().unwrap_or_default();
             match path.iter().find(|(parent, _)| *parent == mapping) {

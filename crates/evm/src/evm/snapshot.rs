@@ -37,12 +37,29 @@ pub struct Snapshot {
     chain_id: u64,
     /// The paths of written hashed slots; only if annotations iterate over mapping keys.
     mapping_paths: Option<SharedMap<U256, MappingPath>>,
+    /// The slots in mappings that were set to zero and not deleted since; only if annotations have quantifiers.
+    zeroed: Option<SharedMap<(Address, U256), ()>>,
     /// The forks. While a fork is selected, `accounts` holds only the accounts that differ from the remote chain.
     forks: Option<Arc<Forks>>,
 }
 
 /// The path from a slot up to its state variable. Each step is a mapping's or array's slot, and a key.
 pub(super) type MappingPath = Arc<[(U256, Bytes)]>;
+
+/// What a transaction has shown about the entries of mappings.
+#[derive(Debug, Default)]
+pub(super) struct MappingChanges {
+    pub(super) paths: Vec<(U256, MappingPath)>,
+    pub(super) cleared: Vec<Cleared>,
+}
+
+/// A write of zero into a mapping.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Cleared {
+    pub(super) account: Address,
+    pub(super) slot: U256,
+    pub(super) is_deleted: bool,
+}
 
 /// A linked list of created contracts, latest first.
 #[derive(Debug, PartialEq)]
@@ -66,6 +83,7 @@ impl Snapshot {
             chain: None,
             chain_id: 1,
             mapping_paths: None,
+            zeroed: None,
             forks: None,
         }
     }
@@ -170,17 +188,33 @@ impl Snapshot {
         self.mapping_paths.as_ref()?.get(&slot)
     }
 
+    /// The slots in an account's mappings that were set to zero and not deleted since, in no particular order.
+    pub(super) fn zeroed(&self, address: Address) -> impl Iterator<Item = U256> {
+        self.zeroed
+            .iter()
+            .flat_map(SharedMap::iter)
+            .filter_map(move |((of, slot), ())| (*of == address).then_some(*slot))
+    }
+
     /// The one-word keys of a mapping's stored entries whose paths are known.
     #[doc(hidden)]
     pub fn mapping_keys(&self, address: Address, mapping: U256) -> impl Iterator<Item = U256> {
-        let steps =
-            self.storage_of(address).filter_map(|(slot, _)| self.mapping_path(slot)).flat_map(|path| path.iter());
+        let slots = self.storage_of(address).map(|(slot, _)| slot).chain(self.zeroed(address));
+        let steps = slots.filter_map(|slot| self.mapping_path(slot)).flat_map(|path| path.iter());
         steps
             .filter(move |(parent, key)| *parent == mapping && key.len() == 32)
             .map(|(_, key)| U256::from_be_slice(key))
     }
 
-    pub(super) fn with_mapping_paths(mut self, paths: Vec<(U256, MappingPath)>) -> Self {
+    pub(super) fn with_mapping_paths(mut self, MappingChanges { paths, cleared }: MappingChanges) -> Self {
+        for Cleared { account, slot, is_deleted } in cleared {
+            let (zeroed, key) = (self.zeroed.get_or_insert_default(), (account, slot));
+            match (is_deleted, zeroed.get(&key).is_some()) {
+                (true, true) => zeroed.remove(&key),
+                (false, false) => zeroed.insert(key, ()),
+                _ => {}
+            }
+        }
         paths.into_iter().for_each(|(slot, path)| self.mapping_paths.get_or_insert_default().insert(slot, path));
         self
     }
@@ -271,6 +305,7 @@ impl Snapshot {
             chain: self.chain.clone(),
             chain_id: self.chain_id,
             mapping_paths: self.mapping_paths.clone(),
+            zeroed: self.zeroed.clone(),
             forks: self.forks.clone(),
         }
     }
@@ -453,6 +488,7 @@ impl Snapshot {
             chain: self.chain.clone(),
             chain_id: self.chain_id,
             mapping_paths: self.mapping_paths.clone(),
+            zeroed: self.zeroed.clone(),
             forks: self.forks.clone(),
         }
     }

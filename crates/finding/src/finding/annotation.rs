@@ -16,7 +16,10 @@ use alloy_primitives::{Address, I256, U256, hex};
 
 /// The clause that is false, with the antecedents before it.
 pub(super) fn failed_clause(broken: &BrokenAnnotation, harness: &Harness) -> Option<(Vec<Expression>, Expression)> {
-    broken.written(harness)?.kind.condition()?.clauses().into_iter().nth(broken.clause)
+    match &broken.written(harness)?.kind {
+        Kind::Outcome(_, condition) => Some((Vec::new(), condition.clone())),
+        kind => kind.condition()?.clauses().into_iter().nth(broken.clause),
+    }
 }
 
 pub(super) fn title(broken: &BrokenAnnotation, harness: &Harness) -> Option<String> {
@@ -27,7 +30,12 @@ pub(super) fn title(broken: &BrokenAnnotation, harness: &Harness) -> Option<Stri
         _ => "annotation",
     };
     let message = message.as_ref().map(|it| format!(" \"{}\"", it.escape_debug())).unwrap_or_default();
-    Some(format!("{noun}{message} can be broken"))
+    let how = match kind {
+        Kind::Outcome(..) if broken.has_reverted => " by a call that reverts",
+        Kind::Outcome(..) => " by a call that succeeds",
+        _ => "",
+    };
+    Some(format!("{noun}{message} can be broken{how}"))
 }
 
 pub(super) fn comparison(broken: &BrokenAnnotation, harness: &Harness) -> Comparison {
@@ -38,8 +46,10 @@ pub(super) fn comparison(broken: &BrokenAnnotation, harness: &Harness) -> Compar
 
 /// A sentence with the values of the annotation's operands, other than the two sides of the comparison.
 pub(super) fn parts(broken: &BrokenAnnotation, harness: &Harness) -> Option<String> {
-    let values = values(broken, harness, Role::Part);
-    let parts = Vec::from_iter(values.iter().map(|it| format!("`{}` is {}", it.expression, short(&it.value))));
+    let lone_side = Some(values(broken, harness, Role::Side)).filter(|it| it.len() == 1);
+    let values = lone_side.into_iter().flatten().chain(values(broken, harness, Role::Part));
+    let mut parts = Vec::from_iter(values.map(|it| format!("`{}` is {}", it.expression, short(&it.value))));
+    parts.extend(broken.is_wide.then(|| "a result exceeds 256 bits".to_owned()));
     (!parts.is_empty()).then(|| format!("Here {}.", parts.join(", ")))
 }
 

@@ -48,8 +48,10 @@ impl Oracle for AnnotationHolds {
         let harness = trial.harness;
         let is_it = |check: &&Check| failure(&harness.programs, check) == Some((violation.place, violation.cause));
         let check = trial.runner.executor.checks().iter().find(is_it)?.clone();
-        let (clause, operands, write) = match &check.result {
-            CheckResult::Broken { clause, operands, write } => (usize::from(*clause), operands, *write),
+        let (clause, operands, write, is_wide) = match &check.result {
+            CheckResult::Broken { clause, operands, write, is_wide } => {
+                (usize::from(*clause), operands, *write, *is_wide)
+            }
             CheckResult::Error(error) => {
                 let (what, remedy) = error.describe();
                 trial.witness.hint = Some(format!("Here {what}: {remedy}."));
@@ -70,6 +72,8 @@ impl Oracle for AnnotationHolds {
             clause,
             operands: operands.collect(),
             write,
+            is_wide,
+            has_reverted: check.is_of_revert,
         });
         let weight = Weight::always("These calls make the annotation false.");
         Some(weight.needing_callback(flatten::needs_callback(trial, violation)))

@@ -21,6 +21,10 @@ pub struct BrokenAnnotation {
     pub operands: Vec<(Operand, U256)>,
     /// The last write to a slot that the annotation reads.
     pub(crate) write: Option<SlotWrite>,
+    /// Whether a number in it needed more than 256 bits.
+    pub is_wide: bool,
+    /// Whether the annotated function reverted.
+    pub has_reverted: bool,
 }
 
 impl BrokenAnnotation {

@@ -55,6 +55,8 @@ pub enum Kind {
     IfUpdated(Expression),
     IfAssigned(Vec<Step>, Expression),
     Assert(Expression),
+    /// How a call must end, by a condition on entry.
+    Outcome(Ending, Expression),
     Require(Expression),
     Try(Vec<Expression>),
     Let(String, Expression),
@@ -75,6 +77,14 @@ pub enum Kind {
     Invalid(String),
 }
 
+/// The keyword of an annotation on reverts.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Ending {
+    SucceedsIf,
+    RevertsIf,
+    RevertsIff,
+}
+
 /// A step in the path of `#if_assigned`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Step {
@@ -85,7 +95,7 @@ pub enum Step {
 
 impl Kind {
     /// All its expressions.
-    pub(crate) fn expressions(&self) -> Vec<&Expression> {
+    pub fn expressions(&self) -> Vec<&Expression> {
         match self {
             Self::Require(it) | Self::Let(_, it) | Self::Define { body: it, .. } | Self::Const { value: it, .. } => {
                 vec![it]
@@ -102,6 +112,7 @@ impl Kind {
             | Self::IfSucceeds(it)
             | Self::IfUpdated(it)
             | Self::IfAssigned(_, it)
+            | Self::Outcome(_, it)
             | Self::Assert(it) => Some(it),
             _ => None,
         }

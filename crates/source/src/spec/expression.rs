@@ -1,4 +1,4 @@
-//! An [`Expression`] of an annotation: a Solidity expression without side effects, plus `old`, `let`, `forall` and `==>`.
+//! An [`Expression`] of an annotation: a Solidity expression without side effects, plus `old`, `let`, quantifiers and `==>`.
 
 use std::fmt;
 
@@ -40,11 +40,20 @@ pub enum Expression {
     },
     /// `range` is an array or a mapping, or the two ends of `start...end`.
     Forall {
+        quantifier: Quantifier,
         ty: String,
         name: String,
         range: Vec<Self>,
         body: Box<Self>,
     },
+}
+
+/// How the values of an expression over a range are combined.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Quantifier {
+    All,
+    Any,
+    Sum,
 }
 
 impl Expression {
@@ -85,14 +94,21 @@ impl Expression {
             Self::Conditional(_) => format!("{} ? {} : {}", at_least(0, 1), at_least(1, 1), texts[2]),
             Self::Old(_) => format!("old({})", texts[0]),
             Self::Let { names, .. } => format!("let {} := {} in {}", names.join(", "), texts[0], texts[1]),
-            Self::Forall { ty, name, range, .. } => {
-                format!("forall ({ty} {name} in {}) {}", texts[..range.len()].join("..."), texts[range.len()])
+            Self::Forall { quantifier, ty, name, range, .. } => {
+                let (head, body) =
+                    (format!("{ty} {name} in {}", texts[..range.len()].join("...")), &texts[range.len()]);
+                match quantifier {
+                    Quantifier::All => format!("forall ({head}) {body}"),
+                    Quantifier::Any => format!("exists ({head}) {body}"),
+                    Quantifier::Sum => format!("sum({head}, {body})"),
+                }
             }
         }
     }
 
     fn precedence(&self) -> usize {
         match self {
+            Self::Forall { quantifier: Quantifier::Sum, .. } => UNARY + 1,
             Self::Conditional(_) | Self::Let { .. } | Self::Forall { .. } => 0,
             Self::Binary(operator, _) => 1 + OPERATORS.iter().position(|level| level.contains(operator)).unwrap_or(0),
             Self::Unary(..) => UNARY,
@@ -127,6 +143,27 @@ impl Expression {
         wanted(self) || self.parts().iter().any(|part| part.any(wanted))
     }
 
+    pub fn mentions(&self, name: &str) -> bool {
+        self.any(&|it| it.name() == Some(name))
+    }
+
+    /// The names that a `let` or a quantifier binds in its body.
+    pub(super) fn binds(&self) -> &[String] {
+        match self {
+            Self::Let { names, .. } => names,
+            Self::Forall { name, .. } => std::slice::from_ref(name),
+            _ => &[],
+        }
+    }
+
+    /// The owner and the name in `Base.name` or `name`.
+    pub fn qualified(&self) -> Option<(Option<&str>, &str)> {
+        match self {
+            Self::Member(owner, name) => Some((Some(owner.name()?), name)),
+            _ => Some((None, self.name()?)),
+        }
+    }
+
     /// A copy in which free names are replaced.
     pub fn substituted(&self, replacement: &dyn Fn(&str) -> Option<Self>) -> Self {
         let free = |part: &Self| part.substituted(replacement);
@@ -147,7 +184,8 @@ impl Expression {
             Self::Let { names, value, body } => {
                 Self::Let { names: names.clone(), value: free(value).into(), body: bound(body, names) }
             }
-            Self::Forall { ty, name, range, body } => Self::Forall {
+            Self::Forall { quantifier, ty, name, range, body } => Self::Forall {
+                quantifier: *quantifier,
                 ty: ty.clone(),
                 name: name.clone(),
                 range: range.iter().map(free).collect(),
@@ -165,7 +203,7 @@ impl Expression {
                 let guarded = |(guards, clause)| ([vec![sides[0].clone()], guards].concat(), clause);
                 sides[1].clauses().into_iter().map(guarded).collect()
             }
-            Self::Forall { body, .. } => body.clauses(),
+            Self::Forall { quantifier: Quantifier::All, body, .. } => body.clauses(),
             Self::Let { names, value, body } => {
                 let inline =
                     |it: &Self| it.substituted(&|name| names.iter().any(|it| it == name).then(|| Self::clone(value)));

@@ -9,6 +9,19 @@ use alloy_primitives::{Address, U256, address};
 
 pub const ADDRESS: Address = address!("0x00000000000062656c6c7765746865722e737065");
 pub const FORKED: u8 = 2;
+/// A *whole number* is an `int256`. Between minus and plus 2 to this power it stands for itself; from there up it is an
+/// index into the EVM's table of larger numbers.
+pub const SMALL_BITS: usize = 254;
+
+/// The flags in the number of a hook on keys. Without any, the keys are those of the nonzero entries.
+pub mod keys {
+    /// Adds the keys that were set to zero and not deleted.
+    pub const ZEROED: u16 = 1;
+    /// Adds the keys that were written in any way since the mark.
+    pub const WRITTEN: u16 = 2;
+    /// Takes the keys at the mark.
+    pub const OLD: u16 = 4;
+}
 
 /// Whether bytecode has hooks. The compiler leaves out the leading zeros of their address.
 pub fn is_in(code: &[u8]) -> bool {
@@ -56,17 +69,96 @@ pub enum Operation {
     Key,
     /// Like `Key` for a variable-length key, which is returned as in `LoadBytes`.
     KeyBytes,
+    /// Records the present state for `Rewind`. Its site never forks.
+    Mark,
+    /// Switches from the present state to that at the mark, or back.
+    Rewind,
+    /// Ends the fork without a result, since the contract is not initialized.
+    Skip,
+    /// Forks on entry to a function, to decide how it must end.
+    Expect,
+    MustSucceed,
+    MustRevert,
+    /// The function of the latest `Expect` has returned. Its site never forks.
+    Returned,
+    /// The contract starts to `delete` an entry of a mapping.
+    Deleting,
+    Deleted,
+    /// Returns the result of the [`Calculation`] with this number.
+    Calculate,
+    /// Like `Show` for a whole number. A negative one is the value of the next operand.
+    ShowWhole,
+}
+
+/// An operation on whole numbers.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Calculation {
+    FromUnsigned,
+    FromSigned,
+    /// The low 256 bits.
+    Wrap,
+    /// `a - b + 1`, clamped to an `int256`. It compares to 1 as `a` does to `b`, at the same branch distance. The optimizer
+    /// would rewrite a comparison to 0.
+    Compare,
+    Add,
+    Subtract,
+    Multiply,
+    Divide,
+    Remainder,
+    Power,
+    ShiftRight,
+}
+
+impl Calculation {
+    /// All calculations, in discriminant order.
+    pub const ALL: [Self; 11] = {
+        use Calculation::*;
+        [FromUnsigned, FromSigned, Wrap, Compare, Add, Subtract, Multiply, Divide, Remainder, Power, ShiftRight]
+    };
 }
 
 impl Operation {
     /// All operations, in discriminant order.
-    const ALL: [Self; 19] = {
+    const ALL: [Self; 30] = {
         use Operation::*;
         [
-            Check, Invariant, AfterCall, AfterWrite, Assume, Old, Let, Held, Broken, Show, End, Save, SaveBytes, Load,
-            LoadBytes, Copy, Keys, Key, KeyBytes,
+            Check,
+            Invariant,
+            AfterCall,
+            AfterWrite,
+            Assume,
+            Old,
+            Let,
+            Held,
+            Broken,
+            Show,
+            End,
+            Save,
+            SaveBytes,
+            Load,
+            LoadBytes,
+            Copy,
+            Keys,
+            Key,
+            KeyBytes,
+            Mark,
+            Rewind,
+            Skip,
+            Expect,
+            MustSucceed,
+            MustRevert,
+            Returned,
+            Deleting,
+            Deleted,
+            Calculate,
+            ShowWhole,
         ]
     };
+
+    /// Whether it saves something for a later check.
+    pub fn is_save(self) -> bool {
+        matches!(self, Self::Old | Self::Let | Self::Mark)
+    }
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -77,6 +169,11 @@ pub struct Hook {
 }
 
 impl Hook {
+    /// A hook that belongs to no annotation.
+    pub(super) fn shared(operation: Operation, number: u16) -> Self {
+        Self { operation, id: AnnotationId(0), number }
+    }
+
     /// The encoded hook, as a Solidity literal.
     pub(super) fn literal(self) -> String {
         format!("{:#x}", u128::from(self.id.0) << 24 | u128::from(self.number) << 8 | self.operation as u128)

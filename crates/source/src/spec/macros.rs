@@ -128,6 +128,7 @@ fn substituted(kind: Kind, renamed: &dyn Fn(&str) -> Option<Expression>) -> Opti
         Kind::IfSucceeds(it) => Kind::IfSucceeds(it.substituted(renamed)),
         Kind::IfUpdated(it) => Kind::IfUpdated(it.substituted(renamed)),
         Kind::IfAssigned(path, it) => Kind::IfAssigned(path, it.substituted(renamed)),
+        Kind::Outcome(ending, it) => Kind::Outcome(ending, it.substituted(renamed)),
         Kind::Require(it) => Kind::Require(it.substituted(renamed)),
         Kind::Try(all) => Kind::Try(all.iter().map(|it| it.substituted(renamed)).collect()),
         Kind::Const { name, ty, value } => Kind::Const { name, ty, value: value.substituted(renamed) },

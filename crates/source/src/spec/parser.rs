@@ -1,8 +1,8 @@
 //! Parses one annotation, from its `#` to its `;`.
 
 use super::{
-    annotation::{Kind, Step},
-    expression::{Expression, OPERATORS},
+    annotation::{Ending, Kind, Step},
+    expression::{Expression, OPERATORS, Quantifier},
     lexer::{Token, tokens},
 };
 
@@ -72,6 +72,9 @@ impl<'a> Parser<'a> {
             "if_updated" => Kind::IfUpdated(self.expression()?),
             "if_assigned" => Kind::IfAssigned(path, self.expression()?),
             "assert" => Kind::Assert(self.expression()?),
+            "succeeds_if" => Kind::Outcome(Ending::SucceedsIf, self.expression()?),
+            "reverts_if" => Kind::Outcome(Ending::RevertsIf, self.expression()?),
+            "reverts_iff" => Kind::Outcome(Ending::RevertsIff, self.expression()?),
             "require" => Kind::Require(self.expression()?),
             "try" => Kind::Try(self.separated(Self::expression)?),
             "let" => Kind::Let(self.name()?, self.expect(":=")?.expression()?),
@@ -115,7 +118,7 @@ impl<'a> Parser<'a> {
             self.next();
             return Ok(Some(message));
         }
-        if !self.eat("{") {
+        if !self.eat("{") || self.eat("}") {
             return Ok(None);
         }
         let entries = self.separated(|it| Ok((it.expect(":")?.name()?, it.next())))?;
@@ -201,14 +204,9 @@ impl<'a> Parser<'a> {
                 value: self.expect(":=")?.expression()?.into(),
                 body: self.expect("in")?.expression()?.into(),
             },
-            ("forall", _) => {
-                let (ty, name) = self.expect("(")?.declaration(&["in"])?;
-                let mut range = vec![self.expect("in")?.expression()?];
-                if self.eat("...") {
-                    range.push(self.expression()?);
-                }
-                Expression::Forall { ty, name, range, body: self.expect(")")?.expression()?.into() }
-            }
+            ("forall", _) => self.quantified(Quantifier::All)?,
+            ("exists", _) if self.is_at_binding() => self.quantified(Quantifier::Any)?,
+            ("sum", _) if self.is_at_binding() => self.quantified(Quantifier::Sum)?,
             ("hex" | "unicode", Some(string)) => {
                 self.next();
                 Expression::Literal(format!("{}{}", token.text, string.text))
@@ -220,6 +218,26 @@ impl<'a> Parser<'a> {
                 None => Expression::Literal(text.to_owned()),
             },
         })
+    }
+
+    /// Whether `(type name in` follows. Otherwise `exists` and `sum` are ordinary names.
+    fn is_at_binding(&self) -> bool {
+        let mut words = self.tokens.iter().skip(self.at + 1).take_while(|it| it.is_word() || it.text == ".");
+        self.peek().is_some_and(|it| it.text == "(") && words.any(|it| it.text == "in")
+    }
+
+    fn quantified(&mut self, quantifier: Quantifier) -> Result<Expression> {
+        let (ty, name) = self.expect("(")?.declaration(&["in"])?;
+        let mut range = vec![self.expect("in")?.expression()?];
+        if self.eat("...") {
+            range.push(self.expression()?);
+        }
+        let is_sum = quantifier == Quantifier::Sum;
+        let body = self.expect(if is_sum { "," } else { ")" })?.expression()?.into();
+        if is_sum {
+            self.expect(")")?;
+        }
+        Ok(Expression::Forall { quantifier, ty, name, range, body })
     }
 
     /// A type and a name, up to one of these tokens.
@@ -316,6 +334,8 @@ mod tests {
             ("(a ==> b) ==> c", "(a ==> b) ==> c"),
             ("a - (b - c) > 1.5e3 ether", "a - (b - c) > 1.5e3 ether"),
             ("a && forall (uint i in 1...n) x[i] && b", "a && (forall (uint i in 1...n) x[i] && b)"),
+            ("{} exists(id) || exists(A.B k in m) k > 0", "exists(id) || (exists (A.B k in m) k > 0)"),
+            ("(sum (uint i in a, a[i] * 2)) == sum(b)", "sum(uint i in a, a[i] * 2) == sum(b)"),
             ("let a,_ := old(f()) in a>$result", "let a, _ := old(f()) in a > $result"),
         ] {
             assert_eq!(condition(text).unwrap().to_string(), printed);
@@ -343,6 +363,18 @@ mod tests {
                 part.clone().prop_map(|it| Expression::Unary("-", it.into())),
                 [part.clone(), part.clone()].prop_map(|it| Expression::Index(it.into())),
                 [part.clone(), part.clone(), part.clone()].prop_map(|it| Expression::Conditional(it.into())),
+                (
+                    prop::sample::select(&[Quantifier::All, Quantifier::Any, Quantifier::Sum][..]),
+                    part.clone(),
+                    part.clone()
+                )
+                    .prop_map(|(quantifier, range, body)| Expression::Forall {
+                        quantifier,
+                        ty: "uint".to_owned(),
+                        name: "a".to_owned(),
+                        range: vec![range],
+                        body: body.into()
+                    }),
                 [part.clone(), part].prop_map(|[value, body]| Expression::Let {
                     names: vec!["a".to_owned()],
                     value: value.into(),

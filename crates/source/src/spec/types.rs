@@ -109,6 +109,12 @@ impl Type {
         }
     }
 
+    /// Whether an integer type is signed, and its bits.
+    pub(super) fn integer(&self) -> Option<(bool, u16)> {
+        let Self::Value(name, Some(class)) = self else { return None };
+        Some((*class == Class::Signed, name.trim_start_matches('u').strip_prefix("int")?.parse().ok()?))
+    }
+
     pub(super) fn class(&self) -> Option<Class> {
         if let Self::Value(_, class) = self { *class } else { None }
     }

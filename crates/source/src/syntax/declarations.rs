@@ -65,7 +65,7 @@ pub struct StructDeclaration {
 }
 
 /// Modifiers of initializers, which replace the constructor behind a proxy.
-const INITIALIZERS: [&str; 3] = ["initializer", "reinitializer", "onlyInitializing"];
+pub(crate) const INITIALIZERS: [&str; 3] = ["initializer", "reinitializer", "onlyInitializing"];
 /// Bases that mark a contract as upgradeable.
 const UPGRADEABLE: [&str; 2] = ["Initializable", "UUPSUpgradeable"];
 
@@ -93,7 +93,7 @@ impl Declarations {
             }
             Syntax::Struct { members } => self.structs.push(StructDeclaration {
                 name,
-                namespace: annotation(node, "storage-location"),
+                namespace: namespace(node),
                 members: members.iter().map(variable).collect(),
                 span: node.span().unwrap_or_default(),
             }),
@@ -122,8 +122,13 @@ fn contract(node: Tree<'_>, bases: Vec<String>) -> ContractDeclaration {
 /// Whether this contract or member carries a mark of upgradeability.
 fn is_mark(node: Tree<'_>) -> bool {
     node.documentation().contains("@custom:oz-upgrades")
-        || annotation(node, "storage-location").is_some()
+        || namespace(node).is_some()
         || matches!(node.syntax(), Syntax::Function(it) if it.modifiers().any(|name| INITIALIZERS.contains(&name)))
+}
+
+/// The namespace of a struct: `erc7201:vault.main`.
+pub(crate) fn namespace(node: Tree<'_>) -> Option<String> {
+    annotation(node, "storage-location")
 }
 
 fn variable(node: Tree<'_>) -> VariableDeclaration {

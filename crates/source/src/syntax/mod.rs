@@ -31,6 +31,7 @@ pub use comments::Comments;
 pub use comparison::{BinaryComparison, arguments};
 pub use decisions::{Decider, Decision};
 pub use declarations::{ContractDeclaration, Declarations, StructDeclaration, VariableDeclaration, is_gap};
+pub(crate) use declarations::{INITIALIZERS, namespace};
 pub use definition::Definition;
 pub use operations::{IntegerType, Operation, OperationKind};
 pub use outline::{ContractOutline, outline};

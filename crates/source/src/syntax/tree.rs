@@ -233,6 +233,20 @@ impl<'a> Tree<'a> {
         matches!(self.text("visibility"), "public" | "external")
     }
 
+    pub(crate) fn is_private(self) -> bool {
+        self.text("visibility") == "private"
+    }
+
+    /// The names of the sources that a source imports directly.
+    pub(crate) fn imports(self) -> impl Iterator<Item = &'a str> {
+        self.definitions().map(|it| it.text("absolutePath")).filter(|it| !it.is_empty())
+    }
+
+    /// The names that a source declares or imports.
+    pub(crate) fn symbols(self) -> impl Iterator<Item = &'a str> {
+        self.0["exportedSymbols"].as_object().into_iter().flatten().map(|(name, _)| name.as_str())
+    }
+
     /// The NatSpec comment, which is a plain string before 0.6.3.
     pub(crate) fn documentation(self) -> &'a str {
         self.0["documentation"].as_str().unwrap_or_else(|| self.child("documentation").text("text"))

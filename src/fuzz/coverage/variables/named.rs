@@ -12,6 +12,7 @@ use crate::{
 };
 
 pub(super) struct Named<'a, 'b> {
+    build: &'a Build,
     layout: &'a Layout,
     functions: &'a Writers<'b>,
     /// The variables that the annotation's contract declares or inherits.
@@ -43,9 +44,16 @@ impl<'a, 'b> Named<'a, 'b> {
                 && is_inherited((it.source, Span::new(it.written.anchor, it.written.anchor + 1)))
         });
         let mut named = Self {
+            build,
             layout,
             functions,
-            visible: layout.fields.iter().filter(|it| it.declaration.is_some_and(is_inherited)).collect(),
+            visible: layout
+                .namespaces
+                .values()
+                .flatten()
+                .chain(&layout.fields)
+                .filter(|it| it.declaration.is_some_and(is_inherited))
+                .collect(),
             definitions: definitions.map(|it| &it.written.kind).collect(),
             paths: Vec::new(),
             reads_more: false,
@@ -60,6 +68,12 @@ impl<'a, 'b> Named<'a, 'b> {
     /// Visits an expression that is followed by `steps`. The `bound` names shadow state variables.
     fn visit(&mut self, expression: &'a Expression, steps: &[&'a str], bound: &[&'a str]) {
         let with = |names: &'a [String]| Vec::from_iter(names.iter().map(String::as_str).chain(bound.iter().copied()));
+        if let Some((Some(owner), name)) = expression.qualified()
+            && let Some(variable) =
+                self.visible.iter().copied().find(|it| it.name == name && it.is_declared_by(self.build, owner))
+        {
+            return self.push(variable, Path::of(self.layout, variable, steps));
+        }
         match expression {
             Expression::Name(name) if !bound.contains(&name.as_str()) => self.add(name, steps),
             Expression::Member(base, member) if matches!(&**base, Expression::Name(it) if self.functions.is_self(it)) =>

@@ -30,6 +30,19 @@ pub fn named_layout(build: &Build, contract: ContractId) -> Option<Arc<StorageLa
     Some(Arc::new(all))
 }
 
+impl Field {
+    /// Whether the contract or the struct with this name declares it.
+    #[doc(hidden)]
+    pub fn is_declared_by(&self, build: &Build, owner: &str) -> bool {
+        self.declaration.is_some_and(|(source, span)| {
+            let ast = &build.source(source).ast;
+            let mut structs = ast.declarations.structs.iter().filter(|it| it.span.contains(span));
+            ast.contract_at(span).is_some_and(|it| it.name == owner)
+                || structs.any(|it| it.name.rsplit('.').next() == Some(owner))
+        })
+    }
+}
+
 /// Types in the compiler's format, by id.
 struct Types<'a> {
     layout: &'a Layout,

@@ -5,7 +5,7 @@ use super::fork::Running;
 use crate::{
     code::{PANIC_SELECTOR, Stage},
     evm::{
-        checker::{Call, Check, CheckResult, Checker, Evaluation, EvaluationError, Fork, Saved},
+        checker::{Call, Check, CheckResult, Checker, Evaluation, EvaluationError, Fork, Mark, Saved},
         frame::selector_of,
         hooks::Machine,
         mapping_keys::root_of,
@@ -83,6 +83,7 @@ impl Steering<'_, '_> {
         self.checker.calls.push(Call {
             depth,
             account: interpreter.input.target_address,
+            caller: interpreter.input.caller_address,
             program: entries.and(program),
             first_check: self.checker.checks.len(),
             entries: entries.filter(|_| !self.frame.is_creation).map(|it| it.before.clone()).unwrap_or_default(),
@@ -133,9 +134,21 @@ impl Steering<'_, '_> {
     }
 
     fn leave(&mut self, action: InterpreterAction) -> InterpreterAction {
-        let call = self.checker.calls.pop();
-        if let Some(call) = call.filter(|_| !action.instruction_result().is_some_and(InstructionResult::is_ok)) {
-            self.checker.checks.truncate(call.first_check);
+        let has_failed = !action.instruction_result().is_some_and(InstructionResult::is_ok);
+        if let InterpreterAction::Return(result) = &action && !self.call().expected.is_empty() && !self.call().is_discarded
+            // Too little gas and a static context are the caller's choice.
+            && !matches!(error_of(result), Some(EvaluationError::OutOfGas | EvaluationError::ChangesState))
+        {
+            for expectation in std::mem::take(&mut self.call().expected) {
+                self.record(expectation.hook, expectation.judge(has_failed), has_failed);
+            }
+        }
+        let Some(call) = self.checker.calls.pop() else { return action };
+        self.checker.excuse(call.account, has_failed);
+        if has_failed {
+            self.checker.checks.extract_if(call.first_check.., |it| !it.is_of_revert).for_each(drop);
+        } else if self.checker.has_quantifier && self.checker.calls.is_empty() {
+            self.checker.keys.iter_mut().for_each(|keys| keys.finish(&self.machine.chain.recorder));
         }
         action
     }
@@ -221,13 +234,26 @@ impl Steering<'_, '_> {
 
     fn start_evaluation(&mut self, hook: Hook) {
         self.restore_input();
+        match hook.operation {
+            Operation::Mark => return self.save(hook, Ok(Bytes::new())),
+            Operation::Returned => return self.returned(hook),
+            _ => {}
+        }
         if !self.applies(hook) {
             return self.drop_saved(hook);
         }
         let fork = Fork::open(self.machine, &mut self.frame, Some(hook), None);
         self.checker.forks.push(fork);
-        self.checker.evaluation = Evaluation::default();
+        self.checker.evaluation = Evaluation { first_number: self.checker.numbers.len(), ..Evaluation::default() };
         self.frame.interpreter.stack.top().into_iter().for_each(|answer| *answer = U256::from(FORKED));
+    }
+
+    fn returned(&mut self, hook: Hook) {
+        let call = self.call();
+        if let Some(at) = call.expected.iter().rposition(|it| it.hook.id == hook.id).filter(|_| !call.is_discarded) {
+            let result = call.expected.remove(at).judge(false);
+            self.record(hook, result, false);
+        }
     }
 
     fn applies(&mut self, hook: Hook) -> bool {
@@ -238,10 +264,10 @@ impl Steering<'_, '_> {
             Operation::Invariant => outer.iter().all(|it| it.account != call.account || it.program.is_none()),
             Operation::AfterCall => !self.frame.is_creation && call.after.is_none(),
             Operation::AfterWrite => !self.frame.is_creation,
-            Operation::Check | Operation::Assume | Operation::Old | Operation::Let => true,
+            Operation::Check | Operation::Expect | Operation::Assume | Operation::Old | Operation::Let => true,
             _ => false,
         };
-        let is_save = matches!(hook.operation, Operation::Old | Operation::Let);
+        let is_save = hook.operation.is_save();
         match self.checker.pauses.get_mut(&hook.id).filter(|(left, _)| applies && *left > 0) {
             Some((left, _)) => {
                 *left -= u32::from(!is_save);
@@ -256,25 +282,41 @@ impl Steering<'_, '_> {
 
     fn finish_fork(&mut self, fork: Fork, result: &InterpreterResult) {
         let (hook, reads) = (fork.hook, fork.reads);
+        if let Some(mut past) = self.checker.evaluation.past.take().filter(|it| it.is_rewound) {
+            past.switch(self.machine);
+        }
         fork.close(self.machine, &mut self.frame);
         let Some(hook) = hook else { return self.restore_input() };
         let evaluation = std::mem::take(&mut self.checker.evaluation);
         let error = evaluation.error.or_else(|| error_of(result));
-        if error == Some(EvaluationError::OutOfGas) && !matches!(hook.operation, Operation::Old | Operation::Let) {
+        if error == Some(EvaluationError::OutOfGas) && !hook.operation.is_save() {
             let (left, pause) = self.checker.pauses.entry(hook.id).or_default();
             (*left, *pause) = (*pause, (*pause * 4 + 1).min(MAX_PAUSE));
+        }
+        if !hook.operation.is_save() {
+            self.checker.numbers.truncate(evaluation.first_number);
         }
         let result = match (hook.operation, evaluation.broken, error) {
             (Operation::Old | Operation::Let, ..) => {
                 return self.save(hook, evaluation.value.ok_or(error.unwrap_or(EvaluationError::Reverts(None))));
             }
             (Operation::Assume, broken, None) => return self.call().is_discarded |= broken.is_some(),
-            _ if evaluation.has_called_stand_in => CheckResult::Vacuous,
-            (_, Some(clause), _) => {
-                CheckResult::Broken { clause, operands: evaluation.operands, write: self.last_write(reads) }
+            (Operation::Expect, ..) => {
+                let error = error.filter(|_| evaluation.must_revert.is_none() && !evaluation.has_called_stand_in);
+                self.checker.expect(hook, evaluation);
+                let Some(error) = error else { return };
+                CheckResult::Error(error)
             }
-            // A contract under construction has no code yet, so its self-calls fail.
-            (Operation::Invariant, _, Some(EvaluationError::Reverts(None))) if self.frame.is_creation => return,
+            _ if evaluation.is_skipped => return self.drop_saved(hook),
+            _ if evaluation.has_called_stand_in => CheckResult::Vacuous,
+            (_, Some(clause), _) => CheckResult::Broken {
+                clause,
+                operands: evaluation.operands,
+                write: self.last_write(reads),
+                is_wide: evaluation.is_wide,
+            },
+            // A contract or proxy under construction has no code yet, so its self-calls fail.
+            (Operation::Invariant, _, Some(EvaluationError::Reverts(None))) if self.lacks_code() => return,
             (_, _, Some(error)) => CheckResult::Error(error),
             _ if evaluation.has_held => {
                 CheckResult::Held { is_changed: !self.frame.is_creation && self.is_changed(reads) }
@@ -282,10 +324,15 @@ impl Steering<'_, '_> {
             _ => CheckResult::Vacuous,
         };
         self.drop_saved(hook);
-        self.record(hook, result);
+        self.record(hook, result, false);
     }
 
-    fn record(&mut self, hook: Hook, result: CheckResult) {
+    fn lacks_code(&self) -> bool {
+        let account = self.machine.journaled_state.state.get(&self.frame.interpreter.input.target_address);
+        account.is_some_and(|it| it.info.is_empty_code_hash())
+    }
+
+    fn record(&mut self, hook: Hook, result: CheckResult, is_of_revert: bool) {
         let (depth, call) = (self.frame.depth, self.call());
         let (account, first, is_recheck) = (call.account, call.first_check, call.after.is_some());
         let checks = &mut self.checker.checks;
@@ -295,22 +342,35 @@ impl Steering<'_, '_> {
             let broken = checks[first..].iter_mut().filter(|it| is_broken && is_same(it) && it.depth == depth);
             broken.for_each(|it| it.result = CheckResult::AlreadyBroken);
         } else if checks.len() < MAX_CHECKS || is_broken && !checks.iter().any(is_same) {
-            checks.push(Check { id: hook.id, account, program: self.machine.chain.recorder.program(), depth, result });
+            checks.push(Check {
+                id: hook.id,
+                account,
+                program: self.machine.chain.recorder.program(),
+                depth,
+                result,
+                is_of_revert,
+            });
         }
     }
 
     fn save(&mut self, hook: Hook, value: Result<Bytes, EvaluationError>) {
+        // What an entry adds to the journal is undone before the call starts.
+        let entry = self.checker.forks.first().map(|it| it.checkpoint.journal_i);
+        let mark = Mark {
+            journal: entry.unwrap_or(self.machine.journaled_state.inner.journal.len()),
+            writes: self.machine.chain.recorder.observation.writes.len(),
+        };
         let saved = &mut self.call().saved;
-        saved.retain(|it| hook.operation == Operation::Old || it.hook != hook);
+        saved.retain(|it| hook.operation != Operation::Let || it.hook != hook);
         if saved.len() >= MAX_SAVED {
             saved.remove(0);
         }
-        saved.push(Saved { hook, value });
+        saved.push(Saved { hook, value, mark });
     }
 
     /// Drops the latest old values of an annotation. Earlier ones belong to outer calls of a recursive function.
     fn drop_saved(&mut self, hook: Hook) {
-        if matches!(hook.operation, Operation::Old | Operation::Let) {
+        if hook.operation.is_save() {
             return;
         }
         let saved = &mut self.call().saved;

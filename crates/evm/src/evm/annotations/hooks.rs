@@ -2,11 +2,11 @@
 
 use crate::{
     evm::{checker::Checker, hooks::Machine},
-    spec::hook::{Hook, Operation},
+    spec::hook::{Calculation, Hook, Operation, keys},
 };
-use alloy_primitives::{Bytes, U256};
+use alloy_primitives::{Address, Bytes, U256};
 use revm::interpreter::{InstructionExecResult, InstructionResult, Interpreter};
-use std::ops::Range;
+use std::{collections::BTreeSet, ops::Range};
 
 /// Replaces a `STATICCALL` to the hook address. A hook that starts an evaluation suspends the frame, and `frames.rs`
 /// takes over.
@@ -18,6 +18,15 @@ pub(in crate::evm) fn answer(machine: &mut Machine, interpreter: &mut Interprete
     {
         answer = match checker.is_evaluating() {
             true => inside(&mut checker, machine, interpreter, hook, [offset, first, second]),
+            false if matches!(hook.operation, Operation::Deleting | Operation::Deleted) => {
+                let now = machine.chain.recorder.observation.writes.len();
+                if let Some(keys) = &mut checker.keys {
+                    let open = keys.deletions.pop_if(|last| Range::is_empty(last));
+                    keys.deletions
+                        .push(open.filter(|_| hook.operation == Operation::Deleted).map_or(now, |it| it.start)..now);
+                }
+                Ok(U256::ZERO)
+            }
             false => {
                 checker.request = Some(hook);
                 Err(InstructionResult::Stop)
@@ -32,7 +41,7 @@ pub(in crate::evm) fn answer(machine: &mut Machine, interpreter: &mut Interprete
 /// Handles a hook during an evaluation. Annotations of the functions that an evaluation calls are not checked.
 fn inside(
     checker: &mut Checker,
-    machine: &Machine,
+    machine: &mut Machine,
     interpreter: &mut Interpreter,
     hook: Hook,
     [offset, first, second]: [U256; 3],
@@ -50,6 +59,29 @@ fn inside(
         Operation::Show => {
             evaluation.operands.push((hook.number, first));
             Bytes::new()
+        }
+        Operation::ShowWhole => {
+            checker.show_whole(hook.number, first);
+            return Ok(U256::ZERO);
+        }
+        Operation::Calculate => {
+            let calculation = Calculation::ALL.get(usize::from(hook.number)).ok_or(InstructionResult::Revert)?;
+            let result = checker.calculate(*calculation, [first, second]);
+            return result
+                .inspect_err(|error| checker.evaluation.error = Some(*error))
+                .map_err(|_| InstructionResult::Revert);
+        }
+        Operation::Rewind => {
+            checker.rewind(machine, checker.mark(hook.id).ok_or(InstructionResult::Revert)?);
+            return Ok(U256::ZERO);
+        }
+        Operation::MustSucceed | Operation::MustRevert => {
+            evaluation.must_revert = Some(hook.operation == Operation::MustRevert);
+            Bytes::new()
+        }
+        Operation::Skip => {
+            evaluation.is_skipped = true;
+            return Err(InstructionResult::Stop);
         }
         Operation::End => return Err(InstructionResult::Stop),
         Operation::Save | Operation::SaveBytes => {
@@ -71,12 +103,18 @@ fn inside(
             value.inspect_err(|error| evaluation.error = Some(*error)).map_err(|_| InstructionResult::Revert)?
         }
         Operation::Keys | Operation::Key | Operation::KeyBytes => {
-            let find = || {
-                checker.keys.as_mut().map(|keys| {
-                    keys.of(&machine.journaled_state, &machine.chain.recorder, interpreter.input.target_address, first)
-                })
-            };
-            let keys = evaluation.keys.entry(first).or_insert_with(|| { find }().unwrap_or_default());
+            let is_rewound = evaluation.past.as_ref().is_some_and(|it| it.is_rewound);
+            let number = hook.number | if is_rewound { keys::OLD } else { 0 };
+            if !evaluation.keys.contains_key(&(first, number)) {
+                // The keys of an old mapping are read on the old state.
+                let mark = checker.mark(hook.id).filter(|_| number & keys::OLD != 0 && !is_rewound);
+                mark.into_iter().for_each(|mark| checker.rewind(machine, mark));
+                let found =
+                    find_keys(checker, machine, Hook { number, ..hook }, (interpreter.input.target_address, first));
+                mark.into_iter().for_each(|mark| checker.rewind(machine, mark));
+                checker.evaluation.keys.insert((first, number), found);
+            }
+            let keys = &checker.evaluation.keys[&(first, number)];
             if hook.operation == Operation::Keys {
                 return Ok(U256::from(keys.len()));
             }
@@ -85,10 +123,31 @@ fn inside(
         _ => Bytes::new(),
     };
     if matches!(hook.operation, Operation::LoadBytes | Operation::KeyBytes) {
-        evaluation.bytes = bytes;
-        return Ok(U256::from(evaluation.bytes.len()));
+        checker.evaluation.bytes = bytes;
+        return Ok(U256::from(checker.evaluation.bytes.len()));
     }
     U256::try_from_be_slice(&bytes).ok_or(InstructionResult::Revert)
+}
+
+/// The keys of a mapping that the hook's flags select.
+fn find_keys(checker: &mut Checker, machine: &Machine, hook: Hook, (account, mapping): (Address, U256)) -> Vec<Bytes> {
+    let (has, mark) = (|flag: u16| hook.number & flag != 0, checker.mark(hook.id).map_or(0, |it| it.writes));
+    let Some(known) = &mut checker.keys else { return Vec::new() };
+    let (journal, recorder, mut zero) = (&machine.journaled_state, &machine.chain.recorder, BTreeSet::new());
+    let cleared = |writes| known.cleared(recorder, writes).filter(|it| it.account == account);
+    if has(keys::ZEROED) {
+        zero.extend(journal.database.zeroed(account));
+        for write in cleared(0..if has(keys::OLD) { mark } else { usize::MAX }) {
+            match write.is_deleted {
+                true => zero.remove(&write.slot),
+                false => zero.insert(write.slot),
+            };
+        }
+    }
+    if has(keys::WRITTEN) {
+        zero.extend(cleared(mark..usize::MAX).map(|it| it.slot));
+    }
+    known.of(journal, recorder, account, mapping, zero)
 }
 
 /// Checks that a range lies within allocated memory.

@@ -13,7 +13,7 @@ use crate::{
     finding::model::Finding,
     input::print::solidity_string,
     oracle::Replay,
-    spec::{Class, Expression, Kind},
+    spec::{Class, Ending, Expression, Kind, Quantifier},
     witness::BrokenAnnotation,
 };
 use alloy_json_abi::Function;
@@ -27,6 +27,9 @@ const MAX_DEPTH: usize = 8;
 type Result<T> = std::result::Result<T, &'static str>;
 
 const HIDDEN: &str = "the annotation uses an internal function or a value that a test cannot read";
+const WIDE: &str = "a number in the annotation needs more than 256 bits";
+const KEYS: &str = "a test cannot list the keys of the mapping";
+const NESTED: &str = "the annotation has a quantifier or `old()` for each element of a range";
 
 /// The checks around the last call of a finding.
 pub(super) fn pin(
@@ -58,7 +61,9 @@ pub(super) fn pin(
     let annotated = annotated.or(annotation.member.as_ref().map(|it| it.name.as_str()));
     let is_at_the_end = match annotation.kind {
         Kind::Invariant(_) => true,
-        Kind::IfSucceeds(_) => called.is_some_and(|called| annotated.map_or(inside.is_none(), |it| it == called.name)),
+        Kind::IfSucceeds(_) | Kind::Outcome(..) => {
+            called.is_some_and(|called| annotated.map_or(inside.is_none(), |it| it == called.name))
+        }
         _ => false,
     };
     if !is_at_the_end {
@@ -67,8 +72,24 @@ pub(super) fn pin(
     let layout = harness.programs.layout(&harness.build, broken.contract).ok_or(HIDDEN)?;
     let called = called.filter(|_| annotated.is_some());
     let (lines, variables) = Default::default();
-    let mut writer =
-        Writer { replay, broken, layout: &layout, called, name, lines, variables, is_old: false, depth: 0 };
+    let mut writer = Writer {
+        replay,
+        broken,
+        layout: &layout,
+        called,
+        name,
+        lines,
+        variables,
+        is_old: false,
+        depth: 0,
+        bound: None,
+    };
+    if matches!(annotation.kind, Kind::Outcome(..)) {
+        return Ok(writer.outcome(&clause, message));
+    }
+    if broken.is_wide {
+        return Err(WIDE);
+    }
     writer.lines[1].line("if (!success) return;");
     for guard in &guards {
         let guard = writer.term(guard)?.code;
@@ -108,20 +129,58 @@ struct Writer<'a> {
     variables: BTreeMap<(bool, String), Term>,
     is_old: bool,
     depth: usize,
+    /// Inside of a quantifier, its variable and that variable's value.
+    bound: Option<(String, Term)>,
 }
 
 impl<'a> Writer<'a> {
+    /// Asserts that the call ends the other way. A fix may instead change the condition, so the test reads it if it can.
+    fn outcome(mut self, condition: &Expression, message: &str) -> Pin {
+        self.is_old = true;
+        // On entry, a balance already includes the call's value.
+        let is_readable = !self.broken.is_wide
+            && !condition.any(&|it| matches!(it, Expression::Member(_, name) if name == "balance"));
+        let code = self.term(condition).ok().filter(|_| is_readable && !self.variables.is_empty()).map(|it| it.code);
+        let is_iff = self
+            .broken
+            .written(self.replay.harness)
+            .is_some_and(|it| matches!(it.kind, Kind::Outcome(Ending::RevertsIff, _)));
+        let [before, mut after] = if code.is_some() { self.lines } else { Default::default() };
+        let ending = if self.broken.has_reverted { "success" } else { "!success" };
+        let assertion = match code {
+            Some(code) if is_iff => format!("success != ({code})"),
+            Some(code) => format!("{ending} || !({code})"),
+            None => ending.to_owned(),
+        };
+        after.require(&assertion, message);
+        Pin { before: before.text, after: after.text }
+    }
+
     fn term(&mut self, expression: &Expression) -> Result<Term> {
         let term = |code: String, class| Ok(Term { code, class });
         let root = root(expression);
+        let variable = self.root_variable(expression);
+        if let Some((name, value)) = &self.bound {
+            match expression {
+                Expression::Name(it) if it == name => return Ok(value.clone()),
+                Expression::Old(inner) if !self.is_old && inner.mentions(name) => return Err(NESTED),
+                _ if matches!(expression, Expression::Forall { .. }) || expression.summed().is_some() => {
+                    return Err(NESTED);
+                }
+                _ => {}
+            }
+        }
         match expression {
             Expression::Literal(text) => {
                 term(text.clone(), if matches!(&**text, "true" | "false") { Class::Bool } else { Class::Unsigned })
             }
+            Expression::Old(inner) if self.is_old => self.term(inner),
             Expression::Old(inner) => {
-                let outer = std::mem::replace(&mut self.is_old, true);
-                self.term(inner).inspect(|_| self.is_old = outer)
+                let bound = self.bound.take();
+                self.is_old = true;
+                self.term(inner).inspect(|_| (self.is_old, self.bound) = (false, bound))
             }
+            Expression::Forall { quantifier, name, range, body, .. } => self.quantified(*quantifier, name, range, body),
             Expression::Name(name) if name == "this" => term(self.account(), Class::Address),
             Expression::Name(name) if name == "$result" || self.is_result(name) => {
                 let class = self.called.and_then(result_class).ok_or(HIDDEN)?;
@@ -134,32 +193,43 @@ impl<'a> Writer<'a> {
             Expression::Member(base, _) if base.to_string().starts_with("type(") => {
                 term(expression.to_string(), Class::Unsigned)
             }
-            Expression::Name(_) | Expression::Member(..) | Expression::Index(_) if self.is_state(root) => {
+            Expression::Name(_) | Expression::Member(..) | Expression::Index(_) if variable.is_some() => {
                 let (code, class) = self.read(expression)?;
-                Ok(self.variable(root.unwrap_or_default(), code, class))
+                Ok(self.variable(variable.map_or("", |it| &it.name), code, class))
             }
             Expression::Name(_) | Expression::Member(..) | Expression::Index(_) if root.is_some() => {
                 let text = expression.to_string();
                 let (operand, word) = self.broken.operands.iter().find(|(it, _)| it.text == text).ok_or(HIDDEN)?;
                 term(self.literal(operand.class, *word), operand.class)
             }
-            Expression::Call(callee, arguments) => match expression.summed().filter(|it| self.is_state(self::root(it)))
-            {
-                Some(summed) => self.sum(summed),
-                None => self.call(callee, arguments),
-            },
+            Expression::Call(callee, arguments) => {
+                match expression.summed().filter(|it| self.root_variable(it).is_some()) {
+                    Some(summed) => self.sum(summed),
+                    None => self.call(callee, arguments),
+                }
+            }
             Expression::Unary(..) | Expression::Binary(..) | Expression::Conditional(_) => self.operation(expression),
             _ => Err(HIDDEN),
         }
     }
 
     fn operation(&mut self, expression: &Expression) -> Result<Term> {
+        let expression = &without_subtraction(expression);
         let parts = expression.parts().into_iter().map(|part| self.term(part)).collect::<Result<Vec<_>>>()?;
-        let codes = Vec::from_iter(parts.iter().map(|it| it.code.clone()));
+        let is_signed = match expression {
+            Expression::Unary("-", _) => true,
+            Expression::Binary("**" | "<<" | ">>", _) => false,
+            _ => parts.iter().any(|it| it.class == Class::Signed),
+        };
+        let codes =
+            Vec::from_iter(parts.iter().map(|Term { code, class }| match is_signed && *class == Class::Unsigned {
+                true if code.parse::<U256>().is_err() => format!("int256({code})"),
+                _ => code.clone(),
+            }));
         let class = match expression {
             _ if expression.comparison().is_some() => Class::Bool,
-            Expression::Unary("-", _) => Class::Signed,
-            Expression::Conditional(_) => parts[1].class,
+            Expression::Conditional(_) if !is_signed => parts[1].class,
+            _ if is_signed => Class::Signed,
             _ => parts.iter().map(|it| it.class).find(|it| *it != Class::Unsigned).unwrap_or(Class::Unsigned),
         };
         let code = match expression {
@@ -178,7 +248,8 @@ impl<'a> Writer<'a> {
         if let (Some((parameters, body)), None, ..MAX_DEPTH) = (definitions.next(), definitions.next(), self.depth) {
             let passed = |name: &str| arguments.get(parameters.iter().position(|(_, it)| it == name)?).cloned();
             self.depth += 1;
-            return self.term(&body.substituted(&passed)).inspect(|_| self.depth -= 1);
+            let Term { code, class } = self.term(&body.substituted(&passed)).inspect(|_| self.depth -= 1)?;
+            return Ok(Term { code: if code.contains(' ') { format!("({code})") } else { code }, class });
         }
         let values = arguments.iter().map(|it| self.term(it)).collect::<Result<Vec<_>>>()?;
         match (Class::of(own), &values[..]) {
@@ -215,10 +286,66 @@ impl<'a> Writer<'a> {
         Ok(self.variable(name, code, class))
     }
 
+    /// Folds the body over a range of numbers, or over the keys that a mapping has in the finding.
+    fn quantified(
+        &mut self,
+        quantifier: Quantifier,
+        name: &str,
+        range: &[Expression],
+        body: &Expression,
+    ) -> Result<Term> {
+        let index = || vec![Term { code: "index_".to_owned(), class: Class::Unsigned }];
+        let (values, ends) = match range {
+            [start, end] => (index(), Some((self.term(start)?.code, self.term(end)?.code))),
+            _ => match self.stored(&range[0])? {
+                Stored { ty: StorageType::Array(_, length), slot, .. } => {
+                    let end =
+                        length.map_or_else(|| format!("_wordAt({}, {slot})", self.account()), |it| it.to_string());
+                    (index(), Some(("0".to_owned(), end)))
+                }
+                // The fix of an `exists` may add any key.
+                Stored { ty: StorageType::Mapping(key, _), slot, .. } if quantifier != Quantifier::Any => {
+                    let (class, state) =
+                        (class_of(key)?, if self.is_old { &self.replay.before } else { &self.replay.after });
+                    let keys =
+                        BTreeSet::from_iter(state.mapping_keys(self.broken.account, slot.parse().map_err(|_| KEYS)?));
+                    (keys.into_iter().map(|key| Term { code: self.literal(class, key), class }).collect(), None)
+                }
+                _ => return Err(KEYS),
+            },
+        };
+        let terms = values.into_iter().map(|value| {
+            self.bound = Some((name.to_owned(), value));
+            self.term(body).inspect(|_| self.bound = None)
+        });
+        let terms = terms.collect::<Result<Vec<_>>>()?;
+        let (stem, start, operator) = match quantifier {
+            Quantifier::All => ("all", "true", "&&"),
+            Quantifier::Any => ("any", "false", "||"),
+            Quantifier::Sum => ("sum", "0", "+"),
+        };
+        let total = self.variable(stem, start.to_owned(), terms.first().ok_or(KEYS)?.class);
+        self.variables.retain(|_, it| it.code != total.code);
+        let lines = &mut self.lines[usize::from(!self.is_old)];
+        for step in terms.iter().map(|it| format!("{0} = {0} {operator} ({1});", total.code, it.code)) {
+            match &ends {
+                Some((start, end)) => {
+                    lines.line(&format!("for (uint256 index_ = {start}; index_ < {end}; index_++) {{"));
+                    lines.line(&format!("    {step}"));
+                    lines.line("}");
+                }
+                None => lines.line(&step),
+            }
+        }
+        Ok(total)
+    }
+
     /// Sums a mapping over the keys that it has before or after the call, and over the accounts in that call.
     fn sum(&mut self, summed: &Expression) -> Result<Term> {
         let (mut mapping, mut members) = (summed, Vec::new());
-        while let Expression::Member(base, member) = mapping {
+        while let Expression::Member(base, member) = mapping
+            && self.state_variable(mapping).is_none()
+        {
             members.insert(0, member);
             mapping = base;
         }
@@ -293,8 +420,10 @@ impl<'a> Writer<'a> {
             Ok(Stored { slot, byte: byte.to(), ty: &field.ty })
         };
         let layout = self.layout;
+        if let Some(variable) = self.state_variable(path) {
+            return field(std::slice::from_ref(variable), &variable.name, None);
+        }
         match path {
-            Expression::Name(name) if self.is_state(Some(name)) => field(&layout.fields, name, None),
             Expression::Member(base, member) => match self.stored(base)? {
                 Stored { slot, ty: StorageType::Struct(name), .. } => {
                     field(layout.structs.get(name).ok_or(HIDDEN)?, member, Some(slot))
@@ -318,8 +447,12 @@ impl<'a> Writer<'a> {
         }
     }
 
-    /// Declares a variable initialized to `code`. Inside `old()`, the declaration precedes the call.
+    /// Declares a variable initialized to `code`. Inside `old()`, the declaration precedes the call. Inside of
+    /// a quantifier there is none, to spare the stack.
     fn variable(&mut self, stem: &str, code: String, class: Class) -> Term {
+        if self.bound.is_some() {
+            return Term { code: format!("{}({code})", type_name(class)), class };
+        }
         if let Some(known) = self.variables.get(&(self.is_old, code.clone())) {
             return known.clone();
         }
@@ -351,9 +484,46 @@ impl<'a> Writer<'a> {
         self.called.is_some_and(|it| it.outputs.iter().any(|output| output.name == name))
     }
 
-    fn is_state(&self, name: Option<&str>) -> bool {
-        let is_parameter = |name: &str| self.called.is_some_and(|it| it.inputs.iter().any(|input| input.name == name));
-        name.is_some_and(|name| !is_parameter(name) && self.layout.fields.iter().any(|it| it.name == name))
+    /// The variable that `name` or `Base.name` means.
+    fn state_variable(&self, expression: &Expression) -> Option<&'a StorageField> {
+        let (owner, name) = expression.qualified()?;
+        let is_parameter =
+            self.called.is_some_and(|it| it.inputs.iter().any(|input| input.name == owner.unwrap_or(name)));
+        let all = self.layout.namespaces.values().flatten().chain(&self.layout.fields);
+        let mut named = all.filter(|it| it.name == name && !is_parameter);
+        named.rfind(|it| owner.is_none_or(|owner| it.is_declared_by(&self.replay.harness.build, owner)))
+    }
+
+    /// The variable at the start of a chain of members and indices.
+    fn root_variable(&self, expression: &Expression) -> Option<&'a StorageField> {
+        self.state_variable(expression).or_else(|| match expression {
+            Expression::Member(..) | Expression::Index(_) => self.root_variable(expression.parts()[0]),
+            _ => None,
+        })
+    }
+}
+
+/// Moves the subtracted terms of a comparison to its other side, since a negative difference would revert in a test.
+fn without_subtraction(expression: &Expression) -> Expression {
+    fn sort(term: &Expression, side: usize, sides: &mut [Vec<Expression>; 2]) {
+        match term {
+            Expression::Binary(operator @ ("+" | "-"), parts) if term.any(&|it| it.name().is_some()) => {
+                sort(&parts[0], side, sides);
+                sort(&parts[1], side ^ usize::from(*operator == "-"), sides);
+            }
+            _ => sides[side].push(term.clone()),
+        }
+    }
+    let Some((operator, written)) = expression.comparison() else { return expression.clone() };
+    // Adding to the highest value of a type would overflow instead.
+    if expression.mentions("type") {
+        return expression.clone();
+    }
+    let mut sides = Default::default();
+    written.iter().enumerate().for_each(|(side, it)| sort(it, side, &mut sides));
+    match sides.map(|terms| terms.into_iter().reduce(|sum, term| Expression::Binary("+", [sum, term].into()))) {
+        [Some(left), Some(right)] => Expression::Binary(operator, [left, right].into()),
+        _ => expression.clone(),
     }
 }
 

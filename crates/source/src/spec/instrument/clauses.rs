@@ -2,16 +2,23 @@
 //! whether it held. If no clause runs, the check was vacuous.
 
 use super::{
-    scope::{Result, Scope, all},
+    scope::{Result, Scope, all, invalid},
     writer::{Operand, Role, Writer},
 };
-use crate::spec::{expression::Expression, hook::Operation, types::Class};
+use crate::spec::{
+    annotation::Ending,
+    expression::{Expression, Quantifier},
+    hook::Operation,
+    types::Class,
+};
 
 /// The maximum number of operands recorded per clause.
 const MAX_OPERANDS: usize = 20;
 
 /// An expression with its scope.
 type Scoped<'a> = (&'a Expression, Scope<'a>);
+/// An operand to record.
+type Shown<'a, 's> = (&'a Expression, Role, &'s Scope<'a>);
 
 impl<'a> Writer<'a> {
     /// The clauses are numbered as in [`Expression::clauses`]. `guards` are the antecedents and the values of `let` around the condition.
@@ -30,7 +37,7 @@ impl<'a> Writer<'a> {
                 let parts = all(vec![self.code(&sides[0], scope), self.check(&sides[1], scope, &guards)])?;
                 Ok(format!("if ({}) {{ {} }}", parts[0], parts[1]))
             }
-            Expression::Let { body, .. } | Expression::Forall { body, .. } => {
+            Expression::Let { body, .. } | Expression::Forall { quantifier: Quantifier::All, body, .. } => {
                 let block = self.block(condition, scope)?;
                 let value =
                     if let Expression::Let { value, .. } = condition { Some((&**value, scope.clone())) } else { None };
@@ -49,8 +56,28 @@ impl<'a> Writer<'a> {
         }
     }
 
-    /// Statements that record a clause's operands. A revert stops the recording, so operands that cannot revert come
-    /// first.
+    /// Statements that tell the EVM how a function must end. They run on every entry, so they record no operand with a call.
+    pub(super) fn expect(&mut self, ending: Ending, condition: &'a Expression, scope: &Scope<'a>) -> Result<String> {
+        if condition.any(&|it| matches!(it, Expression::Old(_))) {
+            return invalid("the condition is evaluated before the call; remove `old()`");
+        }
+        let (then, otherwise) = match ending {
+            Ending::SucceedsIf => (Operation::MustSucceed, Operation::End),
+            Ending::RevertsIf => (Operation::MustRevert, Operation::End),
+            Ending::RevertsIff => (Operation::MustRevert, Operation::MustSucceed),
+        };
+        let mut wanted: Vec<Shown<'a, '_>> = Vec::new();
+        atoms(condition, Role::Context, &mut |atom, _| {
+            if wanted.iter().all(|(known, ..)| *known != atom) {
+                wanted.push((atom, Role::Part, scope));
+            }
+        });
+        let parts = all(vec![self.code(condition, scope), self.show(wanted)])?;
+        let [then, otherwise] = [then, otherwise].map(|it| self.signal(it, 0, "0"));
+        Ok(format!("if ({}) {{ {then} }} else {{ {otherwise} }} {}", parts[0], parts[1]))
+    }
+
+    /// Statements that record a clause's operands.
     fn operands(&mut self, clause: &'a Expression, scope: &Scope<'a>, guards: &[Scoped<'a>]) -> Result<String> {
         let sides = clause.comparison().into_iter().flat_map(|(_, sides)| sides);
         let mut wanted = Vec::from_iter(sides.map(|side| (side, Role::Side, scope)));
@@ -63,9 +90,25 @@ impl<'a> Writer<'a> {
                 }
             });
         }
+        self.show(wanted)
+    }
+
+    /// A revert stops the recording, so operands that cannot revert come first.
+    fn show(&mut self, mut wanted: Vec<Shown<'a, '_>>) -> Result<String> {
         wanted.sort_by_key(|(it, role, _)| *role != Role::Side && it.name().is_none());
         wanted.truncate(MAX_OPERANDS);
         let statements = wanted.into_iter().map(|(expression, role, scope)| {
+            if self.is_arithmetic(expression, scope)
+                && let Some(code) = self.whole(expression, scope)?
+            {
+                let number = self.operands.len() as u16;
+                self.operands.extend([Class::Unsigned, Class::Signed].map(|class| Operand {
+                    text: expression.to_string(),
+                    class,
+                    role,
+                }));
+                return Ok(self.signal(Operation::ShowWhole, number, &word(&code, Class::Unsigned)));
+            }
             let (code, ty) = self.typed(expression, scope)?;
             let Some(class) = ty.class() else { return Ok(String::new()) };
             self.operands.push(Operand { text: expression.to_string(), class, role });
@@ -76,7 +119,7 @@ impl<'a> Writer<'a> {
 }
 
 /// Visits the variables, calls and `old()` expressions that are used as values.
-fn atoms<'a>(expression: &'a Expression, role: Role, visit: &mut impl FnMut(&'a Expression, Role)) {
+fn atoms<'a>(expression: &'a Expression, role: Role, visit: &mut dyn FnMut(&'a Expression, Role)) {
     let has_call = || expression.any(&|it| matches!(it, Expression::Call(..) | Expression::Old(_)));
     let is_atom = match expression {
         Expression::Name(name) => name != "this",
@@ -91,9 +134,17 @@ fn atoms<'a>(expression: &'a Expression, role: Role, visit: &mut impl FnMut(&'a 
     inner_atoms(expression, role, visit);
 }
 
-fn inner_atoms<'a>(expression: &'a Expression, role: Role, visit: &mut impl FnMut(&'a Expression, Role)) {
+fn inner_atoms<'a>(expression: &'a Expression, role: Role, visit: &mut dyn FnMut(&'a Expression, Role)) {
     match expression {
-        Expression::Let { .. } | Expression::Forall { .. } => {}
+        Expression::Let { .. } | Expression::Forall { .. } => {
+            for part in expression.parts() {
+                atoms(part, Role::Context, &mut |atom, role| {
+                    if !expression.binds().iter().any(|name| atom.mentions(name)) {
+                        visit(atom, role);
+                    }
+                });
+            }
+        }
         Expression::Call(callee, _) if ["type", "abi.decode"].contains(&callee.to_string().as_str()) => {}
         _ if expression.summed().is_some() => {
             expression.summed().into_iter().for_each(|it| inner_atoms(it, role, visit));

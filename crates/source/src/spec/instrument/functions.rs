@@ -92,7 +92,7 @@ pub(super) fn wrap(
         Vec::new(),
     );
     edits.replace(header.name, vec![own(inner)]);
-    edits.replace(end_of_parameters, vec![own(" private ".to_owned())]);
+    edits.replace(end_of_parameters, vec![own(format!(" {} ", host.runtime.visibility("private")))]);
     header.moved.iter().for_each(|word| edits.replace(*word, Vec::new()));
     if !host.runtime.is_at_least(6, 9) {
         header.calldata.iter().for_each(|word| edits.replace(*word, vec![own("memory".to_owned())]));

@@ -4,14 +4,20 @@
 //! The compiler supplies the types. Where one is needed, the expression is written out as a *probe*, and its type is read from the
 //! next syntax tree. Sources are rewritten until no probe is left.
 //!
-//! The rewritten text of a file depends only on that file and its imports, so its bytecode is the same in every compilation.
+//! The bytecode of a file depends only on that file and its imports, so it is the same in every compilation. An annotation adds
+//! nothing to an imported file but getters, which no other code calls.
 
 mod clauses;
 mod edits;
 mod functions;
+mod imports;
+mod initialization;
+mod numbers;
 mod pass;
+mod ranges;
 mod runtime;
 mod scope;
+mod state;
 mod targets;
 mod values;
 mod writer;
@@ -37,7 +43,7 @@ pub(crate) struct Instrumenter<'a> {
 }
 
 impl<'a> Instrumenter<'a> {
-    /// `files` are the annotated sources and their importers.
+    /// `files` are the annotated sources, their imports and their importers.
     pub(crate) fn new(files: &'a [SourceFile<'a>], solc: &Version) -> Self {
         Self { files, hosts: Host::all(files, solc), known: Knowledge::default() }
     }
@@ -57,8 +63,12 @@ impl<'a> Instrumenter<'a> {
     pub(crate) fn learn(&mut self, rewritten: &Rewritten, tree: &Value) {
         let types: HashMap<_, _> =
             Tree::new(tree).descendants().filter(|it| !it.ty().is_empty()).map(|it| (it.span(), it.ty())).collect();
+        let Some((first, _)) = rewritten.probes.first() else { return };
+        let foreign = imports::ForeignTypes::of(self.files, self.hosts[first.host].file);
         for (probe, span) in &rewritten.probes {
-            self.known.types.insert(*probe, Type::read(types.get(&Some(*span)).unwrap_or(&"no value")));
+            self.known
+                .types
+                .insert(*probe, Type::read(&foreign.aliased(types.get(&Some(*span)).unwrap_or(&"no value"))));
         }
     }
 

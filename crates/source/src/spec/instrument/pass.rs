@@ -3,7 +3,9 @@
 use super::{
     edits::{Code, Edits, Location, Probe, Rewritten},
     functions::{self, Around},
-    runtime::{AFTER, BEFORE, pure_alias},
+    imports::{ALIAS, ForeignTypes},
+    numbers::WHOLE,
+    runtime::{AFTER, BEFORE},
     scope::{InOld, Result, Scope, Stop, Value, Variable, all, invalid},
     targets::{Host, SourceFile, Target, Visit},
     writer::{Fork, Operand, Writer},
@@ -11,10 +13,10 @@ use super::{
 };
 use crate::{
     spec::{
-        annotation::{Annotation, AnnotationId, Kind, Step},
+        annotation::{Annotation, AnnotationId, Ending, Kind, Step},
         expression::Expression,
-        hook::Operation,
-        types::Type,
+        hook::{Calculation, Hook, Operation},
+        types::{Class, Type},
     },
     syntax::{
         ContractKind, Span,
@@ -50,6 +52,8 @@ struct Additions<'a> {
     functions: BTreeMap<u32, (Tree<'a>, Around)>,
     /// Its `#let` variables, each with the range in which it is visible.
     lets: Vec<(Span, Variable<'a>)>,
+    /// The indices of the deletions that it reports to the EVM.
+    deletions: BTreeSet<usize>,
 }
 
 pub(super) struct Pass<'a> {
@@ -82,7 +86,14 @@ impl<'a> Pass<'a> {
             }
         }
         for (host, added) in self.hosts.iter().zip(self.added) {
+            let aliased =
+                String::from_iter(added.members.iter().map(|it| it.text.as_str()).filter(|it| it.contains(ALIAS)));
             finish(host, added, &mut self.edits[host.file]);
+            if !aliased.is_empty() {
+                let (end, text) =
+                    (host.text.len() as u32, ForeignTypes::of(self.files, host.file).directives(&aliased));
+                self.edits[host.file].replace(Span::new(end, end), vec![Code::new(text, Location::Runtime)]);
+            }
         }
         let edited = self.edits.into_iter().enumerate().filter(|(_, edits)| !edits.is_empty());
         edited.map(|(file, edits)| (file, edits.apply(self.files[file].text))).collect()
@@ -93,7 +104,7 @@ impl<'a> Pass<'a> {
             return invalid(why);
         }
         let Some(host) = self.hosts.iter().position(|it| it.file == file && it.contains(annotation)) else {
-            return invalid("an annotation must stand before a contract, or inside of one");
+            return invalid("an annotation must stand before a contract or a function, or inside of one");
         };
         let (target, kind) = (self.hosts[host].target(annotation)?, self.hosts[host].kind);
         if let (Target::Statement(visit), Kind::Let(name, value)) = (&target, &annotation.kind) {
@@ -107,7 +118,14 @@ impl<'a> Pass<'a> {
             (Target::Contract, Kind::Define { .. } | Kind::Const { .. }) if kind != ContractKind::Interface => {
                 self.define(host, annotation)
             }
-            (Target::Contract, Kind::Invariant(_) | Kind::IfSucceeds(_) | Kind::Require(_) | Kind::Try(_)) => {
+            (
+                Target::Contract,
+                Kind::Outcome(Ending::RevertsIf, _)
+                | Kind::Invariant(_)
+                | Kind::IfSucceeds(_)
+                | Kind::Require(_)
+                | Kind::Try(_),
+            ) => {
                 if kind == ContractKind::Library {
                     return invalid("a library has no state and no calls of its own; annotate its functions");
                 }
@@ -116,7 +134,7 @@ impl<'a> Pass<'a> {
                 all(Vec::from_iter(targets).into_iter().map(|derived| self.on_contract(derived, annotation)).collect())
                     .map(drop)
             }
-            (Target::Function(node), Kind::IfSucceeds(_) | Kind::Require(_) | Kind::Try(_)) => {
+            (Target::Function(node), Kind::Outcome(..) | Kind::IfSucceeds(_) | Kind::Require(_) | Kind::Try(_)) => {
                 self.on_function(host, annotation, node)
             }
             (Target::Variable(node), Kind::IfUpdated(_) | Kind::IfAssigned(..)) => {
@@ -124,13 +142,14 @@ impl<'a> Pass<'a> {
             }
             (Target::Statement(visit), Kind::Assert(_) | Kind::IfSucceeds(_) | Kind::Require(_) | Kind::Try(_)) => {
                 let (writer, scope) = self.statement_scope(host, annotation, &visit);
-                let routine = self.routine(host, annotation, writer, &scope, Operation::Check)?;
+                let routine = self.routine(annotation, writer, &scope, Operation::Check)?;
                 self.around_statement(host, &routine, &visit, &names(&visit))
             }
             (_, Kind::Invariant(_) | Kind::Define { .. } | Kind::Const { .. }) => {
                 invalid("it must stand before a contract")
             }
             (_, Kind::IfUpdated(_) | Kind::IfAssigned(..)) => invalid("it must stand before a state variable"),
+            (_, Kind::Outcome(..)) => invalid("it must stand before a function"),
             (_, Kind::Assert(_) | Kind::Let(..)) => invalid("it must stand before a statement"),
             _ => invalid("it must stand before a contract, a function or a statement"),
         }
@@ -145,33 +164,46 @@ impl<'a> Pass<'a> {
     /// A contract and its bases, the most basic first.
     fn bases(&self, host: usize) -> impl Iterator<Item = (usize, &'a Host<'a>)> + use<'a> {
         let hosts = self.hosts;
-        hosts[host]
-            .lineage
-            .iter()
-            .filter_map(move |id| hosts.iter().enumerate().find(|(_, it)| it.node.id() == Some(*id)))
+        hosts[host].lineage.iter().filter_map(move |id| hosts.iter().enumerate().find(|(_, it)| it.id == *id))
     }
 
     /// A writer for an annotation in a contract, and the scope of that contract's `#define` and `#const`.
     fn writer(&mut self, host: usize, annotation: &Annotation) -> (Writer<'a>, Scope<'a>) {
         self.uses.insert((self.hosts[host].file, annotation.id));
-        let mut writer = Writer::new(annotation.id, (host, &self.hosts[host].runtime), self.types);
+        let mut writer = Writer::new(annotation.id, self.files, (self.hosts, host), self.types);
         writer.allows_old = matches!(annotation.kind, Kind::IfSucceeds(_) | Kind::IfUpdated(_) | Kind::IfAssigned(..));
         let mut scope = Scope::default();
         for (_, base) in self.bases(host) {
             writer.has_own_sum |=
                 base.node.definitions().any(|it| it.name() == "sum" && matches!(it.syntax(), Syntax::Function(_)));
-            for definition in self.files[base.file].annotations.iter().filter(|it| it.anchor == base.span.start) {
+            for definition in self.files[base.file]
+                .annotations
+                .iter()
+                .filter(|it| it.anchor == base.span.start && !base.runtime.is_free)
+            {
                 let (Kind::Define { name, .. } | Kind::Const { name, .. }) = &definition.kind else { continue };
-                scope.variables.push(Variable::alias(
-                    name,
-                    match self.errors.contains_key(&definition.id) {
-                        true => invalid(format!("the definition of `{name}` has an error")),
-                        false => Ok(Value::untyped(format!("{}${name}", base.runtime.prefix))),
-                    },
-                ));
+                let value = |alias: &str| match self.errors.contains_key(&definition.id) {
+                    true => invalid(format!("the definition of `{name}` has an error")),
+                    false => Ok(Value::untyped(format!("{}${alias}", base.runtime.prefix))),
+                };
+                let twin = has_twin(&definition.kind).then(|| format!("{name}{WHOLE}"));
+                scope.variables.extend([name].into_iter().chain(&twin).map(|it| Variable::alias(it, value(it))));
             }
         }
         (writer, scope)
+    }
+
+    /// Adds what a writer has generated to its contract and to the related ones.
+    fn collect(&mut self, writer: &mut Writer<'a>) {
+        let location = writer.code.location;
+        self.added[writer.host].members.push(std::mem::replace(&mut writer.code, Code::new("", location)));
+        for getter in writer.getters.drain(..) {
+            let host = &self.hosts[getter.host];
+            self.edits[host.file].replace(host.end(), vec![Code::new(getter.text, location)]);
+        }
+        for (host, index) in writer.deletions.drain(..) {
+            self.added[host].deletions.insert(index);
+        }
     }
 
     /// The variables for values that a site supplies, under these names.
@@ -191,10 +223,12 @@ impl<'a> Pass<'a> {
         let ((mut writer, scope), prefix) = (self.writer(host, annotation), &self.hosts[host].runtime.prefix);
         let (code, text) = match &annotation.kind {
             Kind::Const { name, ty, value } => {
-                let code = writer.code(value, &scope).or_else(|stop| match stop {
-                    Stop::Waiting => invalid("its value must be constant"),
-                    stop => Err(stop),
-                })?;
+                if value.any(&|it| matches!(it, Expression::Old(_)) || !it.binds().is_empty()) {
+                    return invalid("its value must be constant");
+                }
+                let code = value.substituted(&|it| {
+                    Some(Expression::Name(scope.variables[scope.position(it)?].value.clone().ok()?.code))
+                });
                 (Ok(()), format!("{ty} internal constant {prefix}${name} = {code};\n"))
             }
             Kind::Define { name, parameters, returns, body } => {
@@ -202,25 +236,33 @@ impl<'a> Pass<'a> {
                     parameters.iter().map(|(ty, name)| writer.variable(name, ty.clone(), None, InOld::Same)),
                 );
                 let declared = Vec::from_iter(parameters.iter().map(Variable::declaration)).join(", ");
-                // The function's body stays empty until its types are known, so that its callers compile.
-                let code = writer.code(body, &scope.with(parameters));
-                let body = code.as_ref().map(|code| format!("return {code};")).unwrap_or_default();
-                (
-                    code.map(drop),
-                    format!("function {prefix}${name}({declared}) internal view returns ({returns}) {{ {body} }}\n"),
-                )
+                let scope = scope.with(parameters);
+                let mut versions = vec![("", returns.as_str(), writer.code(body, &scope))];
+                if has_twin(&annotation.kind) {
+                    let code = writer
+                        .whole(body, &scope)
+                        .and_then(|it| it.map_or_else(|| invalid(format!("`{body}` is not an integer")), Ok));
+                    versions.push((WHOLE, "int256", code));
+                }
+                // A function's body stays empty until its types are known, so that its callers compile.
+                let text = String::from_iter(versions.iter().map(|(suffix, returns, code)| {
+                    let body = code.as_ref().map(|code| format!("return {code};")).unwrap_or_default();
+                    format!(
+                        "function {prefix}${name}{suffix}({declared}) internal view returns ({returns}) {{ {body} }}\n"
+                    )
+                }));
+                (all(versions.into_iter().map(|(.., code)| code).collect()).map(drop), text)
             }
             _ => return Ok(()),
         };
         writer.code.text += &text;
-        self.added[host].members.push(writer.code);
+        self.collect(&mut writer);
         code
     }
 
     /// Writes the functions of an annotation into a contract.
     fn routine(
         &mut self,
-        host: usize,
         annotation: &'a Annotation,
         mut writer: Writer<'a>,
         scope: &Scope<'a>,
@@ -241,14 +283,20 @@ impl<'a> Pass<'a> {
                 let broken = writer.signal(Operation::Broken, 0, "0");
                 (writer.code(condition, scope).map(|code| format!("if (!({code})) {broken}")), Operation::Assume)
             }
+            Kind::Outcome(ending, condition) => (writer.expect(*ending, condition, scope), Operation::Expect),
             kind => (kind.condition().map_or(Ok(String::new()), |it| writer.check(it, scope, &[])), operation),
         };
+        let body = body.and_then(|body| Ok(writer.skip_until_initialized(operation)? + &body));
         let fork = body.map(|body| writer.fork(writer.hook(operation, 0), scope, &body));
-        self.added[host].members.push(writer.code);
+        let returned =
+            (operation == Operation::Expect).then(|| writer.fork(writer.hook(Operation::Returned, 0), scope, ""));
+        self.collect(&mut writer);
         let fork = fork?;
         self.operands.insert(annotation.id, writer.operands);
         Ok(match annotation.kind {
-            Kind::Assert(_) | Kind::Require(_) | Kind::Try(_) => Routine { before: vec![fork], after: None },
+            Kind::Assert(_) | Kind::Require(_) | Kind::Try(_) | Kind::Outcome(..) => {
+                Routine { before: vec![fork], after: returned }
+            }
             _ => Routine { before: writer.saves, after: Some(fork) },
         })
     }
@@ -261,8 +309,11 @@ impl<'a> Pass<'a> {
         let mut alias = String::new();
         if is_pure {
             function = format!("{}$pure{}", runtime.prefix, members.len());
-            alias =
-                pure_alias(&fork.function, &function, &Vec::from_iter(fork.parameters.iter().map(|it| it.0.as_str())));
+            alias = runtime.pure_alias(
+                &fork.function,
+                &function,
+                &Vec::from_iter(fork.parameters.iter().map(|it| it.0.as_str())),
+            );
         }
         members.push(Code::new(alias, location));
         let arguments =
@@ -286,7 +337,7 @@ impl<'a> Pass<'a> {
         let (writer, scope) = self.writer(host, annotation);
         let operation =
             if matches!(annotation.kind, Kind::Invariant(_)) { Operation::Invariant } else { Operation::AfterCall };
-        let routine = self.routine(host, annotation, writer, &scope, operation)?;
+        let routine = self.routine(annotation, writer, &scope, operation)?;
         let around = self.statements(host, &routine, &[], false);
         self.added[host].calls.extend(around);
         Ok(())
@@ -345,7 +396,7 @@ impl<'a> Pass<'a> {
         let results = function.returns().iter().filter(|_| has_results).map(|it| (it.name(), it));
         let mut variables = Self::supplied(&mut writer, &self.hosts[owner], parameters.chain(results));
         let results = &mut variables[function.parameters().count()..];
-        results.iter_mut().for_each(|it| it.in_old = InOld::Unknown);
+        results.iter_mut().for_each(|it| it.in_old = InOld::Later);
         let result = match &*results {
             [] => None,
             [only] => Some(only.value.clone()),
@@ -357,12 +408,13 @@ impl<'a> Pass<'a> {
                 )))
             }
         };
-        variables.extend(result.map(|value| Variable { in_old: InOld::Unknown, ..Variable::alias("$result", value) }));
-        self.routine(host, annotation, writer, &scope.with(variables), Operation::Check)
+        variables.extend(result.map(|value| Variable { in_old: InOld::Later, ..Variable::alias("$result", value) }));
+        self.routine(annotation, writer, &scope.with(variables), Operation::Check)
     }
 
     fn statement_scope(&mut self, host: usize, annotation: &Annotation, visit: &Visit<'a>) -> (Writer<'a>, Scope<'a>) {
         let (mut writer, scope) = self.writer(host, annotation);
+        writer.has_locals = true;
         let locals = Self::supplied(&mut writer, &self.hosts[host], visit.locals.iter().map(|it| (it.name(), *it)));
         let lets = self.added[host].lets.iter().filter(|(visible, _)| visible.contains(annotation.span));
         (writer, scope.with(locals.into_iter().chain(lets.map(|(_, it)| it.clone()))))
@@ -383,7 +435,14 @@ impl<'a> Pass<'a> {
         let block = if visit.above(1).is_block() { visit.above(1) } else { visit.node() };
         let visible = Span::new(annotation.span.end, block.span().unwrap_or_default().end);
         self.added[host].lets.push((visible, Variable::alias(name, saved.clone())));
-        self.added[host].members.push(writer.code);
+        if !self.errors.contains_key(&annotation.id)
+            && writer.is_arithmetic(value, &scope)
+            && let Some(code) = writer.whole(value, &scope).transpose()
+        {
+            let twin = code.and_then(|code| writer.save(Operation::Let, &code, Type::read("int256"), &scope));
+            self.added[host].lets.push((visible, Variable::alias(&format!("{name}{WHOLE}"), twin)));
+        }
+        self.collect(&mut writer);
         saved?;
         self.around_statement(host, &Routine { before: writer.saves, after: None }, visit, &names(visit))
     }
@@ -438,7 +497,7 @@ impl<'a> Pass<'a> {
             let saved = writer.save(Operation::Old, index.code(), ty, &Scope::default().with([index.clone()]));
             scope.variables.push(Variable::alias(name, saved));
         }
-        let routine = self.routine(host, annotation, writer, &scope, Operation::AfterWrite)?;
+        let routine = self.routine(annotation, writer, &scope, Operation::AfterWrite)?;
         for (derived, indices, visit) in sites {
             let values = Vec::from_iter(
                 indices.iter().map(|(it, _)| it.span().unwrap_or_default().text(self.hosts[derived].text).to_owned()),
@@ -484,17 +543,33 @@ impl<'a> Pass<'a> {
     }
 }
 
+/// Whether it is a `#define` of an integer.
+fn has_twin(kind: &Kind) -> bool {
+    matches!(kind, Kind::Define { returns, .. } if matches!(Class::of(returns), Some(Class::Unsigned | Class::Signed)))
+}
+
 fn names(visit: &Visit<'_>) -> Vec<String> {
     visit.locals.iter().map(|it| it.name().to_owned()).collect()
 }
 
 /// Wraps a contract's functions, and appends its new members.
-fn finish(host: &Host<'_>, Additions { members, calls, functions, .. }: Additions<'_>, edits: &mut Edits) {
-    if members.is_empty() {
+fn finish(host: &Host<'_>, Additions { members, calls, functions, deletions, .. }: Additions<'_>, edits: &mut Edits) {
+    if members.is_empty() && deletions.is_empty() {
         return;
     }
     let runtime = |text: String| Code::new(text, Location::Runtime);
-    let mut members = [vec![runtime(host.runtime.functions())], members].concat();
+    let mut shared = host.runtime.functions();
+    for calculation in Calculation::ALL {
+        let name = host.runtime.calculator(calculation);
+        shared.extend(members.iter().any(|it| it.text.contains(&name)).then(|| host.runtime.calculation(calculation)));
+    }
+    let mut members = [vec![runtime(shared)], members].concat();
+    for statement in deletions.into_iter().map(|at| host.deletions[at].above(1)) {
+        let own = |text: String| vec![Code::new(text, Location::Source(statement.span().unwrap_or_default()))];
+        let [start, end] =
+            [Operation::Deleting, Operation::Deleted].map(|it| host.runtime.hook(Hook::shared(it, 0), ["0", "0"]));
+        edits.wrap(host.whole(statement), own(format!("{{ {start}; ")), own(format!(" {end}; }}")));
+    }
     for (node, around) in functions.into_values() {
         if let Syntax::Function(function) = node.syntax() {
             members.extend(functions::wrap(host, (node, function), around, edits));
@@ -506,5 +581,5 @@ fn finish(host: &Host<'_>, Additions { members, calls, functions, .. }: Addition
         let head = runtime(format!("function {}{name}() external view {{", host.runtime.prefix));
         members.extend([vec![head], sites, vec![runtime("}\n".to_owned())]].concat());
     }
-    edits.replace(Span::new(host.span.end - 1, host.span.end - 1), members);
+    edits.replace(host.end(), members);
 }

@@ -56,10 +56,12 @@ pub(super) struct Variable<'a> {
 #[derive(Debug, Clone, Copy)]
 pub(super) enum InOld<'a> {
     Same,
-    /// The variable has no value in the old state.
-    Unknown,
+    /// The variable gets its value later, so the state is rewound to evaluate `old()`.
+    Later,
     /// This expression, evaluated in the old state.
     Inlined(&'a Expression),
+    /// Like `Inlined`, and also evaluated at each use outside `old()`, since it may fit no Solidity type.
+    Formula(&'a Expression),
 }
 
 impl Variable<'_> {
@@ -84,6 +86,24 @@ pub(super) struct Scope<'a> {
     pub(super) variables: Vec<Variable<'a>>,
     /// Inside `old()`, the number of variables declared outside it.
     pub(super) outside_old: Option<usize>,
+    /// Whether that `old()` is evaluated after the annotated code, on a rewound state.
+    pub(super) is_rewound: bool,
+}
+
+/// Identifies generated code: the address of its expression and, inside `old()`, whether the state is rewound.
+pub(super) type Key = (usize, Option<bool>);
+
+/// The scope inside of a `let` or a quantifier, and the code that opens its block.
+#[derive(Clone)]
+pub(super) struct Block<'a> {
+    pub(super) scope: Scope<'a>,
+    pub(super) head: Result<String>,
+}
+
+impl Block<'_> {
+    pub(super) fn around(self, body: Result<String>) -> Result<String> {
+        Ok(all(vec![self.head, body])?.join(" ") + " }")
+    }
 }
 
 impl<'a> Scope<'a> {
@@ -91,9 +111,28 @@ impl<'a> Scope<'a> {
         Self { variables: self.variables.iter().cloned().chain(variables).collect(), ..*self }
     }
 
-    /// The scope of the first `count` variables, as seen inside `old()`.
-    pub(super) fn in_old(&self, count: usize) -> Self {
-        Self { variables: self.variables[..count].to_vec(), outside_old: Some(count) }
+    /// The scope inside `old(inner)`.
+    pub(super) fn in_old(&self, inner: &Expression) -> Self {
+        let mut used = vec![inner];
+        let is_rewound = self.variables.iter().rev().any(|variable| {
+            let is_used = || used.iter().any(|it| it.mentions(&variable.name));
+            match variable.in_old {
+                InOld::Later => return is_used(),
+                InOld::Inlined(value) | InOld::Formula(value) if is_used() => used.push(value),
+                _ => {}
+            }
+            false
+        });
+        Self { variables: self.variables.clone(), outside_old: Some(self.variables.len()), is_rewound }
+    }
+
+    /// The scope in which the variable at this position was declared.
+    pub(super) fn before(&self, at: usize) -> Self {
+        Self { variables: self.variables[..at].to_vec(), outside_old: self.outside_old.map(|it| it.min(at)), ..*self }
+    }
+
+    pub(super) fn key(&self, expression: &Expression) -> Key {
+        (std::ptr::from_ref(expression).addr(), self.outside_old.map(|_| self.is_rewound))
     }
 
     pub(super) fn position(&self, name: &str) -> Option<usize> {

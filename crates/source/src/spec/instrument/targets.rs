@@ -10,7 +10,7 @@ use crate::{
         types::Type,
     },
     syntax::{
-        Comments, ContractKind, Span,
+        Comments, ContractKind, Span, namespace,
         tree::{Syntax, Tree},
     },
 };
@@ -25,17 +25,30 @@ pub(crate) struct SourceFile<'a> {
     pub(crate) annotations: &'a [Annotation],
 }
 
-/// A contract, interface or library that code may be added to.
+/// A contract, interface or library that code may be added to. The free functions of a file count as a library.
 pub(super) struct Host<'a> {
     /// The index of its file.
     pub(super) file: usize,
     pub(super) text: &'a str,
     pub(super) node: Tree<'a>,
+    pub(super) id: i64,
     pub(super) span: Span,
     pub(super) kind: ContractKind,
     /// The AST ids of the contract and its bases, from most base-like to most derived.
     pub(super) lineage: Vec<i64>,
     pub(super) runtime: Runtime,
+    pub(super) variables: Vec<StateVariable<'a>>,
+    /// Each `delete` of a mapping's entry.
+    pub(super) deletions: Vec<Visit<'a>>,
+}
+
+/// A state variable, or a member of a namespace.
+#[derive(Clone, Copy)]
+pub(super) struct StateVariable<'a> {
+    pub(super) name: &'a str,
+    pub(super) node: Tree<'a>,
+    /// The struct of its namespace.
+    pub(super) namespace: Option<Tree<'a>>,
 }
 
 pub(super) enum Target<'a> {
@@ -75,23 +88,49 @@ impl<'a> Visit<'a> {
 }
 
 impl<'a> Host<'a> {
+    /// The host of a file's free functions spans the file, and follows its contracts.
     pub(super) fn all(files: &'a [SourceFile<'a>], solc: &Version) -> Vec<Self> {
-        let definitions = files
-            .iter()
-            .enumerate()
-            .flat_map(|(at, it)| Tree::new(it.tree).definitions().map(move |node| (at, it, node)));
-        let hosts = definitions.filter_map(|(file, source, node)| {
-            let Syntax::Contract(contract) = node.syntax() else { return None };
-            let (lineage, runtime) =
-                (contract.linearized().rev().collect(), Runtime::new(source.name, node.name(), solc));
-            Some(Self { file, text: source.text, node, span: node.span()?, kind: contract.kind(), lineage, runtime })
-        });
-        hosts.collect()
+        let of_file = |(file, source): (usize, &'a SourceFile<'a>)| {
+            let root = Tree::new(source.tree);
+            root.definitions().chain([root]).filter_map(move |node| Self::new(file, source, node, solc))
+        };
+        files.iter().enumerate().flat_map(of_file).collect()
+    }
+
+    fn new(file: usize, source: &SourceFile<'a>, node: Tree<'a>, solc: &Version) -> Option<Self> {
+        let (id, text) = (node.id()?, source.text);
+        let code = || node.definitions().filter(|it| it.body().exists());
+        let (span, kind, lineage) = match node.syntax() {
+            Syntax::Contract(contract) => (node.span()?, contract.kind(), contract.linearized().rev().collect()),
+            // The extra byte stands for a closing brace.
+            _ if code().next().is_some() => (Span::new(0, text.len() as u32 + 1), ContractKind::Library, vec![id]),
+            _ => return None,
+        };
+        let mut variables = Vec::new();
+        for member in node.definitions() {
+            let variable = |node: Tree<'a>, namespace| StateVariable { name: node.name(), node, namespace };
+            match member.syntax() {
+                Syntax::Variable(_) => variables.push(variable(member, None)),
+                Syntax::Struct { members } if namespace(member).is_some() => {
+                    variables.extend(members.iter().map(|it| variable(it, Some(member))));
+                }
+                _ => {}
+            }
+        }
+        let deleting = code().filter(|it| it.span().is_some_and(|span| span.text(text).contains("delete")));
+        let deletions = deleting.flat_map(|it| visits(it, &|node| deleted_from(node).is_some())).collect();
+        let runtime = Runtime::new(source.name, node.name(), solc);
+        Some(Self { file, text, node, id, span, kind, lineage, runtime, variables, deletions })
+    }
+
+    /// Where new members go.
+    pub(super) fn end(&self) -> Span {
+        Span::new(self.span.end - 1, self.span.end - 1)
     }
 
     /// Whether this contract is `other` or inherits from it.
     pub(super) fn is(&self, other: &Self) -> bool {
-        other.node.id().is_some_and(|id| self.lineage.contains(&id))
+        self.lineage.contains(&other.id)
     }
 
     pub(super) fn contains(&self, annotation: &Annotation) -> bool {
@@ -101,9 +140,11 @@ impl<'a> Host<'a> {
     pub(super) fn target(&self, annotation: &Annotation) -> Result<Target<'a>> {
         let starts_there = |node: Tree<'_>| node.span().is_some_and(|span| span.start == annotation.anchor);
         let member = match &annotation.member {
-            None if starts_there(self.node) => return Ok(Target::Contract),
+            None if starts_there(self.node) && !self.runtime.is_free => return Ok(Target::Contract),
             None => self.node.definitions().find(|it| it.span().is_some_and(|span| span.end > annotation.anchor)),
-            Some(_) if !starts_there(self.node) => return invalid("`#macro` must stand before a contract"),
+            Some(_) if !starts_there(self.node) || self.runtime.is_free => {
+                return invalid("`#macro` must stand before a contract");
+            }
             Some(member) => Some(self.member(member)?),
         };
         let member = member.unwrap_or(Tree::EMPTY);
@@ -156,6 +197,13 @@ impl<'a> Host<'a> {
         next.filter(|at| rest[*at as usize..].starts_with(';'))
             .map_or(span, |at| Span::new(span.start, span.end + at + 1))
     }
+}
+
+/// The mapping in `delete mapping[key]`.
+pub(super) fn deleted_from(node: Tree<'_>) -> Option<Tree<'_>> {
+    let Syntax::Unary { operator: "delete", operand } = node.syntax() else { return None };
+    let Syntax::Index { base, .. } = operand.bare().syntax() else { return None };
+    matches!(Type::read(base.ty()), Type::Mapping(_)).then_some(base)
 }
 
 /// The wanted nodes in a member of a contract, outer before inner.

@@ -1,9 +1,10 @@
-//! A [`Writer`] collects the functions that one annotation becomes. `values.rs` and `clauses.rs` write their bodies.
+//! A [`Writer`] collects the functions that one annotation becomes. Its other methods write their bodies, from `clauses.rs` down.
 
 use super::{
     edits::{Code, Location, Probe},
     runtime::Runtime,
-    scope::{InOld, Result, Scope, Stop, Value, Variable, invalid},
+    scope::{Block, InOld, Key, Result, Scope, Stop, Value, Variable, invalid},
+    targets::{Host, SourceFile},
 };
 use crate::spec::{
     annotation::AnnotationId,
@@ -41,34 +42,57 @@ pub(super) struct Fork {
     pub(super) parameters: Vec<(String, usize)>,
 }
 
+/// A function that reads a variable, for the contract that declares it.
+pub(super) struct Getter {
+    pub(super) host: usize,
+    pub(super) variable: Option<i64>,
+    pub(super) name: String,
+    pub(super) text: String,
+}
+
 pub(super) struct Writer<'a> {
     id: AnnotationId,
-    host: usize,
+    pub(super) files: &'a [SourceFile<'a>],
+    pub(super) hosts: &'a [Host<'a>],
+    pub(super) host: usize,
     pub(super) runtime: &'a Runtime,
     types: &'a HashMap<Probe, Type>,
     /// Whether the contract has a `sum` of its own.
     pub(super) has_own_sum: bool,
     pub(super) allows_old: bool,
     pub(super) code: Code,
+    /// Whether the annotated code can assign to the variables that its site supplies.
+    pub(super) has_locals: bool,
+    pub(super) getters: Vec<Getter>,
+    /// The deletions that must be reported to the EVM: a host, and an index into its deletions.
+    pub(super) deletions: Vec<(usize, usize)>,
     /// The forks that save values before the annotated code runs.
     pub(super) saves: Vec<Fork>,
     pub(super) operands: Vec<Operand>,
     pub(super) clauses: u16,
-    /// Generated values, keyed by the expression's address and whether it is inside `old()`.
-    pub(super) values: HashMap<(usize, bool), Result<Value>>,
+    /// The code that was already generated.
+    pub(super) values: HashMap<Key, Result<Value>>,
+    pub(super) numbers: HashMap<Key, Result<Option<String>>>,
+    pub(super) blocks: HashMap<Key, Result<Block<'a>>>,
     names: usize,
 }
 
 impl<'a> Writer<'a> {
     pub(super) fn new(
         id: AnnotationId,
-        (host, runtime): (usize, &'a Runtime),
+        files: &'a [SourceFile<'a>],
+        (hosts, host): (&'a [Host<'a>], usize),
         types: &'a HashMap<Probe, Type>,
     ) -> Self {
         Self {
             id,
             host,
-            runtime,
+            files,
+            hosts,
+            runtime: &hosts[host].runtime,
+            has_locals: false,
+            getters: Vec::new(),
+            deletions: Vec::new(),
             types,
             has_own_sum: false,
             allows_old: false,
@@ -77,6 +101,8 @@ impl<'a> Writer<'a> {
             operands: Vec::new(),
             clauses: 0,
             values: HashMap::new(),
+            numbers: HashMap::new(),
+            blocks: HashMap::new(),
             names: 0,
         }
     }
@@ -97,7 +123,7 @@ impl<'a> Writer<'a> {
     }
 
     /// A new name for a function.
-    fn member(&mut self) -> String {
+    pub(super) fn member(&mut self) -> String {
         self.names += 1;
         format!("{}${:x}${}", self.runtime.prefix, self.id.0, self.names)
     }
@@ -129,8 +155,8 @@ impl<'a> Writer<'a> {
 
     fn define(&mut self, scope: &Scope<'_>, returns: &str, body: &str) -> String {
         let parameters = Vec::from_iter(scope.used_by(body).into_iter().map(Variable::declaration)).join(", ");
-        let name = self.member();
-        self.code.text += &format!("function {name}({parameters}) internal view returns ({returns}) {{ {body} }}\n");
+        let (name, internal) = (self.member(), self.runtime.visibility("internal"));
+        self.code.text += &format!("function {name}({parameters}) {internal} view returns ({returns}) {{ {body} }}\n");
         name
     }
 
@@ -161,6 +187,33 @@ impl<'a> Writer<'a> {
         Err(Stop::Waiting)
     }
 
+    /// Has the state marked before the annotated code runs, as any save does.
+    pub(super) fn mark(&mut self) {
+        if self.saves.is_empty() {
+            let fork = self.fork(self.hook(Operation::Mark, 0), &Scope::default(), "");
+            self.saves.push(fork);
+        }
+    }
+
+    /// The value that `code` had before the annotated code ran. `scope` is the one inside `old()`.
+    pub(super) fn old(&mut self, code: &str, ty: Type, scope: &Scope<'_>) -> Result<Value> {
+        if !scope.is_rewound || matches!(ty, Type::Mapping(_)) {
+            return self.save(Operation::Old, code, ty, scope);
+        }
+        self.mark();
+        let (ty, rewind) = (ty.copied(), self.signal(Operation::Rewind, 0, "0"));
+        let copies = self.components(&ty)?;
+        let names = Vec::from_iter(copies.iter().map(Variable::code)).join(", ");
+        let returns = Vec::from_iter(copies.iter().map(Variable::declaration)).join(", ");
+        Ok(Value::typed(self.function(scope, &returns, &format!("{rewind} ({names}) = {code}; {rewind}")), ty))
+    }
+
+    /// A new variable for each component of a tuple, or one for any other type.
+    fn components(&mut self, ty: &Type) -> Result<Vec<Variable<'a>>> {
+        let types = if let Type::Tuple(all) = ty { &all[..] } else { std::slice::from_ref(ty) };
+        types.iter().map(|it| self.variable_of("", it.clone(), InOld::Same)).collect()
+    }
+
     /// Saves the value of `code` before the annotated code runs. Returns the code that loads it.
     pub(super) fn save(&mut self, operation: Operation, code: &str, ty: Type, scope: &Scope<'_>) -> Result<Value> {
         let (ty, number) = (ty.copied(), self.saves.len() as u16);
@@ -178,10 +231,7 @@ impl<'a> Writer<'a> {
                 return invalid(format!("a `{}` cannot be copied; name one of its values", ty.name()));
             }
             _ => {
-                let components = if let Type::Tuple(all) = &ty { all.clone() } else { vec![ty.clone()] };
-                let copies: Result<Vec<_>> =
-                    components.into_iter().map(|it| self.variable_of("", it, InOld::Same)).collect();
-                let copies = copies?;
+                let copies = self.components(&ty)?;
                 let names = Vec::from_iter(copies.iter().map(Variable::code)).join(", ");
                 let bytes = runtime.bytes_hook(copy, &format!("new bytes({})", runtime.hook(load_bytes, ["0", "0"])));
                 (

@@ -64,6 +64,10 @@ pub(super) fn writes<'a>(host: &Host<'a>, variable: Tree<'_>) -> Result<Vec<Writ
         let is_callee = visit.above(2).as_call().is_some_and(|call| call.callee.id() == visit.above(1).id());
         let user = if is_callee { visit.parent().parent() } else { visit.parent() };
         if is_written(user.node()) {
+            let assignment = assignment_to_pushed(&user);
+            // No path of `#if_assigned` leads through `push()`.
+            accesses.extend(assignment.as_ref().map(|_| user.node()));
+            let user = assignment.unwrap_or(user);
             // An initial value is not an update.
             found.extend(user.path.iter().any(|it| it.is_statement()).then_some(Write { visit: user, accesses }));
         } else if is_in_storage && may_alias(&user) {
@@ -76,6 +80,16 @@ pub(super) fn writes<'a>(host: &Host<'a>, variable: Tree<'_>) -> Result<Vec<Writ
         }
     }
     Ok(found)
+}
+
+/// The whole of `list.push() = x` or `list.push().member = x`, from its call.
+fn assignment_to_pushed<'a>(call: &Visit<'a>) -> Option<Visit<'a>> {
+    let (span, mut visit) = (call.node().as_call()?.node.span()?, call.clone());
+    while is_data_access(&visit) || matches!(visit.above(1).syntax(), Syntax::Tuple(_)) {
+        visit = visit.parent();
+    }
+    let is_written = visit.above(1).written().iter().any(|it| it.span().is_some_and(|it| it.contains(span)));
+    is_written.then(|| visit.parent())
 }
 
 /// Whether the node's parent takes an element or a member of it.
