@@ -1,10 +1,16 @@
 //! A [`Numbering`] keeps contract numbers, and thus program ids, stable across builds, so that data keyed by id stays
-//! valid when other contracts are added or removed. It tracks only names and code hashes.
+//! valid when other contracts are added or removed. Unchanged contracts keep their decoded programs.
 
-use super::programs::Programs;
-use crate::compile::Build;
+use super::{
+    program::{Program, Stage},
+    programs::Programs,
+};
+use crate::compile::{Build, Contract, ContractId};
 use alloy_primitives::{B256, keccak256};
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::{
+    collections::{BTreeMap, BTreeSet, VecDeque},
+    sync::Arc,
+};
 
 /// The source and the name of a contract.
 type QualifiedName = (String, String);
@@ -13,6 +19,17 @@ type QualifiedName = (String, String);
 #[derive(Debug, Default)]
 pub struct Numbering {
     given: BTreeMap<QualifiedName, Given>,
+    /// The contracts of the last build, by id.
+    last: Vec<Decoded>,
+}
+
+#[derive(Debug)]
+struct Decoded {
+    contract: Arc<Contract>,
+    /// The hash of the creation code.
+    code: B256,
+    /// By stage.
+    programs: [Arc<Program>; 2],
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -26,11 +43,14 @@ impl Numbering {
     /// Numbers the programs of the next build. Contracts in files that currently fail to compile keep their numbers. A
     /// new contract with exactly the code of a removed contract counts as renamed or moved, and inherits its number.
     pub fn programs(&mut self, build: &Build) -> Programs {
+        let last = std::mem::take(&mut self.last);
+        let known = |id: ContractId| last.get(id.0 as usize).filter(|it| Arc::ptr_eq(&it.contract, build.contract(id)));
         let contracts: Vec<(QualifiedName, B256)> = build
             .contract_ids()
             .map(|id| {
                 let (file, name) = build.qualified_name(id);
-                ((file.to_owned(), name.to_owned()), keccak256(&build.contract(id).creation.code))
+                let code = known(id).map_or_else(|| keccak256(&build.contract(id).creation.code), |it| it.code);
+                ((file.to_owned(), name.to_owned()), code)
             })
             .collect();
         let here: BTreeSet<&QualifiedName> = contracts.iter().map(|(key, _)| key).collect();
@@ -52,22 +72,25 @@ impl Numbering {
         }
         let taken: BTreeSet<u32> = self.given.values().map(|given| given.number).collect();
         let mut free = (0..).filter(|number| !taken.contains(number));
-        let numbers = contracts.into_iter().map(|(key, code)| {
+        let numbers = contracts.iter().cloned().map(|(key, code)| {
             let fresh = |free: &mut dyn Iterator<Item = u32>| free.next().unwrap_or(u32::MAX);
             self.given.entry(key).or_insert_with(|| Given { number: fresh(&mut free), code }).number
         });
-        Programs::numbered(build, numbers.collect())
+        let decoded = |id, stage: Stage| Some(known(id)?.programs[stage as usize].clone());
+        let programs = Programs::numbered(build, numbers.collect(), &decoded);
+        self.last.extend(build.contract_ids().zip(contracts).map(|(id, (_, code))| Decoded {
+            contract: build.contract(id).clone(),
+            code,
+            programs: [Stage::Creation, Stage::Runtime].map(|stage| programs.get(programs.id(id, stage)).clone()),
+        }));
+        programs
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{
-        code::program::Stage,
-        compile::{Bytecode, Contract, ContractKind, LineIndex, Source, SourceId, Span},
-    };
-    use std::sync::Arc;
+    use crate::compile::{Bytecode, ContractKind, LineIndex, Source, SourceId, Span};
 
     /// A build in which each contract has its own file and one byte of code.
     fn build(contracts: &[(&str, u8)], failed: &[&str]) -> Build {
@@ -103,6 +126,15 @@ mod tests {
             }));
         }
         build
+    }
+
+    #[test]
+    fn only_changed_contracts_are_decoded_again() {
+        let (old, mut new) = (build(&[("A", 1), ("B", 2)], &[]), build(&[("A", 1), ("B", 3)], &[]));
+        new.contracts[0] = old.contracts[0].clone();
+        let mut numbering = Numbering::default();
+        let [old, new] = [old, new].map(|it| numbering.programs(&it));
+        assert!(new.iter().map(|(id, it)| Arc::ptr_eq(it, old.get(id))).eq([true, true, false, false]));
     }
 
     #[test]

@@ -5,6 +5,7 @@ use super::{
     block::{self, Block, BlockId, Exit},
     condition::Conditions,
     instruction::{self, Instruction, disassemble},
+    memo::Memo,
 };
 use crate::compile::{Bytecode, ContractId, Jump, Link, SourceElement};
 use alloy_primitives::{Bytes, U256, keccak256};
@@ -57,6 +58,8 @@ pub struct Program {
     block_at: Vec<u32>,
     constants: OnceLock<BTreeSet<U256>>,
     hash: OnceLock<u64>,
+    opcodes: OnceLock<U256>,
+    failing_functions: Memo<[u8; 4], bool>,
     pub(super) written_jumps: OnceLock<Vec<u32>>,
     pub(super) source_jumps: OnceLock<Vec<u32>>,
     /// The JUMPIs of each source branch, by the first of them, each with the side that a true condition takes.
@@ -98,6 +101,8 @@ impl Program {
             block_at,
             constants: OnceLock::new(),
             hash: OnceLock::new(),
+            opcodes: OnceLock::new(),
+            failing_functions: Memo::default(),
             written_jumps: OnceLock::new(),
             source_jumps: OnceLock::new(),
             branch_copies: OnceLock::new(),
@@ -132,7 +137,18 @@ impl Program {
 
     /// Whether an instruction of the code, and not of the trailing data, has this opcode.
     pub fn has_opcode(&self, opcode: u8) -> bool {
-        self.instructions[..self.mapped_instructions()].iter().any(|instruction| instruction.opcode == opcode)
+        let opcodes = self.opcodes.get_or_init(|| {
+            let mut bits = U256::ZERO;
+            self.instructions[..self.mapped_instructions()].iter().for_each(|it| bits.set_bit(it.opcode.into(), true));
+            bits
+        });
+        opcodes.bit(opcode.into())
+    }
+
+    /// Whether a function may fail in every call. Caches the analysis `compute` for all builds that share the program.
+    #[doc(hidden)]
+    pub fn may_always_fail(&self, selector: [u8; 4], compute: impl FnOnce() -> bool) -> bool {
+        self.failing_functions.get(selector, |_| compute())
     }
 
     /// The block that holds the instruction at `pc`.

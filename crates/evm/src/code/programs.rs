@@ -48,6 +48,8 @@ pub struct Programs {
     contract_types: OnceLock<ContractTypes>,
     /// The cache of storage layouts.
     layouts: Memo<ContractId, Option<Arc<Layout>>>,
+    /// The results of `failure_flag`, by contract. Each test run reads one.
+    failure_flags: Vec<OnceLock<Option<usize>>>,
     /// Unchecked arithmetic, found on first use.
     arithmetic: OnceLock<Arc<Arithmetic>>,
     /// Slot collisions, found on first use.
@@ -65,11 +67,15 @@ pub struct Programs {
 impl Programs {
     /// All programs of all contracts with code, numbered in the order of the contracts: for callers that see one build only.
     pub fn of(build: &Build) -> Self {
-        Self::numbered(build, (0..build.contracts.len() as u32).collect())
+        Self::numbered(build, (0..build.contracts.len() as u32).collect(), &|_, _| None)
     }
 
-    /// All programs, with a given number for each contract.
-    pub(super) fn numbered(build: &Build, numbers: Vec<u32>) -> Self {
+    /// All programs, with a given number for each contract. `known` supplies those that need no decoding.
+    pub(super) fn numbered(
+        build: &Build,
+        numbers: Vec<u32>,
+        known: &dyn Fn(ContractId, Stage) -> Option<Arc<Program>>,
+    ) -> Self {
         let count = numbers.iter().max().map_or(0, |most| (most + 1) * STAGES) as usize;
         let (mut list, mut loose) = (vec![None; count], vec![Vec::new(); count]);
         // Old compilers do not list the events of libraries in the ABI of the contract that emits them.
@@ -90,7 +96,7 @@ impl Programs {
                     }
                 }
                 let at = program_id(numbers[id.0 as usize], stage).0 as usize;
-                list[at] = Some(Arc::new(Program::new(id, stage, bytecode)));
+                list[at] = known(id, stage).or_else(|| Some(Arc::new(Program::new(id, stage, bytecode))));
                 loose[at] = ranges;
             }
         }
@@ -110,6 +116,7 @@ impl Programs {
             definitions: OnceLock::new(),
             contract_types: OnceLock::new(),
             layouts: Memo::default(),
+            failure_flags: vec![OnceLock::new(); build.contracts.len()],
             arithmetic: OnceLock::new(),
             contests: OnceLock::new(),
             ether_senders: Memo::default(),
@@ -121,6 +128,16 @@ impl Programs {
     /// The storage layout of a contract, if known. `build` has to be the build of these programs.
     pub fn layout(&self, build: &Build, contract: ContractId) -> Option<Arc<Layout>> {
         self.layouts.get(contract, |contract| Layout::of(build, *contract).map(Arc::new))
+    }
+
+    /// The byte of storage that holds the `failed` variable of an early ds-test, if a contract has one.
+    #[doc(hidden)]
+    pub fn failure_flag(&self, build: &Build, contract: ContractId) -> Option<usize> {
+        *self.failure_flags[contract.0 as usize].get_or_init(|| {
+            let layout = self.layout(build, contract)?;
+            let flag = layout.fields.windows(2).find(|it| it[0].name == "IS_TEST" && it[1].name == "failed");
+            flag.map(|it| it[1].begin.saturating_to())
+        })
     }
 
     #[doc(hidden)]

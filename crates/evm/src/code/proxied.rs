@@ -10,6 +10,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// The project's own contracts behind a proxy. Files that the build lacks, such as scripts, are read from disk.
 pub fn proxied(build: &Build) -> BTreeSet<ContractId> {
+    build.derived("proxied", || find(build))
+}
+
+fn find(build: &Build) -> BTreeSet<ContractId> {
     let compiled = build
         .sources
         .iter()

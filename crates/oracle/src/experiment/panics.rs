@@ -69,12 +69,13 @@ fn prove(build: &Build, programs: &Programs, program: &Program, selector: [u8; 4
     if program.stage != Stage::Runtime || !is_declared || !is_own(build, id) || is_template(build, id) {
         return None;
     }
+    program.may_always_fail(selector, || fails_on_zeros(build, program, selector).is_some()).then_some(())?;
     let terms = &mut Terms::new(build);
     let paths = Paths::of(program, Some(selector), &Bits::new(), terms)?;
     if !paths.may_succeed {
         return Some(Proof { paths, explanation: IN_ANY_STATE });
     }
-    let mut zero = Bits::from_iter(paths.reads.into_iter().filter(|it| it.root().is_some()).map(|it| (it, U256::MAX)));
+    let mut zero = bits_read(paths);
     let failing =
         |zero: &Bits, terms: &mut Terms| Paths::of(program, Some(selector), zero, terms).filter(|it| !it.may_succeed);
     let mut paths = failing(&zero, terms)?;
@@ -104,6 +105,21 @@ fn prove(build: &Build, programs: &Programs, program: &Program, selector: [u8; 4
         }
         return Some(Proof { paths, explanation: NEVER_SET });
     }
+}
+
+/// The paths of a function while all the storage that it reads is zero, if none succeeds. Each proof needs this.
+fn fails_on_zeros(build: &Build, program: &Program, selector: [u8; 4]) -> Option<Paths> {
+    let terms = &mut Terms::new(build);
+    match Paths::of(program, Some(selector), &Bits::new(), terms)? {
+        paths if paths.may_succeed => {
+            Paths::of(program, Some(selector), &bits_read(paths), terms).filter(|it| !it.may_succeed)
+        }
+        paths => Some(paths),
+    }
+}
+
+fn bits_read(paths: Paths) -> Bits {
+    paths.reads.into_iter().filter(|it| it.root().is_some()).map(|it| (it, U256::MAX)).collect()
 }
 
 /// Whether the project deploys a contract as it is, with its own storage.

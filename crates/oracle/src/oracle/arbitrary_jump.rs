@@ -37,7 +37,7 @@ impl Oracle for ArbitraryJump {
     }
 
     fn needs_on(&self, build: &Build, _: &Programs) -> Needs {
-        match build.sources.iter().any(|source| has_function_type(source)) {
+        match build.derived("function types", || build.sources.iter().any(|source| has_function_type(source))) {
             true => self.needs(),
             false => Needs::default(),
         }

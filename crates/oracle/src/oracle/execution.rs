@@ -85,12 +85,10 @@ impl<'a> Execution<'a> {
     /// forge reads this one only with `legacy_assertions`.
     pub(super) fn has_failed_locally(&self) -> bool {
         let Some(harness) = self.harness.filter(|it| it.kind() == HarnessKind::Test) else { return false };
-        let Some(layout) = harness.programs.layout(&harness.build, harness.contract) else { return false };
-        let flag = layout.fields.windows(2).find(|it| it[0].name == "IS_TEST" && it[1].name == "failed");
-        flag.is_some_and(|it| {
-            let at = it[1].begin.saturating_to::<usize>();
-            self.slot_after(harness.calls.main().address, U256::from(at / 32)).byte(at % 32) != 0
-        })
+        harness
+            .programs
+            .failure_flag(&harness.build, harness.contract)
+            .is_some_and(|at| self.slot_after(harness.calls.main().address, U256::from(at / 32)).byte(at % 32) != 0)
     }
 
     /// Whether the transaction used `ecrecover`.

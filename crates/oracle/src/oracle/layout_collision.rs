@@ -42,7 +42,8 @@ impl Oracle for LayoutCollision {
     fn needs_on(&self, build: &Build, programs: &Programs) -> Needs {
         let proxies = build.contract_ids().filter(|id| is_proxy(build, programs, *id));
         let layouts = proxies.filter_map(|id| programs.layout(build, id));
-        let delegated_writes = layouts.flat_map(|layout| layout.slots(MAX_SLOTS)).collect::<BTreeSet<U256>>();
+        let delegated_writes = build
+            .derived("slots of proxies", || layouts.flat_map(|it| it.slots(MAX_SLOTS)).collect::<BTreeSet<U256>>());
         Needs { instruments: Instruments { delegated_writes, ..Instruments::default() }, ..Needs::default() }
     }
 

@@ -2,6 +2,7 @@
 //! literals, so a wrapper type or a new field would break the public API. The details are therefore attached to the
 //! first source's line index, the only opaque value that a build does not share.
 
+mod derived;
 mod on_demand;
 
 use super::{
@@ -9,8 +10,10 @@ use super::{
     build::{Build, Contract, ContractId, SourceId, SourceRange},
 };
 use crate::project::{Project, ToolSettings};
+use derived::Derived;
 pub(super) use on_demand::OnDemand;
 use std::{
+    any::Any,
     collections::{BTreeMap, BTreeSet},
     sync::{Arc, Mutex, OnceLock, PoisonError},
 };
@@ -26,12 +29,22 @@ struct BuildDetails {
     /// The artifacts that cheatcodes asked for, by the contract that was being run.
     used_artifacts: Mutex<BTreeMap<ContractId, BTreeSet<String>>>,
     provisional: OnceLock<BTreeSet<SourceId>>,
+    derived: Derived,
 }
 
 impl Build {
     /// `None` if the build has no sources or was not produced by a compiler.
     fn details(&self) -> Option<&BuildDetails> {
         self.sources.first()?.lines.attachment()
+    }
+
+    /// Caches a fact about the build. `key` names it, with any other inputs.
+    #[doc(hidden)]
+    pub fn derived<V: Any + Send + Clone>(&self, key: impl Any + Send + Eq, compute: impl FnOnce() -> V) -> V {
+        match self.details() {
+            Some(details) => details.derived.get(key, compute),
+            None => compute(),
+        }
     }
 
     /// The settings of the project's other tools.
@@ -133,6 +146,7 @@ impl Build {
                 on_demand,
                 used_artifacts: Mutex::default(),
                 provisional: OnceLock::new(),
+                derived: Derived::default(),
             });
         }
         self

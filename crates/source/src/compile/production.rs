@@ -10,13 +10,16 @@ impl Build {
     /// Like [`Config::products`], but a contract's structure overrides its name.
     #[doc(hidden)]
     pub fn products(&self, config: &Config) -> Products {
-        let products = config.products();
-        let misnamed = Vec::from_iter(self.contracts.iter().filter_map(|contract| {
-            let source = self.source(contract.source);
-            let is_named = !source.foreign && products.support(&source.name, &contract.name) == Some(&*contract.name);
-            (is_named && is_original(self, contract)).then(|| (source.name.clone(), contract.name.clone()))
-        }));
-        products.with_misnamed(misnamed)
+        self.derived(("products", config.include.clone()), || {
+            let products = config.products();
+            let production = self.contracts.iter().filter_map(|contract| {
+                let source = self.source(contract.source);
+                let is_misnamed = |mark| !source.foreign && mark == contract.name && is_original(self, contract);
+                let is_production = products.support(&source.name, &contract.name).is_none_or(is_misnamed);
+                is_production.then(|| (source.name.clone(), contract.name.clone()))
+            });
+            products.clone().with_known(production.collect())
+        })
     }
 }
 

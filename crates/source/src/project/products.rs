@@ -4,28 +4,33 @@
 
 use super::exclude::Globs;
 use crate::names;
+use std::sync::Arc;
 
 /// The rules that identify production contracts.
 #[derive(Debug, Clone)]
 pub struct Products {
     include: Globs,
-    /// The file and name of each production contract that is named like support code.
-    misnamed: Vec<(String, String)>,
+    /// The file and name of each known production contract, sorted. Some are named like support code.
+    known: Arc<[(String, String)]>,
 }
 
 impl Products {
     /// Files that `include` matches are production code, whatever their names.
     pub(super) fn new(include: &[String]) -> Self {
-        Self { include: Globs::new(include), misnamed: Vec::new() }
+        Self { include: Globs::new(include), known: Arc::default() }
     }
 
-    pub(crate) fn with_misnamed(self, misnamed: Vec<(String, String)>) -> Self {
-        Self { misnamed, ..self }
+    pub(crate) fn with_known(self, mut known: Vec<(String, String)>) -> Self {
+        known.sort();
+        Self { known: known.into(), ..self }
     }
 
     /// The folder, file or contract name that marks a contract as support code; `None` for a production contract.
     /// `file` is relative to the project's root, with forward slashes.
     pub fn support<'a>(&self, file: &'a str, contract: &'a str) -> Option<&'a str> {
+        if self.known.binary_search_by_key(&(file, contract), |(file, name)| (file, name)).is_ok() {
+            return None;
+        }
         // An absolute path leads out of the project, where names mean nothing.
         if file.starts_with('/') || self.include.matches(file) {
             return None;
@@ -40,9 +45,6 @@ impl Products {
         let name = file.rsplit('/').next().unwrap_or(file);
         if name.ends_with(".t.sol") || name.ends_with(".s.sol") {
             return Some(file);
-        }
-        if self.misnamed.iter().any(|it| it.0 == file && it.1 == contract) {
-            return None;
         }
         let words = names::words(contract);
         let is_support = |word: Option<&String>| word.is_some_and(|word| names::SUPPORT_CONTRACTS.has(word));

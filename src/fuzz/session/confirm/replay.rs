@@ -27,6 +27,9 @@ impl Session {
     ///
     /// A slow replay is left to the session's shrinking task, so that it delays no fuzzer.
     pub(crate) fn replay_earlier(&self, earlier: &[Arc<Earlier>]) -> Vec<String> {
+        if earlier.is_empty() {
+            return Vec::new();
+        }
         let mut oracles = OracleSet::of(&self.harness, oracle::all()).under(&self.config());
         let mut gone = Vec::new();
         for old in earlier {
