@@ -1,5 +1,6 @@
 //! Plans the worlds of a build's contracts on all cores, and hands them over as they become ready.
 
+use super::model::Campaign;
 use crate::{
     budget::{Budget, Interrupted, Stop},
     code::Programs,
@@ -14,6 +15,7 @@ use crate::{
 };
 use rayon::iter::{IntoParallelRefIterator, ParallelBridge, ParallelIterator};
 use std::{
+    path::Path,
     sync::{Arc, mpsc},
     time::{Duration, Instant},
 };
@@ -46,6 +48,27 @@ pub(super) fn unused_script(build: &Build, (id, planned): &Planned) -> Option<Re
         line: source.lines.line(contract.span.start),
         message,
     })
+}
+
+impl Campaign {
+    /// Stores plans in a project's cache folder, and lets rebases carry them over to edited code without a search.
+    /// Call [`replan`](Self::replan) some time after each rebase.
+    #[doc(hidden)]
+    pub fn keep_plans_in(&self, folder: &Path) {
+        self.plans.keep_in(folder);
+    }
+
+    /// Plans the worlds that were carried over afresh, until `stop` holds. Returns whether one turned out differently,
+    /// which takes effect with the next rebase.
+    #[doc(hidden)]
+    pub fn replan(&self, stop: Arc<dyn Fn() -> bool + Send + Sync>) -> bool {
+        let mut differs = false;
+        for harness in self.harnesses().iter().take_while(|_| !stop()) {
+            let replan = || self.plans.replan(&harness.build, &harness.programs, harness.contract);
+            differs |= Budget::until(stop.clone()).run(replan) == Ok(true);
+        }
+        differs
+    }
 }
 
 /// The inputs for planning the worlds of one build.

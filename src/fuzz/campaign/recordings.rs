@@ -8,8 +8,8 @@ use crate::{
     fuzz::session::{remarks::Remark, sessions::is_product},
     harness::{Harness, HarnessKind},
     project::Products,
-    recording::{self, Recording},
-    world::recorded::{History, Problem},
+    recording,
+    world::recorded::Problem,
 };
 use rayon::iter::{IntoParallelRefIterator, ParallelIterator};
 use std::{cmp::Reverse, path::Path, sync::Arc};
@@ -46,9 +46,9 @@ impl Recordings {
 
     /// Adds one recording. `whole` is the location of its file.
     fn add(&mut self, planning: &Planning<'_>, selected: &[ContractId], whole: &Remark) -> Result<(), String> {
-        let (Planning { build, programs, config, stop, .. }, file) = (planning, &whole.file);
-        let recording = Arc::new(Recording::read(&whole.path).map_err(|error| error.to_string())?);
-        let history = Budget::until(stop.clone()).run(|| History::new(build, programs, file, &recording));
+        let (Planning { plans, build, programs, config, stop }, file) = (planning, &whole.file);
+        let recording = plans.replays().read(&whole.path)?;
+        let history = Budget::until(stop.clone()).run(|| plans.replays().replay(build, programs, file, &recording));
         self.is_interrupted |= history.is_err();
         let history =
             history.map_err(|_| "the run ended while the recording was being replayed; allow more `--seconds`")?;

@@ -343,6 +343,11 @@ impl CallTable {
             && self.instances.len() == other.instances.len()
             && self.instances.iter().zip(&other.instances).all(|(a, b)| same(a, b))
     }
+
+    /// The instances, to update what does not affect their calls.
+    pub(crate) fn instances_mut(&mut self) -> &mut [Instance] {
+        &mut self.instances
+    }
 }
 
 // Constructors for unit tests, those of other crates included.

@@ -9,6 +9,7 @@ use super::{
     draft::Draft,
     environment::World,
     plan::{Plan, Settled},
+    plan_store::{Searches, digest, read_setup, write_setup},
 };
 use crate::{
     code::Programs,
@@ -19,7 +20,13 @@ use crate::{
 };
 use alloy_json_abi::Function as AbiFunction;
 use alloy_primitives::{Address, Bytes};
-use std::{cmp::Reverse, collections::BTreeSet, sync::Arc};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value as Json, json};
+use std::{
+    cmp::Reverse,
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 /// A setup of at least this many steps is reused while it succeeds. Heuristic: finding a shorter one again takes
 /// milliseconds.
@@ -33,6 +40,10 @@ const MAX_SIMILAR: usize = 4;
 pub(super) struct CandidateCache {
     before: Vec<Arc<CachedCandidate>>,
     now: Vec<Arc<CachedCandidate>>,
+    /// The searches of an earlier process.
+    pub(super) stored: Searches,
+    /// Whether anything was found that is not stored.
+    pub(super) has_news: bool,
 }
 
 /// A candidate world and its result.
@@ -43,7 +54,7 @@ pub(super) struct CachedCandidate {
 }
 
 /// The inputs that determine a candidate's result.
-#[derive(Debug, PartialEq)]
+#[derive(Debug, Clone, PartialEq)]
 struct Inputs {
     dependencies: Dependencies,
     creations: Vec<Bytes>,
@@ -55,6 +66,12 @@ struct Inputs {
 #[derive(Debug, Clone)]
 struct CachedResult {
     setup: Setup,
+    facts: Facts,
+}
+
+/// The rest of a [`Settled`].
+#[derive(Debug, Clone, Serialize, Deserialize)]
+struct Facts {
     configured_calls: usize,
     created_at: Option<Address>,
     is_deployed: bool,
@@ -65,8 +82,18 @@ struct CachedResult {
 
 impl CandidateCache {
     /// Starts from the entries of the last build.
-    pub(super) fn after(before: Vec<Arc<CachedCandidate>>) -> Self {
-        Self { before, now: Vec::new() }
+    pub(super) fn after(before: Vec<Arc<CachedCandidate>>, stored: Searches) -> Self {
+        Self { before, stored, ..Self::default() }
+    }
+
+    /// The contracts of all candidates on this build.
+    pub(super) fn contracts(&self) -> impl Iterator<Item = ContractId> {
+        self.now.iter().flat_map(|it| &it.inputs.dependencies.blueprints).flat_map(Blueprint::code)
+    }
+
+    /// The entries to keep for the next process.
+    pub(super) fn to_store(&self, build: &Build) -> BTreeMap<u64, Json> {
+        self.now.iter().filter_map(|it| Some((it.inputs.digest(), it.to_json(build)?))).collect()
     }
 
     /// The entries to keep for the next build.
@@ -98,11 +125,12 @@ impl CandidateCache {
         let similar = self.similar(&inputs);
         self.now.extend(similar.iter().cloned());
         let known = self.before.iter().find(|tried| tried.inputs == inputs).cloned();
-        if let Some(tried) = known {
+        if let Some(tried) = known.or_else(|| self.load(&inputs, build).map(Arc::new)) {
             self.now.push(tried.clone());
             let found = tried.result.clone()?;
             return Ok(found.settled(&dependencies, world, build));
         }
+        self.has_news = true;
         let mut earlier_results = similar.iter().filter_map(|tried| tried.result.as_ref().ok());
         let holds = earlier_results.find(|found| found.still_holds(&inputs, &world, build, programs)).cloned();
         if let Some(found) = holds {
@@ -118,6 +146,17 @@ impl CandidateCache {
         settled
     }
 
+    fn load(&self, inputs: &Inputs, build: &Build) -> Option<CachedCandidate> {
+        let json = Some(&self.stored.candidates).filter(|it| !it.is_empty())?.get(&inputs.digest())?;
+        let result = match Result::<(Json, Facts), u32>::deserialize(json).ok()? {
+            Ok((setup, facts)) => {
+                Ok(CachedResult { setup: read_setup(&setup, &inputs.dependencies.calls(build))?, facts })
+            }
+            Err(contract) => Err(ContractId(contract)),
+        };
+        Some(CachedCandidate { inputs: inputs.clone(), result })
+    }
+
     /// Worlds that differ from this one in the code of dependencies, those with the longest setups first.
     fn similar(&self, inputs: &Inputs) -> Vec<Arc<CachedCandidate>> {
         let is_similar =
@@ -130,6 +169,14 @@ impl CandidateCache {
 }
 
 impl CachedCandidate {
+    fn to_json(&self, build: &Build) -> Option<Json> {
+        let result = match &self.result {
+            Ok(found) => Ok((write_setup(&found.setup, &self.inputs.dependencies.calls(build))?, &found.facts)),
+            Err(contract) => Err(contract.0),
+        };
+        Some(json!(result))
+    }
+
     /// The number of steps in the cached setup.
     fn steps(&self) -> usize {
         self.result.as_ref().map_or(0, |found| found.setup.steps().len())
@@ -137,6 +184,12 @@ impl CachedCandidate {
 }
 
 impl Inputs {
+    fn digest(&self) -> u64 {
+        let Self { dependencies, creations, genesis, config } = self;
+        let libraries = BTreeSet::from_iter(genesis.contracts().map(|it| (it, genesis.code_hash(it))));
+        digest((format!("{dependencies:?}{config:?}"), creations, libraries))
+    }
+
     /// Whether a world differs from this one at most in the code of its dependencies.
     fn has_the_same_main(&self, other: &Self) -> bool {
         let blueprints = &self.dependencies.blueprints;
@@ -155,15 +208,15 @@ impl CachedResult {
     /// The result to cache; `None` if the configuration cannot be honoured.
     fn of(settled: &Settled) -> Option<Self> {
         let plan = settled.plan.as_ref().ok()?;
-        Some(Self {
-            setup: plan.setup.clone(),
+        let facts = Facts {
             configured_calls: plan.configured_calls,
             created_at: settled.dependencies.created_at,
             is_deployed: settled.is_deployed,
             is_locked: settled.is_locked,
             refused: settled.refused.clone(),
             asked: settled.asked.clone(),
-        })
+        };
+        Some(Self { setup: plan.setup.clone(), facts })
     }
 
     /// Whether the setup is large and still succeeds with the dependencies' new code.
@@ -179,19 +232,19 @@ impl CachedResult {
             state = after;
             outcome.status == Status::Success
         };
-        self.is_deployed && self.setup.steps().len() >= LARGE && self.setup.steps().iter().all(&mut succeeds)
+        self.facts.is_deployed && self.setup.steps().len() >= LARGE && self.setup.steps().iter().all(&mut succeeds)
     }
 
     fn dependencies(&self, planned: &Dependencies) -> Dependencies {
         let mut dependencies = planned.clone();
-        dependencies.created_at = self.created_at;
+        dependencies.created_at = self.facts.created_at;
         dependencies
     }
 
     /// Restores the cached result.
     fn settled(self, planned: &Dependencies, world: World, build: &Build) -> Settled {
         let dependencies = self.dependencies(planned);
-        let Self { setup, configured_calls, is_deployed, is_locked, refused, asked, .. } = self;
+        let Self { setup, facts: Facts { configured_calls, is_deployed, is_locked, refused, asked, .. } } = self;
         let plan = Plan {
             world,
             calls: dependencies.calls(build),

@@ -11,7 +11,9 @@ use super::{
     environment::{World, WorldError},
 };
 use crate::{
+    code::Programs,
     compile::ContractId,
+    evm::Status,
     input::{CallId, CallTable, FunctionId, InstanceId, Origin, Setup, SetupStep, Transaction},
     project::WorldConfig,
 };
@@ -22,7 +24,7 @@ use std::{collections::BTreeSet, sync::Arc};
 const MAX_ANSWERS: usize = 12;
 
 /// A world for a contract.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Plan {
     /// The accounts, and the code of the instances.
     pub world: World,
@@ -34,6 +36,19 @@ pub struct Plan {
     pub configured_calls: usize,
     /// The blueprint of each instance.
     pub blueprints: Vec<Blueprint>,
+}
+
+impl Plan {
+    /// Whether each step of the setup succeeds, and the main instance exists afterwards.
+    pub(super) fn sets_up(&self, programs: &Arc<Programs>) -> bool {
+        let Self { world, calls, setup, .. } = self;
+        let mut executor = world.executor(programs);
+        let act = |state, step| {
+            let (outcome, after) = world.act(&mut executor, calls, Action::of(step), &state);
+            (outcome.status == Status::Success).then_some(after)
+        };
+        setup.steps().iter().try_fold(world.genesis.clone(), act).is_some_and(|it| it.has_code(calls.main().address))
+    }
 }
 
 /// The result of running a draft.

@@ -52,6 +52,11 @@ pub(super) fn find_plan(
     }
 }
 
+/// Whether a contract's whole plan is inferred, and not given by a test or another tool's configuration.
+pub(super) fn is_inferred(build: &Build, main: ContractId) -> bool {
+    crytic::config_of(build, main).is_none() && !is_suite(build, main) && !only_sets_up(build, main)
+}
+
 /// The world in which each declared type gets the project's best match. Stored sequences rely on the order of its instances.
 fn declared_world(planner: &mut Planner<'_>) -> Result<Settled, WorldError> {
     let Planner { build, programs, main, .. } = *planner;

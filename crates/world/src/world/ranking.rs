@@ -1,8 +1,9 @@
 //! Ranks the candidate worlds of a contract by how many of its state-changing functions can succeed. The [`Winner`] is kept from build
 //! to build while its seeds hold, so an edit of a function body costs one replay of them and no search.
 
+mod stored;
+
 use super::{
-    action::Action,
     attempts::Attempts,
     candidate_cache::CandidateCache,
     configured_values::fixed_arguments,
@@ -17,7 +18,6 @@ use super::{
 };
 use crate::{
     code::Programs,
-    evm::Status,
     input::{CallId, CallTable, InstanceId, Setup, SetupStep, Transaction},
     names,
 };
@@ -80,10 +80,13 @@ pub(super) fn best_world(
         return declared.plan;
     }
     let mut ranking = Ranking { alternatives, choice, programs, tried };
+    if winner.is_none() {
+        *winner = ranking.load();
+    }
     let kept = winner.as_mut().and_then(|winner| ranking.keep(winner));
     let found = kept.or_else(|| {
         let (plan, found) = ranking.rank(winner.as_ref().map(|winner| &winner.picks))?;
-        *winner = Some(found);
+        (*winner, ranking.tried.has_news) = (Some(found), true);
         Some(plan)
     });
     let (Some(mut plan), Some(winner)) = (found, winner) else { return declared.plan };
@@ -110,7 +113,8 @@ impl Ranking<'_> {
         }
         if winner.permitted != winner.drafted {
             let drafted = mem::replace(&mut plan.setup, winner.permitted.clone());
-            (drafted == winner.drafted && self.is_allowed(&plan, &plan.setup) && self.sets_up(&plan)).then_some(())?;
+            (drafted == winner.drafted && self.is_allowed(&plan, &plan.setup) && plan.sets_up(self.programs))
+                .then_some(())?;
         }
         plan.setup = winner.grants.added_to(&plan);
         let Rehearsal { score, full_score, .. } = winner.rehearsal;
@@ -257,16 +261,6 @@ impl Ranking<'_> {
         let mut calls = plan.calls.clone();
         calls.fixed_arguments = fixed_arguments(self.choice.configured.1, &calls).unwrap_or_default();
         calls.has_fixed_arguments(setup)
-    }
-
-    /// Whether each step of a plan's setup succeeds.
-    fn sets_up(&self, Plan { world, calls, setup, .. }: &Plan) -> bool {
-        let mut executor = world.executor(self.programs);
-        let act = |state, step| {
-            let (outcome, after) = world.act(&mut executor, calls, Action::of(step), &state);
-            (outcome.status == Status::Success).then_some(after)
-        };
-        setup.steps().iter().try_fold(world.genesis.clone(), act).is_some()
     }
 
     /// The plan of a candidate and whether its initializers all revert; `None` if it cannot be deployed.

@@ -204,6 +204,23 @@ fn an_assertion_that_fails_in_a_recorded_constructor_is_reported() {
 }
 
 #[test]
+fn code_and_storage_that_a_test_sets_are_replayed() {
+    let [logic, proxy, placed] = [0, 2, 9].map(|index| address(0, index));
+    let source = SOURCE
+        .replace("require(isOpen);", &format!("require(isOpen && address(0x00{}).code.length > 0);", &placed[2..]));
+    let mut recording = recording(false);
+    let steps = [
+        deploy(0, "Locker", &logic, &[]),
+        deploy(0, "Forwarder", &proxy, &[&logic]),
+        step(0, "set_code", json!({ "address": placed, "code": "0x00" })),
+        step(0, "set_storage", json!({ "address": proxy, "slot": "0x2", "value": "0x1" })),
+        call(0, &proxy, "take", &["0x1"]),
+    ];
+    recording["segments"] = json!([{ "fixture": true, "steps": steps }]);
+    assert_has(&fuzz(&project(&source, &recording), 3000), &["take(4242)", RECORDING]);
+}
+
+#[test]
 fn a_huge_recording_is_cut_and_a_damaged_one_is_named() {
     let mut recording = recording(false);
     let transfer = step(41, "call", json!({ "from": ACCOUNTS[0], "to": ACCOUNTS[1] }));
@@ -229,4 +246,25 @@ fn the_editor_underlines_a_finding_of_a_recording_until_its_fix() {
     client.save(&file, &SOURCE.replace("assert(amount", "require(amount"));
     while client.diagnostics(&file).iter().any(is_it) {}
     client.shut_down();
+}
+
+#[test]
+fn a_save_replays_only_the_branches_that_deploy_the_edit() {
+    let mut recording = recording(false);
+    let branch = json!({ "fixture": true, "steps": [deploy(0, "Dial", &address(9, 0), &[])] });
+    recording["segments"].as_array_mut().unwrap().push(branch);
+    recording["contracts"]["Dial"] = json!({ "source": "contracts/Dial.sol", "name": "Dial", "constructor": "()" });
+    let dial = "pragma solidity ^0.8.20;
+        contract Dial { uint n; constructor() { assert(block.chainid != 0); } function turn() external { n++; } }";
+    let project = project(SOURCE, &recording);
+    project.write("contracts/Dial.sol", dial);
+    let mut client = Client::open_folder(&project.root(), project.options());
+    let has = |words| move |all: &[Value]| all.iter().any(|it| it["message"].as_str().unwrap().contains(words));
+    client.diagnostics_with(&project.path(FILE), "the finding", has("take(4242)"));
+
+    client.save(&project.path("contracts/Dial.sol"), &dial.replace("!= 0", "!= 31337"));
+    client.diagnostics_with(&project.path("contracts/Dial.sol"), "the new finding", has("assertion can fail"));
+    let log = client.shut_down_while_fuzzing();
+    assert_has(&log, &["steps=11 ran=11\n", "steps=11 ran=1\n"]);
+    assert!(!log.contains("no longer fails"), "{log}");
 }

@@ -5,9 +5,11 @@
 mod addresses;
 mod choice;
 mod code;
+mod effect;
 mod history;
 mod plan;
 mod replay;
+mod replays;
 mod scenario;
 mod signatures;
 mod table;
@@ -15,4 +17,5 @@ mod translate;
 
 pub use history::{History, Problem};
 pub use plan::RecordedWorld;
+pub use replays::Replays;
 pub use translate::{RecordedSeed, SeedStep};

@@ -125,7 +125,8 @@ impl RecordedWorld {
 
     /// Whether both have the same recording and use the same tests of it.
     pub(crate) fn is_like(&self, other: &Self) -> bool {
-        self.seeds == other.seeds && self.history.recording == other.history.recording
+        let (own, others) = (&self.history.recording, &other.history.recording);
+        self.seeds == other.seeds && (Arc::ptr_eq(own, others) || own == others)
     }
 }
 

@@ -4,6 +4,7 @@
 use super::{
     addresses,
     code::{self, Chain, Code},
+    effect::{Effect, Effects, Frame, Sent},
     history::{Account, Ending, History, Problem, Run, Step, StepKind},
     signatures::with_placeholders,
 };
@@ -12,8 +13,8 @@ use crate::{
     code::{PANIC_SELECTOR, Programs, Stage},
     compile::{Build, ContractId},
     evm::{
-        CHEATCODE_ADDRESS, Call, CallKind, CallTarget, Executor, FailureKind, Instruments, Moment, Outcome, Snapshot,
-        Status, TEST_ADDRESS, spread,
+        CHEATCODE_ADDRESS, Call, CallTarget, Executor, Instruments, Moment, Outcome, Snapshot, Status, TEST_ADDRESS,
+        spread,
     },
     input::{Value, encode::encode},
     names::is_called_initializer,
@@ -27,18 +28,26 @@ use std::{collections::BTreeSet, sync::Arc};
 /// The most steps, and the most basic blocks, of a replay. Heuristic: it is repeated after each save.
 const MAX_STEPS: usize = 20_000;
 const MAX_BLOCKS: u64 = 1 << 26;
+/// The most steps whose effects are kept for the next build. Heuristic: each holds a state.
+const MAX_EFFECTS: usize = 4_096;
 
 /// The end of one branch of the recording.
 #[derive(Clone)]
 struct Head {
     state: Snapshot,
+    /// Whether the earlier replay had the same state here.
+    is_known: bool,
     last: Option<usize>,
     accounts: AddressMap<usize>,
     /// Recorded addresses that differ in the replay.
     moved: AddressMap<Address>,
 }
 
-struct Replay {
+struct Replay<'a> {
+    earlier: &'a Effects,
+    effects: Effects,
+    /// The number of steps that ran, and were not known from the earlier replay.
+    ran: usize,
     history: History,
     executor: Executor,
 }
@@ -55,6 +64,17 @@ impl History {
         file: &str,
         recording: &Arc<Recording>,
     ) -> Result<Self, WorldError> {
+        Ok(Self::after(&Effects::default(), build, programs, file, recording)?.0)
+    }
+
+    /// Like `new`, with the effects of an `earlier` replay of the recording.
+    pub(super) fn after(
+        earlier: &Effects,
+        build: &Arc<Build>,
+        programs: &Arc<Programs>,
+        file: &str,
+        recording: &Arc<Recording>,
+    ) -> Result<(Self, Effects), WorldError> {
         let chain = Chain::new(build, programs, recording)?;
         let mut executor = chain.world.executor(programs);
         executor.set_instruments(&Instruments { calls: true, ..Instruments::default() });
@@ -70,7 +90,8 @@ impl History {
             accounts: Vec::new(),
             steps: Vec::new(),
         };
-        let mut replay = Replay { history, executor };
+        let effects = Effects { genesis: Some(history.chain.world.genesis.clone()), steps: Vec::new() };
+        let mut replay = Replay { earlier, effects, ran: 0, history, executor };
         let _ = within(MAX_BLOCKS, || replay.segments(recording));
         budget::check();
         let (mut history, all) = (replay.history, recording.segments.iter().map(|it| it.steps.len()).sum::<usize>());
@@ -79,20 +100,17 @@ impl History {
             let why = format!("only the first {done} fit into the limits of a replay");
             history.problems.push(Problem { contract: None, why, steps: all - done });
         }
-        Ok(history)
+        tracing::debug!(steps = done, ran = replay.ran, "recording replayed");
+        Ok((history, replay.effects))
     }
 }
 
-/// The contracts that the code of the executor's last call created, in order.
-pub(super) fn created_by(executor: &Executor) -> Vec<Address> {
-    let inner = executor.observation().calls.nodes().iter().filter(|it| it.kind == CallKind::Create && it.depth > 0);
-    inner.map(|it| it.target).filter(|it| executor.after().has_code(*it)).collect()
-}
-
-impl Replay {
+impl Replay<'_> {
     fn segments(&mut self, recording: &Recording) {
         let state = self.history.chain.world.genesis.clone();
-        let genesis = Head { state, last: None, accounts: AddressMap::default(), moved: AddressMap::default() };
+        let is_known = self.earlier.genesis == self.effects.genesis;
+        let genesis =
+            Head { state, is_known, last: None, accounts: AddressMap::default(), moved: AddressMap::default() };
         let mut last_child = vec![None; recording.segments.len()];
         for (at, segment) in recording.segments.iter().enumerate() {
             segment.parent.into_iter().for_each(|parent| last_child[parent] = Some(at));
@@ -192,23 +210,17 @@ impl Replay {
     /// Runs a step, unless it involves a missing contract. What a failed step should have created is missing from then on.
     fn perform(&mut self, head: &mut Head, step: &mut Step, recorded: &recording::Step) {
         let mut problem = step.accounts.iter().find_map(|it| self.history.accounts[*it].missing);
-        if problem.is_none() {
-            let outcome = self.run_signed(head, step);
-            head.state = self.executor.commit();
-            step.panics = self
-                .executor
-                .observation()
-                .failures
-                .iter()
-                .any(|it| matches!(it.kind, FailureKind::Invalid | FailureKind::Panic(_)));
+        if let Some(effect) = self.effect(head, step, problem.is_some()) {
+            let outcome = &effect.outcome;
+            (head.state, step.data, step.panics) = (effect.after.clone(), effect.data.clone(), effect.panics);
             step.ending = match outcome.status {
                 Status::Success => Ending::Success,
                 _ if step.panics || outcome.output.starts_with(&PANIC_SELECTOR.to_be_bytes()) => Ending::Panic,
                 _ => Ending::Revert,
             };
-            self.add_created(head, step, recorded, &outcome);
-            self.observe(head, step);
-            problem = (step.ending != Ending::Success).then(|| self.failure(head, step, recorded, &outcome));
+            self.add_created(head, step, recorded, &effect);
+            self.observe(head, step, &effect);
+            problem = (step.ending != Ending::Success).then(|| self.failure(head, step, recorded, outcome));
         }
         let Some(problem) = problem else { return };
         self.history.problems[problem].steps += 1;
@@ -217,6 +229,31 @@ impl Replay {
             lost.push(account);
         }
         lost.into_iter().for_each(|it| self.history.accounts[it].missing = Some(problem));
+    }
+
+    /// The effect of a step that is not skipped. It comes from the earlier replay until the two diverge.
+    fn effect(&mut self, head: &mut Head, step: &mut Step, is_skipped: bool) -> Option<Arc<Effect>> {
+        let sent = Sent { creation: self.creation(step).cloned(), data: step.data.clone() };
+        let known = self.earlier.steps.get(self.history.steps.len()).filter(|known| {
+            let is_it = |it: &Arc<Effect>| !is_skipped && it.is_of(&sent, &self.history.programs);
+            head.is_known && known.as_ref().map_or(is_skipped, is_it)
+        });
+        head.is_known = known.is_some();
+        let effect = known.cloned().unwrap_or_else(|| {
+            let outcome = (!is_skipped).then(|| self.run_signed(head, step))?;
+            self.ran += 1;
+            Some(Arc::new(Effect::of(&mut self.executor, &self.history.programs, sent, step.data.clone(), outcome)))
+        });
+        if self.effects.steps.len() < MAX_EFFECTS {
+            self.effects.steps.push(effect.clone());
+        }
+        effect
+    }
+
+    /// The creation code of a deployment.
+    fn creation(&self, step: &Step) -> Option<&Bytes> {
+        let StepKind::Deploy { account, .. } = step.kind else { return None };
+        Some(self.history.chain.creation(self.history.accounts[account].code.as_ref()?))
     }
 
     /// Runs a step with placeholders for its signatures, unless it works only with the recorded ones.
@@ -234,20 +271,17 @@ impl Replay {
     }
 
     fn run(&mut self, head: &Head, step: &Step, data: &Bytes) -> Outcome {
-        let target = if let StepKind::Deploy { account, .. } = step.kind
-            && let Some(code) = &self.history.accounts[account].code
-        {
-            CallTarget::Create(step.target, [&self.history.chain.creation(code)[..], data].concat().into())
-        } else {
-            CallTarget::Account(step.target, data.clone())
+        let target = match self.creation(step) {
+            Some(creation) => CallTarget::Create(step.target, [&creation[..], data].concat().into()),
+            None => CallTarget::Account(step.target, data.clone()),
         };
         let moment = Moment { timestamp: step.time, number: step.block, ..head.state.moment() };
         self.executor.run(&head.state, &Call { sender: step.sender, target, value: step.value, moment, scripted: None })
     }
 
     /// Adds the contracts that a step's code created, and pairs them with the recorded ones.
-    fn add_created(&mut self, head: &mut Head, step: &mut Step, recorded: &recording::Step, outcome: &Outcome) {
-        let mut created = created_by(&self.executor);
+    fn add_created(&mut self, head: &mut Head, step: &mut Step, recorded: &recording::Step, effect: &Effect) {
+        let mut created = effect.created.clone();
         for address in &created {
             let (account, programs) = (self.add(head, *address), &self.history.programs);
             let code = head.state.code(*address);
@@ -259,7 +293,7 @@ impl Replay {
         created.retain(|it| !recorded.created.contains(it));
         // A recording lists them in the order in which events name them.
         let mut logged = Vec::new();
-        for log in outcome.logs.iter().filter(|_| created.len() > 1) {
+        for log in effect.outcome.logs.iter().filter(|_| created.len() > 1) {
             logged.extend([&log.address[..], &log.topics().concat(), &log.data.data].concat());
         }
         created.sort_by_cached_key(|it| memchr::memmem::find(&logged, it.as_slice()).unwrap_or(usize::MAX));
@@ -267,20 +301,16 @@ impl Replay {
     }
 
     /// Records which code ran on which accounts, and which of them are proxies.
-    fn observe(&mut self, head: &Head, step: &mut Step) {
+    fn observe(&mut self, head: &Head, step: &mut Step, effect: &Effect) {
         let History { accounts, programs, blocks, returned, .. } = &mut self.history;
-        let (observation, nodes) = (self.executor.observation(), self.executor.observation().calls.nodes());
-        blocks.add(&observation.blocks);
-        returned.extend(self.executor.returned());
+        blocks.add(&effect.blocks);
+        returned.extend(&effect.returned);
         let mut runs = BTreeSet::new();
-        for node in nodes {
-            let Some(&account) = head.accounts.get(&node.target) else { continue };
+        for &Frame { target, code, forwards } in &effect.frames {
+            let Some(&account) = head.accounts.get(&target) else { continue };
             step.accounts.insert(account);
-            let code = if node.kind == CallKind::Create { Some(&account) } else { head.accounts.get(&node.code) };
-            let Some(&code) = code else { continue };
+            let Some(&code) = head.accounts.get(&code) else { continue };
             step.accounts.insert(code);
-            let forwards =
-                node.parent.is_some_and(|it| nodes[it].kind == CallKind::Create || nodes[it].input == node.input);
             if code != account && forwards && !accounts[account].implementations.contains(&code) {
                 accounts[account].implementations.push(code);
             }
@@ -288,13 +318,12 @@ impl Replay {
         }
         step.runs.extend(runs.into_iter().map(|(contract, account)| {
             let program = programs.first_like(programs.id(contract, Stage::Runtime));
-            let own = observation.blocks.iter().filter(|it| programs.first_like(it.program) == program);
+            let own = effect.blocks.iter().filter(|it| programs.first_like(it.program) == program);
             Run { contract, account, path: own.fold(0, |path, it| path ^ spread(!u64::from(it.block.0))) }
         }));
         if let StepKind::Deploy { reads_clock, .. } = &mut step.kind {
-            let ran = BTreeSet::from_iter(observation.blocks.iter().map(|it| it.program));
             let reads = |id| [opcode::TIMESTAMP, opcode::NUMBER].iter().any(|it| programs.get(id).has_opcode(*it));
-            *reads_clock = ran.is_empty() || ran.into_iter().any(reads);
+            *reads_clock = effect.programs.is_empty() || effect.programs.keys().copied().any(reads);
         }
     }
 

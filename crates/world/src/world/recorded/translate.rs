@@ -3,8 +3,8 @@
 
 use super::{
     addresses::replaced,
+    effect::created_by,
     history::{Ending, History, Step, StepKind},
-    replay::created_by,
     scenario::Scenario,
     table::Cast,
 };
