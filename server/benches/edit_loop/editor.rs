@@ -4,6 +4,7 @@ use crate::{
     Arguments,
     client::{Client, is_shrunk, uri},
     copy::ProjectCopy,
+    edits::Edit,
     log::Times,
     mutants::Mutant,
     plants::Plant,
@@ -67,7 +68,7 @@ impl<'a> Editor<'a> {
     pub(crate) fn open(copy: &'a ProjectCopy, arguments: &Arguments) -> Self {
         let options = json!({ "workers": 1, "seed": arguments.seed, "diff.enabled": !arguments.without_diff });
         // Solc's time is part of the measurement, so its outputs must not come from the tests' store.
-        let command = std::process::Command::new(env!("CARGO_BIN_EXE_bellwether"));
+        let command = std::process::Command::new(&arguments.executable);
         let client = Client::start_command(command).initialized(&copy.root, options);
         let mut editor = Self { client, copy, shown: Vec::new(), pauses: arguments.pause };
         editor.wait_for_compilers();
@@ -141,6 +142,21 @@ impl<'a> Editor<'a> {
         save(client, &original);
         self.wait_for_compilers();
         self.shown.push(shown);
+    }
+
+    /// Saves an edit, then the original text. Returns the time until the squiggle on its assertion.
+    pub(crate) fn try_edit(&mut self, edit: &Edit) -> Option<Duration> {
+        let (client, path) = (&mut self.client, self.copy.root.join(&edit.file));
+        let original = client.open(&path);
+        let (text, line) = edit.apply(&original);
+        let is_it = |it: &Value| it["code"] == "assertion" && it["range"]["start"]["line"] == line;
+        let saved = save(client, &path, &text);
+        client.next_build();
+        let shown = client.diagnostics_within(&path, LIMIT / 3, |all| all.iter().any(is_it).then(|| saved.elapsed()));
+        save(client, &path, &original);
+        client.next_build();
+        self.wait_for_compilers();
+        shown
     }
 
     /// Saves a mutant, then the original text. `None` if the mutant does not compile.

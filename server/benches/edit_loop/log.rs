@@ -1,4 +1,4 @@
-//! Reads the [`Times`] of builds from the server's log.
+//! Reads the [`Times`] of builds and the [`Timeline`] of a save from the server's log.
 
 use std::time::Duration;
 
@@ -23,6 +23,19 @@ impl Times {
             }
         }
         times
+    }
+}
+
+/// The fields of a timeline, such as `solc=812ms`.
+pub(crate) struct Timeline<'a>(pub(crate) &'a str);
+
+impl<'a> Timeline<'a> {
+    pub(crate) fn until_finding(log: &'a str) -> Option<Self> {
+        log.split_once("timeline until=finding ")?.1.lines().next().map(Self)
+    }
+
+    pub(crate) fn time(&self, name: &str) -> Duration {
+        self.0.split(' ').find_map(|field| duration(field.strip_prefix(name)?.strip_prefix('=')?)).unwrap()
     }
 }
 

@@ -2,11 +2,13 @@
 //! `cargo bench --bench edit_loop -- FOLDER`. `BENCHMARKS.md` has the method. The folder itself is not changed.
 
 mod behaviour;
+mod chains;
 #[path = "../../tests/client/mod.rs"]
 mod client;
 mod command;
 mod copy;
 mod editor;
+mod edits;
 mod log;
 mod lookahead;
 mod mutants;
@@ -14,12 +16,15 @@ mod oracles;
 mod plants;
 #[allow(dead_code, reason = "shared with another benchmark")]
 mod process;
+mod saves;
 mod sites;
 mod slips;
+mod stateful;
 mod suggestions;
 #[path = "../../tests/support/mod.rs"]
 mod support;
 mod table;
+mod timed_forge;
 mod verdicts;
 
 use bellwether::compile::{Build, Compiler, Contract, default_cache};
@@ -57,7 +62,16 @@ struct Arguments {
     /// With `--mutants`: plant security slips, and give the built-in oracles this many seconds for each.
     #[arg(long, requires = "mutants", value_name = "SECONDS")]
     slips: Option<u64>,
-    /// The build that `--slips` and `--suggestions` measure.
+    /// Print the timelines of this many edits of bodies, modifiers and state variables, beside forge's times.
+    #[arg(long)]
+    saves: Option<usize>,
+    /// With `--saves`: start no further edit once the run would take longer than this.
+    #[arg(long, requires = "saves")]
+    seconds: Option<f64>,
+    /// Measure plants that need two earlier calls.
+    #[arg(long)]
+    stateful: bool,
+    /// The build that is measured.
     #[arg(long, default_value = env!("CARGO_BIN_EXE_bellwether"))]
     executable: PathBuf,
     /// Before a plant is saved, pause typing for as long as a build of its file takes.
@@ -92,6 +106,12 @@ fn main() {
     let folder = folder.canonicalize().unwrap_or_else(|error| panic!("{}: {error}", folder.display()));
     let work = Path::new(env!("CARGO_TARGET_TMPDIR")).join("edit_loop").join(folder.file_name().unwrap());
     let copy = ProjectCopy::new(&folder, work.join("project"));
+    if arguments.stateful {
+        return stateful::run(&arguments, &copy);
+    }
+    if let Some(count) = arguments.saves {
+        return saves::run(&arguments, &copy, &work, count);
+    }
     if let Some(seconds) = arguments.idle {
         return table::print_idle(Editor::open(&copy, &arguments).until_idle(Duration::from_secs(seconds)));
     }
