@@ -6,6 +6,7 @@ pub(super) mod command;
 pub(super) mod coverage;
 pub(super) mod log;
 pub(super) mod outbox;
+pub(super) mod phases;
 pub(super) mod progress;
 pub(super) mod settings;
 pub(super) mod status;

@@ -13,6 +13,7 @@ pub(super) mod results;
 mod stamps;
 pub(super) mod targets;
 mod test_verifier;
+mod timeline;
 mod typed_ignores;
 mod typing;
 
@@ -37,6 +38,7 @@ use std::{
     time::{Duration, Instant},
 };
 use targets::TargetLines;
+use timeline::{Answer, Timeline};
 
 /// The reason for a build triggered by a settings change.
 pub(super) const SETTINGS_CHANGED: &str = "the settings changed";
@@ -51,6 +53,7 @@ pub(super) struct FuzzedProject {
     trusted: bool,
     builder: Builder,
     queue: BuildQueue,
+    timeline: Timeline,
     /// Descriptions of the foreground and background compilations.
     compiling: Option<String>,
     in_background: Option<String>,
@@ -122,6 +125,7 @@ impl FuzzedProject {
             extent,
             workspace,
             trusted,
+            timeline: Timeline::new(builder.clock.clone()),
             builder,
             queue: BuildQueue::default(),
             compiling: None,
@@ -185,17 +189,24 @@ impl FuzzedProject {
     /// Requests a build, which is queued if another build is running.
     pub(super) fn request(&mut self, reason: &'static str, settings: &ClientSettings, paused: bool) {
         let now = Instant::now();
-        self.queue.ask(reason, now);
-        self.results_mut().set_stale(true);
+        self.changed(reason, now);
         self.order(settings, paused, now);
         if self.queue.has_pending() {
             self.builder.mark_stale();
         }
     }
 
+    /// Queues a build for changed inputs. The results are stale until it is fuzzed.
+    fn changed(&mut self, reason: &'static str, now: Instant) {
+        self.queue.ask(reason, now);
+        self.timeline.saved(now);
+        self.results_mut().set_stale(true);
+    }
+
     /// Starts the pending build if it is due.
     pub(super) fn order(&mut self, settings: &ClientSettings, paused: bool, now: Instant) {
         if let Some((generation, reason)) = self.queue.begin(now) {
+            self.timeline.ordered(now);
             // A manual request to fuzz does not outlive an edit.
             self.asked &= reason == SETTINGS_CHANGED || reason == BACKGROUND;
             self.to_confirm = self.results.awaiting_via_ir();
@@ -369,6 +380,11 @@ impl FuzzedProject {
 
     /// Measures the speed since the last call.
     pub(super) fn measure(&mut self, now: Instant) {
+        self.take_measurement(None, now);
+    }
+
+    /// Like `measure`. The builder supplies the first measurement of a build, which takes longest.
+    fn take_measurement(&mut self, measured: Option<Measured>, now: Instant) {
         let Some(campaign) = &self.campaign else {
             self.throughput = None;
             return;
@@ -384,7 +400,10 @@ impl FuzzedProject {
         let without_session = self.results.not_fuzzed().filter(|of| !has_session(of)).count();
         let not_fuzzed = progress.len() - contracts + without_session;
         self.throughput = Some(Throughput { at: now, contracts, not_fuzzed, per_second, executions });
-        let measured = Measured::of(campaign);
+        let measured = measured.unwrap_or_else(|| Measured::of(campaign));
+        if !self.is_rebasing && measured.counts.all() > 0 && measured.counts.pending == 0 {
+            self.timeline.answered(Answer::Tests, |_| true);
+        }
         self.results_mut().set_measured(measured);
         self.update_behaviour();
         self.look_at_targets();

@@ -2,7 +2,10 @@
 //! errors also go to the client. A dedicated thread does the writing, so the server does not block if the client never
 //! reads standard error.
 
-use super::outbox::{Outbox, Outgoing};
+use super::{
+    outbox::{Outbox, Outgoing},
+    phases::ToClocks,
+};
 use std::{
     fmt::{Debug, Write},
     sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, sync_channel},
@@ -42,7 +45,11 @@ pub(crate) fn start(level: &str, outbox: Outbox) -> anyhow::Result<Log> {
         .with_writer(move || LineWriter { lines: lines.clone() })
         .with_ansi(false)
         .log_internal_errors(false);
-    tracing_subscriber::registry().with(stderr.with_filter(filter)).with(ToClient { outbox }).try_init()?;
+    tracing_subscriber::registry()
+        .with(stderr.with_filter(filter))
+        .with(ToClient { outbox })
+        .with(ToClocks)
+        .try_init()?;
     Ok(log)
 }
 

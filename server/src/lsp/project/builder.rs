@@ -5,12 +5,13 @@ use super::{
     build::{BuildFailure, BuildOrder, Built, Compiled, Enclosing, Extent, Success},
     comparer::{Comparer, Job},
     event::{EventSink, ProjectEvent, ProjectId},
-    stamps::{RecordingStamps, Stamps},
+    measured::Measured,
+    stamps::{RecordingStamps, Stamps, matches_disk},
     test_verifier::TestVerifier,
 };
 use crate::{
     baseline::LayoutBaseline,
-    lsp::{panics::panic_message, trust::REMEDY},
+    lsp::{client::phases::Clock, panics::panic_message, trust::REMEDY},
     seed::random_seed,
 };
 use bellwether::{
@@ -42,6 +43,12 @@ const STALE_REBASE_GRACE: Duration = Duration::from_secs(1);
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 const POLL_RATIO: u32 = 50;
 
+/// The time that the fuzzers get to answer a save before its worlds are planned afresh. Heuristic.
+const REPLAN_DELAY: Duration = Duration::from_secs(2);
+
+/// How long the search runs at full speed after a build. Heuristic.
+const FULL_SPEED: Duration = Duration::from_secs(120);
+
 enum Order {
     Build(Box<BuildOrder>),
     /// Compiles unsaved texts before they are saved.
@@ -53,6 +60,9 @@ enum Order {
 pub(crate) struct Builder {
     orders: Sender<Order>,
     stale: Arc<AtomicBool>,
+    is_needed: Arc<AtomicBool>,
+    /// Times the thread's work.
+    pub(super) clock: Clock,
     thread: JoinHandle<()>,
 }
 
@@ -73,6 +83,7 @@ impl Builder {
     ) -> std::io::Result<Self> {
         let (orders, receiver) = channel();
         let stale = Arc::new(AtomicBool::new(false));
+        let (is_needed, clock) = (Arc::new(AtomicBool::new(false)), Clock::default());
         let builds = BuildLoop {
             comparer: Comparer::start(enclosing.trusted_as.clone(), events.clone())?,
             extent,
@@ -82,6 +93,9 @@ impl Builder {
             exchange,
             events,
             stale: stale.clone(),
+            is_needed: is_needed.clone(),
+            clock: clock.clone(),
+            replans_at: None,
             superseded: false,
             forgets: false,
             compiler: None,
@@ -94,19 +108,24 @@ impl Builder {
         };
         let thread =
             std::thread::Builder::new().name(format!("build-{}", id.0)).spawn(move || builds.work(&receiver))?;
-        Ok(Self { orders, stale, thread })
+        Ok(Self { orders, stale, is_needed, clock, thread })
     }
 
     /// Queues a build.
     pub(crate) fn order(&self, order: BuildOrder) {
         self.stale.store(false, Ordering::SeqCst);
-        // The thread runs until the last sender is dropped.
-        let _ = self.orders.send(Order::Build(Box::new(order)));
+        self.send(Order::Build(Box::new(order)));
     }
 
     /// Queues unsaved texts to be compiled ahead of their save.
     pub(crate) fn draft(&self, unsaved: Unsaved) {
-        let _ = self.orders.send(Order::Draft(unsaved));
+        self.send(Order::Draft(unsaved));
+    }
+
+    fn send(&self, order: Order) {
+        // The thread runs until the last sender is dropped.
+        let _ = self.orders.send(order);
+        self.is_needed.store(true, Ordering::SeqCst);
     }
 
     /// Marks the current build as outdated.
@@ -116,6 +135,7 @@ impl Builder {
 
     /// Asks the thread to exit and returns its join handle.
     pub(crate) fn dismiss(self) -> JoinHandle<()> {
+        self.is_needed.store(true, Ordering::SeqCst);
         self.thread
     }
 }
@@ -139,6 +159,11 @@ struct BuildLoop {
     exchange: Arc<dyn Exchange>,
     events: EventSink,
     stale: Arc<AtomicBool>,
+    /// Set by each order, to interrupt the work of an idle builder.
+    is_needed: Arc<AtomicBool>,
+    clock: Clock,
+    /// When the worlds that the last rebase carried over are planned afresh.
+    replans_at: Option<Instant>,
     /// Whether the last build was abandoned. Two builds in a row are never abandoned, so continuous saving still gets
     /// results.
     superseded: bool,
@@ -160,11 +185,13 @@ struct BuildLoop {
 }
 
 impl BuildLoop {
-    /// Waits for the next build request, meanwhile compiling unsaved texts and polling for changes on disk.
+    /// Waits for the next build request, meanwhile compiling unsaved texts, replanning, and polling for changes on disk.
     fn next_order(&mut self, orders: &Receiver<Order>) -> Option<Box<BuildOrder>> {
         let mut interval = POLL_INTERVAL;
         loop {
-            let first = match orders.recv_timeout(if self.stamps.is_some() { interval } else { Duration::MAX }) {
+            self.is_needed.store(false, Ordering::SeqCst);
+            let has_work = self.stamps.is_some() || self.replans_at.is_some();
+            let first = match orders.recv_timeout(if has_work { interval } else { Duration::MAX }) {
                 Ok(order) => order,
                 Err(RecvTimeoutError::Disconnected) => return None,
                 Err(RecvTimeoutError::Timeout) => {
@@ -178,6 +205,7 @@ impl BuildLoop {
                         self.events.emit(ProjectEvent::FilesChanged);
                     }
                     interval = POLL_INTERVAL.max(started.elapsed() * POLL_RATIO);
+                    self.replan();
                     continue;
                 }
             };
@@ -197,7 +225,23 @@ impl BuildLoop {
         }
     }
 
+    /// Plans the worlds that were carried over afresh, if that is due. Requests a rebase if one turns out differently.
+    fn replan(&mut self) {
+        let Some((_, campaign)) = &self.campaign else { return };
+        let Some(due) = self.replans_at.take_if(|due| *due <= Instant::now()) else { return };
+        let is_needed = self.is_needed.clone();
+        match guarded(|| campaign.replan(Arc::new(move || is_needed.load(Ordering::SeqCst)))) {
+            Ok(true) => {
+                self.last = None;
+                self.events.emit(ProjectEvent::Compiler(CompilerEvent::Ready));
+            }
+            Ok(false) => self.replans_at = self.is_needed.load(Ordering::SeqCst).then_some(due),
+            Err(panic) => tracing::error!("internal error: planning panicked: {panic}"),
+        }
+    }
+
     fn work(mut self, orders: &Receiver<Order>) {
+        self.clock.attach();
         while let Some(order) = self.next_order(orders) {
             let generation = order.generation;
             let (started, was_superseded) = (Instant::now(), self.superseded);
@@ -229,17 +273,22 @@ impl BuildLoop {
                 let stop = Arc::new(move || {
                     may_stop && stale.load(Ordering::SeqCst) && started.elapsed() > STALE_REBASE_GRACE
                 });
-                let turned = guarded(|| campaign.rebase_until(&build, &project.config, generation, stop.clone()));
+                let rebase = || campaign.rebase_until(&build, &project.config, generation, stop.clone());
+                let turned = guarded(|| {
+                    let has_turned = tracing::trace_span!(target: "phase", "plan").in_scope(rebase);
+                    has_turned.then(|| (started.elapsed(), Box::new(Measured::of(&campaign))))
+                });
                 if stop() {
                     // Force the next build to finish the interrupted planning, even if the code is unchanged.
                     (self.last, self.superseded) = (None, true);
                 }
                 match turned {
-                    Ok(false) => {}
-                    Ok(true) => {
-                        tracing::debug!(generation, took = ?started.elapsed(), "turned");
+                    Ok(None) => {}
+                    Ok(Some((took, measured))) => {
+                        tracing::debug!(generation, ?took, "turned");
+                        self.replans_at = Some(Instant::now() + REPLAN_DELAY);
                         let (findings, harnesses) = (campaign.findings(), campaign.harnesses());
-                        self.events.emit(ProjectEvent::Replayed { generation, findings, harnesses });
+                        self.events.emit(ProjectEvent::Replayed { generation, findings, harnesses, measured });
                     }
                     Err(panic) => {
                         tracing::error!("internal error: turning to a new build panicked: {panic}");
@@ -256,6 +305,7 @@ impl BuildLoop {
     }
 
     fn compile(&mut self, order: &BuildOrder) -> Result<Success, BuildFailure> {
+        let _phase = tracing::trace_span!(target: "phase", "compile").entered();
         self.forgets |= order.forget;
         let mut project = match &self.extent {
             Extent::Folder(root) => Project::load_in(root, self.enclosing.folder.as_deref()),
@@ -280,6 +330,14 @@ impl BuildLoop {
         compiler.overlay(unsaved.clone());
         let is_superseded = || !self.superseded && self.stale.load(Ordering::SeqCst);
         let build = Arc::new(compiler.build(&project, &is_superseded));
+        if self.stamps.as_mut().is_some_and(|it| it.refresh(&project)) {
+            self.events.emit(ProjectEvent::FilesChanged);
+            self.stale.store(true, Ordering::SeqCst);
+        }
+        // A file watcher reports the save that started this build, too.
+        if unsaved.is_empty() && self.stale.swap(false, Ordering::SeqCst) && !matches_disk(&build) {
+            self.stale.store(true, Ordering::SeqCst);
+        }
         self.superseded = is_superseded();
         let in_background = compiler.in_background().map(str::to_owned);
         self.compiler = Some((key, compiler));
@@ -296,11 +354,15 @@ impl BuildLoop {
             self.forget(&project, order.generation);
         }
         let campaign = self.campaign(&project, order.paused);
+        // A user who sets a time gets all of it at full speed.
+        let tapers = project.config.budget_seconds.unwrap_or(0) == 0;
+        campaign.iter().for_each(|campaign| campaign.taper_after(tapers.then_some(FULL_SPEED)));
         let rebases = campaign.as_ref().is_some_and(|campaign| {
             let is_recorded = self.recordings.refresh(&project);
             self.apply_config(campaign, &build, &project.config) || self.committed.has_arrived() || is_recorded
         });
         if let Some(campaign) = campaign.as_ref().filter(|_| rebases) {
+            campaign.keep_plans_in(&compile::project_folder(&compile::cache_folder(&project), &project.root));
             self.committed.revision = project.diff_settings().base.clone();
             campaign.set_base(self.committed(&project, &build, order.trusted), self.committed.name());
             campaign.set_base_gap(self.committed.gap());

@@ -1,6 +1,6 @@
 //! A [`ProjectEvent`] comes from a project's builder thread or fuzzing threads.
 
-use super::build::Built;
+use super::{build::Built, measured::Measured};
 use bellwether::{compile::CompilerEvent, finding::Finding, fuzz, harness::Harness};
 use std::sync::Arc;
 
@@ -15,7 +15,7 @@ pub(crate) enum ProjectEvent {
     Built(Box<Built>),
     /// The previous build's findings were replayed. `findings` holds the findings that still fail plus any new ones,
     /// and `harnesses` the contracts now being fuzzed.
-    Replayed { generation: u64, findings: Vec<Arc<Finding>>, harnesses: Vec<Arc<Harness>> },
+    Replayed { generation: u64, findings: Vec<Arc<Finding>>, harnesses: Vec<Arc<Harness>>, measured: Box<Measured> },
     /// The compiler started a build or finished a background compilation.
     Compiler(CompilerEvent),
     /// The build with id `build` is compared with the named `baseline`; `None` means no comparison.

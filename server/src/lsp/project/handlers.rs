@@ -5,8 +5,10 @@ use super::{
     build::{BuildFailure, Built, Compiled, Success},
     build_queue::BACKGROUND,
     event::ProjectEvent,
+    measured::Measured,
     results::NotFuzzed,
     targets::TargetLines,
+    timeline::Answer,
 };
 use crate::lsp::client::log::CLIENT_LOG;
 use bellwether::{
@@ -23,11 +25,11 @@ impl FuzzedProject {
     pub(in crate::lsp) fn handle(&mut self, event: ProjectEvent, now: Instant) -> bool {
         match event {
             ProjectEvent::Built(built) => self.built(*built, now),
-            ProjectEvent::Replayed { generation, findings, harnesses } => {
+            ProjectEvent::Replayed { generation, findings, harnesses, measured } => {
                 if generation == self.generation {
                     self.results_mut().set_fuzzed(harnesses);
                 }
-                self.replayed(generation, findings, now);
+                self.replayed(generation, findings, *measured, now);
                 // Run the shared records that arrived during the rebase.
                 self.receive();
             }
@@ -45,10 +47,7 @@ impl FuzzedProject {
                 }
             }
             ProjectEvent::BehaviourChanged => self.update_behaviour(),
-            ProjectEvent::FilesChanged => {
-                self.queue.ask("a file changed on disk", now);
-                self.results_mut().set_stale(true);
-            }
+            ProjectEvent::FilesChanged => self.changed("a file changed on disk", now),
             ProjectEvent::BuilderIdle => self.builder_idle(now),
             ProjectEvent::Fuzzed(event) => return self.fuzzed(event, now),
         }
@@ -82,6 +81,7 @@ impl FuzzedProject {
     fn succeeded(&mut self, success: Success, generation: u64, now: Instant) {
         let Success { compiled, campaign, rebases, in_background } = success;
         self.in_background = in_background;
+        self.timeline.built(&compiled.build, rebases);
         let results = Arc::make_mut(&mut self.results);
         log_notes(self.extent.path().display(), results.compiled.as_deref(), &compiled);
         if campaign.is_none() {
@@ -106,20 +106,22 @@ impl FuzzedProject {
         }
     }
 
-    fn replayed(&mut self, generation: u64, findings: Vec<Arc<Finding>>, now: Instant) {
+    fn replayed(&mut self, generation: u64, findings: Vec<Arc<Finding>>, measured: Measured, now: Instant) {
         if generation == self.generation {
             self.results_mut().replayed(findings);
             self.budget = FuzzingTime::of(self.results.compiled.as_deref().map_or(0, budget), now);
             self.throughput = None;
             (self.targets_version, self.is_rebasing) = (None, false);
             self.update_unreplayed();
-            self.measure(now);
+            self.timeline.answered(Answer::Build, |_| false);
+            self.take_measurement(Some(measured), now);
             self.mark_current();
         }
     }
 
     fn builder_idle(&mut self, now: Instant) {
         self.queue.done();
+        self.timeline.builder_idle(now);
         self.mark_current();
         self.confirm_findings(now);
         if self.quiet {
@@ -140,6 +142,9 @@ impl FuzzedProject {
         match event {
             Fuzzed::Found { generation, finding } if generation == self.generation => {
                 tracing::info!(id = finding.id, "{}:{}: {}", finding.file, finding.lines.line, finding.message);
+                if self.results.is_new(&finding) {
+                    self.timeline.found(&finding);
+                }
                 self.results_mut().found(finding);
                 self.update_unreplayed();
                 self.confirm_findings(now);

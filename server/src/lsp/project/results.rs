@@ -233,6 +233,13 @@ impl Results {
         }
     }
 
+    /// Whether a finding is a warning or an error that is not shown yet.
+    pub(super) fn is_new(&self, finding: &Finding) -> bool {
+        matches!(finding.level, Level::Error | Level::Warning)
+            && finding.ignored.is_none()
+            && !self.findings.contains_key(&finding.id)
+    }
+
     /// Adds a finding that was confirmed on this build.
     pub(crate) fn found(&mut self, finding: Arc<Finding>) {
         self.confirmed.insert(finding.id.clone());

@@ -2,7 +2,7 @@
 
 use bellwether::{
     compile::Build,
-    project::{CONFIG_FILE, Project},
+    project::{CONFIG_FILE, Project, read_text},
     recording,
 };
 use std::{
@@ -63,6 +63,16 @@ impl RecordingStamps {
         let now = recording::files(&project.root).into_iter().map(|path| (stamp(&path), path)).collect();
         std::mem::replace(&mut self.0, now) != self.0
     }
+}
+
+/// Whether a build compiled all files, and the project's own still have its texts.
+pub(super) fn matches_disk(build: &Build) -> bool {
+    let own = build.sources.iter().filter(|it| !it.foreign || it.is_test);
+    // Generated wrappers have no file.
+    let mut files = own.filter(|it| it.name.ends_with(".sol"));
+    !build.has_errors()
+        && build.failed.is_subset(&build.later)
+        && files.all(|it| read_text(&it.path).is_ok_and(|text| *text == *it.text))
 }
 
 fn stamp(path: &Path) -> Stamp {
