@@ -159,7 +159,7 @@ impl Recording {
         let made = [node].into_iter().chain(inner).filter(|it| it.kind == CallKind::Create && node.success);
         let creates = Vec::from_iter(made.map(|it| (it.target, run.after.code(it.target).len())));
         for (address, _) in creates.iter().filter(|(address, _)| !self.instances.contains_key(address)) {
-            self.created.extend(to.created_kind(&run.after.code(*address)).map(|kind| (*address, kind)));
+            self.created.extend(to.kind_at(&run.after, *address).map(|kind| (*address, kind)));
         }
         let is_cheat = is_deployment || is_impersonated;
         self.calls.push(RecordedCall { transaction, succeeded: node.success, is_cheat, creates });

@@ -131,6 +131,6 @@ impl OpenCall<'_> {
     /// The address of the runtime-created contract that a call targets. `None` for other calls, or if none exists yet.
     fn created_at(&self, call: CallId) -> Option<Address> {
         let state = self.before.filter(|_| self.harness.calls.is_created(call.target))?;
-        state.created().find(|at| self.harness.created_kind(&state.code(*at)) == Some(call.target))
+        state.created().find(|at| self.harness.kind_at(state, *at) == Some(call.target))
     }
 }

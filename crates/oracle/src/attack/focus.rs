@@ -10,7 +10,7 @@ use super::{
 use crate::{
     evm::TEST_ADDRESS,
     experiment::{OUTSIDER, Scenario, map_accounts},
-    input::{CallId, InstanceId, Origin, Transaction, Value},
+    input::{CallId, FunctionKind, InstanceId, Origin, Transaction, Value},
     names::is_called_initializer,
     witness::{Checked, Witness},
     world::World,
@@ -23,14 +23,27 @@ impl<'a> Lab<'a> {
         self.focus_on_deployed().or_else(|| self.focus_on_created())
     }
 
-    /// Like `focus`, but only for an instance of the fuzzed contract that exists after the setup.
-    pub(crate) fn focus_on_deployed(&mut self) -> Option<()> {
+    /// Focuses on an instance of the fuzzed contract that exists after the setup.
+    fn focus_on_deployed(&mut self) -> Option<()> {
         if self.last.as_ref()?.transaction.call.target == InstanceId::MAIN {
             return Some(());
         }
         let (subject, scenario) = (self.called_subject()?, self.scenario()?);
         let is_sibling = self.harness.contract_of(subject.id) == Some(self.harness.contract);
         (is_sibling && scenario.start.has_code(subject.address)).then(|| self.adopt(subject, scenario))?
+    }
+
+    /// Leaves the answers of stand-ins out of the experiments, since no account can send them. Returns the last call on the state that
+    /// the remaining calls lead to.
+    pub(crate) fn without_answers(&mut self) -> Option<Scenario> {
+        let mut scenario = self.scenario()?;
+        scenario.calls.retain(|it| self.harness.calls.function(it.call).kind != FunctionKind::Answer);
+        if scenario.calls == self.sequence.transactions {
+            return self.last_call();
+        }
+        let last = self.runner.run(&scenario)?.last().scenario();
+        self.focused_calls = Some(scenario.calls);
+        Some(last)
     }
 
     /// The judgement with a witness that starts from the real setup.
@@ -40,11 +53,11 @@ impl<'a> Lab<'a> {
             if !self.is_configured_for(calls) {
                 return Checked::NotApplicable;
             }
-            if let Some(Creation { call, start, .. }) = self.creation.take() {
-                calls.insert(0, call);
+            if let Some(Creation { calls: earlier, start, .. }) = self.creation.take() {
                 if let Some(blame) = &mut witness.blame {
-                    (blame.from, blame.fault) = (blame.from + 1, blame.fault + 1);
+                    (blame.from, blame.fault) = (blame.from + earlier.len(), blame.fault + earlier.len());
                 }
+                calls.splice(..0, earlier);
                 (self.start, self.focused_calls) = (Some(start), None);
             }
         }
@@ -61,14 +74,13 @@ impl<'a> Lab<'a> {
         let table = &harness.calls;
         let mut scenario = self.scenario().filter(|it| !it.start.has_code(found.address))?;
         let at = self.runner.run(&scenario)?.records.iter().position(|it| it.after.has_code(found.address))?;
-        let creation = scenario.calls.remove(at);
+        let creation = &scenario.calls[at];
         let is_own =
             creation.call.target == InstanceId::MAIN || harness.contract_of(found.id) == Some(harness.contract);
-        (is_own && is_plain(table, &creation)).then_some(())?;
+        (is_own && is_plain(table, creation)).then_some(())?;
 
-        let call = own(table, &creation, if harness.has_fixed_setup() { TEST_ADDRESS } else { World::owner() });
-        let start = scenario.start.clone();
-        let state = self.success(&Scenario::new(start.clone(), vec![call.clone()]), &[])?.end().clone();
+        let (start, calls) = (scenario.start.clone(), self.take_creation(&mut scenario, at)?);
+        let state = self.success(&Scenario::new(start.clone(), calls.clone()), &[])?.end().clone();
         // The address may depend on the sender, or on earlier creations.
         let new = state.created().filter(|it| !start.has_code(*it)).filter_map(|it| Subject::at(harness, &state, it));
         let subject = new.filter(|it| it.id == found.id).min_by_key(|it| it.address != found.address)?;
@@ -80,8 +92,26 @@ impl<'a> Lab<'a> {
         }
         scenario.start = Rc::new(state);
         self.adopt(subject, scenario)?;
-        self.creation = Some(Creation { is_drawn: self.has_drawn_parameters(&call), call, start });
+        let is_drawn = calls.iter().any(|it| self.has_drawn_parameters(it));
+        self.creation = Some(Creation { is_drawn, calls, start });
         Some(())
+    }
+
+    /// Removes the creation at an index and the earlier calls that it needs, and returns them as the deployer's.
+    fn take_creation(&mut self, scenario: &mut Scenario, at: usize) -> Option<Vec<Transaction>> {
+        let table = &self.harness.calls;
+        let deployer = if self.harness.has_fixed_setup() { TEST_ADDRESS } else { World::owner() };
+        let plain = scenario.calls[..=at].iter().filter(|it| is_plain(table, it));
+        let all = Vec::from_iter(plain.map(|it| own(table, it, deployer)));
+        let mut succeeds = |it: &Scenario| self.success(it, &[]).is_some();
+        let tries = [vec![all.last()?.clone()], all].map(|calls| Scenario::new(scenario.start.clone(), calls));
+        let needed = tries.into_iter().find(&mut succeeds)?.minimized(succeeds).calls;
+        let mut end = at + 1;
+        for call in needed.iter().rev() {
+            end = scenario.calls[..end].iter().rposition(|it| own(table, it, deployer) == *call)?;
+            scenario.calls.remove(end);
+        }
+        Some(needed)
     }
 
     fn adopt(&mut self, subject: Subject<'a>, mut scenario: Scenario) -> Option<()> {

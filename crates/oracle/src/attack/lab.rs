@@ -35,10 +35,10 @@ pub struct LastCall<'a> {
     pub start: Snapshot,
 }
 
-/// The call that creates a lab's subject.
+/// The call that creates a lab's subject, after those that it needs.
 pub(super) struct Creation {
-    pub(super) call: Transaction,
-    /// The state before the call.
+    pub(super) calls: Vec<Transaction>,
+    /// The state before the calls.
     pub(super) start: Rc<Snapshot>,
     /// Whether the fuzzer chose parameters of the instance, which may be unrealistic.
     pub(super) is_drawn: bool,
@@ -168,7 +168,7 @@ impl<'a> Lab<'a> {
         if own != planned && self.planned.is_none() {
             self.planned = self.harness.set_up(&mut self.runner.executor, planned, |_| ()).1.map(Rc::new);
             if let Some((start, creation)) = self.planned.clone().zip(self.creation.as_ref()) {
-                let run = self.runner.run(&Scenario::new(start, vec![creation.call.clone()]));
+                let run = self.runner.run(&Scenario::new(start, creation.calls.clone()));
                 self.planned = run.map(|it| Rc::new(it.end().clone()));
             }
         }

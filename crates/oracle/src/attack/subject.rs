@@ -50,5 +50,5 @@ impl<'a> Subject<'a> {
 
 /// The planned instance at an address, or the one that stands for created contracts with its code.
 pub(super) fn instance_at(harness: &Harness, state: &Snapshot, address: Address) -> Option<InstanceId> {
-    harness.calls.at(address).or_else(|| state.has_code(address).then(|| harness.created_kind(&state.code(address)))?)
+    harness.calls.at(address).or_else(|| harness.kind_at(state, address))
 }

@@ -153,7 +153,7 @@ impl Balances {
 
 /// Whether the contract at an address has `balanceOf(address)` and can transfer.
 fn is_token(harness: &Harness, state: &Snapshot, account: Address) -> bool {
-    let created = || state.has_code(account).then(|| harness.created_kind(&state.code(account))).flatten();
+    let created = || harness.kind_at(state, account);
     harness.calls.at(account).or_else(created).is_some_and(|id| {
         let interface = &harness.calls.instance(id).interface;
         interface.is_token() && interface.functions.iter().any(|it| matches!(&*it.name, "transfer" | "transferFrom"))

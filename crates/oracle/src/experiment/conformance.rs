@@ -96,7 +96,8 @@ impl<'a, 'h> Conformance<'a, 'h> {
             }),
             Expression::Call(callee, getter) if callee.name() == Some("answers") => {
                 let Term::After(query) = self.term(&getter[0])? else { return None };
-                self.runner.harness.interface().by_signature(query.signature)?;
+                let token = self.runner.harness.calls.instance(self.record.transaction.call.target);
+                token.interface.by_signature(query.signature)?;
                 let law = Law::Answers(query);
                 law.breach(self.runner, self.record).map(|_| law)
             }

@@ -2,7 +2,7 @@
 
 use super::attacker::{StrangerPower, Strangers, needs_grant};
 use crate::{
-    attack::{Lab, calls::donation, effects::callee},
+    attack::{Lab, account_storage::has_part, calls::donation, effects::callee},
     experiment::{Asset, Intervention::Replace, Scenario, Term},
     input::Transaction,
     witness::Violation,
@@ -50,7 +50,7 @@ fn by_every_user(
     }
     // The added transfer is no grant, even if the ledger does not know the token.
     let earlier = Vec::from_iter(scenario.calls[..scenario.last()].iter().map(|it| it.calldata(&lab.harness.calls)));
-    let is_named = |user: &[u8]| earlier.iter().any(|data| data.windows(20).any(|it| it == user));
+    let is_named = |user: &[u8]| earlier.iter().any(|data| has_part(data, user));
     let (_, attack) = attacks
         .into_iter()
         .find(|(user, attack)| !is_named(&user[..]) || !needs_grant(lab, attack, *user, violation))?;

@@ -22,17 +22,11 @@ use crate::{
     names::is_called_initializer,
     project::Level,
     witness::{Checked::Violated, Witness},
-    world::{World, attacker, is_deployer, users},
+    world::{PROXY_SLOTS, World, attacker, is_deployer, users},
 };
-use alloy_primitives::{Address, U256, uint};
+use alloy_primitives::{Address, U256};
 use std::rc::Rc;
 
-/// The implementation, admin and beacon slots of ERC-1967.
-const PROXY_SLOTS: [U256; 3] = uint!([
-    0x360894a13ba1a3210667c828492db98dca3e2076cc3735a920a3ca505d382bbc_U256,
-    0xb53127684a568b3173ae13b9f8a6016e243e63b6e8ee1178d6a717850b5d6103_U256,
-    0xa3f0ad74e5423aebfd80d3ef4346578335a9a72aeaee59ff6cb3582b35133d50_U256,
-]);
 const REMEDY: &str = "Restrict this function to the role's holder.";
 
 /// The last sender takes a role, or uses one that it took.
@@ -138,6 +132,7 @@ fn alone(lab: &mut Lab<'_>, whole: &Scenario, goal: Goal<'_>) -> Option<Scenario
     let (table, last) = (&lab.harness.calls, whole.calls.last()?);
     let own = Select::SentBy(last.sender);
     let mut scenario = lab.vary(whole, &[Drop(Select::NotSentBy(last.sender)), Delay(own.clone(), EnvStep::default())]);
+    // A stand-in's answer is not a call of its sender.
     scenario.calls.retain(|call| table.function(call.call).kind != FunctionKind::Answer);
     scenario.calls.iter_mut().for_each(|call| call.value = call.value.min(U256::ONE));
     let scenario = reaches(lab, &scenario, goal).then(|| scenario.minimized(|it| reaches(lab, it, goal)))?;

@@ -53,7 +53,7 @@ pub(crate) fn bypassed_lock(lab: &mut Lab<'_>, last: &Run) -> Judgement {
 /// The last call also moves tokens while `paused()` is true, and every other function works as well.
 pub(crate) fn idle_pause(lab: &mut Lab<'_>, last: &Run) -> Judgement {
     judged(lab, |lab| {
-        let (table, interface) = (&lab.harness.calls, lab.harness.interface());
+        let (table, interface) = (&lab.harness.calls, &lab.harness.calls.instance(lab.subject.id).interface);
         let token = lab.subject.address;
         interface.by_signature("paused()").and(moved(last, token))?;
         let query = Query { contract: token, signature: "paused()", arguments: Vec::new() };

@@ -188,7 +188,7 @@ fn reverted_call(
     let reads_state = reads_state(nodes, at);
     // A callee that lacks the function is the wrong contract.
     let calls = &lab.harness.calls;
-    let id = calls.at(by).or_else(|| lab.harness.created_kind(&state.code(by)))?;
+    let id = calls.at(by).or_else(|| lab.harness.kind_at(state, by))?;
     let selector = callee.selector()?;
     calls.instance(id).interface.by_selector(selector)?;
     // If the sender passes the callee's address, the sender chose the reverting contract.

@@ -6,7 +6,7 @@ use crate::{
     compile::Span,
     evm::CallTarget,
     harness::Harness,
-    input::{CallId, Function, InstanceId},
+    input::{CallId, InstanceId},
     witness::{Place, PlaceKind},
 };
 
@@ -15,16 +15,8 @@ pub(super) fn called<'a>(execution: &Execution<'a>) -> Option<(&'a Harness, Call
     entered(execution).filter(|(harness, call)| harness.calls.function(*call).can_change_state())
 }
 
-/// The function of the fuzzed contract that a transaction calls, on any of its instances. It may be a view.
-pub(super) fn dispatched<'a>(execution: &Execution<'a>) -> Option<(&'a Harness, &'a Function)> {
-    let (harness, call) = entered(execution)?;
-    let CallTarget::Account(_, data) = &execution.call.target else { return None };
-    let is_own = harness.contract_of(call.target) == harness.contract_of(InstanceId::MAIN);
-    Some((harness, harness.interface().dispatch(data).filter(|_| is_own)?))
-}
-
-/// A user's contract relays the call to the main instance.
-fn entered<'a>(execution: &Execution<'a>) -> Option<(&'a Harness, CallId)> {
+/// The function of a subject that a transaction calls. A user's contract relays the call to the main instance.
+pub(super) fn entered<'a>(execution: &Execution<'a>) -> Option<(&'a Harness, CallId)> {
     let harness = execution.harness?;
     let CallTarget::Account(to, data) = &execution.call.target else { return None };
     let is_relayed = execution.call.scripted.as_ref().is_some_and(|it| it.account == *to);

@@ -170,7 +170,7 @@ fn fails_library_assertion(harness: &Harness, execution: &Execution<'_>) -> bool
 /// The function that a transaction calls.
 pub(super) fn called(harness: &Harness, execution: &Execution<'_>) -> Option<CallId> {
     let CallTarget::Account(to, data) = &execution.call.target else { return None };
-    let target = harness.calls.at(*to).or_else(|| harness.created_kind(&execution.after().code(*to)))?;
+    let target = harness.calls.at(*to).or_else(|| harness.kind_at(execution.after(), *to))?;
     let function = harness.calls.instance(target).interface.by_selector(*data.first_chunk()?)?.id;
     Some(CallId { target, function })
 }

@@ -3,6 +3,7 @@
 //! nothing.
 
 mod checkpoints;
+mod created;
 mod members;
 mod provenance;
 mod recorded;
@@ -32,11 +33,11 @@ use crate::{
         configured_values::{fixed_arguments, with_configured_calls},
         crytic::config_of,
         foundry::{is_suite, only_sets_up},
-        implementation_of, inherited_definition,
+        inherited_definition,
         recorded::RecordedWorld,
     },
 };
-use alloy_primitives::{Address, Bytes};
+use alloy_primitives::Address;
 use revm::bytecode::opcode;
 use std::{
     collections::BTreeSet,
@@ -365,23 +366,6 @@ impl Harness {
     fn member(&self, id: InstanceId) -> Member {
         let deployed = self.deployed_contract(id).map(|contract| self.build.contract(contract).name.as_str());
         members::member(&self.calls, &self.setup, id, deployed)
-    }
-
-    /// The instance that represents created contracts with this code; `None` if the world expects none.
-    pub fn created_kind(&self, code: &Bytes) -> Option<InstanceId> {
-        let contracts: Vec<ContractId> = match implementation_of(code) {
-            Some(implementation) => {
-                self.calls.at(implementation).and_then(|id| self.contract_of(id)).into_iter().collect()
-            }
-            None => {
-                self.programs.recognise(code, Stage::Runtime).iter().map(|id| self.programs.get(*id).contract).collect()
-            }
-        };
-        let kinds = (0..).map(InstanceId).zip(&self.blueprints);
-        kinds.into_iter().find_map(|(id, blueprint)| match blueprint {
-            Blueprint::Created(contract) if contracts.contains(contract) => Some(id),
-            _ => None,
-        })
     }
 
     /// The programs that sequences may run: the code of all instances, linked libraries and embedded contracts. Among

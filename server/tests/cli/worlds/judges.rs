@@ -68,6 +68,55 @@ fn the_product_of_a_factory_is_judged() {
 }
 
 #[test]
+fn a_product_behind_a_proxy_is_judged() {
+    const SLOT: &str = "0x360894a13ba1a3210667c828492db98dca3e2076cc3735a920a3ca505d382bbc";
+    let in_slot = format!(
+        "constructor(address to) {{ assembly {{ sstore({SLOT}, to) }} }}
+        function logic() internal view returns (address to) {{ assembly {{ to := sload({SLOT}) }} }}"
+    );
+    let in_code = "address immutable kept; constructor(address to) { kept = to; }
+        function logic() internal view returns (address) { return kept; }";
+    for (proxy, logic) in [(&*in_slot, "; constructor(Branch given) { logic = given; }"), (in_code, "= new Branch();")]
+    {
+        let source = format!(
+            "contract Branch {{ address immutable self = address(this); {} }}
+            contract Front {{ {proxy} fallback() external payable {{ (bool ok,) = logic().delegatecall(msg.data); require(ok); }} }}
+            contract Bank {{ Branch logic {logic} function open() external {{ new Front(address(logic)); }} }}",
+            ERASABLE.replace("isShared ||", "self != address(this) ||")
+        );
+        check(SPOILED, &source, "");
+    }
+}
+
+#[test]
+fn a_product_that_needs_earlier_calls_is_judged() {
+    let source = format!(
+        "contract Branch {{ {ERASABLE} constructor() {{ isShared = true; }} }}
+        contract Bank {{ mapping(address => bool) isMember; function join() external {{ isMember[msg.sender] = true; }}
+            function open() external {{ require(isMember[msg.sender]); new Branch(); }} }}"
+    );
+    check(SPOILED, &source, "");
+}
+
+#[test]
+fn a_product_is_held_to_its_token_standard() {
+    let source = "contract Coin { mapping(address => uint) public balanceOf; mapping(address => mapping(address => uint)) public allowance;
+            event Transfer(address indexed, address indexed, uint); constructor(address first) { balanceOf[first] = 1e24; }
+            function transfer(address to, uint n) external returns (bool) { uint had = balanceOf[to]; balanceOf[msg.sender] -= n;
+                /*fix had = balanceOf[to]; */ balanceOf[to] = had + n; emit Transfer(msg.sender, to, n); return true; } }
+        contract Bank { function issue() external { new Coin(msg.sender); } }";
+    check("transfer creates tokens", source, "");
+}
+
+#[test]
+fn a_multi_token_with_owners_is_not_held_to_erc721() {
+    let source = "contract Bank { mapping(uint => address) public ownerOf; mapping(uint => address) public getApproved;
+        constructor() { ownerOf[1] = msg.sender; } /*fix mapping(address => mapping(uint => uint)) public balanceOf; */
+        function approve(address, uint id) external { require(ownerOf[id] == msg.sender); } }";
+    check("approval is not recorded", source, "");
+}
+
+#[test]
 fn the_creator_of_an_instance_is_no_attacker() {
     let source = "contract Branch { address public owner; uint public fee; constructor(address first) { owner = first; }
             function setFee(uint n) external { require(msg.sender == owner); fee = n; }

@@ -15,7 +15,7 @@ use alloy_primitives::{Address, U256};
 
 /// Whether an account can send any call. A contract of the world makes only the calls in its code.
 pub fn can_send(harness: &Harness, account: Address, state: &Snapshot) -> bool {
-    !account.is_zero() && !harness.is_called(account) && harness.created_kind(&state.code(account)).is_none()
+    !account.is_zero() && !harness.is_called(account) && harness.kind_at(state, account).is_none()
 }
 
 /// The sequence repeats an impossible step, or runs a whole test that has one. The control leaves those out.
@@ -84,7 +84,7 @@ impl Chain<'_> {
     /// Unknown code counts as production code.
     fn is_product(&self, account: Address, state: &Snapshot) -> bool {
         let Harness { calls, build, .. } = self.harness;
-        let instance = calls.at(account).or_else(|| self.harness.created_kind(&state.code(account)));
+        let instance = calls.at(account).or_else(|| self.harness.kind_at(state, account));
         let Some(contract) = instance.and_then(|id| self.harness.contract_of(id)) else {
             return state.has_code(account);
         };

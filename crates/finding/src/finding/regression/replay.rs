@@ -63,8 +63,8 @@ impl<'a> Replayed<'a> {
             let returned = step.outcome.output.first_chunk::<32>().map(|word| Address::from_word((*word).into()));
             let is_new = |at: &Address| step.after.created().any(|new| new == *at) && !step.before.has_code(*at);
             let returned = returned.filter(|at| step.action.transaction().is_some() && is_new(at));
-            let created = returned
-                .map(|address| CreatedContract { address, kind: harness.created_kind(&step.after.code(address)) });
+            let created =
+                returned.map(|address| CreatedContract { address, kind: harness.kind_at(step.after, address) });
             steps.push(ReplayedStep {
                 before: step.before.clone(),
                 succeeded: step.outcome.status == Status::Success,

@@ -98,7 +98,7 @@ impl Run<'_> {
             return None;
         }
         let is_it = |created: &&Address| {
-            harness.created_kind(&step.before.code(**created)) == Some(target)
+            harness.kind_at(step.before, **created) == Some(target)
                 && self.calls.iter().all(|other| other.at != Some(**created))
         };
         let moved = self.created.iter().find(is_it).filter(|_| call.at.is_some());

@@ -7,16 +7,9 @@ use crate::{
     harness::{Action, Harness},
     input::{CallId, EnvStep, Function, FunctionKind, Mutability, Transaction, Type, Value},
     oracle::{Compared, StoredRead},
-    world::{ACTORS, World},
+    world::{ACTORS, PROXY_SLOTS, World},
 };
-use alloy_primitives::{Address, Bytes, I256, U256, b256};
-
-/// The slots of ERC-1967, which belong to the proxy: implementation, admin, beacon.
-const PROXY_SLOTS: [U256; 3] = [
-    U256::from_be_bytes(b256!("0x360894a13ba1a3210667c828492db98dca3e2076cc3735a920a3ca505d382bbc").0),
-    U256::from_be_bytes(b256!("0xb53127684a568b3173ae13b9f8a6016e243e63b6e8ee1178d6a717850b5d6103").0),
-    U256::from_be_bytes(b256!("0xa3f0ad74e5423aebfd80d3ef4346578335a9a72aeaee59ff6cb3582b35133d50").0),
-];
+use alloy_primitives::{Address, Bytes, I256, U256};
 
 /// An old build with its storage, and the new build that replaces it.
 pub(super) struct Upgrade<'a> {

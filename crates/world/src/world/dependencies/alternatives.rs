@@ -13,7 +13,10 @@ use crate::{
     compile::{ContractId, TRANSFERRED_TOKEN},
     input::{Function, InstanceId, Setup},
     names::{self, is_called_initializer},
-    world::{blueprint::Blueprint, inference::infer_types, mocks::Mock, wanted_type::ANY_CONTRACT},
+    world::{
+        blueprint::Blueprint, inference::infer_types, mocks::Mock, proxy_targets::is_plain_proxy,
+        wanted_type::ANY_CONTRACT,
+    },
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -110,6 +113,7 @@ impl Alternatives {
             this.add_substitutes(setup, choice);
             this.add_extensions(choice);
         }
+        this.all.expect_proxied(declared, choice);
         this
     }
 
@@ -215,6 +219,21 @@ type Standards = BTreeMap<Mock, (BTreeSet<String>, usize)>;
 impl Dependencies {
     fn blueprint(&self, id: InstanceId) -> &Blueprint {
         &self.blueprints[usize::from(id.0)]
+    }
+
+    /// If the declared instances create proxies, adds a kind for each dependency that may be their implementation.
+    fn expect_proxied(&mut self, declared: &Self, choice: Choice<'_>) {
+        let is_proxy =
+            |it: &Blueprint| matches!(it, Blueprint::Created(id) if is_plain_proxy(choice.build, choice.programs, *id));
+        let dependencies = &declared.blueprints[1..];
+        if !dependencies.iter().any(is_proxy) {
+            return;
+        }
+        for kind in dependencies.iter().filter_map(Blueprint::contract).map(Blueprint::Created) {
+            if !self.blueprints.contains(&kind) {
+                self.add(kind, choice);
+            }
+        }
     }
 
     fn has_factory(&self) -> bool {
