@@ -43,7 +43,7 @@ const MAX_CREATED_KINDS: usize = 6;
 #[derive(Clone, Copy)]
 pub(super) struct Choice<'a> {
     pub(super) build: &'a Build,
-    pub(super) programs: &'a Programs,
+    pub(super) programs: &'a Arc<Programs>,
     /// Contracts that could not be deployed.
     pub(super) refused: &'a BTreeSet<ContractId>,
     /// The functions called on untyped addresses, if such addresses are to be treated as contracts.

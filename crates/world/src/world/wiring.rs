@@ -4,9 +4,9 @@
 use super::{action::Action, codeless::replace_codeless, draft::Draft, initializer::is_initializer};
 use crate::{
     evm::{Snapshot, Status},
-    input::{CallId, Field, Function, FunctionKind, InstanceId, Transaction},
+    input::{CallId, Field, Function, FunctionKind, InstanceId, Transaction, Type, Value},
 };
-use alloy_primitives::{Address, U256};
+use alloy_primitives::{Address, B256, U256};
 use std::collections::BTreeSet;
 
 /// Attempts for one function, each with other arguments. Heuristic.
@@ -17,6 +17,8 @@ const INITIALIZER_TRIES: usize = 200;
 const ROUNDS: usize = 2;
 /// The most calls that wire one world. Heuristic.
 const MAX_CALLS: usize = 16;
+/// A key that no setter knows.
+const UNKNOWN_KEY: B256 = B256::repeat_byte(0xbe);
 
 /// The calls that wire a world.
 pub(super) struct Wiring {
@@ -46,7 +48,11 @@ impl Draft<'_> {
                 if done.contains(call) || calls.len() >= MAX_CALLS {
                     continue;
                 }
-                if let Some((transaction, after)) = self.wiring_call(*call, *initializes, &state) {
+                let keyed = if *initializes { Vec::new() } else { self.keyed_calls(*call, &mut state) };
+                if !keyed.is_empty() {
+                    done.insert(*call);
+                    calls.extend(keyed);
+                } else if let Some((transaction, after)) = self.wiring_call(*call, *initializes, &state) {
                     is_locked &= !(*initializes && call.target == InstanceId::MAIN);
                     done.insert(*call);
                     let is_configured = configured.iter().any(|it| it.call == *call);
@@ -59,6 +65,28 @@ impl Draft<'_> {
             }
         }
         Wiring { calls, is_locked, state }
+    }
+
+    /// Makes the wiring calls of a setter such as `file(bytes32 what, address)`, one for each key that it compares `what` with.
+    fn keyed_calls(&mut self, id: CallId, state: &mut Snapshot) -> Vec<Transaction> {
+        let inputs = &self.generator.calls.function(id).inputs;
+        let Some(at) = inputs.iter().rposition(|it| it.ty == Type::FixedBytes(32)) else { return Vec::new() };
+        let mut call = self.plain_call(id);
+        call.arguments[at] = Value::FixedBytes(UNKNOWN_KEY, 32);
+        self.act(Action::Call(&call), state);
+        let sides = self.observation().branches.iter().flat_map(|it| [[it.left, it.right], [it.right, it.left]]);
+        let keys =
+            BTreeSet::from_iter(sides.map(|it| it.map(B256::from)).filter(|it| it[0] == UNKNOWN_KEY).map(|it| it[1]));
+        let mut calls = Vec::new();
+        for key in keys.into_iter().filter(|it| *it != UNKNOWN_KEY).take(TRIES) {
+            call.arguments[at] = Value::FixedBytes(key, 32);
+            let (_, after) = self.act(Action::Call(&call), state);
+            if self.introduces(&call, state, &after) {
+                calls.push(call.clone());
+                *state = after;
+            }
+        }
+        calls
     }
 
     /// Finds a wiring call of a function, and the resulting state.

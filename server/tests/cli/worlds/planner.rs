@@ -55,6 +55,20 @@ fn the_setters_of_a_dependency_get_contracts_that_accept_it() {
 }
 
 #[test]
+fn a_keyed_setter_gets_a_contract_with_a_library() {
+    check(
+        "library L { function twice(uint n) external pure returns (uint) { return 2 * n; } }
+        contract A { uint n; function next() external returns (uint) { return L.twice(++n); } }
+        contract D { address boss = msg.sender; A a; A b; uint public sum;
+            function file(bytes32 what, address x) external { require(msg.sender == boss);
+                if (what == 'first') a = A(x); else if (what == 'second') b = A(x); else revert(); }
+            function add() external { sum = a.next() + b.next(); } }
+        contract C { D d; constructor(D x) { d = x; }
+            function f() external { d.add(); assert(d.sum() != 6); } } // fails",
+    );
+}
+
+#[test]
 fn a_dependency_gets_its_role_in_a_shared_access_list() {
     check(
         "contract L { address boss = msg.sender; mapping(bytes32 => mapping(address => bool)) public has;

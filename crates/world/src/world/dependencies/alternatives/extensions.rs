@@ -9,6 +9,7 @@ use crate::{
         blueprint::Blueprint,
         creators::creators,
         dependencies::{Choice, MAX_INSTANCES, blueprint_of, can_be_given, candidates, counted},
+        environment::World,
         inference::infer_types,
         initializer::is_initializer,
     },
@@ -86,10 +87,8 @@ impl Alternatives {
             }
         }
         // All candidates share their code, so one contract that cannot be linked would fail them all.
-        let links = |it| &choice.build.contract(it).creation.links;
-        let added = self.all.blueprints[first..].iter().flat_map(Blueprint::code);
-        let is_linked = added.into_iter().any(|it| !links(it).is_empty());
-        if is_linked || (extension == Extension::Setters && first == self.all.blueprints.len()) {
+        let is_linkable = World::new(choice.build, choice.programs, &self.all.blueprints[first..]).is_ok();
+        if !is_linkable || (extension == Extension::Setters && first == self.all.blueprints.len()) {
             self.all.blueprints.truncate(first);
             self.all.interfaces.truncate(first);
             return;
@@ -119,7 +118,7 @@ impl Alternatives {
     }
 }
 
-/// Whether a function takes only addresses and flags.
+/// Whether a function takes only addresses, flags and keys.
 fn is_setter(function: &Function) -> bool {
-    function.inputs.iter().all(|input| input.ty.is_address() || input.ty == Type::Bool)
+    function.inputs.iter().all(|input| input.ty.is_address() || matches!(input.ty, Type::Bool | Type::FixedBytes(32)))
 }
