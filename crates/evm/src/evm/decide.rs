@@ -61,6 +61,14 @@ impl DecidingComparison {
     }
 }
 
+/// A single, possibly negated, comparison in the block of its JUMPI. Deciding it needs no history.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct PlainTest {
+    site: u32,
+    operator: Operator,
+    negated: bool,
+}
+
 /// The tests of a program, and the effect of each block on the stack.
 #[derive(Debug)]
 pub(super) struct ConditionTable {
@@ -79,6 +87,19 @@ impl ConditionTable {
             Test::Addend(_) | Test::Not(_) | Test::Both { .. } | Test::Either(_) => usize::MAX,
         });
         Self { sites: sites.collect(), tests, stack_effects: program.conditions.stack_effects.clone() }
+    }
+
+    /// The test that produces a word, if it is plain.
+    pub(super) fn plain(&self, origin: WordOrigin) -> Option<PlainTest> {
+        let test = |origin| {
+            if let WordOrigin::Test(index) = origin { Some((index, &self.tests[index as usize])) } else { None }
+        };
+        let ((index, test), negated) = match test(origin)? {
+            (_, Test::Not(of)) => (test(*of)?, true),
+            other => (other, false),
+        };
+        let Test::Compare { opcode, of: WordOrigin::Unknown, .. } = *test else { return None };
+        Some(PlainTest { site: self.sites[index as usize].try_into().ok()?, operator: operator(opcode), negated })
     }
 }
 
@@ -118,26 +139,15 @@ impl<'a> ConditionTracer<'a> {
 
     /// The comparison that produced a word of the running block. Falls back to comparing the word with 0.
     #[inline(always)]
-    pub(super) fn decide(&mut self, origin: WordOrigin, word: U256) -> DecidingComparison {
-        let truth = !word.is_zero();
-        self.plain(origin)
-            .filter(|comparison| comparison.is_true() == truth)
-            .unwrap_or_else(|| self.trace(origin, word))
-    }
-
-    /// The fast path, which needs no history: a single, possibly negated, comparison in the running block.
-    #[inline(always)]
-    fn plain(&self, origin: WordOrigin) -> Option<DecidingComparison> {
-        let test = |origin| {
-            if let WordOrigin::Test(index) = origin { Some((index, &self.table.tests[index as usize])) } else { None }
-        };
-        let ((index, test), negated) = match test(origin)? {
-            (_, Test::Not(of)) => (test(*of)?, true),
-            other => (other, false),
-        };
-        let Test::Compare { opcode, of: WordOrigin::Unknown, .. } = *test else { return None };
-        let SeenOperands { left, right, .. } = self.seen(index)?;
-        Some(DecidingComparison { operator: operator(opcode), left, right, negated, boolean: false })
+    pub(super) fn decide(&mut self, plain: Option<PlainTest>, origin: WordOrigin, word: U256) -> DecidingComparison {
+        if let Some(PlainTest { site, operator, negated }) = plain
+            && let Some(&SeenOperands { left, right, .. }) = self.seen.get(site as usize)
+            && let comparison = (DecidingComparison { operator, left, right, negated, boolean: false })
+            && comparison.is_true() != word.is_zero()
+        {
+            return comparison;
+        }
+        self.trace(origin, word)
     }
 
     fn trace(&mut self, origin: WordOrigin, word: U256) -> DecidingComparison {

@@ -1,17 +1,16 @@
 //! An [`Executor`] runs calls on snapshots, one at a time. The observation of a call is available until the next one.
 
+mod effects;
+mod settings;
+
 use super::{
-    changes::{Changes, ReadSet},
-    cheatcode_state::Artifacts,
     cheatcodes,
-    checker::{Check, Checker},
-    creation::Substitute,
+    checker::Checker,
+    ecdsa,
     hooks::{Hooks, Machine},
     instrument,
-    instruments::Instruments,
-    mapping_keys,
     moment::{Moment, START},
-    observation::{BlockVisit, FailureKind, MAX_BRANCHES, Observation, SlotWrite},
+    observation::{FailureKind, MAX_BRANCHES},
     observed::Observed,
     outcome::{Outcome, Status},
     recorder::Recorder,
@@ -22,8 +21,7 @@ use super::{
 };
 use crate::{
     budget,
-    code::{Derivation, ProgramId, Programs},
-    compile::ContractId,
+    code::Programs,
     fork::{Missing, RemoteBlock, reads},
 };
 use alloy_primitives::{Address, Bytes, TxKind, U256};
@@ -38,7 +36,6 @@ use revm::{
     handler::{EthPrecompiles, Handler, MainnetHandler, instructions::EthInstructions},
     interpreter::Instruction,
     primitives::hardfork::SpecId,
-    state::{Account, EvmState},
 };
 use std::{cell::OnceCell, convert::Infallible, sync::Arc};
 
@@ -52,6 +49,9 @@ pub const DRAWN_CONSTRUCTOR_GAS: u64 = 3_000_000;
 const CODE_BYTE_GAS: u64 = 220;
 /// Gas limit of one creation. Heuristic. It also pays for code above the size limit, at 200 gas a byte.
 pub const CREATE_GAS: u64 = 400_000_000;
+
+/// The bytes of EVM memory that stay allocated between calls. A test's gas limit pays for tens of megabytes. Heuristic.
+const KEPT_MEMORY: usize = 8 << 20;
 
 /// The time overhead of a transaction, in units of basic blocks. Heuristic.
 const TRANSACTION_BLOCKS: u64 = 128;
@@ -118,12 +118,13 @@ impl Executor {
         Self::build(programs, version, true)
     }
 
-    /// An executor without instruments, to measure what they cost.
+    /// An executor without instruments or superblocks, to compare with revm alone.
     pub fn bare(programs: Arc<Programs>, version: EvmVersion) -> Self {
         Self::build(programs, version, false)
     }
 
     fn build(programs: Arc<Programs>, version: EvmVersion, instruments: bool) -> Self {
+        ecdsa::install_ecrecover();
         let spec = spec(version);
         let machine: Context<BlockEnv, TxEnv, CfgEnv, Snapshot> = Context::new(Snapshot::empty(START), spec);
         let checker = Checker::of(programs.annotations()).filter(|_| instruments);
@@ -160,6 +161,7 @@ impl Executor {
             shadow: None,
             signatures: Signatures::default(),
             instruments,
+            uses_superblocks: instruments,
             creates_at: Address::ZERO,
         };
         Self {
@@ -174,133 +176,6 @@ impl Executor {
             spec,
             abandoned_fork: None,
         }
-    }
-
-    /// Chooses this contract where several contracts of the build have the same code.
-    pub fn prefer(&mut self, contract: ContractId) {
-        self.evm.inner.ctx.chain.recorder.preferred = Some(contract);
-    }
-
-    /// Replaces the set of enabled instruments.
-    pub fn set_instruments(&mut self, instruments: &Instruments) {
-        self.evm.inner.ctx.chain.recorder.set_instruments(instruments);
-        if self.evm.instruments {
-            let looks = instruments.arithmetic.is_some();
-            let table = self.evm.inner.instruction.instruction_table_mut();
-            instrument::instrument_arithmetic(table, looks);
-            instrument::instrument_jumps(table, instruments.jumps);
-            instrument::instrument_tstore(
-                table,
-                instruments.contests.as_ref().is_some_and(|it| it.looks_at_transient()),
-            );
-        }
-    }
-
-    /// Makes one instruction saturate instead of wrapping; `None` turns this off. It must be an instrumented arithmetic
-    /// site.
-    pub fn saturate(&mut self, instruction: Option<(ProgramId, u32)>) {
-        self.evm.inner.ctx.chain.recorder.saturates = instruction;
-    }
-
-    /// Adds an offset to the result of one TIMESTAMP or NUMBER instruction; `None` turns this off.
-    #[doc(hidden)]
-    pub fn shift_block_read(&mut self, shift: Option<((ProgramId, u32), u64)>) {
-        self.evm.inner.ctx.chain.recorder.shifted_read = shift;
-    }
-
-    /// Makes `gasleft()` a constant, so that nothing depends on the gas that was used.
-    #[doc(hidden)]
-    pub fn set_steady_gas(&mut self, is_steady: bool) {
-        instrument::steady_gas(self.evm.inner.instruction.instruction_table_mut(), is_steady);
-    }
-
-    /// Disables the evaluation of annotations.
-    #[doc(hidden)]
-    pub fn skip_annotations(&mut self) {
-        self.evm.inner.ctx.chain.checker = None;
-    }
-
-    /// Sets the mocks whose return values can neither break nor confirm an annotation.
-    #[doc(hidden)]
-    pub fn set_stand_ins(&mut self, addresses: impl Iterator<Item = Address>) {
-        if let Some(checker) = &mut self.evm.inner.ctx.chain.checker {
-            checker.stand_ins = addresses.collect();
-        }
-    }
-
-    /// The annotations that the last call evaluated, apart from those in calls that reverted.
-    #[doc(hidden)]
-    pub fn checks(&self) -> &[Check] {
-        self.evm.inner.ctx.chain.checker.as_ref().map_or(&[], |checker| &checker.checks)
-    }
-
-    /// Sets a hook that replaces the init code of creations.
-    #[doc(hidden)]
-    pub fn substitute(&mut self, substitute: Substitute) {
-        self.evm.substitute = Some(substitute);
-    }
-
-    /// Enables or disables cheatcodes (see [`Snapshot::with_cheatcodes`]). When enabled, a run starts from the
-    /// snapshot's cheatcode state, and its changes to the block environment persist.
-    pub fn set_cheatcodes(&mut self, on: bool) {
-        let machine = &mut self.evm.inner.ctx;
-        if machine.chain.cheats.is_some() == on {
-            return;
-        }
-        machine.chain.cheats = on.then(Box::default);
-        machine.block = BlockEnv::default();
-        let table = self.evm.inner.instruction.instruction_table_mut();
-        if self.evm.instruments {
-            instrument::instrument_cheatcodes::<true>(table, on);
-        } else {
-            instrument::instrument_cheatcodes::<false>(table, on);
-        }
-    }
-
-    /// Sets the artifacts for `getCode` and `deployCode`. Cheatcodes have to be on.
-    pub fn set_artifacts(&mut self, artifacts: Option<Arc<dyn Artifacts>>) {
-        if let Some(cheats) = &mut self.evm.inner.ctx.chain.cheats {
-            cheats.artifacts = artifacts;
-            cheats.sources_use_forks.take();
-        }
-    }
-
-    /// Sets whether `expectRevert` accepts a revert of the test itself. Cheatcodes have to be on.
-    pub fn allow_internal_expect_revert(&mut self, allows: bool) {
-        if let Some(cheats) = &mut self.evm.inner.ctx.chain.cheats {
-            cheats.allows_internal_reverts = allows;
-        }
-    }
-
-    /// Whether only calls of the test contract can use cheatcodes. Cheatcodes have to be on.
-    pub fn limit_cheatcodes_to_tests(&mut self, only_in_tests: bool) {
-        if let Some(cheats) = &mut self.evm.inner.ctx.chain.cheats {
-            cheats.only_in_tests = only_in_tests;
-        }
-    }
-
-    /// Sets the gas limit of calls (default: ten million). A test function may do the work of many transactions.
-    pub fn set_call_gas(&mut self, gas: u64) {
-        self.call_gas = gas;
-    }
-
-    /// Enables or disables detailed runs, which are slower and record preimages, the trace and the full call tree.
-    pub fn set_detailed(&mut self, detailed: bool) {
-        let recorder = &mut self.evm.inner.ctx.chain.recorder;
-        recorder.detailed = detailed;
-        recorder.observation.calls.keep_events(detailed);
-    }
-
-    /// Records the comparisons at these sorted instructions in every run, and no others.
-    #[doc(hidden)]
-    pub fn watch_comparisons(&mut self, instructions: Arc<[(ProgramId, u32)]>) {
-        self.evm.inner.ctx.chain.recorder.watched_comparisons = Some(instructions);
-    }
-
-    /// Sets whether hash preimages are recorded outside detailed runs.
-    #[doc(hidden)]
-    pub fn keep_preimages(&mut self, keeps: bool) {
-        self.evm.inner.ctx.chain.recorder.keeps_preimages = keeps;
     }
 
     /// Records every call from now on, with the state that it runs on, so that the same calls can be run again elsewhere.
@@ -325,12 +200,6 @@ impl Executor {
             return self.run_with_gas(state, call, RETRY_GAS);
         }
         outcome
-    }
-
-    /// Limits the gas of constructors from now on; `None` restores the full limit.
-    #[doc(hidden)]
-    pub fn limit_constructors(&mut self, gas: Option<u64>) {
-        self.constructor_gas = gas;
     }
 
     /// Whether the last call may end differently with more gas than `limit`.
@@ -437,6 +306,7 @@ impl Executor {
         let (CallTarget::Account(target, _) | CallTarget::Create(target, _)) = call.target;
         cheatcodes::begin(ctx, target);
         let result = MainnetHandler::<_, Error, _>::default().run(&mut self.evm);
+        self.evm.inner.ctx.local.shared_memory_buffer.borrow_mut().shrink_to(KEPT_MEMORY);
         self.succeeded = matches!(result, Ok(ExecutionResult::Success { .. }));
         match result {
             Ok(ExecutionResult::Success { gas, output, logs, .. }) => Outcome {
@@ -454,138 +324,6 @@ impl Executor {
             }
             Err(_) => Outcome::failed(Status::Refused, Bytes::new(), 0),
         }
-    }
-
-    /// Commits the last call, and returns the resulting state.
-    pub fn commit(&mut self) -> Snapshot {
-        if self.after.get().is_none() {
-            let changes = self.evm.inner.ctx.journaled_state.finalize();
-            self.after = self.with(changes).into();
-        }
-        self.after().clone()
-    }
-
-    /// The state after the last call, without committing. It is computed lazily, and is somewhat slower than a commit.
-    pub fn after(&self) -> &Snapshot {
-        self.after.get_or_init(|| self.with(self.evm.inner.ctx.journaled_state.state.clone()))
-    }
-
-    /// The value of a storage slot after the last call. Cheaper than building [`after`](Self::after).
-    pub fn slot_after(&self, address: Address, slot: U256) -> U256 {
-        match self.change_of(address) {
-            Ok(Some(change)) if change.is_created() || change.storage.contains_key(&slot) => {
-                change.storage.get(&slot).map_or(U256::ZERO, |slot| slot.present_value)
-            }
-            Ok(_) => self.before().slot(address, slot),
-            Err(after) => after.slot(address, slot),
-        }
-    }
-
-    /// The balance of an account after the last call, in wei. Cheaper than building [`after`](Self::after).
-    pub fn balance_after(&self, address: Address) -> U256 {
-        match self.change_of(address) {
-            Ok(Some(change)) => change.info.balance,
-            Ok(None) => self.before().balance(address),
-            Err(after) => after.balance(address),
-        }
-    }
-
-    /// The journal's entry for an account, if the last call touched it. `Err` holds the resulting state if that must be
-    /// read instead.
-    fn change_of(&self, address: Address) -> Result<Option<&Account>, &Snapshot> {
-        let change = self.evm.inner.ctx.journaled_state.state.get(&address);
-        match self.after.get() {
-            Some(after) => Err(after),
-            None if change.is_some_and(Account::is_selfdestructed) => Err(self.after()),
-            None => Ok(change.filter(|change| change.is_touched())),
-        }
-    }
-
-    /// The state changes of the last call, which must not be committed yet.
-    #[doc(hidden)]
-    pub fn changes(&self) -> Changes {
-        let (machine, before) = (&self.evm.inner.ctx, self.before());
-        let cheats = machine.chain.cheats.as_deref().filter(|_| self.succeeded);
-        let moment = cheats.map(|_| cheatcodes::moment(machine)).or(self.call.as_ref().map(|call| call.moment));
-        let keeps_other =
-            machine.chain.replaced.is_some() || cheats.is_some_and(|cheats| !before.has_cheats(cheats.kept().as_ref()));
-        Changes::of(
-            &machine.journaled_state.database,
-            &machine.journaled_state.state,
-            moment != Some(before.moment()),
-            keeps_other,
-        )
-    }
-
-    /// Adds the accounts and slots loaded by the last call, which must not be committed yet.
-    #[doc(hidden)]
-    pub fn add_reads(&self, reads: &mut ReadSet) {
-        reads.changes_fork |= self.evm.inner.ctx.chain.replaced.is_some();
-        reads.add(&self.evm.inner.ctx.journaled_state.state);
-    }
-
-    /// The state before the last call.
-    pub fn before(&self) -> &Snapshot {
-        let machine = &self.evm.inner.ctx;
-        machine.chain.replaced.as_ref().unwrap_or(&machine.journaled_state.database)
-    }
-
-    /// The block of the fork on which the last call ended.
-    #[doc(hidden)]
-    pub fn forked_block(&self) -> Option<&Arc<RemoteBlock>> {
-        self.abandoned_fork.as_ref().or(self.evm.inner.ctx.journaled_state.database.forked_block())
-    }
-
-    /// The number of calls executed.
-    pub fn runs(&self) -> u64 {
-        self.runs
-    }
-
-    /// The last call; `None` before the first.
-    pub fn call(&self) -> Option<&Call> {
-        self.call.as_ref()
-    }
-
-    /// The state after applying the last call's `changes`. A failed call's cheatcode effects are discarded.
-    fn with(&self, changes: EvmState) -> Snapshot {
-        let (machine, before) = (&self.evm.inner.ctx, &self.evm.inner.ctx.journaled_state.database);
-        let keys = machine.chain.checker.as_ref().and_then(|checker| checker.keys.as_ref());
-        let paths = keys.map(|keys| keys.paths(&changes, |slot| before.mapping_path(slot).is_some()));
-        let after = match machine.chain.cheats.as_deref().filter(|_| self.succeeded) {
-            Some(cheats) => before.with(changes, cheatcodes::moment(machine)).with_cheats(cheats.kept()),
-            None => before.with(changes, self.call.as_ref().map_or(before.moment(), |call| call.moment)),
-        };
-        after.with_mapping_paths(paths.unwrap_or_default())
-    }
-
-    /// The functions that returned in the last call and were not rolled back, each by its code and selector.
-    #[doc(hidden)]
-    pub fn returned(&self) -> &[(ProgramId, [u8; 4])] {
-        if self.succeeded { &self.evm.inner.ctx.chain.recorder.kept.returned } else { &[] }
-    }
-
-    /// The blocks that the last call entered in frames that were not rolled back.
-    #[doc(hidden)]
-    pub fn kept_blocks(&self) -> &[BlockVisit] {
-        if self.succeeded { &self.evm.inner.ctx.chain.recorder.kept.blocks } else { &[] }
-    }
-
-    /// The writes of the last call that were not rolled back, in order.
-    #[doc(hidden)]
-    pub fn kept_writes(&self) -> impl Iterator<Item = &SlotWrite> {
-        let recorder = &self.evm.inner.ctx.chain.recorder;
-        recorder.kept.writes.iter().filter(|_| self.succeeded).map(|at| &recorder.observation.writes[*at])
-    }
-
-    /// Traces a slot back through the last call's hashes, which are recorded only if annotations need them.
-    #[doc(hidden)]
-    pub fn derivation(&self, slot: U256) -> Derivation {
-        mapping_keys::derivation(self.evm.inner.ctx.chain.checker.as_ref().and_then(|it| it.keys.as_ref()), slot)
-    }
-
-    /// The observation of the last call.
-    pub fn observation(&self) -> &Observation {
-        &self.evm.inner.ctx.chain.recorder.observation
     }
 }
 

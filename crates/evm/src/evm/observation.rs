@@ -68,7 +68,7 @@ impl Branch {
 
 impl Operator {
     /// Whether the relation holds between `left` and `right`.
-    #[inline]
+    #[inline(always)]
     pub fn holds(self, left: U256, right: U256) -> bool {
         match self {
             Self::Equal => left == right,

@@ -1,6 +1,9 @@
 //! A [`Table`] holds the recorder's precomputed lookup tables for one program.
 
-use super::decide::ConditionTable;
+use super::{
+    decide::{ConditionTable, PlainTest},
+    offset_index::OffsetIndex,
+};
 use crate::code::{Exit, Program, WordOrigin};
 use revm::bytecode::opcode;
 use std::{
@@ -14,16 +17,16 @@ pub(super) const NONE: u32 = u32::MAX;
 /// The facts about a program that instruments look up, by byte offset.
 #[derive(Debug)]
 pub(super) struct Table {
-    /// The site index of a comparison that feeds a branch condition, or [`NONE`].
-    pub(super) site: Vec<u32>,
-    /// The index into `branches` of a JUMPI, or [`NONE`].
-    pub(super) branch: Vec<u32>,
+    /// The site index of a comparison that feeds a branch condition.
+    pub(super) site: OffsetIndex,
+    /// The index into `branches` of a JUMPI.
+    pub(super) branch: OffsetIndex,
     pub(super) branches: Vec<BranchSite>,
     pub(super) conditions: ConditionTable,
-    /// The block that starts at an offset, or [`NONE`].
-    pub(super) block: Vec<u32>,
-    /// Whether a REVERT raises a panic that originates in this program.
-    pub(super) panic: Vec<bool>,
+    /// The block that starts at an offset.
+    pub(super) block: OffsetIndex,
+    /// The REVERTs that raise a panic that originates in this program.
+    pub(super) panic: OffsetIndex,
     pub(super) sites: u32,
 }
 
@@ -32,6 +35,7 @@ pub(super) struct Table {
 pub(super) struct BranchSite {
     /// The origin of the word that it tests.
     pub(super) tested: WordOrigin,
+    pub(super) plain: Option<PlainTest>,
     /// Whether the fall-through block lacks a JUMPDEST, so that the JUMPI has to record its entry.
     pub(super) falls_through: bool,
     /// Whether the JUMPI maps to source code.
@@ -56,31 +60,23 @@ impl Table {
     }
 
     fn new(program: &Program) -> Self {
-        let size = program.read_length();
-        let mut site = vec![NONE; size];
-        for (index, pc) in program.sites.iter().enumerate() {
-            site[*pc as usize] = index as u32;
-        }
-        let mut table = Self {
-            conditions: ConditionTable::new(program, |pc| Some(site[pc as usize]).filter(|site| *site != NONE)),
+        let site = OffsetIndex::new(program.sites.iter().copied());
+        let conditions = ConditionTable::new(program, |pc| site.get(pc as usize));
+        let branches = program.conditions.branches.iter().map(|(&pc, &tested)| BranchSite {
+            tested,
+            plain: conditions.plain(tested),
+            falls_through: program.code.get(pc as usize + 1) != Some(&opcode::JUMPDEST),
+            in_source: program.is_in_source(pc),
+        });
+        let panics = program.blocks.iter().filter(|block| block.exit == Exit::Revert && program.is_panic(block));
+        Self {
             site,
-            branch: vec![NONE; size],
-            branches: Vec::new(),
-            block: vec![NONE; size],
-            panic: vec![false; size],
+            branch: OffsetIndex::new(program.conditions.branches.keys().copied()),
+            branches: branches.collect(),
+            conditions,
+            block: OffsetIndex::new(program.blocks.iter().map(|block| block.start)),
+            panic: OffsetIndex::new(panics.map(|block| block.last)),
             sites: program.sites.len() as u32,
-        };
-        for (pc, tested) in &program.conditions.branches {
-            table.branch[*pc as usize] = table.branches.len() as u32;
-            let falls_through = program.code.get(*pc as usize + 1) != Some(&opcode::JUMPDEST);
-            table.branches.push(BranchSite { tested: *tested, falls_through, in_source: program.is_in_source(*pc) });
         }
-        for (index, block) in program.blocks.iter().enumerate() {
-            table.block[block.start as usize] = index as u32;
-            if block.exit == Exit::Revert && program.is_panic(block) {
-                table.panic[block.last as usize] = true;
-            }
-        }
-        table
     }
 }

@@ -2,10 +2,11 @@
 //! reaches `ecrecover`, and replaces the placeholder with a real signature. Mutated, shrunk and rebuilt calls are thus
 //! re-signed.
 
-use super::cheatcodes::keys::{Signed, account_of, development_key};
+use super::{
+    cheatcodes::keys::development_key,
+    ecdsa::{ORDER, PrivateKey, Signed},
+};
 use alloy_primitives::{Address, B256, U256};
-use dashmap::DashMap;
-use k256::ecdsa::SigningKey;
 use std::sync::LazyLock;
 
 /// The `ecrecover` precompile.
@@ -21,22 +22,13 @@ const MIRRORED: u8 = u8::MAX;
 /// The most signatures per transaction. Heuristic.
 const MAX_SIGNATURES: usize = 8;
 
-/// The most signatures that are cached. Heuristic.
-const MAX_CACHED: usize = 4_096;
-
-/// The parity, `r` and `s` of a signature.
-type Parts = (bool, U256, U256);
-
-/// Recent signatures, by signer and digest.
-static SIGNED: LazyLock<DashMap<(Address, B256), Parts>> = LazyLock::new(DashMap::new);
-
 /// An account whose private key is known.
 #[derive(Debug)]
 pub struct Signer {
     pub name: &'static str,
     pub address: Address,
     pub secret: U256,
-    key: SigningKey,
+    key: PrivateKey,
 }
 
 /// The signers by ascending address, the order that multisigs require.
@@ -63,26 +55,12 @@ pub fn development_signer(account: Address) -> Option<u8> {
 
 impl Signer {
     fn new(name: &'static str, secret: U256) -> Self {
-        let key = SigningKey::from_slice(&secret.to_be_bytes::<32>()).expect("a number below the curve order");
-        Self { name, address: account_of(&key), secret, key }
+        let key = PrivateKey::new(secret).expect("a number below the curve order");
+        Self { name, address: key.address(), secret, key }
     }
 
     pub fn at(address: Address) -> Option<&'static Self> {
         SIGNERS.iter().find(|signer| signer.address == address)
-    }
-
-    /// Signs a digest. Cached, since one signature takes the time of many transactions and replays repeat digests.
-    fn sign(&self, digest: B256) -> Option<Parts> {
-        let key = (self.address, digest);
-        if let Some(known) = SIGNED.get(&key) {
-            return Some(*known);
-        }
-        let Signed { is_odd, r, s } = Signed::of(&self.key, digest).ok()?;
-        if SIGNED.len() >= MAX_CACHED {
-            SIGNED.clear();
-        }
-        SIGNED.insert(key, (is_odd, r, s));
-        Some((is_odd, r, s))
     }
 
     /// The signer of the placeholder that these bytes start with.
@@ -174,10 +152,9 @@ impl Signatures {
         let mut data = calldata.to_vec();
         for (placeholder, digest) in captured {
             let Some(signer) = Signer::of_placeholder(&placeholder[..]) else { continue };
-            let Some((is_odd, r, s)) = signer.sign(digest) else { continue };
+            let Signed { is_odd, r, s } = signer.key.sign(digest);
             let is_mirrored = is_mirrored(&placeholder[..]);
-            let order = U256::from_be_slice(&(-k256::Scalar::ONE).to_bytes()) + U256::ONE;
-            let (is_odd, s) = if is_mirrored { (!is_odd, order - s) } else { (is_odd, s) };
+            let (is_odd, s) = if is_mirrored { (!is_odd, ORDER - s) } else { (is_odd, s) };
             let v = PLACEHOLDER_V + u8::from(is_odd);
             let input = [digest, B256::with_last_byte(v), r.into(), s.into()].map(|word| word.0).concat();
             for r_at in memchr::memmem::find_iter(calldata, &placeholder) {

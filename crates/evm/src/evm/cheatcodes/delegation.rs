@@ -5,9 +5,10 @@ use super::{
     cheatcode::{Answer, CheatCall, CheatFamily, supported},
     error::CheatError,
     journal::account,
-    keys::{self, CURVE_GAS, Signed},
+    keys::{self, CURVE_GAS},
     returns,
 };
+use crate::evm::ecdsa::Signed;
 use alloy_primitives::{Address, U256};
 use revm::{
     bytecode::Bytecode,
@@ -80,9 +81,9 @@ fn next_nonce(call: &mut CheatCall<'_>, signer: Address) -> u64 {
 fn sign(call: &mut CheatCall<'_>, arguments: Arguments<'_>, nonce: Option<u64>, any_chain: bool) -> Answer {
     call.charge(CURVE_GAS)?;
     let key = keys::key(arguments.word(1)?)?;
-    let nonce = nonce.unwrap_or_else(|| next_nonce(call, keys::account_of(&key)));
+    let nonce = nonce.unwrap_or_else(|| next_nonce(call, key.address()));
     let digest = authorization(call, arguments.address(0)?, nonce, any_chain).signature_hash();
-    let Signed { is_odd, r, s } = Signed::of(&key, digest)?;
+    let Signed { is_odd, r, s } = key.sign(digest);
     Ok(returns::words(&[U256::from(is_odd), r, s, U256::from(nonce), arguments.word(0)?]))
 }
 

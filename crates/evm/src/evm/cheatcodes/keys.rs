@@ -6,13 +6,11 @@ use super::{
     error::{CheatError, ensure},
     mnemonic, returns,
 };
-use crate::evm::cheatcode_state::MAX_NAMED;
-use alloy_primitives::{Address, B256, Bytes, U256, keccak256};
-use k256::{
-    Scalar,
-    ecdsa::{RecoveryId, Signature, SigningKey, hazmat::SignPrimitive},
-    elliptic_curve::{PrimeField, sec1::ToEncodedPoint},
+use crate::evm::{
+    cheatcode_state::MAX_NAMED,
+    ecdsa::{PrivateKey, Signed},
 };
+use alloy_primitives::{Address, B256, Bytes, U256, keccak256};
 use std::sync::Arc;
 
 /// The gas of a curve operation: the price of `ecrecover`.
@@ -76,9 +74,9 @@ pub(super) const FAMILY: CheatFamily = CheatFamily {
 };
 
 /// A private key.
-pub(super) fn key(word: U256) -> Result<SigningKey, CheatError> {
+pub(super) fn key(word: U256) -> Result<PrivateKey, CheatError> {
     ensure(!word.is_zero(), "private key cannot be 0")?;
-    SigningKey::from_slice(&word.to_be_bytes::<32>()).map_err(|_| {
+    PrivateKey::new(word).ok_or_else(|| {
         CheatError::new(
             "private key must be less than the Secp256k1 curve order \
              (115792089237316195423570985008687907852837564279074904382605163141518161494337)",
@@ -86,42 +84,12 @@ pub(super) fn key(word: U256) -> Result<SigningKey, CheatError> {
     })
 }
 
-/// The coordinates of a public key.
-fn public(key: &SigningKey) -> [U256; 2] {
-    let point = key.verifying_key().as_affine().to_encoded_point(false);
-    [point.x(), point.y()].map(|coordinate| coordinate.map_or(U256::ZERO, |bytes| U256::from_be_slice(bytes)))
-}
-
-/// The address of a private key.
-pub(in crate::evm) fn account_of(key: &SigningKey) -> Address {
-    Address::from_word(keccak256(returns::words(&public(key))))
-}
-
 fn addr(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     call.charge(CURVE_GAS)?;
-    Ok(returns::address(account_of(&key(arguments.word(0)?)?)))
-}
-
-/// A signature.
-pub(in crate::evm) struct Signed {
-    pub(in crate::evm) is_odd: bool,
-    pub(in crate::evm) r: U256,
-    pub(in crate::evm) s: U256,
+    Ok(returns::address(key(arguments.word(0)?)?.address()))
 }
 
 impl Signed {
-    fn read(signature: &Signature, id: RecoveryId) -> Self {
-        let [r, s] = [signature.r(), signature.s()].map(|part| U256::from_be_slice(&part.to_bytes()));
-        Self { is_odd: id.is_y_odd(), r, s }
-    }
-
-    /// A signature of a digest, with the nonce of RFC 6979.
-    pub(in crate::evm) fn of(key: &SigningKey, digest: B256) -> Result<Self, CheatError> {
-        let signed = key.sign_prehash_recoverable(digest.as_slice());
-        let (signature, id) = signed.map_err(|_| CheatError::new("this digest cannot be signed"))?;
-        Ok(Self::read(&signature, id))
-    }
-
     fn words(&self) -> Bytes {
         returns::words(&[U256::from(27 + u8::from(self.is_odd)), self.r, self.s])
     }
@@ -132,22 +100,22 @@ impl Signed {
 }
 
 /// The key of a wallet, which is its fourth field.
-fn of_wallet(arguments: Arguments<'_>) -> Result<(SigningKey, B256), CheatError> {
+fn of_wallet(arguments: Arguments<'_>) -> Result<(PrivateKey, B256), CheatError> {
     Ok((key(arguments.word(3)?)?, arguments.b256(4)?))
 }
 
-fn of_key(arguments: Arguments<'_>) -> Result<(SigningKey, B256), CheatError> {
+fn of_key(arguments: Arguments<'_>) -> Result<(PrivateKey, B256), CheatError> {
     Ok((key(arguments.word(0)?)?, arguments.b256(1)?))
 }
 
-fn of_account(call: &CheatCall<'_>, arguments: Arguments<'_>) -> Result<(SigningKey, B256), CheatError> {
+fn of_account(call: &CheatCall<'_>, arguments: Arguments<'_>) -> Result<(PrivateKey, B256), CheatError> {
     let at = arguments.address(0)?;
     let known = call.cheats.state().keys.get(&at);
     let word = known.ok_or_else(|| CheatError::new(format!("no key of {at} is remembered; use rememberKey")))?;
     Ok((key((*word).into())?, arguments.b256(1)?))
 }
 
-fn of_only(call: &CheatCall<'_>, arguments: Arguments<'_>) -> Result<(SigningKey, B256), CheatError> {
+fn of_only(call: &CheatCall<'_>, arguments: Arguments<'_>) -> Result<(PrivateKey, B256), CheatError> {
     let mut keys = call.cheats.state().keys.values();
     let only = keys.next().filter(|_| keys.next().is_none());
     let word = only.ok_or(CheatError::new("not exactly one key is remembered; name the signer"))?;
@@ -156,42 +124,42 @@ fn of_only(call: &CheatCall<'_>, arguments: Arguments<'_>) -> Result<(SigningKey
 
 fn sign(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     call.charge(CURVE_GAS)?;
-    of_key(arguments).and_then(|(key, digest)| Ok(Signed::of(&key, digest)?.words()))
+    of_key(arguments).map(|(key, digest)| key.sign(digest).words())
 }
 
 fn sign_by_wallet(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     call.charge(CURVE_GAS)?;
-    of_wallet(arguments).and_then(|(key, digest)| Ok(Signed::of(&key, digest)?.words()))
+    of_wallet(arguments).map(|(key, digest)| key.sign(digest).words())
 }
 
 fn sign_by_account(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     call.charge(CURVE_GAS)?;
-    of_account(call, arguments).and_then(|(key, digest)| Ok(Signed::of(&key, digest)?.words()))
+    of_account(call, arguments).map(|(key, digest)| key.sign(digest).words())
 }
 
 fn sign_by_only(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     call.charge(CURVE_GAS)?;
-    of_only(call, arguments).and_then(|(key, digest)| Ok(Signed::of(&key, digest)?.words()))
+    of_only(call, arguments).map(|(key, digest)| key.sign(digest).words())
 }
 
 fn compact(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     call.charge(CURVE_GAS)?;
-    of_key(arguments).and_then(|(key, digest)| Ok(Signed::of(&key, digest)?.compact()))
+    of_key(arguments).map(|(key, digest)| key.sign(digest).compact())
 }
 
 fn compact_by_wallet(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     call.charge(CURVE_GAS)?;
-    of_wallet(arguments).and_then(|(key, digest)| Ok(Signed::of(&key, digest)?.compact()))
+    of_wallet(arguments).map(|(key, digest)| key.sign(digest).compact())
 }
 
 fn compact_by_account(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     call.charge(CURVE_GAS)?;
-    of_account(call, arguments).and_then(|(key, digest)| Ok(Signed::of(&key, digest)?.compact()))
+    of_account(call, arguments).map(|(key, digest)| key.sign(digest).compact())
 }
 
 fn compact_by_only(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     call.charge(CURVE_GAS)?;
-    of_only(call, arguments).and_then(|(key, digest)| Ok(Signed::of(&key, digest)?.compact()))
+    of_only(call, arguments).map(|(key, digest)| key.sign(digest).compact())
 }
 
 fn sign_with_nonce(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
@@ -199,23 +167,16 @@ fn sign_with_nonce(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer
     let (key, digest) = of_key(arguments)?;
     let nonce = arguments.word(2)?;
     ensure(!nonce.is_zero(), "nonce cannot be 0")?;
-    let scalar = Scalar::from_repr(nonce.to_be_bytes::<32>().into()).into_option();
-    let scalar = scalar.ok_or(CheatError::new("invalid nonce scalar"))?;
-    let signed = key.as_nonzero_scalar().try_sign_prehashed(scalar, &digest.0.into());
-    let (signature, id) = signed.map_err(|_| CheatError::new("this digest cannot be signed with this nonce"))?;
-    let id = id.unwrap_or(RecoveryId::new(false, false));
-    // Normalize to low `s`, as for all other signatures.
-    let signed = match signature.normalize_s() {
-        Some(lower) => Signed::read(&lower, RecoveryId::new(!id.is_y_odd(), id.is_x_reduced())),
-        None => Signed::read(&signature, id),
-    };
+    let nonce = PrivateKey::new(nonce).ok_or(CheatError::new("invalid nonce scalar"))?;
+    let signed =
+        key.sign_with_nonce(digest, nonce).ok_or(CheatError::new("this digest cannot be signed with this nonce"))?;
     Ok(signed.words())
 }
 
 /// The address and the ABI-encoded `Wallet` of a private key.
 fn wallet_of(word: U256) -> Result<(Address, Bytes), CheatError> {
     let key = key(word)?;
-    let ([x, y], at) = (public(&key), account_of(&key));
+    let ([x, y], at) = (key.public(), key.address());
     Ok((at, returns::words(&[at.into_word().into(), x, y, word])))
 }
 
@@ -250,7 +211,7 @@ fn wallet_with_label(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answ
 /// Remembers a private key, and returns its account.
 pub(super) fn remember(call: &mut CheatCall<'_>, word: U256) -> Result<Address, CheatError> {
     call.charge(CURVE_GAS)?;
-    let at = account_of(&key(word)?);
+    let at = key(word)?.address();
     let keys = &call.cheats.state().keys;
     if !keys.contains_key(&at) {
         ensure(keys.len() < MAX_NAMED, "too many keys are remembered")?;

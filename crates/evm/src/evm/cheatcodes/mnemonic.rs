@@ -1,10 +1,10 @@
 //! Derives private keys from a mnemonic (BIP-39 and BIP-32).
 
 use super::error::{CheatError, ensure};
+use crate::evm::recent::Recent;
 use alloy_primitives::U256;
-use coins_bip32::path::DerivationPath;
+use coins_bip32::{ecdsa::SigningKey, path::DerivationPath};
 use coins_bip39::{self as bip39, Mnemonic, Wordlist};
-use k256::ecdsa::SigningKey;
 
 /// The path of Ethereum's accounts (BIP-44).
 pub(super) const DEFAULT_PATH: &str = "m/44'/60'/0'/0/";
@@ -12,6 +12,11 @@ pub(super) const DEFAULT_PATH: &str = "m/44'/60'/0'/0/";
 pub(super) const ENGLISH: &str = "english";
 /// The deepest path. BIP-44 has five levels.
 const MAX_LEVELS: usize = 16;
+
+thread_local! {
+    /// Keys by mnemonic, language and path.
+    static DERIVED: Recent<(String, String, Vec<u32>), Option<U256>> = Recent::new();
+}
 
 /// The private key at `{path}/{index}`.
 pub(super) fn derive(words: &str, language: &str, path: &str, index: U256) -> Result<U256, CheatError> {
@@ -35,8 +40,10 @@ pub(super) fn derive(words: &str, language: &str, path: &str, index: U256) -> Re
         "spanish" => derive_in::<bip39::Spanish>,
         _ => return Err(CheatError::new(format!("unsupported mnemonic language: {language:?}"))),
     };
+    let input = (words.to_owned(), language.to_owned(), Vec::from_iter(path.iter().copied()));
+    let key = DERIVED.with(|known| known.get_or(input, || derive(words, &path)));
     // The library's errors quote the phrase, which is a secret.
-    derive(words, &path).ok_or(CheatError::new("the mnemonic has an unknown word or a wrong checksum"))
+    key.ok_or(CheatError::new("the mnemonic has an unknown word or a wrong checksum"))
 }
 
 fn derive_in<W: Wordlist>(words: &str, path: &DerivationPath) -> Option<U256> {

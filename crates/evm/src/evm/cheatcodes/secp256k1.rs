@@ -7,17 +7,15 @@ use super::{
     keys::CURVE_GAS,
     returns,
 };
-use alloy_primitives::{Bytes, U256, uint};
-use k256::{
-    AffinePoint, EncodedPoint, FieldBytes, ProjectivePoint, Scalar,
-    elliptic_curve::{
-        ops::Reduce,
-        sec1::{FromEncodedPoint, ToEncodedPoint},
-    },
-};
+use crate::evm::ecdsa::{self, ORDER};
+use alloy_primitives::{Bytes, U256};
+use secp256k1::{PublicKey, SECP256K1, Scalar, constants::FIELD_SIZE};
+
+/// `None` is the point at infinity, which the library reports as an error.
+type Point = Option<PublicKey>;
 
 /// The order of the field.
-const P: U256 = uint!(0xFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFEFFFFFC2F_U256);
+const P: U256 = U256::from_be_bytes(FIELD_SIZE);
 const INVALID: &str = "invalid secp256k1 point";
 
 pub(super) const FAMILY: CheatFamily = CheatFamily {
@@ -43,43 +41,41 @@ pub(super) const FAMILY: CheatFamily = CheatFamily {
 
 fn add<const COORDINATES: usize>(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     call.charge(CURVE_GAS)?;
-    let sum = read(arguments, 0, COORDINATES)? + read(arguments, COORDINATES, COORDINATES)?;
+    let sum = match (read(arguments, 0, COORDINATES)?, read(arguments, COORDINATES, COORDINATES)?) {
+        (Some(one), Some(other)) => one.combine(&other).ok(),
+        (one, other) => one.or(other),
+    };
     Ok(write(sum, COORDINATES))
 }
 
 fn multiply<const COORDINATES: usize>(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     call.charge(CURVE_GAS)?;
-    let scalar = <Scalar as Reduce<k256::U256>>::reduce_bytes(&field_bytes(arguments.word(COORDINATES)?));
-    Ok(write(read(arguments, 0, COORDINATES)? * scalar, COORDINATES))
-}
-
-fn field_bytes(word: U256) -> FieldBytes {
-    word.to_be_bytes::<32>().into()
+    let scalar = Scalar::from_be_bytes((arguments.word(COORDINATES)? % ORDER).to_be_bytes()).ok();
+    let product = read(arguments, 0, COORDINATES)?.and_then(|point| point.mul_tweak(SECP256K1, &scalar?).ok());
+    Ok(write(product, COORDINATES))
 }
 
 /// The point whose two or three coordinates start at argument `first`.
-fn read(arguments: Arguments<'_>, first: usize, coordinates: usize) -> Result<ProjectivePoint, CheatError> {
+fn read(arguments: Arguments<'_>, first: usize, coordinates: usize) -> Result<Point, CheatError> {
     let (mut x, mut y) = (arguments.word(first)?, arguments.word(first + 1)?);
     if coordinates == 3 {
         let z = arguments.word(first + 2)?;
         ensure(x.max(y).max(z) < P, INVALID)?;
         let Some(inverse) = z.inv_mod(P) else {
-            return ensure(x.is_zero() && !y.is_zero(), INVALID).map(|()| ProjectivePoint::IDENTITY);
+            return ensure(x.is_zero() && !y.is_zero(), INVALID).map(|()| None);
         };
         (x, y) = (x.mul_mod(inverse, P), y.mul_mod(inverse, P));
     }
     if x.is_zero() && y.is_zero() {
-        return Ok(ProjectivePoint::IDENTITY);
+        return Ok(None);
     }
-    let encoded = EncodedPoint::from_affine_coordinates(&field_bytes(x), &field_bytes(y), false);
-    let point = Option::<AffinePoint>::from(AffinePoint::from_encoded_point(&encoded));
-    point.map(ProjectivePoint::from).ok_or(CheatError::new(INVALID))
+    let uncompressed = [&[4], &returns::words(&[x, y])[..]].concat();
+    PublicKey::from_slice(&uncompressed).map(Some).map_err(|_| CheatError::new(INVALID))
 }
 
-fn write(point: ProjectivePoint, coordinates: usize) -> Bytes {
-    let encoded = point.to_affine().to_encoded_point(false);
-    let words = match encoded.x().zip(encoded.y()) {
-        Some((x, y)) => [U256::from_be_slice(x), U256::from_be_slice(y), U256::ONE],
+fn write(point: Point, coordinates: usize) -> Bytes {
+    let words = match point.map(ecdsa::coordinates) {
+        Some([x, y]) => [x, y, U256::ONE],
         None => [U256::ZERO, U256::from(coordinates == 3), U256::ZERO],
     };
     returns::words(&words[..coordinates])

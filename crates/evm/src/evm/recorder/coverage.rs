@@ -7,7 +7,6 @@ use crate::{
         block_history::BlockEntry,
         decide::{ConditionTracer, DecidingComparison, SeenOperands},
         observation::{BlockVisit, Branch, Comparison, MAX_BRANCHES, MAX_COMPARISONS, MAX_TRACE, TraceStep},
-        program_table::NONE,
     },
 };
 use alloy_primitives::U256;
@@ -17,13 +16,19 @@ impl Recorder {
     #[inline(always)]
     pub(in crate::evm) fn compare(&mut self, pc: usize, left: U256, right: U256) {
         let Some(table) = &self.table else { return };
-        let site = table.site.get(pc).copied().unwrap_or(NONE);
-        if site != NONE {
+        if let Some(site) = table.site.get(pc) {
             self.clock += 1;
             self.seen[self.base + site as usize] = SeenOperands { clock: self.clock, left, right };
         }
+        if self.detailed || self.watched_comparisons.is_some() {
+            self.keep_comparison(pc, left, right);
+        }
+    }
+
+    #[cold]
+    fn keep_comparison(&mut self, pc: usize, left: U256, right: U256) {
         let at = (ProgramId(self.program), pc as u32);
-        if self.watched_comparisons.as_ref().map_or(self.detailed, |watched| watched.binary_search(&at).is_ok()) {
+        if self.watched_comparisons.as_ref().is_none_or(|watched| watched.binary_search(&at).is_ok()) {
             let kept = &mut self.observation.comparisons;
             if kept.len() >= MAX_COMPARISONS {
                 kept.pop_front();
@@ -36,10 +41,7 @@ impl Recorder {
     #[inline]
     pub(in crate::evm) fn branch(&mut self, pc: usize, condition: U256) {
         let Some(table) = &self.table else { return };
-        let index = table.branch.get(pc).copied().unwrap_or(NONE);
-        if index == NONE {
-            return;
-        }
+        let Some(index) = table.branch.get(pc) else { return };
         let site = &table.branches[index as usize];
         let taken = !condition.is_zero();
         let edge = spread((u64::from(self.program) << 33) | ((pc as u64) << 1) | u64::from(taken));
@@ -57,7 +59,8 @@ impl Recorder {
         if self.observation.branches.len() < MAX_BRANCHES {
             let history = &self.histories[self.frames.len() - 1];
             let mut search = ConditionTracer::new(&table.conditions, &self.seen[self.base..], history);
-            let DecidingComparison { operator, negated, left, right, .. } = search.decide(site.tested, condition);
+            let DecidingComparison { operator, negated, left, right, .. } =
+                search.decide(site.plain, site.tested, condition);
             let (program, pc, in_source) = (ProgramId(self.program), pc as u32, site.in_source);
             self.observation.branches.push(Branch { program, pc, taken, operator, negated, left, right, in_source });
         }
@@ -66,9 +69,9 @@ impl Recorder {
         }
     }
 
-    /// Records entry into a block that does not start with a JUMPDEST.
-    #[inline]
-    pub(super) fn arrive(&mut self, pc: usize) {
+    /// Records entry into the block at `pc`, also in the trace.
+    #[inline(always)]
+    pub(in crate::evm) fn arrive(&mut self, pc: usize) {
         self.visit(pc);
         if self.detailed {
             self.trace_block(pc);
@@ -76,13 +79,10 @@ impl Recorder {
     }
 
     /// Records entry into the block at `pc`.
-    #[inline]
-    pub(in crate::evm) fn visit(&mut self, pc: usize) {
+    #[inline(always)]
+    pub(super) fn visit(&mut self, pc: usize) {
         let Some(table) = &self.table else { return };
-        let Some(&block) = table.block.get(pc) else { return };
-        if block == NONE {
-            return;
-        }
+        let Some(block) = table.block.get(pc) else { return };
         self.histories[self.frames.len() - 1].push(BlockEntry { block, clock: self.clock });
         let stamps = &mut self.seen_programs[self.place];
         if stamps.kept[block as usize] != self.epoch {
@@ -96,9 +96,10 @@ impl Recorder {
     }
 
     /// Traces the block at `pc`.
-    pub(in crate::evm) fn trace_block(&mut self, pc: usize) {
-        let block = self.table.as_ref().and_then(|table| table.block.get(pc)).filter(|block| **block != NONE);
-        if let Some(&block) = block {
+    #[cold]
+    fn trace_block(&mut self, pc: usize) {
+        let block = self.table.as_ref().and_then(|table| table.block.get(pc));
+        if let Some(block) = block {
             self.trace(TraceStep::Block(BlockId(block)));
         }
     }

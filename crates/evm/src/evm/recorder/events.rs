@@ -53,6 +53,12 @@ impl Recorder {
         self.arithmetic.is_some()
     }
 
+    /// Whether the instruction at `pc` is instrumented for overflow.
+    #[inline(always)]
+    pub(in crate::evm) fn may_wrap(&self, pc: usize) -> bool {
+        self.arithmetic.as_ref().is_some_and(|sites| sites.site(pc).is_some())
+    }
+
     /// The overflow of the instruction at `pc` on these operands, if any.
     #[inline]
     pub(in crate::evm) fn wraps(&self, pc: usize, opcode: u8, top: U256, below: U256) -> Option<Wrap> {
@@ -72,7 +78,7 @@ impl Recorder {
     /// Whether the REVERT at `pc` raises a panic of the running program.
     #[inline]
     pub(in crate::evm) fn is_panic(&self, pc: usize) -> bool {
-        self.table.as_ref().is_some_and(|table| table.panic.get(pc) == Some(&true))
+        self.table.as_ref().is_some_and(|table| table.panic.get(pc).is_some())
     }
 
     /// Whether an event with this first topic says that an assertion failed.
