@@ -3,7 +3,7 @@
 //!
 //! A [`Fuzzer`] is one worker's part of a session. In each step it replays a sequence of an earlier build (`fuzzer/stages/replay.rs`),
 //! tries deployments (`stages/deploy.rs`), runs the search within its share (`stages/search.rs`, `share.rs`), or draws another
-//! stage by weight. `execute.rs` is the one place where a transaction is judged and kept. While targets of the user or of a
+//! stage by weight. `execute.rs` is the one place from which a transaction is kept. While targets of the user or of a
 //! change are open, entries are picked by the schedule of the lookahead paper (`schedule.rs`, `steer.rs`).
 //!
 //! All campaigns of a server share one [`Pool`]: its `dispatcher` hands out slices, by rank first (`pool/fair_queue.rs`: of eight slices

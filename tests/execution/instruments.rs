@@ -107,29 +107,6 @@ proptest! {
             state = ended[0].1.clone();
         }
     }
-
-    #[test]
-    fn superblocks_change_neither_outcome_nor_observation(contract in 0..CONTRACTS.len(), instruments in 1..6_usize, seed: u64) {
-        let (harness, mut rng) = (&HARNESSES[contract], ChaCha8Rng::seed_from_u64(seed));
-        let generator = Generator::new(harness.calls.clone(), World::senders(), World::senders());
-        let [mut fast, mut plain] = [(); 2].map(|()| executors(harness).swap_remove(instruments));
-        plain.skip_superblocks();
-        let deployment = generator.deployment(&mut rng);
-        plain.run(&harness.world.genesis, &harness.call(Action::Deploy(&deployment), harness.world.genesis.moment()));
-        let mut state = plain.commit();
-
-        for transaction in (0..6).filter_map(|_| generator.any_transaction(&mut rng)) {
-            let call = harness.call(Action::Call(&transaction), state.moment());
-            // Repetition makes the code hot.
-            let needed = (0..16).map(|_| fast.run(&state, &call).gas).max().unwrap();
-            for gas in [needed.saturating_sub(seed % 2_000), 2 * needed] {
-                prop_assert_eq!(fast.run_with_gas(&state, &call, gas), plain.run_with_gas(&state, &call, gas));
-                prop_assert_eq!(format!("{:?}", fast.observation()), format!("{:?}", plain.observation()));
-                prop_assert!(fast.kept_blocks() == plain.kept_blocks() && fast.after() == plain.after());
-            }
-            state = plain.commit();
-        }
-    }
 }
 
 const CALLS: &str = "

@@ -38,12 +38,13 @@ impl DecidingComparison {
         Self { operator: Operator::Differ, left, right, negated: false, boolean: false }
     }
 
-    #[inline]
+    #[inline(always)]
     fn held(&self) -> bool {
         self.operator.holds(self.left, self.right)
     }
 
     /// Whether the word is not zero.
+    #[inline(always)]
     fn is_true(&self) -> bool {
         self.held() != self.negated
     }

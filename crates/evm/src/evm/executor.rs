@@ -118,7 +118,7 @@ impl Executor {
         Self::build(programs, version, true)
     }
 
-    /// An executor without instruments or superblocks, to compare with revm alone.
+    /// An executor without instruments, to measure what they cost.
     pub fn bare(programs: Arc<Programs>, version: EvmVersion) -> Self {
         Self::build(programs, version, false)
     }
@@ -161,7 +161,6 @@ impl Executor {
             shadow: None,
             signatures: Signatures::default(),
             instruments,
-            uses_superblocks: instruments,
             creates_at: Address::ZERO,
         };
         Self {

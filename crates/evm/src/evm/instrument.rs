@@ -3,11 +3,8 @@
 
 mod calls;
 mod context;
-mod observer;
 
-use super::{
-    cheatcodes, hash_cache, hooks::Machine, observation::FailureKind, placed_write::PlacedWrite, superblocks::Observer,
-};
+use super::{cheatcodes, hash_cache, hooks::Machine, observation::FailureKind, placed_write::PlacedWrite};
 use alloy_primitives::{Address, B256, U256, b256};
 use calls::{call_out, code_size, delegate_call, destroy, record_token_move, static_call};
 use context::{At, memory, pc, peek, selector};
@@ -30,6 +27,10 @@ pub(super) const TRANSFER_EVENT: U256 =
 
 /// The constant result of `gasleft()` under `steady_gas`. Calls forward it, so it must be ample.
 const STEADY_GAS: u64 = 1 << 23;
+
+/// The number of basic blocks charged to the budget at once. Every loop passes a JUMPDEST, so no loop runs unchecked
+/// for long.
+const CREDIT: u16 = 256;
 
 /// The longest recorded preimage, in bytes. Heuristic: a mapping slot hashes 64 bytes, and an order or proposal id
 /// several hundred.
@@ -240,8 +241,16 @@ fn jumpi(at: At<'_>) -> InstructionExecResult {
 }
 
 fn jumpdest(at: At<'_>) -> InstructionExecResult {
+    if at.host.chain.credit == 0 {
+        if crate::budget::spend(u64::from(CREDIT)) || crate::fork::reads::is_void() {
+            return Err(InstructionResult::OutOfGas);
+        }
+        at.host.chain.credit = CREDIT;
+    }
+    at.host.chain.credit -= 1;
     let pc = pc(&at);
-    at.host.enter_block(pc)
+    at.host.chain.recorder.arrive(pc);
+    Ok(())
 }
 
 fn sload(at: At<'_>) -> InstructionExecResult {

@@ -41,7 +41,6 @@ mod shadow_frame;
 mod shared_map;
 pub mod signatures;
 mod snapshot;
-mod superblocks;
 mod wrap;
 
 pub use account_code::AccountCode;

@@ -11,7 +11,6 @@ use super::{
     recorder::FrameEnd,
     shadow::Shadow,
     signatures::{ECRECOVER, Signatures},
-    superblocks::{self, Frame},
 };
 use alloy_primitives::{Address, Bytes};
 use revm::{
@@ -41,7 +40,6 @@ pub(super) struct Observed {
     pub(super) shadow: Option<Box<Shadow>>,
     pub(super) signatures: Signatures,
     pub(super) instruments: bool,
-    pub(super) uses_superblocks: bool,
     /// The address of the contract that a creation transaction deploys.
     pub(super) creates_at: Address,
 }
@@ -137,13 +135,9 @@ impl Observed {
         if machine.chain.cheats.as_ref().is_some_and(|cheats| cheats.watches_instructions()) {
             return cheatcodes::run_stepwise(machine, &mut frame.interpreter, instructions, frame.depth + 1);
         }
-        let (handlers, prices) = (instructions.instruction_table(), instructions.gas_table());
         match self.shadow.as_mut().filter(|shadow| !shadow.is_full()) {
             Some(shadow) => shadow.run(machine, &mut frame.interpreter, instructions, frame.depth),
-            None if self.uses_superblocks => {
-                superblocks::interpret(Frame { interpreter: &mut frame.interpreter, host: machine, handlers, prices })
-            }
-            None => frame.interpreter.run_plain(handlers, prices, machine),
+            None => frame.interpreter.run_plain(instructions.instruction_table(), instructions.gas_table(), machine),
         }
     }
 

@@ -49,12 +49,6 @@ impl Executor {
         instrument::steady_gas(self.evm.inner.instruction.instruction_table_mut(), is_steady);
     }
 
-    /// Leaves all instructions to revm's interpreter, for comparison.
-    #[doc(hidden)]
-    pub fn skip_superblocks(&mut self) {
-        self.evm.uses_superblocks = false;
-    }
-
     /// Disables the evaluation of annotations.
     #[doc(hidden)]
     pub fn skip_annotations(&mut self) {

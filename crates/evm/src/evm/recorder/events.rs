@@ -53,12 +53,6 @@ impl Recorder {
         self.arithmetic.is_some()
     }
 
-    /// Whether the instruction at `pc` is instrumented for overflow.
-    #[inline(always)]
-    pub(in crate::evm) fn may_wrap(&self, pc: usize) -> bool {
-        self.arithmetic.as_ref().is_some_and(|sites| sites.site(pc).is_some())
-    }
-
     /// The overflow of the instruction at `pc` on these operands, if any.
     #[inline]
     pub(in crate::evm) fn wraps(&self, pc: usize, opcode: u8, top: U256, below: U256) -> Option<Wrap> {
