@@ -62,11 +62,17 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
     fn go(&mut self, transaction: &Transaction) -> Reached {
         if self.attempt > 1
             && self.attempt.is_multiple_of(2)
+            && self.has_other_states(transaction)
             && let Err(reached) = self.move_elsewhere(transaction)
         {
             return reached;
         }
         self.reach(transaction)
+    }
+
+    /// Whether earlier calls can change the state that a transaction runs on. A fuzz test always starts after `setUp()`.
+    fn has_other_states(&mut self, transaction: &Transaction) -> bool {
+        self.calls().property(transaction.call).is_none_or(|kind| kind.holds_in_all_states())
     }
 
     /// Searches for a variant of `transaction` that reaches the objective, from the current state or another reachable
@@ -128,7 +134,7 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
                 continue;
             }
             let mut moving = Vec::new();
-            if asks && switches.aggressive && self.storage_depth > 0 {
+            if asks && switches.aggressive && self.storage_depth > 0 && self.has_other_states(transaction) {
                 moving = self.search_storage(&assignment, &constraint, &columns, &reads)?;
                 stuck &= moving.is_empty();
             }

@@ -243,3 +243,15 @@ fn a_withdrawal_without_a_debit_is_found_early_on_each_seed() {
         assert!(text.contains("error[ether-theft]"), "{seed}: {text}");
     }
 }
+
+#[test]
+fn a_unit_test_runs_once_beside_a_fuzz_test() {
+    let source = "contract A { uint n; function add(uint8 x) external { if (n < 9) n += x; } }";
+    let test = "contract ATest { A a; function setUp() public { a = new A(); }
+        function test_fixed() public { a.add(1); } function test_fuzzed(uint8 x) public { a.add(x); } }";
+    let report = fuzz(&project(source, test), "--contract=ATest --executions=1000");
+    let tests = report["contracts"][0]["tests"].as_array().unwrap();
+    let runs = |name: &str| tests.iter().find(|it| it["name"] == name).unwrap()["runs"].as_u64().unwrap();
+    assert_eq!(runs("test_fixed"), 1);
+    assert!(runs("test_fuzzed") > 900, "{tests:?}");
+}

@@ -171,6 +171,7 @@ impl Context {
         self.cursor = cursor;
         for shared in poll {
             match shared {
+                Shared::Entry(entry) if !self.can_vary(&entry.transaction) => {}
                 Shared::Entry(entry) => {
                     self.queue_objectives(&entry);
                     self.keep_entry(entry);

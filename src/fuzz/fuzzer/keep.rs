@@ -30,7 +30,8 @@ impl Context {
     pub(super) fn add_entry(&mut self, facts: &Facts<'_>, comes_nearer: bool) {
         let Facts { session, executor, state, transaction, outcome, novelty, .. } = *facts;
         let Novelty { path, edges, covers_more, has_written, .. } = novelty;
-        let missed = self.missed_objectives(executor, outcome);
+        let can_vary = self.can_vary(transaction);
+        let missed = if can_vary { self.missed_objectives(executor, outcome) } else { Vec::new() };
         let taken = PathInfo { path, edges, length: facts.observation().length, covers_more, missed };
         let entry = Arc::new(Entry::new(state.clone(), transaction.clone(), taken, &session.meter));
         if comes_nearer {
@@ -46,9 +47,16 @@ impl Context {
         } else {
             self.successes.add_revert(&entry, executor.observation().blocks.len());
         }
-        self.keep_entry(entry.clone());
+        if can_vary {
+            self.keep_entry(entry.clone());
+        }
         session.share(self.index, Shared::Entry(entry));
         self.follow_evictions();
+    }
+
+    /// Whether mutating an entry can change its run. A unit test has neither arguments to draw nor earlier calls.
+    pub(super) fn can_vary(&self, transaction: &Transaction) -> bool {
+        self.session.harness.calls.property(transaction.call).is_none_or(|it| it.is_drawn() || it.holds_in_all_states())
     }
 
     /// The state after a transaction, if the stage asked for it or the path is new. Queues the invariants that it may break.
