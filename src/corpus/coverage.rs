@@ -167,9 +167,15 @@ impl Coverage {
     pub(crate) fn add(&self, observation: &Observation) -> bool {
         let mut is_new = false;
         let mut before = None;
+        let mut last: Option<(ProgramId, &Reached)> = None;
+        // Consecutive branches and blocks are mostly of one program.
+        let mut of = |program| match last {
+            Some((known, reached)) if known == program => reached,
+            _ => last.insert((program, self.of(program))).1,
+        };
         for branch in &observation.branches {
             let Branch { program, pc, taken, .. } = *branch;
-            is_new |= self.of(program).sides.set(side(pc, taken));
+            is_new |= of(program).sides.set(side(pc, taken));
             let side = Edge::of(branch);
             if let Some(before) = before {
                 self.edge_pairs.set(edge_pair(before, side));
@@ -179,7 +185,7 @@ impl Coverage {
             }
         }
         for &BlockVisit { program, block } in &observation.blocks {
-            is_new |= self.of(program).blocks.set(block.0 as usize);
+            is_new |= of(program).blocks.set(block.0 as usize);
         }
         for (program, pc) in arbitrary_write::proven(observation) {
             is_new |= self.of(program).writes.set(pc as usize);

@@ -7,7 +7,7 @@ use crate::{
     fuzz::session::Session,
     oracle::WriteGoal,
 };
-use alloy_primitives::U256;
+use alloy_primitives::{U256, map::HashMap};
 use std::sync::Arc;
 
 impl Context {
@@ -16,9 +16,13 @@ impl Context {
     pub(super) fn missed_objectives(&self, executor: &Executor, outcome: &Outcome) -> Vec<(Objective, U256)> {
         let session = &self.session;
         let mut missed: Vec<(Objective, U256)> = Vec::new();
-        let mut record_miss = |goal: Objective, cost: U256| match missed.iter_mut().find(|(known, _)| *known == goal) {
-            Some((_, known)) => *known = cost.min(*known),
-            None => missed.push((goal, cost)),
+        let mut positions = HashMap::<Objective, usize>::default();
+        let mut record_miss = |goal: Objective, cost: U256| {
+            let at = *positions.entry(goal).or_insert(missed.len());
+            match missed.get_mut(at) {
+                Some((_, known)) => *known = cost.min(*known),
+                None => missed.push((goal, cost)),
+            }
         };
         let mut before = None;
         let mut turns = 0;

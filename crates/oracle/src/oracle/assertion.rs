@@ -14,7 +14,7 @@ use super::{
 use crate::{
     attack::flatten,
     compile::NodeKind,
-    evm::Status,
+    evm::{FailureKind, Status},
     harness::{Harness, HarnessKind},
     judge::{checks, isolation},
     project::Level,
@@ -96,14 +96,15 @@ impl Oracle for Assertion {
 /// Reports the last `assert` that failed in a failing test or handler call. An `assert` in test code is the test's
 /// verdict, and is left to the `property` oracle.
 fn report_production_assert(harness: &Harness, execution: &Execution<'_>, violations: &mut Violations<'_>) {
-    let last = (0..execution.observation().failures.len()).rev().find_map(|failure| {
+    let failures = &execution.observation().failures;
+    let may_assert = |at: &usize| matches!(failures[*at].kind, FailureKind::Panic(0x01) | FailureKind::Invalid);
+    let last = (0..failures.len()).rev().filter(may_assert).find_map(|failure| {
         let (place, cause) = violations.check(execution, failure)?;
         matches!(cause, Cause::Panic(0x01) | Cause::Invalid(Some(NodeKind::Assert))).then_some((failure, place, cause))
     });
     let Some((failure, place, cause)) = last else { return };
     let (source, suite) = (harness.build.source(place.source), harness.compiled());
-    let runs_in_suite =
-        harness.programs.get(execution.observation().failures[failure].program).contract == harness.contract;
+    let runs_in_suite = harness.programs.get(failures[failure].program).contract == harness.contract;
     let is_test_code = source.is_test
         || (source.foreign && runs_in_suite)
         || (place.source == suite.source && suite.span.contains(place.span));

@@ -4,7 +4,7 @@ use super::{execution::Execution, interface::Trial, violations::Violations, weig
 use crate::{
     attack::flatten,
     code::PANIC_SELECTOR,
-    evm::{CALL_GAS, CREATE_GAS, Call, CallKind, CallNode, CallTarget, Outcome, Status},
+    evm::{CALL_GAS, CREATE_GAS, Call, CallKind, CallNode, CallTarget, FailureKind, Outcome, Status},
     judge::{caveats, checks},
     project::Level,
     witness::{Cause, Evidence, Grounds, Replay, Violation},
@@ -17,7 +17,11 @@ pub(super) fn report_violations(
     violations: &mut Violations<'_>,
     is_own: impl Fn(Cause) -> bool,
 ) {
-    for failure in 0..execution.observation().failures.len() {
+    for (failure, event) in execution.observation().failures.iter().enumerate() {
+        // Locating is slow, and most panics are overflows that no enabled oracle reports.
+        if matches!(event.kind, FailureKind::Panic(code) if !is_own(Cause::Panic(code))) {
+            continue;
+        }
         if let Some((place, cause)) = violations.check(execution, failure).filter(|(_, cause)| is_own(*cause)) {
             violations.add_failure(failure, place, cause);
         }
