@@ -225,15 +225,14 @@ impl Session {
     }
 
     /// Tries to prove the open targets and the contract's uncovered blocks unreachable.
-    pub(crate) fn prove_unreachable(&self) {
+    pub(crate) fn prove_unreachable(&self, stop: &dyn Fn() -> bool) {
         let programs: &Programs = &self.harness.programs;
         let blocks = own_programs(&self.harness).into_iter();
         let blocks = blocks.flat_map(|id| programs.get(id).code_blocks().map(move |block| (id, block)));
         let open: Vec<At> = blocks.filter(|at| self.state_of(*at) == BlockState::Open).collect();
-        let unreachable = self.prove(|lookahead| {
-            open.into_iter().filter(|(program, block)| !lookahead.is_reachable(*program, *block)).collect()
-        });
-        self.shared.set_unreachable(unreachable);
+        if let Some(unreachable) = self.prove(&open, stop) {
+            self.shared.set_unreachable(unreachable);
+        }
     }
 
     /// The functions that were called many times and always reverted, each with its first revert.

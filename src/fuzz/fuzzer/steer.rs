@@ -33,10 +33,6 @@ impl Context {
         if looks && targets.guide() && targets.begin_proofs() {
             session.prove_targets();
         }
-        if looks && session.shared.unreachable().is_none() && session.are_proofs_due() && session.shared.begin_proving()
-        {
-            session.prove_unreachable();
-        }
         if !self.guidance.is_on || self.guidance.version == Some(targets.version()) {
             return;
         }
@@ -135,7 +131,7 @@ pub(super) fn distance_to_target(session: &Session, objective: Objective) -> Tar
     }
     let is_own = session.harness.programs.get(program).contract == session.harness.contract;
     // The graph of a dependency without targets gives no distances.
-    let distance = |lookahead: &mut Lookahead| match !session.is_test_code(program)
+    let distance = |lookahead: &mut Lookahead| match !session.is_large_test(program)
         && (is_own || lookahead.has_targets_in(program))
     {
         true => lookahead.blocks_to_target(program, block),

@@ -3,17 +3,18 @@
 use super::model::Session;
 use crate::{
     code::{ProgramId, Stage},
-    fuzz::schedule::Configuration,
+    fuzz::{schedule::Configuration, target::At},
     harness::HarnessKind,
     lookahead::Lookahead,
 };
 use std::{
+    collections::BTreeSet,
     sync::{PoisonError, atomic::Ordering},
     time::{Duration, Instant},
 };
 
-/// Precise proofs wait `late_proofs` more transactions for this many blocks of a guided contract. Heuristic.
-const BLOCKS_PER_WAIT: u64 = 512;
+/// The blocks of a large program. Heuristic.
+const LARGE: u64 = 512;
 
 impl Session {
     /// Queries the lookahead analysis for the targets that are open now.
@@ -46,7 +47,7 @@ impl Session {
     /// Marks a target as unreachable if the graphs for guidance show that no call can reach it.
     pub(crate) fn prove_targets(&self) {
         self.look_ahead(|lookahead| {
-            self.targets.prove(|(program, block)| self.is_test_code(program) || lookahead.is_reachable(program, block))
+            self.targets.prove(|(program, block)| self.is_large_test(program) || lookahead.is_reachable(program, block))
         });
     }
 
@@ -54,18 +55,29 @@ impl Session {
     pub(crate) fn are_proofs_due(&self) -> bool {
         let programs = &self.harness.programs;
         let blocks = programs.get(programs.id(self.harness.contract, Stage::Runtime)).code_blocks().len() as u64;
-        let waits = if self.targets.guide() { 1 + blocks / BLOCKS_PER_WAIT } else { 1 };
+        let waits = if self.targets.guide() { 1 + blocks / LARGE } else { 1 };
         self.executions() > self.tuning.late_proofs.saturating_mul(waits)
     }
 
-    /// Queries an analysis with precise graphs, after it has decided the open targets.
-    pub(crate) fn prove<T>(&self, ask: impl FnOnce(&mut Lookahead) -> T) -> T {
+    /// Decides the open targets and these blocks by precise graphs, and returns the unreachable blocks. `None` if `stop` ended that.
+    pub(crate) fn prove(&self, blocks: &[At], stop: &dyn Fn() -> bool) -> Option<BTreeSet<At>> {
         let _phase = tracing::trace_span!(target: "phase", "analysis").entered();
         let (started, mut lookahead) = (Instant::now(), Lookahead::new(self.harness.programs.clone(), []));
-        self.targets.prove(|(program, block)| lookahead.is_reachable(program, block));
-        let answer = ask(&mut lookahead);
+        let mut is_stopped = false;
+        let mut is_reachable = |(program, block): At| {
+            if self.is_large_test(program) {
+                return true;
+            }
+            is_stopped = is_stopped || !lookahead.build_graph(program, stop);
+            is_stopped || lookahead.is_reachable(program, block)
+        };
+        // A test contract leaves the code that it calls to the sessions of that code.
+        if self.harness.kind() != HarnessKind::Test {
+            self.targets.prove(&mut is_reachable);
+        }
+        let unreachable = blocks.iter().copied().filter(|at| !is_reachable(*at)).collect();
         self.shared.count_lookahead(started.elapsed());
-        answer
+        (!is_stopped).then_some(unreachable)
     }
 
     /// Lets the analysis order objectives. Until then it does not run, so that tests and the corpus do not wait for it.
@@ -77,12 +89,17 @@ impl Session {
         self.is_steering.load(Ordering::Relaxed)
     }
 
-    /// Whether a program is the test contract of this session or of its world. Such code is large, and has few branches to steer by.
-    pub(crate) fn is_test_code(&self, program: ProgramId) -> bool {
+    pub(crate) fn is_large(&self, program: ProgramId) -> bool {
+        self.harness.programs.get(program).code_blocks().len() as u64 > LARGE
+    }
+
+    /// Whether a program is the large test contract of this session or of its world. Its graph would cost more than it tells.
+    pub(crate) fn is_large_test(&self, program: ProgramId) -> bool {
         let (harness, contract) = (&self.harness, self.harness.programs.get(program).contract);
-        match harness.suite() {
-            Some(suite) => std::sync::Arc::ptr_eq(suite, harness.build.contract(contract)),
-            None => harness.kind() == HarnessKind::Test && contract == harness.contract,
-        }
+        self.is_large(program)
+            && match harness.suite() {
+                Some(suite) => std::sync::Arc::ptr_eq(suite, harness.build.contract(contract)),
+                None => harness.kind() == HarnessKind::Test && contract == harness.contract,
+            }
     }
 }

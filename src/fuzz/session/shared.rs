@@ -62,8 +62,6 @@ pub(crate) struct SessionShared {
     bookkeeping: Mutex<Bookkeeping>,
     /// Whether everything has run, and there is no input to vary.
     finished: AtomicBool,
-    /// Whether the proofs for `unreachable` were started.
-    proving: AtomicBool,
     /// The contract's unreachable blocks, once the proofs have run.
     unreachable: OnceLock<BTreeSet<(ProgramId, BlockId)>>,
     /// Why the contract cannot be deployed, once that is known. Read at every step, so without a lock.
@@ -93,7 +91,6 @@ impl SessionShared {
             tallies: Mutex::default(),
             bookkeeping: Mutex::default(),
             finished: AtomicBool::new(false),
-            proving: AtomicBool::new(false),
             unreachable: OnceLock::new(),
             undeployable: OnceLock::new(),
         }
@@ -226,11 +223,6 @@ impl SessionShared {
     /// Whether nothing is left to run.
     pub(crate) fn is_finished(&self) -> bool {
         self.finished.load(Ordering::Relaxed)
-    }
-
-    /// True for the first caller, which then runs the unreachability proofs.
-    pub(crate) fn begin_proving(&self) -> bool {
-        !self.proving.load(Ordering::Relaxed) && !self.proving.swap(true, Ordering::Relaxed)
     }
 
     /// The unreachable blocks, once the proofs have run.

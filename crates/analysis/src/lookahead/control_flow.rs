@@ -4,121 +4,159 @@
 use super::{
     code::Code,
     domain::Words,
+    jumps::{self, Node},
     reach::{Beyond, Reach},
     state::AbstractState,
-    suffix::{AnalysisLimits, ForwardAnalysis, GraphNode, VisitOrder},
+    suffix::{ForwardAnalysis, GRAPH, VisitOrder},
 };
 use crate::code::BlockId;
 use std::collections::VecDeque;
 
 /// Sentinel for an infinite or unknown distance.
 pub(super) const FAR: u32 = u32::MAX;
-/// The coarse visits that count as one. Heuristic.
-const COARSE_VISITS: u32 = 16;
+/// The nodes of a coarse graph that cost as much as one visit of the forward analysis. Heuristic.
+const NODES_PER_VISIT: usize = 32;
 
-/// The control-flow graph of a program.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Precision {
+    /// Only jumps are resolved.
+    Coarse,
+    /// Branches are refuted too.
+    Precise,
+}
+
+/// The control-flow graph of a program. A block has one node for each calling context.
 #[derive(Debug)]
 pub(super) struct ControlFlowGraph {
     /// The blocks reachable from the entry, including the entry block.
     pub(super) entry: Reach,
-    /// The blocks reachable from each block, including the block itself. Meaningless if any jump target is unknown.
-    from: Vec<Reach>,
     /// Whether every jump target is resolved.
     pub(super) is_complete: bool,
     /// The position of each block in reverse postorder.
     pub(super) place: Vec<u32>,
-    /// The predecessors of each block.
-    before: Vec<Vec<u32>>,
-    /// The exits from the program within each block.
-    beyond: Vec<Reach>,
-    /// The blocks that were visited to build it, with coarse visits at a discount.
+    /// The block of each node.
+    blocks: Vec<BlockId>,
+    successors: Edges,
+    predecessors: Edges,
+    /// The nodes with exits from the program.
+    exits: Vec<(u32, Reach)>,
+    /// The cost of building it, in visits of blocks.
     pub(super) visits: u32,
 }
 
 impl ControlFlowGraph {
-    pub(super) fn new(code: &Code, words: &mut Words, limits: AnalysisLimits) -> Self {
+    /// `None` if `stop` ended the analysis.
+    pub(super) fn new(code: &Code, words: &mut Words, precision: Precision, stop: &dyn Fn() -> bool) -> Option<Self> {
         let count = code.program.blocks.len();
-        let nothing = Reach::nothing(count);
-        if count == 0 {
-            let (from, place, before, beyond) = Default::default();
-            return Self { entry: nothing, from, is_complete: true, place, before, beyond, visits: 0 };
+        if count == 0 || precision == Precision::Coarse {
+            let nodes = if count == 0 { Vec::new() } else { jumps::follow(code, words) };
+            return Some(Self::of(&nodes, count, Reach::nothing(count), (nodes.len() / NODES_PER_VISIT) as u32));
         }
         let state = AbstractState::entry(words);
-        let order = VisitOrder { distance: None, place: None, limits };
+        let order = VisitOrder { distance: None, place: None, limits: GRAPH };
         let mut search = ForwardAnalysis::new(code, words, BlockId(0), 0, &state, order);
-        search.run(None);
-        let ForwardAnalysis { nodes, mut reach, visits, .. } = search;
-        reach.add(BlockId(0));
-        let order = postorder(&nodes);
-        let ahead = closure(&nodes, &order, count);
-        let mut flow = Self {
-            is_complete: !reach.goes_beyond(Beyond::Anything),
-            entry: reach,
-            from: vec![nothing; count],
-            place: vec![FAR; count],
-            before: vec![Vec::new(); count],
-            beyond: vec![Reach::nothing(0); count],
-            visits: if limits.is_coarse { visits / COARSE_VISITS } else { visits },
-        };
-        for (place, node) in (0..).zip(order.iter().rev()) {
-            let at = nodes[*node as usize].block.0 as usize;
-            flow.place[at] = flow.place[at].min(place);
-        }
-        for (node, ahead) in nodes.iter().zip(&ahead) {
-            let at = node.block.0 as usize;
-            flow.from[at].extend(ahead);
-            flow.beyond[at].extend(&node.beyond);
-            for next in &node.next {
-                let next = nodes[*next as usize].block.0 as usize;
-                if !flow.before[next].contains(&node.block.0) {
-                    flow.before[next].push(node.block.0);
-                }
+        search.run_until(|_| stop()).then(|| {
+            let nodes = search.nodes.into_iter().map(|it| Node { block: it.block, next: it.next, beyond: it.beyond });
+            Self::of(&Vec::from_iter(nodes), count, search.reach, search.visits)
+        })
+    }
+
+    fn of(nodes: &[Node], blocks: usize, mut entry: Reach, visits: u32) -> Self {
+        let (mut place, mut edges, mut exits) = (vec![FAR; blocks], Vec::new(), Vec::new());
+        for (position, number) in (0..).zip(postorder(nodes).into_iter().rev()) {
+            let Node { block, next, beyond } = &nodes[number as usize];
+            place[block.0 as usize] = place[block.0 as usize].min(position);
+            entry.add(*block);
+            edges.extend(next.iter().map(|next| (number, *next)));
+            if *beyond != Reach::nothing(0) {
+                entry.extend(beyond);
+                exits.push((number, beyond.clone()));
             }
         }
-        flow
+        Self {
+            is_complete: !entry.goes_beyond(Beyond::Anything),
+            entry,
+            place,
+            blocks: nodes.iter().map(|node| node.block).collect(),
+            successors: Edges::new(nodes.len(), edges.iter().copied()),
+            predecessors: Edges::new(nodes.len(), edges.iter().map(|(from, to)| (*to, *from))),
+            exits,
+            visits,
+        }
     }
 
     /// Its approximate size in memory.
     pub(super) fn bytes(&self) -> usize {
-        self.from.len() * (self.from.len() / 8 + 4 * size_of::<Reach>())
-    }
-
-    /// Whether the graph alone proves that the goal cannot be reached from a block.
-    pub(super) fn rules_out(&self, block: BlockId, goal: &Reach) -> bool {
-        self.is_complete && !self.from[block.0 as usize].meets(goal)
+        size_of::<u32>() * (self.place.len() + 3 * self.blocks.len() + 2 * self.successors.ends.len())
+            + size_of_val(&*self.exits)
     }
 
     /// The blocks reachable from `block` that have an exit of kind `way`. `None` if a jump is unknown.
     pub(super) fn leaving(&self, block: BlockId, way: Beyond) -> Option<Vec<BlockId>> {
-        let ahead = self.from.get(block.0 as usize).filter(|_| self.is_complete)?;
-        let blocks = (0..).map(BlockId).zip(&self.beyond);
-        Some(blocks.filter(|(block, ways)| ahead.contains(*block) && ways.goes_beyond(way)).map(|it| it.0).collect())
+        self.place.get(block.0 as usize).filter(|_| self.is_complete)?;
+        let distance = self.search(&self.successors, self.nodes_of(|it| it == block));
+        let leaving =
+            self.exits.iter().filter(|(_, exits)| exits.goes_beyond(way)).map(|(node, _)| self.blocks[*node as usize]);
+        let mut blocks = Vec::from_iter(leaving.filter(|block| distance[block.0 as usize] != FAR));
+        blocks.sort_unstable();
+        blocks.dedup();
+        Some(blocks)
     }
 
-    /// The distance of each block from the goal, in edges.
+    /// The distance of each block from the goal, in edges. In a complete graph, [`FAR`] proves that there is no path.
     pub(super) fn distances(&self, goal: &Reach) -> Vec<u32> {
-        let mut distance = vec![FAR; self.from.len()];
-        let mut queue = VecDeque::new();
-        for block in 0..self.from.len() as u32 {
-            if goal.contains(BlockId(block)) || self.beyond[block as usize].meets(goal) {
-                distance[block as usize] = 0;
-                queue.push_back(block);
-            }
-        }
-        while let Some(block) = queue.pop_front() {
-            for before in &self.before[block as usize] {
-                if distance[*before as usize] == FAR {
-                    distance[*before as usize] = distance[block as usize] + 1;
-                    queue.push_back(*before);
+        let leaving = self.exits.iter().filter(|(_, exits)| exits.meets(goal)).map(|(node, _)| *node);
+        self.search(&self.predecessors, self.nodes_of(|block| goal.contains(block)).chain(leaving))
+    }
+
+    fn nodes_of(&self, is_wanted: impl Fn(BlockId) -> bool) -> impl Iterator<Item = u32> {
+        (0..self.blocks.len() as u32).filter(move |node| is_wanted(self.blocks[*node as usize]))
+    }
+
+    /// The least distance of each block from these nodes, by breadth-first search.
+    fn search(&self, edges: &Edges, start: impl Iterator<Item = u32>) -> Vec<u32> {
+        let (mut distances, mut seen) = (vec![FAR; self.place.len()], vec![false; self.blocks.len()]);
+        let mut queue = VecDeque::from_iter(start.map(|node| (node as usize, 0)));
+        while let Some((node, distance)) = queue.pop_front() {
+            if !std::mem::replace(&mut seen[node], true) {
+                let least = &mut distances[self.blocks[node].0 as usize];
+                *least = u32::min(distance, *least);
+                for next in edges.of(node) {
+                    queue.push_back((*next as usize, distance + 1));
                 }
             }
         }
-        distance
+        distances
+    }
+}
+
+/// Adjacency lists, in compressed sparse rows.
+#[derive(Debug)]
+struct Edges {
+    offsets: Vec<u32>,
+    ends: Vec<u32>,
+}
+
+impl Edges {
+    fn new(nodes: usize, edges: impl Iterator<Item = (u32, u32)> + Clone) -> Self {
+        let mut offsets = vec![0_u32; nodes + 1];
+        edges.clone().for_each(|(from, _)| offsets[from as usize] += 1);
+        (0..nodes).for_each(|node| offsets[node + 1] += offsets[node]);
+        let mut ends = vec![0; offsets[nodes] as usize];
+        for (from, to) in edges {
+            offsets[from as usize] -= 1;
+            ends[offsets[from as usize] as usize] = to;
+        }
+        Self { offsets, ends }
+    }
+
+    fn of(&self, node: usize) -> &[u32] {
+        &self.ends[self.offsets[node] as usize..self.offsets[node + 1] as usize]
     }
 }
 
 /// The nodes in depth-first postorder.
-fn postorder(nodes: &[GraphNode]) -> Vec<u32> {
+fn postorder(nodes: &[Node]) -> Vec<u32> {
     let mut order = Vec::with_capacity(nodes.len());
     let mut seen = vec![false; nodes.len()];
     let mut open: Vec<(u32, usize)> = Vec::new();
@@ -141,24 +179,4 @@ fn postorder(nodes: &[GraphNode]) -> Vec<u32> {
         }
     }
     order
-}
-
-/// The blocks and exits reachable from each node. Iterates to a fixpoint in postorder, which converges quickly.
-fn closure(nodes: &[GraphNode], order: &[u32], blocks: usize) -> Vec<Reach> {
-    let mut ahead = vec![Reach::nothing(blocks); nodes.len()];
-    for (reach, node) in ahead.iter_mut().zip(nodes) {
-        reach.add(node.block);
-        reach.extend(&node.beyond);
-    }
-    let mut changed = true;
-    while std::mem::take(&mut changed) {
-        for node in order {
-            let mut reach = ahead[*node as usize].clone();
-            for next in &nodes[*node as usize].next {
-                changed |= reach.extend(&ahead[*next as usize]);
-            }
-            ahead[*node as usize] = reach;
-        }
-    }
-    ahead
 }

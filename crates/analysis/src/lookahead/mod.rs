@@ -10,6 +10,7 @@ mod code;
 mod control_flow;
 mod domain;
 mod graph_cache;
+mod jumps;
 mod memory;
 mod prefix;
 mod reach;
@@ -31,14 +32,14 @@ use crate::{
 };
 use alloy_primitives::{U256, map::HashMap, map::HashSet};
 use code::Code;
-use control_flow::ControlFlowGraph;
+use control_flow::{ControlFlowGraph, Precision};
 use domain::{Inputs, Words};
 use prefix::Prefix;
 use reach::{Beyond, Reach};
 use revm::bytecode::opcode;
 use state::AbstractState;
 use std::sync::Arc;
-use suffix::{COARSE_GRAPH, ForwardAnalysis, GRAPH, POINT, VisitOrder};
+use suffix::{ForwardAnalysis, POINT, VisitOrder};
 use targets::{CallsToTarget, TargetBlocks};
 
 /// Split points are limited to this many leading instructions of a path (paper, §5).
@@ -111,6 +112,8 @@ struct TargetDistances {
     goal: Reach,
     /// The distance of each block from the goal, in edges.
     distance: Vec<u32>,
+    /// For each block, whether the graph proves that it does not lead to the goal.
+    is_ruled_out: Vec<bool>,
 }
 
 /// A frame of a path, without its abstract state.
@@ -197,6 +200,18 @@ impl Lookahead {
         self.work.visits + self.graphs.iter().flatten().map(|graph| u64::from(graph.visits)).sum::<u64>()
     }
 
+    /// Builds a program's graph ahead of the queries. Returns false if `stop` ended that.
+    #[doc(hidden)]
+    pub fn build_graph(&mut self, program: ProgramId, stop: &dyn Fn() -> bool) -> bool {
+        let (code, graph) = (self.programs.get(program), &mut self.graphs[program.0 as usize]);
+        if graph.is_none() {
+            let is_coarse = self.is_direct && code.code_blocks().len() > LARGE_PROGRAM;
+            let precision = if is_coarse { Precision::Coarse } else { Precision::Precise };
+            *graph = graph_cache::graph_of(code, self.programs.loose(program), precision, stop);
+        }
+        graph.is_some()
+    }
+
     /// Whether a program has a target block.
     #[doc(hidden)]
     pub fn has_targets_in(&self, program: ProgramId) -> bool {
@@ -240,11 +255,11 @@ impl Lookahead {
     /// target. `u32::MAX` if unknown; `None` if provably no target is reachable before this frame returns.
     pub fn blocks_to_target(&mut self, program: ProgramId, block: BlockId) -> Option<u32> {
         self.prepare(program);
-        match (&self.graphs[program.0 as usize], &self.distances[program.0 as usize]) {
-            (Some(graph), Some(distances)) => {
-                (!graph.rules_out(block, &distances.goal)).then(|| distances.distance[block.0 as usize])
+        match &self.distances[program.0 as usize] {
+            Some(distances) => {
+                (!distances.is_ruled_out[block.0 as usize]).then(|| distances.distance[block.0 as usize])
             }
-            _ => Some(control_flow::FAR),
+            None => Some(control_flow::FAR),
         }
     }
 
@@ -339,7 +354,7 @@ impl Lookahead {
         let index = program.0 as usize;
         let (Some(graph), Some(distances)) = (&self.graphs[index], &self.distances[index]) else { return true };
         self.work.questions += 1;
-        if graph.rules_out(block, &distances.goal) {
+        if distances.is_ruled_out[block.0 as usize] {
             self.work.by_graph += 1;
             return false;
         }
@@ -394,11 +409,13 @@ impl Lookahead {
             let holds_targets = self.has_targets_in(program);
             let calls = if self.is_direct && holds_targets { CallsToTarget::default() } else { self.calls_to_target() };
             let goal = self.targets.goal(&self.programs, program, calls);
-            let mut distance = self.graph(program).distances(&goal);
+            let graph = self.graph(program);
+            let mut distance = graph.distances(&goal);
+            let is_ruled_out = distance.iter().map(|edges| graph.is_complete && *edges == control_flow::FAR).collect();
             if self.is_direct && !holds_targets {
                 distance.fill(control_flow::FAR);
             }
-            self.distances[program.0 as usize] = Some(TargetDistances { goal, distance });
+            self.distances[program.0 as usize] = Some(TargetDistances { goal, distance, is_ruled_out });
         }
     }
 
@@ -410,10 +427,8 @@ impl Lookahead {
     }
 
     fn graph(&mut self, program: ProgramId) -> &ControlFlowGraph {
-        let code = self.programs.get(program);
-        let limits = if self.is_direct && code.code_blocks().len() > LARGE_PROGRAM { COARSE_GRAPH } else { GRAPH };
-        let cached = || graph_cache::graph_of(code, self.programs.loose(program), limits);
-        self.graphs[program.0 as usize].get_or_insert_with(cached)
+        self.build_graph(program, &|| false);
+        self.graphs[program.0 as usize].as_ref().expect("nothing stops the analysis")
     }
 
     /// The calls that may lead to a target.

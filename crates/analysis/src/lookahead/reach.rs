@@ -62,14 +62,9 @@ impl Reach {
         self.exits & other.exits != 0 || self.bits.iter().zip(&other.bits).any(|(a, b)| a & b != 0)
     }
 
-    /// Adds the elements of `other`. Returns whether the set grew.
-    pub(super) fn extend(&mut self, other: &Self) -> bool {
-        let mut new = other.exits & !self.exits != 0;
+    /// Adds the elements of `other`.
+    pub(super) fn extend(&mut self, other: &Self) {
         self.exits |= other.exits;
-        for (a, b) in self.bits.iter_mut().zip(&other.bits) {
-            new |= *b & !*a != 0;
-            *a |= b;
-        }
-        new
+        self.bits.iter_mut().zip(&other.bits).for_each(|(a, b)| *a |= b);
     }
 }

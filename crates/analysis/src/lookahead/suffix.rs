@@ -16,22 +16,18 @@ use revm::bytecode::opcode;
 use std::collections::BTreeSet;
 
 /// The bounds of one analysis.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy)]
 pub(super) struct AnalysisLimits {
     /// The most calling contexts per block. Recursion needs one per depth.
     contexts: u32,
     /// The most block states visited.
     pub(super) visits: u32,
-    /// Whether a state keeps only the constants on its stack from block to block.
-    pub(super) is_coarse: bool,
 }
 
 /// The bounds for the control-flow graph of a program, which is made once. Heuristic.
-pub(super) const GRAPH: AnalysisLimits = AnalysisLimits { contexts: 512, visits: 32_768, is_coarse: false };
-/// The bounds for a graph that resolves jumps, but refutes few branches. Heuristic.
-pub(super) const COARSE_GRAPH: AnalysisLimits = AnalysisLimits { contexts: 4_096, visits: 65_536, is_coarse: true };
+pub(super) const GRAPH: AnalysisLimits = AnalysisLimits { contexts: 512, visits: 32_768 };
 /// The bounds for one point of a path. Heuristic.
-pub(super) const POINT: AnalysisLimits = AnalysisLimits { contexts: 256, visits: 1_024, is_coarse: false };
+pub(super) const POINT: AnalysisLimits = AnalysisLimits { contexts: 256, visits: 1_024 };
 
 /// How often one return address may occur on the stack before the analysis gives up on the recursion. Heuristic.
 const MAX_RECURSION: usize = 12;
@@ -122,8 +118,12 @@ impl<'a> ForwardAnalysis<'a> {
 
     /// Runs to a fixpoint, or until it meets `goal`. Returns whether the result is complete.
     pub(super) fn run(&mut self, goal: Option<&Reach>) -> bool {
-        let is_met = |reach: &Reach| goal.is_some_and(|goal| reach.meets(goal));
-        while !is_met(&self.reach) {
+        self.run_until(|reach| goal.is_some_and(|goal| reach.meets(goal)))
+    }
+
+    /// Runs to a fixpoint, or until `ends` holds. Returns whether the result is complete.
+    pub(super) fn run_until(&mut self, ends: impl Fn(&Reach) -> bool) -> bool {
+        while !ends(&self.reach) {
             let Some((_, node)) = self.queue.pop_first() else { return true };
             self.visits += 1;
             if self.visits > self.order.limits.visits {
@@ -226,7 +226,7 @@ impl<'a> ForwardAnalysis<'a> {
 
     /// Propagates a state into a block. `None` if the block has too many calling contexts.
     fn flow(&mut self, block: BlockId, from: u32, state: &AbstractState) -> Option<u32> {
-        let state = if self.order.limits.is_coarse { state.coarse(self.words) } else { state.canonical(self.words) };
+        let state = state.canonical(self.words);
         let destinations: Vec<(u32, Word)> = (0_u32..)
             .zip(&state.stack)
             .filter(|(_, word)| self.code.is_destination(self.words, **word))

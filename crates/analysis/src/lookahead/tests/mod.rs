@@ -179,6 +179,23 @@ fn builds_share_the_graph_of_equal_code_at_equal_cost() {
     assert!(Arc::ptr_eq(&first, &again) && !Arc::ptr_eq(&first, &other));
 }
 
+#[test]
+fn a_shared_function_returns_only_to_its_caller_in_both_graphs() {
+    let deployed = Deployed::assembled(
+        "callvalue @other jumpi near: @target @shared 0xffffffff and jump target: stop
+        other: @end @shared jump end: stop shared: 7 dup2 swap1 pop jump",
+    );
+    let program = deployed.programs.get(deployed.runtime);
+    assert!(graph_cache::graph_of(program, &[], Precision::Precise, &|| true).is_none());
+    let mut goal = Reach::nothing(program.blocks.len());
+    goal.add(deployed.block("target").1);
+    for precision in [Precision::Coarse, Precision::Precise] {
+        let graph = graph_cache::graph_of(program, &[], precision, &|| false).unwrap();
+        let distances = ["near", "shared", "other"].map(|it| graph.distances(&goal)[deployed.block(it).1.0 as usize]);
+        assert_eq!((graph.is_complete, distances), (true, [2, 1, control_flow::FAR]), "{precision:?}");
+    }
+}
+
 /// Checks whether a program may send ether, whatever the state and the calldata.
 fn may_send_ether(text: &str, expected: bool) {
     let deployed = Deployed::assembled(text);

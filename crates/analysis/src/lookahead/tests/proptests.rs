@@ -208,7 +208,7 @@ proptest! {
         let text = write(&blocks);
         let mut deployed = Deployed::assembled(&text);
         let mut lookahead = Lookahead::new(deployed.programs.clone(), []);
-let coarse = graph_cache::graph_of(deployed.programs.get(deployed.runtime), &[], COARSE_GRAPH);
+let coarse = graph_cache::graph_of(deployed.programs.get(deployed.runtime), &[], Precision::Coarse, &|| false).unwrap();
         let rich = U256::from(1_000_000);
         for (a, b) in inputs {
             deployed.state = deployed.state.with_balance(deployed.address, rich);
