@@ -72,6 +72,28 @@ fn findings_after(project: &Project, edits: &[(&str, &str)], contracts: &[&str])
 }
 
 #[test]
+fn the_sequences_that_reach_the_parts_of_an_edit_are_spliced() {
+    let lock = |n: u32| {
+        format!(
+            "uint8 step{n};
+        function turn{n}(uint64 key) external {{
+            if (step{n} == 0 && key == 700{n}) step{n} = 1;
+            else if (step{n} == 1 && key == 800{n}) step{n} = 2;
+            else if (step{n} == 2 && key == 900{n}) step{n} = 3;
+            else step{n} = 0;
+        }}
+        function open{n}() external {{ require(step{n} == 3); step{n} = 0; /*{n}*/ }}\n"
+        )
+    };
+    let source =
+        format!("pragma solidity ^0.8.20; contract Meter {{ uint256 seen; {} }}", [1, 2, 3].map(lock).concat());
+    let project = Project::files(&[("src/Meter.sol", &source)]);
+    let edits = [("/*1*/", "seen = 1;"), ("/*2*/", "if (seen == 1) seen = 2;"), ("/*3*/", "assert(seen != 2);")];
+    let found = findings_after(&project, &edits, &[]);
+    assert!(matches!(found[..], [(_, ..5_000)]), "{found:?}");
+}
+
+#[test]
 fn a_test_that_reverted_in_the_edited_code_goes_before_other_tests_and_the_corpus() {
     let project = project(
         "contract ZTest is Base {

@@ -1,18 +1,19 @@
 //! [`Guidance`] is the state with which a fuzzer is guided to its targets.
 
-use super::feedback::{Facts, Feedback};
+use super::{
+    feedback::{Facts, Feedback},
+    target_calls::TargetCalls,
+};
 use crate::{
     corpus::Entry,
     fuzz::{schedule::Schedule, session::Session, target::At},
-    input::CallId,
 };
-use alloy_primitives::map::HashSet;
 use std::sync::Arc;
 
 /// Lookahead may visit one block for this much gas that the fuzzer has spent. Heuristic.
 const GAS_PER_VISIT: u64 = 400_000;
-/// The visits that a contract with targets in its own code gets in advance. Any other has to earn as many before its first
-/// analysis, which builds the graphs of a whole path. Heuristic.
+/// The visits that a small contract with targets in its own code gets in advance. Any other has to earn a quarter of them before
+/// its first analysis, which builds the graphs of a whole path. Heuristic.
 const ADVANCE: i64 = 8_192;
 
 /// The schedule of one fuzzer and the entry that it picked.
@@ -27,10 +28,9 @@ pub(super) struct Guidance {
     pub(super) looks: u64,
     /// The advance, less the blocks that those runs visited.
     pub(super) visits_left: i64,
-    /// The blocks of the targets that were open at the start.
-    targets: HashSet<At>,
-    /// The functions that have changed state in a call that entered a target.
-    pub(super) callers: Vec<CallId>,
+    pub(super) calls: TargetCalls,
+    /// The transactions that spliced those calls.
+    pub(super) spliced: u64,
     /// The version of the targets for which the objectives' distances were computed.
     pub(super) version: Option<u64>,
     /// The number of corpus removals already applied to the schedule.
@@ -41,15 +41,17 @@ impl Guidance {
     pub(super) fn new(session: &Session) -> Self {
         let techniques = session.techniques;
         let guiding = if session.targets.guide() { session.targets.open_blocks() } else { Vec::new() };
-        let is_own = |(program, _): &At| session.harness.programs.get(*program).contract == session.harness.contract;
+        let is_own = |(program, _): &At| {
+            session.harness.programs.get(*program).contract == session.harness.contract && !session.is_large(*program)
+        };
         Self {
             is_on: session.targets.guide(),
             schedule: Schedule::new(techniques.lookahead, techniques.rare_split_points),
             picked: None,
             looks: 0,
-            visits_left: if guiding.iter().any(is_own) { ADVANCE } else { -ADVANCE },
-            targets: guiding.into_iter().collect(),
-            callers: Vec::new(),
+            visits_left: if guiding.iter().any(is_own) { ADVANCE } else { -ADVANCE / 4 },
+            calls: TargetCalls::of(guiding),
+            spliced: 0,
             version: None,
             departures: 0,
         }
@@ -66,15 +68,9 @@ impl Feedback for Guidance {
         if !self.is_on {
             return;
         }
-        let (observation, call) = (facts.observation(), facts.transaction.call);
-        self.schedule.count(observation);
-        if facts.novelty.new_path
-            && facts.novelty.has_written
-            && !self.callers.contains(&call)
-            && facts.session.harness.calls.can_change_state(call)
-            && observation.blocks.iter().any(|visit| self.targets.contains(&(visit.program, visit.block)))
-        {
-            self.callers.push(call);
+        self.schedule.count(facts.observation());
+        if facts.novelty.new_path && facts.novelty.has_written {
+            self.calls.add(facts);
         }
     }
 }

@@ -39,6 +39,7 @@ mod small_numbers;
 mod stages;
 mod steer;
 mod successes;
+mod target_calls;
 mod unpaid;
 mod withdrawals;
 

@@ -15,7 +15,7 @@ pub(crate) enum Priority {
     Corpus,
     /// The other unit tests.
     OtherTests,
-    /// The runs that fuzz tests need in order to pass, and slow unit tests.
+    /// The runs that fuzz tests need in order to pass, slow unit tests, and the first search for a new assertion's failure.
     FuzzRuns,
     /// Everything else.
     #[default]

@@ -31,7 +31,8 @@ impl Stage for Aim {
     /// Waits for the search's first attempt at a branch near a target, since most branches need no other state.
     fn is_due(&mut self, cx: &mut Context) -> bool {
         cx.sync_targets();
-        let share = (cx.clock + 3 * cx.clock.min(EARLY)) / 8;
+        let clock = cx.clock.saturating_sub(cx.guidance.spliced);
+        let share = (clock + 3 * clock.min(EARLY)) / 8;
         cx.guidance.is_on
             && cx.session.techniques.orders_objectives()
             && self.spent < share
@@ -40,7 +41,7 @@ impl Stage for Aim {
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
         let (entry, before) = (cx.search.queue.entry_on_way(&cx.session.coverage, &mut cx.rng), budget.left());
-        if !cx.guidance.callers.is_empty() && cx.rng.random() {
+        if cx.guidance.calls.functions() > 0 && cx.rng.random() {
             chain(cx, executor, budget, caller_of_targets, entry.as_deref());
         } else if let Some(entry) = entry {
             try_other_states(cx, executor, &entry, budget);
@@ -51,8 +52,8 @@ impl Stage for Aim {
 
 /// A successful call, mostly of a function that runs targets. The lines of one edit tend to depend on each other's writes.
 fn caller_of_targets(cx: &mut Context) -> Option<Arc<Entry>> {
-    let caller = cx.guidance.callers.choose(&mut cx.rng).filter(|_| cx.rng.random_ratio(3, 4));
-    caller.and_then(|call| cx.successes.example_of(*call, &mut cx.rng)).or_else(|| cx.successes.any_writer(&mut cx.rng))
+    let caller = cx.guidance.calls.function(&mut cx.rng).filter(|_| cx.rng.random_ratio(3, 4));
+    caller.and_then(|call| cx.successes.example_of(call, &mut cx.rng)).or_else(|| cx.successes.any_writer(&mut cx.rng))
 }
 
 /// Runs a chain of calls that write slots which the entry's call reads, and retries the entry's call after each.

@@ -17,6 +17,7 @@ mod mutate_last;
 mod mutate_sequence;
 mod pay_in;
 mod prerequisites;
+mod proofs;
 mod recombine;
 mod recorded;
 mod rehearsed;
@@ -25,6 +26,7 @@ mod replay;
 mod search;
 mod seed;
 mod sign;
+mod splice;
 mod stage;
 mod unblock;
 mod uninitialized;
@@ -58,6 +60,7 @@ impl Stages {
             ("rehearsed", Box::new(rehearsed::Rehearsed::default())),
             ("uninitialized", Box::new(uninitialized::Uninitialized::default())),
             ("sign", Box::new(sign::Sign::of(cx))),
+            ("splice", Box::new(splice::Splice::default())),
             ("redeploy", Box::new(deploy::Redeploy)),
             ("answer", Box::new(answer::Answer)),
             ("pay-in", Box::new(pay_in::PayIn)),
@@ -65,6 +68,7 @@ impl Stages {
             ("finish", Box::new(finish::Finish)),
             ("backlog", Box::new(backlog::Backlog)),
             ("counters", Box::new(counters::Counters::of(cx))),
+            ("proofs", Box::new(proofs::Proofs)),
             ("aim", Box::new(aim::Aim::default())),
             ("prerequisites", Box::new(prerequisites::Prerequisites::default())),
             ("search", Box::new(search::JustMissed::new(cx.session.tuning.clone()))),
