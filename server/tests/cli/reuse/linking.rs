@@ -108,3 +108,15 @@ fn an_updated_code_hash_recompiles_the_contract_that_it_may_stand_for() {
     editor.build(&workspace);
     assert_eq!(workspace.compiled(), ["src/Factory.sol", "src/Hash.sol", "src/IFactory.sol", "src/Pair.sol"]);
 }
+
+#[test]
+fn a_build_does_not_take_over_the_last_files_of_the_background() {
+    let large = format!("// {}\ncontract Large {{}}", "long ".repeat(30_000));
+    let workspace = Workspace::new(&[FILES[0], ("src/Large.sol", &large), ("src/Small.sol", "contract Small {}")]);
+    let mut editor = Editor::open(&workspace);
+    assert_eq!(editor.build(&workspace).later.len(), 2);
+    std::fs::remove_file(workspace.path("src/Large.sol")).unwrap();
+    workspace.edit("src/Small.sol", "{}", "{ uint n; }");
+    assert_eq!(Vec::from_iter(editor.build(&workspace).later), ["src/Small.sol"]);
+    assert!(editor.complete(&workspace).failed.is_empty());
+}

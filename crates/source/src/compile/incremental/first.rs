@@ -16,10 +16,12 @@ const SMALL: usize = 100_000;
 const SMALL_WITH_IMPORTS: usize = 300_000;
 
 /// The `production` files that can be deferred: not yet `built`, and not imported by a built file or the `open` file.
+/// Those that the last build left for `later` stay deferred however few remain, since a job may be compiling them.
 pub(super) fn deferrable(
     graph: &Graph,
     production: &[PendingFile],
     built: &BTreeSet<String>,
+    later: &BTreeSet<String>,
     open: Option<&Path>,
 ) -> BTreeSet<FileId> {
     let is_open = |name: &str| graph.files.get(wrapped_file(name)).is_some_and(|file| Some(&*file.path) == open);
@@ -33,5 +35,5 @@ pub(super) fn deferrable(
     let imported = graph.closures.union(rest.iter().copied());
     let is_large =
         bytes(&mut rest.iter().copied()) > SMALL || bytes(&mut imported.difference(&needed)) > SMALL_WITH_IMPORTS;
-    if is_large { rest } else { BTreeSet::new() }
+    if is_large || rest.iter().any(|id| later.contains(graph.closures.name(*id))) { rest } else { BTreeSet::new() }
 }

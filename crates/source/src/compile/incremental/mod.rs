@@ -71,6 +71,8 @@ pub struct IncrementalCompiler {
     open: Option<PathBuf>,
     /// The production files that a build has waited for or contained.
     built: BTreeSet<String>,
+    /// The files that the last build left to the background.
+    later: BTreeSet<String>,
     /// Files that do not compile without via-IR.
     needs_via_ir: BTreeSet<String>,
     /// Tests that could not be linked. They are recompiled instead.
@@ -111,6 +113,7 @@ impl IncrementalCompiler {
             changed: BTreeSet::new(),
             open: None,
             built: BTreeSet::new(),
+            later: BTreeSet::new(),
             needs_via_ir: BTreeSet::new(),
             unlinkable: BTreeSet::new(),
             linked: BTreeSet::new(),
@@ -250,7 +253,7 @@ impl IncrementalCompiler {
         let (mut deferred, mut production): (Vec<_>, Vec<_>) =
             units.into_iter().partition(|unit| tests.contains(&unit.id));
         let production_names: Vec<&str> = production.iter().map(|unit| graph.closures.name(unit.id)).collect();
-        let rest = first::deferrable(graph, &production, &self.built, self.open.as_deref());
+        let rest = first::deferrable(graph, &production, &self.built, &self.later, self.open.as_deref());
         deferred.extend(production.extract_if(.., |unit| rest.contains(&unit.id)));
         let incremental = Incremental { inlining: &inlining, is_cancelled, only_cached: false, is_last: false };
         self.compiler.compile(&mut compilation, production, Some(incremental));
@@ -259,6 +262,7 @@ impl IncrementalCompiler {
         (backlog.tests, backlog.production) = compilation.uncached.drain(..).partition(|file| tests.contains(&file.id));
         self.defer(&mut compilation, &mut backlog, &(&tests | &rest));
         let built = production_names.into_iter().filter(|name| !compilation.later.contains(*name));
+        self.later.clone_from(&compilation.later);
         self.built.extend(built.map(str::to_owned));
 
         let fast: BTreeSet<_> = compilation.fast.iter().map(|id| &graph.file(*id).path).collect();
