@@ -149,7 +149,7 @@ impl<'a> Tree<'a> {
         let fields =
             fields.filter(|(key, _)| !matches!(key.as_str(), "documentation" | "typeDescriptions" | "typeName"));
         let values = fields.flat_map(|(_, value)| value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice));
-        values.chain(self.0.as_array().into_iter().flatten()).filter(|value| value.get("nodeType").is_some()).map(Self)
+        values.chain(self.0.as_array().into_iter().flatten()).map(Self).filter(|it| !it.field("nodeType").is_null())
     }
 
     /// This node and all below it, outer before inner.
@@ -173,12 +173,12 @@ impl<'a> Tree<'a> {
 
     /// The compiler's id, unique among the sources that were compiled together.
     pub(crate) fn id(self) -> Option<i64> {
-        self.0["id"].as_i64()
+        self.field("id").as_i64()
     }
 
     /// The id of the declaration that a name refers to.
     pub(crate) fn referenced(self) -> Option<i64> {
-        self.0["referencedDeclaration"].as_i64()
+        self.field("referencedDeclaration").as_i64()
     }
 
     /// The name of a definition or an identifier.
@@ -188,12 +188,12 @@ impl<'a> Tree<'a> {
 
     /// `b` for both `b` and `a.b`.
     pub(crate) fn last_name(self) -> &'a str {
-        self.0["memberName"].as_str().unwrap_or_else(|| self.name())
+        self.field("memberName").as_str().unwrap_or_else(|| self.name())
     }
 
     /// The qualified name of a type: `Vault.Position`.
     pub(crate) fn canonical_name(self) -> &'a str {
-        self.0["canonicalName"].as_str().unwrap_or_else(|| self.name())
+        self.field("canonicalName").as_str().unwrap_or_else(|| self.name())
     }
 
     /// The type of an expression or variable, as in the compiler's messages.
@@ -244,12 +244,12 @@ impl<'a> Tree<'a> {
 
     /// The names that a source declares or imports.
     pub(crate) fn symbols(self) -> impl Iterator<Item = &'a str> {
-        self.0["exportedSymbols"].as_object().into_iter().flatten().map(|(name, _)| name.as_str())
+        self.field("exportedSymbols").as_object().into_iter().flatten().map(|(name, _)| name.as_str())
     }
 
     /// The NatSpec comment, which is a plain string before 0.6.3.
     pub(crate) fn documentation(self) -> &'a str {
-        self.0["documentation"].as_str().unwrap_or_else(|| self.child("documentation").text("text"))
+        self.field("documentation").as_str().unwrap_or_else(|| self.child("documentation").text("text"))
     }
 
     /// The expression without enclosing parentheses.
@@ -343,19 +343,25 @@ impl<'a> Tree<'a> {
     }
 
     fn child(self, key: &str) -> Self {
-        Self(&self.0[key])
+        Self(self.field(key))
     }
 
     fn list(self, key: &str) -> Trees<'a> {
-        Trees(self.0[key].as_array().map_or(&[], Vec::as_slice))
+        Trees(self.field(key).as_array().map_or(&[], Vec::as_slice))
     }
 
     fn text(self, key: &str) -> &'a str {
-        self.0[key].as_str().unwrap_or("")
+        self.field(key).as_str().unwrap_or("")
     }
 
     fn flag(self, key: &str) -> bool {
-        self.0[key] == true
+        *self.field(key) == true
+    }
+
+    /// A node has about ten fields, so a scan is faster than hashing the key.
+    fn field(self, key: &str) -> &'a Value {
+        let found = self.0.as_object().and_then(|fields| fields.iter().find(|(name, _)| *name == key));
+        found.map_or(&Value::Null, |(_, value)| value)
     }
 }
 
