@@ -19,6 +19,7 @@ use super::{
     link,
     message::Message,
     progress::{CompileStage, StageReporter},
+    shifted_maps,
     solc::{Solc, SolcError},
     standard_json::{self, CodeGeneration, Request},
 };
@@ -468,7 +469,8 @@ impl<'a> Batch<'a> {
         }
         let started = Instant::now();
         let solc = |input: &Value| self.solc.compile(input, self.is_cancelled);
-        let run = |input: &Value| import_order::compile(graph, input, &solc);
+        let ordered = |input: &Value| import_order::compile(graph, input, &solc);
+        let run = |input: &Value| shifted_maps::compile(input, self.solc.version(), &ordered);
         let (mut output, mut annotations) =
             match annotated::compile(graph, (&request, &input), self.solc.version(), &run) {
                 Err(SolcError::Threw { message, .. }) => return Ok(vec![Message::without_location(project, message)]),

@@ -43,6 +43,7 @@ mod progress;
 mod published;
 mod releases;
 mod search_path;
+mod shifted_maps;
 mod solc;
 mod solc_input;
 mod standard_json;

@@ -4,4 +4,5 @@
 
 mod artifacts;
 mod linking;
+mod source_maps;
 mod workspace;

@@ -4,6 +4,7 @@ use crate::compile::{
     build::SourceId,
     closures::FileId,
     graph::Graph,
+    shifted_maps::fits,
     standard_json::{decode, read_source_map},
 };
 use serde::{Deserialize, Serialize};
@@ -84,19 +85,11 @@ impl Object {
             && self.immutable_references.values().flatten().all(is_blank)
     }
 
-    /// Whether the source map stays within the texts, and ends where the instructions do.
+    /// Whether the source map fits the code and stays within the texts.
     fn is_mapped(&self, graph: &Graph, ids: &BTreeMap<u32, FileId>) -> bool {
         let lengths = Vec::from_iter(ids.values().map(|id| graph.file(*id).text.len()));
         let map = read_source_map(&self.source_map, &ids.keys().copied().zip((0..).map(SourceId)).collect());
-        let code = decode(&self.object);
-        let end = map.iter().try_fold(0, |at, _| match *code.get(at)? {
-            push @ 0x60..=0x7f => Some(at + usize::from(push - 0x60) + 2),
-            _ => Some(at + 1),
-        });
-        // INVALID, or STOP before solc 0.5, separates the instructions from any data.
-        let is_complete = end.is_some_and(|end| matches!(code.get(end..), Some([] | [0xfe | 0, ..])));
-        code.is_empty()
-            || is_complete
-                && map.iter().all(|it| it.source.is_none_or(|id| it.span.end as usize <= lengths[id.0 as usize]))
+        fits(&map, &decode(&self.object))
+            && map.iter().all(|it| it.source.is_none_or(|id| it.span.end as usize <= lengths[id.0 as usize]))
     }
 }

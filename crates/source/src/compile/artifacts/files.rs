@@ -14,7 +14,7 @@ pub(super) fn read<T: DeserializeOwned>(path: &Path) -> Option<T> {
     let length = path.metadata().ok().filter(|it| it.is_file() && it.len() <= MAX_BYTES)?.len();
     let mut bytes = Vec::with_capacity(length as usize);
     File::open(path).ok()?.take(length).read_to_end(&mut bytes).ok()?;
-    serde_json::from_slice(&bytes).inspect_err(|error| tracing::debug!("{} is not used: {error}", path.display())).ok()
+    serde_json::from_slice(&bytes).ok()
 }
 
 /// Reads a file unless it was changed after the tool had `finished`.
