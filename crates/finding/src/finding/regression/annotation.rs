@@ -2,7 +2,7 @@
 //! Values that a fix cannot change are taken from the finding as constants.
 
 use super::{
-    layout::{Data, Lines},
+    layout::{Data, Lines, WIDTH},
     pin::Pin,
 };
 use crate::{
@@ -99,7 +99,31 @@ pub(super) fn pin(
     let [before, mut after] = writer.lines;
     after.line(&format!("// {clause}"));
     after.require(&condition, message);
-    Ok(Pin { before: before.text, after: after.text })
+    Ok(tidied(&layout, [before, after]))
+}
+
+/// Names the slots of namespaces, and exempts the statements that are still too long from `forge fmt`.
+fn tidied(layout: &Layout, lines: [Lines; 2]) -> Pin {
+    let (mut texts, mut slots) = (lines.map(|it| it.text), Lines::default());
+    for field in layout.namespaces.values().flatten() {
+        let slot = field.begin >> 5_usize;
+        if slot.bit_len() > 192 && texts.iter().any(|it| it.contains(&slot.to_string())) {
+            let name = unused_name(&format!("{}Slot", field.name.trim_start_matches('_')), &slots);
+            slots.line(&format!("uint256 {name} = {slot:#x};"));
+            texts = texts.map(|it| it.replace(&slot.to_string(), &name));
+        }
+    }
+    let exempted = |line: &str| match line.len() > WIDTH && line.ends_with(';') {
+        true => format!("{}// forgefmt: disable-next-line\n{line}\n", &line[..line.len() - line.trim_start().len()]),
+        false => format!("{line}\n"),
+    };
+    let [before, after] = texts.map(|it| String::from_iter(it.lines().map(exempted)));
+    Pin { before: slots.text + &before, after }
+}
+
+fn unused_name(stem: &str, lines: &Lines) -> String {
+    let mut names = std::iter::once(stem.to_owned()).chain((2..).map(|number| format!("{stem}{number}")));
+    names.find(|it| !lines.text.contains(&format!(" {it} ="))).unwrap_or_default()
 }
 
 /// An expression of the test. Its integers have 256 bits.
@@ -149,11 +173,14 @@ impl<'a> Writer<'a> {
         let ending = if self.broken.has_reverted { "success" } else { "!success" };
         let assertion = match code {
             Some(code) if is_iff => format!("success != ({code})"),
-            Some(code) => format!("{ending} || !({code})"),
+            Some(code) => {
+                after.line(&format!("if (!({code})) return;"));
+                ending.to_owned()
+            }
             None => ending.to_owned(),
         };
         after.require(&assertion, message);
-        Pin { before: before.text, after: after.text }
+        tidied(self.layout, [before, after])
     }
 
     fn term(&mut self, expression: &Expression) -> Result<Term> {
@@ -451,15 +478,15 @@ impl<'a> Writer<'a> {
     /// a quantifier there is none, to spare the stack.
     fn variable(&mut self, stem: &str, code: String, class: Class) -> Term {
         if self.bound.is_some() {
-            return Term { code: format!("{}({code})", type_name(class)), class };
+            let is_typed = matches!(class, Class::Address | Class::Bytes(_));
+            return Term { code: if is_typed { code } else { format!("{}({code})", type_name(class)) }, class };
         }
         if let Some(known) = self.variables.get(&(self.is_old, code.clone())) {
             return known.clone();
         }
         let lines = &mut self.lines[usize::from(!self.is_old)];
         let first = format!("{}{}", stem.trim_start_matches('_'), if self.is_old { "Before" } else { "After" });
-        let mut names = std::iter::once(first.clone()).chain((2..).map(|number| format!("{first}{number}")));
-        let name = names.find(|it| !lines.text.contains(&format!(" {it} ="))).unwrap_or_default();
+        let name = unused_name(&first, lines);
         lines.line(&format!("{} {name} = {code};", type_name(class)));
         self.variables.entry((self.is_old, code)).or_insert(Term { code: name, class }).clone()
     }

@@ -9,7 +9,7 @@ use alloy_primitives::hex;
 use std::fmt::Write;
 
 /// The widest line, in bytes: the default of `forge fmt`.
-const WIDTH: usize = 120;
+pub(super) const WIDTH: usize = 120;
 
 /// An expression of type `bytes`.
 #[derive(Debug)]
