@@ -22,7 +22,7 @@ const OFFSET_BITS: usize = 32;
 /// Integers up to this bound are tried as constant keys.
 const SMALL_KEYS: u64 = 32;
 /// The most mappings whose constant keys are cached. Heuristic.
-const MAX_CACHED: usize = 256;
+const MAX_CACHED: usize = 1_024;
 
 #[derive(Debug, Default)]
 pub(super) struct Keys {
@@ -111,18 +111,26 @@ impl Keys {
         let changed = loaded.into_iter().flat_map(|it| &it.storage).map(|(slot, it)| (*slot, it.present_value));
         let kept = state.storage_of(account).filter(|(slot, _)| loaded.is_none_or(|it| !it.storage.contains_key(slot)));
         let (mut keys, mut unexplained) = (BTreeSet::new(), Vec::new());
+        // The mapping that holds this one, if any.
+        let mut outer: Option<U256> = None;
         let nonzero = changed.chain(kept).filter(|(slot, word)| !word.is_zero() && is_hashed(*slot));
         for slot in nonzero.map(|(slot, _)| slot).chain(zero) {
             let path = state.mapping_path(slot).cloned().or_else(|| self.path(slot));
             let path = path.as_deref().unwrap_or_default();
-            match path.iter().find(|(parent, _)| *parent == mapping) {
-                Some((_, key)) => drop(keys.insert(key.clone())),
+            match path.iter().position(|(parent, _)| *parent == mapping) {
+                Some(at) => {
+                    keys.insert(path[at].1.clone());
+                    outer = outer.or(path.get(at + 1).filter(|(_, key)| key.len() == 32).map(|(parent, _)| *parent));
+                }
                 None => unexplained.extend(
                     Some(path.last().map_or(slot, |(root, _)| *root)).filter(|it| is_hashed(*it) && *it != mapping),
                 ),
             }
         }
-        if let Some(program) = recorder.program().filter(|_| !unexplained.is_empty()) {
+        // The optimizer can precompute the slots of an inner mapping only if its outer key is constant.
+        if let Some(program) = recorder.program().filter(|_| !unexplained.is_empty())
+            && outer.is_none_or(|outer| below(self.constant(&recorder.programs, program, outer), mapping).is_some())
+        {
             let constant = self.constant(&recorder.programs, program, mapping);
             keys.extend(unexplained.into_iter().filter_map(|slot| below(constant, slot).cloned()));
         }
