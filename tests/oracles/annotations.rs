@@ -70,6 +70,7 @@ const BOOKS: &str = r#"
     /// #invariant {:msg "the books balance"} sum(held) == issued; => broken
     /// #invariant sum(held) <= issued; => holds
     /// #invariant forall (address a in held) held[a] <= issued; => holds
+    /// #if_succeeds issued > old(issued) ==> exists (uint256 i in 0...2) issued * i != old(issued * i); => holds
     contract A {
         mapping(address => uint256) private held;
         uint256 private issued;

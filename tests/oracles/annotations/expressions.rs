@@ -103,3 +103,16 @@ fn free_functions_and_assignments_to_push_are_checked() {
         } // The file ends in a comment.",
     );
 }
+
+#[test]
+fn long_arithmetic_fits_the_stack_and_calldata_can_be_passed_on() {
+    check(
+        "contract A {
+            /// #if_succeeds let x, y := $result in a + b + c + d + e + x + y + a + b + c + d + e + a + b >= x + y; => holds
+            function mix(uint a, uint b, uint c, uint d, uint e) external returns (uint, uint) { return (a ^ b, c ^ d ^ e); }
+            /// #if_succeeds $result == size(data); => holds
+            function count(bytes calldata data) external returns (uint256) { return data.length; }
+            function size(bytes calldata data) internal pure returns (uint256) { return data.length; }
+        }",
+    );
+}

@@ -1,6 +1,6 @@
 //! Private variables of bases, namespaces, and initializers.
 
-use super::check_with;
+use super::{check, check_with};
 
 const KIT: &str = "//- foundry.toml
 //- lib/kit/src/Types.sol
@@ -64,6 +64,18 @@ fn members_of_namespaces_are_visible_from_initialization_on() {
             uint256 forgotten;
             function initialize() external initializer { rate = 5; }
             function raise() external { require(rate > 0); rate++; }
+        }",
+    );
+}
+
+#[test]
+fn a_selector_does_not_read_the_state_of_its_function() {
+    check(
+        "/// #if_succeeds count > old(count) ==> msg.sig != this.lock.selector; => holds
+        contract A {
+            uint256 count; bool isLocked;
+            function bump() external { count++; }
+            function lock() external { require(isLocked); isLocked = false; }
         }",
     );
 }

@@ -76,6 +76,8 @@ impl<'a, 'b> Named<'a, 'b> {
         }
         match expression {
             Expression::Name(name) if !bound.contains(&name.as_str()) => self.add(name, steps),
+            // `this.f.selector` reads nothing that `f` reads.
+            Expression::Member(base, _) if base.name() == Some("this") && steps == ["selector"] => {}
             Expression::Member(base, member) if matches!(&**base, Expression::Name(it) if self.functions.is_self(it)) =>
             {
                 self.reads_more |= member == "balance";

@@ -7,14 +7,15 @@ use crate::{
 use alloy_primitives::Address;
 
 impl Checker {
-    pub(super) fn expect(&mut self, hook: Hook, evaluation: Evaluation) {
+    /// `is_mocked` is whether the running test mocks calls, which it may do to force a revert.
+    pub(super) fn expect(&mut self, hook: Hook, evaluation: Evaluation, is_mocked: bool) {
         let Some((call, outer)) = self.calls.split_last_mut() else { return };
         // A reentrancy guard may reject a call that is valid on its own.
-        let is_excused =
+        let is_reentrant =
             outer.iter().rev().skip_while(|it| it.account == call.account).any(|it| it.account == call.account);
         let Evaluation { must_revert, operands, is_wide, has_called_stand_in, .. } = evaluation;
         let must_revert = must_revert.filter(|_| !has_called_stand_in);
-        call.expected.push(Expectation { hook, must_revert, operands, is_wide, is_excused });
+        call.expected.push(Expectation { hook, must_revert, operands, is_wide, is_excused: is_reentrant || is_mocked });
     }
 
     /// Called when a call to `account` has ended. A function may revert if its own caller rejects a call, or on the

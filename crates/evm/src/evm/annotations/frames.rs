@@ -303,7 +303,8 @@ impl Steering<'_, '_> {
             (Operation::Assume, broken, None) => return self.call().is_discarded |= broken.is_some(),
             (Operation::Expect, ..) => {
                 let error = error.filter(|_| evaluation.must_revert.is_none() && !evaluation.has_called_stand_in);
-                self.checker.expect(hook, evaluation);
+                let has_mocks = self.machine.chain.cheats.as_ref().is_some_and(|it| !it.state().mocks.is_empty());
+                self.checker.expect(hook, evaluation, has_mocks && self.is_in_test());
                 let Some(error) = error else { return };
                 CheckResult::Error(error)
             }

@@ -112,7 +112,8 @@ impl<'a> Writer<'a> {
             let (code, ty) = self.typed(expression, scope)?;
             let Some(class) = ty.class() else { return Ok(String::new()) };
             self.operands.push(Operand { text: expression.to_string(), class, role });
-            Ok(self.signal(Operation::Show, self.operands.len() as u16 - 1, &word(&code, class)))
+            let word = self.shallow(word(&code, class), "uint256", scope);
+            Ok(self.signal(Operation::Show, self.operands.len() as u16 - 1, &word))
         });
         Ok(all(statements.collect())?.concat())
     }

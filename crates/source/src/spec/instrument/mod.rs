@@ -7,12 +7,14 @@
 //! The bytecode of a file depends only on that file and its imports, so it is the same in every compilation. An annotation adds
 //! nothing to an imported file but getters, which no other code calls.
 
+mod additions;
 mod clauses;
 mod edits;
 mod functions;
 mod imports;
 mod initialization;
 mod numbers;
+mod parameters;
 mod pass;
 mod ranges;
 mod runtime;

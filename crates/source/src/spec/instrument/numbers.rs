@@ -59,6 +59,7 @@ impl<'a> Writer<'a> {
                 _ if self.is_arithmetic(expression, scope) => self.arithmetic(expression, scope),
                 _ => self.typed(expression, scope).map(|(code, ty)| self.widened(&code, &ty)),
             };
+            let code = code.map(|it| it.map(|code| self.shallow(code, "int256", scope)));
             self.numbers.insert(key, code);
         }
         self.numbers[&key].clone()

@@ -1,11 +1,11 @@
 //! One [`Pass`] over all annotations: it writes their functions, and inserts the sites that run them.
 
 use super::{
+    additions::{Additions, finish},
     edits::{Code, Edits, Location, Probe, Rewritten},
     functions::{self, Around},
     imports::{ALIAS, ForeignTypes},
     numbers::WHOLE,
-    runtime::{AFTER, BEFORE},
     scope::{InOld, Result, Scope, Stop, Value, Variable, all, invalid},
     targets::{Host, SourceFile, Target, Visit},
     writer::{Fork, Operand, Writer},
@@ -15,7 +15,7 @@ use crate::{
     spec::{
         annotation::{Annotation, AnnotationId, Ending, Kind, Step},
         expression::Expression,
-        hook::{Calculation, Hook, Operation},
+        hook::Operation,
         types::{Class, Type},
     },
     syntax::{
@@ -40,20 +40,6 @@ pub(super) struct Knowledge {
 struct Routine {
     before: Vec<Fork>,
     after: Option<Fork>,
-}
-
-/// The code that a pass adds to a contract.
-#[derive(Default)]
-struct Additions<'a> {
-    members: Vec<Code>,
-    /// The code around each incoming external call.
-    calls: Around,
-    /// The code around its functions, by their offsets.
-    functions: BTreeMap<u32, (Tree<'a>, Around)>,
-    /// Its `#let` variables, each with the range in which it is visible.
-    lets: Vec<(Span, Variable<'a>)>,
-    /// The indices of the deletions that it reports to the EVM.
-    deletions: BTreeSet<usize>,
 }
 
 pub(super) struct Pass<'a> {
@@ -204,19 +190,6 @@ impl<'a> Pass<'a> {
         for (host, index) in writer.deletions.drain(..) {
             self.added[host].deletions.insert(index);
         }
-    }
-
-    /// The variables for values that a site supplies, under these names.
-    fn supplied(
-        writer: &mut Writer<'a>,
-        host: &Host<'_>,
-        variables: impl Iterator<Item = (&'a str, Tree<'a>)>,
-    ) -> Vec<Variable<'a>> {
-        let supplied = variables.enumerate().map(|(position, (name, it))| {
-            let variable = writer.variable(name, host.declared(it), Some(Type::read(&it.located_ty())), InOld::Same);
-            Variable { position: Some(position), ..variable }
-        });
-        supplied.collect()
     }
 
     fn define(&mut self, host: usize, annotation: &'a Annotation) -> Result<()> {
@@ -394,7 +367,7 @@ impl<'a> Pass<'a> {
             .map(|(at, it)| (renamed.map_or(it.name(), |names| &names[at]), it));
         let has_results = writer.allows_old && functions::is_wrapped(node, function);
         let results = function.returns().iter().filter(|_| has_results).map(|it| (it.name(), it));
-        let mut variables = Self::supplied(&mut writer, &self.hosts[owner], parameters.chain(results));
+        let mut variables = writer.supplied(&annotation.kind, &self.hosts[owner], parameters.chain(results));
         let results = &mut variables[function.parameters().count()..];
         results.iter_mut().for_each(|it| it.in_old = InOld::Later);
         let result = match &*results {
@@ -415,7 +388,8 @@ impl<'a> Pass<'a> {
     fn statement_scope(&mut self, host: usize, annotation: &Annotation, visit: &Visit<'a>) -> (Writer<'a>, Scope<'a>) {
         let (mut writer, scope) = self.writer(host, annotation);
         writer.has_locals = true;
-        let locals = Self::supplied(&mut writer, &self.hosts[host], visit.locals.iter().map(|it| (it.name(), *it)));
+        let locals =
+            writer.supplied(&annotation.kind, &self.hosts[host], visit.locals.iter().map(|it| (it.name(), *it)));
         let lets = self.added[host].lets.iter().filter(|(visible, _)| visible.contains(annotation.span));
         (writer, scope.with(locals.into_iter().chain(lets.map(|(_, it)| it.clone()))))
     }
@@ -550,36 +524,4 @@ fn has_twin(kind: &Kind) -> bool {
 
 fn names(visit: &Visit<'_>) -> Vec<String> {
     visit.locals.iter().map(|it| it.name().to_owned()).collect()
-}
-
-/// Wraps a contract's functions, and appends its new members.
-fn finish(host: &Host<'_>, Additions { members, calls, functions, deletions, .. }: Additions<'_>, edits: &mut Edits) {
-    if members.is_empty() && deletions.is_empty() {
-        return;
-    }
-    let runtime = |text: String| Code::new(text, Location::Runtime);
-    let mut shared = host.runtime.functions();
-    for calculation in Calculation::ALL {
-        let name = host.runtime.calculator(calculation);
-        shared.extend(members.iter().any(|it| it.text.contains(&name)).then(|| host.runtime.calculation(calculation)));
-    }
-    let mut members = [vec![runtime(shared)], members].concat();
-    for statement in deletions.into_iter().map(|at| host.deletions[at].above(1)) {
-        let own = |text: String| vec![Code::new(text, Location::Source(statement.span().unwrap_or_default()))];
-        let [start, end] =
-            [Operation::Deleting, Operation::Deleted].map(|it| host.runtime.hook(Hook::shared(it, 0), ["0", "0"]));
-        edits.wrap(host.whole(statement), own(format!("{{ {start}; ")), own(format!(" {end}; }}")));
-    }
-    for (node, around) in functions.into_values() {
-        if let Syntax::Function(function) = node.syntax() {
-            members.extend(functions::wrap(host, (node, function), around, edits));
-        }
-    }
-    for (name, sites) in
-        [(BEFORE, calls.before), (AFTER, calls.after)].into_iter().filter(|(_, sites)| !sites.is_empty())
-    {
-        let head = runtime(format!("function {}{name}() external view {{", host.runtime.prefix));
-        members.extend([vec![head], sites, vec![runtime("}\n".to_owned())]].concat());
-    }
-    edits.replace(host.end(), members);
 }

@@ -110,6 +110,9 @@ impl<'a> Writer<'a> {
         match variable.in_old {
             InOld::Formula(value) => self.inlined(value, &scope.before(at)),
             InOld::Inlined(value) if is_from_outside => self.inlined(value, &scope.before(at)),
+            InOld::Same if variable.declared.as_ref().is_some_and(|it| it.ends_with(" calldata")) => {
+                variable.value.clone()
+            }
             // Rewinding restores neither the stack nor memory.
             InOld::Same if scope.is_rewound && variable.position.is_some() => match variable.value.clone()? {
                 Value { code, ty: Some(ty @ Type::Value(..)) } if self.has_locals => {

@@ -15,6 +15,10 @@ use crate::spec::{
 use serde::{Deserialize, Serialize};
 use std::collections::HashMap;
 
+/// The most stack slots for the variables in scope and the temporaries of one operand. Of the 16 that the EVM can reach, the
+/// rest is left to the enclosing expression. Heuristic.
+const MAX_SLOTS: usize = 11;
+
 /// A part of an annotation whose value is recorded when a clause fails.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Operand {
@@ -149,15 +153,35 @@ impl<'a> Writer<'a> {
 
     /// Writes a function that takes the variables which its body uses. Returns a call of it.
     pub(super) fn function(&mut self, scope: &Scope<'_>, returns: &str, body: &str) -> String {
-        let arguments = Vec::from_iter(scope.used_by(body).into_iter().map(Variable::code)).join(", ");
-        format!("{}({arguments})", self.define(scope, returns, body))
+        let name = self.member();
+        self.define(&name, scope, returns, body);
+        call(&name, scope, body)
     }
 
-    fn define(&mut self, scope: &Scope<'_>, returns: &str, body: &str) -> String {
+    /// Moves an operand into a function of its own if it might otherwise push its variables out of reach.
+    pub(super) fn shallow(&mut self, code: String, ty: &str, scope: &Scope<'_>) -> String {
+        // An open call or index holds a slot, and another for each finished argument.
+        let (mut open, mut temporaries) = (Vec::new(), 0);
+        for letter in code.chars() {
+            match letter {
+                '(' | '[' => open.push(1),
+                ',' => open.last_mut().into_iter().for_each(|slots| *slots += 1),
+                ')' | ']' => open.truncate(open.len().saturating_sub(1)),
+                _ => continue,
+            }
+            temporaries = temporaries.max(open.iter().sum::<usize>());
+        }
+        let variables = scope.variables.iter().filter(|it| it.declared.is_some()).count();
+        if temporaries <= 2 || variables + temporaries <= MAX_SLOTS || scope.used_by(&code).is_empty() {
+            return code;
+        }
+        self.function(scope, ty, &format!("return {code};"))
+    }
+
+    fn define(&mut self, name: &str, scope: &Scope<'_>, returns: &str, body: &str) {
         let parameters = Vec::from_iter(scope.used_by(body).into_iter().map(Variable::declaration)).join(", ");
-        let (name, internal) = (self.member(), self.runtime.visibility("internal"));
+        let internal = self.runtime.visibility("internal");
         self.code.text += &format!("function {name}({parameters}) {internal} view returns ({returns}) {{ {body} }}\n");
-        name
     }
 
     /// Writes a function for sites to run in a fork.
@@ -165,7 +189,9 @@ impl<'a> Writer<'a> {
         let parameter = |it: &Variable<'_>| it.declared.clone().zip(it.position);
         let parameters = scope.used_by(body).into_iter().filter_map(parameter).collect();
         let body = format!("{body} {}", self.signal(Operation::End, 0, "0"));
-        Fork { hook, function: self.define(scope, "bool", &body), parameters }
+        let function = self.member();
+        self.define(&function, scope, "bool", &body);
+        Fork { hook, function, parameters }
     }
 
     /// The type of the generated code for an expression, or for its elements `steps` levels down.
@@ -180,7 +206,7 @@ impl<'a> Writer<'a> {
             return Ok(ty.clone());
         }
         if self.code.probes.iter().all(|(asked, _)| *asked != probe) {
-            self.define(scope, "bool", &format!("({code});"));
+            self.function(scope, "bool", &format!("({code});"));
             let end = self.code.text.len() - "); }\n".len();
             self.code.probes.push((probe, end - code.len()..end));
         }
@@ -201,11 +227,20 @@ impl<'a> Writer<'a> {
             return self.save(Operation::Old, code, ty, scope);
         }
         self.mark();
-        let (ty, rewind) = (ty.copied(), self.signal(Operation::Rewind, 0, "0"));
+        let (ty, rewind) = (ty.copied(), self.runtime.hook(self.hook(Operation::Rewind, 0), ["0", "0"]));
         let copies = self.components(&ty)?;
         let names = Vec::from_iter(copies.iter().map(Variable::code)).join(", ");
         let returns = Vec::from_iter(copies.iter().map(Variable::declaration)).join(", ");
-        Ok(Value::typed(self.function(scope, &returns, &format!("{rewind} ({names}) = {code}; {rewind}")), ty))
+        let name = self.member();
+        let call = call(&name, scope, code);
+        // The hook returns 0. The recursion keeps the optimizer from inlining this, and reusing a load from the other state.
+        self.define(
+            &name,
+            scope,
+            &returns,
+            &format!("{rewind}; ({names}) = {code}; if ({rewind} != 0) return {call};"),
+        );
+        Ok(Value::typed(call, ty))
     }
 
     /// A new variable for each component of a tuple, or one for any other type.
@@ -249,6 +284,11 @@ impl<'a> Writer<'a> {
         self.saves.push(fork);
         Ok(Value::typed(self.function(&Scope::default(), &returns, &load), ty))
     }
+}
+
+/// A call of the generated function with this body.
+fn call(name: &str, scope: &Scope<'_>, body: &str) -> String {
+    format!("{name}({})", Vec::from_iter(scope.used_by(body).into_iter().map(Variable::code)).join(", "))
 }
 
 /// A statement that declares variables with the values of some code.
