@@ -13,7 +13,7 @@ use crate::{
         session::tallies::Tally,
     },
     input::print::listed,
-    spec::Kind,
+    spec::{Expression, Kind},
 };
 
 const WAIT: &str = "let the fuzzer run longer, or add a test that gets there";
@@ -54,7 +54,8 @@ impl ContractSurvey {
             let is_in_code =
                 || self.functions.iter().any(|it| it.definition.0 == source && it.definition.1.contains(subject));
             let mut tally = self.tallies.checks.get(id).copied().unwrap_or_default();
-            let Unchanged { variables, is_all, writers, callers } = self.unchanged.get(id).cloned().unwrap_or_default();
+            let Unchanged { variables, is_all, has_changed_entries, writers, callers } =
+                self.unchanged.get(id).cloned().unwrap_or_default();
             if is_all && matches!(annotation.written.kind, Kind::Invariant(_)) {
                 // Checks compare whole slots, so they also count changes to a packed neighbour.
                 tally.changed = 0;
@@ -63,7 +64,10 @@ impl ContractSurvey {
                 0 if !callers.is_empty() => self.blocker(&callers, Some("does not get there")),
                 _ => self.blocker(&writers, (!variables.is_empty()).then_some("makes no such change")),
             };
-            let verdict = verdict(annotation, tally, &variables, blocker)
+            // In `balances[address(0)] == 0`, any change would break it, so writes at other keys are the evidence.
+            let is_vacuous = matches!(&annotation.written.kind, Kind::Invariant(it)
+                if tally.changed == 0 && !(has_changed_entries && pins_values(it)));
+            let verdict = verdict(annotation, tally, is_vacuous, &variables, blocker)
                 .filter(|_| bases.iter().any(|it| (it.0, Some(&it.1.name)) == (source, owner)) || is_in_code())?;
             Some(AnnotationVerdict {
                 range: annotation.range(),
@@ -114,10 +118,21 @@ impl ContractSurvey {
     }
 }
 
+/// Whether each clause says that something equals a literal.
+fn pins_values(condition: &Expression) -> bool {
+    let is_literal = |it: &Expression| matches!(it, Expression::Literal(_));
+    condition
+        .clauses()
+        .iter()
+        .all(|(_, it)| matches!(it.comparison(), Some(("==", sides)) if sides.iter().any(is_literal)))
+}
+
+/// `is_vacuous` marks an invariant that no call has put to the test.
 /// `unchanged` are the variables in the annotation that could change and never did.
 fn verdict(
     annotation: &CompiledAnnotation,
     tally: Tally,
+    is_vacuous: bool,
     unchanged: &[String],
     blocker: impl Fn() -> Option<(String, &'static str)>,
 ) -> Option<Verdict> {
@@ -125,9 +140,8 @@ fn verdict(
         Some((call, remedy)) => Verdict::skipped(label, format!("{reason}; {call}"), remedy),
         None => Verdict::skipped(label, reason, WAIT),
     };
-    let Tally { held, changed, vacuous, broken, already_broken, error } = tally;
+    let Tally { held, vacuous, broken, already_broken, error, .. } = tally;
     let kind = &annotation.written.kind;
-    let is_vacuous = changed == 0 && matches!(kind, Kind::Invariant(_));
     Some(match (&annotation.operands, error) {
         (Err(why), _) => Verdict::skipped("invalid", why, ""),
         _ if broken > 0 => Verdict::Violated("broken".to_owned()),

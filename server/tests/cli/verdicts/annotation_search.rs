@@ -114,3 +114,21 @@ fn an_unchecked_annotation_names_the_call_that_blocks_it() {
     ];
     assert_eq!(Vec::from_iter(calls), expected.map(Some));
 }
+
+#[test]
+fn an_annotated_view_is_called_for_the_accounts_of_earlier_calls() {
+    let project = project(
+        "/// #invariant end[address(0)] == 0;
+        /// #invariant end[address(0)] < 9;
+        contract A { mapping(address => uint32) start; mapping(address => uint32) end;
+            function push() external { end[msg.sender]++; }
+            function pop() external { require(end[msg.sender] - start[msg.sender] > 1); start[msg.sender]++; }
+            /// #succeeds_if true;
+            function offset(address holder, uint32 index) external view returns (uint32) { return index - start[holder]; } }",
+    );
+    let report = fuzz(&project, "3000");
+    let states =
+        report["contracts"][0]["annotations"].as_array().unwrap().iter().map(|it| it["status"].as_str().unwrap());
+    // Only the first invariant cannot hold after a change at its key.
+    assert_eq!(Vec::from_iter(states), ["holds", "inconclusive", "broken"]);
+}

@@ -50,7 +50,10 @@ impl<'a> Body<'a> {
         for at in (2..tokens.len()).filter(|at| is_name(text(*at))) {
             let (before, name) = (text(at - 1), text(at));
             if before == "." {
-                body.members.insert((text(at - 2), name));
+                // `this.f.selector` does not call `f`.
+                if (text(at + 1), text(at + 2)) != (".", "selector") {
+                    body.members.insert((text(at - 2), name));
+                }
             } else if is_name(before)
                 && !BEFORE_EXPRESSION.contains(&before)
                 && matches!(text(at + 1), "=" | "," | ")" | ";")

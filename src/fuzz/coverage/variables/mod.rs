@@ -52,6 +52,8 @@ pub(crate) struct Unchanged {
     pub(crate) variables: Vec<String>,
     /// Whether nothing that it reads has changed.
     pub(crate) is_all: bool,
+    /// Whether it reads only mappings and arrays, and each has changed at some key.
+    pub(crate) has_changed_entries: bool,
     /// The functions that may write `variables`, or any that it reads if all have changed.
     pub(crate) writers: Vec<Needed>,
     /// The functions that may run the annotated function.
@@ -141,11 +143,14 @@ impl AnnotatedVariables {
         let unchanged = |Variables { paths, reads_more, callers }: &Variables| {
             let mut same = Vec::from_iter(paths.iter().filter(|(path, writers)| !has_changed(path, writers)));
             let is_all = !reads_more && !paths.is_empty() && same.len() == paths.len();
+            let has_changed_entries =
+                same.is_empty() && !paths.is_empty() && paths.iter().all(|(it, _)| it.text.contains(INDEX));
             same.retain(|(_, writers)| !writers.iter().all(is_initializer));
             let wanted = paths.iter().filter(|it| same.is_empty() || same.contains(it));
             Unchanged {
                 variables: same.iter().map(|(path, _)| path.text.clone()).collect(),
                 is_all,
+                has_changed_entries,
                 writers: needed(wanted.flat_map(|(_, writers)| writers).collect()),
                 callers: needed(callers.iter().collect()),
             }

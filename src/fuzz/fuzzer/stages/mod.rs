@@ -8,6 +8,7 @@ mod call_from_state;
 mod counters;
 mod crossover;
 mod deploy;
+mod exercise;
 mod falsify;
 mod finish;
 mod first_runs;
@@ -77,6 +78,7 @@ impl Stages {
             ("from-tests", Box::new(seed::FromTests::default())),
             ("unblock", Box::new(unblock::Unblock::of(cx))),
             ("recombine", Box::new(recombine::Recombine)),
+            ("exercise", Box::new(exercise::Exercise::default())),
             ("crossover", Box::new(crossover::Crossover)),
             ("live-values", Box::new(live_values::LiveValues)),
             ("mutate-last", Box::new(mutate_last::MutateLast)),

@@ -55,6 +55,7 @@ fn test(function: &str, line: u32) -> Test {
             creates: None,
             reaction: None,
             statements: Vec::new(),
+            repeats: None,
         }],
         evidence: Evidence::Reverts(1),
         subject: "target".to_owned(),

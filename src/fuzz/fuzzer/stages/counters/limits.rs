@@ -4,9 +4,10 @@ use super::drive::advance;
 use crate::{
     code::ProgramId,
     corpus::State,
-    evm::{Edge, Executor, Observation, SlotWrite},
+    evm::{CheckResult, Edge, Executor, Observation, SlotWrite},
     fuzz::fuzzer::{budget::TransactionBudget, context::Context},
     input::{CallId, Transaction},
+    search::KeepState,
 };
 use alloy_primitives::{U256, map::HashSet};
 use std::sync::Arc;
@@ -51,7 +52,7 @@ impl Measured {
         for (after, run) in states.iter_mut().zip(&mut runs) {
             writes.clear();
             for call in round {
-                state = advance(cx, executor, &state, call, budget)?;
+                state = try_call(cx, executor, &state, call, budget)?;
                 run.extend(distances(executor.observation()));
                 edges.insert(executor.observation().edges);
                 writes.extend(&executor.observation().writes);
@@ -81,7 +82,7 @@ impl Measured {
     ) {
         let mut runs = <[Distances; 3]>::default();
         for (state, run) in self.states.iter().zip(&mut runs) {
-            advance(cx, executor, state, probe, budget);
+            try_call(cx, executor, state, probe, budget);
             self.edges.insert(executor.observation().edges);
             let reads = executor.observation().reads.iter().map(|read| (read.address, read.slot));
             if budget.is_over() || !self.states[0].snapshot.differs_at(&self.state().snapshot, reads) {
@@ -107,6 +108,21 @@ impl Measured {
             }
         }
     }
+}
+
+/// The state after a call, which is judged only if it breaks an annotation.
+fn try_call(
+    cx: &mut Context,
+    executor: &mut Executor,
+    state: &Arc<State>,
+    call: &Transaction,
+    budget: &mut TransactionBudget<'_>,
+) -> Option<Arc<State>> {
+    let next = advance(cx, executor, state, call, budget);
+    if !budget.is_over() && executor.checks().iter().any(|it| matches!(it.result, CheckResult::Broken { .. })) {
+        cx.execute(executor, state, call.clone(), KeepState::IfNewPath, budget);
+    }
+    next
 }
 
 fn distances(observation: &Observation) -> impl Iterator<Item = (Edge, U256)> {
