@@ -8,6 +8,10 @@ mod client;
 #[allow(dead_code, reason = "shared with another benchmark")]
 #[path = "../edit_loop/copy.rs"]
 mod copy;
+#[allow(dead_code, reason = "shared with another benchmark")]
+#[path = "../edit_loop/process.rs"]
+mod process;
+mod speed;
 #[path = "../../tests/support/mod.rs"]
 mod support;
 mod tools;
@@ -46,15 +50,36 @@ struct Arguments {
     /// The executable of Recon's fuzzer.
     #[arg(long, default_value = "recon")]
     recon: PathBuf,
+    /// Compares only the speed of fuzz tests and handler calls with forge's, in CPU time.
+    #[arg(long)]
+    speed: bool,
+    /// With `--speed`: forge's runs of each fuzz test, and its handler calls for each invariant.
+    #[arg(long, default_value_t = 1_000)]
+    forge_runs: u64,
     /// Passed by cargo.
     #[arg(long, hide = true)]
     bench: bool,
 }
 
 fn main() {
-    let Arguments { folder, harnesses, seconds, our_seconds, binary, work, seeds, recon, .. } = Arguments::parse();
+    let Arguments { folder, harnesses, seconds, our_seconds, binary, work, seeds, recon, speed, forge_runs, .. } =
+        Arguments::parse();
     let folder = folder.canonicalize().unwrap_or_else(|error| panic!("{}: {error}", folder.display()));
     let copy = ProjectCopy::new(&folder, work.join(folder.file_name().unwrap()));
+    if speed {
+        println!("{}", speed::HEADER);
+        for contract in &harnesses {
+            let comparison = speed::Comparison {
+                copy: &copy,
+                binary: &binary,
+                contract,
+                seconds: our_seconds.unwrap_or(seconds),
+                forge_runs,
+            };
+            println!("{}", comparison.row(FIRST_SEED..FIRST_SEED + seeds));
+        }
+        return;
+    }
     println!("| harness | tests | other tool | broken: ours | theirs | only theirs | calls a second: ours | theirs |");
     println!("|---|---:|---|---:|---:|---|---:|---:|");
     for harness in &harnesses {

@@ -62,9 +62,7 @@ impl Attempt<'_> {
 
     /// forge runs one campaign for each test, so the tests share the time. Only invariants that hold count for its speed.
     pub(crate) fn forge(&self, tests: u64) -> Run {
-        for remains in ["cache/invariant", "cache/fuzz"] {
-            let _ = fs::remove_dir_all(self.copy.root.join(remains));
-        }
+        forget_failures(self.copy);
         let (mut forge, seconds) = (self.copy.forge(), self.seconds.div_ceil(tests));
         forge.args(["--match-contract", &format!("^{}$", self.contract), "--fuzz-seed", &self.seed.to_string()]);
         for kind in ["INVARIANT", "FUZZ"] {
@@ -115,5 +113,12 @@ impl Attempt<'_> {
         thread::sleep(Duration::from_secs(self.seconds));
         child.kill().and_then(|()| child.wait()).unwrap();
         Run { broken: reader.join().unwrap(), ..Run::default() }
+    }
+}
+
+/// Deletes the counterexamples that forge would replay first.
+pub(crate) fn forget_failures(copy: &ProjectCopy) {
+    for remains in ["cache/invariant", "cache/fuzz"] {
+        let _ = fs::remove_dir_all(copy.root.join(remains));
     }
 }

@@ -1,0 +1,143 @@
+//! Compares the speed of fuzz tests and handler calls, in CPU time without start-up and solc. Needs Linux.
+//!
+//! Bellwether runs some tests more often than others, and tests differ in cost. So forge's time is what it would need for the
+//! same number of runs of each test. forge checks one invariant in a campaign, and Bellwether all of them.
+//! Its handler calls are all transactions but the runs of tests and invariants, so they include probes and rejected inputs.
+
+use crate::{
+    copy::{ProjectCopy, results_in},
+    process::own_time,
+    tools::forget_failures,
+};
+use serde_json::Value;
+use std::{
+    collections::BTreeMap,
+    fs,
+    io::Read,
+    path::Path,
+    process::{Command, Output, Stdio},
+};
+
+pub(crate) const HEADER: &str =
+    "| contract | fuzz runs | handler calls | per CPU second: ours | forge's | ratio |\n|---|---:|---:|---:|---:|---:|";
+/// The length of forge's sequences. Its default of 500 would leave few of them.
+const DEPTH: u64 = 100;
+
+pub(crate) struct Comparison<'a> {
+    pub(crate) copy: &'a ProjectCopy,
+    pub(crate) binary: &'a Path,
+    pub(crate) contract: &'a str,
+    pub(crate) seconds: u64,
+    /// forge's runs of each fuzz test, and its handler calls for each invariant.
+    pub(crate) forge_runs: u64,
+}
+
+/// forge's CPU seconds for a unit of work, in the tests that pass.
+#[derive(Default)]
+struct Prices {
+    /// By the signature of the fuzz test.
+    run: BTreeMap<String, f64>,
+    /// `None` without invariants.
+    handler_call: Option<f64>,
+}
+
+impl Comparison<'_> {
+    /// A row of the table, summed over these seeds.
+    pub(crate) fn row(&self, seeds: impl Iterator<Item = u64>) -> String {
+        self.copy.forge_with(&["build"]).output().unwrap();
+        // The first run of each tool compiles, so the shortest counts.
+        let our_start = (0..3).map(|_| self.bellwether(0, "--executions=1").1).fold(f64::MAX, f64::min);
+        let their_start = (0..2).map(|_| self.forge(0, 1).1).fold(f64::MAX, f64::min);
+        let (mut runs, mut calls, mut ours, mut theirs) = (0.0, 0.0, 0.0, 0.0);
+        for seed in seeds {
+            let prices = self.prices(seed, their_start);
+            let (report, seconds) = self.bellwether(seed, &format!("--seconds={}", self.seconds));
+            ours += seconds - our_start;
+            let mut others = report["executions"].as_f64().unwrap();
+            for test in report["contracts"].as_array().unwrap().iter().filter_map(|it| it["tests"].as_array()).flatten()
+            {
+                let count = test["runs"].as_f64().unwrap();
+                others -= count;
+                if let Some(price) = prices.run.get(test["signature"].as_str().unwrap()) {
+                    (runs, theirs) = (runs + count, theirs + count * price);
+                }
+            }
+            if let Some(price) = prices.handler_call {
+                (calls, theirs) = (calls + others, theirs + others * price);
+            }
+        }
+        assert!(runs + calls > 0.0, "{} has no fuzz test or invariant that passes", self.contract);
+        assert!(
+            ours > 0.0 && theirs > 0.0,
+            "{ours} and {theirs} CPU seconds beyond start-up; raise --seconds and --forge-runs"
+        );
+        let [our_rate, their_rate] = [ours, theirs].map(|seconds| (runs + calls) / seconds);
+        format!("| {} | {runs} | {calls} | {our_rate:.0} | {their_rate:.0} | {:.1} |", self.contract, theirs / ours)
+    }
+
+    /// Divides forge's CPU time among its tests, by their durations.
+    fn prices(&self, seed: u64, start: f64) -> Prices {
+        let (mut tests, seconds) = self.forge(seed, self.forge_runs);
+        tests.retain(|_, test| test["kind"]["Unit"].is_null());
+        let scale = (seconds - start) / tests.values().map(duration).sum::<f64>();
+        let (mut prices, mut calls, mut in_calls) = (Prices::default(), 0.0, 0.0);
+        for (name, test) in tests.iter().filter(|(_, test)| test["status"] == "Success") {
+            let seconds = scale * duration(test);
+            if let Some(runs) = test["kind"]["Fuzz"]["runs"].as_f64() {
+                prices.run.insert(name.rsplit("::").next().unwrap().to_owned(), seconds / runs);
+            } else if let Some(count) = test["kind"]["Invariant"]["calls"].as_f64() {
+                (calls, in_calls) = (calls + count, in_calls + seconds);
+                prices.handler_call = Some(in_calls / calls);
+            }
+        }
+        prices
+    }
+
+    fn bellwether(&self, seed: u64, limit: &str) -> (Value, f64) {
+        let mut fuzz = Command::new(self.binary);
+        fuzz.current_dir(&self.copy.root).args(["fuzz", "--trust", "--workers=1", "--format=json", limit]);
+        let (output, seconds) = timed(fuzz.args(["--contract", self.contract, &format!("--seed={seed}")]));
+        let report = serde_json::from_slice(&output.stdout);
+        (
+            report
+                .unwrap_or_else(|_| panic!("bellwether wrote no report: {}", String::from_utf8_lossy(&output.stderr))),
+            seconds,
+        )
+    }
+
+    fn forge(&self, seed: u64, runs: u64) -> (BTreeMap<String, Value>, f64) {
+        forget_failures(self.copy);
+        let mut forge = self.copy.forge();
+        forge.args(["--match-contract", &format!("^{}$", self.contract), "--fuzz-seed", &seed.to_string()]);
+        // A higher verbosity records traces, which would slow forge down.
+        let settings = [
+            ("VERBOSITY", 0),
+            ("FUZZ_RUNS", runs),
+            ("INVARIANT_RUNS", runs.div_ceil(DEPTH)),
+            ("INVARIANT_DEPTH", runs.min(DEPTH)),
+            ("INVARIANT_SHRINK_RUN_LIMIT", 0),
+        ];
+        let (output, seconds) =
+            timed(forge.envs(settings.map(|(name, it)| (format!("FOUNDRY_{name}"), it.to_string()))));
+        (results_in(&output).unwrap_or_else(|text| panic!("forge ran no test: {text}")), seconds)
+    }
+}
+
+/// The output and the CPU seconds of a command, without those of its compilers.
+fn timed(command: &mut Command) -> (Output, f64) {
+    let (errors, mut stdout) = (tempfile::NamedTempFile::new().unwrap(), Vec::new());
+    let mut child = command.stdout(Stdio::piped()).stderr(errors.reopen().unwrap()).spawn().unwrap();
+    child.stdout.take().unwrap().read_to_end(&mut stdout).unwrap();
+    // The process has ended, and keeps its entry in `/proc` until it is waited for.
+    let seconds = own_time(child.id()).as_secs_f64();
+    (Output { status: child.wait().unwrap(), stdout, stderr: fs::read(errors.path()).unwrap() }, seconds)
+}
+
+/// The seconds of a test, which forge writes like `1s 5ms 707µs`.
+fn duration(test: &Value) -> f64 {
+    const UNITS: [(&str, f64); 6] = [("h", 3600.0), ("m", 60.0), ("s", 1.0), ("ms", 1e-3), ("µs", 1e-6), ("ns", 1e-9)];
+    let seconds = |part: &str| {
+        UNITS.iter().find_map(|(unit, seconds)| Some(part.strip_suffix(unit)?.parse::<f64>().ok()? * seconds))
+    };
+    test["duration"].as_str().unwrap().split(' ').map(|part| seconds(part).unwrap()).sum()
+}
