@@ -49,7 +49,7 @@ impl InheritedCorpus {
 mod tests {
     use super::*;
     use crate::{
-        corpus::{MemoryAccount, sample},
+        corpus::{memory::MemoryAccount, sample},
         input::CallTable,
     };
     use proptest::prelude::*;

@@ -1,40 +1,55 @@
-//! [`Effort`] weighs a contract's turns by its branches, above all the uncovered ones. Backing off alone treats all contracts
-//! alike once none finds anything, so that a wrapper of getters would get as many transactions as the core of the project.
+//! [`Effort`] keeps a contract's transactions in proportion to its branches, above all the uncovered ones. Backing off alone
+//! treats all contracts alike once none finds anything, so that a wrapper of getters would get as many as the core of the project.
 
-use crate::{corpus::Share, fuzz::session::Session, harness::HarnessKind};
+use crate::{
+    corpus::Share,
+    fuzz::session::{Session, worlds::source_branches},
+    harness::HarnessKind,
+};
 
 /// The weight of a contract without branches, in covered edges. Heuristic, as are the following.
 const BASE: u64 = 8;
 /// The weight of an uncovered edge.
 const UNCOVERED: u64 = 3;
-/// The lightest contract waits at most this many times as long as the largest.
-const MAX_DELAY: u64 = 16;
-/// The delay grows by at most one for this many transactions without new coverage.
-const RAMP: u64 = 256;
+/// The largest contract counts for at most this many others.
+const MAX_RATIO: u64 = 16;
+/// The transactions that a contract gets beyond its share.
+const FREE: u64 = 2_048;
+/// A contract is not held back for this many transactions after a discovery.
+const GRACE: u64 = 128;
+/// The most rounds that others copy from the largest contract, which waits far longer after an expensive slice.
+const MAX_COPIED_ROUNDS: u64 = 256;
 
-/// The scale of one build's weights.
+/// The measure for one build: the production contract with the most edges, as of its last turn.
 #[derive(Debug, Default)]
 pub(super) struct Effort {
-    /// The most edges in any production contract that has had a turn.
-    largest: u32,
+    edges: u32,
+    executions: u64,
+    rounds: u64,
 }
 
 impl Effort {
-    /// The factor by which a session's fuzzers wait longer. It is 1 for tests and properties, which can fail at full coverage,
-    /// and while edited code has not been reached.
-    pub(super) fn delay(&mut self, session: &Session) -> u64 {
-        if session.harness.kind() != HarnessKind::Contract || session.is_support() || session.executions() == 0 {
-            return 1;
+    /// The rounds that a fuzzer waits, if by itself it would wait `rounds`. Tests and properties, which can fail at full
+    /// coverage, wait no longer. Nor does a contract whose edited code has not been reached.
+    pub(super) fn rounds(&mut self, session: &Session, rounds: u64) -> u64 {
+        let executions = session.executions();
+        if session.harness.kind() != HarnessKind::Contract || executions == 0 {
+            return rounds;
         }
-        let edges = session.branches();
-        self.largest = self.largest.max(edges.known);
-        let idle = session.executions().saturating_sub(session.shared.last_discovery());
-        if session.targets.has_open_named() { 1 } else { self.delay_after(idle, edges) }
+        let edges = source_branches(&session.harness, &session.coverage.alone());
+        if edges.known >= self.edges && !session.is_support() {
+            *self = Self { edges: edges.known, executions, rounds: rounds.min(MAX_COPIED_ROUNDS) };
+        }
+        let is_promising = executions < session.shared.last_discovery() + GRACE || session.targets.has_open_named();
+        if is_promising { rounds } else { self.held_back(edges, executions, rounds) }
     }
 
-    fn delay_after(&self, idle: u64, Share { covered, known }: Share) -> u64 {
+    /// A smaller contract that is ahead of its share gets half of that share's turns.
+    fn held_back(&self, Share { covered, known }: Share, executions: u64, rounds: u64) -> u64 {
         let weight = BASE + u64::from(covered) + UNCOVERED * u64::from(known - covered);
-        ((BASE + u64::from(self.largest)) / weight).min(1 + idle / RAMP).clamp(1, MAX_DELAY)
+        let ratio = ((BASE + u64::from(self.edges)) / weight).min(MAX_RATIO);
+        let is_ahead = ratio > 1 && executions > FREE + self.executions / ratio;
+        if is_ahead { 2 * ratio * rounds.max(self.rounds) } else { rounds }
     }
 }
 
@@ -43,10 +58,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn small_covered_contracts_wait_longest_once_they_find_nothing() {
-        let delay = |idle, covered, known| Effort { largest: 200 }.delay_after(idle, Share { covered, known });
-        assert_eq!([0, 600, 100_000].map(|idle| delay(idle, 0, 0)), [1, 3, MAX_DELAY]);
-        assert_eq!([0, 10, 20].map(|covered| delay(100_000, covered, 20)), [3, 4, 7]);
-        assert_eq!(delay(100_000, 200, 200), 1);
+    fn a_contract_waits_once_it_is_ahead_of_the_share_of_its_branches() {
+        let effort = Effort { edges: 200, executions: 70_000, rounds: 10 };
+        let rounds = |covered, known, executions| effort.held_back(Share { covered, known }, executions, 1);
+        assert_eq!([6_000, 7_000].map(|executions| rounds(0, 0, executions)), [1, 320]);
+        assert_eq!([0, 10, 20].map(|covered| rounds(covered, 20, 22_000)), [1, 80, 140]);
+        assert_eq!(rounds(150, 150, 1_000_000), 1, "contracts of a similar size are left alone");
     }
 }

@@ -41,10 +41,8 @@ impl Pace {
     pub(super) fn count(&mut self, took: Duration, has_discovered: bool, threads: usize, now: Instant) {
         let (constant, threads) = (self.full_speed.div_f64(FULL_SPEED), threads.max(1) as f64);
         let work = took.div_duration_f64(constant) / threads;
-        self.credit = (self.credit - work).max(EXHAUSTED);
-        if has_discovered && self.credit < MOST_EARNED {
-            self.credit += REWARD / threads;
-        }
+        let reward = if has_discovered && self.credit < MOST_EARNED { REWARD / threads } else { 0.0 };
+        self.credit = (self.credit + reward - work).max(0.0);
         self.rests_until = (self.credit < 1.0 && !self.is_exhausted()).then(|| {
             let left = self.rest(now).unwrap_or_default().div_duration_f64(constant);
             now + constant.mul_f64((left + work * (1.0 / self.credit - 1.0)).min(LONGEST_REST))
@@ -92,7 +90,7 @@ mod tests {
     #[test]
     fn effort_decays_after_two_minutes_without_discoveries() {
         let work = simulate(Duration::from_millis(10), u32::MAX, 1);
-        assert_eq!(Vec::from_iter(work.iter().map(|it| it.round() as u32)), [20, 20, 20, 20, 20, 20, 13, 5, 2]);
+        assert_eq!(Vec::from_iter(work.iter().map(|it| it.round() as u32)), [20, 20, 20, 20, 20, 20, 13, 5, 2, 0]);
     }
 
     #[test]

@@ -50,10 +50,13 @@ impl Waiting {
     }
 
     pub(crate) fn push(&mut self, rank: Rank, task: Task) {
-        // The open file gets its full share.
-        let is_weighed = rank != Rank::OpenFile && task.searches() && matches!(task.work, Work::Fuzz(_));
-        let delay = self.effort.delay(task.session());
-        self.tasks.push(rank, task.rounds() * if is_weighed { delay } else { 1 }, task);
+        let mut rounds = task.rounds();
+        if task.searches() && matches!(&task.work, Work::Fuzz(fuzzer) if !fuzzer.has_recorded_tests()) {
+            let weighed = self.effort.rounds(task.session(), rounds);
+            // A contract of the open file is never held back, but may be the measure of the others.
+            rounds = if rank == Rank::OpenFile { rounds } else { weighed };
+        }
+        self.tasks.push(rank, rounds, task);
     }
 
     /// Returns to full effort, for a new build.

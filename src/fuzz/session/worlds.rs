@@ -9,6 +9,7 @@ use crate::{
         progress::{Progress, TargetReport},
         target::{At, Target, TargetState},
     },
+    harness::Harness,
 };
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -70,10 +71,6 @@ impl<'a> Worlds<'a> {
     pub(crate) fn progress(&self) -> Progress {
         let (first, reached) = (self.first(), self.reached());
         let contract = first.harness.contract;
-        let runtime = first.harness.programs.id(contract, Stage::Runtime);
-        let (build, program) = (&first.harness.build, first.harness.programs.get(runtime));
-        let has_edge = |pc, taken| reached.has_edge(contract, runtime, pc, taken);
-        let (covered, known) = program.covered_outcomes(build, program.source_jumps(build), has_edge);
         let suites = self.0.iter().filter_map(|session| session.harness.observed_in());
         Progress {
             harness: first.harness.clone(),
@@ -84,7 +81,7 @@ impl<'a> Worlds<'a> {
             given_up: self.given_up(),
             support: first.is_support(),
             paths: self.0.iter().map(|session| session.path_count()).sum(),
-            branches: Share { covered, known },
+            branches: source_branches(&first.harness, &reached),
             instructions: reached.instructions(contract),
             quiet: self.0.iter().all(|session| session.is_quiet()),
             memory: self.sum(|session| session.meter.bytes()),
@@ -114,4 +111,13 @@ impl<'a> Worlds<'a> {
     fn sum(&self, of: impl Fn(&Session) -> u64) -> u64 {
         self.0.iter().map(|session| of(session)).sum()
     }
+}
+
+/// The covered outcomes of the branches that a contract's author wrote, as reports count them.
+pub(in crate::fuzz) fn source_branches(harness: &Harness, reached: &ReachedBy<'_>) -> Share {
+    let runtime = harness.programs.id(harness.contract, Stage::Runtime);
+    let (build, program) = (&harness.build, harness.programs.get(runtime));
+    let has_edge = |pc, taken| reached.has_edge(harness.contract, runtime, pc, taken);
+    let (covered, known) = program.covered_outcomes(build, program.source_jumps(build), has_edge);
+    Share { covered, known }
 }
