@@ -139,7 +139,8 @@ impl Coverage {
     pub(crate) fn with_earlier(self, contract: ContractId, before: &Self, change: &CodeChange) -> Self {
         let (id, program) = self.runtime(contract);
         let earlier = Reached::nothing(program);
-        for (index, block) in program.blocks.iter().enumerate() {
+        // The trailing data of a relinked test may decode to more blocks than before.
+        for (index, block) in program.blocks.iter().enumerate().take(program.code_blocks().len()) {
             let Some((old, was)) = change.old(id, BlockId(index as u32)) else { continue };
             // All of the old contract's deployed code is in one program.
             let known = [before.reached.get(old), before.earlier.as_ref()];
