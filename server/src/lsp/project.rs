@@ -43,6 +43,10 @@ use timeline::{Answer, Timeline};
 /// The reason for a build triggered by a settings change.
 pub(super) const SETTINGS_CHANGED: &str = "the settings changed";
 
+/// The minimum interval between measurements, and its minimum ratio to the duration of one. Requests wait for them.
+const MEASURE_INTERVAL: Duration = Duration::from_secs(1);
+const MEASURE_RATIO: u32 = 10;
+
 /// One project.
 #[derive(Debug)]
 pub(super) struct FuzzedProject {
@@ -101,6 +105,8 @@ pub(super) struct Throughput {
     /// Transactions a second.
     pub(super) per_second: u64,
     executions: u64,
+    /// How long the measurement kept the event loop busy.
+    took: Duration,
 }
 
 /// The time budget for fuzzing after a save.
@@ -389,7 +395,7 @@ impl FuzzedProject {
             self.throughput = None;
             return;
         };
-        let progress = campaign.progress();
+        let (started, progress) = (Instant::now(), campaign.progress());
         let executions: u64 = progress.iter().map(|contract| contract.executions).sum();
         let (last, since) =
             self.throughput.map_or((executions, now), |throughput| (throughput.executions, throughput.at));
@@ -399,8 +405,9 @@ impl FuzzedProject {
         let has_session = |of: &&NotFuzzed| progress.iter().any(|it| it.harness.contract == of.contract);
         let without_session = self.results.not_fuzzed().filter(|of| !has_session(of)).count();
         let not_fuzzed = progress.len() - contracts + without_session;
-        self.throughput = Some(Throughput { at: now, contracts, not_fuzzed, per_second, executions });
         let measured = measured.unwrap_or_else(|| Measured::of(campaign));
+        let took = started.elapsed();
+        self.throughput = Some(Throughput { at: now, contracts, not_fuzzed, per_second, executions, took });
         if !self.is_rebasing && measured.counts.all() > 0 && measured.counts.pending == 0 {
             self.timeline.answered(Answer::Tests, |_| true);
         }
@@ -422,7 +429,7 @@ impl FuzzedProject {
     /// The time of the next measurement; `None` during a rebase, when the campaign cannot be queried.
     pub(super) fn measured_again_at(&self) -> Option<Instant> {
         let measurable = self.is_active() && !self.queue.busy();
-        measurable.then(|| self.throughput.map(|throughput| throughput.at + Duration::from_secs(1)))?
+        measurable.then(|| self.throughput.map(|it| it.at + MEASURE_INTERVAL.max(it.took * MEASURE_RATIO)))?
     }
 
     /// The last measured speed.

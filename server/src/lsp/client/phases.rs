@@ -12,7 +12,7 @@ use tracing_subscriber::{Layer, layer::Context, registry::LookupSpan};
 /// The names of the phases' spans. The first is the wait for a compiler.
 pub(crate) const PHASES: [&str; 7] = ["solc", "compile", "link", "plan", "tests", "replay", "analysis"];
 /// The first phase that workers run. In the earlier ones, only a builder delays a save.
-const FIRST_OF_WORKERS: Phase = 4;
+pub(crate) const FIRST_OF_WORKERS: Phase = 4;
 
 /// An index into [`PHASES`].
 type Phase = usize;

@@ -286,7 +286,8 @@ impl BuildLoop {
                     Ok(None) => {}
                     Ok(Some((took, measured))) => {
                         tracing::debug!(generation, ?took, "turned");
-                        self.replans_at = Some(Instant::now() + REPLAN_DELAY);
+                        // Files from the background may change the plans again.
+                        self.replans_at = build.later.is_empty().then(|| Instant::now() + REPLAN_DELAY);
                         let (findings, harnesses) = (campaign.findings(), campaign.harnesses());
                         self.events.emit(ProjectEvent::Replayed { generation, findings, harnesses, measured });
                     }

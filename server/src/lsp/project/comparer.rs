@@ -25,6 +25,9 @@ use std::{
 /// How often to poll for a new commit while there are edits. Committing changes no watched file.
 const POLL: Duration = Duration::from_secs(3);
 
+/// How long a comparison waits after a rebase, so that the tests answer first. Heuristic.
+const HEAD_START: Duration = Duration::from_millis(200);
+
 const ACCEPTED: &str = "the accepted behaviour";
 
 /// A build to compare.
@@ -69,6 +72,9 @@ impl Comparer {
                 Err(RecvTimeoutError::Timeout) => Job { rebased: false, accept: None, ..job },
                 Err(RecvTimeoutError::Disconnected) => return,
             };
+            if job.rebased {
+                std::thread::sleep(HEAD_START);
+            }
             while let Some(next) = job.accept.is_none().then(|| jobs.try_recv().ok()).flatten() {
                 job = Job { rebased: job.rebased || next.rebased, ..next };
             }

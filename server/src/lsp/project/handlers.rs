@@ -145,10 +145,11 @@ impl FuzzedProject {
                 if self.results.is_new(&finding) {
                     self.timeline.found(&finding);
                 }
-                self.results_mut().found(finding);
+                // Findings that are shown already are published together, at the end of the rebase.
+                let is_shown = self.results_mut().found(finding);
                 self.update_unreplayed();
                 self.confirm_findings(now);
-                return true;
+                return !(is_shown && self.is_rebasing);
             }
             Fuzzed::Shrunk { generation, finding } if generation == self.generation => {
                 tracing::info!(id = finding.id, "shrunk: {}", finding.message);

@@ -240,10 +240,10 @@ impl Results {
             && !self.findings.contains_key(&finding.id)
     }
 
-    /// Adds a finding that was confirmed on this build.
-    pub(crate) fn found(&mut self, finding: Arc<Finding>) {
+    /// Adds a finding that was confirmed on this build. Returns whether it was known.
+    pub(crate) fn found(&mut self, finding: Arc<Finding>) -> bool {
         self.confirmed.insert(finding.id.clone());
-        self.findings.insert(finding.id.clone(), finding);
+        self.findings.insert(finding.id.clone(), finding).is_some()
     }
 
     /// Replaces a finding by one with a shorter sequence.

@@ -9,7 +9,7 @@ use bellwether::{
 use std::{
     collections::BTreeMap,
     path::{Path, PathBuf},
-    sync::Arc,
+    sync::{Arc, OnceLock},
 };
 
 /// The outcome of a line.
@@ -68,6 +68,8 @@ pub(crate) struct UnreachedLine<'a> {
 #[derive(Debug, Default)]
 pub(crate) struct TargetLines {
     files: BTreeMap<PathBuf, FileTargets>,
+    /// Each status needs them.
+    counts: OnceLock<Option<Counts>>,
 }
 
 impl TargetLines {
@@ -94,6 +96,10 @@ impl TargetLines {
 
     /// The number of lines by outcome; `None` without targets.
     pub(crate) fn counts(&self) -> Option<Counts> {
+        *self.counts.get_or_init(|| self.count())
+    }
+
+    fn count(&self) -> Option<Counts> {
         let mut counts = Counts::default();
         for outcome in self.files.values().flat_map(|file| file.lines.values()) {
             *match outcome {

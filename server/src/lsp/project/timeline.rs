@@ -1,7 +1,7 @@
 //! A [`Timeline`] logs where the time went between a save and each of its answers: the build, the first new finding,
 //! and the last test.
 
-use crate::lsp::client::phases::{Clock, PHASES, Times};
+use crate::lsp::client::phases::{Clock, FIRST_OF_WORKERS, PHASES, Times};
 use bellwether::{compile::Build, finding::Finding};
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -63,6 +63,10 @@ impl Timeline {
 
     /// A build that changes nothing leaves the earlier save to be answered.
     pub(super) fn built(&mut self, build: &Build, rebases: bool) {
+        if let Some(save) = &mut self.compiling {
+            // The workers have been on the last build.
+            save.before[FIRST_OF_WORKERS..].copy_from_slice(&self.clock.read()[FIRST_OF_WORKERS..]);
+        }
         match self.compiling.take() {
             Some(save) if rebases => self.fuzzed = Some(save),
             Some(save) => save.log(Answer::Build, &self.clock, Duration::ZERO),

@@ -217,7 +217,10 @@ fn code_and_storage_that_a_test_sets_are_replayed() {
         call(0, &proxy, "take", &["0x1"]),
     ];
     recording["segments"] = json!([{ "fixture": true, "steps": steps }]);
-    assert_has(&fuzz(&project(&source, &recording), 3000), &["take(4242)", RECORDING]);
+    let text = fuzz(&project(&source, &recording), 3000);
+    assert!(!text.contains("`take` never succeeded"), "{text}");
+    // No transaction can write the slot, so the assertion behind it is not reported.
+    assert_has(&text, &["`unlock` never succeeded", "0 findings", RECORDING]);
 }
 
 #[test]

@@ -20,7 +20,7 @@ use super::{
     program::{Program, Stage},
     programs::Programs,
 };
-use crate::compile::{Build, Contract, ContractId};
+use crate::compile::{Build, Contract, ContractId, Stub};
 use align::Alignment;
 use fingerprint::{ProgramFingerprint, immutables};
 use functions::Functions;
@@ -166,6 +166,13 @@ fn compiled_alike(a: &Contract, b: &Contract) -> bool {
     a.solc == b.solc && a.evm_version == b.evm_version && a.settings == b.settings
 }
 
+/// Whether `new` is a linked test with the instructions of `old`: only the code that it embeds has changed.
+fn is_relinked(old: &Program, new: &Program) -> bool {
+    let [was, is] =
+        [old, new].map(|it| it.instructions.get(it.mapped_instructions()).map(|end| &it.code[..end.pc as usize]));
+    old.code.len() == new.code.len() && was.is_some() && was == is && Stub::all_in(&new.code).next().is_some()
+}
+
 struct BuildSide<'a> {
     build: &'a Build,
     programs: &'a Programs,
@@ -228,7 +235,7 @@ impl<'a> BuildComparison<'a> {
     /// Compares two programs. Also returns the number of unmatched old blocks.
     fn programs(&self, old: ProgramId, new: ProgramId) -> (Blocks, usize) {
         let [before, after] = &self.sides;
-        if before.is_like(old, after, new) {
+        if before.is_like(old, after, new) || is_relinked(before.programs.get(old), after.programs.get(new)) {
             return (Blocks::Same(old), 0);
         }
         let (was, is) = (before.shape(old), after.shape(new));

@@ -13,11 +13,13 @@ pub fn is_suite(build: &Build, id: ContractId) -> bool {
     let has = |name: &str| contract.abi.functions.contains_key(name);
     let takes_nothing = contract.abi.constructor.as_ref().is_none_or(|constructor| constructor.inputs.is_empty());
     let has_prefix = |prefix| contract.abi.functions.keys().any(|name| name.starts_with(prefix));
-    let is_tested = contract.abi.functions.keys().any(|name| PropertyKind::is_name_of_test(name))
-        || has_prefix("table") && has_prefix("fixture")
-        || !symbolic_tests(build, id).is_empty();
+    let is_tested = || {
+        contract.abi.functions.keys().any(|name| PropertyKind::is_name_of_test(name))
+            || has_prefix("table") && has_prefix("fixture")
+            || !symbolic_tests(build, id).is_empty()
+    };
     let is_marked = || has("setUp") || has("IS_TEST") || build.source(contract.source).is_test;
-    contract.is_deployable() && takes_nothing && is_tested && is_marked()
+    contract.is_deployable() && takes_nothing && is_marked() && is_tested()
 }
 
 /// Whether a contract in a test file has a `setUp()` and no tests, or is a deploy script. Its world serves the contracts that it deploys.

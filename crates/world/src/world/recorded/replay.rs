@@ -48,6 +48,7 @@ struct Replay<'a> {
     effects: Effects,
     /// The number of steps that ran, and were not known from the earlier replay.
     ran: usize,
+    initializers: BTreeSet<&'a str>,
     history: History,
     executor: Executor,
 }
@@ -91,7 +92,10 @@ impl History {
             steps: Vec::new(),
         };
         let effects = Effects { genesis: Some(history.chain.world.genesis.clone()), steps: Vec::new() };
-        let mut replay = Replay { earlier, effects, ran: 0, history, executor };
+        let steps = recording.segments.iter().flat_map(|it| &it.steps);
+        let mut initializers = BTreeSet::from_iter(steps.filter_map(|it| function_name(&it.action)));
+        initializers.retain(|it| is_called_initializer(it));
+        let mut replay = Replay { earlier, initializers, effects, ran: 0, history, executor };
         let _ = within(MAX_BLOCKS, || replay.segments(recording));
         budget::check();
         let (mut history, all) = (replay.history, recording.segments.iter().map(|it| it.steps.len()).sum::<usize>());
@@ -165,7 +169,7 @@ impl Replay<'_> {
                 named.push(call.from);
                 let kind = if call.from.is_zero() || head.state.has_code(head.follow(call.from)) {
                     StepKind::Cheat
-                } else if function_name(&recorded.action).is_some_and(is_called_initializer) {
+                } else if function_name(&recorded.action).is_some_and(|it| self.initializers.contains(it)) {
                     StepKind::Initializer
                 } else {
                     StepKind::Call
