@@ -235,12 +235,17 @@ impl<'a> BuildComparison<'a> {
     /// Compares two programs. Also returns the number of unmatched old blocks.
     fn programs(&self, old: ProgramId, new: ProgramId) -> (Blocks, usize) {
         let [before, after] = &self.sides;
-        if before.is_like(old, after, new) || is_relinked(before.programs.get(old), after.programs.get(new)) {
+        if before.is_like(old, after, new) {
             return (Blocks::Same(old), 0);
+        }
+        let programs = (before.programs.get(old), after.programs.get(new));
+        if is_relinked(programs.0, programs.1) {
+            // The trailing data decodes to other blocks, which have no partners.
+            let partners = programs.1.code_blocks().map(|block| Some(block.0)).collect();
+            return (Blocks::Compared { old, partners, changed: Vec::new() }, 0);
         }
         let (was, is) = (before.shape(old), after.shape(new));
         let alignment = Alignment::of(&was, &is);
-        let programs = (before.programs.get(old), after.programs.get(new));
         let has_same_source = |old: u32, new: u32| {
             let (old, new) = ((programs.0, old as usize), (programs.1, new as usize));
             match (before.functions.key(old.0, old.1), after.functions.key(new.0, new.1)) {
