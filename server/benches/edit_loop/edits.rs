@@ -32,18 +32,27 @@ impl Edit {
     }
 }
 
-/// The edits of all state-changing external functions, in a seeded order in which the kinds take turns.
+/// The edits of state-changing external functions, in a seeded order in which the kinds take turns. If the project has
+/// tests or recordings, one of them must name both the contract and the function.
 pub(crate) fn edits(copy: &ProjectCopy, seed: u64) -> Vec<Edit> {
     let (project, mut all) = (copy.project(), Vec::new());
     let products = project.config.products();
+    let recordings = std::fs::read_dir(copy.root.join("bellwether-recordings")).into_iter().flatten().flatten();
+    let tests = Vec::from_iter(recordings.map(|it| it.path()).chain(copy.test_files()).map(|it| copy.read(it)));
+    let is_tested = |contract: &str, edit: &Edit| {
+        let calls = |test: &str| ['.', '"'].iter().any(|before| test.contains(&format!("{before}{}(", edit.function)));
+        tests.is_empty() || tests.iter().any(|test| test.contains(contract) && calls(test))
+    };
     for file in project.files().iter().map(|path| project.relative(path)) {
         let Ok((unit, _)) = solang_parser::parse(&copy.read(&file), 0) else { continue };
         for part in &unit.0 {
             let SourceUnitPart::ContractDefinition(contract) = part else { continue };
-            let is_product = contract.name.as_ref().is_some_and(|it| products.support(&file, &it.name).is_none());
-            for part in contract.parts.iter().filter(|_| is_product) {
+            let name = contract.name.as_ref().map_or("", |it| it.name.as_str());
+            for part in contract.parts.iter().filter(|_| products.support(&file, name).is_none()) {
                 let ContractPart::FunctionDefinition(function) = part else { continue };
-                all.extend(of_function(&file, contract, function).into_iter().flatten());
+                all.extend(
+                    of_function(&file, contract, function).into_iter().flatten().filter(|it| is_tested(name, it)),
+                );
             }
         }
     }
