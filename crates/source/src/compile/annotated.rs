@@ -23,7 +23,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// The key under which a contract's output lists the selectors of its `BEFORE` and `AFTER` functions.
 pub(super) const ENTRIES: &str = "annotationEntries";
-/// solc stops at the first of some errors. After this many runs, an error also rejects the later annotations of its file.
+/// solc stops at the first of some errors. After this many runs, an error also rejects the later annotations of its contract.
 const MAX_ROUNDS: usize = 24;
 
 /// One run of the compiler.
@@ -128,9 +128,12 @@ fn instrumented<'a>(
                 unknown_name::describe(&error.message, span.text(&copy.text), &file.annotations[at], visible)
             });
             advances |= instrumenter.reject(id, unknown.unwrap_or_else(|| describe(error)));
-            later.extend((rounds >= MAX_ROUNDS).then(|| &file.annotations[at..]));
+            if rounds >= MAX_ROUNDS {
+                let end = visible.contract_end(file.annotations[at].anchor as usize);
+                later.extend(file.annotations[at..].iter().take_while(|it| (it.anchor as usize) < end));
+            }
         }
-        for annotation in later.into_iter().flatten() {
+        for annotation in later {
             instrumenter.reject(annotation.id, "too many annotations above it have errors; fix those first".to_owned());
         }
         if !advances || rounds >= 2 * MAX_ROUNDS {

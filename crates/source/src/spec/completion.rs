@@ -38,7 +38,10 @@ pub fn annotation_completions<'a>(
         return Some((length, visible.members(anchor, base)));
     }
     let keyword = tokens(before, start + 1).next()?.text;
+    // Neovim does not filter by a prefix that has no letter.
+    let sign = typed[before.len()..].chars().next().filter(|it| !it.is_alphanumeric());
     let is_allowed = |it: &VisibleName<'_>| match it.name {
+        name if sign.is_some_and(|sign| !name.starts_with(sign)) => false,
         "$result" => keyword == "if_succeeds" && block.precedes(&["function"]),
         "old" => keyword.starts_with("if_"),
         _ => it.kind != NameKind::Function || !it.detail.contains(" external"),
@@ -69,6 +72,7 @@ mod tests {
             ("/// #if_succeeds forall (address a in all)\n/// su", "a n P all supply Main cap A msg"),
             ("/// #if_succeeds 1 < old(all[msg.sender].", "debt"),
             ("/// #if_succeeds this.", "g"),
+            ("/// #if_succeeds $", "$result"),
             ("/// #if_succeeds msg.s", "sender"),
         ] {
             let found = completed(comment).unwrap();

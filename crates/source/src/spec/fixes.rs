@@ -24,8 +24,9 @@ impl AnnotationFix {
     /// The fixes for the near misses of a source, which need not compile.
     pub fn of_near_misses(source: &str) -> Vec<Self> {
         let of_block = |block: Block<'_>| {
-            // solc rejects documentation before most other code, and a second comment would replace the first.
-            let may_document = block.documentation.trim().is_empty()
+            // solc rejects documentation before most other code, and a second comment would replace the NatSpec.
+            let may_document = block.documentation.trim_start().chars().next().is_none_or(|it| it == '#')
+                && !block.documentation.contains('@')
                 && block.precedes(&["contract", "abstract", "interface", "library", "function", "constructor"]);
             Vec::from_iter(scan(&block).into_iter().filter_map(|(span, found)| match found {
                 Found::NearMiss(miss) => {

@@ -127,6 +127,11 @@ impl<'a> Visible<'a> {
         if chain.is_empty() { Vec::new() } else { distinct(chain.into_iter().rfold(self.names(anchor), step)) }
     }
 
+    /// The end of the contract or the free function at `anchor`.
+    pub(crate) fn contract_end(&self, anchor: usize) -> usize {
+        self.items(0).map(Item::end).find(|end| *end > anchor).unwrap_or(anchor)
+    }
+
     fn items(&self, file: usize) -> impl Iterator<Item = Item<'_, 'a>> {
         let (text, all) = &self.0[file];
         items(text, all.get_or_init(|| tokens(text)))
