@@ -57,7 +57,7 @@ pub(super) struct Change<'a> {
 }
 
 /// All candidates. Among those with the same first term, an earlier one is stronger.
-pub(super) fn candidates(terms: &[Term], limits: &BTreeSet<Limit>) -> Vec<Candidate> {
+pub(super) fn candidates(terms: &[Term], limits: &BTreeSet<Limit>, lowered: &BTreeSet<&str>) -> Vec<Candidate> {
     let of = |sorts: &[Sort]| {
         Vec::from_iter(
             sorts.iter().flat_map(|sort| (0..terms.len()).filter(|at| terms[*at].sort == *sort).take(MAX_TERMS)),
@@ -85,7 +85,12 @@ pub(super) fn candidates(terms: &[Term], limits: &BTreeSet<Limit>) -> Vec<Candid
         pairs().for_each(|(one, other)| add(Relation::Covers, &[asset, one, other]));
         booked.iter().for_each(|debt| add(Relation::Covers, &[asset, *debt]));
     }
-    of(&[Sort::Price, Sort::Number]).into_iter().for_each(|it| add(Relation::Rises, &[it]));
+    // The corpus may lack the call that lowers a variable.
+    let is_lowered = |at: usize| terms[at].text.rsplit('.').next().is_some_and(|name| lowered.contains(name));
+    of(&[Sort::Price, Sort::Number])
+        .into_iter()
+        .filter(|it| !is_lowered(*it))
+        .for_each(|it| add(Relation::Rises, &[it]));
     limits.iter().for_each(|it| add(Relation::AtMost, &[it.number, it.most]));
     for changed in of(&[Sort::Account, Sort::Setting, Sort::Number]) {
         of(&[Sort::Account]).into_iter().for_each(|account| add(Relation::ChangedBy, &[changed, account]));
@@ -108,22 +113,26 @@ impl Candidate {
     /// Adds the evidence of a call. Returns whether the candidate survives it.
     pub(super) fn survives(&mut self, Change { call, before, after }: &Change<'_>) -> bool {
         // As for an annotation, a call is not blamed for what a cheatcode or another contract broke.
-        let Some((old, account)) = self.sides(before).filter(|_| !self.is_false(before)) else { return true };
+        let Some((old_left, old_right)) = self.sides(before).filter(|_| !self.is_false(before)) else { return true };
         let Some((left, right)) = self.sides(after) else { return false };
         let entries = |at: usize| after[self.terms[at]].map_or(0, |it| it.entries);
         let has_changed = |at: &usize| before[*at] != after[*at];
         let (is_check, is_witness) = match self.relation {
             _ if self.is_false(after) => return false,
-            Relation::Rises if left < old => return false,
-            Relation::ChangedBy if left != old && call.is_none_or(|it| it.1 != account) => return false,
-            Relation::Rises | Relation::ChangedBy => (left != old, true),
+            Relation::Rises if left < old_left => return false,
+            Relation::ChangedBy if left != old_left && call.is_none_or(|it| it.1 != old_right) => return false,
+            Relation::Rises | Relation::ChangedBy => (left != old_left, true),
             // One entry may be a copy of the variable, as a checkpoint of an index is. Several that add up to it are amounts.
             Relation::Total | Relation::PartOf => {
                 (self.terms.iter().any(has_changed), left == right && entries(0) > entries(1).max(1))
             }
+            // Shares start at one for each asset, and part from it later.
+            Relation::Covers if right != old_right && left.abs_diff(old_left) > right.abs_diff(old_right) => {
+                return false;
+            }
             Relation::Covers => {
                 let are_real = self.terms.iter().all(|at| after[*at].is_some_and(|it| it.number > U512::ONE));
-                let moves_alike = left != old && left + account == old + right;
+                let moves_alike = left != old_left && left + old_right == old_left + right;
                 (self.terms[1..].iter().any(has_changed), are_real && left == right && moves_alike)
             }
             Relation::AtMost => (self.terms.iter().any(has_changed), left == right && left > U512::ONE),

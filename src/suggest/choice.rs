@@ -2,7 +2,7 @@
 
 use super::{
     candidates::{Candidate, Relation, candidates},
-    limits::limits,
+    limits::{limits, lowered},
     quotes::quotes,
     terms::{Origin, Term, terms},
     trial::{GAS, Survivors, Trial},
@@ -65,7 +65,7 @@ impl Suggestions {
         let mut terms = terms(build, id, &names);
         let limits = limits(build, id, &names, &mut terms);
         let mut left = Survivors {
-            candidates: candidates(&terms, &limits),
+            candidates: candidates(&terms, &limits, &lowered(build, &names)),
             quotes: quotes(build, id, &names),
             succeeded: BTreeSet::new(),
         };
@@ -164,8 +164,9 @@ impl Suggestion {
         checks: u64,
     ) -> Option<Self> {
         let source = build.source(source);
-        let above = source.text[..span.start as usize].trim_end().lines().next_back().unwrap_or_default().trim_start();
-        let slashes = if above.starts_with("//") || above.ends_with("*/") { "////" } else { "///" };
+        let mut lines = source.text[..span.start as usize].lines().map(str::trim).filter(|it| !it.is_empty());
+        let above = lines.rfind(|it| it.starts_with("///") || !it.starts_with("//")).unwrap_or_default();
+        let slashes = if above.starts_with("///") || above.ends_with("*/") { "////" } else { "///" };
         Some(Self {
             file: source.name.clone(),
             line: source.lines.line(span.start),

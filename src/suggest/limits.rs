@@ -1,4 +1,4 @@
-//! A [`Limit`] is an upper bound that one of a contract's checks sets for a variable.
+//! What a contract's source says about the range of its variables: the [`Limit`]s that its checks set, and which it lowers.
 
 use super::terms::{Origin, Sort, Term, is_number};
 use crate::{
@@ -43,6 +43,20 @@ pub(super) fn limits(build: &Build, id: ContractId, names: &StateNames, terms: &
         }
     }
     limits
+}
+
+/// The variables and members that a statement subtracts from or resets.
+pub(super) fn lowered<'a>(build: &'a Build, names: &StateNames) -> BTreeSet<&'a str> {
+    let code = names.bases.iter().flat_map(|(source, span)| tokens(span.text(&build.source(*source).text)));
+    let words = Vec::from_iter(code.filter(|it| it.depth > 1).map(|it| it.text));
+    let lowered = (0..words.len()).filter_map(|at| match words[at..] {
+        [name, "-", "=" | "-", ..] | ["-", "-", name, ..] | ["delete", name, ..] | [name, "=", "0", ";", ..] => {
+            Some(name)
+        }
+        [name, "=", _, "-", ..] | [name, "=", _, ".", "sub", ..] => Some(name),
+        _ => None,
+    });
+    lowered.collect()
 }
 
 /// The single-token right operands of a condition's inequalities.

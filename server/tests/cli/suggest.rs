@@ -106,6 +106,22 @@ fn amounts_are_summed_and_checkpoints_are_not() {
 }
 
 #[test]
+fn shares_are_not_compared_with_assets_and_a_total_that_can_fall_is_not_monotonic() {
+    let source = "pragma solidity ^0.8.20;
+    contract Vault {
+        uint256 shares; uint256 price = 1; mapping(address => uint256) held;
+        function buy() external payable { held[msg.sender] += msg.value / price; shares += msg.value / price; }
+        function give(address to) external payable { held[to] += msg.value / price; shares += msg.value / price; }
+        function reprice() external { price = 2; }
+        function burn(bytes calldata key) external { require(keccak256(key) == 0); held[msg.sender] -= 1; shares -= 1; }
+    }";
+    assert_eq!(
+        suggested(tempfile::tempdir().unwrap().path(), source),
+        [(2, "#invariant sum(held) == shares;".to_owned())]
+    );
+}
+
+#[test]
 fn the_annotation_in_a_hint_is_valid_as_written() {
     let folder = tempfile::tempdir().unwrap();
     let fuzzed = |source: &str| {
