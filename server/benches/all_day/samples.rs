@@ -50,6 +50,10 @@ impl Samples {
                 let samples = between(last_save * quarter / 4, last_save * (quarter + 1) / 4);
                 median(samples.iter().map(|it| of(&it.memory)).collect())
             });
+            // A native compiler does not stay in memory.
+            if third == 0.0 && fourth == 0.0 {
+                return;
+            }
             let growth = 100.0 * (fourth / third - 1.0);
             println!("| {name} | {first:.0} | {second:.0} | {third:.0} | {fourth:.0} | {growth:+.1} % |");
         };
