@@ -3,6 +3,9 @@
 use crate::support::{campaign::fuzz_contracts, running::Running, sandbox::Sandbox};
 use alloy_primitives::keccak256;
 
+/// Enough transactions for the sequences next to an edit, which are replayed before any search.
+const REPLAYED_FIRST: u64 = 32;
+
 /// A safe whose key the search cannot guess, and a test contract with these statements.
 fn project(set_up: &str, test: &str) -> Sandbox {
     let secret = keccak256(keccak256("sesame"));
@@ -80,7 +83,7 @@ fn contracts_of_dependencies_and_of_a_wider_pragma_are_callable() {
 }
 
 #[test]
-fn an_assertion_on_a_known_line_is_reported_before_fuzzing_resumes_and_a_new_test_runs() {
+fn an_assertion_on_a_known_line_is_reported_by_the_first_calls_and_a_new_test_runs() {
     let mut sandbox = project("", "open(address(0xABCDEF));");
     let running = Running::until_idle(1, &mut sandbox);
     for (file, old, new) in [
@@ -90,8 +93,9 @@ fn an_assertion_on_a_known_line_is_reported_before_fuzzing_resumes_and_a_new_tes
         sandbox.write(file, &std::fs::read_to_string(sandbox.root().join(file)).unwrap().replace(old, new));
     }
     running.rebase(&mut sandbox, 2);
-    assert!(running.findings().iter().any(|(line, _)| *line == 7), "{:?}", running.findings());
     running.wait_until_idle(2);
+    let found = running.campaign.findings().into_iter().find(|finding| finding.lines.line == 7).unwrap();
+    assert!(found.discovery.executions <= REPLAYED_FIRST, "{:?}", found.discovery);
     assert!(running.campaign.findings().iter().any(|finding| finding.message.contains("test_new")));
 }
 
@@ -104,8 +108,9 @@ fn a_sequence_that_reaches_an_edit_is_scaled_to_its_constant() {
     let mut sandbox = Sandbox::new(&format!("//- A.sol\n{bank}"));
     let running = Running::until_idle(1, &mut sandbox);
     sandbox.write("A.sol", &bank.replace("held -=", "assert(amount != 987654321987654321); held -="));
-    running.campaign.end();
     running.rebase(&mut sandbox, 2);
+    let discovery = running.found().discovery;
+    assert!(discovery.executions <= REPLAYED_FIRST, "{discovery:?}");
     assert_eq!(running.findings(), [(4, "Bank".to_owned())]);
 }
 

@@ -77,7 +77,7 @@ fn a_blocking_condition_is_shown_with_the_closest_call() {
             14: total = 7;
                 Not reached yet, in 40,000 transactions. `total < 1000` in line 13 was never false. The closest call known is `deposit(69)`, where `total` was 149.
             18: total = 1;
-                Not reached yet, in 40,000 transactions. `keccak256(abi.encode(preimage)) == bytes32(uint256(n))` in line 17 was never true. The closest call known is `key(0x0000…d400, 1623391615)`, where `keccak256(abi.encode(preimage))` was 0x28f2…5c15 and `bytes32(uint256(n))` was 1623391615.
+                Not reached yet, in 40,000 transactions. `keccak256(abi.encode(preimage)) == bytes32(uint256(n))` in line 17 was never true. The closest call known is `key(0x29c1…5c6f, 0)`, where `keccak256(abi.encode(preimage))` was 0xf296…7112 and `bytes32(uint256(n))` was 0.
             23: total = 3;
                 Not reached yet, in 40,000 transactions. `i < total && total > 5` in line 22 was never true.
         "#]],

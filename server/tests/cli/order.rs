@@ -75,14 +75,10 @@ fn findings_after(project: &Project, edits: &[(&str, &str)], contracts: &[&str])
 fn the_sequences_that_reach_the_parts_of_an_edit_are_spliced() {
     let lock = |n: u32| {
         format!(
-            "uint8 step{n};
-        function turn{n}(uint64 key) external {{
-            if (step{n} == 0 && key == 700{n}) step{n} = 1;
-            else if (step{n} == 1 && key == 800{n}) step{n} = 2;
-            else if (step{n} == 2 && key == 900{n}) step{n} = 3;
-            else step{n} = 0;
-        }}
-        function open{n}() external {{ require(step{n} == 3); step{n} = 0; /*{n}*/ }}\n"
+            "uint256 step{n};
+            function insert{n}(uint64 key) external {{ require(key == 700700{n}); step{n} = 1; }}
+            function turn{n}(uint64 key) external {{ require(key == 800800{n}); require(step{n} == 1); step{n} = 2; }}
+            function open{n}() external {{ require(step{n} == 2); step{n} = 0; /*{n}*/ }}\n"
         )
     };
     let source =

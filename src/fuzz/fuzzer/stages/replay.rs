@@ -5,6 +5,7 @@ use crate::{
     budget::catch,
     corpus::{PrefixHash, State},
     evm::Executor,
+    finding::Loop,
     fork::reads,
     fuzz::{
         fuzzer::{budget::TransactionBudget, context::Context},
@@ -63,9 +64,15 @@ impl Stage for Replay {
 /// Runs a sequence of an earlier build, starting after the longest prefix that was replayed before.
 fn replay(cx: &mut Context, executor: &mut Executor, sequence: Sequence, budget: &mut TransactionBudget<'_>) {
     let session = cx.session.clone();
-    let kind = sequence.transactions.last().and_then(|last| session.harness.calls.property(last.call));
-    // Unit tests have their own stage.
-    if kind == Some(PropertyKind::UnitTest) && !session.replays_only && !cx.roots.is_empty() {
+    // A unit test that its own stage has run to the end has nothing more to show.
+    let has_run = |test| {
+        session.harness.calls.property(test) == Some(PropertyKind::UnitTest)
+            && session.call_records().0.get(&test).is_some_and(|record| record.calls > 0)
+    };
+    if !session.replays_only
+        && !cx.roots.is_empty()
+        && sequence.transactions.last().is_some_and(|last| has_run(last.call))
+    {
         return;
     }
     let sequence = session.harness.conform(sequence);
@@ -83,10 +90,15 @@ fn replay(cx: &mut Context, executor: &mut Executor, sequence: Sequence, budget:
     if is_planned && cx.roots.len() < cx.tuning.roots && !cx.roots.iter().any(|root| root.setup == state.setup) {
         cx.roots.push(state.clone());
     }
-    for transaction in &sequence.transactions {
+    for (at, transaction) in sequence.transactions.iter().enumerate() {
         prefix = prefix.then(transaction);
         if let Some(known) = rerun.state(prefix) {
             state = known;
+            continue;
+        }
+        // The state advances no further, so the rest of a loop is left to the `counters` stage.
+        let round = &sequence.transactions[at.saturating_sub(Loop::MAX_PERIOD)..at];
+        if state.depth > 0 && state.depth >= cx.max_depth && at > 2 * cx.max_depth && round.contains(transaction) {
             continue;
         }
         if budget.is_over() {
