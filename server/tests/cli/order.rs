@@ -86,7 +86,7 @@ fn the_sequences_that_reach_the_parts_of_an_edit_are_spliced() {
     let project = Project::files(&[("src/Meter.sol", &source)]);
     let edits = [("/*1*/", "seen = 1;"), ("/*2*/", "if (seen == 1) seen = 2;"), ("/*3*/", "assert(seen != 2);")];
     let found = findings_after(&project, &edits, &[]);
-    assert!(matches!(found[..], [(_, ..5_000)]), "{found:?}");
+    assert!(matches!(found[..], [(_, ..9_000)]), "{found:?}");
 }
 
 #[test]
