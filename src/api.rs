@@ -32,7 +32,9 @@ pub mod compile {
         default_cache, is_gap, needed_compilers, programs_in, project_folder, read_source_map, used_as, value_bytes,
     };
     #[doc(hidden)]
-    pub use bellwether_source::compile::{SolcInput, Unsaved, annotation_completions, is_complete, solc_inputs};
+    pub use bellwether_source::compile::{
+        AnnotationFix, NameKind, SolcInput, Unsaved, annotation_completions, is_complete, solc_inputs,
+    };
 }
 
 /// Execution on snapshots, with observation and cheatcodes.

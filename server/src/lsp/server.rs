@@ -137,7 +137,7 @@ impl Server {
         let interrupt = Interrupt::default();
         let interrupted = interrupt.0.clone();
         let search = move |view: &View| suggestions::search(view, arguments, interrupted);
-        let (build, found) = self.generate("Fuzzing for annotations", search).await?.map_err(Error::invalid_params)?;
+        let (build, found) = self.generate("Looking for annotations", search).await?.map_err(Error::invalid_params)?;
         let messages = self.read(move |view| suggestions::insert(view, &build, &found)).await?;
         messages.into_iter().for_each(|message| self.outbox.send(message));
         Ok(())
