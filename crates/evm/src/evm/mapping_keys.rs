@@ -9,8 +9,10 @@ use crate::code::{Derivation, DerivationStep, ProgramId, Programs, Stage};
 use alloy_primitives::{Address, Bytes, U256, keccak256, map::HashMap};
 use revm::{Journal, state::EvmState};
 use std::{
+    cell::RefCell,
     collections::{BTreeMap, BTreeSet},
     ops::Range,
+    rc::Rc,
 };
 
 /// The most hashes recorded per transaction. Heuristic.
@@ -22,7 +24,7 @@ const OFFSET_BITS: usize = 32;
 /// Integers up to this bound are tried as constant keys.
 const SMALL_KEYS: u64 = 32;
 /// The most mappings whose constant keys are cached. Heuristic.
-const MAX_CACHED: usize = 1_024;
+const MAX_CACHED: usize = 256;
 
 #[derive(Debug, Default)]
 pub(super) struct Keys {
@@ -30,8 +32,6 @@ pub(super) struct Keys {
     /// allocation per hash.
     preimages: BTreeMap<U256, Range<usize>>,
     inputs: Vec<u8>,
-    /// The entry slots of constant keys, per program and mapping. The optimizer may have precomputed these hashes.
-    constant: HashMap<(ProgramId, U256), BTreeMap<U256, Bytes>>,
     /// The ranges of the observed writes that a `delete` made.
     pub(super) deletions: Vec<Range<usize>>,
     /// The writes of zero that the finished transaction has kept.
@@ -100,7 +100,7 @@ impl Keys {
 
     /// The keys of the mapping at a slot, in order: those of its nonzero slots and of the `zero` ones.
     pub(super) fn of(
-        &mut self,
+        &self,
         journal: &Journal<Snapshot>,
         recorder: &Recorder,
         account: Address,
@@ -129,27 +129,38 @@ impl Keys {
         }
         // The optimizer can precompute the slots of an inner mapping only if its outer key is constant.
         if let Some(program) = recorder.program().filter(|_| !unexplained.is_empty())
-            && outer.is_none_or(|outer| below(self.constant(&recorder.programs, program, outer), mapping).is_some())
+            && outer.is_none_or(|outer| below(&constant_keys(&recorder.programs, program, outer), mapping).is_some())
         {
-            let constant = self.constant(&recorder.programs, program, mapping);
-            keys.extend(unexplained.into_iter().filter_map(|slot| below(constant, slot).cloned()));
+            let constant = constant_keys(&recorder.programs, program, mapping);
+            keys.extend(unexplained.into_iter().filter_map(|slot| below(&constant, slot).cloned()));
         }
         Vec::from_iter(keys)
     }
+}
 
-    fn constant(&mut self, programs: &Programs, program: ProgramId, mapping: U256) -> &BTreeMap<U256, Bytes> {
-        if self.constant.len() >= MAX_CACHED {
-            self.constant.clear();
-        }
-        self.constant.entry((program, mapping)).or_insert_with(|| {
-            let stages = [Stage::Creation, Stage::Runtime]
-                .map(|it| programs.get(programs.id(programs.get(program).contract, it)));
-            let written =
-                stages.iter().flat_map(|it| it.constants()).chain(programs.annotations().literals.iter().flatten());
-            let keys = written.copied().chain((0..=SMALL_KEYS).map(U256::from)).map(|key| key.to_be_bytes::<32>());
-            keys.map(|key| (keccak256([key, mapping.to_be_bytes()].concat()).into(), key.into())).collect()
-        })
+/// Constant keys by the slots of their entries. The optimizer may have precomputed these hashes.
+type ConstantKeys = Rc<BTreeMap<U256, Bytes>>;
+
+/// The cache belongs to the thread, since each experiment has a new executor.
+fn constant_keys(programs: &Programs, program: ProgramId, mapping: U256) -> ConstantKeys {
+    thread_local! {
+        /// By the hash of the creation code, and the mapping.
+        static CACHE: RefCell<HashMap<(u64, U256), ConstantKeys>> = RefCell::default();
     }
+    let stages =
+        [Stage::Creation, Stage::Runtime].map(|it| programs.get(programs.id(programs.get(program).contract, it)));
+    let compute = || {
+        let written =
+            stages.iter().flat_map(|it| it.constants()).chain(programs.annotations().literals.iter().flatten());
+        let keys = written.copied().chain((0..=SMALL_KEYS).map(U256::from)).map(|key| key.to_be_bytes::<32>());
+        Rc::new(keys.map(|key| (keccak256([key, mapping.to_be_bytes()].concat()).into(), key.into())).collect())
+    };
+    CACHE.with_borrow_mut(|cache| {
+        if cache.len() >= MAX_CACHED {
+            cache.clear();
+        }
+        cache.entry((stages[0].hash(), mapping)).or_insert_with(compute).clone()
+    })
 }
 
 /// The slot of the state variable that contains `slot`, if it can be traced through the transaction's hashes.

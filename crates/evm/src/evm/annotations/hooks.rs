@@ -130,9 +130,9 @@ fn inside(
 }
 
 /// The keys of a mapping that the hook's flags select.
-fn find_keys(checker: &mut Checker, machine: &Machine, hook: Hook, (account, mapping): (Address, U256)) -> Vec<Bytes> {
+fn find_keys(checker: &Checker, machine: &Machine, hook: Hook, (account, mapping): (Address, U256)) -> Vec<Bytes> {
     let (has, mark) = (|flag: u16| hook.number & flag != 0, checker.mark(hook.id).map_or(0, |it| it.writes));
-    let Some(known) = &mut checker.keys else { return Vec::new() };
+    let Some(known) = &checker.keys else { return Vec::new() };
     let (journal, recorder, mut zero) = (&machine.journaled_state, &machine.chain.recorder, BTreeSet::new());
     let cleared = |writes| known.cleared(recorder, writes).filter(|it| it.account == account);
     if has(keys::ZEROED) {
