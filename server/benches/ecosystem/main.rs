@@ -23,6 +23,7 @@ mod fuzz;
 mod lcov;
 #[path = "../../tests/metamorphic/mod.rs"]
 mod metamorphic;
+#[allow(dead_code, reason = "shared with another benchmark")]
 #[path = "../edit_loop/process.rs"]
 mod process;
 mod progress;

@@ -58,10 +58,11 @@ pub(super) fn follow(code: &Code, words: &Words) -> Vec<Node> {
 /// Runs a node's block, and returns where it jumps and falls to. `None` if the stack underflows.
 fn run(code: &Code, pushes: &[u32], node: &mut Node, stack: &mut Vec<u32>) -> Option<[Landing; 2]> {
     let (block, mut jump) = (code.program.block(node.block), Landing::Nowhere);
-    for at in block.instructions.start as usize..block.instructions.end as usize {
-        let instruction = &code.program.instructions[at];
+    for (instruction, pushed) in
+        code.program.instructions_of(block).iter().zip(&pushes[block.instructions.start as usize..])
+    {
         let (height, lowest) = (stack.len(), stack.len().checked_sub(instruction.inputs())?);
-        let mut result = pushes[at];
+        let mut result = *pushed;
         match instruction.opcode {
             opcode::DUP1..=opcode::DUP16 => {
                 stack.push(stack[lowest]);

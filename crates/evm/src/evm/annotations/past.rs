@@ -44,7 +44,7 @@ impl Past {
                     past.balances.insert(address, old_balance);
                 }
                 JournalEntry::AccountDestroyed { address, target, had_balance, .. } if address == target => {
-                    add(&mut past, address, had_balance)
+                    add(&mut past, address, had_balance);
                 }
                 JournalEntry::BalanceTransfer { from, to, balance }
                 | JournalEntry::AccountDestroyed { address: from, target: to, had_balance: balance, .. } => {
