@@ -8,7 +8,7 @@ use bellwether::{
     corpus::store::{FORM, Kind},
     finding::{
         FileChange, Finding, FindingError, LAST_COMMIT, LayoutChecks, RegressionError, Saved, TestFiles, Verified,
-        describe, regression_path, trace,
+        describe, host_path, regression_path, trace,
     },
     fork::with_missing_state,
     fuzz::verdict::Checked,
@@ -55,6 +55,9 @@ pub(crate) struct TestArguments {
     /// The file that the test goes to; for a folder of findings, the folder that the tests go to [default: the project's test folder]
     #[arg(long, value_name = "FILE|DIR")]
     out: Option<PathBuf>,
+    /// Add the test to your own test contract, if that sets up the finding's world
+    #[arg(long, conflicts_with = "out")]
+    in_place: bool,
     /// Trust the project: allow its `solc` path, its `cache` setting and compilers inside it
     #[arg(long)]
     trust: bool,
@@ -243,7 +246,7 @@ pub(crate) fn write_test(arguments: &TestArguments) -> Result<ExitCode> {
         let Some(finding) = replayed.finding(named)? else {
             bail!("{}: the finding no longer fails, so there is nothing to write a test for", named.display());
         };
-        write_test_of(finding, &replayed.project, arguments.out.as_deref(), arguments.trust)?;
+        write_test_of(finding, &replayed.project, arguments.out.as_deref(), arguments)?;
         return Ok(ExitCode::SUCCESS);
     }
     let files = findings_in(named).with_context(|| format!("{} cannot be read", named.display()))?;
@@ -263,7 +266,7 @@ pub(crate) fn write_test(arguments: &TestArguments) -> Result<ExitCode> {
                 };
                 let name = regression_path(finding, &replayed.project);
                 let out = arguments.out.as_ref().map(|folder| folder.join(name.file_name().unwrap_or_default()));
-                write_test_of(finding, &replayed.project, out.as_deref(), arguments.trust)
+                write_test_of(finding, &replayed.project, out.as_deref(), arguments)
             });
         if let Err(error) = written {
             output::error(&error);
@@ -304,10 +307,11 @@ fn json_files(folder: &Path) -> std::io::Result<Vec<PathBuf>> {
 }
 
 /// Adds a finding's regression test to `out` or, by default, to a file in the project's test folder.
-fn write_test_of(finding: &Finding, project: &Project, out: Option<&Path>, trusted: bool) -> Result<()> {
+fn write_test_of(finding: &Finding, project: &Project, out: Option<&Path>, arguments: &TestArguments) -> Result<()> {
+    let host = host_path(finding, project);
     let path = match out {
         Some(path) => std::path::absolute(path)?,
-        None => regression_path(finding, project),
+        None => host.clone().filter(|_| arguments.in_place).unwrap_or_else(|| regression_path(finding, project)),
     };
     if out.is_none() && !project.may_write_test(&path) {
         return Err(RegressionError::Outside { path }.into());
@@ -325,7 +329,7 @@ fn write_test_of(finding: &Finding, project: &Project, out: Option<&Path>, trust
         output::line(&format!("{} is already in {}", twin.name, path.display()));
         return Ok(());
     }
-    let mut compiler = Compiler::new(&cache_folder(project), &project.root, trusted);
+    let mut compiler = Compiler::new(&cache_folder(project), &project.root, arguments.trust);
     let verified = files.verified(drafts, finding, project, &mut compiler);
     let (test, verified) = verified.with_context(|| format!("finding {}", finding.id))?;
     // The support file comes first: without it the test would break the project's build.
@@ -336,6 +340,9 @@ fn write_test_of(finding: &Finding, project: &Project, out: Option<&Path>, trust
         user_file::write(path, after).with_context(|| format!("{} cannot be written", path.display()))?;
     }
     output::line(&format!("{} written to {}", test.name, path.display()));
+    if let Some(host) = host.filter(|host| *host != path && out.is_none()) {
+        output::line(&format!("with --in-place, the test is one function in {}", project.relative(&host)));
+    }
     if let Verified::NotRun(why) = verified {
         output::line(&format!("{} was not run: {why}; run `forge test` to see it fail", test.name));
     }

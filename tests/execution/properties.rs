@@ -147,14 +147,14 @@ fn a_propertys_regression_test_fails_until_the_fix() {
         assert_ne!(test.change, TestChange::Present, "{}", finding.message);
         files.insert(path, test.change.apply(&existing.unwrap_or_default()));
         let contract = &finding.harness.compiled().name;
-        written.insert(format!("{contract}BellwetherTest::{}", test.name));
+        written.insert(format!("{contract}RegressionTest::{}", test.name));
     }
     for (path, text) in &files {
         let path = sandbox.root().join(project.relative(path));
         fs::write(&path, text).unwrap();
         assert_eq!(forge::forge_fmt(&path), "", "{}", path.display());
     }
-    let failing = || failing_under_forge(&sandbox, &["--match-test", "test_regression_"]);
+    let failing = || failing_under_forge(&sandbox, &["--match-test", "^test_.*_holds"]);
     assert_eq!(failing(), written);
 
     fix(&sandbox, "src/StakingVault.sol", "uint256 received = sharesOf[to];\n", "");
@@ -168,9 +168,9 @@ fn a_propertys_regression_test_fails_until_the_fix() {
     let still = failing();
     let mended: String = written.difference(&still).map(|test| format!("{test}\n")).collect();
     expect![[r#"
-        MarketInvariantsBellwetherTest::test_regression_property_invariant_interestIsForTimeLent
-        VaultInvariantsBellwetherTest::test_regression_property_invariant_sharesAddUp
-        VaultStatefulFuzzBellwetherTest::test_regression_property_statefulFuzz_sharesStay
+        MarketInvariantsRegressionTest::test_invariant_interestIsForTimeLent_holds
+        VaultInvariantsRegressionTest::test_invariant_sharesAddUp_holds
+        VaultStatefulFuzzRegressionTest::test_statefulFuzz_sharesStay_holds
     "#]]
     .assert_eq(&mended);
 }
@@ -214,7 +214,7 @@ fn a_propertys_regression_test_inherits_the_test_contract() {
         // Bellwether's regression tests for VaultInvariants. Each fails until its bug is fixed.
         // If the fix makes a preparing call revert, change the test to expect that revert.
         // The contract inherits VaultInvariants for its setUp(), so those tests run here too.
-        contract VaultInvariantsBellwetherTest is VaultInvariants {
+        contract VaultInvariantsRegressionTest is VaultInvariants {
             BellwetherVm private constant BELLWETHER_VM = BellwetherVm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);
 
             //   1. forge: VaultInvariants.setUp() → ok
@@ -224,7 +224,7 @@ fn a_propertys_regression_test_inherits_the_test_contract() {
             //   3. bob: handler.transferShares(1, 1, 1) → ok
             //        vault: sharesOf[bob]: 1 → 2
             //   4. forge: invariant_sharesAddUp() → revert "shares do not add up: 2 != 1"
-            function test_regression_property_invariant_sharesAddUp() public {
+            function test_invariant_sharesAddUp_holds() public {
                 VaultHandlerAbi(address(handler)).deposit(1, 0);
 
                 VaultHandlerAbi(address(handler)).transferShares(1, 1, 1);

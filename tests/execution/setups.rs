@@ -312,7 +312,7 @@ fn the_regression_test_inherits_the_test_contract() {
         // Bellwether's regression tests for Vault. Each fails until its bug is fixed.
         // If the fix makes a preparing call revert, change the test to expect that revert.
         // The contract inherits VaultTest for its setUp(), so those tests run here too.
-        contract VaultInVaultTestBellwetherTest is VaultTest {
+        contract VaultInVaultTestRegressionTest is VaultTest {
             BellwetherVm private constant BELLWETHER_VM = BellwetherVm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);
 
             // Finding ba09e3d3a5caef8a: assertion can fail, src/Vault.sol:42.
@@ -321,7 +321,7 @@ fn the_regression_test_inherits_the_test_contract() {
             //        token: balanceOf[owner]: 0 → 777
             //   3. owner: deposit(777) → panic 0x01: assertion failed
             //        before the revert, total: 1200 → 1977
-            function test_regression_assertion_deposit() public {
+            function test_deposit_doesNotPanic() public {
                 address ownerAccount = 0x000000000000000000000000000000000000F00D;
 
                 BELLWETHER_VM.deal(ownerAccount, 1_000_000 ether);
@@ -363,10 +363,10 @@ fn regression_tests_fail_under_forge_until_the_fix() {
         assert_eq!(forge_fmt(&path), "", "{text}");
         let again = regression_test(finding, &project, Some(&text)).unwrap();
         assert_eq!(again.change, TestChange::Present);
-        names.push(format!("VaultInVaultTestBellwetherTest::{}", test.name));
+        names.push(format!("VaultInVaultTestRegressionTest::{}", test.name));
     }
     names.sort();
-    let run = || forge_test(&sandbox.root(), &[SOLC], &["--match-test", "test_regression_"]);
+    let run = || forge_test(&sandbox.root(), &[SOLC], &["--match-test", "_doesNotPanic"]);
     let red = run();
     assert_eq!(red.failed.into_iter().map(|(name, _)| name).collect::<Vec<_>>(), names, "{}", red.output);
     let mended = VAULT

@@ -278,7 +278,7 @@ fn check_test(before: &str, after: &str, repaired: &str) {
     std::fs::write(&test.path, text).unwrap();
     assert_eq!(regression_path(finding, &project), test.path);
     assert_eq!(forge_fmt(&test.path), "");
-    let name = format!("VaultBellwetherTest::{}", test.name);
+    let name = format!("VaultRegressionTest::{}", test.name);
     let red = forge_test(&upgraded.sandbox.root(), &[SOLC], &[]);
     assert_eq!(red.failed.iter().map(|(test, _)| test).collect::<Vec<_>>(), [&name], "{}\n{text}", red.output);
     assert!(red.failed[0].1.contains(&finding.what), "{:?}", red.failed);

@@ -4,42 +4,55 @@ pragma solidity ^0.8.20;
 import {Factory} from "../src/Factory.sol";
 import {Pair} from "../src/Pair.sol";
 import {Token} from "../src/Token.sol";
-import {BellwetherTest} from "./Support.bellwether.sol";
 
-contract FactoryBellwetherTest is BellwetherTest {
-    address pair;
+contract FactoryRegressionTest {
+    Vm private constant vm = Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);
+    address constant owner = 0x000000000000000000000000000000000000F00D;
+    address constant alice = 0x00000000000000000000000000000000000A11cE;
+    address constant bob = 0x0000000000000000000000000000000000000B0b;
+    Token token;
+    Token token2;
+    Factory factory;
 
-    // Finding b10bc62cc1d4fb08: assertion can fail, src/Pair.sol:108.
-    function test_regression_assertion_swap() public {
-        vm.prank(owner);
-        Token token = new Token("\"T\"", "\"T\"");
+    function setUp() public {
+        vm.setNonceUnsafe(owner, 1);
+        vm.startPrank(owner);
+        token = new Token({name_: "\"T\"", symbol_: "\"T\""});
+        vm.setNonceUnsafe(owner, 2);
+        token2 = new Token({name_: "\"T\"", symbol_: "\"T\""});
+        vm.setNonceUnsafe(owner, 0);
+        factory = new Factory();
+        vm.stopPrank();
+    }
 
-        vm.prank(owner);
-        Token token2 = new Token("\"T\"", "\"T\"");
-
-        vm.prank(owner);
-        Factory factory = new Factory();
-
+    /// Bellwether finding b10bc62cc1d4fb08: assertion can fail, src/Pair.sol:108.
+    function test_swap_doesNotPanic() public {
         vm.prank(alice);
-        pair = address(factory.createPair(address(token), address(token2)));
-
+        Pair pair = Pair(factory.createPair(address(token), address(token2)));
         vm.prank(owner);
-        token.mint(pair, 2);
-
+        token.mint(address(pair), 2);
         vm.prank(owner);
-        token2.mint(pair, 2);
-
+        token2.mint(address(pair), 2);
         vm.prank(alice);
-        Pair(pair).mint(alice);
-
+        pair.mint(alice);
         vm.prank(owner);
-        token.mint(pair, 1);
+        token.mint(address(pair), 1);
 
-        bytes memory panic = abi.encodeWithSignature("Panic(uint256)", 0x01);
         vm.prank(bob);
-        try Pair(pair).swap(1, 0, bob, hex"") {}
-        catch (bytes memory reason) {
-            require(keccak256(reason) != keccak256(panic), "assertion can fail: src/Pair.sol:108");
+        try pair.swap(1, 0, bob, "") {}
+        catch Panic(uint256 code) {
+            require(code != 0x01, "assertion can fail");
+        } catch {
+            // Reverting is a valid fix.
         }
     }
+}
+
+interface Vm {
+    function prank(address sender) external;
+    function prank(address sender, address origin) external;
+    function setNonceUnsafe(address account, uint64 nonce) external;
+    function startPrank(address sender) external;
+    function startPrank(address sender, address origin) external;
+    function stopPrank() external;
 }

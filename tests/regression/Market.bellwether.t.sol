@@ -1,31 +1,43 @@
 // SPDX-License-Identifier: UNLICENSED
 pragma solidity ^0.8.20;
 
-import {Market, Coin} from "../Market.sol";
-import {BellwetherTest} from "./Support.bellwether.sol";
+import {Coin, Market} from "../Market.sol";
 
-contract MarketBellwetherTest is BellwetherTest {
-    // Finding 44360054c76c09b3: assertion can fail, Market.sol:42.
-    function test_regression_assertion_audit() public {
-        vm.setNonceUnsafe(owner, 1);
-        vm.prank(owner);
-        Coin coin = new Coin(Market(0xFb1b848e938aE6474F890bfb28f6a793a515BAcb));
+contract MarketRegressionTest {
+    Vm private constant vm = Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);
+    address constant alice = 0x00000000000000000000000000000000000A11cE;
+    Coin coin;
+    address predictedMarket;
+    Market market;
 
-        vm.setNonceUnsafe(owner, 0);
-        vm.prank(owner);
-        Market market = new Market(coin);
+    function setUp() public {
+        predictedMarket = vm.computeCreateAddress(address(this), vm.getNonce(address(this)) + 1);
+        coin = new Coin(Market(predictedMarket));
+        market = new Market(coin);
+        require(address(market) == predictedMarket, "update the nonce of the prediction");
+    }
 
+    /// Bellwether finding 44360054c76c09b3: assertion can fail, Market.sol:42.
+    function test_audit_doesNotPanic() public {
+        vm.deal(alice, 1 wei);
         vm.prank(alice);
         market.buy{value: 1 wei}();
-
         vm.prank(alice);
         coin.burn(1);
 
-        bytes memory panic = abi.encodeWithSignature("Panic(uint256)", 0x01);
-        vm.prank(bob);
         try market.audit() {}
-        catch (bytes memory reason) {
-            require(keccak256(reason) != keccak256(panic), "assertion can fail: Market.sol:42");
+        catch Panic(uint256 code) {
+            require(code != 0x01, "assertion can fail");
+        } catch {
+            // Reverting is a valid fix.
         }
     }
+}
+
+interface Vm {
+    function computeCreateAddress(address deployer, uint256 nonce) external pure returns (address);
+    function deal(address account, uint256 balance) external;
+    function getNonce(address account) external view returns (uint64);
+    function prank(address sender) external;
+    function prank(address sender, address origin) external;
 }

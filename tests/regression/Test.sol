@@ -1,14 +1,24 @@
 // SPDX-License-Identifier: MIT
 pragma solidity >=0.8.13 <0.9.0;
 
-interface Vm {
-    function chainId(uint256) external;
-    function deal(address, uint256) external;
-    function prank(address) external;
-    function roll(uint256) external;
-    function warp(uint256) external;
+import {Vm} from "./Vm.sol";
+
+library stdError {
+    bytes public constant assertionError = abi.encodeWithSignature("Panic(uint256)", 0x01);
 }
 
 abstract contract Test {
     Vm internal constant vm = Vm(address(uint160(uint256(keccak256("hevm cheat code")))));
+
+    function makeAddr(string memory name) internal pure returns (address) {
+        return address(bytes20(keccak256(bytes(name))));
+    }
+
+    function skip(uint256 time) internal {
+        vm.warp(block.timestamp + time);
+    }
+
+    function assertNotEq(bytes memory left, bytes memory right, string memory message) internal pure {
+        vm.assertNotEq(left, right, message);
+    }
 }

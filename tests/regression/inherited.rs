@@ -5,7 +5,7 @@ use crate::{
     workplace::{FOUNDRY, SOLC, Workplace, write},
 };
 use bellwether::{
-    finding::{Finding, shrink},
+    finding::{Finding, host_path, shrink},
     harness::Harness,
     input::Sequence,
 };
@@ -94,7 +94,11 @@ contract Unopened is Base {
 /// Writes the tests. Under forge each must fail, and pass once the assertions are gone.
 fn red_then_green(place: &Workplace, findings: &[Finding]) {
     findings.iter().for_each(|finding| drop(place.add(finding)));
-    let run = || forge_test(&place.project.root, &[SOLC], &["--match-test", "test_regression_"]);
+    check_written(place, findings);
+}
+
+fn check_written(place: &Workplace, findings: &[Finding]) {
+    let run = || forge_test(&place.project.root, &[SOLC], &["--match-test", "_doesNotPanic"]);
     let red = run();
     assert_eq!((red.failed.len(), red.passed.len()), (findings.len(), 0), "{}", red.output);
     assert!(red.failed.iter().all(|(_, reason)| reason.contains("assertion")), "{}", red.output);
@@ -168,7 +172,7 @@ fn direct_calls_end_an_open_prank_and_name_contracts_by_expression() {
     red_then_green(&place, &[finding.unwrap()]);
     let text = std::fs::read_to_string(place.project.root.join("test/SafeInPranked.bellwether.t.sol")).unwrap();
     for part in
-        ["bw.stopPrank();", "bw.prank(keeper);", "try safe.audit()", r#"_addressFrom(address(safe), "ledger()")"#]
+        ["cheatcodes.stopPrank();", "cheatcodes.prank(keeper);", "try safe.audit()", "Ledger ledger = safe.ledger();"]
     {
         assert!(text.contains(part), "{part}\n{text}");
     }
@@ -195,5 +199,19 @@ fn a_sequence_may_begin_with_a_test_that_leaves_a_prank_open() {
     assert_eq!(shrunk.transactions[0].sender, finding.sequence.transactions[0].sender);
     red_then_green(&place, &[finding]);
     let text = std::fs::read_to_string(place.project.root.join("test/SafeInSeeded.bellwether.t.sol")).unwrap();
-    assert!(text.contains("test_fill();\n        bw.stopPrank();"), "{text}");
+    assert!(text.contains("test_fill();\n\n        cheatcodes.stopPrank();"), "{text}");
+}
+
+#[test]
+fn a_test_joins_the_contract_of_its_world_and_leaves_the_rest_of_the_file() {
+    let place = Workplace::of_files([FOUNDRY, ("src/Safe.sol", SOURCE), ("test/Safe.t.sol", TESTS)]);
+    let finding =
+        place.first_found("Safe", 1, |it| it.harness.suite().is_some() && it.message.ends_with("audit()")).unwrap();
+    let path = host_path(&finding, &place.project).unwrap();
+    assert_eq!(place.add_to(&path, &finding).0, "Pranked::test_audit_doesNotPanic");
+    let text = std::fs::read_to_string(&path).unwrap();
+    let mut lines = text.lines();
+    assert!(TESTS.lines().all(|line| lines.any(|it| it == line)), "{text}");
+    assert_eq!(std::fs::read_dir(path.parent().unwrap()).unwrap().count(), 1, "no other file is written");
+    check_written(&place, &[finding]);
 }

@@ -30,12 +30,8 @@ fn several_findings_of_one_contract_share_a_file() {
         take_twin(&root.join("src"), "Checks")
     });
     let text = std::fs::read_to_string(checks.project.root.join("test/Splitter.bellwether.t.sol")).unwrap();
-    let names: Vec<_> = text
-        .split("function test_regression_compiler_check_")
-        .skip(1)
-        .map(|it| it.split('(').next().unwrap())
-        .collect();
-    assert_eq!(names, ["share", "left", "left_2"]);
+    let names: Vec<_> = text.split("function test_").skip(1).map(|it| it.split('(').next().unwrap()).collect();
+    assert_eq!(names, ["share_doesNotPanic", "left_doesNotPanic", "left_doesNotPanic_2"]);
 }
 
 #[test]
@@ -321,9 +317,7 @@ fn slot_collisions() {
         ["Vault", "PointLedger", "Switch"].iter().for_each(|name| take_twin(root, name));
     });
     let text = std::fs::read_to_string(slots.project.root.join("test/PointLedger.bellwether.t.sol")).unwrap();
-    let calls: Vec<&str> =
-        text.lines().map(str::trim).filter(|line| line.contains("target.") || line.contains("(target).")).collect();
-    expect![""].assert_eq(&calls.join("\n"));
+    assert!(!text.contains("vm.load("), "the variable is read through its getter, since a fix may move it\n{text}");
 }
 
 #[test]
@@ -377,7 +371,7 @@ fn an_unobservable_finding_gets_a_reason_instead_of_a_test() {
         "contract A { bool constant OPEN = false; uint256 public count; function pay() external payable { require(msg.value > 9); count++; }
             function take() external { if (OPEN) payable(msg.sender).transfer(address(this).balance); } }",
     );
-    expect!["frozen-ether: no test can see this defect from outside: a test sees only that its code has instructions which send ether, and not that no call reaches them; `bellwether replay` still does"].assert_eq(&told);
+    expect!["frozen-ether: no test can show this bug, because a test sees only that its code has instructions which send ether, and not that no call reaches them; check a fix with `bellwether replay`"].assert_eq(&told);
     // The proxy's variable has no getter, and its code never uses it.
     let told = refusal(
         "contract CounterLogic { uint256 public count; function up() external { count += 1; } }
@@ -385,8 +379,7 @@ fn an_unobservable_finding_gets_a_reason_instead_of_a_test() {
             constructor(address to) { code = to; }
             fallback() external { (bool ok,) = code.delegatecall(msg.data); require(ok); } }",
     );
-    expect![[r#"
-        layout-collision: no test can see this defect from outside: no function of the proxy returns its variable, and none of the calls reads or writes it, so that a test of the slot would stay red once the proxy keeps its variable elsewhere; `bellwether replay` still does"#]].assert_eq(&told);
+    expect!["layout-collision: no test can show this bug, because no function of the proxy returns its variable, and none of the calls reads or writes it, so that a test of the slot would stay red once the proxy keeps its variable elsewhere; check a fix with `bellwether replay`"].assert_eq(&told);
 }
 
 /// Fuzzes a contract, expects the finding `told`, and checks that its regression test fails until `fixed` replaces the

@@ -24,27 +24,40 @@ fn ether_in_a_foundry_project() {
         pragma solidity ^0.8.20;
 
         import {Vault} from "../src/Vault.sol";
-        import {BellwetherTest} from "./Support.bellwether.sol";
 
-        contract VaultBellwetherTest is BellwetherTest {
-            // Finding 9277804e2726d70f: assertion can fail, src/Vault.sol:78.
-            function test_regression_assertion_skim() public {
-                vm.prank(owner);
-                Vault vault = new Vault(carol);
+        contract VaultRegressionTest {
+            Vm private constant vm = Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);
+            address constant alice = 0x00000000000000000000000000000000000A11cE;
+            address constant bob = 0x0000000000000000000000000000000000000B0b;
+            address constant carol = 0x00000000000000000000000000000000000ca401;
+            Vault vault;
 
+            function setUp() public {
+                vault = new Vault(carol);
+            }
+
+            /// Bellwether finding 9277804e2726d70f: assertion can fail, src/Vault.sol:78.
+            function test_skim_doesNotPanic() public {
+                vm.deal(alice, 1 wei);
                 vm.prank(alice);
                 vault.deposit{value: 1 wei}();
-
                 vm.prank(alice);
                 vault.requestWithdrawal(1);
 
-                bytes memory panic = abi.encodeWithSignature("Panic(uint256)", 0x01);
                 vm.prank(bob);
                 try vault.skim() {}
-                catch (bytes memory reason) {
-                    require(keccak256(reason) != keccak256(panic), "assertion can fail: src/Vault.sol:78");
+                catch Panic(uint256 code) {
+                    require(code != 0x01, "assertion can fail");
+                } catch {
+                    // Reverting is a valid fix.
                 }
             }
+        }
+
+        interface Vm {
+            function deal(address account, uint256 balance) external;
+            function prank(address sender) external;
+            function prank(address sender, address origin) external;
         }
     "#]]
     .assert_eq(&text);
@@ -54,7 +67,7 @@ fn ether_in_a_foundry_project() {
 fn time_constructor_arguments_and_forge_std() {
     let auction = Workplace::with(|root| {
         copy(&fixture("auction"), root);
-        write(&root.join(FORGE_STD.0), FORGE_STD.1);
+        FORGE_STD.iter().for_each(|(name, text)| write(&root.join(name), text));
     });
     let steps = [
         step("alice", "bid()", []).value("1"),
@@ -68,31 +81,38 @@ fn time_constructor_arguments_and_forge_std() {
         // SPDX-License-Identifier: UNLICENSED
         pragma solidity ^0.8.20;
 
+        import {Test, stdError} from "forge-std/Test.sol";
         import {Auction} from "../src/Auction.sol";
-        import {BellwetherTest} from "./Support.bellwether.sol";
 
-        contract AuctionBellwetherTest is BellwetherTest {
-            // Finding 5af45d8303ad0078: assertion can fail, src/Auction.sol:87.
-            function test_regression_assertion_settle() public {
-                vm.prank(owner);
-                Auction auction = new Auction(payable(bob), 3600);
+        contract AuctionRegressionTest is Test {
+            Cheatcodes private constant cheatcodes = Cheatcodes(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);
+            address alice = makeAddr("alice");
+            address bob = makeAddr("bob");
+            Auction auction;
 
+            function setUp() public {
+                auction = new Auction({beneficiary_: payable(bob), duration_: 3600});
+            }
+
+            /// Bellwether finding 5af45d8303ad0078: assertion can fail, src/Auction.sol:87.
+            function test_settle_doesNotPanic() public {
+                cheatcodes.deal(alice, 1 wei);
                 vm.prank(alice);
                 auction.bid{value: 1 wei}();
-
-                // 25 hours later
-                vm.warp(1_700_090_000);
-                vm.roll(18_507_500);
+                skip(2 days);
                 vm.prank(alice);
                 auction.reclaim();
 
-                bytes memory panic = abi.encodeWithSignature("Panic(uint256)", 0x01);
                 vm.prank(bob);
                 try auction.settle() {}
                 catch (bytes memory reason) {
-                    require(keccak256(reason) != keccak256(panic), "assertion can fail: src/Auction.sol:87");
+                    assertNotEq(reason, stdError.assertionError, "assertion can fail");
                 }
             }
+        }
+
+        interface Cheatcodes {
+            function deal(address account, uint256 balance) external;
         }
     "#]]
     .assert_eq(&text);

@@ -69,7 +69,7 @@ fn assertions(place: &Workplace, contract: &str) -> Vec<Finding> {
 
 fn red_then_green(place: &Workplace, finding: &Finding, (file, source): (&str, &str)) {
     place.add(finding);
-    let run = || forge_test(&place.project.root, &[SOLC], &["--match-test", "test_regression_"]);
+    let run = || forge_test(&place.project.root, &[SOLC], &["--match-test", "_doesNotPanic"]);
     let red = run();
     assert!(matches!(&red.failed[..], [(_, reason)] if reason.contains("assertion")), "{}", red.output);
     write(&place.project.root.join(file), &source.replace("assert(", "assert(true || "));

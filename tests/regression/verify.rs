@@ -1,7 +1,7 @@
 //! A generated test is compiled and run before it is written.
 
 use crate::workplace::{FOUNDRY, SOLC, Workplace, address, deployed, require_instead, step, write};
-use bellwether::finding::{Verified, VerifyError, regression_test};
+use bellwether::finding::{TestFiles, Verified, VerifyError, regression_path, regression_test};
 
 const SOURCE: &str = "pragma solidity ^0.8.20;
 contract Book {
@@ -20,11 +20,7 @@ fn only_a_test_that_fails_for_the_finding_is_accepted() {
     let place = step("alice", "place((address,uint8[])[])", [&format!("[({bob}, [1, 2])]")]);
     let finding = book.finding("Book", deployed([]), [place, step("alice", "close()", [])]);
     let test = regression_test(&finding, &book.project, None).unwrap();
-    assert!(
-        test.change
-            .apply("")
-            .contains("BookAbi(target).place(_OrderArgArrayOf1(OrderArg(bob, _uint8ArrayOf2(1, 2))));")
-    );
+    assert!(test.change.apply("").contains("orders[0].tags[1] = 2;"), "{:?}", test.change);
     let path = book.project.root.join("src/Book.sol");
     let verify = |source: &str| {
         write(&path, source);
@@ -79,4 +75,58 @@ fn an_echidna_harness_keeps_its_address_and_balance() {
     driver.check(&[finding], &[SOLC], &[], |root| {
         write(&root.join("src/Driver.sol"), &source.replace("= true", "= false"))
     });
+}
+
+#[test]
+fn each_plainer_draft_shows_the_bug_too() {
+    let book = Workplace::of_files([FOUNDRY, ("src/Book.sol", SOURCE)]);
+    let place = step("alice", "place((address,uint8[])[])", [&format!("[({}, [1, 2])]", address("bob"))]);
+    let finding = book.finding("Book", deployed([]), [place, step("alice", "close()", [])]);
+    let files =
+        TestFiles::read(&regression_path(&finding, &book.project), &book.project, |_| Ok::<_, ()>(None)).unwrap();
+    let drafts = files.drafts(&finding, &book.project).unwrap();
+    let has = |code: &str| Vec::from_iter(drafts.iter().map(|it| it.changes[0].after.contains(code)));
+    assert_eq!(has("vm.warp("), [false, true, true]);
+    assert_eq!(
+        has("BookAbi(book).place(_OrderArgArrayOf1(OrderArg(bob, _uint8ArrayOf2(1, 2))));"),
+        [false, false, true]
+    );
+    for draft in drafts {
+        let verified = files.verified(vec![draft], &finding, &book.project, &mut book.compiler());
+        assert_eq!(verified.unwrap().1, Verified::Red);
+    }
+}
+
+#[test]
+fn a_library_is_tested_through_its_wrapper() {
+    let source = "pragma solidity ^0.8.20;
+        library Fees {
+            function cut(uint256 amount) internal pure returns (uint256) { assert(amount != 77); return amount / 100; }
+            function other(uint256 amount) internal pure returns (uint256) { return amount; }
+        }";
+    let fees = Workplace::of_files([FOUNDRY, ("src/Fees.sol", source)]);
+    let finding = fees.first_found("FeesWrapper", 1, |it| it.violation.oracle == "assertion").unwrap();
+    let path = regression_path(&finding, &fees.project);
+    fees.check(&[finding], &[SOLC], &[], |root| require_instead(&root.join("src/Fees.sol")));
+    assert!(!std::fs::read_to_string(path).unwrap().contains("other"));
+}
+
+#[test]
+fn a_test_keeps_only_the_circumstances_that_its_bug_needs() {
+    let kept = |condition: &str| {
+        let source = format!(
+            "pragma solidity ^0.8.20; contract A {{ address payable owner = payable(msg.sender); uint256 start = block.timestamp;
+                function run() external {{ assert(!({condition})); }} }}"
+        );
+        let place = Workplace::of_files([FOUNDRY, ("src/A.sol", &source)]);
+        let finding = place.finding("A", deployed([]), [step("alice", "run()", []).after(100_000)]);
+        place.add(&finding);
+        let text = std::fs::read_to_string(regression_path(&finding, &place.project)).unwrap();
+        let lines = ["vm.prank(owner)", "vm.warp(1_700", "vm.roll(", "vm.chainId(", "vm.deal(", "+ 2 days"];
+        Vec::from_iter(lines.into_iter().filter(|it| text.contains(it)))
+    };
+    assert_eq!(kept("block.timestamp > start + 1 days"), ["+ 2 days"]);
+    assert_eq!(kept("block.chainid == 1 && block.timestamp - start < 100_001"), ["vm.chainId("]);
+    assert_eq!(kept("owner.send(0) && start > 1e9"), ["vm.prank(owner)", "vm.warp(1_700", "+ 2 days"]);
+    assert_eq!(kept("block.number > 18_500_001 && msg.sender.balance > 5"), ["vm.roll(", "vm.deal(", "+ 2 days"]);
 }

@@ -178,26 +178,36 @@ impl Workplace {
         compiler(&self.project.root, true)
     }
 
-    /// Verifies and writes the finding's test. Returns its full name and its expected failure reason.
+    /// Verifies and writes the finding's test. Returns its full name, and the message with which it must fail.
     pub fn add(&self, finding: &Finding) -> (String, String) {
-        let path = regression_path(finding, &self.project);
+        self.add_to(&regression_path(finding, &self.project), finding)
+    }
+
+    /// The same in a given file. The first draft has to work, since the editor writes it unchecked.
+    pub fn add_to(&self, path: &Path, finding: &Finding) -> (String, String) {
         let files =
-            || TestFiles::read(&path, &self.project, |path| Ok::<_, ()>(std::fs::read_to_string(path).ok())).unwrap();
-        let drafts = files().drafts(finding, &self.project).unwrap();
-        let first = drafts[0].changes.first().expect("the test is new").after.clone();
-        let test = match files().verified(drafts, finding, &self.project, &mut self.compiler()) {
-            Ok((test, Verified::Red)) => test,
-            Ok((test, Verified::NotRun(why))) if why.contains("StateDiff") => test,
-            other => panic!("{other:?}\n{first}"),
-        };
-        let text = &test.changes[0].after;
+            || TestFiles::read(path, &self.project, |path| Ok::<_, ()>(std::fs::read_to_string(path).ok())).unwrap();
+        let test = files().drafts(finding, &self.project).unwrap().remove(0);
+        let text = &test.changes.first().expect("the test is new").after;
+        match files().verified(vec![test.clone()], finding, &self.project, &mut self.compiler()) {
+            Ok((_, Verified::Red)) => {}
+            Ok((_, Verified::NotRun(why))) if why.contains("StateDiff") => {}
+            other => panic!("{:?}\n{text}", other.map(|it| it.1)),
+        }
         assert_eq!(test.changes[0].path, path);
         test.changes.iter().for_each(|change| write(&change.path, &change.after));
         let again = files().drafts(finding, &self.project).unwrap().remove(0);
         assert_eq!((again.changes, &again.name), (Vec::new(), &test.name));
-        assert_eq!(forge_fmt(&path), "", "{text}");
-        let said = format!("{}: {}:{}", finding.what, finding.file, finding.lines.line);
-        (format!("{}BellwetherTest::{}", finding.contract, test.name), said)
+        if test.changes[0].before.is_none() || path.to_string_lossy().contains(".bellwether.") {
+            assert_eq!(forge_fmt(path), "", "{text}");
+        }
+        let (head, body) = text.split_once(&format!(" {}(", test.name)).unwrap();
+        let contract = head.rsplit_once("\ncontract ").unwrap().1.split(' ').next().unwrap();
+        // Without an assertion, the test fails as its last call does.
+        let body = body.split("\n    }\n").next().unwrap();
+        let messages = [(&*finding.what, &*finding.what), ("expectRevert", "did not revert")];
+        let message = messages.iter().find(|(code, _)| body.contains(code)).map_or("", |(_, message)| message);
+        (format!("{contract}::{}", test.name), message.to_owned())
     }
 
     /// Writes all tests and checks that they fail, then applies `fix` and checks that they pass.
@@ -215,7 +225,12 @@ impl Workplace {
     ) {
         let expected: BTreeMap<_, _> = findings.iter().map(|finding| self.add(finding)).collect();
         let red = forge_test(&self.project.root, solc, options);
-        assert_eq!(red.failed.iter().cloned().collect::<BTreeMap<_, _>>(), expected, "{}", red.output);
+        let is_expected = |(name, reason): &(String, String)| expected.get(name).is_some_and(|it| reason.contains(it));
+        assert!(
+            red.failed.len() == findings.len() && red.failed.iter().all(is_expected),
+            "{expected:?}\n{}",
+            red.output
+        );
         assert_eq!(red.passed, Vec::<String>::new());
         let complaint = red.output.lines().find(|line| line.contains("--> ") && line.contains(".bellwether.t.sol"));
         assert_eq!(complaint, None, "{}", red.output);
@@ -261,4 +276,5 @@ pub const FOUNDRY: (&str, &str) =
     ("foundry.toml", "[profile.default]\nsrc = \"src\"\nout = \"out\"\nlibs = [\"lib\"]\n");
 
 /// A minimal forge-std.
-pub const FORGE_STD: (&str, &str) = ("lib/forge-std/src/Test.sol", include_str!("Test.sol"));
+pub const FORGE_STD: [(&str, &str); 2] =
+    [("lib/forge-std/src/Test.sol", include_str!("Test.sol")), ("lib/forge-std/src/Vm.sol", include_str!("Vm.sol"))];

@@ -63,28 +63,31 @@ fn a_dependency_at_a_hard_coded_address() {
     let text = std::fs::read_to_string(place.project.root.join("test/C.bellwether.t.sol")).unwrap();
     let function = text.split("function test_").nth(1).unwrap();
     expect![[r#"
-        regression_assertion_check() public {
-                bool success;
-                bytes memory code;
-
-                code = vm.getCode("src/C.sol:Registry");
-                registry = 0x1820a4B7618BdE71Dce8cdc73aAB6C95905faD24;
-                vm.etch(registry, code);
-                vm.prank(owner);
-                (success, code) = registry.call("");
-                require(success, "a deployment reverted");
-                vm.etch(registry, code);
-
-                vm.prank(owner);
-                C c = new C();
-
-                bytes memory panic = abi.encodeWithSignature("Panic(uint256)", 0x01);
-                vm.prank(alice);
+        check_doesNotPanic() public view {
                 try c.check() {}
-                catch (bytes memory reason) {
-                    require(keccak256(reason) != keccak256(panic), "assertion can fail: src/C.sol:8");
+                catch Panic(uint256 code) {
+                    require(code != 0x01, "assertion can fail");
+                } catch {
+                    // Reverting is a valid fix.
                 }
             }
+
+            // Runs creation code at a given address.
+            function _deployAt(bytes memory code, uint256 value, address account) internal returns (address) {
+                vm.etch(account, code);
+                (bool success, bytes memory runtimeCode) = account.call{value: value}("");
+                require(success, "a deployment reverted");
+                vm.etch(account, runtimeCode);
+                return account;
+            }
+        }
+
+        interface Vm {
+            function etch(address account, bytes calldata code) external;
+            function getCode(string calldata artifact) external view returns (bytes memory code);
+            function prank(address sender) external;
+            function prank(address sender, address origin) external;
+            function setNonceUnsafe(address account, uint64 nonce) external;
         }
     "#]]
     .assert_eq(function);

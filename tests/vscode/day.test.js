@@ -180,10 +180,10 @@ step("the light bulb writes a regression test and opens it", async () => {
   await editor.page.keyboard.press("Home");
   await editor.lightBulb("Generate regression test");
   const file = path.join(project, "test/Vault.bellwether.t.sol");
-  const text = await written(file, (text) => text.includes("test_regression_assertion_skim"));
+  const text = await written(file, (text) => text.includes("test_skim_doesNotPanic"));
   assert.match(
     text,
-    /contract VaultBellwetherTest is BellwetherTest \{[^]*function test_regression_assertion_skim\(\) public \{[^]*\.deposit\{value: [^]*\.requestWithdrawal\([^]*\.skim\(\)/,
+    /contract VaultRegressionTest \{[^]*function test_skim_doesNotPanic\(\) public \{[^]*\.deposit\{value: [^]*\.requestWithdrawal\([^]*\.skim\(\)/,
   );
   await editor.tab("Vault.bellwether.t.sol", ".active").waitFor();
   await editor.lens("Run with forge").waitFor();
@@ -194,14 +194,14 @@ step("the new test is live in the Testing view and in the status bar", async () 
   await editor.statusSays("tests: 1 failed");
   await editor.lens("✗ failed").waitFor();
   await editor.command("View: Show Testing");
-  await editor.page.locator(".test-explorer .monaco-list-row", { hasText: "VaultBellwetherTest" }).locator(".codicon-testing-failed-icon").first().waitFor();
+  await editor.page.locator(".test-explorer .monaco-list-row", { hasText: "VaultRegressionTest" }).locator(".codicon-testing-failed-icon").first().waitFor();
   await editor.picture("5-live-test");
   await editor.page.keyboard.press("Control+B");
 });
 
 step("forge runs the test in a terminal, and it fails", async () => {
   await editor.lens("Run with forge").click();
-  await editor.terminalSays(/\[FAIL: assertion can fail: src\/Vault\.sol:78\] test_regression_assertion_skim[^]* 1 failing tests, 0 tests succeeded/);
+  await editor.terminalSays(/\[FAIL: assertion can fail\] test_skim_doesNotPanic[^]* 1 failing tests, 0 tests succeeded/);
   await editor.picture("5-test-red");
   await editor.hidePanel();
   await editor.tab("Vault.sol").click();
@@ -223,7 +223,7 @@ step("mended and saved, the squiggle is gone", async () => {
 step("the test passes then", async () => {
   await editor.tab("Vault.bellwether.t.sol").click();
   await editor.lens("Run with forge").click();
-  await editor.terminalSays(/\[PASS\] test_regression_assertion_skim[^]* 1 tests? passed, 0 failed/);
+  await editor.terminalSays(/\[PASS\] test_skim_doesNotPanic[^]* 1 tests? passed, 0 failed/);
   await editor.picture("6-test-green");
   await editor.hidePanel();
   await editor.tab("Vault.sol").click();
@@ -267,13 +267,13 @@ step("the menu has all that can be done now, and writes the tests of all finding
   const said = editor.toast.filter({ hasText: "written" });
   await editor.statusTells(/2 findings/);
   await editor.menu("Generate Regression Tests for All Findings", "9-menu");
-  await said.filter({ hasText: "No regression tests were written. None for a finding: test_regression_assertion_skim of test/Vault.bellwether.t.sol tests the same already." }).waitFor();
+  await said.filter({ hasText: "No regression tests were written. None for a finding: test_skim_doesNotPanic in test/Vault.bellwether.t.sol already tests this." }).waitFor();
   await editor.command("Notifications: Clear All Notifications");
   await editor.tab("Vault.bellwether.t.sol").click();
   await editor.emptyFile(test);
   await editor.menu("Generate Regression Tests for All Findings");
   await said.filter({ hasText: "1 regression test was written." }).waitFor();
-  await written(test, (text) => text.includes("test_regression_assertion_skim"));
+  await written(test, (text) => text.includes("test_skim_doesNotPanic"));
   await editor.tab("Vault.bellwether.t.sol", ".active").waitFor();
   await editor.picture("9-all-tests");
   await editor.command("Notifications: Clear All Notifications");

@@ -10,7 +10,7 @@ export interface RegressionTest {
   line: number;
 }
 
-const DECLARATION = /^\s*function\s+(test_regression_\w+)\s*\(/;
+const DECLARATION = /^\s*function\s+(test\w+)\s*\(/;
 
 export function testsIn(text: string): RegressionTest[] {
   return text.split("\n").flatMap((content, line) => {

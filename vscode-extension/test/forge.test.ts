@@ -3,9 +3,9 @@ import { test } from "node:test";
 import { findForge, forgeArguments, projectRoot, testsIn } from "../src/forge";
 
 test("each regression test of a file, at its line", () => {
-  const text = "contract T {\n    function setUp() public {}\n    function test_regression_assertion_skim() public {\n    function test_regression_overflow_a (uint256 x) public {\n    // function test_regression_not()\n}";
+  const text = "contract T {\n    function setUp() public {}\n    function test_skim_doesNotPanic() public {\n    function test_regression_overflow_a (uint256 x) public {\n    // function test_regression_not()\n}";
   assert.deepEqual(testsIn(text), [
-    { name: "test_regression_assertion_skim", line: 2 },
+    { name: "test_skim_doesNotPanic", line: 2 },
     { name: "test_regression_overflow_a", line: 3 },
   ]);
 });

@@ -228,6 +228,6 @@ fn run_green(copy: &ProjectCopy, rows: &mut [Row<'_>]) {
 /// Whether each generated test passes.
 fn run_generated(copy: &ProjectCopy) -> Result<Vec<(String, bool)>, String> {
     let mut forge = copy.forge();
-    forge.args(["--match-path", "*.bellwether.t.sol", "--match-test", "test_regression"]);
+    forge.args(["--match-path", "*.bellwether.t.sol"]);
     Ok(copy::results(forge)?.into_iter().map(|(test, result)| (test, result["status"] == "Success")).collect())
 }

@@ -16,4 +16,5 @@ pub(super) mod inlay_hint;
 pub(super) mod record;
 pub(super) mod regression_test;
 pub(super) mod suggestions;
+pub(super) mod test_check;
 mod world_actions;

@@ -5,7 +5,7 @@
 
 use super::{
     client::{
-        command::{Control, RECORD, SUGGEST},
+        command::{Control, RECORD, SUGGEST, WRITE_TEST},
         coverage::FileCoverage,
         outbox::Outbox,
         test_item::TestItems,
@@ -19,13 +19,14 @@ use super::{
         code_lens::code_lenses,
         completion::completions,
         coverage::{CoverageParams, coverage},
-        execute_command::execute_command,
+        execute_command::{execute_command, write_test},
         finding::{self, FindingParams, Trace},
         hover::hover,
         inlay_hint::inlay_hints,
         record::TestRun,
         regression_test,
         suggestions::{self, Interrupt},
+        test_check::TestCheck,
     },
     test_items,
     uri::path_of,
@@ -51,6 +52,8 @@ use tower_lsp_server::{
 };
 
 const TESTING: &str = "Compiling and running the generated test";
+/// How long a checked test waits for the client to apply its edit.
+const APPLY_LIMIT: std::time::Duration = std::time::Duration::from_secs(60);
 
 /// The LSP request and notification handlers.
 #[derive(Debug)]
@@ -130,6 +133,27 @@ impl Server {
             answer(view)
         })
         .await
+    }
+
+    /// Checks a test whose edit the client is about to apply, and corrects it if need be.
+    fn check_later(&self, check: TestCheck) {
+        let (views, outbox, panics) = (self.views.clone(), self.outbox.clone(), self.panics.clone());
+        let (progress, (done, result)) = (Generating::begin(self.events.clone(), TESTING), oneshot::channel());
+        // The runtime would wait for one of its own blocking threads before it exits.
+        std::thread::spawn(move || {
+            let _progress = progress;
+            match std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| check.run())) {
+                Ok(checked) => drop(done.send(checked)),
+                Err(panic) => panics.report(panic.as_ref()),
+            }
+        });
+        tokio::spawn(async move {
+            let Ok(checked) = result.await else { return };
+            if let Ok(Some(view)) = tokio::time::timeout(APPLY_LIMIT, views.when(|view| checked.is_applied(view))).await
+            {
+                checked.messages(&view).into_iter().for_each(|message| outbox.send(message));
+            }
+        });
     }
 
     /// Searches, then inserts the suggestions using a newer view, since the user may have typed meanwhile.
@@ -258,7 +282,12 @@ impl LanguageServer for Server {
     }
 
     async fn code_action_resolve(&self, action: CodeAction) -> Result<CodeAction> {
-        self.generate(TESTING, move |view| regression_test::resolve(view, action)).await?.map_err(Error::invalid_params)
+        let (action, check) =
+            self.read(move |view| regression_test::resolve(view, action)).await?.map_err(Error::invalid_params)?;
+        if let Some(check) = check {
+            self.check_later(check);
+        }
+        Ok(action)
     }
 
     async fn code_lens(&self, params: CodeLensParams) -> Result<Option<Vec<CodeLens>>> {
@@ -277,6 +306,13 @@ impl LanguageServer for Server {
         }
         if params.command == RECORD {
             return self.record(params.arguments).await.map(|()| None);
+        }
+        if params.command == WRITE_TEST {
+            let (edit, check) =
+                self.read(move |view| write_test(view, &params.arguments)).await?.map_err(Error::invalid_params)?;
+            self.outbox.send(edit);
+            self.check_later(check);
+            return Ok(None);
         }
         if params.command == SUGGEST {
             return self.suggest(params.arguments).await.map(|()| None);

@@ -56,7 +56,12 @@ impl Views {
     }
 
     /// The newest view, once it reflects this number of messages; `None` if it never will.
-    pub(super) async fn with(mut self, messages_sent: u64) -> Option<Arc<View>> {
-        self.0.wait_for(|view| view.messages_handled >= messages_sent).await.ok().map(|view| view.clone())
+    pub(super) async fn with(self, messages_sent: u64) -> Option<Arc<View>> {
+        self.when(|view| view.messages_handled >= messages_sent).await
+    }
+
+    /// The first view, from the current one on, for which a condition holds.
+    pub(super) async fn when(mut self, holds: impl Fn(&View) -> bool) -> Option<Arc<View>> {
+        self.0.wait_for(|view| holds(view)).await.ok().map(|view| view.clone())
     }
 }

@@ -153,9 +153,9 @@ fn a_saved_finding_becomes_a_regression_test() {
         import {Counter} from "../Counter.sol";
         import {BellwetherTest} from "./Support.bellwether.sol";
 
-        contract CounterBellwetherTest is BellwetherTest {
+        contract CounterRegressionTest is BellwetherTest {
             // Finding 29a30643673cf355: assertion can fail, Counter.sol:6.
-            function test_regression_assertion_check() public {
+            function test_check_doesNotPanic() public {
                 vm.prank(owner);
                 Counter counter = new Counter();
 

@@ -59,9 +59,9 @@ fn a_generated_test_sets_struct_fields_by_name_and_breaks_with_a_rename() {
         import {A} from "../src/A.sol";
         import {BellwetherTest} from "./Support.bellwether.sol";
 
-        contract ABellwetherTest is BellwetherTest {
+        contract ARegressionTest is BellwetherTest {
             // Finding 8405ccefa4aef941: assertion can fail, src/A.sol:4.
-            function test_regression_assertion_sell() public {
+            function test_sell_doesNotPanic() public {
                 vm.prank(owner);
                 A a = new A();
 
@@ -152,4 +152,44 @@ fn an_attack_that_runs_out_of_budget_is_inconclusive() {
         String::from_iter((0..100).map(burner))
     )));
     assert!(report.contains("on `put` ran out of budget") && !report.contains(['✓', '○']), "{report}");
+}
+
+const KILN: &str = "contract A { error TooHot(uint limit); uint public heat;
+    constructor(bytes32 key) { require(sha256(abi.encode(key)) == sha256(abi.encode(keccak256(\"kiln\")))); }
+    function fire(uint degrees) external { if (degrees > 900) revert TooHot(900); heat = degrees; assert(heat != 77); } }";
+
+fn tested(body: &str) -> Project {
+    let test = format!(
+        "{PRAGMA}import {{A}} from \"../src/A.sol\";
+        interface Vm {{ function expectRevert(bytes calldata) external; }}
+        contract ATest {{ Vm constant vm = Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D); A a;
+            function setUp() public {{ a = new A(keccak256(\"kiln\")); }}
+            function test_limit() public {{ {body} }}\n}}\n"
+    );
+    let project = project(KILN);
+    project.write("test/A.t.sol", &test);
+    project
+}
+
+#[test]
+fn a_failing_test_shows_its_log_and_both_errors() {
+    let report = fuzz(&tested(
+        "(bool ok,) = 0x000000000000000000636F6e736F6c652e6c6f67.staticcall(abi.encodeWithSignature(\"log(string,uint256)\", \"heat\", 3));
+        require(ok); vm.expectRevert(abi.encodeWithSelector(A.TooHot.selector, 950)); a.fire(1000);",
+    ));
+    assert!(report.contains("console.log: \"heat 3\""), "{report}");
+    assert!(report.contains("It expects revert TooHot(950), but the call ends with revert TooHot(900)."), "{report}");
+}
+
+#[test]
+fn the_users_test_file_is_edited_only_on_request() {
+    let project = tested("a.fire(1);");
+    let own = || fs::read_to_string(project.path("test/A.t.sol")).unwrap();
+    let (before, _) = (own(), fuzz(&project));
+    let said = run(&project, "test found");
+    assert!(said.contains("AInATest.bellwether.t.sol") && said.contains("--in-place") && own() == before, "{said}");
+    fs::remove_file(project.path("test/AInATest.bellwether.t.sol")).unwrap();
+    let said = run(&project, "test found --in-place");
+    assert!(own().contains("function test_fire_doesNotPanic() public {") && own().contains("try a.fire(77)"), "{said}");
+    assert_eq!(fs::read_dir(project.path("test")).unwrap().count(), 1);
 }

@@ -151,8 +151,8 @@ fn each_finding_of_a_folder_gets_a_test() {
     let (code, says) = test(&[]);
     assert_eq!(code, Some(0), "{says}");
     expect![[r#"
-        test_regression_assertion_check written to FOLDER/p/test/Second.bellwether.t.sol
-        test_regression_assertion_check written to FOLDER/p/test/First.bellwether.t.sol
+        test_check_doesNotPanic written to FOLDER/p/test/Second.bellwether.t.sol
+        test_check_doesNotPanic written to FOLDER/p/test/First.bellwether.t.sol
     "#]]
     .assert_eq(&says);
 
@@ -162,7 +162,7 @@ fn each_finding_of_a_folder_gets_a_test() {
     let (code, says) = test(&["--out", "tests"]);
     assert_eq!(code, Some(2), "{says}");
     expect![[r#"
-        test_regression_assertion_check written to FOLDER/tests/Second.bellwether.t.sol
+        test_check_doesNotPanic written to FOLDER/tests/Second.bellwether.t.sol
         found/bc6d4dce97883195.json: the finding no longer fails, so no test is written
         error: found/zeta.json is not JSON: EOF while parsing an object at line 1 column 1
     "#]]

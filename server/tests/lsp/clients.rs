@@ -76,7 +76,7 @@ fn check_opened(client: &mut Client, test: &Path, text: &str) {
         let document = client.document();
         assert_eq!((&document["uri"], &document["takeFocus"]), (&json!(uri(test)), &json!(true)));
         let name = client.encoding.text_of(text, &document["selection"]);
-        assert_eq!(name, "test_regression_assertion_skim");
+        assert_eq!(name, "test_skim_doesNotPanic");
     }
 }
 
@@ -120,7 +120,7 @@ fn scenario(name: &str, encoding: Encoding, way: &Way) {
         assert_eq!(edit_of_action(&mut client, &vault, &finding, way), None, "it is there already");
 
         // It is appended to an open file, after multi-byte characters.
-        let other = written.replacen("function test_regression_assertion_skim", "function other", 1);
+        let other = written.replacen("function test_skim_doesNotPanic", "function other", 1);
         let (body, end) = other.trim_end().rsplit_once('}').unwrap();
         let other = format!("{body}/* \u{1F514} \u{e9} */ }}{end}\n");
         project.write("test/Vault.bellwether.t.sol", &other);
@@ -129,7 +129,7 @@ fn scenario(name: &str, encoding: Encoding, way: &Way) {
         project.apply_in(encoding, &edit);
         let both = std::fs::read_to_string(&test).unwrap();
         check_opened(&mut client, &test, &both);
-        assert!(both.contains("function test_regression_assertion_skim") && both.contains("function other"), "{both}");
+        assert!(both.contains("function test_skim_doesNotPanic") && both.contains("function other"), "{both}");
         assert!(both.trim_end().ends_with('}') && both.contains("/* \u{1F514} \u{e9} */"), "{both}");
         let document = edit.pointer("/documentChanges/0/textDocument/version");
         let versions = client.offers("/workspace/workspaceEdit/documentChanges");

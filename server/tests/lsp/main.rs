@@ -24,6 +24,7 @@ mod clients;
 mod compilers;
 mod coverage;
 mod edits;
+mod generated_tests;
 mod hints;
 mod ignore_action;
 mod kills;

@@ -107,7 +107,7 @@ fn a_finding_is_shown_tested_and_cleared_by_its_fix() {
     // The client writes the regression test.
     let params = json!({ "textDocument": { "uri": uri(&vault) }, "range": finding["range"], "context": { "diagnostics": [finding] } });
     let actions = client.request("textDocument/codeAction", params.clone());
-    assert!(actions[0]["edit"].is_null(), "the test is verified first");
+    assert!(actions[0]["edit"].is_null(), "the edit comes when the action is chosen");
     let action = &client.request("codeAction/resolve", actions[0].clone());
     assert_eq!((&action["title"], &action["kind"]), (&json!("Generate regression test"), &json!("quickfix")));
     assert_eq!(action["diagnostics"], json!([finding]));
@@ -122,9 +122,9 @@ fn a_finding_is_shown_tested_and_cleared_by_its_fix() {
         import {Vault} from "../src/Vault.sol";
         import {BellwetherTest} from "./Support.bellwether.sol";
 
-        contract VaultBellwetherTest is BellwetherTest {
+        contract VaultRegressionTest is BellwetherTest {
             // Finding 9277804e2726d70f: assertion can fail, src/Vault.sol:78.
-            function test_regression_assertion_skim() public {
+            function test_skim_doesNotPanic() public {
                 vm.prank(owner);
                 Vault vault = new Vault(owner);
 

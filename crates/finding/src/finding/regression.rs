@@ -2,42 +2,40 @@
 //! exists, and passes once it is gone. Changes to the test file are returned; no file is written.
 
 mod abi;
-mod annotation;
-mod append;
 mod artifacts;
-mod calls;
-mod deployments;
+mod check;
+mod draft;
 mod error;
 mod existing;
+mod framework;
 mod generate;
 mod inheriting;
-mod layout;
-mod pin;
+mod library;
+mod model;
+mod observed;
+mod placement;
 mod plan;
+mod print;
 mod replay;
-mod reserved;
+mod script;
+mod shrink;
 mod source_types;
-mod style;
-mod support;
-mod support_file;
-mod test_steps;
 mod verify;
 mod world_file;
 mod write;
 
 use super::model::Finding;
 use crate::{compile::Compiler, harness::Harness, input::Sequence, project::Project};
-pub use append::TestChange;
-use append::add_test;
+pub use check::Assertion;
+use draft::Target;
+pub(crate) use draft::import_path;
 pub use error::RegressionError;
 #[doc(hidden)]
-pub use generate::{FileChange, GeneratedTest, TestFiles};
-pub use pin::Assertion;
+pub use generate::{FileChange, GeneratedTest, TestFiles, host_path};
+pub use placement::TestChange;
 use plan::Plan;
-pub(crate) use plan::import_path;
 pub(crate) use source_types::source_type;
 use std::path::{Path, PathBuf};
-use style::Style;
 pub use verify::verify_pin;
 pub use verify::{Verified, VerifyError};
 
@@ -46,7 +44,7 @@ pub use verify::{Verified, VerifyError};
 pub struct RegressionTest {
     /// The file that it belongs to, absolute.
     pub path: PathBuf,
-    /// The name of its function: `test_regression_assertion_skim`.
+    /// The name of its function: `test_skim_doesNotPanic`.
     pub name: String,
     /// The change that the file needs.
     pub change: TestChange,
@@ -128,8 +126,7 @@ pub fn regression_test_at(
     project: &Project,
     existing: Option<&str>,
 ) -> Result<RegressionTest, RegressionError> {
-    let (name, change) = add_test(path, Plan::new((path, plain_style(existing)), finding, project)?, existing)?;
-    Ok(RegressionTest { path: path.to_owned(), name, change })
+    self_contained(path, &Plan::new(finding)?, project, existing)
 }
 
 /// A test that replays a sequence and checks `assertions` after the last call. `titles` holds the test's name and a
@@ -145,18 +142,41 @@ pub fn pinning_test(
     if !project.may_write_test(&path) {
         return Err(RegressionError::Outside { path });
     }
-    let plan = Plan::pinning((&path, plain_style(existing)), calls, titles, assertions, project)?;
-    let (name, change) = add_test(&path, plan, existing)?;
-    Ok(RegressionTest { path, name, change })
+    self_contained(&path, &Plan::pinning(calls, titles, assertions)?, project, existing)
 }
 
-/// The style that needs no new import and no other file.
-fn plain_style(existing: Option<&str>) -> Style {
-    let shares_support = existing.is_some_and(support_file::is_used_by);
-    // The support file's base contract may inherit forge-std's `vm`, and always has its own cheatcode constant.
-    let has_forge_std = existing.is_some_and(|text| shares_support && !text.contains(support_file::HELPERS));
-    Style { shares_support, has_forge_std, ..Style::default() }
+/// A test that needs no other file and no framework, and is one insertion into an existing file.
+fn self_contained(
+    path: &Path,
+    plan: &Plan<'_>,
+    project: &Project,
+    existing: Option<&str>,
+) -> Result<RegressionTest, RegressionError> {
+    let target = Target {
+        project,
+        path,
+        is_in_place: false,
+        is_self_contained: true,
+        imports_types: true,
+        uses_framework: false,
+    };
+    let draft = plan.draft(target)?;
+    let (name, change) = match existing.filter(|text| !text.trim().is_empty()) {
+        None => (
+            draft.test.as_ref().map(|it| it.name.clone()).unwrap_or_default(),
+            TestChange::Create(placement::file(&draft)),
+        ),
+        Some(text) => {
+            let placed = placement::place(text, &draft, true);
+            let mut placed = placed.map_err(|why| RegressionError::Existing { path: path.to_owned(), why })?;
+            (
+                placed.name,
+                placed
+                    .insertions
+                    .pop()
+                    .map_or(TestChange::Present, |(offset, text)| TestChange::Insert { offset, text }),
+            )
+        }
+    };
+    Ok(RegressionTest { path: path.to_owned(), name, change })
 }
-
-#[cfg(test)]
-mod tests;

@@ -1,9 +1,10 @@
-//! Runs generated tests before the editor writes them. A separate compiler is used, so that builds on save are not
+//! Drafts and runs the generated tests of one build. A separate compiler is used, so that builds on save are not
 //! delayed.
 
 use bellwether::{
     compile::{Compiler, Timeouts, Toolchain, cache_folder},
-    finding::{Finding, GeneratedTest, TestFiles, Verified, VerifyError},
+    finding::{Finding, GeneratedTest, RegressionError, TestFiles, Verified, VerifyError},
+    input::Sequence,
     project::Project,
 };
 use std::{
@@ -18,6 +19,8 @@ pub(crate) struct TestVerifier {
     /// The folder that trust applies to.
     workspace: PathBuf,
     trusted: bool,
+    /// The last drafts for each finding, with what they were made from. Clients ask for actions on every cursor move.
+    drafts: Mutex<HashMap<String, (Sequence, TestFiles, Vec<GeneratedTest>)>>,
     /// The last drafts and verdict for each finding. A client without `codeAction/resolve` asks on every cursor move.
     verdicts: Mutex<HashMap<String, (Vec<GeneratedTest>, Verdict)>>,
 }
@@ -26,7 +29,25 @@ type Verdict = Result<(GeneratedTest, Verified), VerifyError>;
 
 impl TestVerifier {
     pub(crate) fn new(workspace: PathBuf, trusted: bool) -> Self {
-        Self { workspace, trusted, verdicts: Mutex::default() }
+        Self { workspace, trusted, drafts: Mutex::default(), verdicts: Mutex::default() }
+    }
+
+    /// See [`TestFiles::drafts`].
+    pub(crate) fn drafts(
+        &self,
+        files: &TestFiles,
+        finding: &Finding,
+        project: &Project,
+    ) -> Result<Vec<GeneratedTest>, RegressionError> {
+        let known = || self.drafts.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some((.., drafts)) =
+            known().get(&finding.id).filter(|(calls, own, _)| *calls == finding.sequence && own == files)
+        {
+            return Ok(drafts.clone());
+        }
+        let drafts = files.drafts(finding, project)?;
+        known().insert(finding.id.clone(), (finding.sequence.clone(), files.clone(), drafts.clone()));
+        Ok(drafts)
     }
 
     /// See [`TestFiles::verified`]. Verifies one test at a time.

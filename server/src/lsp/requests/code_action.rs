@@ -6,7 +6,7 @@
 use super::{
     annotation_actions, behaviour_actions,
     ignore::{WrittenIgnore, ignore},
-    regression_test::{WrittenTest, draft_test, write_test},
+    regression_test::{WrittenTest, checked_test, draft_test},
     suggestions, world_actions,
 };
 use crate::lsp::{
@@ -16,7 +16,7 @@ use crate::lsp::{
     project::results::Results,
     view::View,
 };
-use bellwether::{finding::Finding, project::Project};
+use bellwether::finding::Finding;
 use serde_json::{Value, json};
 use std::path::Path;
 use tower_lsp_server::ls_types::{
@@ -48,7 +48,9 @@ pub(crate) fn code_actions(
     };
     let mut actions = annotation_actions::actions(view, path, range);
     for results in &view.projects {
-        let Some(compiled) = &results.compiled else { continue };
+        if results.compiled.is_none() {
+            continue;
+        }
         for finding in results.findings().filter(|finding| finding.path == path) {
             // Match anywhere on the finding's lines: the cursor is often after the semicolon.
             let here = results.locate(finding, &view.documents).is_some_and(|TrackedRange { range: at, .. }| {
@@ -56,7 +58,7 @@ pub(crate) fn code_actions(
             });
             if here || is_requested(finding) {
                 let diagnostics = shown(view, results, finding);
-                actions.extend(generate_test(view, finding, &compiled.project, &diagnostics));
+                actions.extend(generate_test(view, finding, &diagnostics));
                 actions.extend(ignore_finding(view, results, finding, &diagnostics));
                 if view.finding_commands {
                     actions.extend(own_commands(view, finding, &diagnostics));
@@ -80,17 +82,16 @@ fn wants(context: &CodeActionContext, kind: &CodeActionKind) -> bool {
 
 /// The action that writes a regression test. If the test exists or cannot be written, the action is disabled with a
 /// reason.
-fn generate_test(
-    view: &View,
-    finding: &Finding,
-    project: &Project,
-    diagnostics: &Option<Vec<Diagnostic>>,
-) -> Option<CodeActionOrCommand> {
+fn generate_test(view: &View, finding: &Finding, diagnostics: &Option<Vec<Diagnostic>>) -> Option<CodeActionOrCommand> {
     let capabilities = view.capabilities;
     let title = "Generate regression test".to_owned();
-    // If the client supports it, defer compiling and running the test until the action is chosen.
+    // If the client supports it, the test is compiled and run after the action was chosen.
     let is_lazy = capabilities.resolve_edits || capabilities.actions_are_commands();
-    let written = if is_lazy { draft_test(view, finding, project) } else { write_test(view, &finding.id) };
+    let written = if is_lazy {
+        draft_test(view, &finding.id).map(|(written, _)| written)
+    } else {
+        checked_test(view, &finding.id)
+    };
     let (written, disabled) = match written {
         Ok(_) if capabilities.actions_are_commands() => {
             let arguments = Some(vec![Value::String(finding.id.clone())]);

@@ -5,11 +5,12 @@
 use super::{
     behaviour_actions, finding,
     ignore::{WrittenIgnore, ignore},
-    regression_test::{WrittenTest, shown, write_test},
+    regression_test::{WrittenTest, draft_test, shown},
+    test_check::TestCheck,
 };
 use crate::lsp::{
     client::{
-        command::{EXPLAIN, IGNORE_CHANGE, PIN_BEHAVIOUR, SHOW_FINDING, SHOW_TEST, WRITE_IGNORE, WRITE_TEST},
+        command::{EXPLAIN, IGNORE_CHANGE, PIN_BEHAVIOUR, SHOW_FINDING, SHOW_TEST, WRITE_IGNORE},
         outbox::Outgoing,
     },
     project::results::Results,
@@ -24,7 +25,6 @@ use tower_lsp_server::ls_types::{ExecuteCommandParams, MessageType, Range, Uri};
 /// Returns the message that a command sends to the client.
 pub(crate) fn execute_command(view: &View, params: &ExecuteCommandParams) -> Result<Outgoing, String> {
     match params.command.as_str() {
-        WRITE_TEST => write(view, &params.arguments),
         WRITE_IGNORE => write_ignore(view, &params.arguments),
         PIN_BEHAVIOUR => behaviour_actions::pin(view, &params.arguments),
         IGNORE_CHANGE => behaviour_actions::ignore(view, &params.arguments),
@@ -42,11 +42,11 @@ pub(crate) fn execute_command(view: &View, params: &ExecuteCommandParams) -> Res
 }
 
 /// Asks the client to write the regression test of the finding with this id.
-fn write(view: &View, arguments: &[Value]) -> Result<Outgoing, String> {
+pub(crate) fn write_test(view: &View, arguments: &[Value]) -> Result<(Outgoing, TestCheck), String> {
     let (_, finding, _) = find_for_edit(view, arguments)?;
-    let WrittenTest { edit, uri, function } = write_test(view, &finding.id)?;
+    let (WrittenTest { edit, uri, function }, check) = draft_test(view, &finding.id)?;
     let document = view.capabilities.show_document.then(|| shown(uri, function));
-    Ok(Outgoing::ApplyEdit(Box::new(edit), document))
+    Ok((Outgoing::ApplyEdit(Box::new(edit), document), check))
 }
 
 /// Asks the client to write the comment that ignores the finding with this id.

@@ -1,18 +1,18 @@
 //! Makes the edit that writes a regression test, in a form that this client can apply. The engine writes the text, and only the
 //! client writes the file.
 
-use super::file_edits;
+use super::{file_edits, test_check::TestCheck};
 use crate::lsp::{client::command::SHOW_TEST, view::View};
 use bellwether::{
     finding::{
         FileChange, Finding, GeneratedTest, RegressionError, RegressionTest, TestChange, TestFiles, Verified,
-        VerifyError, regression_path,
+        VerifyError, host_path, regression_path,
     },
     project::Project,
 };
 use ropey::Rope;
 use serde_json::json;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use tower_lsp_server::ls_types::{CodeAction, Command, Range, ShowDocumentParams, Uri, WorkspaceEdit};
 
 const NO_URI: &str = "the test file has no URI";
@@ -47,26 +47,24 @@ fn read(view: &View, path: &Path, project: &Project) -> Result<Option<String>, S
 }
 
 fn exists_already(name: &str, path: &Path, project: &Project) -> String {
-    format!("{name} of {} tests the same already", project.relative(path))
+    format!("{name} in {} already tests this", project.relative(path))
 }
 
-/// The files of a finding's test, and the tests to try.
-fn drafts(view: &View, finding: &Finding, project: &Project) -> Result<(TestFiles, Vec<GeneratedTest>), String> {
-    let path = regression_path(finding, project);
+/// The files of a finding's test: the test file of its world if that can be written, and otherwise a file of its own.
+fn files(view: &View, finding: &Finding, project: &Project) -> Result<(PathBuf, TestFiles), String> {
+    let is_writable = |path: &PathBuf| !path.metadata().is_ok_and(|it| it.permissions().readonly());
+    let path = host_path(finding, project).filter(is_writable).unwrap_or_else(|| regression_path(finding, project));
     if !project.may_write_test(&path) {
         return Err(RegressionError::Outside { path }.to_string());
     }
-    let files = TestFiles::read(&path, project, |path| read(view, path, project))?;
-    let drafts = files.drafts(finding, project).map_err(|error| error.to_string())?;
-    match drafts.iter().find(|draft| draft.changes.is_empty()) {
-        Some(twin) => Err(exists_already(&twin.name, &path, project)),
-        None => Ok((files, drafts)),
+    if !is_writable(&path) {
+        return Err(format!(
+            "{} is read-only, so no test can be added to it; make it writable",
+            project.relative(&path)
+        ));
     }
-}
-
-/// The edit for the test of a finding, or why there is none. The test is not compiled, so the edit must not be applied.
-pub(super) fn draft_test(view: &View, finding: &Finding, project: &Project) -> Result<WrittenTest, String> {
-    written(view, &drafts(view, finding, project)?.1[0])
+    let files = TestFiles::read(&path, project, |path| read(view, path, project))?;
+    Ok((path, files))
 }
 
 /// The edit for the test that `generate` makes from the current text of the file at `path`, if `verify` accepts it.
@@ -87,12 +85,21 @@ pub(super) fn verified(
     written(view, &GeneratedTest { name: test.name, changes: vec![FileChange { path: test.path, before, after }] })
 }
 
-/// Compiles and runs the regression test for finding `id`, then returns the edit that writes it.
-pub(super) fn write_test(view: &View, id: &str) -> Result<WrittenTest, String> {
+/// The edit that writes the test of finding `id`, and its check, which is still to run.
+pub(super) fn draft_test(view: &View, id: &str) -> Result<(WrittenTest, TestCheck), String> {
     let (results, finding, project) = super::finding::find(view, id)?;
-    let verifier = &results.compiled.as_ref().ok_or("the project is not compiled")?.verifier;
-    let (files, drafts) = drafts(view, finding, project)?;
-    let (test, verified) = verifier.verify(&files, drafts, finding, project).map_err(|error| error.to_string())?;
+    let compiled = results.compiled.clone().ok_or("the project is not compiled")?;
+    let (path, files) = files(view, finding, project)?;
+    let drafts = compiled.verifier.drafts(&files, finding, project).map_err(|error| error.to_string())?;
+    if drafts[0].changes.is_empty() {
+        return Err(exists_already(&drafts[0].name, &path, project));
+    }
+    Ok((written(view, &drafts[0])?, TestCheck { compiled, finding: finding.clone(), files, drafts }))
+}
+
+/// The edit for a test that was compiled and run, for a client that does not say when it applies an edit.
+pub(super) fn checked_test(view: &View, id: &str) -> Result<WrittenTest, String> {
+    let (test, verified) = draft_test(view, id)?.1.run().working().map_err(|error| error.to_string())?;
     log_not_run(&test.name, &verified);
     written(view, &test)
 }
@@ -104,10 +111,13 @@ fn log_not_run(name: &str, verified: &Verified) {
 }
 
 /// `codeAction/resolve`: adds the edit to *Generate regression test*, whose data is the id of the finding.
-pub(crate) fn resolve(view: &View, action: CodeAction) -> Result<CodeAction, String> {
-    let Some(id) = action.data.as_ref().and_then(|data| data["regressionTest"].as_str()) else { return Ok(action) };
-    let written = write_test(view, id)?;
-    Ok(CodeAction { command: action.command.as_ref().map(|_| written.show()), edit: Some(written.edit), ..action })
+pub(crate) fn resolve(view: &View, action: CodeAction) -> Result<(CodeAction, Option<TestCheck>), String> {
+    let Some(id) = action.data.as_ref().and_then(|data| data["regressionTest"].as_str()) else {
+        return Ok((action, None));
+    };
+    let (written, check) = draft_test(view, id)?;
+    let command = action.command.as_ref().map(|_| written.show());
+    Ok((CodeAction { command, edit: Some(written.edit), ..action }, Some(check)))
 }
 
 fn written(view: &View, GeneratedTest { name, changes }: &GeneratedTest) -> Result<WrittenTest, String> {

@@ -106,7 +106,7 @@ fn a_bug_behind_a_forked_pool_is_found_from_each_source_and_its_test_turns_green
         let verdicts = [&fixed_buyer(), BUYER].map(|source| {
             workspace.write("src/Buyer.sol", source);
             let all = workspace.fuzz("--trust").verdicts();
-            String::from_iter(all.into_iter().filter(|it| it.0.starts_with("test_regression")).map(|it| it.1))
+            String::from_iter(all.into_iter().filter(|it| it.0.contains("_doesNotPanic")).map(|it| it.1))
         });
         assert_eq!(verdicts, ["passed", "failed"]);
         workspace.clear_cache();

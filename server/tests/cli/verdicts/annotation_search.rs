@@ -72,12 +72,15 @@ fn check_regression_tests(project: &Project) {
     assert!(written.status.success(), "{written:?}");
     let files = fs::read_dir(project.path("test")).unwrap().map(|it| it.unwrap().path());
     let text = String::from_iter(files.filter_map(|it| fs::read_to_string(it).ok()));
-    assert!(text.contains("for (uint256 i = 0; i < 150; i++) {") && text.contains(" + i * 86_400);"), "{text}");
+    assert!(
+        text.contains("for (uint256 i = 0; i < 150; i++) {") && text.contains("    vm.warp(block.timestamp + 1 days);"),
+        "{text}"
+    );
 
     let run = || forge::forge_test(&project.root(), &[newest_compiler().0.split('+').next().unwrap()], &[]);
     let red = run();
     assert_eq!(
-        red.failed.iter().filter(|(_, why)| why.contains("src/A.sol")).count(),
+        red.failed.iter().filter(|(_, why)| why.contains("annotation")).count(),
         COUNTERS.len(),
         "{}",
         red.output

@@ -188,7 +188,10 @@ fn a_changed_constructor_is_named_and_the_rest_is_used() {
     assert_has(&text, &["take(4242)", "2 steps of", "`Maker` took `(address)` and now takes `(address,bool)`"]);
     let (code, text) = run(&project, "test found --out=written");
     assert_eq!(code, 0, "{text}");
-    assert_has(&fs::read_to_string(project.path("written/LockerInRecording.bellwether.t.sol")).unwrap(), &["_signAt("]);
+    assert_has(
+        &fs::read_to_string(project.path("written/LockerInRecording.bellwether.t.sol")).unwrap(),
+        &["// Signed by "],
+    );
 }
 
 #[test]

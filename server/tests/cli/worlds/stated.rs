@@ -126,7 +126,7 @@ fn the_written_world_has_mocks_stubs_funding_and_predicted_addresses() {
     );
     for part in [
         "token = new BuiltinERC20();",
-        "new Till({sale_: Sale(predictedSale)})",
+        "new Till(Sale(predictedSale))",
         "token.mint(accounts[i], 1e21);",
         "vm.mockCall(address(rates)",
     ] {
@@ -153,7 +153,7 @@ fn the_written_world_initializes_the_projects_proxy() {
             function pay() internal view override { require(cap > 1); }
         }",
     );
-    assert!(written.contains("new Front(") && written.contains("sale.initialize.selector"), "{written}");
+    assert!(written.contains("new Front(") && written.contains("abi.encodeCall(sale.initialize"), "{written}");
 }
 
 #[cfg(unix)]

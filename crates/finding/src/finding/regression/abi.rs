@@ -1,7 +1,10 @@
 //! Typed calls for a generated test that cannot import the project's types. The test declares the functions and structs that it uses, so that it needs no import for them and
 //! works whichever compiler built the callee.
 
-use super::layout::{grouped, wrapped};
+use super::{
+    model::Item,
+    print::wrap::{grouped, wrapped},
+};
 use crate::input::{
     Function, FunctionKind, Instance, Parameter, Type, Value,
     encode::encode,
@@ -12,6 +15,8 @@ use std::collections::BTreeMap;
 
 /// The most arguments, fields or array elements in one expression. More can be "stack too deep" without the optimizer.
 const MAX_VALUES: usize = 8;
+
+const GETTERS: &str = "Getters";
 
 /// Identifiers of older Solidity that newer versions reserve, or warn about.
 const KEYWORDS: &str = "alias apply auto calldata constructor copyof define emit fallback immutable implements macro mutable \
@@ -26,22 +31,11 @@ pub(super) struct Declaration {
 }
 
 impl Declaration {
-    pub(super) fn text(&self) -> String {
+    pub(super) fn item(&self) -> Item {
         let lines = self.members.iter().flat_map(|member| member.lines());
         let members: String = lines.map(|line| format!("    {line}\n")).collect();
-        format!("{} {} {{\n{members}}}\n", self.keyword, self.name)
+        Item { name: self.name.clone(), text: format!("{} {} {{\n{members}}}\n", self.keyword, self.name) }
     }
-}
-
-/// A call of a function by its name.
-#[derive(Debug)]
-pub(super) struct TypedCall {
-    /// The callee as a contract: `vault`, `Vault(target)`.
-    pub(super) receiver: String,
-    pub(super) function: String,
-    pub(super) arguments: Vec<String>,
-    /// Whether its result may be of a contract type, and is needed as an `address`.
-    pub(super) converts: bool,
 }
 
 /// The declarations that the expressions of one test need.
@@ -65,15 +59,15 @@ impl Abi {
         self.structs.iter().cloned().chain(interfaces).collect()
     }
 
-    /// Declares a function and returns its call; `None` if only a low-level call can make it. Return values are left out, so that solc
-    /// checks that the callee has code, unless the call `creates` a contract and returns its address.
+    /// Declares a function, and returns the receiver and the arguments of its call; `None` if only a low-level call can make it.
+    /// Return values are left out, so that solc checks that the callee has code, unless the test needs a `result` of that type.
     pub(super) fn call(
         &mut self,
         (instance, function): (&Instance, &Function),
         values: &[Value],
-        (address, creates): (&str, bool),
+        (address, result): (&str, Option<&str>),
         names: Names<'_>,
-    ) -> Option<TypedCall> {
+    ) -> Option<(String, Vec<String>)> {
         let is_overload = |other: &Function| {
             other.id != function.id && other.name == function.name && other.inputs.len() == function.inputs.len()
         };
@@ -87,16 +81,23 @@ impl Abi {
         let arguments = self.arguments(values, function.inputs.iter().map(|input| &input.ty), names);
         let parameters: Vec<String> = function.inputs.iter().map(|input| self.located(&input.ty)).collect();
         let payable = if function.is_payable() { " payable" } else { "" };
-        let returns = if creates { " returns (address)" } else { "" };
+        let returns = result.map(|ty| format!(" returns ({ty})")).unwrap_or_default();
         let head = format!("function {}", function.name);
         let declaration = wrapped(4, &head, &parameters, &format!(" external{payable}{returns};")).join("\n");
         let interface = format!("{}Abi", word(&instance.contract));
         let receiver = format!("{interface}({address})");
         let functions = self.interfaces.entry(interface).or_default();
-        if creates || !functions.contains_key(&function.signature) {
+        if result.is_some() || !functions.contains_key(&function.signature) {
             functions.insert(function.signature.clone(), declaration);
         }
-        Some(TypedCall { receiver, function: function.name.clone(), arguments, converts: false })
+        Some((receiver, arguments))
+    }
+
+    /// Declares a getter with these parameter types, and returns the name of its interface.
+    pub(super) fn getter(&mut self, name: &str, types: &str, result: &str) -> &'static str {
+        let declaration = format!("function {name}({}) external view returns ({result});", types.replace(',', ", "));
+        self.interfaces.entry(GETTERS.to_owned()).or_default().insert(format!("{name}({types})"), declaration);
+        GETTERS
     }
 
     /// Expressions with explicit types, for `abi.encode`; `None` if the values have to be written as bytes.
@@ -198,7 +199,7 @@ impl Abi {
     }
 }
 
-pub(super) fn is_value_type(ty: &Type) -> bool {
+fn is_value_type(ty: &Type) -> bool {
     !ty.is_dynamic() && !matches!(ty, Type::FixedArray(..) | Type::Tuple { .. })
 }
 
@@ -216,11 +217,19 @@ fn word(text: &str) -> String {
     text.chars().filter(|letter| letter.is_ascii_alphanumeric() || *letter == '_').collect()
 }
 
+/// An expression without the conversion of a lone unsigned literal, for places that need no type.
+pub(super) fn bare(code: &str) -> String {
+    let digits = code.strip_prefix("uint").and_then(|it| it.split_once('(')?.1.strip_suffix(')'));
+    digits
+        .filter(|it| !it.is_empty() && it.bytes().all(|it| it.is_ascii_digit()))
+        .map_or_else(|| code.to_owned(), integer)
+}
+
 /// An exact integer literal: `1500`, `86_400`, `15e17`.
 pub(super) fn integer(digits: &str) -> String {
     let front = digits.trim_end_matches('0');
     match digits.len() - front.len() {
-        zeros @ 6.. => format!("{front}e{zeros}"),
+        zeros @ 6.. if !front.is_empty() => format!("{front}e{zeros}"),
         _ if (5..=12).contains(&digits.len()) => grouped(digits),
         _ => digits.to_owned(),
     }

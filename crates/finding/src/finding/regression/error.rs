@@ -9,7 +9,7 @@ pub enum RegressionError {
     #[error("the calls of the finding cannot be replayed: find it again")]
     Gone,
     /// A test cannot detect the bug.
-    #[error("no test can see this defect from outside: {why}; `bellwether replay` still does")]
+    #[error("no test can show this bug, because {why}; check a fix with `bellwether replay`")]
     NotVisible {
         /// Why the bug is not observable.
         why: &'static str,

@@ -1,17 +1,17 @@
-//! A generated test inherits the test contract whose `setUp()` makes the world. This module finds the expressions by which it refers
+//! A generated test joins or inherits the test contract whose `setUp()` makes the world. This module finds the expressions by which it refers
 //! to that world: addresses change whenever `setUp()` deploys one more contract.
 
 use crate::{
-    compile::{Build, Contract, ContractId},
+    compile::{Build, Contract, ContractId, SourceId},
     evm::{Call, CallTarget, DEFAULT_SENDER, Snapshot, Status, TEST_ADDRESS},
     finding::{confirm::shows, model::Finding},
     harness::{Harness, HarnessKind},
-    input::{CallId, Sequence},
+    input::{CallId, Sequence, SetupStep},
     oracle::{self, OracleSet},
-    syntax::Definition,
+    syntax::{ContractDeclaration, Definition},
 };
 use alloy_primitives::{Address, U256};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 /// The test contract that the test of a finding inherits, if any.
 pub(super) fn parent(harness: &Harness) -> Option<&Contract> {
@@ -68,6 +68,7 @@ pub(super) fn variables(
 ) -> BTreeMap<Address, String> {
     let mut names = BTreeMap::from([TEST_ADDRESS, state.test_address()].map(|it| (it, "address(this)".to_owned())));
     let Some(layout) = &parent.storage else { return names };
+    let bases = bases(build, parent);
     for variable in &layout.storage {
         let (Some(ty), Ok(slot)) = (layout.types.get(&variable.storage_type), variable.slot.parse::<U256>()) else {
             continue;
@@ -80,7 +81,7 @@ pub(super) fn variables(
         };
         let word: U256 = state.slot(state.test_address(), slot) >> (8 * variable.offset as usize);
         let address = Address::from_word(word.into());
-        if !address.is_zero() && !is_shadowed(name) && !is_private(build, parent, name) {
+        if !address.is_zero() && !is_shadowed(name) && !is_private(build, &bases, name) {
             names.entry(address).or_insert(expression);
         }
     }
@@ -88,35 +89,50 @@ pub(super) fn variables(
 }
 
 /// Whether the parent or one of its bases declares a private variable of this name.
-fn is_private(build: &Build, parent: &Contract, name: &str) -> bool {
-    let mut bases = vec![parent.name.as_str()];
-    let mut next = 0;
-    while let Some(base) = bases.get(next).copied() {
-        next += 1;
-        for source in &build.sources {
-            for contract in source.ast.declarations.contracts.iter().filter(|contract| contract.name == base) {
-                let declared = contract.variables.iter().find(|variable| variable.name == name);
-                if declared.is_some_and(|it| Definition::at(&source.text, it.span).is("private")) {
-                    return true;
-                }
-                let new: Vec<&str> =
-                    contract.bases.iter().map(String::as_str).filter(|it| !bases.contains(it)).collect();
-                bases.extend(new);
-            }
-        }
-    }
-    false
+fn is_private(build: &Build, bases: &[(SourceId, &ContractDeclaration)], name: &str) -> bool {
+    bases.iter().any(|(source, contract)| {
+        let declared = contract.variables.iter().find(|variable| variable.name == name);
+        declared.is_some_and(|it| Definition::at(&build.source(*source).text, it.span).is("private"))
+    })
 }
 
-/// Getter expressions for the instances that no variable holds, starting from the `known` addresses.
+/// A contract and all its bases, found by name among its imports.
+pub(super) fn bases<'a>(build: &'a Build, contract: &Contract) -> Vec<(SourceId, &'a ContractDeclaration)> {
+    let sources = build.imported_by(contract.source);
+    let declared = |id: &SourceId| std::iter::repeat(*id).zip(&build.source(*id).ast.declarations.contracts);
+    let all = Vec::from_iter(sources.iter().flat_map(declared));
+    let (mut found, mut seen, mut open) = (Vec::new(), BTreeSet::new(), vec![contract.name.as_str()]);
+    while let Some(name) = open.pop() {
+        for base in all.iter().filter(|(_, it)| it.name == name) {
+            found.push(*base);
+            open.extend(base.1.bases.iter().map(String::as_str).filter(|it| seen.insert(*it)));
+        }
+    }
+    found
+}
+
+/// Whether the test contract calls handlers itself in these steps.
+pub(super) fn calls_handlers(harness: &Harness, steps: &[SetupStep]) -> bool {
+    harness.kind() == HarnessKind::Test
+        && steps.iter().any(|step| matches!(step, SetupStep::Call(call) if call.sender == TEST_ADDRESS))
+}
+
+/// A function without parameters that returns an address.
+pub(super) struct Getter {
+    pub(super) owner: Address,
+    pub(super) signature: String,
+}
+
+/// The instances that getters lead to from the `known` addresses, each after the owner of its getter.
 pub(super) fn getters(
     harness: &Harness,
     state: &Snapshot,
-    known: &BTreeMap<Address, String>,
-) -> BTreeMap<Address, String> {
-    let (mut executor, mut found) = (harness.executor(), BTreeMap::new());
-    let mut open: VecDeque<(Address, String)> = known.clone().into_iter().collect();
-    while let Some((owner, expression)) = open.pop_front() {
+    known: impl Iterator<Item = Address>,
+) -> Vec<(Address, Getter)> {
+    let (mut executor, mut found) = (harness.executor(), Vec::new());
+    let mut seen = BTreeSet::from_iter(known);
+    let mut open = VecDeque::from_iter(seen.iter().copied());
+    while let Some(owner) = open.pop_front() {
         let Some(id) = harness.calls.at(owner) else { continue };
         for function in &harness.calls.instance(id).interface.functions {
             let is_getter = !function.can_change_state()
@@ -131,10 +147,9 @@ pub(super) fn getters(
                 continue;
             };
             let address = Address::from_word(word.into());
-            if harness.calls.at(address).is_some() && !known.contains_key(&address) && !found.contains_key(&address) {
-                let expression = format!("_addressFrom({expression}, \"{}\")", function.signature);
-                found.insert(address, expression.clone());
-                open.push_back((address, expression));
+            if harness.calls.at(address).is_some() && seen.insert(address) {
+                found.push((address, Getter { owner, signature: function.signature.clone() }));
+                open.push_back(address);
             }
         }
     }

@@ -2,7 +2,6 @@
 
 use super::error::RegressionError;
 use crate::{
-    code::ProgramId,
     evm::{CallEvent, CallKind, CallTree, Instruments, Snapshot, Status, signatures::Signature},
     finding::model::Finding,
     harness::Harness,
@@ -10,22 +9,28 @@ use crate::{
     oracle::{self, Evidence, Replay},
 };
 use alloy_primitives::{Address, U256};
-use std::collections::BTreeSet;
+use revm::bytecode::opcode;
+use std::{collections::BTreeSet, rc::Rc};
 
 /// A finding, replayed in detail.
+#[derive(Clone)]
 pub(super) struct Replayed<'a> {
-    /// The programs that ran.
-    pub(super) programs: BTreeSet<ProgramId>,
     /// All steps, starting with the setup.
     pub(super) steps: Vec<ReplayedStep>,
     /// The last call.
-    pub(super) last: Replay<'a>,
+    pub(super) last: Rc<Replay<'a>>,
 }
 
 /// One replayed step.
+#[derive(Clone)]
 pub(super) struct ReplayedStep {
     pub(super) before: Snapshot,
+    pub(super) after: Snapshot,
     pub(super) succeeded: bool,
+    /// Whether code that ran reads `msg.sender`.
+    pub(super) reads_sender: bool,
+    /// Whether it reads `tx.origin`.
+    pub(super) reads_origin: bool,
     pub(super) signatures: Vec<Signature>,
     pub(super) created: Option<CreatedContract>,
 }
@@ -50,13 +55,18 @@ impl<'a> Replayed<'a> {
             instruments.add(oracle.needs_on(build, programs).instruments);
         }
         executor.set_instruments(&instruments);
-        let (mut programs, mut steps, mut last) = (BTreeSet::new(), Vec::new(), None);
+        let (mut steps, mut last) = (Vec::new(), None);
         let mut own_slots = BTreeSet::new();
         // An inherited `setUp()` runs before the test starts recording.
         let recorded = harness.suite().map_or(usize::MAX, |_| sequence.transactions.len());
         harness.run(&mut executor, sequence, |step| {
             let observation = step.executor.observation();
-            programs.extend(observation.blocks.iter().map(|visit| visit.program));
+            let runs = |opcode: u8| {
+                observation.blocks.iter().any(|visit| {
+                    let program = programs.get(visit.program);
+                    program.instructions_of(program.block(visit.block)).iter().any(|it| it.opcode == opcode)
+                })
+            };
             if step.left < recorded {
                 own_slots.extend(used_by_own_code(&observation.calls));
             }
@@ -67,6 +77,9 @@ impl<'a> Replayed<'a> {
                 returned.map(|address| CreatedContract { address, kind: harness.kind_at(step.after, address) });
             steps.push(ReplayedStep {
                 before: step.before.clone(),
+                after: step.after.clone(),
+                reads_sender: runs(opcode::CALLER),
+                reads_origin: runs(opcode::ORIGIN),
                 succeeded: step.outcome.status == Status::Success,
                 signatures: step.executor.signatures().to_vec(),
                 created,
@@ -87,7 +100,12 @@ impl<'a> Replayed<'a> {
                 });
             }
         });
-        Some(Self { programs, steps, last: last? })
+        Some(Self { steps, last: Rc::new(last?) })
+    }
+
+    /// The state before the step at an index, or after the last one.
+    pub(super) fn before(&self, at: usize) -> &Snapshot {
+        self.steps.get(at).map_or(&self.last.after, |step| &step.before)
     }
 
     /// The way in which a test detects the bug.

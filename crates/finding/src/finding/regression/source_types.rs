@@ -4,8 +4,7 @@
 use super::{
     abi::{integer, is_identifier},
     artifacts::compiles_with,
-    reserved::RESERVED,
-    support_file::{PROXY, STAND_IN},
+    library::{PROXY, STUB},
 };
 use crate::{
     compile::{ContractId, SourceId},
@@ -17,7 +16,7 @@ use crate::{
     },
     syntax::tokens::tokens,
 };
-use alloy_json_abi::{InternalType, JsonAbi, Param};
+use alloy_json_abi::{InternalType, JsonAbi, Param, StateMutability};
 use heck::ToLowerCamelCase;
 use semver::Version;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -28,7 +27,44 @@ const MAX_STATEMENTS: usize = 64;
 const KEYWORDS: &str = "address after anonymous as assembly assert block bool break bytes case catch constant continue contract default \
     delete do else enum ether event external false final for function if import in indexed inline int interface internal is let \
     library mapping match memory modifier msg new null of payable pragma private public pure require return returns revert static \
-    storage string struct switch true try tx type typeof uint using var view while bw";
+    storage string struct switch true try tx type typeof uint using var view while days hours minutes \
+    seconds weeks years wei gwei now abi";
+/// Names that generated tests use themselves.
+pub(super) const RESERVED: [&str; 23] = [
+    "Attacker",
+    "Cheatcodes",
+    "GasBurner",
+    "Getters",
+    "Rejecter",
+    "ReturnBomb",
+    PROXY,
+    STUB,
+    "Test",
+    "Vm",
+    "accounts",
+    "cheatcodes",
+    "code",
+    "first",
+    "gas",
+    "i",
+    "ok",
+    "output",
+    "reason",
+    "result",
+    "returned",
+    "success",
+    "vm",
+];
+/// The first compiler whose `abi.encodeCall` has no known bug.
+const ENCODES_CALLS: Version = Version::new(0, 8, 13);
+
+/// The only return value of a getter.
+pub(super) struct Output {
+    /// Its ABI type.
+    pub(super) ty: String,
+    /// Its contract type, if it has one.
+    pub(super) contract: Option<String>,
+}
 
 /// Where a name is imported from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -43,6 +79,10 @@ pub(super) struct SourceTypes<'a> {
     harness: &'a Harness,
     /// The compiler of the test.
     solc: Version,
+    /// Whether the project's files may be imported.
+    may_import: bool,
+    /// The number of variables that hold arguments.
+    pub(super) locals: usize,
     pub(super) imports: BTreeMap<String, Provider>,
     /// The file that declares each imported name, since two files may declare the same one.
     declarers: BTreeMap<String, Option<SourceId>>,
@@ -63,10 +103,10 @@ struct ContractType<'a> {
 }
 
 impl<'a> SourceTypes<'a> {
-    pub(super) fn new(harness: &'a Harness, solc: &Version, taken: impl IntoIterator<Item = String>) -> Self {
+    pub(super) fn new(harness: &'a Harness, solc: &Version, may_import: bool, taken: BTreeSet<String>) -> Self {
         let (imports, declarers, statements, variables) = Default::default();
         let solc = Version::new(solc.major, solc.minor, solc.patch);
-        Self { harness, solc, imports, declarers, statements, variables, taken: taken.into_iter().collect() }
+        Self { harness, solc, may_import, locals: 0, imports, declarers, statements, variables, taken }
     }
 
     /// Records that a variable has a contract type.
@@ -94,29 +134,28 @@ impl<'a> SourceTypes<'a> {
         values: &[Value],
         names: Names<'_>,
     ) -> Option<(String, Vec<String>)> {
+        let deployed = self.harness.deployed_contract(id);
         match self.harness.calls.instance(id).origin {
-            Origin::StandIn => {
-                self.import(STAND_IN, None)?;
-                Some((STAND_IN.to_owned(), Vec::new()))
-            }
-            Origin::Proxy(implementation) if self.harness.deployed_contract(id).is_none() => {
-                let address = names(self.harness.calls.instance(implementation).address)?;
-                self.import(PROXY, None)?;
-                Some((PROXY.to_owned(), vec![address]))
+            _ if deployed.is_some() => self.creation_of(deployed?, values, names),
+            // A recording holds other code as bytecode.
+            _ if self.harness.recorded().is_some() => None,
+            Origin::StandIn => Some((STUB.to_owned(), Vec::new())),
+            Origin::Proxy(implementation) => {
+                Some((PROXY.to_owned(), vec![names(self.harness.calls.instance(implementation).address)?]))
             }
             Origin::Deployed => self.construction(self.type_of(id)?, values, names),
-            _ => None,
+            Origin::Created | Origin::SetUp => None,
         }
     }
 
-    /// Like [`Self::creation`], for a proxy contract of the project.
-    pub(super) fn proxy_creation(
+    /// Like [`Self::creation`], for a contract of the build.
+    pub(super) fn creation_of(
         &mut self,
-        id: InstanceId,
+        id: ContractId,
         values: &[Value],
         names: Names<'_>,
     ) -> Option<(String, Vec<String>)> {
-        self.construction(self.contract_type(self.harness.deployed_contract(id)?), values, names)
+        self.construction(self.contract_type(id), values, names)
     }
 
     fn construction(
@@ -139,6 +178,54 @@ impl<'a> SourceTypes<'a> {
         Some((contract.name.to_owned(), self.cast(contract, address)?))
     }
 
+    /// An expression of type `address`, or of the contract type `from`, as an instance: its type if the test can name it, and the
+    /// converted expression.
+    pub(super) fn convert(
+        &mut self,
+        id: Option<InstanceId>,
+        code: &str,
+        from: Option<&str>,
+    ) -> (Option<String>, String) {
+        let address = from.map_or_else(|| code.to_owned(), |_| format!("address({code})"));
+        match id.and_then(|id| self.as_instance(id, &address)) {
+            Some((ty, _)) if from == Some(&ty) => (Some(ty), code.to_owned()),
+            Some((ty, cast)) => (Some(ty), cast),
+            None => (None, address),
+        }
+    }
+
+    /// The receiver of a getter's call and its result, if the getter takes and returns only plain values.
+    pub(super) fn getter(&mut self, id: InstanceId, address: &str, signature: &str) -> Option<(String, Output)> {
+        self.attempt(|types| {
+            let contract = types.receiver_type(id, address, signature)?;
+            let function = contract.abi.functions().find(|it| it.signature() == signature)?;
+            let overloads =
+                contract.abi.function(&function.name)?.iter().filter(|it| it.inputs.len() == function.inputs.len());
+            let is_plain = |it: &Param| source_type(it) == it.ty;
+            let [output] = &function.outputs[..] else { return None };
+            let returned = output.internal_type.as_ref().and_then(InternalType::as_contract).map(ToOwned::to_owned);
+            let is_view = matches!(function.state_mutability, StateMutability::View | StateMutability::Pure);
+            (is_view && overloads.count() == 1 && function.inputs.iter().all(is_plain)).then_some(())?;
+            (returned.is_some() || is_plain(output)).then_some(())?;
+            Some((types.cast(contract, address)?, Output { ty: output.ty.clone(), contract: returned }))
+        })
+    }
+
+    /// The type through which a function is called: that of the variable in `address` if it has the function, so that no cast is
+    /// needed, and otherwise the instance's.
+    fn receiver_type(&self, id: InstanceId, address: &str, signature: &str) -> Option<ContractType<'a>> {
+        let own = self.type_of(id);
+        let declared = self.variable_type(address).filter(|ty| own.is_none_or(|own| own.name != *ty));
+        let declared =
+            declared.and_then(|ty| self.harness.build.find_contract("", ty)).map(|it| self.contract_type(it));
+        declared.filter(|it| it.abi.functions().any(|function| function.signature() == signature)).or(own)
+    }
+
+    /// The contract type of `name` in `address(name)`.
+    fn variable_type(&self, address: &str) -> Option<&str> {
+        Some(self.variables.get(address.strip_prefix("address(")?.strip_suffix(')')?)?)
+    }
+
     /// The receiver and the arguments of a call, whose callee is at the expression `address`.
     pub(super) fn call(
         &mut self,
@@ -147,8 +234,8 @@ impl<'a> SourceTypes<'a> {
         names: Names<'_>,
     ) -> Option<(String, Vec<String>)> {
         self.attempt(|types| {
-            let contract = types.type_of(call.call.target)?;
             let function = types.harness.calls.function(call.call);
+            let contract = types.receiver_type(call.call.target, address, &function.signature)?;
             let (inputs, overloads) = declaration(contract.abi, function)?;
             if overloads.iter().filter(|it| it.inputs.len() == inputs.len()).count() > 1 {
                 return None;
@@ -158,12 +245,24 @@ impl<'a> SourceTypes<'a> {
         })
     }
 
-    /// The arguments of `abi.encodeWithSelector` for a call.
-    pub(super) fn encoded(&mut self, call: &Transaction, address: &str, names: Names<'_>) -> Option<Vec<String>> {
+    /// The calldata of a call.
+    pub(super) fn encoded(&mut self, call: &Transaction, address: &str, names: Names<'_>) -> Option<String> {
         let function = self.harness.calls.function(call.call);
-        let (_, [_]) = declaration(self.type_of(call.call.target)?.abi, function)? else { return None };
+        let contract = self.receiver_type(call.call.target, address, &function.signature)?;
+        let (_, [_]) = declaration(contract.abi, function)? else { return None };
         let (receiver, arguments) = self.call(call, address, names)?;
-        Some(std::iter::once(format!("{receiver}.{}.selector", function.name)).chain(arguments).collect())
+        Some(self.encoding(&format!("{receiver}.{}", function.name), &arguments))
+    }
+
+    /// The calldata for an external function with these arguments.
+    pub(super) fn encoding(&self, function: &str, arguments: &[String]) -> String {
+        match self.solc >= ENCODES_CALLS {
+            true => format!("abi.encodeCall({function}, ({}))", arguments.join(", ")),
+            false => format!(
+                "abi.encodeWithSelector({})",
+                [&[format!("{function}.selector")], arguments].concat().join(", ")
+            ),
+        }
     }
 
     /// The arguments for an inherited function of a test contract.
@@ -198,8 +297,9 @@ impl<'a> SourceTypes<'a> {
 
     /// Imports a name from a file that has it in scope. `None` stands for the support file.
     fn import_from(&mut self, name: &str, declarer: Option<SourceId>, from: Option<SourceId>) -> Option<()> {
-        let is_usable =
-            from.map_or(self.solc.minor >= 8, |source| compiles_with(&self.harness.build, source, &self.solc));
+        let is_usable = from.map_or(self.solc.minor >= 8, |source| {
+            self.may_import && compiles_with(&self.harness.build, source, &self.solc)
+        });
         let provider = from.map_or(Provider::SupportFile, Provider::Source);
         let is_free = !RESERVED.contains(&name) && self.declarers.get(name).is_none_or(|known| *known == declarer);
         (is_usable && is_free).then(|| {
@@ -210,9 +310,8 @@ impl<'a> SourceTypes<'a> {
 
     /// Casts an `address` expression to this contract type.
     fn cast(&mut self, contract: ContractType<'_>, address: &str) -> Option<String> {
-        let variable = address.strip_prefix("address(").and_then(|it| it.strip_suffix(')'));
-        if let Some(variable) = variable.filter(|it| self.variables.get(*it).is_some_and(|ty| ty == contract.name)) {
-            return Some(variable.to_owned());
+        if self.variable_type(address) == Some(contract.name) {
+            return Some(address["address(".len()..address.len() - 1].to_owned());
         }
         self.import(contract.name, contract.source)?;
         let JsonAbi { receive, fallback, .. } = contract.abi;
@@ -268,9 +367,10 @@ impl<'a> SourceTypes<'a> {
             }
             let fallback = ty.split('[').next().and_then(|base| base.rsplit('.').next()).unwrap_or_default();
             let name = self.local(if input.name.is_empty() { fallback } else { &input.name });
+            self.locals += 1;
             self.statements.push(match value {
-                Value::Array(items) => format!("{ty} memory {name} = new {ty}({});", items.len()),
-                _ => format!("{ty} memory {name};"),
+                Value::Array(items) => format!("{ty} memory {name} = new {ty}({})", items.len()),
+                _ => format!("{ty} memory {name}"),
             });
             self.assign_parts(owner, &name, value, (input, &ty), names)?;
             Some(name)
@@ -308,13 +408,13 @@ impl<'a> SourceTypes<'a> {
         for (path, value, input, ty) in parts.into_iter().filter(|(_, value, ..)| !is_default(value)) {
             if let Value::Array(items) = value {
                 self.import_base(owner, input, &ty)?;
-                self.statements.push(format!("{path} = new {ty}({});", items.len()));
+                self.statements.push(format!("{path} = new {ty}({})", items.len()));
             }
             if matches!(value, Value::Tuple(_) | Value::Array(_) | Value::FixedArray(_)) {
                 self.assign_parts(owner, &path, value, (input, &ty), names)?;
             } else {
                 let leaf = self.leaf(owner, value, (input, &ty), names)?;
-                self.statements.push(format!("{path} = {leaf};"));
+                self.statements.push(format!("{path} = {leaf}"));
             }
         }
         Some(())
@@ -330,6 +430,7 @@ impl<'a> SourceTypes<'a> {
     ) -> Option<String> {
         let literal = match (value, solidity_literal(value, &Type::Bool, names)?) {
             (Value::Function(_), _) => return None,
+            (Value::Bytes(bytes), _) if bytes.is_empty() => "\"\"".to_owned(),
             (Value::Bytes(bytes), literal) => self.nested_call(bytes, names).unwrap_or(literal),
             (_, literal) if literal.starts_with("type(") => literal,
             (Value::Uint(number, _), _) => integer(&number.to_string()),
@@ -355,12 +456,12 @@ impl<'a> SourceTypes<'a> {
         }
     }
 
-    /// Bytes that are a call of a contract of the world, as `abi.encodeWithSelector(…)`.
+    /// Bytes that are a call of a contract of the world, as `abi.encodeCall(…)`.
     fn nested_call(&mut self, bytes: &[u8], names: Names<'_>) -> Option<String> {
         let calls = &self.harness.calls;
         let call = Transaction::encoded_by(bytes, calls)?;
         let address = names(calls.instance(call.call.target).address)?;
-        Some(format!("abi.encodeWithSelector({})", self.encoded(&call, &address, names)?.join(", ")))
+        self.encoded(&call, &address, names)
     }
 }
 

@@ -1,23 +1,26 @@
 //! Compiles a generated test and runs it as forge would, before it is written. A file that does not compile breaks the user's whole
 //! `forge test`, and a test that passes with the bug present hides it.
 
-use super::{
-    inheriting,
-    plan::{OLDEST, PIN_MESSAGE, message},
-    replay::Replayed,
-};
+use super::{draft::OLDEST, inheriting, plan::PIN_MESSAGE, replay::Replayed};
 use crate::{
     code::Programs,
     compile::{Build, Compiler, ContractId, Severity},
-    evm::{Artifacts, BuildArtifacts, Call, CallTarget, DEFAULT_SENDER, FailureKind, Outcome, Status},
+    evm::{Artifacts, BuildArtifacts, Call, CallNode, CallTarget, DEFAULT_SENDER, FailureKind, Outcome, Status},
+    experiment::Law,
     finding::{model::Finding, story::ending},
-    harness::Harness,
+    harness::{Harness, HarnessKind},
     input::Sequence,
     project::Project,
     world::{ACTORS, Blueprint, World},
 };
 use alloy_primitives::{Bytes, U256};
 use std::{collections::BTreeMap, path::Path, sync::Arc};
+
+/// The selectors of `Panic(uint256)` and `Error(string)`.
+const PANIC: [u8; 4] = [0x4e, 0x48, 0x7b, 0x71];
+const ERROR: [u8; 4] = [0x08, 0xc3, 0x79, 0xa0];
+/// The message of an unmet `vm.expectRevert()`.
+const UNEXPECTED_SUCCESS: &str = "did not revert as expected";
 
 /// The result of running a generated test that may be written.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -33,30 +36,43 @@ pub enum Verified {
 
 /// Why a generated test must not be written.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("no test was written, because {}", self.reason())]
 #[non_exhaustive]
 pub enum VerifyError {
     /// The test file or one of its imports has this compile error.
-    #[error(
-        "no test was written, because the test file would not compile: {0}; fix that error, or move an existing test file away"
-    )]
     Compile(String),
     /// The test passes.
-    #[error("no test was written, because it passes on the current code; use `bellwether replay` to check the finding")]
     Green,
     /// The test fails with this result, which differs from the finding's.
-    #[error(
-        "no test was written, because it fails for another reason ({0}); use `bellwether replay` to check the finding"
-    )]
     OtherFailure(String),
     /// A pinning test has this unexpected result on the current code.
-    #[error("no test was written, because on the current code it {0}; write it by hand from the calls in the hover")]
     NotPinned(String),
+}
+
+impl VerifyError {
+    /// What is wrong with the test, and the remedy.
+    #[doc(hidden)]
+    pub fn reason(&self) -> String {
+        match self {
+            Self::Compile(error) => {
+                format!("the test file would not compile: {error}; fix that error, or move an existing test file away")
+            }
+            Self::Green => "it passes on the current code; use `bellwether replay` to check the finding".to_owned(),
+            Self::OtherFailure(ending) => {
+                format!("it fails for another reason ({ending}); use `bellwether replay` to check the finding")
+            }
+            Self::NotPinned(ending) => {
+                format!("on the current code it {ending}; write it by hand from the calls in the hover")
+            }
+        }
+    }
 }
 
 /// How a test ends in Bellwether's EVM.
 enum Ending {
     Passed,
-    Failed(Outcome),
+    /// With the selector of the test's last call, if that failed.
+    Failed(Outcome, Option<[u8; 4]>),
     NotRun(String),
 }
 
@@ -70,8 +86,8 @@ pub(super) fn verify(
 ) -> Result<Verified, VerifyError> {
     match compile_and_run((&finding.harness, &finding.sequence), project, compiler, files, name)? {
         Ending::Passed => Err(VerifyError::Green),
-        Ending::Failed(outcome) if is_the_finding(finding, &outcome) => Ok(Verified::Red),
-        Ending::Failed(outcome) => Err(VerifyError::OtherFailure(ending(&finding.harness, &outcome))),
+        Ending::Failed(outcome, call) if is_the_finding(finding, &outcome, call) => Ok(Verified::Red),
+        Ending::Failed(outcome, _) => Err(VerifyError::OtherFailure(ending(&finding.harness, &outcome))),
         Ending::NotRun(why) => Ok(Verified::NotRun(why)),
     }
 }
@@ -88,8 +104,8 @@ pub fn verify_pin(
     match compile_and_run(calls, project, compiler, &[file], name)? {
         Ending::Passed if is_current => Ok(Verified::Green),
         Ending::Passed => Err(VerifyError::NotPinned("passes too".to_owned())),
-        Ending::Failed(outcome) if !is_current && has_message(&outcome, PIN_MESSAGE) => Ok(Verified::Red),
-        Ending::Failed(outcome) => Err(VerifyError::NotPinned(format!("fails ({})", ending(calls.0, &outcome)))),
+        Ending::Failed(outcome, _) if !is_current && has_message(&outcome, PIN_MESSAGE) => Ok(Verified::Red),
+        Ending::Failed(outcome, _) => Err(VerifyError::NotPinned(format!("fails ({})", ending(calls.0, &outcome)))),
         Ending::NotRun(why) => Ok(Verified::NotRun(why)),
     }
 }
@@ -164,6 +180,7 @@ fn run(
     let world = World::of_tests_on(&chain, build, &programs, blueprints, build.test_config);
     let world = world.map_err(|error| VerifyError::OtherFailure(error.to_string()))?;
     let mut executor = world.executor(&programs);
+    executor.set_detailed(true);
     let unlinked = || Arc::new(BuildArtifacts { build: harness.build.clone(), libraries: BTreeMap::new() });
     let of_finding = harness.world.artifacts.clone().unwrap_or_else(unlinked);
     executor.set_artifacts(Some(Arc::new(EitherBuild(world.artifacts.clone().unwrap_or_else(unlinked), of_finding))));
@@ -188,27 +205,40 @@ fn run(
             }
         }
         if outcome.status != Status::Success || state.has_failed() {
-            return Ok(Ending::Failed(outcome));
+            let last = executor.observation().calls.nodes().iter().rfind(|it| it.depth == 1);
+            return Ok(Ending::Failed(outcome, last.filter(|it| !it.success).and_then(CallNode::selector)));
         }
     }
     Ok(Ending::Passed)
 }
 
+/// Whether a test reverts with a message, or logs it as the assertions of ds-test do.
 fn has_message(outcome: &Outcome, message: &str) -> bool {
-    String::from_utf8_lossy(&outcome.output).contains(message)
+    let mut texts = std::iter::once(&outcome.output).chain(outcome.logs.iter().map(|log| &log.data.data));
+    texts.any(|text| String::from_utf8_lossy(text).contains(message))
 }
 
-/// Whether a test fails with the finding's message, or like the project's own test or `setUp()` that it calls.
-fn is_the_finding(finding: &Finding, outcome: &Outcome) -> bool {
+/// Whether a test fails at its assertion, or as the last call of the finding does.
+fn is_the_finding(finding: &Finding, outcome: &Outcome, failed_call: Option<[u8; 4]>) -> bool {
+    // These laws make the last call fail, which succeeds in the finding.
+    if matches!(finding.witness.law, Some(Law::SurvivesGift(_) | Law::CallsHook(_)))
+        && outcome.status != Status::Success
+    {
+        let last = finding.sequence.transactions.last().and_then(|it| finding.harness.calls.function(it.call).selector);
+        if last.is_some() && last == failed_call {
+            return true;
+        }
+    }
     let ends_alike = |replay: Replayed<'_>| {
         let expected = &replay.last.outcome;
-        let (CallTarget::Account(callee, _) | CallTarget::Create(callee, _)) = replay.last.call.target;
         // The data may hold addresses or gas, which depend on the build.
-        (callee == finding.harness.test_address() || outcome.status == Status::Success)
-            && expected.status == outcome.status
-            && expected.output.get(..36) == outcome.output.get(..36)
+        let head = |it: &Outcome| match it.output.first_chunk() {
+            Some(&PANIC | &ERROR) if replay.last.harness.kind() != HarnessKind::Test => it.output.to_vec(),
+            selector => selector.into_iter().flatten().copied().collect(),
+        };
+        (expected.status == Status::Success) == (outcome.status == Status::Success) && head(expected) == head(outcome)
     };
-    has_message(outcome, &message(finding))
+    [&*finding.what, UNEXPECTED_SUCCESS].iter().any(|message| has_message(outcome, message))
         || Replayed::of(&finding.harness, None, &inheriting::sequence(finding)).is_some_and(ends_alike)
 }
 

@@ -1,491 +1,206 @@
-//! Writes tests as Solidity, formatted like `forge fmt`: a whole file, or the members that one test adds to a contract. The
-//! content of the test is decided before, in its plan.
+//! The [`Writer`] turns the steps of a script into those of a test, and keeps track of the expression for each address.
 
-pub(super) mod body;
-mod evidence;
+mod calls;
+mod cheats;
+mod deployments;
+mod endings;
+mod host;
+pub(super) mod pranks;
+mod time;
 
 use super::{
-    abi::{Abi, TypedCall},
-    layout::{Data, Lines, comment_line, grouped, path_string},
-    pin::Pin,
-    style::Style,
-    support::{CHEATCODES, MOCKS, RECENT_CHEATCODES, Support},
-    support_file::{self, BASE, HELPERS},
+    abi::Abi,
+    framework::Framework,
+    inheriting,
+    model::{Statement, code_of, simple, uses},
+    print::wrap::grouped,
+    script::{Needs, Script},
+    source_types::SourceTypes,
 };
 use crate::{
-    evm::{CHEATCODE_ADDRESS, Moment, START},
-    finding::loops::Loop,
-    input::print::amount,
-    oracle::Evidence,
-    syntax::tokens::{renamed, tokens},
-    world::{ACTORS, INITIAL_BALANCE},
+    evm::signatures::Signer,
+    harness::Harness,
+    input::{
+        Deployment, InstanceId, Parameter, Value,
+        print::{Names, amount},
+    },
+    project::Project,
+    world::{ACTORS, STRANGERS_CONTRACT},
 };
-use alloy_primitives::{Address, U256};
-use std::{collections::BTreeMap, fmt::Write};
+use alloy_primitives::Address;
+use std::{cell::RefCell, collections::BTreeMap};
 
-/// Gas given to a call that may burn all of it, and the least gas such a call burns. Heuristic.
-const GAS: (&str, &str) = ("10_000_000", "9_000_000");
+/// The expression for the test contract.
+pub(super) const THIS: &str = "address(this)";
 
-/// The variable with the calldata of a getter that is read before, during and after an external call.
-pub(super) const QUESTION: &str = "question";
-
-/// The parts shared by all tests of one contract.
-#[derive(Debug)]
-pub(super) struct Suite {
-    /// The name of the contract under test.
-    pub(super) contract: String,
-    /// The name of the generated test contract.
-    pub(super) name: String,
-    /// The pragma directives.
-    pub(super) pragmas: Vec<String>,
-    /// The import of the contract under test or of the inherited test contract; `None` if the code is loaded from an
-    /// artifact.
-    pub(super) import: Option<Import>,
-    /// The test contract that is inherited for its `setUp()`.
-    pub(super) parent: Option<String>,
-    /// Files that are imported only so that forge compiles them.
-    pub(super) artifacts: Vec<String>,
-    /// All named accounts.
-    pub(super) accounts: Vec<Account>,
-    /// The block in which the session starts.
-    pub(super) start: Moment,
-    pub(super) chain_id: u64,
-    /// A note on how to run the tests.
-    pub(super) note: String,
-    pub(super) style: Style,
-    /// The import path of the support file.
-    pub(super) support: String,
+/// The state of a test that is being written.
+pub(super) struct Writer<'a> {
+    pub(super) harness: &'a Harness,
+    pub(super) project: &'a Project,
+    pub(super) framework: &'a Framework,
+    pub(super) needs: &'a Needs,
+    pub(super) types: RefCell<SourceTypes<'a>>,
+    pub(super) abi: RefCell<Abi>,
+    /// Whether the steps go into `setUp()`, whose variables must be state variables.
+    pub(super) is_set_up: bool,
+    /// Whether a step of the test function may change state.
+    pub(super) changes_state: bool,
+    /// The variables that are declared if the test uses them.
+    variables: Vec<Variable>,
+    /// The expressions of type `address` that the test has made so far.
+    named: BTreeMap<Address, String>,
+    /// Those of the inherited test contract, as they are before the current call.
+    inherited: BTreeMap<Address, String>,
+    /// The contracts of an inherited `setUp()` that no variable holds.
+    reachable: Vec<host::Reachable>,
+    /// The variable of each instance that the test deploys.
+    names: BTreeMap<InstanceId, String>,
+    /// The deployments that are still to come, and whose addresses must be predicted until then.
+    coming: Vec<Deployment>,
+    /// Whether `setUp()` or a test function ran since the last direct call, and may have left a prank open.
+    may_prank: bool,
+    /// Whether a prank may set `tx.origin`. Handlers start pranks of their own, which that would prevent.
+    may_set_origin: bool,
 }
 
-/// The import of the tested contract.
-#[derive(Debug)]
-pub(super) struct Import {
-    /// Its name in the test file.
-    pub(super) alias: String,
-    /// The import path.
-    pub(super) path: String,
+/// A variable with its declaration, which has no semicolon.
+struct Variable {
+    name: String,
+    declaration: String,
+    is_local: bool,
 }
 
-/// A named account.
-#[derive(Debug)]
-pub(super) struct Account {
-    pub(super) name: String,
-    pub(super) address: Address,
-    pub(super) balance: U256,
-}
-
-/// One test.
-#[derive(Debug)]
-pub(super) struct Test {
-    pub(super) name: String,
-    /// The id of the finding, and its call sequence.
-    pub(super) comment: Vec<String>,
-    /// The steps before the contract's deployment.
-    pub(super) before: Vec<Preparation>,
-    /// The deployment of the contract; `None` if a call before creates it.
-    pub(super) creation: Option<Creation>,
-    /// The addresses and balances for a world that a test contract sets up.
-    pub(super) given: Option<Given>,
-    /// The steps between the deployment and the calls.
-    pub(super) after: Vec<Preparation>,
-    pub(super) calls: Vec<Call>,
-    pub(super) evidence: Evidence,
-    /// An expression for the account that the regression assertion checks.
-    pub(super) subject: String,
-    /// The target and calldata of the regression assertion's getter.
-    pub(super) question: Option<(String, Data)>,
-    /// The message of a failure.
-    pub(super) message: String,
-    /// Custom assertions that replace the checks for `evidence`.
-    pub(super) pin: Option<Pin>,
-    /// Whether `tx.origin` matters.
-    pub(super) origin: bool,
-    /// State variables for the deployed contracts. Local variables would overflow the stack in a large world.
-    pub(super) variables: Vec<String>,
-    pub(super) abi: Abi,
-    /// The names that it imports, each with the path of its file.
-    pub(super) imports: BTreeMap<String, String>,
-}
-
-/// The addresses and balances that a test adds to an inherited setup.
-#[derive(Debug)]
-pub(super) struct Given {
-    /// Local variables with their expressions, for addresses that the test contract has no variable for.
-    pub(super) instances: Vec<(String, String)>,
-    /// The accounts to fund, with their balances in wei.
-    pub(super) balances: Vec<(String, U256)>,
-}
-
-/// A step that makes the world of a test.
-#[derive(Debug)]
-pub(super) enum Preparation {
-    Deploy(Box<Other>),
-    Call(Box<Call>),
-}
-
-/// Another instance of the world.
-#[derive(Debug)]
-pub(super) struct Other {
-    /// The variable that holds its address.
-    pub(super) name: String,
-    /// A description, if it is not a contract of the project.
-    pub(super) note: Option<String>,
-    pub(super) place: Place,
-    pub(super) creation: Creation,
-}
-
-/// The address at which a dependency is deployed.
-#[derive(Debug, Clone, Copy)]
-pub(super) enum Place {
-    /// The `CREATE` address for this nonce of the sender.
-    Nonce(u16),
-    /// The sender's next `CREATE` address.
-    Anywhere,
-    /// At a hard-coded address.
-    Fixed(Address),
-}
-
-/// The deployment of the contract.
-#[derive(Debug)]
-pub(super) struct Creation {
-    /// The sender, as an expression.
-    pub(super) sender: String,
-    pub(super) value: U256,
-    pub(super) code: Code,
-}
-
-/// The source of the contract's code.
-#[derive(Debug)]
-pub(super) enum Code {
-    /// `new Alias(arguments)`.
-    New { alias: String, arguments: Vec<String> },
-    /// `Alias variable = new Alias(arguments)`, after the statements that build the arguments.
-    Typed { alias: String, arguments: Vec<String>, variable: String, statements: Vec<String> },
-    /// An expression of type `bytes`, followed by the encoded arguments.
-    Bytes { creation: String, arguments: Data },
-}
-
-/// One call after the deployment.
-#[derive(Debug)]
-pub(super) struct Call {
-    /// The sender, as an expression.
-    pub(super) sender: String,
-    /// The variable that holds the called address.
-    pub(super) target: String,
-    pub(super) value: U256,
-    pub(super) form: Form,
-    pub(super) expect: Expect,
-    /// The cheatcode that ends an open prank or broadcast before it.
-    pub(super) stop: Option<&'static str>,
-    /// The block environment of the call and a description of the delay, if any time passed.
-    pub(super) moment: Option<(Moment, String)>,
-    /// The variable for the address of the contract that it creates and returns.
-    pub(super) creates: Option<String>,
-    /// The attacker's callback during the call.
-    pub(super) reaction: Option<Box<AttackerCallback>>,
-    /// Statements that build its arguments.
-    pub(super) statements: Vec<String>,
-    /// The loop whose last round it belongs to.
-    pub(super) repeats: Option<Repeats>,
-}
-
-/// A loop, and the time that one round takes.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Repeats {
-    pub(super) of: Loop,
-    pub(super) seconds: u64,
-    pub(super) blocks: u64,
-}
-
-/// The syntax of a call.
-#[derive(Debug)]
-pub(super) enum Form {
-    Typed(TypedCall),
-    LowLevel(Data),
-    /// An inherited test function with its arguments.
-    Internal(String, Vec<String>),
-    /// An inherited test function whose revert is caught. A delegatecall keeps `msg.sender`.
-    Delegated(Data),
-    /// A deployment that a test of the project makes.
-    Deployment(Box<Other>),
-    Comment(String),
-}
-
-/// How a call must end.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Expect {
-    Success,
-    Any,
-    /// The last call, which this regression assertion checks.
-    Finding(Evidence),
-}
-
-/// An attacker callback.
-#[derive(Debug)]
-pub(super) struct AttackerCallback {
-    /// The attacker's account, as an expression.
-    pub(super) account: String,
-    /// Its action.
-    pub(super) does: CallbackAction,
-    /// The callback's calls after the first.
-    pub(super) then: Vec<CallBack>,
-    /// Its return value, unless that is the default.
-    pub(super) answer: Option<U256>,
-}
-
-/// The action of an attacker callback.
-#[derive(Debug)]
-pub(super) enum CallbackAction {
-    /// Reverts.
-    Refuse,
-    /// Consumes all gas.
-    BurnGas,
-    /// Returns as many bytes as the gas pays for.
-    Bomb,
-    /// Accepts the call.
-    Answer,
-    /// Makes a call, once.
-    CallBack(CallBack),
-}
-
-/// A reentrant call.
-#[derive(Debug)]
-pub(super) struct CallBack {
-    /// The callee, as an expression.
-    pub(super) target: String,
-    pub(super) value: U256,
-    pub(super) data: Data,
-}
-
-impl Suite {
-    /// A whole file with one test.
-    pub(super) fn file(&self, test: &Test) -> String {
-        let mut text = String::from("// SPDX-License-Identifier: UNLICENSED\n");
-        for pragma in &self.pragmas {
-            let _ = writeln!(text, "pragma {pragma};");
-        }
-        text.push('\n');
-        if self.style.shares_support {
-            return text + &self.shared_file(test);
-        }
-        if let Some(Import { alias, path }) = &self.import {
-            let imported = self.parent.as_ref().unwrap_or(&self.contract);
-            let name = if alias == imported { alias.clone() } else { format!("{imported} as {alias}") };
-            let _ = writeln!(text, "import {{{name}}} from {};", path_string(path));
-        }
-        for (number, path) in (1..).zip(&self.artifacts) {
-            let _ = writeln!(text, "import {} as Artifacts{number}; // For vm.getCode.", path_string(path));
-        }
-        if self.import.is_some() || !self.artifacts.is_empty() {
-            text.push('\n');
-        }
-        let (interface, vm) = self.vm();
-        let _ = writeln!(text, "interface {interface} {{");
-        let used = Vec::from_iter(test.cheatcodes());
-        for cheatcode in CHEATCODES.into_iter().chain(MOCKS.into_iter().filter(|it| used.contains(&name_of(it)))) {
-            let _ = writeln!(text, "    function {cheatcode};");
-        }
-        let base = self.parent.as_ref().map(|parent| format!(" is {parent}")).unwrap_or_default();
-        let _ = writeln!(text, "}}\n\n{}contract {}{base} {{", self.comment(), self.name);
-        let private = if self.parent.is_some() { "private " } else { "" };
-        let _ = writeln!(text, "    {interface} {private}constant {vm} = {interface}({CHEATCODE_ADDRESS});\n");
-        let declarations: String = test.abi.declarations().iter().map(|it| format!("\n{}", it.text())).collect();
-        text + &self.members(test, |_| false) + "}\n" + &declarations
-    }
-
-    /// The imports and the contract of a file that inherits from the support file.
-    fn shared_file(&self, test: &Test) -> String {
-        let bases = self.parent.as_ref().map_or_else(|| BASE.to_owned(), |parent| format!("{parent}, {HELPERS}"));
-        let head = format!("{}\ncontract {} is {bases} {{\n", self.imports(test, |_| false), self.name);
-        let declarations: String = test.abi.declarations().iter().map(|it| format!("\n{}", it.text())).collect();
-        head + &self.members(test, |_| false) + "}\n" + &declarations
-    }
-
-    /// The imports that a test needs in a file that uses the support file, except the names and paths that the file
-    /// already `knows`.
-    pub(super) fn imports(&self, test: &Test, knows: impl Fn(&str) -> bool) -> String {
-        let mut by_path: BTreeMap<&str, Vec<String>> = BTreeMap::new();
-        if let Some(Import { alias, path }) = self.import.as_ref().filter(|it| !knows(&it.alias)) {
-            let imported = self.parent.as_ref().unwrap_or(&self.contract);
-            by_path.entry(path).or_default().push(if alias == imported {
-                alias.clone()
-            } else {
-                format!("{imported} as {alias}")
-            });
-        }
-        let base = (if self.parent.is_some() { HELPERS } else { BASE }, self.support.as_str());
-        let is_own = |name: &str| self.import.as_ref().is_some_and(|import| import.alias == name);
-        let names = test.imports.iter().map(|(name, path)| (name.as_str(), path.as_str()));
-        for (name, path) in std::iter::once(base).chain(names).filter(|(name, _)| !knows(name) && !is_own(name)) {
-            by_path.entry(path).or_default().push(name.to_owned());
-        }
-        let mut text = String::new();
-        for (path, names) in &by_path {
-            let _ = writeln!(text, "import {{{}}} from {};", names.join(", "), path_string(path));
-        }
-        let is_missing = |path: &&String| !by_path.contains_key(path.as_str()) && !knows(&path_string(path));
-        let mut aliases = (1..).map(|number| format!("Artifacts{number}")).filter(|alias| !knows(alias));
-        for (path, alias) in self.artifacts.iter().filter(is_missing).zip(&mut aliases) {
-            let _ = writeln!(text, "import {} as {alias}; // For vm.getCode.", path_string(path));
-        }
-        text
-    }
-
-    /// The accounts and `setUp()` of the support file's base contract.
-    pub(super) fn base_members() -> String {
-        let accounts = Self::fuzzer_accounts();
-        let (constants, body) = (String::from_iter(accounts.iter().map(constant)), set_up_body(&accounts, START, 1));
-        format!("{constants}\n    function setUp() public virtual {{\n{body}    }}\n")
-    }
-
-    fn fuzzer_accounts() -> Vec<Account> {
-        ACTORS.map(|it| Account { name: it.name.to_owned(), address: it.address, balance: INITIAL_BALANCE }).into()
-    }
-
-    /// The names of the cheatcode interface and of its instance.
-    pub(super) fn vm(&self) -> (&'static str, &'static str) {
-        if self.parent.is_some() { OWN_VM } else { ("Vm", "vm") }
-    }
-
-    /// The comment above the contract.
-    fn comment(&self) -> String {
-        let mut text =
-            format!("// Bellwether's regression tests for {}. Each fails until its bug is fixed.\n", self.contract);
-        text.push_str("// If the fix makes a preparing call revert, change the test to expect that revert.\n");
-        if let Some(parent) = &self.parent {
-            let _ = writeln!(text, "// The contract inherits {parent} for its setUp(), so those tests run here too.");
-        }
-        if !self.note.is_empty() {
-            let _ = writeln!(text, "// {}", self.note);
-        }
-        text
-    }
-
-    /// The contract members that a test needs, except those that the contract already `declares`.
-    pub(super) fn members(&self, test: &Test, declares: impl Fn(&str) -> bool) -> String {
-        let is_shared = self.style.shares_support;
-        let is_inherited = |account: &Account| is_shared && ACTORS.iter().any(|actor| actor.name == account.name);
-        let constants: String =
-            self.accounts.iter().filter(|it| !declares(&it.name) && !is_inherited(it)).map(constant).collect();
-        let variables = test.variables.iter().filter(|name| !declares(name));
-        let mut members = vec![constants, variables.map(|name| format!("    address {name};\n")).collect()];
-        members.extend((self.parent.is_none() && !declares("setUp")).then(|| self.set_up()));
-        members.push(self.function(test));
-        let support = test.support().into_iter().filter(|it| !is_shared && !declares(it.name()));
-        members.extend(support.map(|it| self.with_own_cheatcodes(it.text().to_owned())));
-        let support = test.pin.iter().flat_map(Pin::support).filter(|(name, _)| !is_shared && !declares(name));
-        members.extend(support.map(|(_, text)| self.with_own_cheatcodes(text.to_owned())));
-        members.extend(test.abi.helpers.iter().filter(|(name, _)| !declares(name)).map(|(_, text)| text.clone()));
-        members.retain(|text| !text.is_empty());
-        members.join("\n")
-    }
-
-    /// The contract's `setUp()`; empty if the support file's `setUp()` is enough.
-    fn set_up(&self) -> String {
-        let own = set_up_body(&self.accounts, self.start, self.chain_id);
-        if !self.style.shares_support {
-            return format!("    function setUp() public {{\n{own}    }}\n");
-        }
-        let inherited = set_up_body(&Self::fuzzer_accounts(), START, 1);
-        let more = String::from_iter(own.split_inclusive('\n').filter(|line| !inherited.contains(line)));
-        if more.is_empty() {
-            more
-        } else {
-            format!("    function setUp() public override {{\n        super.setUp();\n{more}    }}\n")
-        }
-    }
-
-    /// The function of a test.
-    pub(super) fn function(&self, test: &Test) -> String {
-        self.with_own_cheatcodes(test.function())
-    }
-
-    /// Renames `vm` in a member where an inherited `vm` may clash with it or lack a cheatcode.
-    fn with_own_cheatcodes(&self, member: String) -> String {
-        let own = |member: String, name: &str| {
-            member.replace(&format!("vm.{name}("), &format!("{}.{name}(", support_file::OWN_VM))
+impl<'a> Writer<'a> {
+    /// A writer that has named the accounts and the instances of a script. An `attacker` gets that name.
+    pub(super) fn new(
+        (harness, project, framework): (&'a Harness, &'a Project, &'a Framework),
+        (script, needs): (&Script, &'a Needs),
+        types: SourceTypes<'a>,
+        attacker: Option<Address>,
+    ) -> Self {
+        let (abi, variables, named, inherited, reachable, names, coming) = Default::default();
+        let mut writer = Self {
+            harness,
+            project,
+            framework,
+            needs,
+            types: RefCell::new(types),
+            abi,
+            is_set_up: false,
+            changes_state: false,
+            variables,
+            named,
+            inherited,
+            reachable,
+            names,
+            coming,
+            may_prank: true,
+            may_set_origin: !inheriting::calls_handlers(harness, script.own()),
         };
-        match (self.style, &self.parent) {
-            (Style { has_forge_std: true, .. }, _) => RECENT_CHEATCODES.into_iter().fold(member, own),
-            (Style { shares_support: true, .. }, Some(_)) => renamed(&member, "vm", support_file::OWN_VM),
-            (_, Some(_)) => renamed(&member, "vm", OWN_VM.1),
-            (_, None) => member,
+        writer.name_accounts(script, attacker);
+        writer.name_instances(script);
+        for (name, ty) in [("ok", "bool"), ("returned", "bytes memory")] {
+            writer.variables.push(Variable { name: name.into(), declaration: format!("{ty} {name}"), is_local: true });
         }
-    }
-}
-
-pub(super) fn set_up_body(accounts: &[Account], start: Moment, chain_id: u64) -> String {
-    let mut body = Lines::default();
-    body.line(&format!("vm.chainId({chain_id});"));
-    body.moment(start);
-    for account in accounts {
-        body.line(&format!("vm.deal({}, {});", account.name, grouped(&amount(account.balance))));
-    }
-    body.text
-}
-
-/// The interface of the cheatcodes and its instance, in a contract that inherits a test contract.
-const OWN_VM: (&str, &str) = ("BellwetherVm", "BELLWETHER_VM");
-
-pub(super) fn name_of(declaration: &str) -> &str {
-    declaration.split('(').next().unwrap_or_default()
-}
-
-pub(super) fn constant(account: &Account) -> String {
-    format!("    address constant {} = {};\n", account.name, account.address)
-}
-
-impl Test {
-    /// The declared cheatcodes that the test uses.
-    pub(super) fn cheatcodes(&self) -> impl Iterator<Item = &'static str> {
-        let body = self.body();
-        CHEATCODES.into_iter().chain(MOCKS).map(name_of).filter(move |name| body.contains(&format!("vm.{name}(")))
+        writer
     }
 
-    /// The support functions that it calls.
-    pub(super) fn support(&self) -> Vec<Support> {
-        let body = self.body();
-        let create = [Support::Create, Support::Deploy, Support::AddressFrom, Support::Sign]
-            .into_iter()
-            .filter(|it| uses(&body, it.name()));
-        let reactions = || self.calls.iter().filter_map(|call| call.reaction.as_deref());
-        let mut reacts: Vec<Support> = Vec::new();
-        for reaction in reactions() {
-            let support = match reaction.does {
-                CallbackAction::Refuse => Support::Refuses,
-                CallbackAction::BurnGas => Support::BurnsGas,
-                CallbackAction::Bomb => Support::Bombs,
-                CallbackAction::Answer => Support::Answers,
-                CallbackAction::CallBack(_) => Support::CallsBack,
-            };
-            let answers = reaction.answer.map(|_| Support::AnswersWith);
-            let then = reaction.then.first().map(|_| Support::ThenCalls);
-            for support in std::iter::once(support).chain(then).chain(answers) {
-                if !reacts.contains(&support) {
-                    reacts.push(support);
-                }
+    fn name_accounts(&mut self, script: &Script, attacker: Option<Address>) {
+        let is_local = inheriting::parent(self.harness).is_some();
+        for address in script.accounts(self.harness).into_iter().chain([STRANGERS_CONTRACT]) {
+            let is_deployer = script.deployer() == Some(address);
+            if is_deployer && !self.needs.deployer {
+                self.named.insert(address, THIS.to_owned());
+                continue;
             }
+            let known = ACTORS.iter().find(|it| it.address == address).map(|it| it.name);
+            let name = self.local(match known.or(Signer::at(address).map(|it| it.name)) {
+                _ if address == STRANGERS_CONTRACT => "emptyContract",
+                _ if attacker == Some(address) && !is_deployer => "attacker",
+                Some(name) => name,
+                None if is_deployer => "deployer",
+                None => "user",
+            });
+            let is_free =
+                !self.needs.account_addresses && Signer::at(address).is_none() && address != STRANGERS_CONTRACT;
+            let declaration = match is_free && self.framework.has("makeAddr") {
+                true => format!("address {name} = makeAddr(\"{name}\")"),
+                false => format!("address {}{name} = {address}", if is_local { "" } else { "constant " }),
+            };
+            self.named.insert(address, name.clone());
+            self.variables.push(Variable { name, declaration, is_local });
         }
-        let store = reactions().next().map(|_| Support::Store);
-        let needed = create.chain(reacts).chain(store);
-        needed.chain(self.evidence_support().iter().copied()).collect()
     }
 
-    /// The text of the function, with its comment.
-    fn function(&self) -> String {
-        let mut text = String::new();
-        for line in &self.comment {
-            let _ = writeln!(text, "    //{}", comment_line(line));
+    /// Reserves a unique name for a variable.
+    pub(super) fn local(&self, wanted: &str) -> String {
+        self.types.borrow_mut().local(wanted)
+    }
+
+    /// Runs `write` with the project's types.
+    pub(super) fn with_types<T>(&self, write: impl FnOnce(&mut SourceTypes<'a>, Names<'_>) -> T) -> T {
+        write(&mut self.types.borrow_mut(), &|address| self.name(address))
+    }
+
+    /// Takes the pending statements that build call arguments.
+    fn take_statements(&self) -> Vec<Statement> {
+        std::mem::take(&mut self.types.borrow_mut().statements).into_iter().map(Statement::Simple).collect()
+    }
+
+    /// The expression for an account, or for an instance that exists by now.
+    pub(super) fn name(&self, address: Address) -> Option<String> {
+        let name = self.inherited.get(&address).or_else(|| self.named.get(&address));
+        name.cloned().or_else(|| address.is_zero().then(|| "address(0)".to_owned()))
+    }
+
+    /// The expression for an address, or else its literal.
+    pub(super) fn address(&self, address: Address) -> String {
+        self.name(address).unwrap_or_else(|| address.to_string())
+    }
+
+    fn literals(&self, values: &[Value], inputs: &[Parameter]) -> Option<Vec<String>> {
+        self.abi.borrow_mut().literals(values, inputs, &|address| self.name(address))
+    }
+
+    /// Names a contract by a variable of this contract type, or else of type `address`. Returns its declaration.
+    fn bind(&mut self, address: Address, name: &str, ty: Option<&str>) -> String {
+        ty.into_iter().for_each(|ty| self.types.borrow_mut().know(name, ty));
+        self.named.insert(address, ty.map_or_else(|| name.to_owned(), |_| format!("address({name})")));
+        format!("{} {name}", ty.unwrap_or("address"))
+    }
+
+    /// The target of the assignment of a new contract: a state variable in `setUp()`, and otherwise a declaration.
+    fn declare(&mut self, address: Address, name: &str, ty: Option<&str>) -> String {
+        let declaration = self.bind(address, name, ty);
+        if !self.is_set_up {
+            return declaration;
         }
-        let _ = write!(text, "    function {}() public {{\n{}    }}\n", self.name, self.body());
-        text
+        self.variables.push(Variable { name: name.to_owned(), declaration, is_local: false });
+        name.to_owned()
+    }
+
+    /// Gives ether and code to the accounts for which `is_used` holds.
+    pub(super) fn fund(&self, is_used: impl Fn(&str) -> bool) -> Vec<Statement> {
+        let accounts = self.needs.balances.iter().map(|(account, wei)| (self.address(*account), *wei));
+        let mut accounts = Vec::from_iter(accounts.filter(|(name, _)| name != THIS && is_used(name)));
+        accounts.sort();
+        let deals = accounts.into_iter().map(|(name, wei)| simple!("vm.deal({name}, {})", grouped(&amount(wei))));
+        let empty = Some(self.address(STRANGERS_CONTRACT)).filter(|name| is_used(name));
+        deals.chain(empty.map(|name| simple!("vm.etch({name}, hex\"00\")"))).collect()
+    }
+
+    /// A function's body, after the declarations of the local variables that it uses.
+    pub(super) fn with_locals(&self, body: Vec<Statement>) -> Vec<Statement> {
+        let mut contracts = self.reached(&code_of(&body));
+        contracts.extend(body);
+        let code = code_of(&contracts);
+        let locals = self.variables.iter().filter(|it| it.is_local && uses(&code, &it.name));
+        locals.map(|it| Statement::Simple(it.declaration.clone())).chain(contracts).collect()
+    }
+
+    /// The names and declarations of the state variables that `code` uses.
+    pub(super) fn state_variables(&self, code: &str) -> Vec<(&str, &str)> {
+        let used = self.variables.iter().filter(|it| !it.is_local && uses(code, &it.name));
+        used.map(|it| (it.name.as_str(), it.declaration.as_str())).collect()
     }
 }
-
-/// Whether code uses this identifier, other than as a member of something.
-pub(super) fn uses(code: &str, name: &str) -> bool {
-    tokens(code).iter().any(|token| token.text == name && !code[..token.start].ends_with('.'))
-}
-
-#[cfg(test)]
-mod tests;

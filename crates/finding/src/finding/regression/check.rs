@@ -1,0 +1,30 @@
+//! Turns a witness into a [`Check`]: its law, its annotation or the evidence of its oracle. A pinned behaviour becomes one too.
+
+mod annotation;
+mod evidence;
+mod law;
+mod pin;
+mod values;
+
+use super::{error::RegressionError, model::Check, write::Writer};
+use crate::{
+    finding::model::Finding,
+    oracle::{Evidence, Replay},
+};
+pub use pin::Assertion;
+pub(super) use pin::of_pins;
+
+/// The check that the last call of a finding fails.
+pub(super) fn of_finding(
+    writer: &Writer<'_>,
+    (finding, evidence): (&Finding, Evidence),
+    replay: &Replay<'_>,
+) -> Result<Check, RegressionError> {
+    match (&finding.witness.annotation, &finding.witness.law, evidence) {
+        (Some(broken), _, Evidence::Broken(_)) => {
+            annotation::check(writer, (finding, broken), replay).map_err(|why| RegressionError::NotVisible { why })
+        }
+        (_, Some(law), _) => Ok(law::check(writer, law, replay)),
+        _ => evidence::check(writer, evidence, replay),
+    }
+}

@@ -1,0 +1,67 @@
+//! The check of a test that pins a call's behaviour.
+
+use super::values::{load, number};
+use crate::{
+    finding::regression::{
+        model::{Check, Claim, Ending, Statement, simple},
+        write::Writer,
+    },
+    input::print::solidity_string,
+};
+use alloy_dyn_abi::DynSolType;
+use alloy_primitives::{Address, B256, Bytes, Log, U256, hex, keccak256};
+
+/// A condition that holds after the last call.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Assertion {
+    /// Whether the call succeeds, and optionally its return or revert data.
+    Ends(bool, Option<Bytes>),
+    Balance(Address, U256),
+    /// An account, a slot and its word.
+    Stores(Address, U256, U256),
+    Emits(Vec<Log>),
+}
+
+pub(crate) fn of_pins(writer: &Writer<'_>, assertions: &[Assertion]) -> Check {
+    let (mut check, mut claims) = (Check::default(), Vec::new());
+    for assertion in assertions {
+        match assertion {
+            Assertion::Ends(success, output) => {
+                check.ending = Ending::Captured { success: true, output: output.is_some() };
+                claims.push(if *success { Claim::True("success".into()) } else { Claim::False("success".into()) });
+                claims.extend(output.as_ref().map(|output| Claim::SameBytes("output".into(), expression(output))));
+            }
+            Assertion::Balance(account, wei) => {
+                claims.push(Claim::Compare(format!("{}.balance", writer.address(*account)), "==", number(*wei)));
+            }
+            Assertion::Stores(account, slot, word) => {
+                claims.push(Claim::Compare(load(&writer.address(*account), &number(*slot)), "==", number(*word)));
+            }
+            Assertion::Emits(logs) => {
+                check.before.push(simple!("vm.recordLogs()"));
+                let digest = logs.iter().fold(B256::ZERO, |digest, log| {
+                    let words = std::iter::once(&digest).chain(log.topics()).flat_map(|word| word.0);
+                    keccak256(words.chain(log.data.data.iter().copied()).collect::<Vec<u8>>())
+                });
+                claims.push(Claim::Compare("_logsHash()".into(), "==", format!("bytes32({digest})")));
+            }
+        }
+    }
+    Check { after: claims.into_iter().map(Statement::Assert).collect(), ..check }
+}
+
+/// Return or revert data as Solidity: readable if it is a revert string or a few words.
+fn expression(data: &[u8]) -> String {
+    let reason = data.strip_prefix(&keccak256("Error(string)")[..4]).and_then(|encoded| {
+        let value = DynSolType::String.abi_decode(encoded).ok().filter(|value| value.abi_encode() == encoded)?;
+        value.as_str().map(solidity_string)
+    });
+    match (reason, data.len()) {
+        (Some(reason), _) => format!("abi.encodeWithSignature(\"Error(string)\", {reason})"),
+        (None, 32 | 64 | 96 | 128) => {
+            let words = data.chunks(32).map(|word| format!("uint256({})", U256::from_be_slice(word)));
+            format!("abi.encode({})", Vec::from_iter(words).join(", "))
+        }
+        _ => format!("hex\"{}\"", hex::encode(data)),
+    }
+}

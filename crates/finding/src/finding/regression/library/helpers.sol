@@ -1,0 +1,226 @@
+    // Deploys creation code, and reverts if the constructor does.
+    function _deploy(bytes memory code, uint256 value) internal returns (address created) {
+        assembly {
+            created := create(value, add(code, 0x20), mload(code))
+        }
+        require(created != address(0), "a deployment reverted");
+    }
+
+    // Runs creation code at a given address.
+    function _deployAt(bytes memory code, uint256 value, address account) internal returns (address) {
+        vm.etch(account, code);
+        (bool success, bytes memory runtimeCode) = account.call{value: value}("");
+        require(success, "a deployment reverted");
+        vm.etch(account, runtimeCode);
+        return account;
+    }
+
+    // Deploys creation code. Returns the revert data if the constructor reverts.
+    function _create(bytes memory code, uint256 value) internal returns (bool success, bytes memory output) {
+        uint256 size;
+        assembly {
+            success := iszero(iszero(create(value, add(code, 0x20), mload(code))))
+            size := returndatasize()
+        }
+        output = new bytes(size);
+        assembly {
+            returndatacopy(add(output, 0x20), 0, size)
+        }
+    }
+
+    // The address that a getter returns.
+    function _addressFrom(address contract_, string memory getter_) internal view returns (address) {
+        (bool success, bytes memory result) = contract_.staticcall(abi.encodeWithSignature(getter_));
+        require(success, getter_);
+        return abi.decode(result, (address));
+    }
+
+    // The leading fields of an entry of `vm.getRecordedLogs()`.
+    struct RecordedLog {
+        bytes32[] topics;
+        bytes data;
+    }
+
+    function _recordedLogs() internal returns (RecordedLog[] memory) {
+        (, bytes memory recorded) = address(vm).call(abi.encodeWithSignature("getRecordedLogs()"));
+        return abi.decode(recorded, (RecordedLog[]));
+    }
+
+    function _logsHash() internal returns (bytes32 digest) {
+        RecordedLog[] memory logs = _recordedLogs();
+        for (uint256 i = 0; i < logs.length; i++) {
+            digest = keccak256(abi.encodePacked(digest, logs[i].topics, logs[i].data));
+        }
+    }
+
+    // Whether `AssertionFailed` was logged.
+    function _hasLoggedFailure() internal returns (bool) {
+        RecordedLog[] memory logs = _recordedLogs();
+        for (uint256 i = 0; i < logs.length; i++) {
+            if (logs[i].topics.length == 1 && _isFailure(logs[i].topics[0])) return true;
+        }
+        return false;
+    }
+
+    function _isFailure(bytes32 topic) internal pure returns (bool) {
+        return topic == keccak256("AssertionFailed(string)") || topic == keccak256("AssertionFailed()")
+            || topic == keccak256("AssertionFailed(uint256)") || topic == keccak256("AssertionFailed(bytes)")
+            || topic == keccak256("AssertionFailed(bool)");
+    }
+
+    // Whether a recorded log contains this word.
+    function _hasLogged(bytes32 word) internal returns (bool) {
+        RecordedLog[] memory logs = _recordedLogs();
+        for (uint256 i = 0; i < logs.length; i++) {
+            for (uint256 j = 0; j < logs[i].topics.length; j++) {
+                if (logs[i].topics[j] == word) return true;
+            }
+            bytes memory data = logs[i].data;
+            for (uint256 offset = 32; offset <= data.length; offset += 32) {
+                bytes32 logged;
+                assembly {
+                    logged := mload(add(data, offset))
+                }
+                if (logged == word) return true;
+            }
+        }
+        return false;
+    }
+
+    // Whether the topics and data of a recorded event start with these words.
+    function _hasEmitted(bytes memory start) internal returns (bool found) {
+        RecordedLog[] memory events = _recordedLogs();
+        for (uint256 i = 0; i < events.length && !found; i++) {
+            bytes memory words = abi.encodePacked(events[i].topics, events[i].data);
+            found = words.length >= start.length;
+            for (uint256 j = 0; found && j < start.length; j++) {
+                found = words[j] == start[j];
+            }
+        }
+    }
+
+    // The leading fields of an entry of `vm.stopAndReturnStateDiff()`.
+    struct RecordedAccess {
+        uint256 forkId;
+        uint256 chainId;
+        uint8 kind;
+        address account;
+        address accessor;
+        bool initialized;
+        uint256 oldBalance;
+        uint256 newBalance;
+        bytes deployedCode;
+        uint256 value;
+        bytes data;
+        bool reverted;
+    }
+
+    function _recordedAccesses() internal returns (RecordedAccess[] memory) {
+        (, bytes memory recorded) = address(vm).call(abi.encodeWithSignature("stopAndReturnStateDiff()"));
+        return abi.decode(recorded, (RecordedAccess[]));
+    }
+
+    // Repeats the recorded calls that reverted. Returns whether one reverts with this reason.
+    function _revertsInside(bytes memory reason) internal returns (bool) {
+        RecordedAccess[] memory calls = _recordedAccesses();
+        for (uint256 i = 0; i < calls.length; i++) {
+            // 0 is CALL, 3 is STATICCALL.
+            if (calls[i].reverted && (calls[i].kind == 0 || calls[i].kind == 3)) {
+                vm.prank(calls[i].accessor);
+                (bool success, bytes memory result) = calls[i].account.call{value: calls[i].value}(calls[i].data);
+                if (!success && keccak256(result) == keccak256(reason)) return true;
+            }
+        }
+        return false;
+    }
+
+    // Whether the recorded calls ran this code on the storage of another contract without a revert.
+    function _delegatesTo(address code) internal returns (bool) {
+        RecordedAccess[] memory accesses = _recordedAccesses();
+        for (uint256 i = 0; i < accesses.length; i++) {
+            // 1 is DELEGATECALL, 2 is CALLCODE.
+            bool isDelegate = accesses[i].kind == 1 || accesses[i].kind == 2;
+            if (isDelegate && accesses[i].account == code && !accesses[i].reverted) return true;
+        }
+        return false;
+    }
+
+    // Whether the recorded calls destroyed a contract without a revert.
+    function _destroys() internal returns (bool) {
+        RecordedAccess[] memory accesses = _recordedAccesses();
+        for (uint256 i = 0; i < accesses.length; i++) {
+            // 5 is SELFDESTRUCT.
+            if (accesses[i].kind == 5 && !accesses[i].reverted) return true;
+        }
+        return false;
+    }
+
+    // A recorded storage access.
+    struct RecordedSlot {
+        address account;
+        bytes32 slot;
+        bool isWrite;
+        bytes32 previousValue;
+        bytes32 newValue;
+        bool reverted;
+    }
+
+    struct RecordedSlots {
+        uint256 forkId;
+        uint256 chainId;
+        uint8 kind;
+        address account;
+        address accessor;
+        bool initialized;
+        uint256 oldBalance;
+        uint256 newBalance;
+        bytes deployedCode;
+        uint256 value;
+        bytes data;
+        bool reverted;
+        RecordedSlot[] slots;
+    }
+
+    // Whether delegated code wrote a slot that the contract's own code uses.
+    function _shares(address account, bytes32 slot) internal returns (bool) {
+        (, bytes memory recorded) = address(vm).call(abi.encodeWithSignature("stopAndReturnStateDiff()"));
+        RecordedSlots[] memory calls = abi.decode(recorded, (RecordedSlots[]));
+        bool isUsed;
+        bool isWritten;
+        for (uint256 i = 0; i < calls.length; i++) {
+            // 0 is CALL, 1 is DELEGATECALL, 2 is CALLCODE, 3 is STATICCALL, 4 is CREATE.
+            bool isOther = calls[i].kind == 1 || calls[i].kind == 2;
+            bool isOwn = calls[i].kind == 0 || calls[i].kind == 3 || calls[i].kind == 4;
+            for (uint256 j = 0; j < calls[i].slots.length; j++) {
+                RecordedSlot memory access = calls[i].slots[j];
+                if (access.account != account || access.slot != slot) continue;
+                isUsed = isUsed || isOwn;
+                isWritten = isWritten || (isOther && access.isWrite && !access.reverted);
+            }
+        }
+        return isUsed && isWritten;
+    }
+
+    // Counts the instructions that may send ether. The last two bytes of the code are the length of its metadata.
+    function _sendingInstructions(address account) internal view returns (uint256 count) {
+        bytes memory code = account.code;
+        uint256 end = code.length;
+        if (end >= 2) {
+            uint256 metadata = uint256(uint8(code[end - 2])) * 256 + uint8(code[end - 1]) + 2;
+            if (metadata <= end) end -= metadata;
+        }
+        for (uint256 offset = 0; offset < end; offset++) {
+            uint8 instruction = uint8(code[offset]);
+            // PUSH1 to PUSH32 are followed by what they push.
+            if (instruction >= 0x60 && instruction <= 0x7f) offset += instruction - 0x5f;
+            // CREATE, CALL, CALLCODE, DELEGATECALL, CREATE2 and SELFDESTRUCT.
+            bool isCall = instruction == 0xf1 || instruction == 0xf2 || instruction == 0xf4;
+            if (isCall || instruction == 0xf0 || instruction == 0xf5 || instruction == 0xff) count++;
+        }
+    }
+
+    // The hash of what a view returns or reverts with.
+    function _outputHash(address callee, bytes memory data) internal view returns (bytes32) {
+        (, bytes memory output) = callee.staticcall(data);
+        return keccak256(output);
+    }

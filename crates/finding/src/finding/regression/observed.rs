@@ -1,0 +1,101 @@
+//! [`Observed`] evaluates, in the EVM, the values that the assertion of a test compares with constants of the finding.
+
+use super::script::Needs;
+use crate::{
+    evm::{Call, CallTarget, DEFAULT_SENDER, Executor, Outcome, Snapshot, Status},
+    experiment::{Law, Term},
+    harness::Harness,
+    oracle::Evidence,
+};
+use alloy_primitives::{Address, U256, keccak256};
+use std::collections::BTreeMap;
+
+/// The assertion of a finding.
+#[derive(Clone, Copy)]
+pub(super) struct Observed<'a> {
+    pub(super) harness: &'a Harness,
+    pub(super) law: Option<&'a Law>,
+    pub(super) evidence: Evidence,
+}
+
+/// The last call of a run.
+pub(super) struct Ended<'a> {
+    pub(super) before: &'a Snapshot,
+    pub(super) after: &'a Snapshot,
+    pub(super) outcome: &'a Outcome,
+    /// The addresses that differ from the finding's.
+    pub(super) moved: &'a BTreeMap<Address, Address>,
+}
+
+impl Observed<'_> {
+    /// The values, with the addresses of the finding. They are empty if the path of the call decides the assertion.
+    pub(super) fn values(&self, executor: &mut Executor, call: &Ended<'_>, needs: &Needs) -> Vec<Option<U256>> {
+        if let Some(Law::Equal(left, right) | Law::AtMost(left, right)) = self.law {
+            // A constant may be the old content of a slot, with an address in it.
+            let earlier = Ended { after: call.before, ..*call };
+            let slots = [left, right].into_iter().filter(|it| matches!(it, Term::Stored(..))).map(|it| (&earlier, it));
+            return [(call, left), (call, right)]
+                .into_iter()
+                .chain(slots)
+                .map(|(at, it)| at.value(executor, it))
+                .collect();
+        }
+        let value = match self.evidence {
+            Evidence::Writes(slot) => call.after.slot(call.at(self.harness.calls.main().address), slot),
+            Evidence::Stores(it) | Evidence::Keeps(it) => {
+                call.after.slot(call.at(self.harness.calls.instance(it.instance).address), it.slot)
+            }
+            Evidence::Says(word) => {
+                let word = word.to_be_bytes::<32>();
+                let mut logs = call.outcome.logs.iter();
+                U256::from(
+                    logs.any(|it| it.topics().contains(&word.into()) || it.data.data.chunks(32).any(|it| it == word)),
+                )
+            }
+            Evidence::Leaves(account, _) => call.after.balance(call.at(account)),
+            Evidence::Gains(one, other) => std::iter::once(one).chain(other).fold(U256::ZERO, |gain, account| {
+                let dealt = needs.balances.get(&account).copied().unwrap_or_default();
+                gain.wrapping_add(call.after.balance(call.at(account))).wrapping_sub(dealt)
+            }),
+            _ => return Vec::new(),
+        };
+        vec![Some(value)]
+    }
+}
+
+impl Ended<'_> {
+    fn at(&self, address: Address) -> Address {
+        self.moved.get(&address).copied().unwrap_or(address)
+    }
+
+    /// The value of a term, with the finding's address if it is one; `None` if a getter fails.
+    pub(super) fn value(&self, executor: &mut Executor, term: &Term) -> Option<U256> {
+        let word = self.word(executor, term)?;
+        let original = self.moved.iter().find(|(_, new)| U256::from_be_slice(new.as_slice()) == word);
+        Some(original.map_or(word, |(old, _)| old.into_word().into()))
+    }
+
+    fn word(&self, executor: &mut Executor, term: &Term) -> Option<U256> {
+        let first_word = |outcome: &Outcome| outcome.output.get(..32).map(U256::from_be_slice);
+        match term {
+            Term::Number(number) => Some(*number),
+            Term::Account(account) => Some(self.at(*account).into_word().into()),
+            Term::Returned => first_word(self.outcome),
+            Term::Ether(account) => Some(self.after.balance(self.at(*account))),
+            Term::Stored(account, slot) => Some(self.after.slot(self.at(*account), *slot)),
+            Term::List(_) | Term::Bytes(_) => None,
+            Term::Sum(terms) => terms.iter().try_fold(U256::ZERO, |sum, it| sum.checked_add(self.word(executor, it)?)),
+            Term::Before(query) | Term::After(query) => {
+                let mut data = keccak256(query.signature)[..4].to_vec();
+                for argument in &query.arguments {
+                    data.extend(self.word(executor, argument)?.to_be_bytes::<32>());
+                }
+                let (target, moment) = (CallTarget::Account(self.at(query.contract), data.into()), self.after.moment());
+                let call = Call { sender: DEFAULT_SENDER, target, value: U256::ZERO, moment, scripted: None };
+                let outcome =
+                    executor.run(if matches!(term, Term::Before(_)) { self.before } else { self.after }, &call);
+                first_word(&outcome).filter(|_| outcome.status == Status::Success)
+            }
+        }
+    }
+}

@@ -1,0 +1,104 @@
+//! A [`TestCheck`] compiles and runs a regression test after the client has got its edit. If the test does not work, a plainer one
+//! replaces it, or it is removed. A file that the user has changed since is left alone.
+
+use super::file_edits;
+use crate::lsp::{client::outbox::Outgoing, project::build::Compiled, view::View};
+use bellwether::finding::{FileChange, Finding, GeneratedTest, TestFiles, Verified, VerifyError};
+use std::sync::Arc;
+use tower_lsp_server::ls_types::MessageType;
+
+/// The drafts of a test, of which the client has the first.
+pub(crate) struct TestCheck {
+    pub(super) compiled: Arc<Compiled>,
+    pub(super) finding: Finding,
+    pub(super) files: TestFiles,
+    pub(super) drafts: Vec<GeneratedTest>,
+}
+
+/// The result of a check.
+pub(crate) struct CheckedTest {
+    written: GeneratedTest,
+    verdict: Result<(GeneratedTest, Verified), VerifyError>,
+}
+
+impl TestCheck {
+    /// Compiles and runs the drafts in turn, which takes as long as solc does.
+    pub(crate) fn run(self) -> CheckedTest {
+        let (Compiled { verifier, project, .. }, written) = (&*self.compiled, self.drafts[0].clone());
+        CheckedTest { written, verdict: verifier.verify(&self.files, self.drafts, &self.finding, project) }
+    }
+}
+
+impl CheckedTest {
+    /// The first draft that works.
+    pub(super) fn working(self) -> Result<(GeneratedTest, Verified), VerifyError> {
+        self.verdict
+    }
+
+    /// Whether the client has applied the edit. It may also have only previewed it.
+    pub(crate) fn is_applied(&self, view: &View) -> bool {
+        let text = file_edits::text(&view.documents, &self.written.changes[0].path);
+        text.ok().flatten().is_some_and(|text| text.contains(&format!(" {}(", self.written.name)))
+    }
+
+    /// What the client is sent once it has applied the edit.
+    pub(crate) fn messages(&self, view: &View) -> Vec<Outgoing> {
+        let (name, undone) = (&self.written.name, Vec::new());
+        let (changes, message) = match &self.verdict {
+            Ok((test, Verified::NotRun(why))) if *test == self.written => {
+                return vec![Outgoing::Log(
+                    MessageType::WARNING,
+                    format!("{name} was not run: {why}; check it with `forge test`"),
+                )];
+            }
+            Ok((test, _)) if *test == self.written => {
+                return vec![Outgoing::Log(
+                    MessageType::INFO,
+                    format!("{name} compiles, and fails because of the finding"),
+                )];
+            }
+            Ok((test, _)) => (
+                &test.changes,
+                format!("{name} did not show the bug as first written, so a longer version replaces it."),
+            ),
+            Err(error) => (&undone, format!("{name} is removed again: {}.", error.reason())),
+        };
+        let edit = self
+            .replaced_by(view, changes)
+            .and_then(|it| file_edits::of_changes(&view.documents, view.capabilities, &it));
+        match edit.filter(|_| view.capabilities.apply_edit) {
+            Some(edit) => {
+                vec![Outgoing::ApplyEdit(Box::new(edit), None), Outgoing::Show(MessageType::WARNING, message)]
+            }
+            None => {
+                let advice = match &self.verdict {
+                    Ok(_) => "Delete it, and run `bellwether test` on the finding for a version that does.".to_owned(),
+                    Err(error) => format!("Delete it: {}.", error.reason()),
+                };
+                vec![Outgoing::Show(
+                    MessageType::WARNING,
+                    format!("{name} did not show the bug as it was written. {advice}"),
+                )]
+            }
+        }
+    }
+
+    /// The changes from the written test to other changes of the original files, or to no test at all. `None` if the user has edited
+    /// one of those files.
+    fn replaced_by(&self, view: &View, wanted: &[FileChange]) -> Option<Vec<FileChange>> {
+        let test = &self.written.changes[0];
+        let removal = [FileChange { after: test.before.clone().unwrap_or_default(), ..test.clone() }];
+        let change = |FileChange { path, before, after }: &FileChange| {
+            let written = self.written.changes.iter().find(|it| it.path == *path).map(|it| &it.after);
+            let now = file_edits::text(&view.documents, path).ok()?;
+            // Editors differ in line ends, and in the blank line at the end of a new file.
+            let is_untouched = now.as_ref().map(|it| it.trim_end().lines()).into_iter().flatten().eq(written
+                .or(before.as_ref())
+                .map(|it| it.trim_end().lines())
+                .into_iter()
+                .flatten());
+            is_untouched.then(|| FileChange { path: path.clone(), before: now, after: after.clone() })
+        };
+        if wanted.is_empty() { &removal[..] } else { wanted }.iter().map(change).collect()
+    }
+}
