@@ -30,8 +30,9 @@ impl Times {
 pub(crate) struct Timeline<'a>(pub(crate) &'a str);
 
 impl<'a> Timeline<'a> {
-    pub(crate) fn until_finding(log: &'a str) -> Option<Self> {
-        log.split_once("timeline until=finding ")?.1.lines().next().map(Self)
+    /// The first timeline in a log. It ends at the first finding, or earlier if the work after the build is done by then.
+    pub(crate) fn first(log: &'a str) -> Option<Self> {
+        log.split_once("timeline until=")?.1.lines().next().map(Self)
     }
 
     pub(crate) fn time(&self, name: &str) -> Duration {

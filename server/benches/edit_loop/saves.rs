@@ -25,13 +25,13 @@ pub(crate) fn run(arguments: &Arguments, copy: &ProjectCopy, work: &Path, count:
     let (mut firsts, mut owns, mut ratios) = (Vec::new(), Vec::new(), Vec::new());
     for ((edit, squiggle), part) in rows.iter().zip(log.split(": saved ").skip(1).step_by(2)) {
         let label = format!("{} in {}:{}", edit.kind, edit.file, edit.function);
-        let Some((squiggle, timeline)) = squiggle.zip(Timeline::until_finding(part)) else {
+        let Some((squiggle, timeline)) = squiggle.zip(Timeline::first(part)) else {
             print(format!("{label}: no squiggle"));
             continue;
         };
         let own = squiggle.saturating_sub(timeline.time("solc"));
-        print(format!("{label}: squiggle {squiggle:.2?}, own {own:.2?}\n    first finding: {}", timeline.0));
-        firsts.push(timeline.time("own").as_secs_f64());
+        print(format!("{label}: squiggle {squiggle:.2?}, own {own:.2?}\n    timeline until={}", timeline.0));
+        firsts.push(if timeline.0.starts_with("finding") { timeline.time("own") } else { own }.as_secs_f64());
         owns.push(own.as_secs_f64());
         if let Some(forge) = &forge {
             let limit = squiggle.mul_f64(FORGE_LIMIT);
