@@ -158,8 +158,20 @@ fn broken(harness: &Harness, expected: Expected, ended: &Outcome) -> String {
         (Status::Success, Expected::True) => "It returns false.".to_owned(),
         (Status::Success, Expected::Revert) => "It has to revert, but succeeds.".to_owned(),
         (Status::Revert, _) if ended.output.is_empty() => "It reverts without a reason.".to_owned(),
-        _ => format!("It ends with {}.", ending(harness, ended)),
+        _ => unexpected_error(harness, ended).unwrap_or_else(|| format!("It ends with {}.", ending(harness, ended))),
     }
+}
+
+/// Decodes both errors in the message of a `vm.expectRevert` that met another one.
+fn unexpected_error(harness: &Harness, ended: &Outcome) -> Option<String> {
+    let message = String::from_utf8_lossy(&ended.output);
+    let errors = message.split_once("Error != expected error: ")?.1.trim_end_matches('\0');
+    let decoded = |error: &str| match error.strip_prefix("0x").and_then(|it| alloy_primitives::hex::decode(it).ok()) {
+        Some(data) => ending(harness, &Outcome { output: data.into(), ..ended.clone() }),
+        None => format!("revert {error:?}"),
+    };
+    let (actual, expected) = errors.split_once(" != ")?;
+    Some(format!("It expects {}, but the call ends with {}.", decoded(expected), decoded(actual)))
 }
 
 /// An actor's name, or else the address.

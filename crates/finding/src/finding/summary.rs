@@ -18,6 +18,8 @@ use std::cmp::Reverse;
 const MIN_REPEATS: usize = 3;
 /// The maximum number of characters shown of a logged failure.
 const MAX_MESSAGE: usize = 200;
+/// The most lines of `console.log` that are shown.
+const MAX_LOGS: usize = 5;
 
 /// Replays a sequence and summarises it.
 pub fn summarise(harness: &Harness, sequence: &Sequence) -> Story {
@@ -37,6 +39,8 @@ pub(super) struct Summary {
     used: Vec<SlotAccess>,
     /// Why the last step failed, if its result does not say so.
     reason: Option<String>,
+    /// What the last step printed with `console.log`.
+    console: Vec<String>,
 }
 
 impl Summary {
@@ -57,6 +61,7 @@ impl Summary {
             self.used =
                 observation.reads.iter().copied().chain(written).filter(|it| it.address != CHEATCODE_ADDRESS).collect();
             self.reason = harness.has_fixed_setup().then(|| reason(harness, step, names)).flatten();
+            self.console.clone_from(&observation.console);
         }
     }
 
@@ -66,6 +71,16 @@ impl Summary {
             steps.map(|(step, slots)| Step { changes: self.relevant(step, slots), ..step.clone() }).collect();
         if let Some((last, reason)) = steps.last_mut().zip(self.reason) {
             last.ending = reason;
+        }
+        if let Some(last) = steps.last_mut().filter(|_| !self.console.is_empty()) {
+            let skipped = self.console.len().saturating_sub(MAX_LOGS);
+            let lines = self.console[skipped..]
+                .iter()
+                .map(|it| format!("{:?}", String::from_iter(it.chars().take(MAX_MESSAGE))));
+            let lines = Vec::from_iter(
+                (skipped > 0).then(|| format!("{skipped} earlier in the trace")).into_iter().chain(lines),
+            );
+            last.ending += &format!("; console.log: {}", lines.join(", "));
         }
         let (setup, calls) = steps.split_at(steps.iter().filter(|step| step.is_setup).count());
         let calls = Story { steps: calls.to_vec() }.folded();

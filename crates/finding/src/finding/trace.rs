@@ -11,8 +11,8 @@ use super::{
 };
 use crate::{
     evm::{
-        CHEATCODE_ADDRESS, CallEvent, CallKind, CallNode, CallTree, Observation, Outcome, Preimage, Snapshot, Status,
-        cheatcode_with_secrets,
+        CHEATCODE_ADDRESS, CONSOLE_ADDRESS, CallEvent, CallKind, CallNode, CallTree, Observation, Outcome, Preimage,
+        Snapshot, Status, cheatcode_with_secrets,
     },
     harness::{Action, Harness, Step},
     input::{
@@ -194,6 +194,8 @@ impl TraceFormatter<'_> {
         let mut read = BTreeSet::new();
         for event in &events[index] {
             match *event {
+                // Its text is listed after the calls.
+                CallEvent::Call(inner) if calls.nodes()[inner].code == CONSOLE_ADDRESS => {}
                 CallEvent::Call(inner) => {
                     let at = lines.len();
                     let kept = words.changed.len();
