@@ -154,7 +154,7 @@ fn a_propertys_regression_test_fails_until_the_fix() {
         fs::write(&path, text).unwrap();
         assert_eq!(forge::forge_fmt(&path), "", "{}", path.display());
     }
-    let failing = || failing_under_forge(&sandbox, &["--match-test", "^test_.*_holds"]);
+    let failing = || failing_under_forge(&sandbox, &["--match-test", "^test_.*_(holds|doesNotPanic)"]);
     assert_eq!(failing(), written);
 
     fix(&sandbox, "src/StakingVault.sol", "uint256 received = sharesOf[to];\n", "");
@@ -193,49 +193,15 @@ fn a_propertys_regression_test_inherits_the_test_contract() {
 
         import {VaultInvariants} from "./Handler.t.sol";
 
-        interface BellwetherVm {
-            function chainId(uint256 id) external;
-            function coinbase(address account) external;
-            function deal(address account, uint256 balance) external;
-            function etch(address account, bytes calldata code) external;
-            function fee(uint256 amount) external;
-            function getCode(string calldata artifact) external view returns (bytes memory code);
-            function prank(address sender) external;
-            function prank(address sender, address origin) external;
-            function prevrandao(uint256 word) external;
-            function roll(uint256 number) external;
-            function setNonceUnsafe(address account, uint64 nonce) external;
-            function stopBroadcast() external;
-            function stopPrank() external;
-            function store(address account, bytes32 slot, bytes32 value) external;
-            function warp(uint256 timestamp) external;
-        }
-
-        // Bellwether's regression tests for VaultInvariants. Each fails until its bug is fixed.
-        // If the fix makes a preparing call revert, change the test to expect that revert.
-        // The contract inherits VaultInvariants for its setUp(), so those tests run here too.
+        // It inherits VaultInvariants for its setUp(), so those tests run here too.
         contract VaultInvariantsRegressionTest is VaultInvariants {
-            BellwetherVm private constant BELLWETHER_VM = BellwetherVm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);
-
-            //   1. forge: VaultInvariants.setUp() → ok
-            //   2. bob: handler.deposit(1, 0) → ok
-            //        vault: totalShares: 0 → 1
-            //        vault: sharesOf[bob]: 0 → 1
-            //   3. bob: handler.transferShares(1, 1, 1) → ok
-            //        vault: sharesOf[bob]: 1 → 2
-            //   4. forge: invariant_sharesAddUp() → revert "shares do not add up: 2 != 1"
+            /// Bellwether finding 18174ae978f3c2b0: invariant can be broken, test/Handler.t.sol:97.
             function test_invariant_sharesAddUp_holds() public {
-                VaultHandlerAbi(address(handler)).deposit(1, 0);
-
-                VaultHandlerAbi(address(handler)).transferShares(1, 1, 1);
+                handler.deposit(1, 0);
+                handler.transferShares(1, 1, 1);
 
                 invariant_sharesAddUp();
             }
-        }
-
-        interface VaultHandlerAbi {
-            function deposit(uint256, uint256) external;
-            function transferShares(uint256, uint256, uint256) external;
         }
     "#]]
     .assert_eq(&text);

@@ -291,58 +291,30 @@ fn the_regression_test_inherits_the_test_contract() {
 
         import {VaultTest} from "./Vault.t.sol";
 
-        interface BellwetherVm {
-            function chainId(uint256 id) external;
-            function coinbase(address account) external;
-            function deal(address account, uint256 balance) external;
-            function etch(address account, bytes calldata code) external;
-            function fee(uint256 amount) external;
-            function getCode(string calldata artifact) external view returns (bytes memory code);
-            function prank(address sender) external;
-            function prank(address sender, address origin) external;
-            function prevrandao(uint256 word) external;
-            function roll(uint256 number) external;
-            function setNonceUnsafe(address account, uint64 nonce) external;
-            function stopBroadcast() external;
-            function stopPrank() external;
-            function store(address account, bytes32 slot, bytes32 value) external;
-            function warp(uint256 timestamp) external;
-        }
-
-        // Bellwether's regression tests for Vault. Each fails until its bug is fixed.
-        // If the fix makes a preparing call revert, change the test to expect that revert.
-        // The contract inherits VaultTest for its setUp(), so those tests run here too.
+        // It inherits VaultTest for its setUp(), so those tests run here too.
         contract VaultInVaultTestRegressionTest is VaultTest {
-            BellwetherVm private constant BELLWETHER_VM = BellwetherVm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);
+            Cheatcodes private constant cheatcodes = Cheatcodes(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);
 
-            // Finding ba09e3d3a5caef8a: assertion can fail, src/Vault.sol:42.
-            //   1. forge: VaultTest.setUp() → ok
-            //   2. VaultTest: token.mint(owner, 777) → ok
-            //        token: balanceOf[owner]: 0 → 777
-            //   3. owner: deposit(777) → panic 0x01: assertion failed
-            //        before the revert, total: 1200 → 1977
+            /// Bellwether finding ba09e3d3a5caef8a: assertion can fail, src/Vault.sol:42.
             function test_deposit_doesNotPanic() public {
-                address ownerAccount = 0x000000000000000000000000000000000000F00D;
+                address owner = 0x000000000000000000000000000000000000F00D;
+                cheatcodes.deal(owner, 1_000_000 ether);
+                token.mint(owner, 777);
 
-                BELLWETHER_VM.deal(ownerAccount, 1_000_000 ether);
-
-                TokenAbi(address(token)).mint(ownerAccount, 777);
-
-                bytes memory panic = abi.encodeWithSignature("Panic(uint256)", 0x01);
-                BELLWETHER_VM.prank(ownerAccount);
-                try VaultAbi(address(vault)).deposit(777) {}
-                catch (bytes memory reason) {
-                    require(keccak256(reason) != keccak256(panic), "assertion can fail: src/Vault.sol:42");
+                cheatcodes.prank(owner);
+                try vault.deposit(777) {}
+                catch Panic(uint256 code) {
+                    require(code != 0x01, "assertion can fail");
+                } catch {
+                    // Reverting is a valid fix.
                 }
             }
         }
 
-        interface TokenAbi {
-            function mint(address, uint256) external;
-        }
-
-        interface VaultAbi {
-            function deposit(uint256) external;
+        interface Cheatcodes {
+            function deal(address account, uint256 balance) external;
+            function prank(address sender) external;
+            function prank(address sender, address origin) external;
         }
     "#]]
     .assert_eq(&text);
@@ -366,7 +338,7 @@ fn regression_tests_fail_under_forge_until_the_fix() {
         names.push(format!("VaultInVaultTestRegressionTest::{}", test.name));
     }
     names.sort();
-    let run = || forge_test(&sandbox.root(), &[SOLC], &["--match-test", "_doesNotPanic"]);
+    let run = || forge_test(&sandbox.root(), &[SOLC], &["--match-test", "_doesNotPanic|_noEtherTheft"]);
     let red = run();
     assert_eq!(red.failed.into_iter().map(|(name, _)| name).collect::<Vec<_>>(), names, "{}", red.output);
     let mended = VAULT

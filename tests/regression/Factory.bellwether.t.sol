@@ -6,7 +6,7 @@ import {Pair} from "../src/Pair.sol";
 import {Token} from "../src/Token.sol";
 
 contract FactoryRegressionTest {
-    Vm private constant vm = Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);
+    Vm constant vm = Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);
     address constant owner = 0x000000000000000000000000000000000000F00D;
     address constant alice = 0x00000000000000000000000000000000000A11cE;
     address constant bob = 0x0000000000000000000000000000000000000B0b;

@@ -4,7 +4,7 @@ pragma solidity ^0.8.20;
 import {Coin, Market} from "../Market.sol";
 
 contract MarketRegressionTest {
-    Vm private constant vm = Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);
+    Vm constant vm = Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);
     address constant alice = 0x00000000000000000000000000000000000A11cE;
     Coin coin;
     address predictedMarket;

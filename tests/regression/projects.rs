@@ -26,7 +26,7 @@ fn ether_in_a_foundry_project() {
         import {Vault} from "../src/Vault.sol";
 
         contract VaultRegressionTest {
-            Vm private constant vm = Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);
+            Vm constant vm = Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);
             address constant alice = 0x00000000000000000000000000000000000A11cE;
             address constant bob = 0x0000000000000000000000000000000000000B0b;
             address constant carol = 0x00000000000000000000000000000000000ca401;

@@ -151,22 +151,23 @@ fn a_saved_finding_becomes_a_regression_test() {
         pragma solidity ^0.8.20;
 
         import {Counter} from "../Counter.sol";
-        import {BellwetherTest} from "./Support.bellwether.sol";
 
-        contract CounterRegressionTest is BellwetherTest {
-            // Finding 29a30643673cf355: assertion can fail, Counter.sol:6.
+        contract CounterRegressionTest {
+            Counter counter;
+
+            function setUp() public {
+                counter = new Counter();
+            }
+
+            /// Bellwether finding 29a30643673cf355: assertion can fail, Counter.sol:6.
             function test_check_doesNotPanic() public {
-                vm.prank(owner);
-                Counter counter = new Counter();
-
-                vm.prank(owner);
                 counter.add(5);
 
-                bytes memory panic = abi.encodeWithSignature("Panic(uint256)", 0x01);
-                vm.prank(owner);
                 try counter.check() {}
-                catch (bytes memory reason) {
-                    require(keccak256(reason) != keccak256(panic), "assertion can fail: Counter.sol:6");
+                catch Panic(uint256 code) {
+                    require(code != 0x01, "assertion can fail");
+                } catch {
+                    // Reverting is a valid fix.
                 }
             }
         }

@@ -57,21 +57,23 @@ fn a_generated_test_sets_struct_fields_by_name_and_breaks_with_a_rename() {
         pragma solidity ^0.8.20;
 
         import {A} from "../src/A.sol";
-        import {BellwetherTest} from "./Support.bellwether.sol";
 
-        contract ARegressionTest is BellwetherTest {
-            // Finding 8405ccefa4aef941: assertion can fail, src/A.sol:4.
-            function test_sell_doesNotPanic() public {
-                vm.prank(owner);
-                A a = new A();
+        contract ARegressionTest {
+            A a;
 
+            function setUp() public {
+                a = new A();
+            }
+
+            /// Bellwether finding 8405ccefa4aef941: assertion can fail, src/A.sol:4.
+            function test_sell_doesNotPanic() public view {
                 A.Ticket memory ticket;
                 ticket.row = 7;
-                bytes memory panic = abi.encodeWithSignature("Panic(uint256)", 0x01);
-                vm.prank(owner);
                 try a.sell(ticket) {}
-                catch (bytes memory reason) {
-                    require(keccak256(reason) != keccak256(panic), "assertion can fail: src/A.sol:4");
+                catch Panic(uint256 code) {
+                    require(code != 0x01, "assertion can fail");
+                } catch {
+                    // Reverting is a valid fix.
                 }
             }
         }

@@ -17,7 +17,6 @@ fn written_then_corrected(project: &Project) -> (String, String, String) {
     project.apply(&client.request("codeAction/resolve", action)["edit"]);
     let written = client.open(&test);
     project.apply(&client.edit());
-    client.request("bellwether/tests", json!({}));
     client.discard_unread();
     client.complaints.clear();
     let message = String::from_iter(client.shown.drain(..).map(|it| it.to_string()));

@@ -120,27 +120,39 @@ fn a_finding_is_shown_tested_and_cleared_by_its_fix() {
         pragma solidity ^0.8.20;
 
         import {Vault} from "../src/Vault.sol";
-        import {BellwetherTest} from "./Support.bellwether.sol";
 
-        contract VaultRegressionTest is BellwetherTest {
-            // Finding 9277804e2726d70f: assertion can fail, src/Vault.sol:78.
+        contract VaultRegressionTest {
+            Vm constant vm = Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);
+            address constant owner = 0x000000000000000000000000000000000000F00D;
+            Vault vault;
+
+            function setUp() public {
+                vm.deal(owner, 1 wei);
+                vm.prank(owner);
+                vault = new Vault(owner);
+            }
+
+            /// Bellwether finding 9277804e2726d70f: assertion can fail, src/Vault.sol:78.
             function test_skim_doesNotPanic() public {
-                vm.prank(owner);
-                Vault vault = new Vault(owner);
-
-                vm.prank(owner);
+                vm.startPrank(owner);
                 vault.deposit{value: 1 wei}();
-
-                vm.prank(owner);
                 vault.requestWithdrawal(1);
 
-                bytes memory panic = abi.encodeWithSignature("Panic(uint256)", 0x01);
-                vm.prank(owner);
                 try vault.skim() {}
-                catch (bytes memory reason) {
-                    require(keccak256(reason) != keccak256(panic), "assertion can fail: src/Vault.sol:78");
+                catch Panic(uint256 code) {
+                    require(code != 0x01, "assertion can fail");
+                } catch {
+                    // Reverting is a valid fix.
                 }
             }
+        }
+
+        interface Vm {
+            function deal(address account, uint256 balance) external;
+            function prank(address sender) external;
+            function prank(address sender, address origin) external;
+            function startPrank(address sender) external;
+            function startPrank(address sender, address origin) external;
         }
     "#]]
     .assert_eq(&test);

@@ -20,11 +20,12 @@ pub(crate) struct TestVerifier {
     workspace: PathBuf,
     trusted: bool,
     /// The last drafts for each finding, with what they were made from. Clients ask for actions on every cursor move.
-    drafts: Mutex<HashMap<String, (Sequence, TestFiles, Vec<GeneratedTest>)>>,
+    drafts: Mutex<HashMap<String, Drafted>>,
     /// The last drafts and verdict for each finding. A client without `codeAction/resolve` asks on every cursor move.
     verdicts: Mutex<HashMap<String, (Vec<GeneratedTest>, Verdict)>>,
 }
 
+type Drafted = (Sequence, TestFiles, Vec<GeneratedTest>);
 type Verdict = Result<(GeneratedTest, Verified), VerifyError>;
 
 impl TestVerifier {

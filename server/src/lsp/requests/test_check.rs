@@ -68,7 +68,7 @@ impl CheckedTest {
             .and_then(|it| file_edits::of_changes(&view.documents, view.capabilities, &it));
         match edit.filter(|_| view.capabilities.apply_edit) {
             Some(edit) => {
-                vec![Outgoing::ApplyEdit(Box::new(edit), None), Outgoing::Show(MessageType::WARNING, message)]
+                vec![Outgoing::Show(MessageType::WARNING, message), Outgoing::ApplyEdit(Box::new(edit), None)]
             }
             None => {
                 let advice = match &self.verdict {

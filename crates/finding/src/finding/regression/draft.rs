@@ -76,6 +76,8 @@ pub(super) struct Functions<'a> {
 /// A test in parts.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Draft {
+    /// The id of the test's finding.
+    pub(super) finding: Option<String>,
     pub(super) pragmas: Vec<String>,
     pub(super) imports: Vec<Import>,
     /// The lines above the contract.
@@ -197,7 +199,9 @@ impl Frame<'_> {
         let helpers = Vec::from_iter(helpers.chain(arrays.filter(|it| uses(&code, &it.name))));
         code.extend(helpers.iter().map(|it| it.text.as_str()));
 
-        let constant = format!("{interface} private constant {variable} = {interface}({CHEATCODE_ADDRESS})");
+        // A contract that the test joins may have derived ones.
+        let visibility = if parent.is_some() { "private " } else { "" };
+        let constant = format!("{interface} {visibility}constant {variable} = {interface}({CHEATCODE_ADDRESS})");
         let own = uses(&code, variable).then_some((variable, constant.as_str()));
         let variables =
             Vec::from_iter(own.into_iter().chain(writer.state_variables(&code)).map(|(name, declaration)| Item {
@@ -298,7 +302,7 @@ impl Frame<'_> {
                 _ if !uses(code, name) || draft.base.as_ref() == Some(name) => {}
                 Provider::Source(id) if Some(*id) == wrapper => {}
                 Provider::Source(id) => {
-                    by_path.entry(self.import_path(build.source(*id))).or_default().push(name.clone())
+                    by_path.entry(self.import_path(build.source(*id))).or_default().push(name.clone());
                 }
                 Provider::SupportFile => draft.mocks.push(name.clone()),
             }

@@ -55,6 +55,13 @@ impl<'a> Existing<'a> {
         Some(&tests.find(|it| it.function.is_some_and(is_twin))?.name)
     }
 
+    /// The name of the test that a release up to 5e34eea8 wrote for a finding. Those tests have another body, but start with its id.
+    pub(super) fn earlier_test(&self, finding: &str) -> Option<&'a str> {
+        let comment = self.text.find(&format!("// Finding {finding}:"))?;
+        let after = &self.tokens[self.tokens.partition_point(|token| token.start < comment)..];
+        if let [keyword, name, ..] = after { (keyword.text == "function").then_some(name.text) } else { None }
+    }
+
     /// The offset of the line after the last import or pragma that precedes the first contract.
     pub(super) fn after_imports(&self) -> usize {
         let first = self.contracts.first().map_or(usize::MAX, |it| it.span.start as usize);

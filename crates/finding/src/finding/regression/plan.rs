@@ -141,12 +141,12 @@ impl<'a> Plan<'a> {
                 needs = pinned;
                 continue;
             }
-            let message = match self.purpose {
-                Purpose::Finding(finding, _) => &*finding.what,
-                Purpose::Pin(_) => PIN_MESSAGE,
+            let (finding, message) = match self.purpose {
+                Purpose::Finding(finding, _) => (Some(finding.id.clone()), &*finding.what),
+                Purpose::Pin(_) => (None, PIN_MESSAGE),
             };
             let test = Some((self.name.as_str(), &self.comment[..], test));
-            return Ok(frame.draft(&writer, &self.script, Functions { set_up, test, message }));
+            return Ok(Draft { finding, ..frame.draft(&writer, &self.script, Functions { set_up, test, message }) });
         }
     }
 

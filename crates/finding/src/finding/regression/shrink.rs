@@ -79,8 +79,10 @@ impl Shrinker<'_> {
     fn drop_circumstances(&mut self, Freedom { world, clock }: Freedom) {
         let may_be_test =
             world && self.script.deployer().is_some_and(|it| Signer::at(it).is_none() && !self.reacts(it));
+        // The user's own choice of a chain stays.
+        let is_configured = self.harness.world.genesis.chain_id() != 1;
         let changes: [&dyn Fn(&mut Needs); 7] = [
-            &|it| it.chain_id = !world,
+            &|it| it.chain_id = !world || is_configured,
             &|it| it.start_time = !(world && clock),
             &|it| (it.start_block, it.blocks) = (!world, !world),
             &|it| it.start_block &= !(world && clock),

@@ -11,7 +11,7 @@ mod time;
 use super::{
     abi::Abi,
     framework::Framework,
-    inheriting,
+    inheriting::{self, Getter},
     model::{Statement, code_of, simple, uses},
     print::wrap::grouped,
     script::{Needs, Script},
@@ -52,7 +52,7 @@ pub(super) struct Writer<'a> {
     /// Those of the inherited test contract, as they are before the current call.
     inherited: BTreeMap<Address, String>,
     /// The contracts of an inherited `setUp()` that no variable holds.
-    reachable: Vec<host::Reachable>,
+    reachable: Vec<Reachable>,
     /// The variable of each instance that the test deploys.
     names: BTreeMap<InstanceId, String>,
     /// The deployments that are still to come, and whose addresses must be predicted until then.
@@ -68,6 +68,14 @@ struct Variable {
     name: String,
     declaration: String,
     is_local: bool,
+}
+
+/// A contract of an inherited `setUp()` that gets a local variable if the test uses it.
+struct Reachable {
+    instance: InstanceId,
+    name: String,
+    declaration: String,
+    getter: Option<Getter>,
 }
 
 impl<'a> Writer<'a> {

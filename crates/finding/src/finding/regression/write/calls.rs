@@ -56,7 +56,8 @@ impl Writer<'_> {
             let last = of.range().end - of.period..of.range().end;
             let rounds = (of.rounds > 1).then(|| {
                 let [earlier, later] = [last.start - of.period, last.start].map(|at| calls[at].1.before.moment());
-                let (seconds, blocks) = (later.timestamp - earlier.timestamp, later.number - earlier.number);
+                let (seconds, blocks) =
+                    (later.timestamp.saturating_sub(earlier.timestamp), later.number.saturating_sub(earlier.number));
                 Rounds { count: of.rounds as u64, seconds, blocks }
             });
             let round = Vec::from_iter(calls[last].iter().map(|(call, step, may_revert)| {
@@ -287,7 +288,7 @@ impl Writer<'_> {
             step.prepare.push(simple!("{attacker}.callBack({callee}, {value}, {})", self.data(callback)));
         }
         let answer = reaction.answer.filter(|_| contract == "Attacker");
-        step.prepare.extend(answer.map(|word| simple!("{attacker}.answerWith(bytes32(uint256({word})))")));
+        step.prepare.extend(answer.map(|word| simple!("{attacker}.answerWith({word:#066x})")));
     }
 }
 

@@ -49,7 +49,7 @@ impl Writer<'_> {
     /// Names the main instance and the deployed ones. A dependency is named after the parameter that it is first passed for.
     pub(super) fn name_instances(&mut self, script: &Script) {
         let (harness, calls) = (self.harness, &self.harness.calls);
-        if inheriting::parent(harness).is_some() {
+        if inheriting::parent(harness).is_some() && script.deployer().is_none() {
             return;
         }
         let deployments =

@@ -1,6 +1,6 @@
 //! Names the contracts of an inherited `setUp()`: by the test contract's variables, or else through getters.
 
-use super::Writer;
+use super::{Reachable, Writer};
 use crate::{
     evm::Snapshot,
     finding::regression::{
@@ -11,14 +11,6 @@ use crate::{
     input::InstanceId,
 };
 use alloy_primitives::Address;
-
-/// A contract that gets a local variable if the test uses it.
-pub(super) struct Reachable {
-    instance: InstanceId,
-    name: String,
-    declaration: String,
-    getter: Option<Getter>,
-}
 
 impl Writer<'_> {
     /// Reads the variables of the inherited test contract.

@@ -35,7 +35,11 @@ impl Writer<'_> {
     /// Moves from one block to another. In a loop, these are the blocks of its last round.
     pub(super) fn wait(&self, now: Moment, then: Moment, rounds: Option<Rounds>) -> Vec<Statement> {
         let absolute = |last: u64, step: fn(Rounds) -> u64| match rounds {
-            Some(it) => format!("{} + i * {}", number(last - step(it) * (it.count - 1)), number(step(it))),
+            Some(it) => format!(
+                "{} + i * {}",
+                number(last.saturating_sub(step(it).saturating_mul(it.count - 1))),
+                number(step(it))
+            ),
             None => number(last),
         };
         let (mut statements, is_absolute) = (Vec::new(), self.project.compiler.via_ir);
