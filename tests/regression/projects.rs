@@ -85,7 +85,7 @@ fn time_constructor_arguments_and_forge_std() {
         import {Auction} from "../src/Auction.sol";
 
         contract AuctionRegressionTest is Test {
-            Cheatcodes private constant cheatcodes = Cheatcodes(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);
+            Cheatcodes constant cheatcodes = Cheatcodes(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);
             address alice = makeAddr("alice");
             address bob = makeAddr("bob");
             Auction auction;

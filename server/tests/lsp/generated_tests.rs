@@ -16,10 +16,8 @@ fn written_then_corrected(project: &Project) -> (String, String, String) {
     let action = client.request("textDocument/codeAction", params)[0].clone();
     project.apply(&client.request("codeAction/resolve", action)["edit"]);
     let written = client.open(&test);
+    let message = client.notification("window/showMessage")["message"].to_string();
     project.apply(&client.edit());
-    client.discard_unread();
-    client.complaints.clear();
-    let message = String::from_iter(client.shown.drain(..).map(|it| it.to_string()));
     client.shut_down_while_fuzzing();
     (written, fs::read_to_string(test).unwrap(), message)
 }

@@ -103,7 +103,8 @@ fn corrected_world(definitions: &str) -> String {
     assert_eq!(failing_lines(&report), [5], "{written}\n{report:#}");
     assert_eq!(report["findings"][0]["suite"], "SaleWorld");
 
-    let test = "import './SaleWorld.t.sol'; contract BuyTest is SaleWorld { function test_buy() public { vm.startPrank(bob); sale.buy(); } }";
+    let test = "import './SaleWorld.t.sol'; interface Pranks { function prank(address) external; }
+        contract BuyTest is SaleWorld { function test_buy() public { Pranks(address(vm)).prank(bob); sale.buy(); } }";
     project.write("test/Buy.t.sol", test);
     let ran = forge::forge_test(&project.root(), &[newest_compiler().0.split('+').next().unwrap()], &[]);
     let expected = ("BuyTest::test_buy".to_owned(), "panic: assertion failed (0x01)".to_owned());
@@ -128,7 +129,7 @@ fn the_written_world_has_mocks_stubs_funding_and_predicted_addresses() {
         "token = new BuiltinERC20();",
         "new Till(Sale(predictedSale))",
         "token.mint(accounts[i], 1e21);",
-        "vm.mockCall(address(rates)",
+        "vm.mockCall(rates, ",
     ] {
         assert!(written.contains(part), "{part}: {written}");
     }
