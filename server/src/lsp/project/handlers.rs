@@ -125,7 +125,9 @@ impl FuzzedProject {
         self.mark_current();
         self.confirm_findings(now);
         if self.quiet {
+            // The campaign may have gone quiet while the builder was busy.
             self.measure(now);
+            self.update_remarks();
         }
     }
 
