@@ -104,13 +104,26 @@ impl<'a> Draft<'a> {
                 self.record_stub_calls();
             }
         }
-        // A factory or another dependency replaces a contract that fails to deploy, and stored sequences rely on that.
-        let has_no_other_way = match id {
+        let (deployment, after) = self.repaired(&rejected.filter(|_| self.has_no_other_way(id))?, state)?;
+        Some(self.with_owners(deployment, after, state))
+    }
+
+    /// Whether nothing replaces an instance that fails to deploy. Stored sequences rely on the factory or the other
+    /// dependency that does.
+    pub(super) fn has_no_other_way(&self, id: InstanceId) -> bool {
+        match id {
             InstanceId::MAIN => factories(self.build, self.programs, self.main).is_empty(),
             _ => self.dependencies.is_appended(id),
-        };
-        let (deployment, after) = self.repaired(&rejected.filter(|_| has_no_other_way)?, state)?;
-        Some(self.with_owners(deployment, after, state))
+        }
+    }
+
+    /// Runs an action, and reads its detailed observation.
+    pub(super) fn observe<T>(&mut self, action: Action<'_>, state: &Snapshot, read: fn(&Observation) -> T) -> T {
+        self.executor.set_detailed(true);
+        self.act(action, state);
+        let seen = read(self.executor.observation());
+        self.executor.set_detailed(self.dependencies.catch_all_stub().is_some());
+        seen
     }
 
     fn repaired(&mut self, plain: &Deployment, state: &Snapshot) -> Option<(Deployment, Snapshot)> {

@@ -3,6 +3,7 @@
 
 mod action;
 mod actors;
+mod admission;
 pub mod attacker;
 mod attempts;
 mod blueprint;

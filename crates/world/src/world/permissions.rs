@@ -15,6 +15,7 @@ use crate::{
 };
 use alloy_primitives::{Address, U256};
 use denial::Denial;
+pub(super) use denial::looked_up_keys;
 use std::{collections::BTreeSet, sync::Arc};
 
 /// The transactions and the gas that the search may spend on one world. Heuristics that bound the time of planning.
@@ -108,7 +109,7 @@ impl Permissions {
         let functions = plan.calls.state_changing().iter().filter(|it| denial.authorities.contains(&it.target));
         let mut grants = Vec::from_iter(functions.flat_map(|call| {
             let keys = denial.keys.iter().copied().chain([U256::ZERO]);
-            keys.filter_map(|key| self.grant(*call, key, grantee))
+            keys.filter_map(|key| grant(&self.generator, *call, key, grantee))
         }));
         grants.dedup();
         // A role comes before the ownership, which the deployer would lose.
@@ -130,25 +131,6 @@ impl Permissions {
                 })
             })
         })
-    }
-
-    /// The deployer's call of a function that takes the grantee. Amounts are zero, so it transfers no assets.
-    fn grant(&self, id: CallId, key: U256, grantee: Address) -> Option<Transaction> {
-        let calls = &self.generator.calls;
-        let (function, instance) = (calls.function(id), calls.instance(id.target));
-        if function.kind != FunctionKind::Function {
-            return None;
-        }
-        let mut call = Transaction::with_nothing(id, World::owner(), calls);
-        let mut defaults = Defaults::new(&self.generator, instance.address);
-        defaults.replace_all(&mut call.arguments, &function.inputs);
-        call.replace_words(calls, |field, _| match field.leaf(function)? {
-            Type::FixedBytes(32) => Some(key),
-            Type::Uint(65..) | Type::Int(_) => Some(U256::ZERO),
-            Type::Address => Some(grantee.into_word().into()),
-            _ => None,
-        });
-        call.names(grantee, calls).then_some(call)
     }
 
     /// Passes the grantee in the deployer's place. Its address is known before it is deployed.
@@ -254,6 +236,25 @@ impl Permissions {
     fn has_budget(&self) -> bool {
         self.executor.runs() < MAX_RUNS && self.gas < MAX_GAS
     }
+}
+
+/// The deployer's call of a function that takes the grantee. Amounts are zero, so it transfers no assets.
+pub(super) fn grant(generator: &Generator, id: CallId, key: U256, grantee: Address) -> Option<Transaction> {
+    let calls = &generator.calls;
+    let (function, instance) = (calls.function(id), calls.instance(id.target));
+    if function.kind != FunctionKind::Function {
+        return None;
+    }
+    let mut call = Transaction::with_nothing(id, World::owner(), calls);
+    let mut defaults = Defaults::new(generator, instance.address);
+    defaults.replace_all(&mut call.arguments, &function.inputs);
+    call.replace_words(calls, |field, _| match field.leaf(function)? {
+        Type::FixedBytes(32) => Some(key),
+        Type::Uint(65..) | Type::Int(_) => Some(U256::ZERO),
+        Type::Address => Some(grantee.into_word().into()),
+        _ => None,
+    });
+    call.names(grantee, calls).then_some(call)
 }
 
 /// The step and the field of each wanted argument of a setup.

@@ -76,9 +76,11 @@ impl Draft<'_> {
         let mut state = self.world.genesis.clone();
         let (mut steps, mut is_deployed) = (Vec::new(), true);
         for id in self.dependencies.deployment_order() {
-            match self.deploy(id, &state) {
-                Some((deployment, after)) => {
-                    steps.push(SetupStep::Deploy(deployment));
+            let deployed =
+                self.deploy(id, &state).map(|(it, after)| ([&steps[..], &[SetupStep::Deploy(it)]].concat(), after));
+            match deployed.or_else(|| self.admit(id, &steps, &state)) {
+                Some((longer, after)) => {
+                    steps = longer;
                     if self.dependencies.creator == Some(id) && !self.has_creating_function(id) {
                         is_deployed &= self.locate_main(&state, &after);
                     }

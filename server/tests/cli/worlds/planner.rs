@@ -38,6 +38,24 @@ fn a_dependency_is_deployed_with_the_address_of_its_caller() {
 }
 
 #[test]
+fn a_constructor_gets_the_permission_that_it_needs() {
+    let main = "contract C { D d; constructor(D x) { d = x; x.enlist(); }
+        function f() external view { assert(d.count() != 1); } } // fails";
+    for gate in [
+        "address boss = msg.sender; mapping(bytes32 => mapping(address => bool)) may;
+            function allow(bytes32 role, address who) external { require(msg.sender == boss); may[role][who] = true; }
+            function enlist() external { require(may[keccak256('member')][msg.sender]); count++; }",
+        "address immutable user; constructor(address a) { user = a; }
+            function enlist() external { require(msg.sender == user); count++; }",
+    ] {
+        let source = format!("contract D {{ uint public count; {gate} }}\n{main}");
+        check(&source);
+        let report = fuzz(&project(&source), "--executions=500");
+        assert!(!report["findings"].to_string().contains("stand-in"), "{report:#}");
+    }
+}
+
+#[test]
 fn the_setters_of_a_dependency_get_contracts_that_accept_it() {
     check(
         "contract A { address user; uint n; constructor(address x) { user = x; }

@@ -43,12 +43,16 @@ impl Denial {
             authorities.insert(contract(call.target)?);
             grantees.insert(0, call.caller);
         }
-        let mut distinct = BTreeSet::new();
-        let keys = seen.preimages.iter().rev().filter(|it| it.bytes.len() == 64);
-        let keys = keys.map(|it| U256::from_be_slice(&it.bytes[..32]));
-        let keys = keys.filter(|key| distinct.insert(*key) && !is_address(*key)).take(MAX_KEYS).collect();
-        (!grantees.is_empty()).then_some(Self { call, grantees, authorities, keys })
+        (!grantees.is_empty()).then(|| Self { call, grantees, authorities, keys: looked_up_keys(seen) })
     }
+}
+
+/// The hashes by which a transaction last looked something up.
+pub(crate) fn looked_up_keys(seen: &Observation) -> Vec<U256> {
+    let mut distinct = BTreeSet::new();
+    let keys = seen.preimages.iter().rev().filter(|it| it.bytes.len() == 64);
+    let keys = keys.map(|it| U256::from_be_slice(&it.bytes[..32]));
+    keys.filter(|key| distinct.insert(*key) && !is_address(*key)).take(MAX_KEYS).collect()
 }
 
 /// Whether a word has the size of a contract's address.
