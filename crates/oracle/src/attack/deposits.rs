@@ -3,7 +3,7 @@
 
 use super::{effects::is_entry, subject::instance_at};
 use crate::{
-    evm::{CHEATCODE_ADDRESS, CallKind, CallNode, Instruments, Snapshot, selectors::TRANSFER_FROM},
+    evm::{CHEATCODE_ADDRESS, CallKind, CallNode, Instruments, Moment, Snapshot, selectors::TRANSFER_FROM},
     experiment::Asset,
     harness::{Action, Harness},
     input::{Setup, SetupStep, Transaction},
@@ -14,7 +14,8 @@ use std::sync::{Arc, OnceLock};
 /// The most deposits of one setup that are followed. Heuristic.
 const MAX_DEPOSITS: usize = 16;
 /// `warp(uint256)` and `roll(uint256)`.
-const TIME_TRAVEL: [[u8; 4]; 2] = [hex!("e5d6bf02"), hex!("1f7b4f30")];
+const WARP: [u8; 4] = hex!("e5d6bf02");
+const ROLL: [u8; 4] = hex!("1f7b4f30");
 
 #[derive(Debug, Clone)]
 pub(crate) struct SetupDeposit {
@@ -26,9 +27,11 @@ pub(crate) struct SetupDeposit {
     pub(super) call: Transaction,
     /// The mapping and array entries that the deposit wrote, outside of its token.
     pub(crate) credits: Vec<(Address, U256)>,
-    /// Whether the setup does nothing that may explain the deposit's loss, such as an order, a loan, a new price or a wait. A judge
+    /// Whether the setup does nothing that may explain the deposit's loss, such as an order, a loan or a new price. A judge
     /// drops such calls from a sequence, but cannot drop them from a setup.
     pub(crate) is_at_rest: bool,
+    /// The block of the deposit.
+    pub(super) made_at: Moment,
 }
 
 /// Keeps the deposits of a world's planned setup, which may take long to run.
@@ -41,7 +44,9 @@ impl SetupDeposits {
         if !harness.has_fixed_setup() && harness.configured_calls == 0 {
             return Vec::new();
         }
-        let genesis = || Replayed { state: harness.world.genesis.clone(), deposits: Vec::new(), active: Vec::new() };
+        let state = &harness.world.genesis;
+        let genesis =
+            || Replayed { state: state.clone(), now: state.moment(), deposits: Vec::new(), active: Vec::new() };
         // Not `get_or_init`: a long setup yields to other tasks on this thread.
         if self.0.get().is_none() {
             let _ = self.0.set((harness.setup.clone(), genesis().then(harness, harness.setup.steps())));
@@ -57,6 +62,8 @@ impl SetupDeposits {
 #[derive(Debug, Clone)]
 struct Replayed {
     state: Snapshot,
+    /// The block of the call that is being read.
+    now: Moment,
     deposits: Vec<SetupDeposit>,
     /// The accounts that made other calls than deposits and calls of tokens.
     active: Vec<Address>,
@@ -70,9 +77,7 @@ impl Replayed {
         let mut executor = harness.executor();
         executor.set_instruments(&Instruments { calls: true, storage: true, ..Instruments::default() });
         for step in steps {
-            if matches!(step, SetupStep::Call(call) if call.env != Default::default()) {
-                self.disturb();
-            }
+            self.now = harness.call(Action::of(step), self.state.moment()).moment;
             self.state = harness.world.act(&mut executor, &harness.calls, Action::of(step), &self.state).1;
             let mut nodes = executor.observation().calls.nodes();
             while let [node, rest @ ..] = nodes {
@@ -86,8 +91,11 @@ impl Replayed {
     /// Records a call, given with its subcalls. Returns false for test code, whose subcalls count in its place.
     fn record(&mut self, harness: &Harness, nodes: &[CallNode]) -> bool {
         let (node, table) = (&nodes[0], &harness.calls);
-        if node.target == CHEATCODE_ADDRESS && node.selector().is_some_and(|it| TIME_TRAVEL.contains(&it)) {
-            self.disturb();
+        let argument = node.input.get(4..36).map(|word| U256::from_be_slice(word).saturating_to());
+        match node.selector().filter(|_| node.target == CHEATCODE_ADDRESS).zip(argument) {
+            Some((WARP, timestamp)) => self.now.timestamp = timestamp,
+            Some((ROLL, number)) => self.now.number = number,
+            _ => {}
         }
         let id = instance_at(harness, &self.state, node.target);
         let Some(id) = id.filter(|id| table.is_created(*id) || harness.is_called(node.target)) else { return false };
@@ -126,11 +134,8 @@ impl Replayed {
         let holder = named.find(|it| !it.is_zero() && !self.state.has_code(*it)).unwrap_or(node.caller);
         let (contract, is_at_rest) = (node.target, !self.active.contains(&holder));
         let call = Transaction { sender: holder, ..call };
-        (!credits.is_empty()).then_some(SetupDeposit { holder, contract, asset, amount, call, credits, is_at_rest })
-    }
-
-    fn disturb(&mut self) {
-        self.deposits.iter_mut().for_each(|it| it.is_at_rest = false);
+        let deposit = SetupDeposit { holder, contract, asset, amount, call, credits, is_at_rest, made_at: self.now };
+        (!deposit.credits.is_empty()).then_some(deposit)
     }
 }
 

@@ -49,6 +49,9 @@ impl<'a> Lab<'a> {
     /// The judgement with a witness that starts from the real setup.
     pub(crate) fn unfocus(&mut self, judgement: Checked<(), Witness>) -> Checked<(), Witness> {
         let Checked::Violated(mut witness) = judgement else { return judgement };
+        if self.rejects_for_wait(&witness) {
+            return Checked::NotApplicable;
+        }
         if let Some(calls) = witness.sequence.as_mut().filter(|_| self.subject.id != InstanceId::MAIN) {
             if !self.is_configured_for(calls) {
                 return Checked::NotApplicable;

@@ -75,7 +75,9 @@ pub struct Lab<'a> {
     pub(super) creation: Option<Creation>,
     /// The transactions that concern the subject, unless it is the main instance.
     pub(super) focused_calls: Option<Vec<Transaction>>,
-    deposits: OnceCell<Vec<SetupDeposit>>,
+    pub(super) deposits: OnceCell<Vec<SetupDeposit>>,
+    /// Whether a witness was set aside because it needs a wait of the setup.
+    pub(super) needs_wait: bool,
     /// The state after the sequence's own setup, and after the subject's creation.
     pub(super) start: Option<Rc<Snapshot>>,
     /// The state after the planned setup, computed on first use.
@@ -120,6 +122,7 @@ impl<'a> Lab<'a> {
             creation: None,
             focused_calls: None,
             deposits: OnceCell::new(),
+            needs_wait: false,
             start,
             planned: None,
         }

@@ -24,6 +24,7 @@ mod sighting;
 pub(crate) mod signatures;
 mod subject;
 pub(crate) mod trades;
+mod waits;
 
 pub use self::lab::LastCall;
 pub(crate) use self::{

@@ -42,6 +42,12 @@ pub fn is_unauthorised(oracle: &str) -> bool {
     UNAUTHORISED.contains(&oracle)
 }
 
+/// Whether the last call of an oracle's findings is the attacker's.
+pub fn is_attack(oracle: &str) -> bool {
+    ["access-control", "arbitrary-write", "delegatecall", "ether-theft", "profit", "self-destruct", "signature-replay"]
+        .contains(&oracle)
+}
+
 /// Whether a finding of this oracle also fails the test under forge.
 pub fn fails_tests(oracle: &str) -> bool {
     is_stated(oracle) && oracle != ANNOTATION
@@ -269,7 +275,10 @@ impl OracleSet {
         let mut trial = Trial::new(harness, executor, (sequence, last), (&roles, &made), &products, &mut judge);
         trial.may_search = may_search;
         trial.proofs = proofs;
-        let (weight, missing) = reads::with_last_miss(|| oracle.weigh(violation, &mut trial));
+        let (weight, missing) = reads::with_last_miss(|| {
+            let weight = oracle.weigh(violation, &mut trial);
+            if trial.spare_waiting_deposits() { oracle.weigh(violation, &mut trial) } else { weight }
+        });
         let weight = weight.filter(|it| {
             let calls = it.attack.as_ref().unwrap_or(&sequence.transactions);
             !has_consent(calls) && (is_stated(violation.oracle) || !calls.iter().any(|it| harness.forces_ether(it)))

@@ -162,6 +162,14 @@ fn a_deposit_of_the_setup_can_be_spoiled() {
 }
 
 #[test]
+fn a_deposit_is_a_victim_after_a_wait_unless_it_has_expired() {
+    let erase = "uint since = block.timestamp; function erase(address who) external {
+        /*fix require(block.timestamp > since + 30 days); */ held[who] = 0; }";
+    let source = closed_bank(&[TAKE, erase].concat());
+    check(SPOILED, &source, &savers("vm.warp(block.timestamp + 60 days);"));
+}
+
+#[test]
 fn the_depositors_of_the_setup_can_run_on_the_bank() {
     let take = "function take() external { uint n = held[msg.sender] * 3 / 2; /*fix n = held[msg.sender]; */
         held[msg.sender] = 0; payable(msg.sender).transfer(n); }";

@@ -1,0 +1,42 @@
+//! A wait in the setup may explain the loss of an earlier deposit, as when it expires. So an attack on such a deposit counts only if it
+//! also works in the block of the deposit.
+
+use super::{deposits::SetupDeposit, lab::Lab};
+use crate::{
+    evm::Moment,
+    experiment::{Intervention, Override, Run},
+    witness::Witness,
+};
+
+impl Lab<'_> {
+    /// Whether a witness is set aside because it needs the setup's wait.
+    pub(super) fn rejects_for_wait(&mut self, witness: &Witness) -> bool {
+        let Some(now) = self.start.as_ref().map(|it| it.moment()) else { return false };
+        let waited = self.setup_deposits().filter(|it| has_waited(it, now)).map(|it| it.made_at);
+        let Some(block) = waited.min_by_key(|it| (it.timestamp, it.number)) else { return false };
+        self.needs_wait = self.works_in(block, witness).is_none();
+        self.needs_wait
+    }
+
+    /// After a witness was set aside, drops the deposits before the wait as victims. Returns whether to judge again.
+    pub(crate) fn spare_waiting_deposits(&mut self) -> bool {
+        let now = self.start.as_ref().map(|it| it.moment()).filter(|_| std::mem::take(&mut self.needs_wait));
+        let Some((deposits, now)) = self.deposits.get_mut().zip(now) else { return false };
+        deposits.iter_mut().filter(|it| has_waited(it, now)).for_each(|it| it.is_at_rest = false);
+        true
+    }
+
+    /// `Some` if the same calls succeed from this block on, and the last one breaks the same law.
+    fn works_in(&mut self, block: Moment, witness: &Witness) -> Option<()> {
+        let scenario = self.scenario_of(witness.sequence.clone()?)?;
+        let earlier = self.vary(&scenario, &[Intervention::Override(0, Override::Block(block))]);
+        let (late, early) = (self.runner.run(&scenario)?, self.runner.run(&earlier)?);
+        let endings = |run: &Run| Vec::from_iter(run.records.iter().map(|it| it.succeeded()));
+        witness.law.as_ref()?.breach(&mut self.runner, early.last())?;
+        (endings(&late) == endings(&early)).then_some(())
+    }
+}
+
+fn has_waited(deposit: &SetupDeposit, now: Moment) -> bool {
+    deposit.is_at_rest && (deposit.made_at.timestamp, deposit.made_at.number) != (now.timestamp, now.number)
+}
