@@ -2,7 +2,7 @@
 
 use crate::client::{Client, project::Project};
 use serde_json::{Value, json};
-use std::fs;
+use std::{fs, process::Command};
 
 /// `unlock` needs a proxy from the factory, a code that only the recording has, the keeper's signature and a month.
 const SOURCE: &str = "pragma solidity ^0.8.20;
@@ -76,6 +76,7 @@ fn call(day: u64, to: &str, name: &str, arguments: &[&str]) -> Value {
         "take" => "0x4fd9efc4",
         "force" => "0xa79f26dc",
         "make" => "0xafdcd852",
+        "upgradeTo" => "0x3659cfe6",
         _ => panic!("no selector for {name}"),
     };
     step(
@@ -224,6 +225,48 @@ fn code_and_storage_that_a_test_sets_are_replayed() {
     assert!(!text.contains("`take` never succeeded"), "{text}");
     // No transaction can write the slot, so the assertion behind it is not reported.
     assert_has(&text, &["`unlock` never succeeded", "0 findings", RECORDING]);
+}
+
+#[test]
+fn an_upgraded_proxy_keeps_the_state_of_its_first_version() {
+    let source = format!(
+        "{SOURCE}
+        contract LockerV2 {{ address keeper; uint opensAt; uint taken;
+            function take(uint amount) external {{ require(opensAt > 0); taken = amount; assert(amount != 777); }} }}
+        contract Switch {{ uint[100] gap; address admin = msg.sender; address logic; constructor(address first) {{ logic = first; }}
+            function upgradeTo(address next) external {{ require(msg.sender == admin); logic = next; }}
+            fallback() external {{ (bool ok, bytes memory out) = logic.delegatecall(msg.data);
+                if (!ok) assembly {{ revert(add(out, 32), mload(out)) }} }} }}"
+    );
+    let [first, second, proxy] = [0, 1, 2].map(|index| address(0, index));
+    let mut recording = recording(false);
+    let steps = [
+        deploy(0, "Locker", &first, &[]),
+        deploy(0, "Switch", &proxy, &[&first]),
+        call(0, &proxy, "initialize", &[ACCOUNTS[1], CODE]),
+        deploy(0, "LockerV2", &second, &[]),
+        call(0, &proxy, "upgradeTo", &[&second]),
+    ];
+    let test = json!({ "parent": 0, "name": "takes", "steps": [call(0, &proxy, "take", &["0x1"])] });
+    recording["segments"] = json!([{ "fixture": true, "steps": steps }, test]);
+    for (name, constructor) in [("LockerV2", "()"), ("Switch", "(address)")] {
+        recording["contracts"][name] = json!({ "source": FILE, "name": name, "constructor": constructor });
+    }
+    let arguments = "fuzz --contract=LockerV2 --workers=1 --seed=1 --executions=3000";
+    assert_has(&run(&project(&source, &recording), arguments).1, &["take(777)", RECORDING]);
+}
+
+#[test]
+fn the_diff_compares_behaviour_in_a_recorded_world() {
+    let source = SOURCE.replace("assert(amount != 4242);", "require(amount != 0); opensAt = amount;");
+    let project = project(&source, &recording(false));
+    for arguments in ["init", "add .", "-c user.name=test -c user.email=test@example.org commit -m locker"] {
+        let git = Command::new("git").args(arguments.split(' ')).current_dir(project.root()).output().unwrap();
+        assert!(git.status.success(), "{git:?}");
+    }
+    fs::write(project.path(FILE), source.replace("require(amount != 0); ", "")).unwrap();
+    let (code, text) = run(&project, "diff --workers=1 --seed=1 --executions=20000");
+    assert!(code == 1 && text.contains("take(0)"), "{text}");
 }
 
 #[test]
