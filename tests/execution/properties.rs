@@ -145,9 +145,12 @@ fn a_propertys_regression_test_fails_until_the_fix() {
         let existing = files.get(&path).cloned();
         let test = regression_test(finding, project, existing.as_deref()).unwrap();
         assert_ne!(test.change, TestChange::Present, "{}", finding.message);
-        files.insert(path, test.change.apply(&existing.unwrap_or_default()));
-        let contract = &finding.harness.compiled().name;
-        written.insert(format!("{contract}RegressionTest::{}", test.name));
+        let text = test.change.apply(&existing.unwrap_or_default());
+        let (head, _) = text.split_once(&format!(" {}(", test.name)).unwrap();
+        let contract = head.rsplit_once("\ncontract ").unwrap().1.split(' ').next().unwrap();
+        assert!(contract.starts_with(&format!("{}RegressionTest", finding.harness.compiled().name)), "{text}");
+        written.insert(format!("{contract}::{}", test.name));
+        files.insert(path, text);
     }
     for (path, text) in &files {
         let path = sandbox.root().join(project.relative(path));

@@ -7,6 +7,7 @@ use crate::support::{
     fixture,
     forge::{forge_fmt, forge_test},
 };
+use alloy_dyn_abi::DynSolType;
 use bellwether::{
     code::Programs,
     compile::{Build, Compiler, Severity},
@@ -203,11 +204,12 @@ impl Workplace {
         }
         let (head, body) = text.split_once(&format!(" {}(", test.name)).unwrap();
         let contract = head.rsplit_once("\ncontract ").unwrap().1.split(' ').next().unwrap();
-        // Without an assertion, the test fails as its last call does.
-        let body = body.split("\n    }\n").next().unwrap();
-        let messages = [(&*finding.what, &*finding.what), ("expectRevert", "did not revert")];
-        let message = messages.iter().find(|(code, _)| body.contains(code)).map_or("", |(_, message)| message);
-        (format!("{contract}::{}", test.name), message.to_owned())
+        let message = match body.split("\n    }\n").next().unwrap() {
+            body if body.contains(&finding.what) => finding.what.clone(),
+            body if body.contains("expectRevert") => "next call did not revert as expected".to_owned(),
+            _ => forge_reason(finding),
+        };
+        (format!("{contract}::{}", test.name), message)
     }
 
     /// Writes all tests and checks that they fail, then applies `fix` and checks that they pass.
@@ -225,7 +227,10 @@ impl Workplace {
     ) {
         let expected: BTreeMap<_, _> = findings.iter().map(|finding| self.add(finding)).collect();
         let red = forge_test(&self.project.root, solc, options);
-        let is_expected = |(name, reason): &(String, String)| expected.get(name).is_some_and(|it| reason.contains(it));
+        // forge-std appends the compared values to the message.
+        let is_expected = |(name, reason): &(String, String)| {
+            expected.get(name).is_some_and(|it| reason == it || reason.starts_with(&format!("{it}: ")))
+        };
         assert!(
             red.failed.len() == findings.len() && red.failed.iter().all(is_expected),
             "{expected:?}\n{}",
@@ -239,6 +244,21 @@ impl Workplace {
         assert!(green.failed.iter().all(|(_, reason)| Some(reason.as_str()) == rejection), "{}", green.output);
         let passing = expected.into_keys().filter(|name| green.failed.iter().all(|(failed, _)| failed != name));
         assert_eq!(green.passed, passing.collect::<Vec<_>>(), "{}", green.output);
+    }
+}
+
+/// What forge reports for a test without an assertion, which fails as the finding's last call does.
+fn forge_reason(finding: &Finding) -> String {
+    let mut last = None;
+    let harness = &finding.harness;
+    harness.run(&mut harness.executor(), &finding.sequence, |step| last = Some(step.outcome.output.clone()));
+    match &last.unwrap()[..] {
+        [0x4e, 0x48, 0x7b, 0x71, .., 0x01] => "panic: assertion failed (0x01)".to_owned(),
+        [0x08, 0xc3, 0x79, 0xa0, data @ ..] => {
+            DynSolType::String.abi_decode(data).unwrap().as_str().unwrap().to_owned()
+        }
+        [] => "EvmError: Revert".to_owned(),
+        other => panic!("add forge's reason for {other:02x?}"),
     }
 }
 

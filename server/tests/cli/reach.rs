@@ -49,7 +49,7 @@ const RELAY: &str = "contract Relay { uint sent; constructor() { require(block.c
 
 #[test]
 fn a_set_up_without_tests_is_a_world() {
-    let test = "contract Base { Relay relay; function setUp() public { vm.chainId(8_453); relay = new Relay(); } }";
+    let test = "contract Base { Relay relay; function setUp() public { vm.chainId(8453); relay = new Relay(); } }";
     let report = fuzz(&project(RELAY, test), "--executions=2000");
     assert_eq!(oracles(&report), ["assertion"]);
     let contracts =
@@ -65,7 +65,7 @@ fn a_configured_chain_id_holds_in_the_run_and_in_the_regression_test() {
     assert_eq!(oracles(&report), ["assertion"]);
     project.write("finding.json", &report["findings"][0].to_string());
     run(&project, "test finding.json --out test/Found.t.sol");
-    assert!(std::fs::read_to_string(project.path("test/Found.t.sol")).unwrap().contains("vm.chainId(8_453);"));
+    assert!(std::fs::read_to_string(project.path("test/Found.t.sol")).unwrap().contains("vm.chainId(8453);"));
 }
 
 #[test]

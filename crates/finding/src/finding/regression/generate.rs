@@ -76,14 +76,22 @@ impl TestFiles {
     ///
     /// If a test cannot see the bug, or the file cannot take one.
     pub fn drafts(&self, finding: &Finding, project: &Project) -> Result<Vec<GeneratedTest>, RegressionError> {
-        let (whole, target) = (Plan::new(finding)?, self.target(Some(finding), project));
-        let shrunk = whole.shrunk(project);
-        let mut drafts = vec![self.placed(&shrunk.as_ref().unwrap_or(&whole).draft(target)?)?];
-        for target in [target, Target { imports_types: false, uses_framework: false, ..target }] {
-            let draft = whole.draft(target).and_then(|it| self.placed(&it));
-            drafts.extend(draft.ok().filter(|it| !drafts.contains(it)));
-        }
+        let mut drafts = Vec::from_iter(self.in_each_style(finding, project)?.into_iter().flatten());
+        drafts.dedup();
         Ok(drafts.iter().find(|it| it.changes.is_empty()).cloned().map_or(drafts, |present| vec![present]))
+    }
+
+    /// The three [`drafts`](Self::drafts), as far as they can be written.
+    fn in_each_style(
+        &self,
+        finding: &Finding,
+        project: &Project,
+    ) -> Result<[Option<GeneratedTest>; 3], RegressionError> {
+        let (whole, target) = (Plan::new(finding)?, self.target(Some(finding), project));
+        let shrunk = self.placed(&whole.shrunk(project).as_ref().unwrap_or(&whole).draft(target)?)?;
+        let [typed, plain] = [target, Target { imports_types: false, uses_framework: false, ..target }]
+            .map(|target| whole.draft(target).and_then(|it| self.placed(&it)).ok());
+        Ok([Some(shrunk), typed, plain])
     }
 
     fn target<'a>(&'a self, finding: Option<&Finding>, project: &'a Project) -> Target<'a> {
@@ -140,17 +148,17 @@ impl TestFiles {
         project: &Project,
         compiler: &mut Compiler,
     ) -> Result<(GeneratedTest, Verified), VerifyError> {
-        // Imports do not resolve from a file outside the project, so the same drafts are verified at its root.
-        let at_root = match self.path.starts_with(&project.root) {
-            true => Vec::new(),
-            false => {
-                let inside = Self::read(&project.root.join(OUTSIDE), project, |_| Ok::<_, VerifyError>(None))?;
-                inside.drafts(finding, project).map_err(|error| VerifyError::OtherFailure(error.to_string()))?
-            }
-        };
+        // Imports do not resolve from a file outside the project, so each draft's twin at its root is verified.
+        let mut twins = Vec::new();
+        if !self.path.starts_with(&project.root) {
+            let inside = Self::read(&project.root.join(OUTSIDE), project, |_| Ok::<_, VerifyError>(None))?;
+            let styles = [self, &inside].map(|files| files.in_each_style(finding, project));
+            let [outside, inside] = styles.map(|it| it.map_err(|error| VerifyError::OtherFailure(error.to_string())));
+            twins.extend(outside?.into_iter().zip(inside?).filter_map(|(outside, inside)| outside.zip(inside)));
+        }
         let mut error = VerifyError::Green;
-        for (at, draft) in drafts.into_iter().enumerate() {
-            let checked = at_root.get(at).unwrap_or(&draft);
+        for draft in drafts {
+            let checked = twins.iter().find(|(outside, _)| *outside == draft).map_or(&draft, |(_, inside)| inside);
             let mut files = Vec::from_iter(checked.changes.iter().map(|it| (&*it.path, &*it.after)));
             // An unsaved support file is not on disk.
             files.extend(self.support.as_deref().filter(|_| files.len() == 1).map(|text| (&*self.support_path, text)));

@@ -208,12 +208,12 @@ fn reads(contract: &str, StoredRead { slot, list, word, compared }: StoredRead) 
     let store = |slot, word| simple!("vm.store({contract}, {}, {})", bytes32(slot), bytes32(word));
     let mut before = vec![Statement::comment("Storage as the previous version left it.")];
     before.extend(list.map(|list| store(list, U256::ONE)).into_iter().chain([store(slot, word)]));
-    let (again, expected) = match compared {
-        Compared::With(other) => {
-            (Some(vec![simple!("bytes memory first = output"), store(slot, other)]), "first".into())
+    let (again, mut after) = match compared {
+        Compared::With(other) => (Some(vec![simple!("bytes memory expected = output"), store(slot, other)]), vec![]),
+        Compared::Output(word) => {
+            (None, vec![simple!("bytes memory expected = abi.encode(uint256({}))", number(word))])
         }
-        Compared::Output(word) => (None, format!("abi.encode(uint256({}))", number(word))),
     };
-    let after = vec![Statement::Assert(Claim::SameBytes("output".into(), expected))];
+    after.push(Statement::Assert(Claim::SameBytes("output".into(), "expected".into())));
     Check { before, ending: Ending::Captured { success: false, output: true }, again, after, ..Check::default() }
 }

@@ -16,6 +16,7 @@ contract Attacker {
     function callBack(address target, uint256 value, bytes memory data) public {
         callbacks.push(Callback(target, value, data, false));
         pending++;
+        hasSucceeded = false;
     }
 
     function readInCallback(address target, bytes memory data) external {

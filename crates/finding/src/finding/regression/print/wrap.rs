@@ -22,7 +22,7 @@ pub(crate) fn statement(column: usize, code: &str) -> Vec<String> {
     };
     // Operators are broken by rules that this does not follow.
     match lines.iter().any(|it| column + it.len() > WIDTH && !is_literal(it.trim().trim_end_matches([',', ';']))) {
-        true => vec!["// forgefmt: disable-next-line".to_owned(), format!("{code};")],
+        true => vec![format!("{code}; // forgefmt: disable-line")],
         false => lines,
     }
 }

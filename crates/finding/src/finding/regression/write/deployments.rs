@@ -131,7 +131,7 @@ impl Writer<'_> {
             }
             Place::Fixed(_) | Place::Anywhere => {}
         }
-        let typed = (!matches!(place, Place::Fixed(_))).then(|| self.typed_creation(deployment)).flatten();
+        let typed = (!matches!(place, Place::Fixed(_))).then(|| self.typed_creation(deployment, replayed)).flatten();
         let creation = typed.unwrap_or_else(|| self.untyped_creation(deployment, place));
         step.act = self.take_statements();
         step.prank = self.prank(deployment.sender, replayed);
@@ -177,7 +177,7 @@ impl Writer<'_> {
     }
 
     /// The deployment with `new`; `None` if the test cannot name the contract.
-    fn typed_creation(&self, deployment: &Deployment) -> Option<Creation> {
+    fn typed_creation(&self, deployment: &Deployment, replayed: &ReplayedStep) -> Option<Creation> {
         let (id, instance) = (deployment.instance, self.harness.calls.instance(deployment.instance));
         let (name, is_proxy) = (&self.names[&id], matches!(instance.origin, Origin::Proxy(_)));
         let needs_itself = deployment.encoded_arguments().windows(20).any(|it| it == instance.address.as_slice());
@@ -191,8 +191,12 @@ impl Writer<'_> {
             let parameters =
                 self.harness.deployed_contract(id).and_then(|it| self.harness.build.contract(it).abi.constructor());
             let parameters = Vec::from_iter(parameters.iter().flat_map(|it| &it.inputs).map(|it| it.name.as_str()));
-            let new =
-                format!("new {contract}{}({})", options(deployment.value, None), labelled(&parameters, &arguments));
+            // Names tell several arguments apart, and show the user which one to correct.
+            let arguments = match parameters.len() > 1 || !replayed.succeeded {
+                true => labelled(&parameters, &arguments),
+                false => arguments.join(", "),
+            };
+            let new = format!("new {contract}{}({arguments})", options(deployment.value, None));
             let (ty, value) = types.convert(Some(id), &new, Some(&contract));
             Some(Creation { ty, value, attempt: Form::Typed(new) })
         })
@@ -295,9 +299,9 @@ fn with_arguments(code: String, arguments: Option<&str>) -> String {
     }
 }
 
-/// Arguments with the names of their parameters, if there are several and each has one.
+/// Arguments with the names of their parameters, if each has one.
 fn labelled(parameters: &[&str], arguments: &[String]) -> String {
-    if parameters.len() < 2 || parameters.len() != arguments.len() || parameters.contains(&"") {
+    if parameters.is_empty() || parameters.len() != arguments.len() || parameters.contains(&"") {
         return arguments.join(", ");
     }
     let pairs = Vec::from_iter(parameters.iter().zip(arguments).map(|(name, value)| format!("{name}: {value}")));

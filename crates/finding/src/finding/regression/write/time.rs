@@ -29,7 +29,9 @@ impl Writer<'_> {
             (self.needs.start_block, "roll", genesis.moment().number, forge.number),
         ];
         let needed = settings.into_iter().filter(|(is_needed, _, value, default)| *is_needed && value != default);
-        needed.map(|(_, cheatcode, value, _)| simple!("vm.{cheatcode}({})", number(value))).collect()
+        // A chain id is a name, which is known by its digits.
+        let literal = |cheatcode, value: u64| if cheatcode == "chainId" { value.to_string() } else { number(value) };
+        needed.map(|(_, cheatcode, value, _)| simple!("vm.{cheatcode}({})", literal(cheatcode, value))).collect()
     }
 
     /// Moves from one block to another. In a loop, these are the blocks of its last round.
