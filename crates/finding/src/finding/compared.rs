@@ -38,8 +38,14 @@ impl Comparison {
     pub fn told(&self) -> Option<String> {
         let Self { values, operator } = self;
         let shorts: Vec<String> = values.iter().map(|side| short(&side.value)).collect();
-        let operands =
-            values.iter().zip(&shorts).filter(|(side, short)| ![*short, &side.value].contains(&&side.expression));
+        let is_number = |it: &str| {
+            it.starts_with(|it: char| it.is_ascii_digit())
+                && it.chars().all(|it| it.is_alphanumeric() || "._".contains(it))
+        };
+        let operands = values
+            .iter()
+            .zip(&shorts)
+            .filter(|(side, short)| ![*short, &side.value].contains(&&side.expression) && !is_number(&side.expression));
         let operands: Vec<String> = operands.map(|(side, short)| format!("`{}` is {short}", side.expression)).collect();
         match (operator, &shorts[..]) {
             (Some(operator), [left, right]) if operands.is_empty() => Some(format!("`{left} {operator} {right}`")),

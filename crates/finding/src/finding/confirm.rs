@@ -3,6 +3,7 @@
 use super::{
     call_site::call_site,
     compared::compared,
+    empty_hook::empty_hook,
     explain::because,
     failing_check::failing_check,
     identity,
@@ -23,9 +24,11 @@ use crate::{
     evm::{BlockSet, BlockVisit, Executor},
     harness::{Checkpoints, Harness},
     input::{Sequence, SetupStep},
+    oracle::is_attack,
     oracle::{Cause, OracleSet, Violation, function_place},
     project::Level,
     witness::Witness,
+    world::PROXY_SLOTS,
 };
 use std::{collections::BTreeSet, ops::ControlFlow, sync::Arc};
 
@@ -233,14 +236,21 @@ fn describe_as_it_is(
     let last = last.map(|(transaction, (before, start))| LastCall { transaction, before, start });
     let witness = oracles.triage(&violation, harness, &sequence, last).violation().ok_or(Unproven::NotClaimed)?;
     let witness = executed.qualify(harness, Witness { fork, ..witness });
+    let attack = sequence.transactions.last().filter(|_| is_attack(violation.oracle) && witness.culprit.is_none());
+    let attack = attack.filter(|_| witness.blame.as_ref().is_none_or(|it| it.fault + 1 == sequence.transactions.len()));
+    let (hook, culprit) = attack.and_then(|call| empty_hook(harness, call)).unzip();
+    let witness = Witness { culprit: witness.culprit.or(culprit), ..witness };
     let blame = witness.blame.as_ref();
     let faulty = blame
         .zip(witness.sequence.as_ref())
         .and_then(|(it, calls)| Some(function_place(harness, calls.get(it.fault)?.call)));
-    let call_site = faulty.or_else(|| call_site(harness, executor.observation(), violation.place));
+    let call_site = hook.or(faulty).or_else(|| call_site(harness, executor.observation(), violation.place));
     let place = call_site.unwrap_or(violation.place);
     let source = harness.build.source(place.source);
     let what = blame.map_or_else(|| title_of_cause(harness, violation.cause), |it| it.title.to_owned());
+    let mut writes = passed.last().into_iter().flat_map(|(.., writes)| writes);
+    let upgrades = hook.is_some() && writes.any(|it| it.slot == PROXY_SLOTS[0]);
+    let what = if upgrades { "anyone can upgrade the contract".to_owned() } else { what };
     let annotation = witness.annotation.as_ref();
     let what = annotation.and_then(|it| super::annotation::title(it, harness)).unwrap_or(what);
     let comparison = annotation.map_or_else(

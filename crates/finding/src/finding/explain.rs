@@ -11,10 +11,10 @@ use crate::{
     harness::Harness,
     input::{InstanceId, brief::short, print::amount},
     oracle::{Expected, Grounds, Moved, Mover, OutOfOrder, Share},
-    witness::Witness,
+    witness::{Culprit, Witness},
     world::{Account, World},
 };
-use alloy_primitives::Address;
+use alloy_primitives::{Address, U256};
 
 /// The explanation. Reports put the values of the failed comparison before it, if they are known.
 pub(super) fn because(harness: &Harness, witness: &Witness, comparison: &Comparison) -> String {
@@ -25,6 +25,7 @@ pub(super) fn because(harness: &Harness, witness: &Witness, comparison: &Compari
         .filter(|_| matches!(witness.values, Grounds::Always(_) | Grounds::Taken { .. }));
     let mut sentences = Vec::from_iter(proof.and_then(|proof| divergence::describe(harness, proof)));
     sentences.extend(witness.blame.iter().map(|blame| blame.loss.clone()));
+    sentences.extend(witness.culprit.as_ref().and_then(|it| describe_culprit(harness, it)));
     sentences.push(describe_grounds(harness, &witness.values, comparison));
     sentences.extend(witness.annotation.as_ref().and_then(|it| super::annotation::parts(it, harness)));
     if matches!(witness.values, Grounds::Wraps(_)) && witness.caveats.is_empty() {
@@ -39,6 +40,19 @@ pub(super) fn because(harness: &Harness, witness: &Witness, comparison: &Compari
     sentences.extend(caveats.map(|(level, reason)| format!("Reported as {level}: {reason}.")));
     sentences.extend(witness.fork.iter().map(|block| format!("Found on a fork of {block}.")));
     sentences.join(" ")
+}
+
+/// `None` for a slot without a name.
+fn describe_culprit(harness: &Harness, culprit: &Culprit) -> Option<String> {
+    match culprit {
+        Culprit::EmptyHook { hook, caller } => Some(format!("`{hook}` is empty, so anyone can call `{caller}`.")),
+        Culprit::UnresetSlot { account, slot, preimages } => {
+            let layout = harness.calls.instance(harness.calls.at(*account)?).layout.as_deref();
+            let slots = Slots { layout, preimages, name: &|address| story::name(harness, address) };
+            let [(variable, _)] = &slots.values(*slot, U256::ZERO)[..] else { return None };
+            Some(format!("The call pays `{variable}`, and does not reset it."))
+        }
+    }
 }
 
 fn describe_grounds(harness: &Harness, grounds: &Grounds, comparison: &Comparison) -> String {
@@ -71,18 +85,19 @@ fn describe_grounds(harness: &Harness, grounds: &Grounds, comparison: &Compariso
         ),
         Grounds::OutOfOrder(found) => out_of_order(harness, found),
         Grounds::Taken { share, only_first, .. } => {
-let attacker = if *only_first { "The first unprivileged account to call" } else { "Any unprivileged account" };
-let why = match share {
-Share::Chosen => "chooses the amount",
-Share::BeyondStake => "chooses its profit, without risk or delay",
-Share::All => "takes more when others deposit more",
-Share::OfAnother => "takes what belongs to another account",
-Share::EachTime => "is paid again each time it repeats the call",
-Share::EachRound => "profits again each time it repeats its calls",
-};
-format!("{attacker} can do this, and {why}.")
-}
-Grounds::Tricked { taken, tricked } => {
+            let attacker =
+                if *only_first { "The first unprivileged account to call" } else { "Any unprivileged account" };
+            let why = match share {
+                Share::Chosen => "chooses the amount",
+                Share::BeyondStake => "chooses its profit, without risk or delay",
+                Share::All => "takes more when others deposit more",
+                Share::OfAnother => "takes what belongs to another account",
+                Share::EachTime => "is paid again each time it repeats the call",
+                Share::EachRound => "profits again each time it repeats its calls",
+            };
+            format!("{attacker} can do this, and {why}.")
+        }
+        Grounds::Tricked { taken, tricked } => {
             let victim = account_name(harness, *tricked);
             format!(
                 "If {victim} calls an attacker's contract, that contract can make this call and receive {}. With \
@@ -156,7 +171,7 @@ fn broken(harness: &Harness, expected: Expected, ended: &Outcome) -> String {
     match (&ended.status, expected) {
         (Status::Success, Expected::Success) => "It records a failed assertion.".to_owned(),
         (Status::Success, Expected::True) => "It returns false.".to_owned(),
-        (Status::Success, Expected::Revert) => "It has to revert, but succeeds.".to_owned(),
+        (Status::Success, Expected::Revert) => "It must revert, but succeeds.".to_owned(),
         (Status::Revert, _) if ended.output.is_empty() => "It reverts without a reason.".to_owned(),
         _ => unexpected_error(harness, ended).unwrap_or_else(|| format!("It ends with {}.", ending(harness, ended))),
     }

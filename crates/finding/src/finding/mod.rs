@@ -9,6 +9,7 @@ mod confirm;
 mod decided;
 mod distinct;
 mod divergence;
+mod empty_hook;
 mod escape;
 mod explain;
 mod failing_check;
@@ -73,7 +74,7 @@ pub use saved::{FindingError, Saved};
 pub use shrink::{Shrinker, shrink};
 pub use story::{Change, Step, Story, tell, told_setup_calls};
 pub use story::{ending, format_call};
-pub use trace::trace;
+pub use trace::{trace, trace_of_calls};
 pub use turning_point::TurningPoint;
 pub use upgrade::{LAST_COMMIT, LayoutChecks, upgrade_findings};
 #[doc(hidden)]

@@ -13,9 +13,9 @@ use crate::{
     evm::BlockSet,
     harness::{Harness, WorldSource},
     input::Sequence,
-    oracle::{OracleMeta, Place, StoredRead, Violation, is_layout_change},
+    oracle::{OracleMeta, Place, StoredRead, Violation, contract_place, is_layout_change},
     project::{Config, Level},
-    witness::{Assumption, Witness},
+    witness::{Assumption, Culprit, Witness},
 };
 use std::{
     path::PathBuf,
@@ -203,7 +203,10 @@ impl Finding {
     fn judged_by(&self, config: &Config) -> (Level, Option<Ignored>) {
         let (build, violation) = (&self.harness.build, &self.violation);
         let level = config.level_at(violation.oracle, &self.own_place().names(build)).max(self.most);
-        let mut places = std::iter::once(violation.place).chain(self.call_site);
+        // Suppressions of earlier releases stand at the contract's name, where the finding of a hook was shown.
+        let is_at_hook = matches!(self.witness.culprit, Some(Culprit::EmptyHook { .. }));
+        let contract = is_at_hook.then(|| contract_place(&self.harness));
+        let mut places = std::iter::once(violation.place).chain(self.call_site).chain(contract);
         (
             level,
             places.find_map(|place| ignore::ignored(build, &Violation { place, ..*violation }, ignore::rules(config))),
@@ -227,7 +230,10 @@ impl Finding {
     }
 
     fn for_information(self, reason: &str) -> Self {
-        let because = format!("{} It is for information, {reason}; name it in `include` if it is not.", self.because);
+        let because = format!(
+            "{} Reported as information, {reason}; add its file to `include` if it is production code.",
+            self.because
+        );
         Self { most: self.most.max(Level::Information), because, ..self }
     }
 

@@ -1,7 +1,7 @@
 //! Names of storage slots, from the contract's layout and from the hashes that a run computed for mappings and arrays. A
 //! slot without a known name is shown by its number.
 
-use crate::{evm::Preimage, input::brief::short, witness::sentinel::sentinel_near};
+use crate::{evm::Preimage, input::brief::short, witness::sentinel::sentinel_near, world::PROXY_SLOTS};
 use alloy_primitives::{Address, B256, U256};
 use foundry_compilers::artifacts::{Storage, StorageLayout, StorageType};
 use serde_json::Value;
@@ -39,9 +39,9 @@ impl Slots<'_> {
             }
         }
         if changes.is_empty() {
-            let remark = if slot == sentinel_near(slot) { " (any other would do)" } else { "" };
-            let [before, after] = [before, after].map(|word| short(&number(word)));
-            changes.push((format!("slot {slot:#x}{remark}"), before, after));
+            let remark = if slot == sentinel_near(slot) { " (any slot would do)" } else { "" };
+            let [(name, before), (_, after)] = [before, after].map(|word| self.undeclared(slot, word));
+            changes.push((format!("{name}{remark}"), before, after));
         }
         changes
     }
@@ -53,7 +53,15 @@ impl Slots<'_> {
             Some((variable.name, value))
         };
         let held: Vec<_> = self.variables(slot).into_iter().filter_map(shown).collect();
-        if held.is_empty() { vec![(format!("slot {slot:#x}"), short(&number(word)))] } else { held }
+        if held.is_empty() { vec![self.undeclared(slot, word)] } else { held }
+    }
+
+    /// The name and the value of a slot that no variable declares.
+    fn undeclared(&self, slot: U256, word: U256) -> (String, String) {
+        match PROXY_SLOTS.iter().zip(["implementation", "admin", "beacon"]).find(|(it, _)| **it == slot) {
+            Some((_, role)) => (format!("ERC-1967 {role}"), self.word("t_address", word)),
+            None => (format!("slot {slot:#x}"), short(&number(word))),
+        }
     }
 
     /// Each variable in a slot, with its raw and its formatted value.

@@ -438,14 +438,13 @@ pub(super) fn creation(harness: &Harness, deployment: &Deployment, name: &dyn Fn
     } else {
         format!("{{value: {}}}", short(&amount(deployment.value)))
     };
+    let deployed = harness.deployed_contract(deployment.instance).map(|id| &harness.build.contract(id).name);
     let kind = match instance.origin {
         Origin::Deployed | Origin::Created | Origin::SetUp => String::new(),
         Origin::StandIn => " (a stand-in)".to_owned(),
-        Origin::Proxy(implementation) => {
-            format!(" (a proxy of {})", harness.calls.instance(implementation).name)
-        }
+        Origin::Proxy(_) if deployed.is_none() => " (behind a proxy)".to_owned(),
+        Origin::Proxy(_) => format!(" (a proxy of {})", instance.contract),
     };
-    let deployed = harness.deployed_contract(deployment.instance).map(|id| &harness.build.contract(id).name);
     format!("new {}{value}({}){kind}", deployed.unwrap_or(&instance.contract), arguments.join(", "))
 }
 

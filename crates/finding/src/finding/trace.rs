@@ -51,6 +51,16 @@ impl Finding {
 
 /// The trace of a sequence in a world, as lines of plain text.
 pub fn trace(harness: &Harness, sequence: &Sequence) -> String {
+    trace_from(harness, sequence, 0)
+}
+
+/// Like [`trace`], with only a line and the `console.log` for each setup step that precedes a call.
+pub fn trace_of_calls(harness: &Harness, sequence: &Sequence) -> String {
+    trace_from(harness, sequence, if sequence.transactions.is_empty() { 0 } else { sequence.setup.steps().len() })
+}
+
+/// A trace that omits the inner calls of the steps before the one with index `first`.
+fn trace_from(harness: &Harness, sequence: &Sequence, first: usize) -> String {
     let mut executor = harness.executor();
     executor.set_detailed(true);
     let signatures = Signatures::of(&harness.build);
@@ -64,7 +74,8 @@ pub fn trace(harness: &Harness, sequence: &Sequence) -> String {
         let observation = step.executor.observation();
         let formatter =
             TraceFormatter { harness, signatures: &signatures, created: &created, preimages: &preimages, names: &name };
-        let trace_lines = formatter.call_lines(&observation.calls, step.before);
+        let trace_lines =
+            if number > first { formatter.call_lines(&observation.calls, step.before) } else { Vec::new() };
         let _ = writeln!(text, "{number}. {}", headline(harness, step, &name));
         let more = trace_lines.len().saturating_sub(MAX_LINES);
         trace_lines.iter().take(MAX_LINES).for_each(|line| {

@@ -57,7 +57,7 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Judgem
             Law::Succeeds,
             "anyone can make this function run out of gas",
             loss,
-            "Work through the list in parts.",
+            "Process the list in batches.",
         );
         Some(Violated(
             Witness { law: None, ..exploit }.lowered("that many calls were not run, and the code may limit them"),

@@ -32,6 +32,7 @@ pub fn function_place(harness: &Harness, call: CallId) -> Place {
     Place { source, span: Span { start: span.start, end: span.start + length }, kind: PlaceKind::Span }
 }
 
-pub(super) fn contract_place(harness: &Harness) -> Place {
+/// The name of the fuzzed contract.
+pub fn contract_place(harness: &Harness) -> Place {
     Place { source: harness.compiled().source, span: harness.build.name_span(harness.contract), kind: PlaceKind::Span }
 }

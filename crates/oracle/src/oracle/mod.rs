@@ -47,12 +47,12 @@ mod weight;
 pub use self::{
     annotation::ANNOTATION,
     blocked_exit::samples_panics,
-    entry::function_place,
+    entry::{contract_place, function_place},
     intent::is_harness,
     layout_change::{LAYOUT_CHANGE, is_layout_change, layout_change, proxy_overlap},
     layout_collision::LAYOUT_COLLISION,
     place::{Located, MergedCode, TracedFrames},
-    set::{SAMPLED, fails_tests, is_stated, is_unauthorised},
+    set::{SAMPLED, fails_tests, is_attack, is_stated, is_unauthorised},
     token_standard::checks_conformance,
 };
 pub use self::{

@@ -5,6 +5,7 @@ mod annotation;
 mod assumption;
 mod checked;
 mod counterfactual;
+mod culprit;
 mod evidence;
 mod getter;
 mod model;
@@ -24,3 +25,4 @@ pub use self::{
     },
     violation::{Cause, Place, PlaceKind, Violation},
 };
+pub use culprit::Culprit;

@@ -4,6 +4,7 @@ use super::{
     annotation::BrokenAnnotation,
     assumption::Assumption,
     counterfactual::Counterfactual,
+    culprit::Culprit,
     evidence::{Evidence, Expected, Replay},
     values::Grounds,
 };
@@ -26,6 +27,7 @@ pub struct Witness {
     pub annotation: Option<BrokenAnnotation>,
     pub values: Grounds,
     pub blame: Option<Blame>,
+    pub culprit: Option<Culprit>,
     /// Whether the same calls are safe without reentrancy.
     pub needs_callback: bool,
     /// The highest level, before the caveats.
@@ -71,6 +73,7 @@ impl Default for Witness {
             annotation: None,
             values: Grounds::Always(""),
             blame: None,
+            culprit: None,
             needs_callback: false,
             level: Level::Error,
             caveats: Vec::new(),

@@ -18,7 +18,7 @@ use crate::{
     finding::model::Finding,
     harness::Harness,
     input::{Sequence, SetupStep},
-    oracle::{Cause, Evidence, Expected, is_stated},
+    oracle::{Cause, Evidence, Expected, is_attack, is_stated},
     project::Project,
     world::users,
 };
@@ -224,14 +224,10 @@ impl<'a> Plan<'a> {
             return None;
         };
         let account = last.reaction.as_ref().map_or(last.sender, |it| it.account);
-        let is_attack = last.reaction.is_some() || ATTACKS.contains(&finding.violation.oracle);
+        let is_attack = last.reaction.is_some() || is_attack(finding.violation.oracle);
         Some(account).filter(|it| is_attack && users().any(|user| user == *it))
     }
 }
-
-/// The oracles whose last call is the attacker's.
-const ATTACKS: [&str; 7] =
-    ["access-control", "arbitrary-write", "delegatecall", "ether-theft", "profit", "self-destruct", "signature-replay"];
 
 fn is_exploit(finding: &Finding) -> bool {
     matches!(finding.violation.cause, Cause::Other(_)) && !is_stated(finding.violation.oracle)
@@ -276,7 +272,7 @@ fn name(finding: &Finding, evidence: Evidence) -> String {
         ("property", ..) => "holds",
         ("assertion" | "compiler-check", ..) => "doesNotPanic",
         ("token-standard", ..) => "followsStandard",
-        (oracle, Some(Law::Reverts), _) if ATTACKS.contains(&oracle) => "revertsForAttacker",
+        (oracle, Some(Law::Reverts), _) if is_attack(oracle) => "revertsForAttacker",
         (_, Some(Law::Reverts), _) | (.., Evidence::Unnoticed(_) | Evidence::Broken(Expected::Revert)) => "reverts",
         (_, Some(Law::Succeeds | Law::SurvivesGift(_)), _) | (.., Evidence::Refused) => "succeeds",
         (.., Evidence::Reverts(_) | Evidence::RevertsInside(_) | Evidence::Burns | Evidence::Logs) => "doesNotPanic",

@@ -8,6 +8,7 @@ use crate::{
         numbers,
     },
     experiment::{
+        Asset,
         Intervention::{self, Drop, Repeat, Replace},
         Law, OUTSIDER, Override, Run, Scenario, Select, Term, map_accounts,
     },
@@ -16,9 +17,10 @@ use crate::{
         caveats::has_unseen_payment,
         judgement::{HELD, Judgement, judged},
     },
-    witness::{Checked::Violated, Witness},
+    witness::{Checked::Violated, Culprit, Witness},
 };
 use alloy_primitives::{Address, U256};
+use std::collections::BTreeSet;
 
 /// The last call repeats the previous call and pays again. The amount is owed to the recipient, not chosen by the
 /// caller, and storage does not record the payout.
@@ -85,16 +87,29 @@ pub(crate) fn endless_claim(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement
             lab.name(recipient),
             asset.text(lab.harness, due)
         );
-        (is_open || recipient == call.sender && (has_stake || is_allotted)).then(|| {
-            Violated(Witness::new(
-                scenario.clone(),
-                law,
-                "a claim can be repeated",
-                loss,
-                "Deduct the claim before paying it.",
-            ))
-        })
+        (is_open || recipient == call.sender && (has_stake || is_allotted)).then_some(())?;
+        let (title, remedy) = ("a claim can be repeated", "Deduct the claim before paying it.");
+        let culprit = unreset_slot(lab, &run, (recipient, contract), (asset, due));
+        Some(Violated(Witness { culprit, ..Witness::new(scenario.clone(), law, title, loss, remedy) }))
     })
+}
+
+/// The recipient's only entry that still holds the amount after its payout, and without which nothing is paid.
+fn unreset_slot(
+    lab: &mut Lab<'_>,
+    run: &Run,
+    (recipient, account): (Address, Address),
+    (asset, due): (Asset, U256),
+) -> Option<Culprit> {
+    let entries = BTreeSet::from_iter(account_storage::keys(recipient, &run.preimages));
+    let stops_payout = |slot: &U256| {
+        let erased = Intervention::Override(0, Override::Store(account, *slot, U256::ZERO));
+        let erased = lab.success(&run.last().scenario(), &[erased]);
+        erased.is_none_or(|it| lab.runner.ledger(it.last()).taken(asset, &[recipient]).is_zero())
+    };
+    let owed = entries.into_iter().filter(|slot| run.end().slot(account, *slot) == due);
+    let [slot] = Vec::from_iter(owed.filter(stops_payout))[..] else { return None };
+    Some(Culprit::UnresetSlot { account, slot, preimages: run.preimages.clone() })
 }
 
 /// The last call passes a duplicate array entry. It pays more than two separate calls do, but records only one claim.
