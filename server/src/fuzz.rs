@@ -88,6 +88,8 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     let mut left: u64 = prepared.iter().map(|prepared| prepared.contracts).sum();
     if left == 0 && report.errors.is_empty() && report.targeted {
         output::note("no line with code differs from git HEAD: nothing to fuzz");
+    } else if let Some(regex) = arguments.match_test.as_ref().filter(|_| left == 0 && report.errors.is_empty()) {
+        bail!("--match-test {regex}: no test matches; check the spelling, --contract and the filters in foundry.toml");
     } else if left == 0 && report.errors.is_empty() {
         let places = roots.iter().map(|root| root.display().to_string()).collect::<Vec<_>>().join(", ");
         let why = if prepared.iter().any(Prepared::has_only_parts) {

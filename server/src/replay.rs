@@ -48,7 +48,7 @@ pub(crate) struct Arguments {
 pub(crate) struct TestArguments {
     /// A finding, or a folder that `bellwether fuzz` wrote with `--findings`, `--corpus` or `--join`
     #[arg(value_name = "FINDING.json|DIR")]
-    file: PathBuf,
+    file: Option<PathBuf>,
     /// The project's folder [default: the one that the finding names, if it is below the current folder]
     #[arg(long, value_name = "DIR")]
     project: Option<PathBuf>,
@@ -124,7 +124,7 @@ impl Replayed {
         let build = Arc::new(Compiler::new(&cache, &project.root, trusted).build(&project));
         if let Some(file) = saved.files().find(|file| build.failed.contains(*file)) {
             let why = build.diagnostics.first().map_or("", |diagnostic| diagnostic.message.as_str());
-            bail!("{file} does not compile: {why}; repair it and replay again");
+            bail!("{file} does not compile: {why}; fix it and replay again");
         }
         let is_gone = |error: FindingError| {
             anyhow!(
@@ -240,7 +240,12 @@ fn project_of(saved: &Saved, file: &Path, given: Option<&Path>, trusted: bool) -
 
 /// Writes the regression test of a saved finding, or of each one in a folder.
 pub(crate) fn write_test(arguments: &TestArguments) -> Result<ExitCode> {
-    let named = &arguments.file;
+    let Some(named) = arguments.file.as_ref().filter(|it| it.exists() || it.extension().is_some()) else {
+        bail!(
+            "`bellwether test` writes the regression test of a FINDING.json that `bellwether fuzz --findings DIR` saved; \
+             to run your own tests, use `bellwether fuzz --match-test REGEX -v`"
+        );
+    };
     if !named.is_dir() {
         let replayed = Replayed::of(named, arguments.project.as_deref(), arguments.trust, &arguments.fork)?;
         let Some(finding) = replayed.finding(named)? else {
@@ -319,7 +324,7 @@ fn write_test_of(finding: &Finding, project: &Project, out: Option<&Path>, argum
     let files = TestFiles::read(&path, project, |path| {
         user_file::read(path).map_err(|why| {
             anyhow!(
-                "{} {why}, so no test can be added to it; repair it, move it away, or name another file with --out",
+                "{} {why}, so no test can be added to it; fix it, move it away, or name another file with --out",
                 path.display()
             )
         })

@@ -25,6 +25,7 @@ mod sample;
 mod sarif;
 mod support;
 mod text;
+mod traces;
 mod unchecked;
 mod verdicts;
 
@@ -105,6 +106,8 @@ pub struct Report {
     /// The gaps that do not follow from the contracts and the errors.
     skipped: Gaps,
     causes: Vec<causes::Cause>,
+    /// The traces that the text starts with, each with its title.
+    traces: Vec<String>,
 }
 
 /// A finding, with the project that it belongs to.
@@ -165,6 +168,7 @@ impl Report {
             test_helpers: BTreeSet::new(),
             skipped: Gaps::default(),
             causes: Vec::new(),
+            traces: Vec::new(),
         }
     }
 

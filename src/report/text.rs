@@ -40,7 +40,7 @@ impl Report {
     }
 
     fn painted(&self, paint: Paint) -> String {
-        let mut text = String::new();
+        let mut text = String::from_iter(self.traces.iter().map(|trace| format!("{trace}\n")));
         self.groups().iter().for_each(|it| group(&mut text, paint, it));
         aside(&mut text, paint, self);
         let (fuzzed, not): (Vec<_>, Vec<_>) = self.contracts.iter().partition(|contract| contract.not_fuzzed.is_none());

@@ -199,6 +199,17 @@ step("the new test is live in the Testing view and in the status bar", async () 
   await editor.page.keyboard.press("Control+B");
 });
 
+step("running the one test shows its trace", async () => {
+  await editor.tab("Vault.bellwether.t.sol").click();
+  const lines = fs.readFileSync(path.join(project, "test/Vault.bellwether.t.sol"), "utf8").split("\n");
+  await editor.goToEndOf(lines.findIndex((line) => line.includes("function test_skim_doesNotPanic")) + 1);
+  await editor.command("Test: Run Test at Cursor");
+  await editor.command("Test: Show Output");
+  await editor.page.locator(".xterm-rows", { hasText: "skim() → panic 0x01" }).first().waitFor();
+  await editor.picture("5-test-output");
+  await editor.hidePanel();
+});
+
 step("forge runs the test in a terminal, and it fails", async () => {
   await editor.lens("Run with forge").click();
   await editor.terminalSays(/\[FAIL: assertion can fail\] test_skim_doesNotPanic[^]* 1 failing tests, 0 tests succeeded/);

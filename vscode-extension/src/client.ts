@@ -11,6 +11,7 @@ import type { Trace } from "./findingRequests";
 import type { Outcome } from "./generated";
 import { Session, type End, type Surface } from "./session";
 import { SECTION } from "./settings";
+import type { TestOutput } from "./tests";
 
 /** What the client needs from the extension that holds it. */
 export interface Surroundings extends Surface {
@@ -56,6 +57,11 @@ export class Client {
   /** The coverage of all files; none without a server. */
   async coverage(): Promise<FileCoverage[]> {
     return (await this.#session?.coverage()) ?? [];
+  }
+
+  /** Runs one test; undefined without a server. */
+  async runTest(id: string): Promise<TestOutput | undefined> {
+    return await this.#session?.runTest(id);
   }
 
   /** The trace of a finding; undefined without a server. */

@@ -25,7 +25,10 @@ export async function activate(context: ExtensionContext): Promise<void> {
   const item = new StatusItem();
   const gutter = new CoverageGutter(context.extensionPath);
   const situation: Situation = { status: { from: "client", state: "stopped" }, paused: false };
-  const view: TestView = new TestView(() => started.coverage());
+  const view: TestView = new TestView(
+    () => started.coverage(),
+    (id) => started.runTest(id),
+  );
   const started: Client = new Client({
     extensionFolder: context.extensionPath,
     settingKeys: declaredKeys(manifest),

@@ -31,7 +31,7 @@ import { parseLogLine } from "./log";
 import { serverEnvironment } from "./server";
 import { chosenSettings, isOurs, SECTION, settingsAt, type Settings } from "./settings";
 import { parseServerStatus, STATUS_NOTIFICATION, type ServerStatus, type Status } from "./status";
-import { parseTests, TESTS, type Test } from "./tests";
+import { parseTestOutput, parseTests, RUN_TEST, TESTS, type Test, type TestOutput } from "./tests";
 
 /** How long a server may take to go after it was told to, in milliseconds. VS Code grants an extension five seconds to end, and two of
  * them are the language client's own, for the answer to `shutdown`. */
@@ -169,6 +169,11 @@ export class Session {
   async coverage(): Promise<FileCoverage[]> {
     const files: unknown = await this.#client.sendRequest(COVERAGE, {});
     return Array.isArray(files) ? files.map(parseFileCoverage).filter((file) => file !== undefined) : [];
+  }
+
+  /** Runs one test; undefined if the server answers something else. */
+  async runTest(id: string): Promise<TestOutput | undefined> {
+    return parseTestOutput(await this.#client.sendRequest(RUN_TEST, { id }));
   }
 
   /** The trace of a finding; undefined if the server answers something else. */

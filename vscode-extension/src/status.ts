@@ -45,7 +45,7 @@ export interface Shown {
 }
 
 /** A click opens the menu (menu.ts). */
-const CLICK = "Click for what can be done.";
+const CLICK = "Click to see the commands.";
 
 /** The parameters as a `ServerStatus`, or undefined if they are none: a server of another version must not break the client. */
 export function parseServerStatus(params: unknown): ServerStatus | undefined {

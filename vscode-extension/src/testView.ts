@@ -1,7 +1,8 @@
-// VS Code's Testing view: every test with its live verdict, and what the fuzzer reached as the coverage of a run.
+// VS Code's Testing view: every test with its live verdict, the output of the tests that the user runs, and the fuzzer's coverage.
 
 import {
   commands,
+  EventEmitter,
   FileCoverage as Shown,
   Location,
   Position,
@@ -13,12 +14,13 @@ import {
   tests,
   Uri,
   window,
+  type CancellationToken,
   type Disposable,
   type TestItem,
   type TestRun,
 } from "vscode";
 import { runs, type FileCoverage } from "./coverage";
-import { haveSameVerdicts, type Place, type Test } from "./tests";
+import { contractId, haveSameVerdicts, selected, type Place, type Test, type TestOutput } from "./tests";
 
 /** VS Code's command that opens its side bar for tests. */
 const TESTING = "workbench.view.extension.test";
@@ -27,16 +29,20 @@ const COVERAGE = "What the fuzzer reached";
 export class TestView implements Disposable {
   readonly #controller = tests.createTestController("bellwether", "Bellwether");
   readonly #coverage: () => Promise<FileCoverage[]>;
+  readonly #runTest: (id: string) => Promise<TestOutput | undefined>;
+  readonly #updated = new EventEmitter<void>();
   readonly #items = new Map<string, TestItem>();
   #tests: readonly Test[] = [];
   /** The run that stays open while tests are pending, so that they show as queued. */
   #open: TestRun | undefined;
 
-  /** `coverage` gets the coverage of all files. */
-  constructor(coverage: () => Promise<FileCoverage[]>) {
+  /** `coverage` gets the coverage of all files, and `runTest` runs the test with an id. */
+  constructor(coverage: () => Promise<FileCoverage[]>, runTest: (id: string) => Promise<TestOutput | undefined>) {
     this.#coverage = coverage;
-    // Tests run all the time, so asking for a run shows the current verdicts.
-    this.#controller.createRunProfile("Live verdicts", TestRunProfileKind.Run, (request) => this.#report(request), true);
+    this.#runTest = runTest;
+    // Tests run all the time, so a run of all of them shows the current verdicts.
+    const run = (request: TestRunRequest, token: CancellationToken) => (request.include === undefined ? this.#report(request) : this.#run(request, token));
+    this.#controller.createRunProfile("Run with output", TestRunProfileKind.Run, run, true);
     const profile = this.#controller.createRunProfile(COVERAGE, TestRunProfileKind.Coverage, (request) => this.#cover(request), true);
     profile.loadDetailedCoverage = (_run, file) => Promise.resolve(details.get(file) ?? []);
   }
@@ -50,6 +56,7 @@ export class TestView implements Disposable {
       // Nothing may open or take the focus while the user types.
       this.#report(new TestRunRequest(undefined, undefined, undefined, true, true));
     }
+    this.#updated.fire();
   }
 
   /** Shows what is reached now, and opens the side bar that the view is in. */
@@ -60,6 +67,7 @@ export class TestView implements Disposable {
 
   dispose(): void {
     this.#controller.dispose();
+    this.#updated.dispose();
   }
 
   #place(list: readonly Test[]): void {
@@ -67,7 +75,7 @@ export class TestView implements Disposable {
     const known = new Map(this.#items);
     this.#items.clear();
     for (const test of list) {
-      const id = test.id.slice(0, test.id.lastIndexOf(":"));
+      const id = contractId(test);
       const item = known.get(test.id) ?? this.#controller.createTestItem(test.id, test.name, Uri.parse(test.location.uri));
       item.range = location(test.location).range;
       const contract = contracts.get(id) ?? { item: this.#controller.items.get(id) ?? this.#controller.createTestItem(id, test.contract), children: [] };
@@ -97,12 +105,55 @@ export class TestView implements Disposable {
     }
   }
 
-  #verdict(run: TestRun, test: Test): void {
+  /** Runs the chosen tests one by one, and shows their output. */
+  async #run(request: TestRunRequest, token: CancellationToken): Promise<void> {
+    const ids = (items: readonly TestItem[] | undefined) => (items ?? []).map((item) => item.id);
+    const run = this.#controller.createTestRun(request);
+    for (const test of selected(this.#tests, ids(request.include), ids(request.exclude))) {
+      const item = this.#items.get(test.id);
+      if (item === undefined || token.isCancellationRequested) {
+        continue;
+      }
+      run.started(item);
+      try {
+        const result = await this.#settled(test.id, token);
+        if (result !== undefined) {
+          const text = `${test.contract}.${test.name}: ${result.state}\n${result.output || (result.message ?? "")}\n`;
+          run.appendOutput(text.replaceAll("\n", "\r\n"), undefined, item);
+          this.#verdict(run, result);
+        }
+      } catch (error) {
+        run.errored(item, new TestMessage(error instanceof Error ? error.message : String(error)));
+      }
+    }
+    run.end();
+  }
+
+  /** A test's result once it is no longer pending, as it is after a save. Undefined if the run is cancelled first. */
+  async #settled(id: string, token: CancellationToken): Promise<TestOutput | undefined> {
+    while (!token.isCancellationRequested) {
+      const listeners: Disposable[] = [];
+      const changed = new Promise((resolve) => listeners.push(this.#updated.event(resolve), token.onCancellationRequested(resolve)));
+      try {
+        const result = await this.#runTest(id);
+        if (result?.state !== "pending") {
+          return result;
+        }
+        await changed;
+      } finally {
+        listeners.forEach((listener) => void listener.dispose());
+      }
+    }
+    return undefined;
+  }
+
+  #verdict(run: TestRun, test: Test & Partial<TestOutput>): void {
     const item = this.#items.get(test.id);
     if (item === undefined) {
       return;
     }
-    const message = new TestMessage(test.message ?? "");
+    const { message: text = "", expected, actual } = test;
+    const message = expected === undefined || actual === undefined ? new TestMessage(text) : TestMessage.diff(text, expected, actual);
     message.location = location(test.failure ?? test.location);
     switch (test.state) {
       case "passed":

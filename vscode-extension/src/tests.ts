@@ -1,6 +1,7 @@
 // The project's tests as the server sends them (`bellwether/tests`). Pure; testView.ts shows them.
 
 export const TESTS = "bellwether/tests";
+export const RUN_TEST = "bellwether/runTest";
 
 const STATES = ["failed", "notRun", "pending", "skipped", "passed"] as const;
 
@@ -26,6 +27,31 @@ export interface Test {
 export function parseTests(params: unknown): Test[] {
   const tests = field(params, "tests");
   return Array.isArray(tests) ? tests.filter(isTest) : [];
+}
+
+/** The answer to `bellwether/runTest`. */
+export interface TestOutput extends Test {
+  /** The trace, with the test's `console.log`. */
+  output: string;
+  /** The sides of a failed equality. */
+  actual?: string;
+  expected?: string;
+}
+
+/** The answer as a `TestOutput`, or undefined if it is malformed. */
+export function parseTestOutput(answer: unknown): TestOutput | undefined {
+  return isTest(answer) && typeof field(answer, "output") === "string" ? (answer as TestOutput) : undefined;
+}
+
+/** The id of a test's contract. */
+export function contractId(test: Test): string {
+  return test.id.slice(0, test.id.lastIndexOf(":"));
+}
+
+/** The tests that a run asks for, by their own ids or those of their contracts. */
+export function selected(tests: readonly Test[], include: readonly string[], exclude: readonly string[]): Test[] {
+  const isIn = (test: Test, ids: readonly string[]) => ids.includes(test.id) || ids.includes(contractId(test));
+  return tests.filter((test) => isIn(test, include) && !isIn(test, exclude));
 }
 
 function isTest(value: unknown): value is Test {

@@ -22,7 +22,7 @@ for (const [changes, text] of texts) {
 }
 
 test("tooltip: rate and findings while fuzzing", () => {
-  assert.equal(show(status({})).tooltip, "405,186 transactions per second\n2 findings\nClick for what can be done.");
+  assert.equal(show(status({})).tooltip, "405,186 transactions per second\n2 findings\nClick to see the commands.");
 });
 
 const targets: [NonNullable<ServerStatus["targets"]>, string][] = [
@@ -35,20 +35,20 @@ for (const [counts, line] of targets) {
 
 test("tooltip: no rate where nothing runs, and the server's message first", () => {
   const { tooltip, alarming } = show(status({ state: "error", findings: 1, message: "no compiler for 0.4.3" }));
-  assert.equal(tooltip, "no compiler for 0.4.3\n1 finding\nClick for what can be done.");
+  assert.equal(tooltip, "no compiler for 0.4.3\n1 finding\nClick to see the commands.");
   assert.equal(alarming, true);
 });
 
 test("without a server", () => {
   assert.deepEqual(show({ from: "client", state: "starting" }), {
     text: "bellwether: starting",
-    tooltip: "The server is starting.\nClick for what can be done.",
+    tooltip: "The server is starting.\nClick to see the commands.",
     alarming: false,
   });
   assert.equal(show({ from: "client", state: "running" }).text, "bellwether");
   assert.deepEqual(show({ from: "client", state: "stopped" }), {
     text: "bellwether: stopped",
-    tooltip: "The server is stopped.\nClick for what can be done.",
+    tooltip: "The server is stopped.\nClick to see the commands.",
     alarming: false,
   });
 });
@@ -56,7 +56,7 @@ test("without a server", () => {
 test("no server to be found: alarming, with the reason, and a click looks again", () => {
   assert.deepEqual(show({ from: "client", state: "missing", message: "none on PATH" }), {
     text: "bellwether: not found",
-    tooltip: "none on PATH\nClick for what can be done.",
+    tooltip: "none on PATH\nClick to see the commands.",
     alarming: true,
   });
 });
@@ -65,7 +65,7 @@ test("after a crash: when and why, and a click does not wait", () => {
   const crash = { from: "client", state: "restarting", why: "it was ended by SIGKILL" } as const;
   assert.deepEqual(show({ ...crash, crashes: 1, seconds: 2 }), {
     text: "bellwether: restarting in 2 s",
-    tooltip: "The server ended by itself: it was ended by SIGKILL.\nIt is started again in 2 s.\nClick for what can be done.",
+    tooltip: "The server ended by itself: it was ended by SIGKILL.\nIt is started again in 2 s.\nClick to see the commands.",
     alarming: true,
   });
   assert.match(show({ ...crash, crashes: 5, seconds: 16 }).tooltip, /SIGKILL, 5 times in a row by now\./);

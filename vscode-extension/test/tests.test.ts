@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { withoutDuplicates } from "../src/duplicates";
-import { haveSameVerdicts, parseTests, type Test } from "../src/tests";
+import { haveSameVerdicts, parseTestOutput, parseTests, selected, type Test } from "../src/tests";
 
 const at = (line: number) => ({ uri: "file:///p/A.t.sol", range: { start: { line, character: 0 }, end: { line, character: 9 } } });
 const passing: Test = { id: "A.t.sol:A:test_a()", file: "A.t.sol", contract: "A", name: "test_a", location: at(3), state: "passed" };
@@ -10,6 +10,17 @@ void test("malformed tests are left out", () => {
   const malformed = [null, { ...passing, state: "green" }, { ...passing, location: { uri: "" } }, { ...passing, failure: 1 }];
   assert.deepEqual(parseTests({ tests: [...malformed, passing] }), [passing]);
   assert.deepEqual(parseTests(null), []);
+});
+
+void test("a run has the chosen tests and those of the chosen contracts", () => {
+  const [second, other] = [{ ...passing, id: "A.t.sol:A:test_b()" }, { ...passing, id: "A.t.sol:B:test_a()" }];
+  assert.deepEqual(selected([passing, second, other], [other.id], []), [other]);
+  assert.deepEqual(selected([passing, second, other], ["A.t.sol:A"], [passing.id]), [second]);
+});
+
+void test("a result needs an output", () => {
+  assert.deepEqual(parseTestOutput({ ...passing, output: "1. setUp()" })?.output, "1. setUp()");
+  assert.equal(parseTestOutput(passing), undefined);
 });
 
 void test("a test that only moved keeps its verdict", () => {

@@ -14,7 +14,7 @@ return {
     'hardhat.config.mts',
     '.git',
   },
-  init_options = { findingCommands = true, liveTests = true },
+  init_options = { findingCommands = true, hoverOnLine = true, liveTests = true },
   capabilities = { workspace = { codeLens = { refreshSupport = true } } },
   commands = {
     ['bellwether.openTrace'] = function(command, context)

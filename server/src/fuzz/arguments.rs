@@ -65,6 +65,7 @@ Examples:
   bellwether fuzz src/Vault.sol --until-quiet            one file, until nothing new is found
   bellwether fuzz --target changed --seconds 30          what differs from the last commit
   bellwether fuzz --new-since origin/main                fail only on what this branch adds
+  bellwether fuzz --match-test test_deposit -v           one test, with its trace and console.log
   bellwether fuzz --contract Vault --oracle checked-arithmetic=warning
   bellwether fuzz --executions 100000 --workers 1 --seed 1 --format json --out result.json
   bellwether fuzz --format sarif --out bellwether.sarif --lcov lcov.info --html report.html
@@ -83,6 +84,9 @@ pub(crate) struct Arguments {
     /// Fuzz only these contracts
     #[arg(long, value_name = "NAME|FILE.sol:NAME", help_heading = WHAT)]
     pub(crate) contract: Vec<String>,
+    /// Run only the Foundry tests whose signature matches, and fuzz no other contract
+    #[arg(long, visible_alias = "mt", value_name = "REGEX", help_heading = WHAT)]
+    pub(crate) match_test: Option<String>,
     /// Reach these lines, or `changed`: what differs from git HEAD. Only contracts with code from such a line are fuzzed
     #[arg(long, value_name = "FILE:LINE[-LINE]|changed", help_heading = WHAT)]
     target: Vec<String>,
@@ -124,7 +128,7 @@ pub(crate) struct Arguments {
     pub(crate) seed: Option<u64>,
     #[arg(long, value_name = "TECHNIQUE", help = technique_help(), help_heading = HOW)]
     without: Vec<String>,
-    /// Use a configuration of the lookahead paper [default: B]
+    /// For benchmarks: how static analysis steers the search; see docs/search.md [default: B]
     #[arg(long, value_name = "A|B|C|D", help_heading = HOW)]
     lookahead_config: Option<String>,
 
@@ -174,6 +178,9 @@ pub(crate) struct Arguments {
     #[arg(long, help_heading = RESULTS)]
     pub(crate) strict: bool,
 
+    /// Show the trace of each finding, and with --match-test that of each test
+    #[arg(short, long, action = ArgAction::Count, help_heading = SHOWN)]
+    verbose: u8,
     /// Show the result only
     #[arg(long, help_heading = SHOWN)]
     quiet: bool,
@@ -192,6 +199,9 @@ impl Arguments {
         self.wanted()?;
         self.evm_version()?;
         self.config()?;
+        if self.is_verbose() && self.format != Format::Text {
+            bail!("-v needs --format text; `bellwether replay --trace` shows the trace of a saved finding");
+        }
         self.check_files()
     }
 
@@ -223,6 +233,11 @@ impl Arguments {
             })?;
         }
         Ok(())
+    }
+
+    /// Whether traces are shown. Forge's `-vvv` counts as `-v`.
+    pub(crate) fn is_verbose(&self) -> bool {
+        self.verbose > 0
     }
 
     /// Whether an output needs per-file coverage.
@@ -260,6 +275,7 @@ impl Arguments {
     pub(super) fn starts_early(&self) -> Result<bool> {
         Ok(self.executions.is_none()
             && self.contract.len() <= 1
+            && self.match_test.is_none()
             && self.until_quiet.is_none()
             && self.join.is_none()
             && self.max_cost.is_none()
@@ -334,6 +350,11 @@ impl Arguments {
         let exclude = joined(&project.config.exclude, &self.exclude);
         project.configure(Config { include, exclude, ..self.config()? });
         self.fork.configure(project);
+        if let Some(regex) = &self.match_test {
+            project
+                .match_test(regex)
+                .map_err(|why| anyhow!("--match-test {regex}: not a regular expression: {why}"))?;
+        }
         if let Some(file) = &self.harness_config {
             project.use_harness_config(file).map_err(|error| anyhow!("--harness-config {error}"))?;
         }

@@ -17,7 +17,7 @@ pub(super) fn changed(root: &Path, trusted: bool) -> Result<Vec<(PathBuf, RangeI
         "--target changed compares with the last commit; run it in a git repository with one, or name lines",
     )?;
     let tree = repository.tree(&commit, |file| file.ends_with(".sol"));
-    let committed = tree.context("--target changed: the commit cannot be read; repair that, or name lines")?.files;
+    let committed = tree.context("--target changed: the commit cannot be read; fix that, or name lines")?.files;
     let mut changed = Vec::new();
     for (file, text) in &committed {
         let path = root.join(file);

@@ -28,7 +28,7 @@ impl FromStr for CostLimit {
             Some(Self { amount, price, time })
         };
         let Some(limit) = numbers.and_then(limit) else {
-            bail!("give what may be spent and what an hour of this machine costs, as in `2.50@0.34`");
+            bail!("give the budget and this machine's price per hour, as in `2.50@0.34`");
         };
         Ok(limit)
     }

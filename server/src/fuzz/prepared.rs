@@ -17,6 +17,7 @@ use bellwether::{
     corpus::store::CorpusStore,
     finding::Finding,
     fuzz::{Campaign, Event, Lines, Options},
+    harness::HarnessKind,
     project::Project,
     report::{Known, Report},
     world::{unknown_contracts, unknown_harness_names},
@@ -84,7 +85,7 @@ impl Run<'_> {
         } else if self.arguments.fail_fast && report.found_something() {
             Some("the run stopped at its first finding (`--fail-fast`), before this contract's turn")
         } else if self.has_spent_all() {
-            Some("the machines that share had cost what they may (`--max-cost`) before its turn")
+            Some("the fleet reached `--max-cost` before its turn")
         } else {
             None
         }
@@ -108,7 +109,7 @@ impl Prepared {
         let progress = Progress::new(arguments, &name, alone);
         let compiler = Compiler::sharing(toolchain, &cache, &project.root, &project.root, arguments.trust);
         let file = given_file(given, &project)?;
-        let chosen = file.as_deref().map(|file| arguments.contracts_in(file));
+        let mut chosen = file.as_deref().map(|file| arguments.contracts_in(file));
         let mut compiler = compiler.with_listener(progress.compiling()).only(file.clone());
         let mut options = arguments.options(0, None)?;
         options.contracts = chosen.clone().unwrap_or(options.contracts);
@@ -122,7 +123,13 @@ impl Prepared {
             (None, Arc::new(compiler.build(&project)))
         };
         progress.end();
-        let contracts = options.contracts_of(&build).len() as u64;
+        let mut contracts = options.contracts_of(&build);
+        if arguments.match_test.is_some() {
+            contracts.retain(|id| HarnessKind::of(&build, *id) == HarnessKind::Test);
+            let names = contracts.iter().map(|id| build.qualified_name(*id));
+            chosen = Some(names.map(|(file, name)| format!("{file}:{name}")).collect());
+        }
+        let contracts = contracts.len() as u64;
         let prepared = Self { name, alone, project, build, builds, contracts, chosen, targets: Vec::new() };
         if !prepared.is_compiling() {
             prepared.report_build(report);
@@ -257,6 +264,9 @@ impl Prepared {
         self.report_coverage(arguments, &options.contracts_of(&self.build), Some(&campaign), report);
         report.suggest_recording(&self.name, &self.project);
         report.mark_known(&self.name, known);
+        if arguments.is_verbose() {
+            report.add_traces(&self.name, &campaign, arguments.match_test.is_some());
+        }
         report.add_ignores(&self.name, &self.project, &self.build, &campaign);
         if let Some(joined) = run.joined {
             fleet_status.end(joined, &campaign);

@@ -76,7 +76,7 @@ fn line(file: &str, lines: &RangeInclusive<usize>, projects: &mut [Prepared], al
                 .iter()
                 .any(|failed| FileIdentity::of(Path::new(file)).is(&project.project.root.join(failed)))
             {
-                bail!("{shown}: the file, or one that it imports, does not compile; repair that first");
+                bail!("{shown}: the file, or one that it imports, does not compile; fix that first");
             }
             continue;
         };

@@ -150,6 +150,7 @@ async fn serve(server: Server, stdin: DuplexStream, deliveries: Deliveries, even
     .custom_method(focus_tracker::ACTIVE_EDITOR, Server::active_editor)
     .custom_method(client::coverage::METHOD, Server::coverage)
     .custom_method(client::test_item::METHOD, Server::tests)
+    .custom_method(requests::run_test::METHOD, Server::run_test)
     .custom_method(requests::finding::TRACE, Server::trace)
     .custom_method(requests::finding::FINDING, Server::finding)
     .finish();

@@ -15,6 +15,7 @@ mod ignore;
 pub(super) mod inlay_hint;
 pub(super) mod record;
 pub(super) mod regression_test;
+pub(super) mod run_test;
 pub(super) mod suggestions;
 pub(super) mod test_check;
 mod world_actions;

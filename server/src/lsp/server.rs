@@ -25,6 +25,7 @@ use super::{
         inlay_hint::inlay_hints,
         record::TestRun,
         regression_test,
+        run_test::{RunTestParams, TestOutput, run_test},
         suggestions::{self, Interrupt},
         test_check::TestCheck,
     },
@@ -109,6 +110,11 @@ impl Server {
     /// `bellwether/finding`.
     pub(super) async fn finding(&self, params: FindingParams) -> Result<Value> {
         self.read(move |view| finding::json(view, &params)).await?.map_err(Error::invalid_params)
+    }
+
+    /// `bellwether/runTest`.
+    pub(super) async fn run_test(&self, params: RunTestParams) -> Result<TestOutput> {
+        self.read(move |view| run_test(view, &params)).await?.map_err(Error::invalid_params)
     }
 
     /// `bellwether/coverage`.

@@ -19,14 +19,19 @@ pub(super) fn of_projects(projects: &[Arc<Results>], documents: &Documents) -> T
     TestItems { tests: projects.iter().flat_map(|results| of_project(results, documents)).collect() }
 }
 
-fn of_project(results: &Results, documents: &Documents) -> Vec<TestItem> {
+/// A test's id in the protocol.
+pub(super) fn id(test: &Test) -> String {
+    format!("{}/{}", test.build.root.display(), test.id())
+}
+
+pub(super) fn of_project(results: &Results, documents: &Documents) -> Vec<TestItem> {
     let (measured, is_stale) = results.measured();
     let findings: HashMap<&str, &Finding> =
         results.findings().map(|finding| (finding.id.as_str(), &**finding)).collect();
     let causes = measured.tests.causes();
     let causes: HashMap<String, String> = causes
         .iter()
-        .flat_map(|cause| cause.tests.iter().map(|test| (test.id(), cause.functions.join(", "))))
+        .flat_map(|cause| cause.tests.iter().filter_map(|test| Some((test.id(), cause.function()?.to_owned()))))
         .collect();
     let mut trackers: HashMap<*const str, Tracker<'_>> = HashMap::new();
     let mut items = Vec::new();
@@ -47,7 +52,7 @@ fn of_project(results: &Results, documents: &Documents) -> Vec<TestItem> {
         };
         let (file, contract) = test.build.qualified_name(test.contract);
         items.push(TestItem {
-            id: format!("{}/{}", test.build.root.display(), test.id()),
+            id: id(test),
             file: file.to_owned(),
             contract: contract.to_owned(),
             name: test.verdict.name().to_owned(),
@@ -61,7 +66,7 @@ fn of_project(results: &Results, documents: &Documents) -> Vec<TestItem> {
     items
 }
 
-/// Explains why a test did not pass: its outcome, the compared values, the functions that are the likely `cause` and,
+/// Explains why a test did not pass: its outcome, the compared values, the function that is the likely `cause` and,
 /// for an invariant, the call sequence.
 fn message(test: &Test, finding: Option<&Finding>, cause: Option<&String>) -> Option<String> {
     match &test.verdict.status {
@@ -69,7 +74,7 @@ fn message(test: &Test, finding: Option<&Finding>, cause: Option<&String>) -> Op
         TestStatus::Skipped(skip) => Some(skip.to_string()),
         TestStatus::Violated(TestFailure { message, .. }) => {
             let ending = finding.and_then(|finding| finding.summary().steps.last()).map(|last| last.ending.clone());
-            let cause = cause.map(|functions| format!("Likely cause: {functions}"));
+            let cause = cause.map(|function| format!("Likely cause: {function}"));
             let compared =
                 finding.and_then(|finding| finding.comparison.told()).map(|operands| operands.replace('`', ""));
             let is_plain = ending.is_some() && message.ends_with(&format!(": {}()", test.verdict.name()));

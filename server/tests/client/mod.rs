@@ -3,6 +3,7 @@
 
 #![allow(dead_code, reason = "each test uses a part")]
 
+pub(crate) mod kiln;
 mod offer;
 pub(crate) mod position;
 pub(crate) mod project;
@@ -578,7 +579,7 @@ pub(crate) fn is_shrunk(diagnostics: &[Value]) -> bool {
     diagnostics
         .iter()
         .filter_map(|said| said["message"].as_str()?.lines().next())
-        .all(|words| !words.ends_with(" (not shortened yet)"))
+        .all(|words| !words.ends_with(" (not shrunk yet)"))
 }
 
 fn read_messages(mut output: BufReader<impl Read>, sender: &Sender<Value>) {

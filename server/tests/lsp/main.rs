@@ -31,6 +31,7 @@ mod kills;
 mod lenses;
 mod live;
 mod neovim;
+mod one_test;
 mod properties;
 mod protocol;
 mod restart;

@@ -9,7 +9,10 @@ use crate::{
     witness::Skip,
 };
 use alloy_primitives::I256;
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 /// The calls of a function that must revert before it is reported as always reverting. Heuristic.
 pub(crate) const MANY_CALLS: u64 = 100;
@@ -43,6 +46,8 @@ pub(crate) struct CallRecord {
     dropped: u64,
     /// Why an input or an attack could not get a fork's state.
     unavailable: Option<Missing>,
+    /// For a test or an invariant, the first run that was not rejected.
+    pub(crate) first_run: Option<Arc<Sequence>>,
     /// The outcome of the first call that reverted.
     pub(crate) reverted: Option<Outcome>,
     /// The error of the first call that needed an unsupported cheatcode.
@@ -98,7 +103,7 @@ impl CallRecords {
         call: CallId,
         kind: Option<PropertyKind>,
         (outcome, executor): (&Outcome, &Executor),
-        sequence: impl FnOnce() -> Sequence,
+        sequence: impl Fn() -> Sequence,
     ) -> bool {
         let record = self.0.entry(call).or_default();
         let observation = executor.observation();
@@ -108,6 +113,9 @@ impl CallRecords {
         record.rejected += u64::from(outcome.is_given_up() && !outcome.is_skipped());
         if let Some(new) = observation.calls.unvalidated.as_ref().filter(|it| !it.is_subset(&record.unvalidated)) {
             record.unvalidated.extend(new.iter().cloned());
+        }
+        if kind.is_some() && record.first_run.is_none() && !outcome.is_given_up() {
+            record.first_run = Some(Arc::new(sequence()));
         }
         let is_test = kind.is_some_and(|kind| !kind.holds_in_all_states());
         if is_test && !outcome.is_given_up() && record.calls - record.given_up <= RECORDED_RUNS {
@@ -197,6 +205,7 @@ impl CallRecords {
             record.rejected += other.rejected;
             record.dropped += other.dropped;
             record.unavailable = record.unavailable.take().or(other.unavailable);
+            record.first_run = record.first_run.take().or(other.first_run);
             record.interrupted |= other.interrupted;
             record.unjudged.extend(other.unjudged);
             record.held_standard |= other.held_standard;

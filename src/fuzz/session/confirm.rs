@@ -237,7 +237,7 @@ impl Session {
             }
             Err(Unproven::NotClaimed) => self.findings.defer(violation, 0),
             Err(Unproven::NotShown) => {
-                tracing::warn!(contract = %self.harness.compiled().name, ?violation, "not reproduced from a clean world");
+                tracing::warn!(contract = %self.harness.compiled().name, ?violation, "not reproduced from a fresh deployment");
                 // Another sequence may reproduce it.
                 self.findings.defer(violation, sequence.transactions.len() as u64);
                 // A test says so in its own verdict.

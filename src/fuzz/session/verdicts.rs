@@ -11,7 +11,7 @@ use crate::{
     finding::Finding,
     harness::HarnessKind,
     input::{
-        CallId, Function, Interface, Omission, PropertyKind,
+        CallId, Function, Interface, Omission, PropertyKind, Sequence,
         print::{counted, listed},
     },
     oracle::fails_tests,
@@ -56,6 +56,8 @@ pub(in crate::fuzz) struct TestRun {
     pub(in crate::fuzz) finding: Option<Arc<Finding>>,
     /// The blocks covered by the test's failing runs, or else by its passing runs.
     pub(in crate::fuzz) blocks: BlockSet,
+    /// Its first run.
+    pub(in crate::fuzz) sequence: Option<Arc<Sequence>>,
 }
 
 /// How a test ended.
@@ -178,7 +180,13 @@ pub(in crate::fuzz) fn verdicts(session: &Session, reported: &[Arc<Finding>]) ->
             None => &record.passing_blocks,
         };
         let (blocks, signature) = (blocks.clone(), owner + &calls.function(test).signature);
-        TestRun { call: test, verdict: TestVerdict { signature, status, runs }, finding, blocks }
+        TestRun {
+            call: test,
+            verdict: TestVerdict { signature, status, runs },
+            finding,
+            blocks,
+            sequence: record.first_run.clone(),
+        }
     };
     tests.into_iter().map(verdict).collect()
 }

@@ -45,6 +45,8 @@ pub(in crate::fuzz) fn judge_tests(
             let definition = harness.definition(run.call);
             let mut test = test(&harness.build, harness.contract, run.verdict.clone(), definition);
             test.is_stale = !Arc::ptr_eq(&harness.build, &build);
+            test.failing = run.finding.clone();
+            test.first_run = run.sequence.clone().map(|it| (harness.clone(), it));
             let kind = harness.calls.property(run.call);
             test.is_invariant = kind.is_some_and(|kind| kind.holds_in_all_states());
             if test.has_passed() {
@@ -92,6 +94,8 @@ fn test(build: &Arc<Build>, contract: ContractId, verdict: TestVerdict, definiti
         suspects: Default::default(),
         is_invariant: false,
         checked: Arc::default(),
+        failing: None,
+        first_run: None,
     }
 }
 

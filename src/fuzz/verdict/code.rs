@@ -158,6 +158,7 @@ impl Blame<'_> {
         let names = |tests: &[&Test]| listed(&Vec::from_iter(tests.iter().map(|test| test.verdict.name())));
         let (pending, likely, run) =
             (self.tests(|it| &it.edited), self.tests(|it| &it.likely), self.tests(|it| &it.run));
+        let likely = Vec::from_iter(likely.into_iter().filter(|test| test.suspects.likely.len() == 1));
         if !likely.is_empty() {
             let suspects: BTreeSet<_> =
                 likely.iter().flat_map(|test| &test.suspects.likely & &self.functions).collect();

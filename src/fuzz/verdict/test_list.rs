@@ -3,8 +3,13 @@
 use crate::{
     code::ProgramId,
     compile::{Build, ContractId, Source, SourceRange, Span},
+    finding::{Finding, trace_of_calls},
     fuzz::session::verdicts::TestVerdict,
-    input::print::{counted, listed},
+    harness::Harness,
+    input::{
+        Sequence,
+        print::{counted, listed},
+    },
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -26,6 +31,8 @@ pub struct Test {
     pub(super) suspects: Suspects,
     pub(super) is_invariant: bool,
     pub(super) checked: Arc<CheckedCode>,
+    pub(super) failing: Option<Arc<Finding>>,
+    pub(super) first_run: Option<(Arc<Harness>, Arc<Sequence>)>,
 }
 
 /// The code that a passing test ran, apart from its `setUp()`. For an invariant, the code of the calls before it.
@@ -63,6 +70,16 @@ impl Test {
         self.verdict.failure().map(|it| it.finding.as_str())
     }
 
+    /// Runs the test again, with its counterexample or else its first input. Returns the trace with its `console.log`,
+    /// and why it fails; `None` if it has not run.
+    pub fn output(&self) -> Option<String> {
+        let Some(finding) = &self.failing else {
+            return self.first_run.as_ref().map(|(harness, sequence)| trace_of_calls(harness, sequence));
+        };
+        let compared = finding.comparison.told().map(|it| format!("{it}\n")).unwrap_or_default();
+        Some(format!("{}{compared}{}\n", trace_of_calls(&finding.harness, &finding.sequence), finding.because))
+    }
+
     /// Whether the test passed on the newest build.
     pub(super) fn has_passed(&self) -> bool {
         self.verdict.status.is_held() && !self.is_stale
@@ -93,9 +110,18 @@ pub struct Cause<'a> {
 }
 
 impl Cause<'_> {
-    /// `` likely cause of 13 failing tests: `Vault.withdraw` ``.
+    /// The function that the evidence singles out, if there is one.
+    pub fn function(&self) -> Option<&str> {
+        if let [only] = &self.functions[..] { Some(only) } else { None }
+    }
+
+    /// `` likely cause of 13 failing tests: `Vault.withdraw` ``, or the functions that they share.
     pub fn title(&self) -> String {
-        format!("likely cause of {}: {}", counted(self.tests.len() as u64, "failing test"), listed(&self.functions))
+        let (tests, functions) = (counted(self.tests.len() as u64, "failing test"), listed(&self.functions));
+        match self.function() {
+            Some(_) => format!("likely cause of {tests}: {functions}"),
+            None => format!("{functions} run in {tests}"),
+        }
     }
 }
 

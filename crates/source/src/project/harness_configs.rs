@@ -13,6 +13,18 @@ impl Project {
         crytic::tool_of(file).is_some()
     }
 
+    /// Runs only the Foundry tests whose signature matches, in place of the `match_test` of `foundry.toml`.
+    ///
+    /// # Errors
+    ///
+    /// Why the text is no regular expression.
+    #[doc(hidden)]
+    pub fn match_test(&mut self, regex: &str) -> Result<(), String> {
+        let regex = regex::Regex::new(regex).map_err(|error| error.to_string())?;
+        self.tools.filter.test.only = Some(super::test_filter::Pattern::Regex(regex));
+        Ok(())
+    }
+
     /// Applies `file` to all harnesses, in place of the configurations that were found. A `.json` file is Medusa's, any other Echidna's.
     ///
     /// # Errors

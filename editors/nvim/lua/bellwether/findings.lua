@@ -23,18 +23,8 @@ end
 --- Runs the calls of a finding again, and shows them in a scratch buffer.
 function M.open_trace(command, context)
   ask('bellwether/trace', command, context, function(trace)
-    vim.cmd.new()
-    local buffer = vim.api.nvim_get_current_buf()
-    vim.bo[buffer].buftype = 'nofile'
-    vim.bo[buffer].bufhidden = 'wipe'
-    vim.bo[buffer].swapfile = false
-    vim.api.nvim_buf_set_lines(buffer, 0, -1, false, vim.split(trace.text, '\n', { trimempty = true }))
-    vim.bo[buffer].modifiable = false
-    vim.b[buffer].bellwether_trace = trace.title
-    -- `gF` opens the `src/Vault.sol:12` under the cursor.
-    if type(trace.root) == 'string' then
-      vim.opt_local.path:prepend(vim.fn.escape(vim.uri_to_fname(trace.root), ' ,'))
-    end
+    local root = type(trace.root) == 'string' and vim.uri_to_fname(trace.root) or nil
+    vim.b[require('bellwether.scratch').open(trace.text, root)].bellwether_trace = trace.title
   end)
 end
 

@@ -86,7 +86,24 @@ function M.statusline()
   return 'bellwether: ' .. words .. (#tests > 0 and ' · tests: ' .. table.concat(tests, ', ') or '')
 end
 
+--- Milliseconds before a build is announced. Most end sooner.
+local ANNOUNCE_AFTER = 400
+local is_announced = false
+
+--- Says in the command line that a long build is running, and clears that afterwards.
+local function announce_build()
+  local status = M.status()
+  local is_compiling = status ~= nil and status.state == 'compiling'
+  if is_compiling ~= is_announced and vim.fn.mode() ~= 'c' then
+    is_announced = is_compiling
+    vim.api.nvim_echo({ { is_compiling and 'Bellwether: compiling…' or '' } }, false, {})
+  end
+end
+
 local function changed()
+  if #vim.api.nvim_list_uis() > 0 then
+    vim.defer_fn(announce_build, is_announced and 0 or ANNOUNCE_AFTER)
+  end
   vim.g.bellwether_status = M.statusline()
   vim.api.nvim_exec_autocmds('User', { pattern = 'BellwetherStatus', modeline = false })
   vim.cmd.redrawstatus({ bang = true })
@@ -157,6 +174,11 @@ M.commands = {
     -- What is cleared cannot be brought back.
     if vim.fn.confirm('Clear all findings and the corpus of the open projects, also on disk?', '&Clear\n&Keep', 2) == 1 then
       execute('bellwether.clear')
+    end
+  end,
+  test = function()
+    if not require('bellwether.tests').run_at_cursor() then
+      say(#clients() == 0 and NO_SERVER or 'there is no compiled test at the cursor')
     end
   end,
   tests = function()

@@ -1,0 +1,52 @@
+//! `bellwether/runTest`: runs one test on the current build, and returns its verdict with its output.
+
+use crate::lsp::{
+    client::test_item::{TestItem, TestState},
+    test_items,
+    view::View,
+};
+use bellwether::finding::Finding;
+use serde::{Deserialize, Serialize};
+
+pub(crate) const METHOD: &str = "bellwether/runTest";
+
+#[derive(Debug, Deserialize)]
+pub(crate) struct RunTestParams {
+    id: String,
+}
+
+#[derive(Debug, Serialize)]
+pub(crate) struct TestOutput {
+    #[serde(flatten)]
+    test: TestItem,
+    /// The trace with the test's `console.log`. Empty if the test has not run on the current code.
+    output: String,
+    #[serde(flatten)]
+    sides: Option<Sides>,
+}
+
+/// The sides of a failed equality, in the order of `assertEq(actual, expected)`.
+#[derive(Debug, Serialize)]
+struct Sides {
+    actual: String,
+    expected: String,
+}
+
+pub(crate) fn run_test(view: &View, RunTestParams { id }: &RunTestParams) -> Result<TestOutput, String> {
+    let found = view.projects.iter().find_map(|results| {
+        let test = results.measured().0.tests.list.iter().find(|test| test_items::id(test) == *id)?;
+        Some((results, test, test_items::of_project(results, &view.documents).into_iter().find(|it| it.id == *id)?))
+    });
+    let (results, test, item) = found.ok_or_else(|| format!("there is no test {id} any more"))?;
+    let output = (item.state != TestState::Pending).then(|| test.output()).flatten().unwrap_or_default();
+    let finding = results.findings().find(|finding| item.finding.as_ref() == Some(&finding.id));
+    Ok(TestOutput { test: item, output, sides: finding.and_then(|it| sides(it)) })
+}
+
+fn sides(finding: &Finding) -> Option<Sides> {
+    let [actual, expected] = &finding.comparison.values[..] else { return None };
+    let (source, check) = finding.failing_check().unwrap_or((finding.place().source, finding.span));
+    let is_assert_eq = || check.text(&finding.harness.build.source(source).text).contains("assertEq(");
+    let is_equality = finding.comparison.operator.map_or_else(is_assert_eq, |it| it == "==");
+    is_equality.then(|| Sides { actual: actual.value.clone(), expected: expected.value.clone() })
+}
