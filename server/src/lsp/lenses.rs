@@ -1,6 +1,7 @@
 //! Code lenses that show verdicts and coverage above contracts, functions, tests and annotations.
 //! `requests/code_lens.rs` positions them, and `lens_refresh.rs` requests refreshes.
 
+mod settling;
 mod words;
 
 use super::{
@@ -38,12 +39,23 @@ pub(super) struct Lens<'a> {
     pub(super) explanation: String,
     /// Whether the code on disk has changed since the measurement.
     pub(super) is_stale: bool,
+    /// Whether it has no verdict, which a moment of fuzzing may change.
+    is_inconclusive: bool,
 }
 
 impl<'a> Lens<'a> {
     /// A lens above the first line of a definition.
     fn above(source: &'a Source, subject: Span, title: String, explanation: String) -> Self {
-        Self { source, span: head(source, subject), subject, title, finding: None, explanation, is_stale: false }
+        Self {
+            source,
+            span: head(source, subject),
+            subject,
+            title,
+            finding: None,
+            explanation,
+            is_stale: false,
+            is_inconclusive: false,
+        }
     }
 }
 
@@ -54,6 +66,19 @@ pub(super) fn of_file<'a>(results: &'a Results, path: &'a Path) -> Vec<Lens<'a>>
         return Vec::new();
     }
     let (measured, is_stale) = results.measured_in(path);
+    let earlier = results.earlier_measurements().map(|it| verdicts(results, it, path));
+    let verdicts = earlier.fold(verdicts(results, measured, path), settling::keep_earlier);
+    let edits = results.behaviour.iter().flat_map(|it| &it.1.edits).filter(|it| it.edit.source.path == path);
+    let edits = edits.map(|it| {
+        Lens::above(&it.edit.source, it.edit.head, it.summary.replace('`', ""), words::of_edit(&it.explanation()))
+    });
+    // Edit summaries go last: they are long and would push the verdict off screen.
+    let lenses = not_fuzzed(results, path).chain(verdicts).chain(edits);
+    lenses.map(|lens| Lens { is_stale: is_stale || lens.is_stale, ..lens }).collect()
+}
+
+/// The lenses of a file's fuzzed contracts, annotations, functions and tests in one measurement.
+fn verdicts<'a>(results: &'a Results, measured: &'a Measured, path: &'a Path) -> Vec<Lens<'a>> {
     let file = File { path, measured, findings: results.findings().map(|finding| &**finding).collect() };
     let is_left_out = |contract: &ContractSurvey| {
         let harness = &contract.harness;
@@ -61,22 +86,11 @@ pub(super) fn of_file<'a>(results: &'a Results, path: &'a Path) -> Vec<Lens<'a>>
         results.not_fuzzed().any(|other| other.build.qualified_name(other.contract) == name)
     };
     let fuzzed = measured.survey.contracts.iter().filter(|contract| !is_left_out(contract));
-    let edits = results.behaviour.iter().flat_map(|it| &it.1.edits).filter(|it| it.edit.source.path == path);
-    let edits = edits.map(|it| {
-        Lens::above(&it.edit.source, it.edit.head, it.summary.replace('`', ""), words::of_edit(&it.explanation()))
-    });
-    let lenses = not_fuzzed(results, path).chain(fuzzed.flat_map(|contract| file.of_contract(contract)));
     let tests = file.of_tests();
     let is_test = |lens: &Lens<'_>| tests.iter().any(|test| test.subject == lens.subject);
     let functions = Vec::from_iter(file.of_functions().into_iter().filter(|lens| !is_test(lens)));
-    let lenses = lenses.chain(file.of_annotations());
-    // Edit summaries go last: they are long and would push the verdict off screen.
-    lenses
-        .chain(functions)
-        .chain(tests)
-        .chain(edits)
-        .map(|lens| Lens { is_stale: is_stale || lens.is_stale, ..lens })
-        .collect()
+    let contracts = fuzzed.flat_map(|contract| file.of_contract(contract));
+    contracts.chain(file.of_annotations()).chain(functions).chain(tests).collect()
 }
 
 /// The lenses for a file's unfuzzed contracts.
@@ -124,7 +138,9 @@ impl<'a> File<'a> {
         let verdict = contract.verdict(its.serious, tests);
         let counts: TestCounts = own_tests.iter().map(|test| state(test)).collect();
         let subject = if harness.build.is_wrapper(harness.contract) { span } else { harness.compiled().span };
-        let lens = |title| Lens { span, ..Lens::above(source, subject, title, words::explanation(&verdict)) };
+        let is_inconclusive = verdict.skip().is_some();
+        let lens =
+            |title| Lens { span, is_inconclusive, ..Lens::above(source, subject, title, words::explanation(&verdict)) };
         let broken = contract.functions.iter().find_map(|function| self.broken_test(contract, function));
         let first =
             Lens { finding: its.first.or(broken), ..lens(words::of_contract(contract, &verdict, counts, its.minor)) };
@@ -169,7 +185,8 @@ impl<'a> File<'a> {
             let verdict = contract.function_verdict(function, here.serious, &self.measured.tests);
             let title = words::of_function(function, &verdict, here.minor);
             let finding = here.first.or_else(|| self.broken_test(contract, function));
-            Some(Lens { finding, ..Lens::above(source, span, title, words::explanation(&verdict)) })
+            let is_inconclusive = verdict.skip().is_some();
+            Some(Lens { finding, is_inconclusive, ..Lens::above(source, span, title, words::explanation(&verdict)) })
         };
         functions.into_iter().filter_map(lens).collect()
     }
@@ -190,9 +207,15 @@ impl<'a> File<'a> {
                 let code =
                     source.ast.function_at(annotation.subject).or_else(|| source.ast.contract_at(annotation.subject));
                 let subject = code.map_or(span, |it| Span::new(span.start.min(it.span.start), it.span.end));
+                let is_inconclusive = found.serious == 0 && annotation.verdict.skip().is_some();
                 lenses.insert(
                     span,
-                    Lens { subject, finding: found.first, ..Lens::above(source, span, title, explanation) },
+                    Lens {
+                        subject,
+                        is_inconclusive,
+                        finding: found.first,
+                        ..Lens::above(source, span, title, explanation)
+                    },
                 );
             }
         }
@@ -211,7 +234,8 @@ impl<'a> File<'a> {
         let lens = |test: &'a Test| {
             let ((source, span), (title, explanation)) = (test.location(), words::of_test(test));
             let finding = test.finding().filter(|id| self.findings.iter().any(|finding| finding.id == *id));
-            Lens { finding, is_stale: test.is_stale, ..Lens::above(source, span, title, explanation) }
+            let (is_stale, is_inconclusive) = (test.is_stale, test.verdict.is_queued());
+            Lens { finding, is_stale, is_inconclusive, ..Lens::above(source, span, title, explanation) }
         };
         placed.map(lens).collect()
     }

@@ -91,6 +91,8 @@ pub(super) struct FuzzedProject {
     unsaved: Unsaved,
     /// Whether the rebase onto the last build is unfinished.
     is_rebasing: bool,
+    /// The time from which lenses no longer show the verdicts of earlier builds.
+    settles_at: Instant,
 }
 
 /// The speed of a campaign.
@@ -155,6 +157,7 @@ impl FuzzedProject {
             shows_targets: false,
             unsaved: Unsaved::new(),
             is_rebasing: false,
+            settles_at: Instant::now(),
         }
     }
 
@@ -412,6 +415,9 @@ impl FuzzedProject {
             self.timeline.answered(Answer::Tests, |_| true);
         }
         self.results_mut().set_measured(measured);
+        if !self.is_rebasing && (!self.is_active() || self.settles_at <= now) {
+            self.results_mut().settle();
+        }
         self.update_behaviour();
         self.look_at_targets();
     }

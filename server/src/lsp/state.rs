@@ -106,6 +106,7 @@ impl GlobalState {
             messages_handled,
             capabilities: self.capabilities,
             diagnostics_in_hover: self.projects.settings().diagnostics_in_hover,
+            hovers_on_line: self.projects.settings().hovers_on_line,
             finding_commands: self.projects.settings().finding_commands,
             documents: self.documents.clone(),
             projects: self.projects.results(),

@@ -27,6 +27,8 @@ pub(super) struct View {
     pub(super) diagnostics_in_hover: bool,
     /// Whether the client has commands that show a finding's trace and copy it.
     pub(super) finding_commands: bool,
+    /// Whether a hover anywhere on a finding's line shows it.
+    pub(super) hovers_on_line: bool,
     /// The open documents.
     pub(super) documents: Arc<Documents>,
     /// The results of each project.

@@ -109,6 +109,32 @@ fn lenses_follow_edits_and_go_stale_on_compile_errors() {
 }
 
 #[test]
+fn after_a_save_each_lens_keeps_its_line_and_text_until_the_new_verdict() {
+    let project = gate();
+    let gate = project.path("src/Gate.sol");
+    let mut client = Client::open_folder(&project.root(), project.options());
+    let text = client.open(&gate);
+    client.diagnostics_with(&gate, "the finding", |shown| shown.len() == 2);
+    client.status("quiet");
+    // While fuzzing is paused, the new build gets no verdicts.
+    client.request("workspace/executeCommand", json!({ "command": "bellwether.pause" }));
+    let edited = text.replace("amount > 5", "amount > 6");
+    client.change(&gate, json!([{ "text": edited }]));
+    client.skip_builds();
+    client.save(&gate, &edited);
+    client.next_build();
+    let of_add = |client: &mut Client| lenses(client, &gate).into_iter().find(|it| it.starts_with("31: "));
+    let (old, new) = ("31: stale: 1 assertion · 75 % of branches", "31: ✓ 1 assertion");
+    client.status("paused");
+    assert!(of_add(&mut client).is_some_and(|it| it == old || it.starts_with(new)));
+    client.request("workspace/executeCommand", json!({ "command": "bellwether.resume" }));
+    while let Some(lens) = Some(of_add(&mut client).expect("the lens stays")).filter(|it| !it.starts_with(new)) {
+        assert_eq!(lens, old);
+    }
+    client.shut_down_while_fuzzing();
+}
+
+#[test]
 fn a_click_on_the_lens_of_a_finding_shows_it_and_others_explain_their_verdict() {
     let project = gate();
     let gate = project.path("src/Gate.sol");

@@ -19,6 +19,8 @@ pub(crate) struct ClientSettings {
     pub(crate) diagnostics_in_hover: bool,
     /// Whether the client has commands that show a finding's trace and copy it.
     pub(crate) finding_commands: bool,
+    /// Whether a hover anywhere on a finding's line shows it.
+    pub(crate) hovers_on_line: bool,
     /// Whether the client wants `bellwether/tests` notifications.
     pub(crate) live_tests: bool,
     /// Whether the client reports changes on disk.
@@ -33,11 +35,20 @@ impl ClientSettings {
         // Any value other than `true` means untrusted.
         let trusted = take_option("trusted").filter(|value| !value.is_null()).map(|value| value == Value::Bool(true));
         let diagnostics_in_hover = take_option("diagnosticsInHover") == Some(Value::Bool(true));
+        let hovers_on_line = take_option("hoverOnLine") == Some(Value::Bool(true));
         let finding_commands = take_option("findingCommands") == Some(Value::Bool(true));
         let live_tests = take_option("liveTests") == Some(Value::Bool(true));
         let (user, warnings) = UserSettings::from_json(&options);
         (
-            Self { user, trusted, diagnostics_in_hover, finding_commands, live_tests, watches_files: false },
+            Self {
+                user,
+                trusted,
+                diagnostics_in_hover,
+                finding_commands,
+                hovers_on_line,
+                live_tests,
+                watches_files: false,
+            },
             warnings.into_iter().map(|warning| warning.message).collect(),
         )
     }

@@ -57,7 +57,8 @@ pub(super) fn of_contract(contract: &ContractSurvey, verdict: &Verdict, tests: T
 /// The title for a contract with functions that never succeeded: the first function's revert, and the remedy.
 pub(super) fn never_succeeded(functions: &[NeverSucceeded]) -> Option<String> {
     let (first, others) = functions.split_first()?;
-    let more = if others.is_empty() { String::new() } else { format!(", nor did {} more", others.len()) };
+    let more = (!others.is_empty()).then(|| format!(", like {}", counted(others.len() as u64, "other function")));
+    let more = more.unwrap_or_default();
     Some(format!("{first}{more}: {}", NeverSucceeded::REMEDY).replace('`', ""))
 }
 

@@ -18,7 +18,13 @@ use bellwether::{
     fuzz::{Event as Fuzzed, Remark},
     project::Level,
 };
-use std::{sync::Arc, time::Instant};
+use std::{
+    sync::Arc,
+    time::{Duration, Instant},
+};
+
+/// How long after a rebase a lens without a verdict keeps its earlier text. Heuristic.
+const SETTLING: Duration = Duration::from_secs(5);
 
 impl FuzzedProject {
     /// Handles an event from the project's threads. Returns whether the displayed results may have changed.
@@ -110,7 +116,7 @@ impl FuzzedProject {
         if generation == self.generation {
             self.results_mut().replayed(findings);
             self.budget = FuzzingTime::of(self.results.compiled.as_deref().map_or(0, budget), now);
-            self.throughput = None;
+            (self.throughput, self.settles_at) = (None, now + SETTLING);
             (self.targets_version, self.is_rebasing) = (None, false);
             self.update_unreplayed();
             self.timeline.answered(Answer::Build, |_| false);

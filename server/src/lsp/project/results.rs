@@ -24,6 +24,9 @@ use std::{
     sync::Arc,
 };
 
+/// The most measurements of earlier builds that are kept. Each holds its build in memory.
+const MAX_EARLIER: usize = 3;
+
 /// A project's results. Cloning copies the maps but shares their values.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Results {
@@ -46,6 +49,8 @@ pub(crate) struct Results {
     unreplayed: Arc<[(Remark, Level)]>,
     /// The last measurement.
     measured: Arc<Measured>,
+    /// The last measurements of earlier builds, the latest first, until the verdicts on this build have settled.
+    earlier: Vec<Arc<Measured>>,
     /// The last good measurement of each file that failed to compile in the last build.
     last_good: BTreeMap<PathBuf, Arc<Measured>>,
     /// Whether files have changed since the last measurement.
@@ -137,12 +142,19 @@ impl Results {
         self.unused_suppressions = Arc::default();
         self.remarks = Arc::default();
         self.measured = Arc::default();
+        self.earlier.clear();
         self.last_good.clear();
         self.not_fuzzed.clear();
     }
 
     /// Starts a rebase: no finding is confirmed on the new build yet.
     pub(crate) fn turn(&mut self) {
+        self.earlier.insert(0, self.measured.clone());
+        self.earlier.dedup_by(|one, other| Arc::ptr_eq(one, other));
+        // The oldest stays, since its verdicts had settled.
+        if self.earlier.len() > MAX_EARLIER {
+            self.earlier.remove(MAX_EARLIER - 1);
+        }
         self.behaviour = None;
         self.not_fuzzed.clear();
         self.confirmed.clear();
@@ -187,6 +199,16 @@ impl Results {
     /// The last measurement, and whether it is stale.
     pub(crate) fn measured(&self) -> (&Measured, bool) {
         (&self.measured, self.is_stale)
+    }
+
+    /// The measurements whose verdicts stand in for those that this build lacks so far.
+    pub(crate) fn earlier_measurements(&self) -> impl Iterator<Item = &Measured> {
+        self.earlier.iter().map(|it| &**it)
+    }
+
+    /// Drops the measurements of earlier builds.
+    pub(super) fn settle(&mut self) {
+        self.earlier.clear();
     }
 
     /// Like `measured`, for one file. If the file does not compile, returns its last good measurement.

@@ -21,7 +21,11 @@ const STALE: &str = "Edited since this was found: the next build shows whether i
 /// The hover at a position.
 pub(crate) fn hover(view: &View, path: &Path, position: Position) -> Option<Hover> {
     let is_here = |place: &TrackedRange| (place.range.start..=place.range.end).contains(&position);
-    let here: Vec<(&Finding, TrackedRange)> = findings_in(view, path).filter(|(_, place)| is_here(place)).collect();
+    let is_on_line = |place: &TrackedRange| (place.range.start.line..=place.range.end.line).contains(&position.line);
+    let mut here = Vec::from_iter(findings_in(view, path).filter(|(_, place)| is_on_line(place)));
+    if !view.hovers_on_line || here.iter().any(|(_, place)| is_here(place)) {
+        here.retain(|(_, place)| is_here(place));
+    }
     let markdown = view.capabilities.hover_markdown;
     let Some((_, TrackedRange { range, .. })) = here.first() else {
         let mut changes = view.projects.iter().flat_map(|results| behaviour::shown(results, &view.documents, path));
@@ -125,7 +129,8 @@ fn render(finding: &Finding, detail: Detail, markdown: bool, view: &View) -> Str
     let inside = finding.dependency_line().map(|(file, line)| format!("Fails in `{file}:{line}`. "));
     let mut causes = view.projects.iter().flat_map(|results| results.measured().0.tests.causes());
     let cause = causes.find(|cause| cause.tests.iter().any(|test| test.finding() == Some(&finding.id)));
-    let cause = cause.map(|cause| format!(" The {}.", cause.title())).unwrap_or_default();
+    let cause =
+        cause.filter(|it| it.function().is_some()).map(|it| format!(" The {}.", it.title())).unwrap_or_default();
     let why = inside.unwrap_or_default() + &compared.unwrap_or_default() + because + &cause;
     let prose = |text: &str| if markdown { escape_markdown(text) } else { text.replace('`', "") };
     parts.push(prose(&why));
@@ -166,7 +171,7 @@ fn found(finding: &Finding) -> String {
         Some((milliseconds @ 0..1_000, _)) => format!(" {milliseconds} ms after the build,"),
         Some((_, seconds)) => format!(" {seconds:.1} s after the build,"),
     };
-    let pending = if finding.shrunk { "" } else { " Its calls are not shortened yet." };
+    let pending = if finding.shrunk { "" } else { " Its calls are not shrunk yet." };
     format!(
         "Found after {},{time} with seed {}.{pending}",
         counted(discovery.executions, "transaction"),
