@@ -11,10 +11,12 @@ pub(super) struct Group<'a> {
 }
 
 impl Report {
-    /// The new findings in groups, ordered by each group's first finding.
+    /// The new findings in groups, the worst first.
     pub(super) fn groups(&self) -> Vec<Group<'_>> {
         let mut groups: Vec<(Option<usize>, Group<'_>)> = Vec::new();
-        for found in self.findings.iter().filter(|found| found.known.is_none()) {
+        let mut new = Vec::from_iter(self.findings.iter().filter(|found| found.known.is_none()));
+        new.sort_by_key(|found| found.finding.level);
+        for found in new {
             let is_its = |cause: &Cause| cause.project == found.project && cause.findings.contains(&found.finding.id);
             let cause = self.causes.iter().position(is_its);
             match groups.iter_mut().find(|(of, _)| of.is_some() && *of == cause) {

@@ -10,12 +10,14 @@ mod text;
 use super::{
     Report, ReportedFinding,
     count::{counted, rate},
+    verdicts::TestCounts,
 };
+use crate::project::Level;
 use contracts::{contracts, problems};
-use findings::findings;
+use findings::{findings, overview};
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use sources::sources;
-use std::fmt::Write;
+use std::{collections::BTreeSet, fmt::Write, path::Path};
 use text::visible;
 
 /// The responsive style sheet, with light and dark themes.
@@ -52,7 +54,12 @@ impl Report {
                     style { (PreEscaped(STYLE)) }
                 }
                 body {
-                    header { p.name { "Bellwether" } h1 class=(class) { (headline) } (facts(self)) }
+                    header {
+                        p.name { "Bellwether · " (projects(self)) }
+                        h1 class=(class) { (headline) }
+                        (facts(self))
+                        (overview(self))
+                    }
                     main { (findings(self)) (contracts(self)) (problems(self)) (sources(self)) }
                 }
             }
@@ -93,8 +100,23 @@ fn verdict(report: &Report) -> (Verdict, String) {
     (verdict, headline)
 }
 
+/// The names of the projects' folders.
+fn projects(report: &Report) -> String {
+    let name = |project: &str| {
+        let folder = std::path::absolute(Path::new(project)).ok();
+        folder.and_then(|it| Some(it.file_name()?.to_string_lossy().into_owned())).unwrap_or_else(|| project.to_owned())
+    };
+    Vec::from_iter(BTreeSet::from_iter(report.contracts.iter().map(|it| name(&it.project)))).join(", ")
+}
+
 /// The run's statistics and the navigation links.
 fn facts(report: &Report) -> Markup {
+    let levels = [Level::Error, Level::Warning, Level::Information, Level::Hint].into_iter().filter_map(|level| {
+        let count = report.findings.iter().filter(|it| it.known.is_none() && it.finding.level == level).count() as u64;
+        (count > 0).then(|| counted(count, if level == Level::Information { "note" } else { level.name() }))
+    });
+    let tests = TestCounts::of(report.tests.values().flatten()).map(|counts| format!("tests: {counts}"));
+    let counts = Vec::from_iter(levels.chain([counted(report.contracts.len() as u64, "contract")]).chain(tests));
     let facts = [
         counted(report.executions(), "transaction"),
         format!("{:.1} s ({})", report.elapsed.as_secs_f64(), rate(report.rate())),
@@ -103,6 +125,7 @@ fn facts(report: &Report) -> Markup {
         format!("version {}", report.version),
     ];
     html! {
+        p { (counts.join(" · ")) }
         @if let Some(gaps) = report.gaps().summary() { p.unsure { (gaps) } }
         p.facts { (facts.join(" · ")) }
         nav {

@@ -16,6 +16,24 @@ const MAX_OPEN: usize = 8;
 /// Lines of context around a finding. Heuristic.
 const AROUND: u32 = 2;
 
+/// Lists the new findings, the worst first, if there are several.
+pub(super) fn overview(report: &Report) -> Markup {
+    let groups = report.groups();
+    let new = Vec::from_iter(groups.iter().flat_map(|group| std::iter::once(&group.first).chain(&group.others)));
+    html! {
+        @if new.len() > 1 {
+            ol.overview {
+                @for ReportedFinding { project, finding, .. } in new {
+                    li {
+                        (finding.level.name()) ": " a href={ "#f-" (finding.id) } { (with_code(&finding.what)) } " "
+                        span.place { (path(project, &finding.file)) ":" (finding.lines.line) }
+                    }
+                }
+            }
+        }
+    }
+}
+
 /// Renders the findings section.
 pub(super) fn findings(report: &Report) -> Markup {
     let known: Vec<_> = report.findings.iter().filter(|reported| reported.known.is_some()).collect();
@@ -43,7 +61,9 @@ pub(super) fn findings(report: &Report) -> Markup {
 fn finding(reported: &ReportedFinding, is_open: bool) -> Markup {
     let ReportedFinding { project, finding, copies, known } = reported;
     let place = |finding: &Finding| format!("{}:{}", path(project, &finding.file), finding.lines.line);
-    let level = finding.level.name();
+    let (level, steps) = (finding.level.name(), finding.story.folded());
+    // A failing setup step stays visible.
+    let setup = steps.iter().filter(|it| it.is_setup).count().min(steps.len().saturating_sub(1));
     html! {
         details.finding.(level) id={ "f-" (finding.id) } open[is_open] {
             summary { span.level { (level) } " " b { (finding.what) } " " span.place { (place(finding)) } }
@@ -51,14 +71,22 @@ fn finding(reported: &ReportedFinding, is_open: bool) -> Markup {
             @if let Some(ignored) = &finding.ignored { p.aside { "Ignored: " (ignored.reason) } }
             (excerpt(finding))
             @if let Some(compared) = finding.comparison.told() { p.compared { (with_code(&compared)) } }
-            ol.story { @for it in &finding.story.folded() { (step(it)) } }
+            @if setup > 1 {
+                details.inside {
+                    summary { "The setup: " (counted(setup as u64, "step")) }
+                    ol.story { @for it in &steps[..setup] { (step(it)) } }
+                }
+            }
+            ol.story start=[(setup > 1).then_some(setup + 1)] {
+                @for it in &steps[if setup > 1 { setup } else { 0 }..] { (step(it)) }
+            }
             p { (with_code(&finding.because)) }
             @if !copies.is_empty() {
                 p { "The same in" }
                 ul { @for copy in copies { li { (place(copy)) " (" (copy.contract) ")" } } }
             }
             @if !finding.sequence.transactions.is_empty() {
-                details.inside { summary { "What happens inside of each call" } pre { (finding.trace()) } }
+                details.inside { summary { "Trace" } pre { (finding.trace()) } }
             }
             p.facts { (facts(finding)) }
         }
