@@ -63,8 +63,8 @@ pub struct TargetResult {
 }
 
 /// The advice for a contract that cannot be fuzzed.
-const REMEDY: &str = "To have it fuzzed, add a test contract whose `setUp()` deploys it, or say in `[world]` of bellwether.toml what it is \
-                      given; `--exclude` leaves its file out.";
+const REMEDY: &str = "To have it fuzzed, add a test contract whose `setUp()` deploys it, or give its arguments in `[world]` of \
+                      bellwether.toml; `--exclude` leaves its file out.";
 
 impl ContractResult {
     /// Why the contract was not fuzzed, with a remedy; `None` if it was fuzzed.

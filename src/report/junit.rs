@@ -157,7 +157,7 @@ mod tests {
             <testsuites name="bellwether" tests="5" skipped="1" failures="0" errors="3" time="0.500">
                 <testsuite name="vault/src/Token.sol:Token" tests="1" skipped="1" errors="0" failures="0">
                     <testcase name="fuzzed" classname="vault/src/Token.sol:Token" file="vault/src/Token.sol" line="1">
-                        <skipped message="not fuzzed: its constructor refuses. To have it fuzzed, add a test contract whose `setUp()` deploys it, or say in `[world]` of bellwether.toml what it is given; `--exclude` leaves its file out."/>
+                        <skipped message="not fuzzed: its constructor refuses. To have it fuzzed, add a test contract whose `setUp()` deploys it, or give its arguments in `[world]` of bellwether.toml; `--exclude` leaves its file out."/>
                     </testcase>
                 </testsuite>
                 <testsuite name="vault/src/Vault.sol:Vault" tests="1" skipped="0" errors="0" failures="0">

@@ -53,11 +53,11 @@ fn failing_constructors_are_reported() {
     let ended = fuzz_with_errors(&sandbox.build(), &config(), 1, 300, &[]);
     assert_eq!(ended.errors.len(), 2, "{:#?}", ended.errors);
     // The endless constructor starts first and yields to the other.
-    assert!(ended.errors[1].starts_with("Burns: its constructor refused all"), "{:#?}", ended.errors);
+    assert!(ended.errors[1].starts_with("Burns: its constructor rejected all"), "{:#?}", ended.errors);
     assert!(ended.errors[1].ends_with(" deployments that were tried: out of gas"), "{:#?}", ended.errors);
     assert_eq!(
         ended.errors[0],
-        "Never: its constructor refused all 4000 deployments that were tried: revert without a reason"
+        "Never: its constructor rejected all 4000 deployments that were tried: revert without a reason"
     );
     assert_eq!(found(&ended), [("Ether".to_owned(), 4)]);
 }

@@ -86,23 +86,23 @@ fn no_parameter_is_blamed_without_proof() {
         ("constructor() { revert(\"never\"); }", "its constructor always fails: revert \"never\""),
         (
             "constructor(uint256 n) { require(n * 0 == 1, \"odd\"); }",
-            "its constructor refused all … deployments that were tried: revert \"odd\"",
+            "its constructor rejected all … deployments that were tried: revert \"odd\"",
         ),
         // It reads the code size, but reverts for another reason.
         (
             "uint256 size; constructor(IToken token_) { size = address(token_).code.length;
                 (bool ok,) = address(token_).call(\"\"); if (ok) size++; require(keccak256(abi.encode(token_)) == 0, \"hash\"); }",
-            "its constructor refused all … deployments that were tried: revert \"hash\"",
+            "its constructor rejected all … deployments that were tried: revert \"hash\"",
         ),
         // Code there would only make it fail earlier.
         (
             "constructor(address user) { require(user.code.length == 0, \"no contracts\");
                 require(keccak256(abi.encode(user)) == 0, \"hash\"); }",
-            "its constructor refused all … deployments that were tried: revert \"hash\"",
+            "its constructor rejected all … deployments that were tried: revert \"hash\"",
         ),
         (
             "constructor(uint256 n) { assembly { mstore(0, shl(224, 0x01020304)) revert(0, 4) } }",
-            "its constructor refused all … deployments that were tried: revert with data 0x01020304",
+            "its constructor rejected all … deployments that were tried: revert with data 0x01020304",
         ),
     ] {
         assert_eq!(why(constructor), told, "{constructor}");

@@ -142,10 +142,10 @@ fn the_world_follows_the_configuration() {
         ),
         (
             "parameters.other = 'stand-in'",
-            "bellwether.toml:2: `other` of C is a plain `address`: what it has to answer is not known; name a contract",
+            "bellwether.toml:2: `other` of C is a plain `address`, so its interface is unknown; name a contract",
         ),
         ("calls = ['start(7)']", "bellwether.toml:2: `start(7)` ends with revert"),
-        ("calls = [\n'b.set(7)']", "bellwether.toml:3: `b.set(7)`: no contract of this world is called `b`"),
+        ("calls = [\n'b.set(7)']", "bellwether.toml:3: `b.set(7)`: no contract of this world is named `b`"),
     ] {
         assert_eq!(configured(SOURCE, &format!("[world.C]\n{config}")), Err(expected.to_owned()), "{config}");
     }

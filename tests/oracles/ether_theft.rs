@@ -265,7 +265,7 @@ fn refunding_a_truncated_price_is_theft() {
                 payable(msg.sender).transfer(quantity * 1 gwei); } }",
         expect![[r#"
             warning[overflow] 4: conversion can lose digits: buy{value: 1 gwei}(1095216660481)
-              1095216660481 does not fit into uint32, and 1 is left of it. With the result capped at 4294967295, the call reverts: only the wrong result lets it through. Every user can do it.
+              1095216660481 does not fit in uint32, and is truncated to 1. With the result capped at 4294967295, the call reverts: only the wrong result lets it through. Every user can do it.
             error[ether-theft] 9: anyone can take ether: buy{value: 1 gwei}(1), buy{value: 1 gwei}(599749766697577013575681), refund(2)
               The net gain of alice is 1 gwei; without the attacker's calls, it is 0. Any unprivileged account can do this, and chooses its profit, without risk or delay.
         "#]],

@@ -28,7 +28,7 @@ fn a_truncated_price_allows_free_purchases() {
             function leave(uint256 amount) external { gems[msg.sender] -= amount; payable(msg.sender).transfer(amount); } }",
         expect![[r#"
             warning[overflow] 4: conversion can lose digits: craft(2^81)
-              ≈2.417e39 does not fit into uint96, and 0 is left of it. With the result capped at 2^96 − 1, the call reverts: only the wrong result lets it through. Every user can do it.
+              ≈2.417e39 does not fit in uint96, and is truncated to 0. With the result capped at 2^96 − 1, the call reverts: only the wrong result lets it through. Every user can do it.
             error[ether-theft] 7: anyone can take ether: craft{value: 1 wei}(2^81), craft(2^81), leave(1)
               The net gain of alice is 1 wei; without the attacker's calls, it is 0. Any unprivileged account can do this, and chooses the amount.
         "#]],
@@ -88,7 +88,7 @@ fn a_stored_truncation_is_reported() {
                 until = uint64(block.timestamp + time); } }",
         expect![[r#"
             warning[overflow] 4: conversion can lose digits: wait(18446744072009551616)
-              18446744073709551616 does not fit into uint64, and 0 is left of it. `until` becomes 0; with the result capped at 18446744073709551615, it becomes 18446744073709551615. Every user can do it.
+              18446744073709551616 does not fit in uint64, and is truncated to 0. `until` becomes 0; with the result capped at 18446744073709551615, it becomes 18446744073709551615. Every user can do it.
         "#]],
     );
 }
@@ -106,7 +106,7 @@ fn a_truncated_struct_member_is_reported() {
                         uint64(price), false, until, uint32(kind))); } }",
             expect![[r#"
                 warning[overflow] 7: conversion can lose digits: offer(18446744073709551616, 8, 0)
-                  18446744073709551616 does not fit into uint64, and 0 is left of it. `lots[0].price` becomes 0; with the result capped at 18446744073709551615, it becomes 18446744073709551615. Every user can do it.
+                  18446744073709551616 does not fit in uint64, and is truncated to 0. `lots[0].price` becomes 0; with the result capped at 18446744073709551615, it becomes 18446744073709551615. Every user can do it.
             "#]],
         );
     }
@@ -124,7 +124,7 @@ fn only_the_unchecked_of_two_truncations_is_reported() {
                     to: uint128(to) }); } }",
         expect![[r#"
             warning[overflow] 8: conversion can lose digits: set(0, 2^128)
-              2^128 does not fit into uint128, and 0 is left of it. `ranges[1].to` becomes 0; with the result capped at 2^128 − 1, it becomes 2^128 − 1. Every user can do it.
+              2^128 does not fit in uint128, and is truncated to 0. `ranges[1].to` becomes 0; with the result capped at 2^128 − 1, it becomes 2^128 − 1. Every user can do it.
         "#]],
     );
 }
@@ -532,7 +532,7 @@ fn a_truncated_operand_is_reported() {
             information[frozen-ether] 2: ether is frozen: pay{value: 1 wei}()
               Anyone can deposit ether, but no reachable code can send it: there is no call or creation with value, no `delegatecall` and no `selfdestruct`.
             warning[overflow] 5: conversion can lose digits: leave(owner, 2^96)
-              2^96 does not fit into uint96, and 0 is left of it. With the result capped at 2^96 − 1, the call reverts: only the wrong result lets it through. Every user can do it.
+              2^96 does not fit in uint96, and is truncated to 0. With the result capped at 2^96 − 1, the call reverts: only the wrong result lets it through. Every user can do it.
         "#]],
     );
 }
@@ -554,9 +554,9 @@ fn a_truncation_in_memory_or_a_local_is_reported() {
                 frames[msg.sender] += count; } }",
         expect![[r#"
             warning[overflow] 7: conversion can lose digits: order(12884901888)
-              12884901888 does not fit into uint32, and 0 is left of it. With the result capped at 4294967295, the call reverts: only the wrong result lets it through. Every user can do it.
+              12884901888 does not fit in uint32, and is truncated to 0. With the result capped at 4294967295, the call reverts: only the wrong result lets it through. Every user can do it.
             warning[overflow] 11: conversion can lose digits: take(12884901888)
-              12884901888 does not fit into uint32, and 0 is left of it. With the result capped at 4294967295, the call reverts: only the wrong result lets it through. Every user can do it.
+              12884901888 does not fit in uint32, and is truncated to 0. With the result capped at 4294967295, the call reverts: only the wrong result lets it through. Every user can do it.
         "#]],
     );
 }
@@ -579,7 +579,7 @@ fn a_truncated_external_argument_is_reported() {
             information[frozen-ether] 3: ether is frozen: book{value: 6 wei}(1)
               Anyone can deposit ether, but no reachable code can send it: there is no call or creation with value, no `delegatecall` and no `selfdestruct`.
             warning[overflow] 6: conversion can lose digits: book{value: 7 wei}(4294967298)
-              4294967298 does not fit into uint32, and 2 is left of it. With the result capped at 4294967295, the call reverts: only the wrong result lets it through. Every user can do it.
+              4294967298 does not fit in uint32, and is truncated to 2. With the result capped at 4294967295, the call reverts: only the wrong result lets it through. Every user can do it.
         "#]],
     );
     check_for(
@@ -589,7 +589,7 @@ fn a_truncated_external_argument_is_reported() {
             information[frozen-ether] 3: ether is frozen: book{value: 6 wei}(1)
               Anyone can deposit ether, but no reachable code can send it: there is no call or creation with value, no `delegatecall` and no `selfdestruct`.
             warning[overflow] 6: conversion can lose digits: book{value: 7 wei}(4294967298)
-              4294967298 does not fit into uint32, and 2 is left of it. With the result capped at 4294967295, the call reverts: only the wrong result lets it through. Every user can do it.
+              4294967298 does not fit in uint32, and is truncated to 2. With the result capped at 4294967295, the call reverts: only the wrong result lets it through. Every user can do it.
         "#]],
     );
 }
@@ -614,7 +614,7 @@ fn a_truncated_internal_argument_is_reported() {
         &airtime(""),
         expect![[r#"
             warning[overflow] 6: conversion can lose digits: buy(2e31)
-              2e31 does not fit into uint32, and 0 is left of it. With the result capped at 4294967295, the call reverts: only the wrong result lets it through. Every user can do it.
+              2e31 does not fit in uint32, and is truncated to 0. With the result capped at 4294967295, the call reverts: only the wrong result lets it through. Every user can do it.
         "#]],
     );
     check_for(
@@ -622,7 +622,7 @@ fn a_truncated_internal_argument_is_reported() {
         &airtime(""),
         expect![[r#"
             warning[overflow] 6: conversion can lose digits: buy(2e31)
-              2e31 does not fit into uint32, and 0 is left of it. With the result capped at 4294967295, the call reverts: only the wrong result lets it through. Every user can do it.
+              2e31 does not fit in uint32, and is truncated to 0. With the result capped at 4294967295, the call reverts: only the wrong result lets it through. Every user can do it.
         "#]],
     );
 }
@@ -649,7 +649,7 @@ fn a_truncation_in_a_shared_helper_is_reported() {
             function leave(uint96 credits) external { free[msg.sender] -= credits; payable(msg.sender).transfer(credits); } }",
         expect![[r#"
             warning[overflow] 9: conversion can lose digits: bid(2^96)
-              2^96 does not fit into uint96, and 0 is left of it. With the result capped at 2^96 − 1, the call reverts: only the wrong result lets it through. Every user can do it.
+              2^96 does not fit in uint96, and is truncated to 0. With the result capped at 2^96 − 1, the call reverts: only the wrong result lets it through. Every user can do it.
         "#]],
     );
 }
@@ -663,7 +663,7 @@ fn a_truncation_that_passes_a_check_is_reported() {
                 sold += count; } }",
         expect![[r#"
             warning[overflow] 4: conversion can lose digits: buy(2e31)
-              2e31 does not fit into uint32, and 0 is left of it. With the result capped at 4294967295, the call reverts: only the wrong result lets it through. Every user can do it.
+              2e31 does not fit in uint32, and is truncated to 0. With the result capped at 4294967295, the call reverts: only the wrong result lets it through. Every user can do it.
         "#]],
     );
 }
@@ -691,7 +691,7 @@ fn a_truncated_quantity_in_a_price_is_reported() {
             function collect() external { payable(address(1)).transfer(address(this).balance); } }",
         expect![[r#"
             warning[overflow] 4: conversion can lose digits: buy(2e15)
-              2e15 does not fit into uint16, and 0 is left of it. With the result capped at 65535, the call reverts: only the wrong result lets it through. Every user can do it.
+              2e15 does not fit in uint16, and is truncated to 0. With the result capped at 65535, the call reverts: only the wrong result lets it through. Every user can do it.
         "#]],
     );
 }

@@ -39,7 +39,7 @@ const TARGET: &str = "target";
 const NOT_FUZZED: &str = "not-fuzzed";
 
 /// The suffix for a finding that is still being shrunk.
-const NOT_SHRUNK: &str = " (not shortened yet)";
+const NOT_SHRUNK: &str = " (not shrunk yet)";
 
 /// The inputs for building diagnostics.
 #[derive(Debug, Clone, Copy)]
@@ -265,7 +265,7 @@ impl DiagnosticsContext<'_> {
         let source = left_out.source();
         let name = left_out.build.shown_at(left_out.contract).1;
         let place = self.documents.locate(&source.path, &source.text, name, results.text_on_disk(&source.path))?;
-        let remedy = "To have it fuzzed, deploy it in a test's `setUp()` or describe it in `[world]`: the quick fixes write a start. To silence \
+        let remedy = "To have it fuzzed, deploy it in a test's `setUp()` or describe it in `[world]`: the quick fixes write a draft. To silence \
                       this note, add its file to `bellwether.exclude`.";
         Some(Diagnostic {
             range: place.unedited()?,

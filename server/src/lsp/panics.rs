@@ -27,7 +27,7 @@ impl PanicReporter {
     pub(super) fn report(&self, panic: &(dyn Any + Send)) {
         tracing::error!("internal error: {}", panic_message(panic));
         if !self.was_shown.swap(true, Ordering::SeqCst) {
-            let words = "Bellwether had an internal error, and goes on. What it shows may be incomplete until the server is restarted; \
+            let words = "Bellwether had an internal error, and continues. What it shows may be incomplete until the server is restarted; \
                          the server's log has the details.";
             self.outbox.send(Outgoing::Show(MessageType::ERROR, words.to_owned()));
         }

@@ -244,7 +244,7 @@ impl Projects {
     /// Forgets corpus and findings, and builds all projects again.
     pub(super) fn clear(&mut self) {
         self.open.values_mut().for_each(FuzzedProject::forget);
-        self.rebuild_all("findings and corpus are forgotten");
+        self.rebuild_all("findings and corpus are cleared");
     }
 
     /// Makes the current build of each project its baseline.

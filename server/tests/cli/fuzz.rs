@@ -446,7 +446,7 @@ fn bad_input_is_an_error_that_says_what_to_do() {
         ),
         (vec!["fuzz", ".", "--lookahead-config", "E"], "no such configuration; give one of A, B, C, D"),
         (vec!["fuzz", ".", "--target", "Counter.sol"], "write FILE:LINE"),
-        (vec!["fuzz", ".", "--max-cost", "5"], "give what may be spent and what an hour of this machine costs"),
+        (vec!["fuzz", ".", "--max-cost", "5"], "give the budget and this machine's price per hour"),
         (
             vec!["fuzz", ".", "--target", "Absent.sol:3"],
             "--target Absent.sol:3: no project that is fuzzed has this file",

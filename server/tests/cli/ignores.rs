@@ -122,7 +122,7 @@ fn an_unused_suppression_is_reported_if_its_code_ran() {
         vec![
             "assertion on line 5".to_owned(),
             format!(
-                "{place}: `compiler-check` found nothing to ignore here in 2,000 transactions: remove this, or it hides the next defect"
+                "{place}: `compiler-check` found nothing to ignore here in 2,000 transactions: remove it, or it may hide a later bug"
             ),
         ]
     };

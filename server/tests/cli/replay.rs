@@ -119,7 +119,7 @@ fn an_unreadable_test_file_is_not_overwritten() {
         assert!(
             says.starts_with("error: ")
                 && says.ends_with(&format!(
-                    "{file} is not UTF-8 (line 1), so no test can be added to it; repair it, move it away, or name another file \
+                    "{file} is not UTF-8 (line 1), so no test can be added to it; fix it, move it away, or name another file \
                      with --out\n"
                 )),
             "{says}"

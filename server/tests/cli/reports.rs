@@ -113,7 +113,7 @@ fn junit_has_a_suite_for_each_contract_and_skips_what_was_not_fuzzed() {
             </testsuite>
             <testsuite name="src/Refuses.sol:Refuses" tests="1" skipped="1" errors="0" failures="0">
                 <testcase name="fuzzed" classname="src/Refuses.sol:Refuses" file="src/Refuses.sol" line="3">
-                    <skipped message="not fuzzed: its constructor always fails: revert &quot;never&quot;. To have it fuzzed, add a test contract whose `setUp()` deploys it, or say in `[world]` of bellwether.toml what it is given; `--exclude` leaves its file out."/>
+                    <skipped message="not fuzzed: its constructor always fails: revert &quot;never&quot;. To have it fuzzed, add a test contract whose `setUp()` deploys it, or give its arguments in `[world]` of bellwether.toml; `--exclude` leaves its file out."/>
                 </testcase>
             </testsuite>
             <testsuite name="src/Broken.sol" tests="1" skipped="0" errors="1" failures="0">
@@ -170,7 +170,7 @@ fn lcov_lists_covered_and_uncovered_code() {
     let folder = project(&FILES);
     let text = written(folder.path(), &["--lcov", "lcov.info"], "lcov.info");
     expect![[r##"
-        # not fuzzed: src/Refuses.sol:Refuses: its constructor always fails: revert "never". To have it fuzzed, add a test contract whose `setUp()` deploys it, or say in `[world]` of bellwether.toml what it is given; `--exclude` leaves its file out.
+        # not fuzzed: src/Refuses.sol:Refuses: its constructor always fails: revert "never". To have it fuzzed, add a test contract whose `setUp()` deploys it, or give its arguments in `[world]` of bellwether.toml; `--exclude` leaves its file out.
         # not compiled: src/Broken.sol:3: Type literal_string "" is not implicitly convertible to expected type uint256.
         TN:
         SF:src/Counter.sol
@@ -278,7 +278,7 @@ fn sarif_has_the_calls_as_a_code_flow_and_what_was_not_fuzzed_as_notifications()
           "codeFlows": [
             {
               "message": {
-                "text": "The calls that show it, from a clean world."
+                "text": "The call sequence, from a fresh deployment."
               },
               "threadFlows": [
                 {
@@ -404,7 +404,7 @@ fn sarif_has_the_calls_as_a_code_flow_and_what_was_not_fuzzed_as_notifications()
                 },
                 "level": "error",
                 "message": {
-                  "text": "Refuses was not fuzzed: its constructor always fails: revert \"never\". To have it fuzzed, add a test contract whose `setUp()` deploys it, or say in `[world]` of bellwether.toml what it is given; `--exclude` leaves its file out."
+                  "text": "Refuses was not fuzzed: its constructor always fails: revert \"never\". To have it fuzzed, add a test contract whose `setUp()` deploys it, or give its arguments in `[world]` of bellwether.toml; `--exclude` leaves its file out."
                 },
                 "locations": [
                   {

@@ -190,7 +190,7 @@ pub(crate) fn end_together(place: &str) {
     let late = bellwether(project.path(), &cheap);
     let report = read(&late);
     assert_eq!((late.status.code(), &report["executions"]), (Some(2), &json!(0)), "{report:#}");
-    let why = "the machines that share had cost what they may (`--max-cost`) before its turn";
+    let why = "the fleet reached `--max-cost` before its turn";
     assert_eq!(
         (&report["contracts"][0]["state"], &report["contracts"][0]["reason"]),
         (&json!("not-fuzzed"), &json!(why))

@@ -182,7 +182,7 @@ fn a_test_file_that_cannot_be_read_is_never_written_over() {
     let params = json!({ "textDocument": { "uri": uri(&vault) }, "range": finding["range"], "context": { "diagnostics": [finding] } });
     let actions = client.request("textDocument/codeAction", params);
     let reason =
-        "test/Vault.bellwether.t.sol is not UTF-8 (line 1), so no test can be added to it; repair it, or move it away";
+        "test/Vault.bellwether.t.sol is not UTF-8 (line 1), so no test can be added to it; fix it, or move it away";
     assert_eq!((&actions[0]["disabled"]["reason"], &actions[0]["edit"]), (&json!(reason), &Value::Null));
     client.shut_down_while_fuzzing();
 }
@@ -561,7 +561,7 @@ contract Pool {
             &json!("not-fuzzed"),
             &json!(
                 "Pool is not fuzzed: token_ must be a contract: revert \"token is not a contract\". To have it fuzzed, deploy it in \
-                 a test's `setUp()` or describe it in `[world]`: the quick fixes write a start. To silence this note, add its file to `bellwether.exclude`."
+                 a test's `setUp()` or describe it in `[world]`: the quick fixes write a draft. To silence this note, add its file to `bellwether.exclude`."
             )
         )
     );

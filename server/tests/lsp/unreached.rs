@@ -69,7 +69,7 @@ fn only_unreached_lines_show_their_blocking_branch() {
     client.status("quiet");
     expect![[r#"
         15: total = 1;
-            Not reached yet, in … transactions. `opened == 12` in line 14 was never true. The closest call known is `enter()`, where `opened` was 0. Every call of `enter` reverted, the first one at line 14 with revert "early".
+            Not reached yet, in … transactions. `opened == 12` in line 14 was never true. The closest call is `enter()`, where `opened` was 0. Every call of `enter` reverted, the first one at line 14 with revert "early".
         21: total = 0;
             Cannot be reached: proved within this world. `mode == 2` in line 20 is never true.
     "#]].assert_eq(&hovers(&mut client, &gate, GATE));

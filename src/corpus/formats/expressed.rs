@@ -33,7 +33,7 @@ pub enum Inexpressible {
     #[error("other contracts are called than the one that is fuzzed")]
     Elsewhere,
     /// The sequence has an attacker callback.
-    #[error("an account that is called reacts")]
+    #[error("the sequence has a callback")]
     Reaction,
     /// The sequence sets block values, such as the base fee.
     #[error("values of a block are set, such as its base fee")]

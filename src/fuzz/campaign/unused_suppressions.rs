@@ -33,7 +33,7 @@ impl std::fmt::Display for IdleIgnore {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(
             f,
-            "`{}` found nothing to ignore here in {} transactions: remove this, or it hides the next defect",
+            "`{}` found nothing to ignore here in {} transactions: remove it, or it may hide a later bug",
             self.oracle,
             grouped(&self.executions.to_string(), ',')
         )

@@ -112,7 +112,7 @@ fn describe_obstacle(build: &Build, path: &Path, line: u32, obstacle: &Obstacle)
         Never::Ended(call, true) => format!("{}{} never succeeded.", text(call), place(call)),
         Never::Ended(call, false) => format!("{}{} never failed.", text(call), place(call)),
         Never::Succeeded => format!("{}{} failed each time.", text(whole), place(whole)),
-        Never::Taken => format!("{}{} always went another way.", text(whole), place(whole)),
+        Never::Taken => format!("{}{} always took the other branch.", text(whole), place(whole)),
     };
     match closest.as_ref().and_then(describe_closest) {
         Some(closest) => format!("{sentence} {closest}"),
@@ -134,7 +134,7 @@ fn describe_closest(ClosestCall { call, compared }: &ClosestCall) -> Option<Stri
             format!("which compared {one} with {other}")
         }
     };
-    Some(format!("The closest call known is `{call}`, {compared}."))
+    Some(format!("The closest call is `{call}`, {compared}."))
 }
 
 /// A location relative to `line`: `this line`, `line 7`, `line 7 of Base.sol`.

@@ -75,7 +75,7 @@ impl FailedDeployments {
         let needed = needed_contracts(harness, deployment);
         match &needed[..] {
             [] if self.count == 1 => format!("its constructor always fails: {reason}"),
-            [] => format!("its constructor refused all {} deployments that were tried: {reason}", self.count),
+            [] => format!("its constructor rejected all {} deployments that were tried: {reason}", self.count),
             [one] if one.functions.is_empty() => format!("{} must be a contract: {reason}", one.parameter),
             [one] => format!("{} must be a contract with {}: {reason}", one.parameter, listed(&one.functions)),
             several => {

@@ -97,7 +97,7 @@ fn possible(
     }
     let is_planned = |step: &SetupStep| planned.iter().any(|planned| sender(planned) == sender(step));
     if !steps.iter().all(|step| is_planned(step) || generator.senders.contains(&sender(step))) {
-        return Err("has a setup by somebody who is not in this world");
+        return Err("has a setup by an account that is not in this world");
     }
     let rejected = sequence.transactions.iter().find_map(|transaction| rejected(harness, generator, transaction));
     rejected.map_or(Ok(sequence), Err)
@@ -118,9 +118,9 @@ fn rejected(harness: &Harness, generator: &Generator, transaction: &Transaction)
     }
     let reacting = transaction.reaction.as_ref().map(|reaction| reaction.account);
     if !generator.senders.contains(&transaction.sender) && !is_outsider(harness, transaction.sender) {
-        Some("is sent by somebody who is not in this world")
+        Some("is sent by an account that is not in this world")
     } else if reacting.is_some_and(|account| !generator.senders.contains(&account)) {
-        Some("has code at the account of somebody who is not in this world")
+        Some("has code at an account that is not in this world")
     } else if !generator.allows(transaction) {
         Some("sends more ether, or lets more time pass, than this world has")
     } else {

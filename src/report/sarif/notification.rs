@@ -18,7 +18,7 @@ const KINDS: [Kind; 5] = [
     Kind {
         id: "not-compiled",
         description: "A file, or the whole project, was not compiled, so that its contracts were not fuzzed.",
-        remedy: "Repair what the compiler reports at the place that the message names.",
+        remedy: "Fix what the compiler reports at the place that the message names.",
     },
     Kind {
         id: "not-fuzzed",
@@ -37,7 +37,7 @@ const KINDS: [Kind; 5] = [
     },
     Kind {
         id: "note",
-        description: "Something to know that kept no contract from being fuzzed.",
+        description: "A note. No contract was left out because of it.",
         remedy: "Nothing has to be done.",
     },
 ];

@@ -80,7 +80,7 @@ fn code_flow(project: &str, finding: &Finding) -> Value {
     place["message"] = json!({ "text": finding.what });
     locations.push(json!({ "location": place, "executionOrder": locations.len() + 1, "importance": "essential" }));
     json!({
-        "message": { "text": "The calls that show it, from a clean world." },
+        "message": { "text": "The call sequence, from a fresh deployment." },
         "threadFlows": [{ "locations": locations }],
     })
 }

@@ -42,7 +42,7 @@ fn computed(wrap: &Wrap) -> String {
         OperationKind::Subtract => "-",
         OperationKind::Multiply => "*",
         OperationKind::Power => "**",
-        OperationKind::Narrow => return format!("{left} does not fit into {ty}, and {result} is left of it."),
+        OperationKind::Narrow => return format!("{left} does not fit in {ty}, and is truncated to {result}."),
     };
     let exact = wrap.exact();
     let exact = if exact.magnitude == U512::MAX { "more than 2^511".to_owned() } else { number(exact) };
@@ -87,7 +87,7 @@ mod tests {
                 explanation(Power, 256, word(10), word(400)),
                 "10 ** 400 is more than 2^511, which wraps to 0 in uint256.",
             ),
-            (explanation(Narrow, 8, word(300), word(0)), "300 does not fit into uint8, and 44 is left of it."),
+            (explanation(Narrow, 8, word(300), word(0)), "300 does not fit in uint8, and is truncated to 44."),
         ] {
             assert_eq!(text, expected);
         }

@@ -266,7 +266,7 @@ impl<'a> Batch<'a> {
             return Ok(());
         }
         if self.attempts >= MAX_ATTEMPTS {
-            let message = "was left out: other files have errors that could not be told apart; repair those first";
+            let message = "was left out: other files have errors that could not be told apart; fix those first";
             let errors: Arc<[Message]> = [Message::without_location(self.project, message.to_owned())].into();
             for id in open {
                 if self.inlining.is_some() {

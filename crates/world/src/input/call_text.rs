@@ -46,7 +46,7 @@ impl Transaction {
             None => (InstanceId::MAIN, callee),
             Some((instance, function)) => {
                 let id = calls.named(instance.trim());
-                (id.ok_or_else(|| format!("no contract of this world is called `{instance}`"))?, function.trim())
+                (id.ok_or_else(|| format!("no contract of this world is named `{instance}`"))?, function.trim())
             }
         };
         let arguments = resolved(arguments, &named)?;
@@ -56,8 +56,10 @@ impl Transaction {
             let values = match (found.kind == FunctionKind::Answer, &answers) {
                 (true, Some(answers)) => answers,
                 (false, None) => &arguments,
-                (true, None) => return Err(format!("say what the stand-in answers: `{callee}() returns ...`")),
-                (false, Some(_)) => return Err(format!("`{callee}` is not a stand-in, and answers by itself")),
+                (true, None) => return Err(format!("give the stand-in's return value: `{callee}() returns ...`")),
+                (false, Some(_)) => {
+                    return Err(format!("`{callee}` is not a stand-in, so its return value cannot be set"));
+                }
             };
             match parse_arguments(values, &found.inputs) {
                 Ok(arguments) => {
@@ -104,7 +106,7 @@ pub(crate) fn arguments_of_setting(
 }
 
 fn named(name: &str, account: &dyn Fn(&str) -> Option<Address>) -> Result<Address, String> {
-    account(name).ok_or_else(|| format!("nobody in this world is called `{name}`"))
+    account(name).ok_or_else(|| format!("no account of this world is named `{name}`"))
 }
 
 /// The values between parentheses.
@@ -227,14 +229,14 @@ mod tests {
         for (text, expected) in [
             ("start", "a call is written as `instance.function(arguments)`"),
             ("start(", "the arguments of a call end with `)`"),
-            ("bob: start()", "nobody in this world is called `bob`"),
-            ("pot.start()", "no contract of this world is called `pot`"),
+            ("bob: start()", "no account of this world is named `bob`"),
+            ("pot.start()", "no contract of this world is named `pot`"),
             ("Pool.stop()", "`Pool` has no function `stop`"),
             ("Pool.start(1)", "`start()`: takes no arguments"),
-            ("token.mint(bob, 1)", "nobody in this world is called `bob`"),
+            ("token.mint(bob, 1)", "no account of this world is named `bob`"),
             ("deposit{wei: 1}(1)", "ether is sent with `{value: 1e18}`"),
-            ("feed.price(7)", "say what the stand-in answers: `feed.price() returns ...`"),
-            ("start() returns 7", "`start` is not a stand-in, and answers by itself"),
+            ("feed.price(7)", "give the stand-in's return value: `feed.price() returns ...`"),
+            ("start() returns 7", "`start` is not a stand-in, so its return value cannot be set"),
             ("deposit(1e99)", "`1e99` is not a number of 256 bits"),
         ] {
             assert_eq!(read(text), Err(expected.to_owned()), "{text}");

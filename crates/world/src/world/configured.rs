@@ -62,7 +62,7 @@ pub(super) fn check(build: &Build, main: ContractId, config: &WorldConfig) -> Re
         };
         if written.text == STAND_IN {
             if *leaf == Type::Address {
-                let problem = "is a plain `address`: what it has to answer is not known";
+                let problem = "is a plain `address`, so its interface is unknown";
                 return error(format!("`{name}` of {} {problem}; name a contract", contract.name));
             }
         } else if !deployable.contains(&written.text.as_str()) && !config.adds(&written.text) {
@@ -153,6 +153,6 @@ pub(super) fn type_of(config: &WorldConfig, name: &str, ty: &Type) -> Option<Str
 pub(super) fn refused(build: &Build, contract: ContractId, config: &WorldConfig) -> Option<WorldError> {
     let name = &build.contract(contract).name;
     let (parameter, written) = config.contracts().find(|(_, written)| written.text == *name)?;
-    let problem = format!("`{name}` for `{parameter}`: its constructor refuses what it was given");
+    let problem = format!("`{name}` for `{parameter}`: its constructor reverts");
     Some(WorldError::configured(config, written, problem))
 }

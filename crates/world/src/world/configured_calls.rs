@@ -61,7 +61,7 @@ impl Draft<'_> {
             let call = call.map_err(|problem| error(format!("`{}`: {problem}", written.text)))?;
             if !table.is_used(call.call.target) {
                 let name = &table.instance(call.call.target).name;
-                return Err(error(format!("`{}`: no contract of this world is called `{name}`", written.text)));
+                return Err(error(format!("`{}`: no contract of this world is named `{name}`", written.text)));
             }
             if let Some(before) = &state {
                 let (outcome, after) = self.act(Action::Call(&call), before);

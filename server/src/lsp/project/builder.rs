@@ -292,7 +292,7 @@ impl BuildLoop {
                         self.events.emit(ProjectEvent::Replayed { generation, findings, harnesses, measured });
                     }
                     Err(panic) => {
-                        tracing::error!("internal error: turning to a new build panicked: {panic}");
+                        tracing::error!("internal error: switching to a new build panicked: {panic}");
                         self.last = None;
                     }
                 }
@@ -419,7 +419,7 @@ impl BuildLoop {
 
     /// Forgets findings and corpus, so that the next build starts without them.
     fn forget(&mut self, project: &Project, generation: u64) {
-        tracing::info!(project = %project.root.display(), "findings and corpus are forgotten");
+        tracing::info!(project = %project.root.display(), "findings and corpus are cleared");
         self.last = None;
         match &self.campaign {
             Some((_, campaign)) => campaign.forget(generation),

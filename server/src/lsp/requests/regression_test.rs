@@ -42,7 +42,7 @@ pub(crate) fn shown(uri: Uri, selection: Range) -> ShowDocumentParams {
 /// The text of a test file, if the file exists.
 fn read(view: &View, path: &Path, project: &Project) -> Result<Option<String>, String> {
     file_edits::text(&view.documents, path).map_err(|why| {
-        format!("{} {why}, so no test can be added to it; repair it, or move it away", project.relative(path))
+        format!("{} {why}, so no test can be added to it; fix it, or move it away", project.relative(path))
     })
 }
 

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum RegressionError {
     /// The sequence does not even deploy the contract.
-    #[error("the calls of the finding cannot be replayed: find it again")]
+    #[error("the calls of the finding cannot be replayed; run `bellwether fuzz` again")]
     Gone,
     /// A test cannot detect the bug.
     #[error("no test can show this bug, because {why}; check a fix with `bellwether replay`")]
@@ -15,7 +15,7 @@ pub enum RegressionError {
         why: &'static str,
     },
     /// The file exists, and another test cannot be added to it.
-    #[error("{path} cannot take another test: it {why}; repair it, or move it away so that a new one is written")]
+    #[error("{path} cannot take another test: it {why}; fix it, or move it away so that a new one is written")]
     Existing {
         /// The test file.
         path: PathBuf,

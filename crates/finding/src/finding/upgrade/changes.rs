@@ -215,25 +215,28 @@ impl LayoutComparison<'_> {
         let before = change.before.map(|at| &self.old.fields_of(change.namespace.as_deref())[at]);
         match (change.kind, before) {
             (ChangeKind::Renamed, Some(before)) => {
-                format!("If the new name is intended, say so above it: `/// @custom:oz-renamed-from {}`.", before.name)
+                format!(
+                    "If the new name is intended, add this above it: `/// @custom:oz-renamed-from {}`.",
+                    before.name
+                )
             }
             (ChangeKind::Retyped, Some(before)) if self.has_same_size(change) => {
                 let name = &before.type_name;
                 format!(
-                    "If the new type reads what was written, say so above it: `/// @custom:oz-retyped-from {name}`."
+                    "If the new type reads what was written, add this above it: `/// @custom:oz-retyped-from {name}`."
                 )
             }
             (ChangeKind::Retyped, _) => {
-                "Keep the type of what is stored. Members can be appended to enums, and to structs that have room behind them."
+                "Keep the variable's type. Members can be appended to enums, and to structs with free slots after them."
                     .to_owned()
             }
             (ChangeKind::Moved, _) if change.namespace.is_some() && change.after == Some(0) => {
                 "Keep the slot at which this data begins.".to_owned()
             }
             (ChangeKind::Deleted | ChangeKind::NamespaceDeleted, _) => {
-                "Keep the declarations of what is stored, in their places and with their types.".to_owned()
+                "Keep the existing variables in their order and with their types.".to_owned()
             }
-            _ => "Put new variables behind all others, or where the end of a gap gives them room.".to_owned(),
+            _ => "Add new variables after all others, or take their slots from the end of a gap.".to_owned(),
         }
     }
 }
