@@ -97,6 +97,21 @@ fn a_locked_implementation_is_judged_only_behind_an_initialized_proxy() {
 }
 
 #[test]
+fn a_test_world_is_fuzzed_through_its_proxy_and_not_a_spare_implementation() {
+    let source = "contract C { uint code; uint n;
+            function open(uint key) external { require(uint64(bytes8(sha256(abi.encode(key)))) == 0x5fa7187e9f37414b); code = key; }
+            function add(uint m) external { require(code != 0); n = m; assert(m != 77); } }
+        contract Front { address immutable logic; constructor(address to) { logic = to; }
+            fallback() external { (bool ok, bytes memory out) = logic.delegatecall(msg.data);
+                if (!ok) assembly { revert(add(out, 32), mload(out)) } } }";
+    let test = "contract CTest { C next; C proxy; function test_it() public {}
+        function setUp() public { next = new C(); proxy = C(address(new Front(address(new C())))); proxy.open(0x5ec2e75ec2e7); } }";
+    let found = findings(&project(source, Some(("test/C.t.sol", test))));
+    let messages = Vec::from_iter(found.iter().map(|it| it["message"].as_str().unwrap()));
+    assert_eq!(messages, ["assertion can fail: CTest.setUp(), add(77)"]);
+}
+
+#[test]
 fn a_script_decides_whether_an_initializer_can_be_front_run() {
     let takeovers = |deployment: &str, is_tested: bool| {
         let script = format!(

@@ -60,8 +60,8 @@ impl SetUpWorld<'_> {
         used.filter_map(|(like, it)| Some((it.address, self.blueprints[like].contract()?))).collect()
     }
 
-    /// The same world with `contract` as the main instance: its first instance, preferring a proxy to its
-    /// implementation. `None` if the setup does not deploy it.
+    /// The same world with `contract` as the main instance: its first proxy, or else its first instance. One beside
+    /// a proxy is an implementation, if only for a later upgrade. `None` if the setup does not deploy it.
     pub fn with_main(self, contract: ContractId, build: &Build, programs: &Arc<Programs>) -> Option<Plan> {
         self.with_main_and_kinds(contract, &[], build, programs)
     }
@@ -76,7 +76,9 @@ impl SetUpWorld<'_> {
     ) -> Option<Plan> {
         let all = self.instances();
         let candidates = (0..all.len()).filter(|at| self.blueprints[all[*at].0] == Blueprint::SetUp(contract));
-        let main = candidates.min_by_key(|at| is_implementation(self.world, all[*at].1.address))?;
+        let rank =
+            |address| (is_implementation(self.world, address), !self.world.implementations.contains_key(&address));
+        let main = candidates.min_by_key(|at| rank(all[*at].1.address))?;
         let order: Vec<usize> = std::iter::once(main).chain((0..all.len()).filter(|at| *at != main)).collect();
         let now = |was: InstanceId| {
             let at = order.iter().position(|old| *old == usize::from(was.0)).expect("every instance has a place");
