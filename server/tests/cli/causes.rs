@@ -54,6 +54,18 @@ fn a_repeated_claim_names_the_variable_that_is_not_reset() {
 }
 
 #[test]
+fn a_stake_that_equals_the_reward_is_not_named_as_the_claim() {
+    let source = "pragma solidity ^0.8.24;
+        interface IERC20 { function transferFrom(address, address, uint) external returns (bool); }
+        contract A { IERC20 token; mapping(address => uint) staked; constructor(IERC20 stake_) { token = stake_; }
+            receive() external payable {}
+            function stake(uint n) external { staked[msg.sender] += n; require(token.transferFrom(msg.sender, address(this), n)); }
+            function claim() external { payable(msg.sender).transfer(staked[msg.sender]); } }";
+    let text = fuzz(&[("src/A.sol", source)]);
+    assert!(text.contains("a claim can be repeated") && !text.contains("does not reset"), "{text}");
+}
+
+#[test]
 fn a_likely_cause_is_named_only_if_one_function_stands_out() {
     let source = "pragma solidity ^0.8.24;
         contract A { uint public n; function up() external { n += 2; } function down() external { n -= 1; } }";

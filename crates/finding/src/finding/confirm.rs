@@ -22,6 +22,7 @@ use crate::{
     code::{Line, Lines},
     compile::{SourceId, Span},
     evm::{BlockSet, BlockVisit, Executor},
+    experiment::Law,
     harness::{Checkpoints, Harness},
     input::{Sequence, SetupStep},
     oracle::is_attack,
@@ -236,10 +237,12 @@ fn describe_as_it_is(
     let last = last.map(|(transaction, (before, start))| LastCall { transaction, before, start });
     let witness = oracles.triage(&violation, harness, &sequence, last).violation().ok_or(Unproven::NotClaimed)?;
     let witness = executed.qualify(harness, Witness { fork, ..witness });
-    let attack = sequence.transactions.last().filter(|_| is_attack(violation.oracle) && witness.culprit.is_none());
-    let attack = attack.filter(|_| witness.blame.as_ref().is_none_or(|it| it.fault + 1 == sequence.transactions.len()));
-    let (hook, culprit) = attack.and_then(|call| empty_hook(harness, call)).unzip();
-    let witness = Witness { culprit: witness.culprit.or(culprit), ..witness };
+    let is_last_at_fault = witness.blame.as_ref().is_none_or(|it| it.fault + 1 == sequence.transactions.len());
+    let attack = sequence.transactions.last().filter(|_| is_attack(violation.oracle) && is_last_at_fault);
+    let (hook, culprit) = attack.filter(|_| witness.culprit.is_none()).and_then(|it| empty_hook(harness, it)).unzip();
+    // The fix of a hook makes the call revert.
+    let law = witness.law.or(hook.map(|_| Law::Reverts));
+    let witness = Witness { culprit: witness.culprit.or(culprit), law, ..witness };
     let blame = witness.blame.as_ref();
     let faulty = blame
         .zip(witness.sequence.as_ref())
@@ -248,8 +251,10 @@ fn describe_as_it_is(
     let place = call_site.unwrap_or(violation.place);
     let source = harness.build.source(place.source);
     let what = blame.map_or_else(|| title_of_cause(harness, violation.cause), |it| it.title.to_owned());
-    let mut writes = passed.last().into_iter().flat_map(|(.., writes)| writes);
-    let upgrades = hook.is_some() && writes.any(|it| it.slot == PROXY_SLOTS[0]);
+    let upgrades = attack.zip(passed.last()).is_some_and(|(call, (before, after, _))| {
+        let proxy = call.at.unwrap_or(harness.calls.instance(call.call.target).address);
+        (blame.is_none() || hook.is_some()) && before.slot(proxy, PROXY_SLOTS[0]) != after.slot(proxy, PROXY_SLOTS[0])
+    });
     let what = if upgrades { "anyone can upgrade the contract".to_owned() } else { what };
     let annotation = witness.annotation.as_ref();
     let what = annotation.and_then(|it| super::annotation::title(it, harness)).unwrap_or(what);

@@ -1,7 +1,7 @@
 //! The contract at fault for a finding, and its fix.
 
 use super::model::Finding;
-use crate::witness::Culprit;
+use crate::{oracle::is_attack, witness::Culprit};
 
 /// The fix for each oracle whose findings have one cause.
 const FIXES: &[(&str, &str)] = &[
@@ -30,6 +30,10 @@ impl Finding {
     pub fn fix(&self) -> Option<&'static str> {
         if let Some(Culprit::EmptyHook { .. }) = self.witness.culprit {
             return Some("Check the caller in this function, with a modifier such as `onlyOwner`.");
+        }
+        // A dependency guards such an operation, so the project's mistake is elsewhere.
+        if is_attack(self.violation.oracle) && self.dependency_line().is_some() {
+            return None;
         }
         let (_, fix) = FIXES.iter().find(|(oracle, _)| *oracle == self.violation.oracle)?;
         (self.witness.blame.is_none() && !self.because.contains(fix)).then_some(fix)

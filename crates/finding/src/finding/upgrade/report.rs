@@ -3,6 +3,7 @@
 use super::proof::Proof;
 use crate::{
     compile::Span,
+    finding::summary::summarise,
     finding::{
         confirm::text_range,
         identity,
@@ -32,7 +33,7 @@ pub(super) fn finding(
         None => (Vec::new(), None),
     };
     let sequence = Sequence { setup: harness.setup.clone(), transactions };
-    let story = story::tell(harness, &sequence);
+    let (story, summary) = (story::tell(harness, &sequence), summarise(harness, &sequence));
     let mut finding = Finding {
         id: identity::id(harness, &violation),
         violation,
@@ -54,7 +55,7 @@ pub(super) fn finding(
         blocks: Default::default(),
         line_values: Arc::default(),
         shrunk: true,
-        summary: story.clone(),
+        summary,
         call_site: None,
         witness: Arc::default(),
         story,

@@ -94,14 +94,24 @@ pub(crate) fn endless_claim(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement
     })
 }
 
-/// The recipient's only entry that still holds the amount after its payout, and without which nothing is paid.
+/// The recipient's only entry that still holds the amount after its payout, and without which nothing is paid. A stake
+/// in another asset may equal the amount by chance.
 fn unreset_slot(
     lab: &mut Lab<'_>,
     run: &Run,
     (recipient, account): (Address, Address),
     (asset, due): (Asset, U256),
 ) -> Option<Culprit> {
-    let entries = BTreeSet::from_iter(account_storage::keys(recipient, &run.preimages));
+    let mut entries = BTreeSet::from_iter(account_storage::keys(recipient, &run.preimages));
+    for record in &run.records {
+        let Some((_, paid)) = spent(lab.runner.ledger(record), recipient).filter(|it| it.0 != asset) else { continue };
+        let raise = |slot| record.after.slot(account, slot).wrapping_sub(record.before.slot(account, slot));
+        entries.retain(|slot| raise(*slot) != paid);
+    }
+    let stakes = lab.setup_deposits().filter(|it| it.holder == recipient && it.asset != asset && it.amount == due);
+    for (_, slot) in stakes.flat_map(|it| &it.credits) {
+        entries.remove(slot);
+    }
     let stops_payout = |slot: &U256| {
         let erased = Intervention::Override(0, Override::Store(account, *slot, U256::ZERO));
         let erased = lab.success(&run.last().scenario(), &[erased]);
