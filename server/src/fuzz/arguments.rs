@@ -128,7 +128,7 @@ pub(crate) struct Arguments {
     pub(crate) seed: Option<u64>,
     #[arg(long, value_name = "TECHNIQUE", help = technique_help(), help_heading = HOW)]
     without: Vec<String>,
-    /// For benchmarks: how static analysis steers the search; see docs/search.md [default: B]
+    /// For benchmarks: steer the search by static analysis (B), partly (C, D) or not at all (A) [default: B]
     #[arg(long, value_name = "A|B|C|D", help_heading = HOW)]
     lookahead_config: Option<String>,
 
