@@ -1,6 +1,7 @@
 //! Code lenses that show verdicts and coverage above contracts, functions, tests and annotations.
 //! `requests/code_lens.rs` positions them, and `lens_refresh.rs` requests refreshes.
 
+mod lens;
 mod settling;
 mod words;
 
@@ -16,48 +17,12 @@ use bellwether::{
     finding::Finding,
     fuzz::{ContractSurvey, FunctionSurvey, verdict::Test},
 };
+pub(super) use lens::{Lens, head};
 use std::{
     collections::{BTreeMap, BTreeSet},
     path::Path,
 };
 pub(super) use words::stale;
-
-/// A code lens, with spans in the compiled text.
-#[derive(Debug)]
-pub(super) struct Lens<'a> {
-    /// The source.
-    pub(super) source: &'a Source,
-    /// The span above which the lens is shown.
-    pub(super) span: Span,
-    /// The code that the lens describes. Editing this code makes the lens stale.
-    pub(super) subject: Span,
-    /// The displayed text.
-    pub(super) title: String,
-    /// The id of the finding that a click shows.
-    pub(super) finding: Option<&'a str>,
-    /// The message shown on click if there is no finding.
-    pub(super) explanation: String,
-    /// Whether the code on disk has changed since the measurement.
-    pub(super) is_stale: bool,
-    /// Whether it has no verdict, which a moment of fuzzing may change.
-    is_inconclusive: bool,
-}
-
-impl<'a> Lens<'a> {
-    /// A lens above the first line of a definition.
-    fn above(source: &'a Source, subject: Span, title: String, explanation: String) -> Self {
-        Self {
-            source,
-            span: head(source, subject),
-            subject,
-            title,
-            finding: None,
-            explanation,
-            is_stale: false,
-            is_inconclusive: false,
-        }
-    }
-}
 
 /// All lenses of a file; empty if lenses are disabled.
 pub(super) fn of_file<'a>(results: &'a Results, path: &'a Path) -> Vec<Lens<'a>> {
@@ -273,12 +238,6 @@ fn best_covered<'a>(
         let is_own = contract.harness.build.source(compiled.source).path == source.path && compiled.span.contains(span);
         (contract.has_passed(function), std::cmp::Reverse(function.state), function.branches.covered, is_own)
     })
-}
-
-/// The first line of a definition.
-pub(super) fn head(source: &Source, span: Span) -> Span {
-    let line = span.text(&source.text).split(['\n', '\r']).next().unwrap_or_default().trim_end();
-    Span::new(span.start, span.start + line.len() as u32)
 }
 
 /// The lens titles of these files.

@@ -1,7 +1,7 @@
 //! After a save, a lens keeps its last text, marked stale, until its code has a new verdict. So no line appears or disappears, and
 //! no text is shown that only says that fuzzing has just begun.
 
-use super::Lens;
+use super::lens::Lens;
 use std::collections::BTreeSet;
 
 /// The new lenses, with earlier ones in place of those that are missing or inconclusive.
