@@ -254,11 +254,12 @@ fn forge_reason(finding: &Finding) -> String {
     harness.run(&mut harness.executor(), &finding.sequence, |step| last = Some(step.outcome.output.clone()));
     match &last.unwrap()[..] {
         [0x4e, 0x48, 0x7b, 0x71, .., 0x01] => "panic: assertion failed (0x01)".to_owned(),
+        [0x4e, 0x48, 0x7b, 0x71, .., 0x11] => "panic: arithmetic underflow or overflow (0x11)".to_owned(),
         [0x08, 0xc3, 0x79, 0xa0, data @ ..] => {
             DynSolType::String.abi_decode(data).unwrap().as_str().unwrap().to_owned()
         }
         [] => "EvmError: Revert".to_owned(),
-        other => panic!("add forge's reason for {other:02x?}"),
+        other => format!("revert data that this function does not decode: {other:02x?}"),
     }
 }
 

@@ -128,7 +128,7 @@ mod tests {
         end(&events, thread);
         let sent: Vec<Outgoing> = std::iter::from_fn(|| deliveries.next_waiting()).collect();
         assert!(
-            matches!(&sent[..], [Outgoing::Show(MessageType::ERROR, words)] if words.contains("goes on")),
+            matches!(&sent[..], [Outgoing::Show(MessageType::ERROR, words)] if words.contains("continues")),
             "{sent:?}"
         );
     }

@@ -398,6 +398,6 @@ mod tests {
         }
         assert_eq!(server.read(|view| view.messages_handled).await, Ok(0), "the next one is answered");
         let sent: Vec<Outgoing> = std::iter::from_fn(|| deliveries.next_waiting()).collect();
-        assert!(matches!(&sent[..], [Outgoing::Show(_, words)] if words.contains("goes on")), "{sent:?}");
+        assert!(matches!(&sent[..], [Outgoing::Show(_, words)] if words.contains("continues")), "{sent:?}");
     }
 }

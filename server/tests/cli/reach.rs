@@ -83,7 +83,7 @@ fn configured_constructor_values_are_never_varied() {
     let report = found(r#"cap_ = "5e18", admin_ = "alice", name = "a b""#);
     assert_eq!(oracles(&report), ["assertion"]);
     assert_eq!(report["findings"][0]["sequence"][0]["args"][0], "5000000000000000000");
-    for (values, reason) in [("cap = 1", "has no parameter `cap`"), (r#"admin_ = "dave""#, "is called `dave`")] {
+    for (values, reason) in [("cap = 1", "has no parameter `cap`"), (r#"admin_ = "dave""#, "is named `dave`")] {
         let told = found(values)["contracts"][0]["reason"].to_string();
         assert!(told.contains("bellwether.toml:2") && told.contains(reason), "{told}");
     }

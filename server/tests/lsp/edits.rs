@@ -49,8 +49,6 @@ fn unsaved_edits_move_a_finding_and_an_edit_of_its_line_makes_it_stale() {
 
         `0 >= 1`: `address(this).balance` is 0, `totalShares + totalQueued` is 1. These calls make the assertion fail.
 
-        **Fix:** Correct the code that leads here. If the condition validates input, use `require`.
-
         1. **owner** deploys [`new Vault(owner)`](<file://$ROOT/src/Vault.sol#L9>) → ok
         2. **owner** calls [`deposit{value: 1 wei}()`](<file://$ROOT/src/Vault.sol#L41>) → ok
            - `totalShares`: 0 → 1

@@ -88,8 +88,6 @@ fn a_finding_is_shown_tested_and_cleared_by_its_fix() {
 
         `0 >= 1`: `address(this).balance` is 0, `totalShares + totalQueued` is 1. These calls make the assertion fail.
 
-        **Fix:** Correct the code that leads here. If the condition validates input, use `require`.
-
         1. **owner** deploys [`new Vault(owner)`](<file://$ROOT/src/Vault.sol#L7>) → ok
         2. **owner** calls [`deposit{value: 1 wei}()`](<file://$ROOT/src/Vault.sol#L39>) → ok
            - `totalShares`: 0 → 1
@@ -278,8 +276,7 @@ fn a_hover_does_not_repeat_its_diagnostic() {
     let mut client = Client::open_folder(&project.root(), options);
     let found = client.diagnostics(&vault);
     let message = "assertion can fail: deposit{value: 1 wei}() → requestWithdrawal(1) → skim()\n\
-                   0 >= 1: address(this).balance is 0, totalShares + totalQueued is 1\n\
-                   Fix: Correct the code that leads here. If the condition validates input, use require.";
+                   0 >= 1: address(this).balance is 0, totalShares + totalQueued is 1";
     assert_eq!(found[0]["message"], message);
     let calls = found[0]["relatedInformation"].as_array().unwrap().iter();
     let calls: Vec<&str> = calls.map(|related| related["message"].as_str().unwrap()).collect();

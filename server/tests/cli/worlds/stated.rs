@@ -55,7 +55,7 @@ fn a_wrong_instance_is_reported_with_its_line_and_a_remedy() {
         ("a = 'IERC20'", "no deployable contract `IERC20`", "write `Contract`"),
         ("a = 'Rate(1, 2)'", "`instances.a`", "give the arguments of `Rate(uint256 value_)`"),
         ("a = 'Rate(1'", "end with `)`", "give the arguments"),
-        ("a = 'Doubled(b, Desk)'", "called `b`", "give the arguments"),
+        ("a = 'Doubled(b, Desk)'", "named `b`", "give the arguments"),
         ("a = 'Rate(0)'", "zero rate", "arguments that it accepts"),
         ("alice = 'Rate(1)'", "has this name", "choose another"),
         ("'a b' = 'Rate(1)'", "not an identifier", "choose one"),
