@@ -17,4 +17,5 @@ if [ "$executable" = bellwether ] && ! "${STRIP:-strip}" -S "$staging/$executabl
 fi
 cp "$root/LICENSE-MIT" "$root/LICENSE-APACHE" "$staging/"
 mkdir -p "$dist"
-tar -czf "$dist/bellwether-$target.tar.gz" -C "$staging" "$executable" LICENSE-MIT LICENSE-APACHE
+# Git Bash's tar takes a drive letter for a host, so it gets no path. That of macOS would add `._` files.
+(cd "$staging" && COPYFILE_DISABLE=1 tar -cf - "$executable" LICENSE-MIT LICENSE-APACHE) | gzip > "$dist/bellwether-$target.tar.gz"
