@@ -34,6 +34,10 @@ tool() {
   if [ ! -x "$root/bin/$name" ]; then
     rm -rf "$root"
     if ! micromamba create --quiet --yes --prefix "$root" --override-channels --channel conda-forge "$name=$version" &>/dev/null; then
+      if [ "$name" = actionlint ]; then
+        echo "$name $version is not a crate: install micromamba, or put its executable in $root/bin" >&2
+        return 1
+      fi
       echo "$name $version is not available through micromamba; building it"
       # Unoptimised: the build takes much longer than the run.
       CARGO_PROFILE_RELEASE_OPT_LEVEL=0 CARGO_PROFILE_RELEASE_DEBUG=false CARGO_PROFILE_RELEASE_LTO=off \
