@@ -1,62 +1,71 @@
-# A release: the executable, and a .vsix with the server inside, for each platform. Push a tag `v0.1.0` that is the workspace's version.
+# Builds an archive, an npm package and a .vsix for each entry of .github/platforms.json, and has each of them find a planted bug on
+# its platform. A tag such as `v0.1.0`, which must be the version in Cargo.toml, then publishes them. A manual run publishes nothing.
 name: Release
 
 on:
   push:
     tags: ["v*"]
+  workflow_dispatch:
 
 permissions:
   contents: read
 
+defaults:
+  run:
+    shell: bash
+
 jobs:
+  plan:
+    runs-on: ubuntu-latest
+    outputs:
+      platforms: ${{ steps.platforms.outputs.list }}
+    steps:
+      - uses: actions/checkout@v5
+      - name: Compare the versions
+        run: |
+          version=$(.github/version.sh)
+          if [ "$GITHUB_EVENT_NAME" = push ] && [ "$GITHUB_REF_NAME" != "$version" ]; then
+            echo "::error::the tag $GITHUB_REF_NAME is not $version, the version in Cargo.toml"
+            exit 1
+          fi
+          if [ "v$(jq -r .version vscode-extension/package.json)" != "$version" ]; then
+            echo "::error::the version in vscode-extension/package.json is not that in Cargo.toml, $version"
+            exit 1
+          fi
+      - id: platforms
+        run: echo "list=$(jq -c . .github/platforms.json)" >> "$GITHUB_OUTPUT"
+
   build:
-    name: ${{ matrix.target }}
-    runs-on: ${{ matrix.os }}
-    container: ${{ matrix.container }}
+    name: Build ${{ matrix.target }}
+    needs: plan
     strategy:
       fail-fast: false
       matrix:
-        include:
-          # The container's C library is older than the runner's, so the executable starts on older systems too.
-          - { os: ubuntu-latest, container: "rust:1.93-bookworm", target: x86_64-unknown-linux-gnu, editor: linux-x64 }
-          - { os: ubuntu-latest, container: "rust:1.93-bookworm", target: aarch64-unknown-linux-gnu, editor: linux-arm64 }
-          - { os: macos-latest, target: x86_64-apple-darwin, editor: darwin-x64 }
-          - { os: macos-latest, target: aarch64-apple-darwin, editor: darwin-arm64 }
-          - { os: windows-2022, target: x86_64-pc-windows-msvc, editor: win32-x64 }
-    defaults:
-      run:
-        shell: bash
+        include: ${{ fromJSON(needs.plan.outputs.platforms) }}
+    runs-on: ${{ matrix.runner }}
+    # On Linux, AlmaLinux 8: an executable needs the glibc that it was linked with, and that one is 2.28.
+    container: ${{ matrix.container }}
     env:
       TARGET: ${{ matrix.target }}
-      EDITOR_TARGET: ${{ matrix.editor }}
-      # For the one that is built on another architecture.
-      STRIP: ${{ matrix.target == 'aarch64-unknown-linux-gnu' && 'aarch64-linux-gnu-strip' || 'strip' }}
-      CC_aarch64_unknown_linux_gnu: aarch64-linux-gnu-gcc
-      CARGO_TARGET_AARCH64_UNKNOWN_LINUX_GNU_LINKER: aarch64-linux-gnu-gcc
+      PLATFORM: ${{ matrix.os }}-${{ matrix.cpu }}
+      # A new Windows has no Visual C++ runtime.
+      RUSTFLAGS: ${{ matrix.os == 'win32' && '-C target-feature=+crt-static' || '' }}
     steps:
+      - name: Install the container's tools
+        if: matrix.container
+        run: |
+          dnf install -y gcc git-core gzip tar
+          curl --proto '=https' --tlsv1.2 -sSf https://sh.rustup.rs | sh -s -- -y --default-toolchain none
+          echo "$HOME/.cargo/bin" >> "$GITHUB_PATH"
       - uses: actions/checkout@v5
-      - name: The tag is the version
-        run: |
-          version=$(sed -n 's/^version = "\(.*\)"$/\1/p' Cargo.toml | head -n 1)
-          if [ "$GITHUB_REF_NAME" != "v$version" ]; then
-            echo "::error::the tag $GITHUB_REF_NAME is not v$version, the version in Cargo.toml"
-            exit 1
-          fi
-      - name: A compiler and linker for 64-bit ARM
-        if: matrix.target == 'aarch64-unknown-linux-gnu'
-        run: apt-get update && apt-get install -y --no-install-recommends gcc-aarch64-linux-gnu libc6-dev-arm64-cross
-      - name: Rust
-        run: |
-          rustup toolchain install 1.93 --profile minimal --target "$TARGET"
-          rustup default 1.93
-      - name: Build
-        run: cargo build --release --locked --target "$TARGET" -p bellwether-server --bin bellwether
       - uses: actions/setup-node@v5
         with:
-          node-version: 20
-          cache: npm
-          cache-dependency-path: vscode-extension/package-lock.json
-      - name: Pack the executable
+          node-version: 22
+      - name: Build
+        run: |
+          rustup toolchain install 1.93 --profile minimal --target "$TARGET" --no-self-update
+          cargo +1.93 build --release --locked --target "$TARGET" -p bellwether-server --bin bellwether
+      - name: Pack the archive
         run: .github/pack.sh "$TARGET" "target/$TARGET/release" dist
       - name: Pack the extension
         working-directory: vscode-extension
@@ -64,27 +73,95 @@ jobs:
           npm ci --no-audit --no-fund
           executable="../target/$TARGET/release/bellwether"
           if [ -f "$executable.exe" ]; then executable="$executable.exe"; fi
-          npm run package -- "$executable" "$EDITOR_TARGET"
+          npm run package -- "$executable" "$PLATFORM"
           mv ./*.vsix ../dist/
       - uses: actions/upload-artifact@v6
         with:
-          name: ${{ matrix.target }}
+          name: build-${{ matrix.target }}
           path: dist/*
           if-no-files-found: error
 
-  publish:
+  pack:
     needs: build
+    runs-on: ubuntu-latest
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 22
+      - uses: actions/download-artifact@v7
+        with:
+          pattern: build-*
+          path: dist
+          merge-multiple: true
+      - name: Pack the extension without a server, for Alpine and other platforms
+        working-directory: vscode-extension
+        run: |
+          npm ci --no-audit --no-fund
+          npm run package
+          mv ./*.vsix ../dist/
+      - name: Pack the npm packages and write the checksums
+        run: node npm/pack.cjs dist
+      - uses: actions/upload-artifact@v6
+        with:
+          name: release
+          path: dist/*
+          if-no-files-found: error
+
+  check:
+    name: Check ${{ matrix.target }}
+    needs: [plan, pack]
+    strategy:
+      fail-fast: false
+      matrix:
+        include: ${{ fromJSON(needs.plan.outputs.platforms) }}
+    runs-on: ${{ matrix.runner }}
+    container: ${{ matrix.container }}
+    env:
+      TARGET: ${{ matrix.target }}
+    steps:
+      - name: Install the container's tools
+        if: matrix.container
+        run: |
+          dnf install -y git-core gzip tar unzip
+          test "$(getconf GNU_LIBC_VERSION)" = "glibc 2.28"
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 20
+      - uses: actions/download-artifact@v7
+        with:
+          name: release
+          path: dist
+      - name: Find a planted bug with each package
+        run: .github/check-packages.sh "$TARGET" dist --vsix
+
+  publish:
+    if: github.event_name == 'push'
+    needs: check
     runs-on: ubuntu-latest
     permissions:
       contents: write
     steps:
       - uses: actions/download-artifact@v7
         with:
+          name: release
           path: dist
-          merge-multiple: true
-      - name: Sums
-        run: cd dist && sha256sum -- * > SHA256SUMS
-      - name: Publish
+      - name: Publish the release
         env:
           GH_TOKEN: ${{ github.token }}
         run: gh release create "$GITHUB_REF_NAME" dist/* --repo "$GITHUB_REPOSITORY" --verify-tag --generate-notes
+      - name: Publish to npm
+        env:
+          NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
+        run: |
+          if [ -z "$NPM_TOKEN" ]; then
+            echo "::warning::Nothing was published to npm. Set the secret NPM_TOKEN, of an owner of bellwether and @bellwether."
+            exit 0
+          fi
+          registry=$(npm config get registry)
+          npm config set "${registry#https:}:_authToken" "$NPM_TOKEN"
+          # The launcher comes last, so that it is never there without its executables.
+          for package in ./dist/bellwether-cli-*.tgz "./dist/bellwether-${GITHUB_REF_NAME#v}.tgz"; do
+            npm publish "$package" --access public
+          done
