@@ -9,13 +9,13 @@ COPY . .
 RUN cargo build --release --locked --package bellwether-server --bin bellwether
 
 FROM node:22-bookworm-slim
-# Versions are those of the image's release of Debian, which only mends them.
+# Debian's stable release pins the versions, apart from fixes.
 # hadolint ignore=DL3008
 RUN apt-get update \
  && apt-get install --yes --no-install-recommends ca-certificates git \
  && rm -rf /var/lib/apt/lists/*
 COPY --from=build /bellwether/target/release/bellwether /usr/local/bin/bellwether
-# A project that is mounted belongs to somebody else; git reads it all the same.
+# A mounted project has another owner, which git would refuse.
 RUN git config --system --add safe.directory /project
 # The user `node` of the image.
 USER 1000:1000
