@@ -134,6 +134,7 @@ impl Executor {
             checker,
             credit: 0,
             replaced: None,
+            switch: Default::default(),
         });
         machine.cfg.disable_nonce_check = true;
         machine.cfg.disable_base_fee = true;

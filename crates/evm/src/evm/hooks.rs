@@ -1,7 +1,7 @@
 //! [`Hooks`] occupies the `chain` field of revm's context. It holds the recorder and, if a harness needs it, the
 //! cheatcode state.
 
-use super::{cheatcode_state::Cheats, checker::Checker, recorder::Recorder, snapshot::Snapshot};
+use super::{cheatcode_state::Cheats, checker::Checker, recorder::Recorder, snapshot::Snapshot, switch::Switch};
 use revm::{
     Context, Journal,
     context::{BlockEnv, CfgEnv, TxEnv},
@@ -22,6 +22,7 @@ pub(super) struct Hooks {
     pub(super) credit: u16,
     /// The state that the transaction began on, if a fork cheatcode has replaced it.
     pub(super) replaced: Option<Snapshot>,
+    pub(super) switch: Switch,
 }
 
 impl Hooks {

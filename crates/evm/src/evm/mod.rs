@@ -41,6 +41,7 @@ mod shadow_frame;
 mod shared_map;
 pub mod signatures;
 mod snapshot;
+mod switch;
 mod wrap;
 
 pub use account_code::AccountCode;
@@ -79,4 +80,5 @@ pub use shadow::Shadow;
 pub use shadow_frame::Message;
 pub use snapshot::Snapshot;
 pub use snapshot::block_hash;
+pub use switch::Switch;
 pub use wrap::{Exact, Wrap};

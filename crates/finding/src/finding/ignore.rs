@@ -136,10 +136,13 @@ pub const BEHAVIOUR: &str = "behaviour";
 /// The name that suppresses the hint about a rule that all functions but one follow.
 pub const HINT: &str = "hint";
 
-/// The names that a suppression accepts besides those of oracles.
-pub const NON_ORACLES: [&str; 2] = [BEHAVIOUR, HINT];
+/// The name that leaves the mutants of some code out of mutation testing.
+pub const MUTANT: &str = "mutant";
 
-/// The reason of the comment that ignores [`BEHAVIOUR`] or [`HINT`] at a span, if there is one.
+/// The names that a suppression accepts besides those of oracles.
+pub const NON_ORACLES: [&str; 3] = [BEHAVIOUR, HINT, MUTANT];
+
+/// The reason of the comment that ignores one of the [`NON_ORACLES`] at a span, if there is one.
 pub fn ignored_at(source: &Source, span: Span, name: &'static str) -> Option<String> {
     let is_it = |comment: &IgnoreComment| {
         comment.oracles.contains(&name) && comment.lines(source).contains(&source.lines.line(span.start))

@@ -4,7 +4,7 @@ use super::Executor;
 use crate::{
     code::ProgramId,
     compile::ContractId,
-    evm::{cheatcode_state::Artifacts, creation::Substitute, instrument, instruments::Instruments},
+    evm::{cheatcode_state::Artifacts, creation::Substitute, instrument, instruments::Instruments, switch},
 };
 use alloy_primitives::Address;
 use revm::context::BlockEnv;
@@ -47,6 +47,14 @@ impl Executor {
     #[doc(hidden)]
     pub fn set_steady_gas(&mut self, is_steady: bool) {
         instrument::steady_gas(self.evm.inner.instruction.instruction_table_mut(), is_steady);
+    }
+
+    /// The switch between mutants. The executor obeys it from the first call of this method on.
+    #[doc(hidden)]
+    pub fn switch(&mut self) -> &mut switch::Switch {
+        self.evm.inner.instruction.instruction_table_mut()[usize::from(revm::bytecode::opcode::CALLDATALOAD)] =
+            revm::interpreter::Instruction::new(switch::calldataload);
+        &mut self.evm.inner.ctx.chain.switch
     }
 
     /// Disables the evaluation of annotations.

@@ -1,12 +1,13 @@
 //! The check of a test that pins a call's behaviour.
 
-use super::values::{load, number};
+use super::values::{Expr, load, number};
 use crate::{
     finding::regression::{
         model::{Check, Claim, Ending, Statement, simple},
         write::Writer,
     },
     input::print::solidity_string,
+    spec::Class,
 };
 use alloy_dyn_abi::DynSolType;
 use alloy_primitives::{Address, B256, Bytes, Log, U256, hex, keccak256};
@@ -20,6 +21,12 @@ pub enum Assertion {
     /// An account, a slot and its word.
     Stores(Address, U256, U256),
     Emits(Vec<Log>),
+    /// The call succeeds. If it returns one word, this may hold its ABI type and value.
+    Returns(Option<(String, U256)>),
+    /// The call reverts, for any reason.
+    Reverts,
+    /// The earlier calls that succeed now must succeed.
+    Prepared,
 }
 
 pub(crate) fn of_pins(writer: &Writer<'_>, assertions: &[Assertion]) -> Check {
@@ -31,6 +38,12 @@ pub(crate) fn of_pins(writer: &Writer<'_>, assertions: &[Assertion]) -> Check {
                 claims.push(if *success { Claim::True("success".into()) } else { Claim::False("success".into()) });
                 claims.extend(output.as_ref().map(|output| Claim::SameBytes("output".into(), expression(output))));
             }
+            Assertion::Returns(result) => {
+                check.ending = Ending::Succeeds(result.as_ref().map(|(ty, _)| ty.clone()));
+                claims.extend(result.as_ref().and_then(|(ty, word)| returns(writer, ty, *word)));
+            }
+            Assertion::Reverts => check.ending = Ending::Reverts,
+            Assertion::Prepared => {}
             Assertion::Balance(account, wei) => {
                 claims.push(Claim::Compare(format!("{}.balance", writer.address(*account)), "==", number(*wei)));
             }
@@ -48,6 +61,17 @@ pub(crate) fn of_pins(writer: &Writer<'_>, assertions: &[Assertion]) -> Check {
         }
     }
     Check { after: claims.into_iter().map(Statement::Assert).collect(), ..check }
+}
+
+/// The claim that `result`, of this ABI type, has a value.
+fn returns(writer: &Writer<'_>, ty: &str, word: U256) -> Option<Claim> {
+    let Expr { code, class } = Expr::of_type("result".to_owned(), ty)?;
+    Some(match class {
+        Class::Bool if word.is_zero() => Claim::False(code),
+        Class::Bool => Claim::True(code),
+        Class::Unsigned => Claim::Compare(code, "==", number(word)),
+        _ => Claim::Compare(code, "==", writer.literal(class, word).code),
+    })
 }
 
 /// Return or revert data as Solidity: readable if it is a revert string or a few words.
