@@ -13,6 +13,7 @@ mod ether_theft;
 mod exploits;
 mod false_alarms;
 mod histories;
+mod hooks;
 mod intended;
 mod ledger;
 mod levels;

@@ -4,6 +4,7 @@
 #![cfg(unix)]
 
 mod annotations;
+mod collisions;
 mod contracts;
 mod exploits;
 mod inherited;

@@ -372,14 +372,6 @@ fn an_unobservable_finding_gets_a_reason_instead_of_a_test() {
             function take() external { if (OPEN) payable(msg.sender).transfer(address(this).balance); } }",
     );
     expect!["frozen-ether: no test can show this bug, because a test sees only that its code has instructions which send ether, and not that no call reaches them; check a fix with `bellwether replay`"].assert_eq(&told);
-    // The proxy's variable has no getter, and its code never uses it.
-    let told = refusal(
-        "contract CounterLogic { uint256 public count; function up() external { count += 1; } }
-        contract CounterProxy { uint256 private reserve; address private immutable code;
-            constructor(address to) { code = to; }
-            fallback() external { (bool ok,) = code.delegatecall(msg.data); require(ok); } }",
-    );
-    expect!["layout-collision: no test can show this bug, because no function of the proxy returns its variable, and none of the calls reads or writes it, so that a test of the slot would stay red once the proxy keeps its variable elsewhere; check a fix with `bellwether replay`"].assert_eq(&told);
 }
 
 /// Fuzzes a contract, expects the finding `told`, and checks that its regression test fails until `fixed` replaces the

@@ -3,19 +3,19 @@
 
 #![allow(clippy::disallowed_macros, reason = "a benchmark's output is not the protocol")]
 
-#[allow(dead_code, reason = "shared with the tests")]
+#[allow(dead_code, unreachable_pub, reason = "shared with the tests")]
 #[path = "../../../tests/support/campaign.rs"]
 mod campaign;
 #[path = "../../tests/client/mod.rs"]
 mod client;
-#[allow(dead_code, reason = "shared with the tests")]
+#[allow(dead_code, unreachable_pub, reason = "shared with the tests")]
 #[path = "../../../tests/support/compilers.rs"]
 mod compilers;
 #[allow(dead_code, reason = "shared with another benchmark")]
 #[path = "../edit_loop/copy.rs"]
 mod copy;
 mod row;
-#[allow(dead_code, reason = "shared with other benchmarks")]
+#[allow(dead_code, unreachable_pub, reason = "shared with other benchmarks")]
 #[path = "../../../benches/support/statistics.rs"]
 mod statistics;
 mod subject;
@@ -73,7 +73,7 @@ fn main() -> Result<()> {
     ensure!(!rows.is_empty(), "no patch in {} led to a finding", arguments.patches.display());
     println!("\n{}", row::summary(&rows));
     let tests = Vec::from_iter(rows.iter().filter_map(|row| Some((&row.patch, row.test.as_ref().ok()?))));
-    for (patch, test) in tests.choose_multiple(&mut ChaCha8Rng::seed_from_u64(arguments.seed), 3) {
+    for (patch, test) in tests.sample(&mut ChaCha8Rng::seed_from_u64(arguments.seed), 3) {
         println!("\n{patch}\n{}", test.function);
     }
     Ok(())

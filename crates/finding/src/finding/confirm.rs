@@ -25,8 +25,7 @@ use crate::{
     experiment::Law,
     harness::{Checkpoints, Harness},
     input::{Sequence, SetupStep},
-    oracle::is_attack,
-    oracle::{Cause, OracleSet, Violation, function_place},
+    oracle::{Cause, OracleSet, Violation, function_place, is_attack, is_unauthorised},
     project::Level,
     witness::Witness,
     world::PROXY_SLOTS,
@@ -239,7 +238,9 @@ fn describe_as_it_is(
     let witness = executed.qualify(harness, Witness { fork, ..witness });
     let is_last_at_fault = witness.blame.as_ref().is_none_or(|it| it.fault + 1 == sequence.transactions.len());
     let attack = sequence.transactions.last().filter(|_| is_attack(violation.oracle) && is_last_at_fault);
-    let (hook, culprit) = attack.filter(|_| witness.culprit.is_none()).and_then(|it| empty_hook(harness, it)).unzip();
+    let unchecked =
+        attack.zip(passed.last()).filter(|_| witness.culprit.is_none() && is_unauthorised(violation.oracle));
+    let (hook, culprit) = unchecked.and_then(|(call, (before, ..))| empty_hook(harness, call, before)).unzip();
     // The fix of a hook makes the call revert.
     let law = witness.law.or(hook.map(|_| Law::Reverts));
     let witness = Witness { culprit: witness.culprit.or(culprit), law, ..witness };

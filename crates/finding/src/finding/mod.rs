@@ -3,6 +3,7 @@
 //! sequence found, which a shrunk one later replaces.
 
 mod annotation;
+mod bases;
 mod call_site;
 mod compared;
 mod confirm;
@@ -41,7 +42,7 @@ mod upgrade;
 mod wrapper;
 
 pub use self::{
-    ignore::{HINT, NON_ORACLES, ignored_at},
+    ignore::{HINT, MUTANT, NON_ORACLES, ignored_at},
     loops::Loop,
     regression::{Assertion, pinning_test, test_path, verify_pin},
     signatures::Signatures,

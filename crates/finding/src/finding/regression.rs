@@ -19,6 +19,7 @@ mod print;
 mod replay;
 mod script;
 mod shrink;
+mod sign;
 mod source_types;
 mod verify;
 mod world_file;

@@ -11,7 +11,7 @@ use alloy_primitives::{Address, B256, Log, U256, address, hex};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// An account that no sequence names.
-pub(crate) const OUTSIDER: Address = address!("0x0000000000000000000000000000000007751de2");
+pub const OUTSIDER: Address = address!("0x0000000000000000000000000000000007751de2");
 /// Gas for one `balanceOf`. Heuristic: enough for a rebasing token behind a proxy.
 const READ_GAS: u64 = 300_000;
 /// The maximum number of assets read per transaction, and of holders read per asset. Heuristic.

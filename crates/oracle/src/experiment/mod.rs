@@ -18,7 +18,7 @@ mod token_names;
 
 pub use self::{
     accounting::{AccountingLayout, Movement, Rule},
-    balances::Balances,
+    balances::{Balances, OUTSIDER},
     intervention::map_accounts,
     law::{Law, Term},
     ledger::{Amount, Asset, Ledger, Transfer, magnitude},
@@ -27,7 +27,6 @@ pub use self::{
     token_names::TokenName,
 };
 pub(crate) use self::{
-    balances::OUTSIDER,
     conformance::Conformance,
     intervention::{Amounts, Intervention, Override, Scenario, Select, map_amounts},
     law::Query,

@@ -31,6 +31,10 @@ impl Oracle for AccessControl {
         &META
     }
 
+    fn is_unauthorised(&self) -> bool {
+        true
+    }
+
     fn needs(&self) -> Needs {
         Needs { every_transaction: true, ..Needs::default() }
     }

@@ -32,6 +32,10 @@ impl Oracle for ArbitraryJump {
         &META
     }
 
+    fn is_unauthorised(&self) -> bool {
+        true
+    }
+
     fn needs(&self) -> Needs {
         Needs { instruments: Instruments { jumps: true, ..Instruments::default() }, ..Needs::default() }
     }

@@ -57,6 +57,10 @@ impl Oracle for ArbitraryWrite {
         &META
     }
 
+    fn is_unauthorised(&self) -> bool {
+        true
+    }
+
     fn needs(&self) -> Needs {
         let watches = vec![WriteWatch { name: META.id, matches: proves }];
         Needs { instruments: Instruments { watches, ..Instruments::default() }, ..Needs::default() }

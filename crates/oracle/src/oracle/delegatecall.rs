@@ -28,6 +28,10 @@ impl Oracle for Delegatecall {
         &META
     }
 
+    fn is_unauthorised(&self) -> bool {
+        true
+    }
+
     fn needs(&self) -> Needs {
         Needs { instruments: Instruments { delegates: true, ..Instruments::default() }, ..Needs::default() }
     }

@@ -44,6 +44,10 @@ impl Oracle for EtherTheft {
         &META
     }
 
+    fn is_unauthorised(&self) -> bool {
+        true
+    }
+
     fn needs(&self) -> Needs {
         let instruments = Instruments { calls_out: true, token_moves: true, ..Instruments::default() };
         Needs { instruments, ..Needs::default() }

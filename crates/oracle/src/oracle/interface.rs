@@ -36,6 +36,18 @@ pub trait Oracle: Send + Sync + std::fmt::Debug {
         true
     }
 
+    /// Whether the oracle reports actions that their sender may not take. A signature counts as authorisation.
+    #[doc(hidden)]
+    fn is_unauthorised(&self) -> bool {
+        false
+    }
+
+    /// Whether the last call of the oracle's findings is the attacker's.
+    #[doc(hidden)]
+    fn is_attack(&self) -> bool {
+        self.is_unauthorised()
+    }
+
     /// Judges the transaction that just ran.
     fn after_transaction(&self, execution: &Execution<'_>, violations: &mut Violations<'_>);
 

@@ -102,10 +102,7 @@ impl Oracle for LayoutCollision {
         let mut shows = getters.into_iter().filter(|getter| replay.alters(getter)).map(Evidence::Alters);
         let mut shared = slots.iter().filter(|(account, _, slot)| replay.own_slots.contains(&(*account, *slot)));
         let shares = || shared.next().map(|(_, proxy, slot)| Evidence::Shares(*proxy, *slot));
-        shows.next().or_else(shares).ok_or(
-            "no function of the proxy returns its variable, and none of the calls reads or writes it, so that a test of the slot would stay \
-             red once the proxy keeps its variable elsewhere",
-        )
+        shows.next().or_else(shares).ok_or("nothing reads the proxy's variable")
     }
 }
 

@@ -52,7 +52,7 @@ pub use self::{
     layout_change::{LAYOUT_CHANGE, is_layout_change, layout_change, proxy_overlap},
     layout_collision::LAYOUT_COLLISION,
     place::{Located, MergedCode, TracedFrames},
-    set::{SAMPLED, fails_tests, is_attack, is_stated, is_unauthorised},
+    set::{SAMPLED, fails_tests, is_stated},
     token_standard::checks_conformance,
 };
 pub use self::{
@@ -122,6 +122,16 @@ pub fn enabled(config: &Config) -> impl Iterator<Item = &'static dyn Oracle> {
 /// The oracle of this name.
 pub fn find(id: &str) -> Option<&'static dyn Oracle> {
     all().find(|oracle| oracle.meta().id == id)
+}
+
+/// Whether the oracle of this name reports unauthorised actions.
+pub fn is_unauthorised(id: &str) -> bool {
+    find(id).is_some_and(Oracle::is_unauthorised)
+}
+
+/// Whether the last call of this oracle's findings is the attacker's.
+pub fn is_attack(id: &str) -> bool {
+    find(id).is_some_and(Oracle::is_attack)
 }
 
 impl OracleMeta {

@@ -37,6 +37,10 @@ impl Oracle for Profit {
         &META
     }
 
+    fn is_attack(&self) -> bool {
+        true
+    }
+
     fn needs(&self) -> Needs {
         Needs {
             every_transaction: true,

@@ -26,6 +26,10 @@ impl Oracle for SelfDestruct {
         &META
     }
 
+    fn is_unauthorised(&self) -> bool {
+        true
+    }
+
     fn needs(&self) -> Needs {
         Needs { instruments: Instruments { destructions: true, ..Instruments::default() }, ..Needs::default() }
     }

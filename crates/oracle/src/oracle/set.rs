@@ -28,24 +28,10 @@ const STATED: [&str; 3] = ["assertion", PROPERTY, ANNOTATION];
 
 /// The oracles that build attacks around ordinary calls. A fuzzer shows them only a sample of its transactions.
 pub const SAMPLED: [&str; 5] = ["access-control", "token-standard", "blocked-exit", "profit", "signature-replay"];
-/// The oracles that report unauthorised actions. A signature counts as authorisation.
-const UNAUTHORISED: [&str; 6] =
-    ["access-control", "arbitrary-jump", "arbitrary-write", "delegatecall", "ether-theft", "self-destruct"];
 
 /// Whether an oracle judges user-written checks: assertions, properties or annotations.
 pub fn is_stated(oracle: &str) -> bool {
     STATED.contains(&oracle)
-}
-
-/// Whether an oracle reports unauthorised actions.
-pub fn is_unauthorised(oracle: &str) -> bool {
-    UNAUTHORISED.contains(&oracle)
-}
-
-/// Whether the last call of an oracle's findings is the attacker's.
-pub fn is_attack(oracle: &str) -> bool {
-    ["access-control", "arbitrary-write", "delegatecall", "ether-theft", "profit", "self-destruct", "signature-replay"]
-        .contains(&oracle)
 }
 
 /// Whether a finding of this oracle also fails the test under forge.
@@ -259,9 +245,7 @@ impl OracleSet {
             return Checked::NotApplicable;
         };
         let has_consent = |calls: &[Transaction]| {
-            harness.calls.signs
-                && is_unauthorised(violation.oracle)
-                && calls.iter().any(|it| it.is_signed(&harness.calls))
+            harness.calls.signs && oracle.is_unauthorised() && calls.iter().any(|it| it.is_signed(&harness.calls))
         };
         if last.as_ref().is_some_and(|last| has_consent(std::slice::from_ref(last.transaction))) {
             return Checked::NotApplicable;

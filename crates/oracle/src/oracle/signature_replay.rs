@@ -38,6 +38,10 @@ impl Oracle for SignatureReplay {
         &META
     }
 
+    fn is_attack(&self) -> bool {
+        true
+    }
+
     fn needs(&self) -> Needs {
         Needs { every_transaction: true, ..Needs::default() }
     }

@@ -127,7 +127,7 @@ impl Oracle for SlotCollision {
             .into_iter()
             .find(|getter| replay.alters(getter))
             .map(Evidence::Alters)
-            .ok_or("no function returns the variable that is overwritten, and a test of its slot would stay red where the variable is moved")
+            .ok_or("no function returns the variable that is overwritten")
     }
 }
 

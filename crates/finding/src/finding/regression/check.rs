@@ -3,10 +3,11 @@
 mod annotation;
 mod evidence;
 mod law;
+mod overwrite;
 mod pin;
 mod values;
 
-use super::{error::RegressionError, model::Check, write::Writer};
+use super::{error::RegressionError, model::Check, sign::Sign, write::Writer};
 use crate::{
     finding::model::Finding,
     oracle::{Evidence, Replay},
@@ -17,9 +18,13 @@ pub(super) use pin::of_pins;
 /// The check that the last call of a finding fails.
 pub(super) fn of_finding(
     writer: &Writer<'_>,
-    (finding, evidence): (&Finding, Evidence),
+    (finding, sign): (&Finding, Sign),
     replay: &Replay<'_>,
 ) -> Result<Check, RegressionError> {
+    let evidence = match sign {
+        Sign::Evidence(evidence) => evidence,
+        Sign::Overwrite(overwrite) => return overwrite::check(writer, (finding, overwrite), replay),
+    };
     match (&finding.witness.annotation, &finding.witness.law, evidence) {
         (Some(broken), _, Evidence::Broken(_)) => {
             annotation::check(writer, (finding, broken), replay).map_err(|why| RegressionError::NotVisible { why })

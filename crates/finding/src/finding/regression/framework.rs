@@ -1,9 +1,9 @@
 //! A [`Framework`] is what a generated test inherits from the project's forge-std, of whichever version: assertions, helpers and
 //! cheatcodes. The test declares the cheatcodes that are missing.
 
-use super::inheriting::bases;
 use crate::{
     compile::{Build, Contract},
+    finding::bases::bases,
     project::{Project, read_text},
     syntax::tokens::{pragmas, tokens},
 };

@@ -1,6 +1,7 @@
 //! Generates a test with the changes to its files. The most readable draft comes first; plainer ones replace it if it does not work.
 
 use super::{
+    check::Assertion,
     draft::{Draft, Target},
     error::RegressionError,
     inheriting, library,
@@ -9,7 +10,13 @@ use super::{
     verify::{Verified, VerifyError, verify},
     world_file,
 };
-use crate::{compile::Compiler, finding::model::Finding, harness::Harness, input::Setup, project::Project};
+use crate::{
+    compile::Compiler,
+    finding::model::Finding,
+    harness::Harness,
+    input::{Sequence, Setup},
+    project::Project,
+};
 use std::path::{Path, PathBuf};
 
 /// The file name used to verify a test whose destination is outside the project.
@@ -88,7 +95,7 @@ impl TestFiles {
         project: &Project,
     ) -> Result<[Option<GeneratedTest>; 3], RegressionError> {
         let (whole, target) = (Plan::new(finding)?, self.target(Some(finding), project));
-        let shrunk = self.placed(&whole.shrunk(project).as_ref().unwrap_or(&whole).draft(target)?)?;
+        let shrunk = self.placed(&whole.shrunk_draft(target)?)?;
         let [typed, plain] = [target, Target { imports_types: false, uses_framework: false, ..target }]
             .map(|target| whole.draft(target).and_then(|it| self.placed(&it)).ok());
         Ok([Some(shrunk), typed, plain])
@@ -127,6 +134,26 @@ impl TestFiles {
         let support =
             support.map(|after| FileChange { path: self.support_path.clone(), before: self.support.clone(), after });
         [FileChange { path: self.path.clone(), before: self.text.clone(), after }].into_iter().chain(support).collect()
+    }
+
+    /// Adds a test that replays a sequence and checks `assertions` after the last call. `titles` holds the
+    /// wanted name and a description of the behaviour. The test has not been compiled.
+    ///
+    /// # Errors
+    ///
+    /// If the calls cannot be written, or the file cannot take a test.
+    pub fn pin(
+        &mut self,
+        calls: (&Harness, &Sequence),
+        titles: (String, String),
+        assertions: &[Assertion],
+        project: &Project,
+    ) -> Result<GeneratedTest, RegressionError> {
+        let test = self.placed(&Plan::pinning(calls, titles, assertions)?.draft(self.target(None, project))?)?;
+        for change in &test.changes {
+            *(if change.path == self.path { &mut self.text } else { &mut self.support }) = Some(change.after.clone());
+        }
+        Ok(test)
     }
 
     /// A new file whose `setUp()` builds an inferred world, then the support file if that changes. `None` if the

@@ -4,7 +4,7 @@
 use crate::{
     compile::{Build, Contract, ContractId, SourceId},
     evm::{Call, CallTarget, DEFAULT_SENDER, Snapshot, Status, TEST_ADDRESS},
-    finding::{confirm::shows, model::Finding},
+    finding::{bases::bases, confirm::shows, model::Finding},
     harness::{Harness, HarnessKind},
     input::{CallId, Sequence, SetupStep},
     oracle::{self, OracleSet},
@@ -94,21 +94,6 @@ fn is_private(build: &Build, bases: &[(SourceId, &ContractDeclaration)], name: &
         let declared = contract.variables.iter().find(|variable| variable.name == name);
         declared.is_some_and(|it| Definition::at(&build.source(*source).text, it.span).is("private"))
     })
-}
-
-/// A contract and all its bases, found by name among its imports.
-pub(super) fn bases<'a>(build: &'a Build, contract: &Contract) -> Vec<(SourceId, &'a ContractDeclaration)> {
-    let sources = build.imported_by(contract.source);
-    let declared = |id: &SourceId| std::iter::repeat(*id).zip(&build.source(*id).ast.declarations.contracts);
-    let all = Vec::from_iter(sources.iter().flat_map(declared));
-    let (mut found, mut seen, mut open) = (Vec::new(), BTreeSet::new(), vec![contract.name.as_str()]);
-    while let Some(name) = open.pop() {
-        for base in all.iter().filter(|(_, it)| it.name == name) {
-            found.push(*base);
-            open.extend(base.1.bases.iter().map(String::as_str).filter(|it| seen.insert(*it)));
-        }
-    }
-    found
 }
 
 /// Whether the test contract calls handlers itself in these steps.

@@ -1,6 +1,9 @@
 //! [`Observed`] evaluates, in the EVM, the values that the assertion of a test compares with constants of the finding.
 
-use super::script::Needs;
+use super::{
+    script::Needs,
+    sign::{Overwrite, Sign},
+};
 use crate::{
     evm::{Call, CallTarget, DEFAULT_SENDER, Executor, Outcome, Snapshot, Status},
     experiment::{Law, Term},
@@ -15,7 +18,7 @@ use std::collections::BTreeMap;
 pub(super) struct Observed<'a> {
     pub(super) harness: &'a Harness,
     pub(super) law: Option<&'a Law>,
-    pub(super) evidence: Evidence,
+    pub(super) sign: Sign,
 }
 
 /// The last call of a run.
@@ -40,7 +43,14 @@ impl Observed<'_> {
                 .map(|(at, it)| at.value(executor, it))
                 .collect();
         }
-        let value = match self.evidence {
+        let evidence = match self.sign {
+            Sign::Evidence(evidence) => evidence,
+            Sign::Overwrite(Overwrite { account, slot, mask }) => {
+                let [before, after] = [call.before, call.after].map(|it| it.slot(call.at(account), slot) & mask);
+                return [before.is_zero(), before == after].map(|it| Some(U256::from(it))).into();
+            }
+        };
+        let value = match evidence {
             Evidence::Writes(slot) => call.after.slot(call.at(self.harness.calls.main().address), slot),
             Evidence::Stores(it) | Evidence::Keeps(it) => {
                 call.after.slot(call.at(self.harness.calls.instance(it.instance).address), it.slot)

@@ -10,6 +10,7 @@ use super::{
     replay::Replayed,
     script::{Needs, Script, is_hard_coded, transaction},
     shrink::{Freedom, shrink},
+    sign::Sign,
     write::{Writer, pranks},
 };
 use crate::{
@@ -42,7 +43,7 @@ pub(super) struct Plan<'a> {
 
 #[derive(Clone, Copy)]
 enum Purpose<'a> {
-    Finding(&'a Finding, Evidence),
+    Finding(&'a Finding, Sign),
     Pin(&'a [Assertion]),
 }
 
@@ -57,7 +58,7 @@ impl<'a> Plan<'a> {
         }
         let sequence = inheriting::sequence(finding);
         let replay = Replayed::of(harness, Some(finding.violation.oracle), &sequence).ok_or(RegressionError::Gone)?;
-        let evidence = replay.evidence(finding)?;
+        let sign = replay.sign(finding)?;
         let title =
             format!("Bellwether finding {}: {}, {}:{}.", finding.id, finding.what, finding.file, finding.lines.line);
         let fork = finding.witness.fork.iter().map(|block| match harness.world.genesis.forked_block() {
@@ -69,8 +70,8 @@ impl<'a> Plan<'a> {
             }
             None => format!("Found on a fork of {block}."),
         });
-        let titles = (name(finding, evidence), std::iter::once(title).chain(fork).collect());
-        Ok(Self::of(&sequence, replay, Purpose::Finding(finding, evidence), titles))
+        let titles = (name(finding, sign), std::iter::once(title).chain(fork).collect());
+        Ok(Self::of(&sequence, replay, Purpose::Finding(finding, sign), titles))
     }
 
     /// A test that pins what the last call of a sequence does.
@@ -100,13 +101,27 @@ impl<'a> Plan<'a> {
         Self { harness, script, needs, replay, purpose, name, comment }
     }
 
-    /// The plan without what its test does not need; `None` if a rehearsal cannot tell.
-    pub(super) fn shrunk(&self, project: &Project) -> Option<Self> {
-        let (harness, Purpose::Finding(finding, evidence)) = (self.harness, self.purpose) else { return None };
+    /// Writes the test without what it does not need.
+    pub(super) fn shrunk_draft(&self, target: Target<'_>) -> Result<Draft, RegressionError> {
+        let mut kept = Needs::default();
+        while let Some(plan) = self.shrunk(target.project, &kept) {
+            let (draft, code) = plan.write(target)?;
+            // An address that could only be written as a literal must stay what it is, which takes new rehearsals.
+            match pinned(self.harness, (&plan.script, &plan.needs), &plan.replay, &code) {
+                Some(needs) => kept = needs,
+                None => return Ok(draft),
+            }
+        }
+        self.draft(target)
+    }
+
+    /// The plan without what its test does not need, but with the addresses of `kept`; `None` if a rehearsal cannot tell.
+    fn shrunk(&self, project: &Project, kept: &Needs) -> Option<Self> {
+        let (harness, Purpose::Finding(finding, sign)) = (self.harness, self.purpose) else { return None };
         let mut operands = finding.witness.annotation.iter().flat_map(|it| &it.operands);
         // Other addresses have other state on a fork, and a comparison of two blocks or with a block's value needs that very block.
         if finding.witness.fork.is_some()
-            || matches!(evidence, Evidence::Moved { .. })
+            || matches!(sign, Sign::Evidence(Evidence::Moved { .. }))
             || operands.any(|(operand, _)| operand.text.starts_with("block."))
         {
             return None;
@@ -114,10 +129,11 @@ impl<'a> Plan<'a> {
         let waits = self.script.own().iter().filter_map(transaction).any(|it| it.env.seconds > 0 || it.env.blocks > 0);
         let freedom = Freedom {
             world: self.replay.last.outcome.status == Status::Success
-                || matches!(evidence, Evidence::Reverts(_) | Evidence::Burns),
+                || matches!(sign, Sign::Evidence(Evidence::Reverts(_) | Evidence::Burns)),
             clock: !(project.compiler.via_ir && waits),
+            kept,
         };
-        let observed = Observed { harness, law: finding.witness.law.as_ref(), evidence };
+        let observed = Observed { harness, law: finding.witness.law.as_ref(), sign };
         let (whole, start) = ((self.script.clone(), self.needs.clone()), self.replay.before(self.script.inherited));
         let (script, needs) = shrink(harness, whole, start, observed, freedom);
         let replay = match script == self.script {
@@ -129,25 +145,22 @@ impl<'a> Plan<'a> {
 
     /// Writes the test.
     pub(super) fn draft(&self, target: Target<'_>) -> Result<Draft, RegressionError> {
+        Ok(self.write(target)?.0)
+    }
+
+    /// The test, and the code of its functions.
+    fn write(&self, target: Target<'_>) -> Result<(Draft, String), RegressionError> {
         let frame = target.frame(self.harness, &self.script)?;
-        let mut needs = self.needs.clone();
-        loop {
-            let context = (self.harness, target.project, &frame.framework);
-            let mut writer = Writer::new(context, (&self.script, &needs), frame.types(self.harness), self.attacker());
-            let (set_up, test) = self.bodies(&mut writer)?;
-            // An address that could only be written as a literal must stay what it is.
-            let code = format!("{};{}", code_of(&set_up), code_of(&test));
-            if let Some(pinned) = pinned(self.harness, (&self.script, &needs), &self.replay, &code) {
-                needs = pinned;
-                continue;
-            }
-            let (finding, message) = match self.purpose {
-                Purpose::Finding(finding, _) => (Some(finding.id.clone()), &*finding.what),
-                Purpose::Pin(_) => (None, PIN_MESSAGE),
-            };
-            let test = Some((self.name.as_str(), &self.comment[..], test));
-            return Ok(Draft { finding, ..frame.draft(&writer, &self.script, Functions { set_up, test, message }) });
-        }
+        let context = (self.harness, target.project, &frame.framework);
+        let mut writer = Writer::new(context, (&self.script, &self.needs), frame.types(self.harness), self.attacker());
+        let (set_up, test) = self.bodies(&mut writer)?;
+        let code = format!("{};{}", code_of(&set_up), code_of(&test));
+        let (finding, message) = match self.purpose {
+            Purpose::Finding(finding, _) => (Some(finding.id.clone()), &*finding.what),
+            Purpose::Pin(_) => (None, PIN_MESSAGE),
+        };
+        let test = Some((self.name.as_str(), &self.comment[..], test));
+        Ok((Draft { finding, ..frame.draft(&writer, &self.script, Functions { set_up, test, message }) }, code))
     }
 
     /// The statements of `setUp()` and of the test function.
@@ -160,7 +173,7 @@ impl<'a> Plan<'a> {
             ));
         };
         // This check needs a recording of every step.
-        let records_all = matches!(self.purpose, Purpose::Finding(_, Evidence::Shares(..)));
+        let records_all = matches!(self.purpose, Purpose::Finding(_, Sign::Evidence(Evidence::Shares(..))));
         let split = if is_hosted || records_all { script.inherited } else { script.first_call() };
         if is_hosted {
             writer.enter(self.replay.before(script.inherited));
@@ -195,7 +208,7 @@ impl<'a> Plan<'a> {
 
     fn check(&self, writer: &Writer<'_>) -> Result<Check, RegressionError> {
         match self.purpose {
-            Purpose::Finding(finding, evidence) => check::of_finding(writer, (finding, evidence), &self.replay.last),
+            Purpose::Finding(finding, sign) => check::of_finding(writer, (finding, sign), &self.replay.last),
             Purpose::Pin(assertions) => Ok(check::of_pins(writer, assertions)),
         }
     }
@@ -207,7 +220,10 @@ impl<'a> Plan<'a> {
             return false;
         };
         // A pinned call may follow calls that only one build accepts.
-        let Purpose::Finding(finding, _) = self.purpose else { return true };
+        let finding = match self.purpose {
+            Purpose::Finding(finding, _) => finding,
+            Purpose::Pin(assertions) => return !assertions.contains(&Assertion::Prepared),
+        };
         if let Some(blame) = &finding.witness.blame {
             return position >= blame.from;
         }
@@ -263,21 +279,25 @@ pub(super) fn pinned(
 }
 
 /// `test_`, the function of the last call, and what it is expected to do.
-fn name(finding: &Finding, evidence: Evidence) -> String {
+fn name(finding: &Finding, sign: Sign) -> String {
     let setup = &finding.sequence.setup;
     let last = finding.sequence.transactions.last().or_else(|| setup.call(setup.steps().len() - 1));
     let function = last.map_or("constructor", |call| &finding.harness.calls.function(call.call).name);
-    let expectation = match (finding.violation.oracle, &finding.witness.law, evidence) {
+    let expectation = match (finding.violation.oracle, &finding.witness.law, sign.evidence()) {
         ("annotation", ..) => "keepsAnnotation",
         ("property", ..) => "holds",
         ("assertion" | "compiler-check", ..) => "doesNotPanic",
         ("token-standard", ..) => "followsStandard",
         (oracle, Some(Law::Reverts), _) if is_attack(oracle) => "revertsForAttacker",
-        (_, Some(Law::Reverts), _) | (.., Evidence::Unnoticed(_) | Evidence::Broken(Expected::Revert)) => "reverts",
-        (_, Some(Law::Succeeds | Law::SurvivesGift(_)), _) | (.., Evidence::Refused) => "succeeds",
-        (.., Evidence::Reverts(_) | Evidence::RevertsInside(_) | Evidence::Burns | Evidence::Logs) => "doesNotPanic",
-        (.., Evidence::Moved { .. }) => "ignoresBlock",
-        (.., Evidence::Reads(_)) => "keepsLayout",
+        (_, Some(Law::Reverts), _) | (.., Some(Evidence::Unnoticed(_) | Evidence::Broken(Expected::Revert))) => {
+            "reverts"
+        }
+        (_, Some(Law::Succeeds | Law::SurvivesGift(_)), _) | (.., Some(Evidence::Refused)) => "succeeds",
+        (.., Some(Evidence::Reverts(_) | Evidence::RevertsInside(_) | Evidence::Burns | Evidence::Logs)) => {
+            "doesNotPanic"
+        }
+        (.., Some(Evidence::Moved { .. })) => "ignoresBlock",
+        (.., Some(Evidence::Reads(_))) => "keepsLayout",
         ("access-control", ..) => "keepsAccessControl",
         (oracle, ..) => &format!("no{}", oracle.to_upper_camel_case()),
     };

@@ -1,6 +1,6 @@
 //! A [`Replayed`] finding was replayed in detail, so that its oracle can decide how a test detects the bug.
 
-use super::error::RegressionError;
+use super::{error::RegressionError, sign::Sign};
 use crate::{
     evm::{CallEvent, CallKind, CallTree, Instruments, Snapshot, Status, signatures::Signature},
     finding::model::Finding,
@@ -113,7 +113,7 @@ impl<'a> Replayed<'a> {
     /// # Errors
     ///
     /// If no test can detect it.
-    pub(super) fn evidence(&self, finding: &Finding) -> Result<Evidence, RegressionError> {
+    pub(super) fn sign(&self, finding: &Finding) -> Result<Sign, RegressionError> {
         let harness = self.last.harness;
         if harness.recorded().is_some()
             && finding.sequence.setup.main().is_none()
@@ -124,11 +124,12 @@ impl<'a> Replayed<'a> {
             });
         }
         if let Some(evidence) = finding.stored.map(Evidence::Reads).or_else(|| finding.witness.evidence(&self.last)) {
-            return Ok(evidence);
+            return Ok(Sign::Evidence(evidence));
         }
         let violation = &finding.violation;
         let oracle = oracle::find(violation.oracle).ok_or(RegressionError::Gone)?;
-        oracle.evidence(violation, &self.last).map_err(|why| RegressionError::NotVisible { why })
+        let evidence = oracle.evidence(violation, &self.last).map(Sign::Evidence);
+        evidence.or_else(|why| Sign::in_slot(finding, &self.last).ok_or(RegressionError::NotVisible { why }))
     }
 }
 

@@ -22,11 +22,13 @@ const ROUND_WAITS: [u64; 3] = [86_400, 3_600, 60];
 
 /// What a test may leave out.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Freedom {
+pub(super) struct Freedom<'a> {
     /// Steps of the setup, the deployer and the chain. A call that has to succeed after the fix may need more of them than it does now.
     pub(super) world: bool,
     /// The absolute time and block number.
     pub(super) clock: bool,
+    /// The deployer and the addresses that these needs have must stay.
+    pub(super) kept: &'a Needs,
 }
 
 struct Shrinker<'a> {
@@ -45,7 +47,7 @@ pub(super) fn shrink(
     (script, needs): (Script, Needs),
     start: &Snapshot,
     observed: Observed<'_>,
-    freedom: Freedom,
+    freedom: Freedom<'_>,
 ) -> (Script, Needs) {
     let (mut rehearsal, mut created) = (Rehearsal::new(harness, start, observed), Vec::new());
     let Some(expected) = rehearsal.run(&script, &needs, &mut created) else { return (script, needs) };
@@ -76,7 +78,7 @@ impl Shrinker<'_> {
         self.rehearsal.gas < GAS_BUDGET
     }
 
-    fn drop_circumstances(&mut self, Freedom { world, clock }: Freedom) {
+    fn drop_circumstances(&mut self, Freedom { world, clock, kept }: Freedom<'_>) {
         let may_be_test =
             world && self.script.deployer().is_some_and(|it| Signer::at(it).is_none() && !self.reacts(it));
         // The user's own choice of a chain stays.
@@ -86,10 +88,10 @@ impl Shrinker<'_> {
             &|it| it.start_time = !(world && clock),
             &|it| (it.start_block, it.blocks) = (!world, !world),
             &|it| it.start_block &= !(world && clock),
-            &|it| it.contract_addresses = false,
+            &|it| it.contract_addresses = kept.contract_addresses,
             // A contract's address follows from its deployer's.
-            &|it| it.deployer = it.contract_addresses || !may_be_test,
-            &|it| it.account_addresses = it.contract_addresses,
+            &|it| it.deployer = it.contract_addresses || kept.deployer || !may_be_test,
+            &|it| it.account_addresses = it.contract_addresses || kept.account_addresses,
         ];
         if !self.attempt(|_, needs| changes.iter().for_each(|change| change(needs))) {
             for change in changes {

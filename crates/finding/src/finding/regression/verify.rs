@@ -13,6 +13,7 @@ use crate::{
     project::Project,
     world::{ACTORS, Blueprint, World},
 };
+use alloy_dyn_abi::{DynSolType, DynSolValue};
 use alloy_primitives::{Bytes, U256};
 use std::{collections::BTreeMap, path::Path, sync::Arc};
 
@@ -231,15 +232,27 @@ fn is_the_finding(finding: &Finding, outcome: &Outcome, failed_call: Option<[u8;
     }
     let ends_alike = |replay: Replayed<'_>| {
         let expected = &replay.last.outcome;
-        // The data may hold addresses or gas, which depend on the build.
-        let head = |it: &Outcome| match it.output.first_chunk() {
-            Some(&PANIC | &ERROR) if replay.last.harness.kind() != HarnessKind::Test => it.output.to_vec(),
-            selector => selector.into_iter().flatten().copied().collect(),
-        };
-        (expected.status == Status::Success) == (outcome.status == Status::Success) && head(expected) == head(outcome)
+        let is_test = replay.last.harness.kind() == HarnessKind::Test;
+        (expected.status == Status::Success) == (outcome.status == Status::Success)
+            && reason(&expected.output, is_test) == reason(&outcome.output, is_test)
     };
     [&*finding.what, UNEXPECTED_SUCCESS].iter().any(|message| has_message(outcome, message))
         || Replayed::of(&finding.harness, None, &inheriting::sequence(finding)).is_some_and(ends_alike)
+}
+
+/// The part of revert data that does not depend on the build: a panic's code, a message, or else the selector. The message of a
+/// test's assertion may hold addresses or gas, so its numbers are left out.
+fn reason(data: &[u8], is_test: bool) -> Vec<u8> {
+    let Some((selector, arguments)) = data.split_first_chunk::<4>() else { return Vec::new() };
+    match (*selector, DynSolType::String.abi_decode(arguments)) {
+        (_, Ok(DynSolValue::String(message))) if is_test => {
+            let words = message.split(|it: char| !it.is_alphanumeric());
+            let words = words.filter(|word| !word.starts_with(|it: char| it.is_ascii_digit()));
+            selector.iter().copied().chain(words.flat_map(str::bytes)).collect()
+        }
+        (PANIC | ERROR, _) => data.to_vec(),
+        _ => selector.to_vec(),
+    }
 }
 
 /// Looks up artifacts in the test's build, then in the finding's build.
@@ -252,5 +265,25 @@ impl Artifacts for EitherBuild {
 
     fn runtime(&self, name: &str) -> Result<Bytes, String> {
         self.0.runtime(name).or_else(|_| self.1.runtime(name))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn failures_of_a_test_are_alike_only_if_they_differ_in_numbers_alone() {
+        let error = |message: &str| [&ERROR[..], &DynSolValue::String(message.to_owned()).abi_encode()].concat();
+        let panic = |code: u8| [&PANIC[..], &U256::from(code).to_be_bytes::<32>()].concat();
+        for (one, other, is_test, is_alike) in [
+            (error("owner: 0xAb12 != 7"), error("owner: 0xCd34 != 80"), true, true),
+            (error("owner: 0xAb12 != 7"), error("supply: 0xAb12 != 7"), true, false),
+            (error("code 1"), error("code 2"), false, false),
+            (panic(0x01), panic(0x11), true, false),
+            (panic(0x11), panic(0x11), true, true),
+        ] {
+            assert_eq!(reason(&one, is_test) == reason(&other, is_test), is_alike, "{one:02x?} {other:02x?}");
+        }
     }
 }

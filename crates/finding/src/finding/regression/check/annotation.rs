@@ -25,6 +25,8 @@ use std::collections::{BTreeMap, BTreeSet};
 const MAX_DEPTH: usize = 8;
 /// The longest read that stays inside the assertion, in bytes.
 const MAX_INLINE: usize = 40;
+/// The variable for the keys of a summed mapping. No annotation can name it.
+const KEY: &str = "#key";
 
 /// The error says why a test cannot check an annotation, as a clause that follows "because ".
 type Result<T> = std::result::Result<T, &'static str>;
@@ -398,14 +400,12 @@ impl<'a> Clauses<'a, '_> {
             );
             keys.insert(call.sender.into_word().into());
         }
+        let element = Expression::Index([mapping.clone(), Expression::Name(KEY.to_owned())].into());
+        let element = members.iter().fold(element, |it, member| Expression::Member(it.into(), (*member).clone()));
         let mut parts = Vec::new();
         for key in keys {
-            let element = Expression::Index([mapping.clone(), Expression::Literal(self.literal(class, key))].into());
-            parts.push(
-                self.read(
-                    &members.iter().fold(element, |it, member| Expression::Member(it.into(), (*member).clone())),
-                )?,
-            );
+            self.bound = Some((KEY.to_owned(), self.writer.literal(class, key)));
+            parts.push(self.read(&element).inspect(|_| self.bound = None)?);
         }
         let class = parts.first().map_or(Class::Unsigned, |it| it.class);
         let total = self.declare("sum", parts.first().map_or("0", |it| &it.code), class);

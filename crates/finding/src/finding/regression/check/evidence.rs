@@ -22,7 +22,7 @@ type Result<T> = std::result::Result<T, RegressionError>;
 const GAS: (&str, &str) = ("10_000_000", "9_000_000");
 
 /// The error for a contract whose address a test cannot know.
-const UNKNOWN: RegressionError = RegressionError::NotVisible {
+pub(super) const UNKNOWN: RegressionError = RegressionError::NotVisible {
     why: "it shows in a contract that a call creates, whose address a test does not know",
 };
 

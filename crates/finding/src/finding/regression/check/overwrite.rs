@@ -1,0 +1,44 @@
+//! The check that a call leaves a variable's slot alone.
+
+use super::{evidence::UNKNOWN, values::bytes32};
+use crate::{
+    finding::{
+        model::Finding,
+        overwritten::owner,
+        regression::{
+            error::RegressionError,
+            model::{Check, Claim, Statement, simple},
+            sign::Overwrite,
+            write::Writer,
+        },
+    },
+    oracle::{Cause, Replay},
+};
+use alloy_primitives::U256;
+
+pub(super) fn check(
+    writer: &Writer<'_>,
+    (finding, Overwrite { account, slot, mask }): (&Finding, Overwrite),
+    replay: &Replay<'_>,
+) -> Result<Check, RegressionError> {
+    let Cause::Collision(declaration, _) = finding.violation.cause else { return Err(RegressionError::Gone) };
+    let (variable, [at, held]) = (owner(writer.harness, declaration), ["slot", "held"].map(|it| writer.local(it)));
+    let word = format!("vm.load({}, {at})", writer.name(account).ok_or(UNKNOWN)?);
+    let value = match (mask.count_ones(), mask.trailing_zeros()) {
+        (256, _) => format!("uint256({word})"),
+        (bits, 0) => format!("uint{bits}(uint256({word}))"),
+        (bits, shift) => format!("uint{bits}(uint256({word}) >> {shift})"),
+    };
+    let mut before = vec![
+        Statement::Comment(format!("The slot of {variable}.")),
+        simple!("bytes32 {at} = {}", bytes32(slot)),
+        simple!("uint256 {held} = {value}"),
+    ];
+    // Only a variable that has a value shows whether it is still in this slot.
+    match replay.before.slot(account, slot) & mask == U256::ZERO {
+        true => before.insert(1, Statement::comment("Update it if your fix moves that variable.")),
+        false => before
+            .extend([Statement::comment("Moving the variable is a valid fix."), simple!("if ({held} == 0) return")]),
+    }
+    Ok(Check { before, after: vec![Statement::Assert(Claim::Compare(value, "==", held))], ..Check::default() })
+}

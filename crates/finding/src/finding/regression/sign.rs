@@ -1,0 +1,68 @@
+//! A [`Sign`] is how a test detects a bug: by its oracle's evidence, or else by the slot that a storage collision overwrites.
+
+use crate::{
+    evm::FailureKind,
+    finding::model::Finding,
+    oracle::{Cause, Evidence, Grounds, Replay, StoredWord},
+};
+use alloy_primitives::{Address, U256, U512};
+use std::collections::BTreeSet;
+
+/// The observable sign of a bug.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Sign {
+    Evidence(Evidence),
+    /// The call changes a variable that nothing reads.
+    Overwrite(Overwrite),
+}
+
+/// The place of an overwritten variable.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Overwrite {
+    pub(super) account: Address,
+    pub(super) slot: U256,
+    /// The variable's bits in the slot.
+    pub(super) mask: U256,
+}
+
+impl Sign {
+    /// The sign of a storage collision in the slot itself; `None` if the last call leaves none there.
+    pub(super) fn in_slot(finding: &Finding, replay: &Replay<'_>) -> Option<Self> {
+        let Grounds::Overwrites(overwriting) = &finding.witness.values else {
+            return of_proxy(finding, replay).map(Self::Overwrite);
+        };
+        let (account, slot) = (overwriting.write.account, overwriting.write.slot);
+        let writes = replay.writes.iter().filter(|it| (it.address, it.slot) == (account, slot));
+        match BTreeSet::from_iter(writes.map(|it| it.at)).len() {
+            _ if overwriting.write.is_transient => None,
+            1 if !replay.is_deployment => {
+                Some(Self::Overwrite(Overwrite { account, slot, mask: overwriting.variable.1.mask }))
+            }
+            // The call also sets the variable as intended, so it changes after a fix too.
+            _ => {
+                let (instance, word) = (replay.harness.calls.at(account)?, replay.after.slot(account, slot));
+                Some(Self::Evidence(Evidence::Stores(StoredWord { instance, slot, word })))
+            }
+        }
+    }
+
+    pub(super) fn evidence(self) -> Option<Evidence> {
+        if let Self::Evidence(evidence) = self { Some(evidence) } else { None }
+    }
+}
+
+/// The proxy's variable that delegated code changes.
+fn of_proxy(finding: &Finding, replay: &Replay<'_>) -> Option<Overwrite> {
+    let (harness, Cause::Collision(own, _)) = (replay.harness, finding.violation.cause) else { return None };
+    let mut layouts = harness.build.contract_ids().filter_map(|id| harness.programs.layout(&harness.build, id));
+    let field = layouts.find_map(|it| it.fields.iter().find(|field| field.declaration == Some(own)).cloned())?;
+    replay.failures.iter().find_map(|failure| {
+        let FailureKind::DelegatedWrite { account, slot, derivation } = failure.kind else { return None };
+        let start = U512::from(derivation.map_or(slot, |it| it.root)) * U512::from(32);
+        // The bits of the slot below a position in the layout.
+        let below = |byte: U512| !(U256::MAX << (8 * byte.saturating_sub(start).min(U512::from(32)).to::<usize>()));
+        let mask = below(field.end) & !below(field.begin);
+        let changed = replay.before.slot(account, slot) ^ replay.after.slot(account, slot);
+        (!(changed & mask).is_zero()).then_some(Overwrite { account, slot, mask })
+    })
+}

@@ -1,0 +1,59 @@
+//! The tests of storage collisions whose overwritten variable nothing reads.
+
+use crate::{
+    support::campaign::fuzz_contracts,
+    workplace::{FOUNDRY, SOLC, Workplace, write},
+};
+use bellwether::finding::Finding;
+use expect_test::expect;
+
+/// Checks that the test of a source's only finding is red, and green after each of these replacements. Returns its function.
+fn check(oracle: &str, source: &str, fixes: &[(&str, &str)]) -> String {
+    let (source, mut text) = (format!("pragma solidity ^0.8.20;\n{source}"), String::new());
+    for (bug, fix) in fixes {
+        let place = Workplace::of_files([FOUNDRY, ("src/A.sol", &source)]);
+        let found = fuzz_contracts(&place.build, &place.project.config, 1, 2_000, &[]).findings;
+        let found = Vec::from_iter(found.iter().map(|it| Finding::clone(it)));
+        assert_eq!(Vec::from_iter(found.iter().map(|it| it.violation.oracle)), [oracle]);
+        place.check(&found, &[SOLC], &[], |root| write(&root.join("src/A.sol"), &source.replace(bug, fix)));
+        let file = place.project.root.join(format!("test/{}.bellwether.t.sol", found[0].contract));
+        text = std::fs::read_to_string(file).unwrap();
+    }
+    text[text.find("function test").unwrap()..].split("\n    }").next().unwrap().to_owned()
+}
+
+#[test]
+fn moving_either_variable_fixes_a_slot_collision() {
+    let source =
+        "contract A { uint8 private mode; address private keeper = msg.sender; uint256 private constant FLAG = 0;
+        function stop() external { assembly { sstore(FLAG, 0) } } }";
+    let fixes = [("FLAG = 0", "FLAG = 7"), ("uint8 private mode", "uint256 private flag; uint8 private mode")];
+    expect![[r#"
+        function test_stop_noSlotCollision() public {
+                // The slot of `keeper` of A.
+                bytes32 slot = bytes32(uint256(0));
+                uint256 held = uint160(uint256(vm.load(address(a), slot)) >> 8);
+                // Moving the variable is a valid fix.
+                if (held == 0) return;
+                try a.stop() {} catch {} // Reverting is a valid fix.
+                require(uint160(uint256(vm.load(address(a), slot)) >> 8) == held, "`keeper` of A is written as slot `FLAG`");"#]]
+    .assert_eq(&check("slot-collision", source, &fixes));
+}
+
+#[test]
+fn a_collision_in_the_constructor() {
+    let source = "contract A { uint256 private limit = 5; uint256 private constant FLAG = 0;
+        constructor() { assembly { sstore(FLAG, 1) } } function ping() external {} }";
+    check("slot-collision", source, &[("FLAG = 0", "FLAG = 7")]);
+}
+
+#[test]
+fn a_variable_that_a_proxy_never_uses() {
+    let source = "contract CounterLogic { uint256 public count; function up() external { count += 1; } }
+        contract CounterProxy { uint256 private reserve; address private immutable code;
+            constructor(address to) { code = to; }
+            fallback() external { (bool ok,) = code.delegatecall(msg.data); require(ok); } }";
+    let text =
+        check("layout-collision", source, &[("uint256 public count", "uint256 private reserve; uint256 public count")]);
+    assert!(text.contains("// Update it if your fix moves that variable."), "{text}");
+}
