@@ -33,7 +33,7 @@ pub struct Options {
     pub targets: Vec<Lines>,
     /// The techniques that are switched on.
     pub techniques: Techniques,
-    /// Whether the threads run at the lowest priority. In a shared pool, the pool's setting counts.
+    /// Whether the threads run at the lowest priority, except just after a build. In a shared pool, the pool's setting counts.
     pub background: bool,
     /// Whether to only replay the stored corpus, without fuzzing. The run ends if `until_quiet` is set.
     pub replays_only: bool,

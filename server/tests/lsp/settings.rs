@@ -144,9 +144,8 @@ fn the_thread_count_follows_workers() {
     let file = project.path("src/Counter.sol");
     let mut client = Client::open_folder(&project.root(), project.options());
     assert_eq!(shown(&mut client, &file), assertion(1));
-    assert_eq!(fuzzing_threads(client.process_id()), 1);
     let mut settings = project.options();
-    for workers in [3, 2, 5, 1] {
+    for workers in [1, 3, 2, 5, 1] {
         settings["workers"] = json!(workers);
         push(&mut client, &settings);
         // No event marks the end of a thread.

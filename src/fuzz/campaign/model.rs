@@ -60,7 +60,7 @@ pub struct Campaign {
     pub(super) queue: Queue,
     outlines: Outlines,
     history: Mutex<History>,
-    pool: Pool,
+    pub(super) pool: Pool,
     /// Whether this campaign created the pool.
     owns_pool: bool,
 }

@@ -4,6 +4,7 @@
 
 use super::{
     fair_queue::{Rank, Round, Turn},
+    foreground::{Foreground, ThreadPriority},
     membership::{MemberId, Membership},
     precedence::Precedence,
     task::{SLICE, Spent, Task},
@@ -33,8 +34,9 @@ pub(crate) struct State {
     /// The transaction count of the campaign that ran last, per rank. A campaign that wakes up starts from this count,
     /// so that idle time earns no priority.
     floor: [u64; Rank::ALL.len()],
-    /// The number of threads.
+    /// The number of threads, without the retired ones.
     pub(super) threads: usize,
+    foreground: Foreground,
 }
 
 /// A campaign, as the pool sees it.
@@ -103,17 +105,26 @@ impl Dispatcher {
         self.changed.notify_all();
     }
 
-    /// Waits for the next slice; `None` if the thread should exit. Before blocking, calls `rest` with a predicate for
-    /// the campaigns and generations that still exist.
-    pub(crate) fn take(&self, mut rest: impl FnMut(&dyn Fn(MemberId, u64) -> bool)) -> Option<Slice> {
+    /// Waits for the next slice, and sets the priority at which to run it; `None` if the thread should exit. Before
+    /// blocking, calls `rest` with a predicate for the campaigns and generations that still exist.
+    pub(super) fn take(
+        &self,
+        priority: &mut ThreadPriority,
+        mut rest: impl FnMut(&dyn Fn(MemberId, u64) -> bool),
+    ) -> Option<Slice> {
         let mut state = self.lock();
         loop {
+            if state.foreground.has_retired(*priority) {
+                return None;
+            }
             if state.threads > state.wanted() {
                 state.threads -= 1;
+                state.foreground.remove(*priority);
                 return None;
             }
             let shortest_rest = state.end_rests();
             if let Some(slice) = state.pop(true) {
+                state.foreground.update(priority, Instant::now());
                 return Some(slice);
             }
             rest(&|id, generation| {
@@ -244,6 +255,16 @@ impl State {
         if let Some(member) = self.members.get_mut(&id) {
             member.workers = workers;
         }
+        self.add_missing()
+    }
+
+    /// Retires the lowered threads for a new build. Returns the number of threads that the caller starts.
+    pub(super) fn bring_to_foreground(&mut self) -> usize {
+        self.threads -= self.foreground.begin(Instant::now());
+        self.add_missing()
+    }
+
+    fn add_missing(&mut self) -> usize {
         let missing = self.wanted().saturating_sub(self.threads);
         self.threads += missing;
         missing

@@ -4,6 +4,7 @@ pub(super) mod differ;
 mod dispatcher;
 mod effort;
 pub(super) mod fair_queue;
+mod foreground;
 mod membership;
 mod model;
 mod pace;

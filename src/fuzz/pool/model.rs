@@ -2,7 +2,11 @@
 //! command-line campaign has its own. The thread count and memory limit are the largest that any campaign requests.
 //! Campaigns send events, pause and end independently, and a panic ends only the affected fuzzer.
 
-use super::{dispatcher::Dispatcher, membership::MemberId, worker::Worker};
+use super::{
+    dispatcher::{Dispatcher, State},
+    membership::MemberId,
+    worker::Worker,
+};
 use std::sync::{Arc, Mutex, PoisonError};
 
 /// Threads and memory that campaigns share.
@@ -20,7 +24,8 @@ impl std::fmt::Debug for Pool {
 }
 
 impl Pool {
-    /// A pool without threads; they are started when campaigns join. With `background`, they run at the lowest priority.
+    /// A pool without threads; they are started when campaigns join. With `background`, they run at the lowest priority,
+    /// except in the first seconds after a build.
     pub fn new(background: bool) -> Self {
         Self { dispatcher: Arc::default(), workers: Arc::default(), background }
     }
@@ -36,9 +41,21 @@ impl Pool {
     ///
     /// If the system cannot start a thread. Threads that run already continue.
     pub(crate) fn ask_for_workers(&self, member: MemberId, workers: usize) -> std::io::Result<()> {
+        self.start(|state| state.ask_for_workers(member, workers))
+    }
+
+    /// Gives the threads normal priority while they answer a new build.
+    pub(crate) fn bring_to_foreground(&self) {
+        if let Err(error) = self.start(State::bring_to_foreground) {
+            tracing::error!("cannot start the fuzzing threads: {error}; close other programs, and save again");
+        }
+    }
+
+    /// Starts as many threads as `count` has added to the state.
+    fn start(&self, count: impl FnOnce(&mut State) -> usize) -> std::io::Result<()> {
         let mut handles = self.workers.lock().unwrap_or_else(PoisonError::into_inner);
         handles.retain(|worker| !worker.has_ended());
-        let missing = self.dispatcher.lock().ask_for_workers(member, workers);
+        let missing = count(&mut self.dispatcher.lock());
         self.dispatcher.notify();
         for started in 0..missing {
             match Worker::start(handles.len(), self.dispatcher.clone(), self.background) {

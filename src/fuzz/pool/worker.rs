@@ -8,6 +8,7 @@
 
 use super::{
     dispatcher::{Dispatcher, Slice},
+    foreground::ThreadPriority,
     membership::{MemberId, Membership},
     task::{self, Spent, Task, Work},
 };
@@ -47,13 +48,9 @@ pub(crate) struct Worker {
 
 impl Worker {
     pub(crate) fn start(index: usize, dispatcher: Arc<Dispatcher>, background: bool) -> std::io::Result<Self> {
-        let thread = std::thread::Builder::new().name(format!("fuzz-{index}")).stack_size(STACK).spawn(move || {
-            if background {
-                yield_to_others();
-            }
-            work(&dispatcher);
-        })?;
-        Ok(Self { thread })
+        let priority = if background { ThreadPriority::Normal } else { ThreadPriority::Fixed };
+        let builder = std::thread::Builder::new().name(format!("fuzz-{index}")).stack_size(STACK);
+        Ok(Self { thread: builder.spawn(move || work(&dispatcher, priority))? })
     }
 
     pub(super) fn has_ended(&self) -> bool {
@@ -117,9 +114,12 @@ fn yield_to_others() {
     }
 }
 
-fn work(dispatcher: &Arc<Dispatcher>) {
-    let mut executors = Executors::default();
-    while let Some(slice) = dispatcher.take(|keeps| executors.retain(keeps)) {
+fn work(dispatcher: &Arc<Dispatcher>, mut priority: ThreadPriority) {
+    let (mut executors, mut applied) = (Executors::default(), priority);
+    while let Some(slice) = dispatcher.take(&mut priority, |keeps| executors.retain(keeps)) {
+        if std::mem::replace(&mut applied, priority) != priority {
+            yield_to_others();
+        }
         run_slice(dispatcher, &mut executors, slice, None);
     }
 }

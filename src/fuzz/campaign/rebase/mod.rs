@@ -220,6 +220,7 @@ impl Rebase<'_> {
         });
         let mut tasks = task::interleaved(waiting.into_iter().chain(missing).collect(), sessions);
         tasks.extend(new.values().filter_map(task::shrink));
+        campaign.pool.bring_to_foreground();
         campaign.queue.fill(self.generation, tasks);
     }
 }
