@@ -27,7 +27,7 @@ use crate::{
     },
     world::{is_actor, users},
 };
-use alloy_primitives::U256;
+use alloy_primitives::{Address, U256};
 
 const META: OracleMeta = oracle_meta!("token-standard", "Token standard violation");
 
@@ -144,7 +144,7 @@ fn names_function(rules: &[Rules]) -> bool {
     rules.iter().any(|it| it.1.wildcard().is_none())
 }
 
-/// The variants to check: the call itself, the call with the arguments that the rules suggest, and an NFT transfer or
+/// The variants to check: the call itself, the call with the arguments that the rules suggest, and a transfer or
 /// vault withdrawal after an approval.
 fn variants(trial: &mut Trial<'_>, rules: &[Rules], last: &Scenario) -> Option<Vec<Vec<Transaction>>> {
     let (table, call) = (&trial.harness.calls, &last.calls[0]);
@@ -154,27 +154,35 @@ fn variants(trial: &mut Trial<'_>, rules: &[Rules], last: &Scenario) -> Option<V
         let changed = Conformance::new(&mut trial.runner, rules, run.last(), None).assigned(arguments);
         all.extend(changed.filter(|it| !all.contains(it)));
     }
-    let approval = match &call.arguments[..] {
+    let is_nft = table.instance(call.call.target).interface.by_signature("ownerOf(uint256)").is_some();
+    let token = trial.subject.address;
+    // Another user makes the call, with an allowance that is large and finite.
+    let by_spender = |owner: Address, call: &Transaction| {
+        let sender = users().find(|it| *it != owner)?;
+        let allowance = vec![sender.into(), (U256::ONE << 95_usize).into()];
+        let approval = trial.call_of((owner, token), "approve(address,uint256)", allowance)?;
+        Some(vec![approval, Transaction { sender, ..call.clone() }])
+    };
+    let approved = all.iter().enumerate().filter_map(|(at, call)| match &call.arguments[..] {
+        _ if !names_function(rules) => None,
         [Value::Address(from), _, id] | [Value::Address(from), _, id, Value::Bytes(_)]
-            if is_actor(*from)
-                && names_function(rules)
-                && table.instance(call.call.target).interface.by_signature("ownerOf(uint256)").is_some() =>
+            if at == 0 && is_nft && is_actor(*from) =>
         {
             let spender = users().find(|it| !call.names(*it, table)).unwrap_or(call.sender);
-            trial
-                .call_of((*from, trial.subject.address), "approve(address,uint256)", vec![spender.into(), id.clone()])
-                .map(|it| vec![it, call.clone()])
+            let approval =
+                trial.call_of((*from, token), "approve(address,uint256)", vec![spender.into(), id.clone()])?;
+            Some(vec![approval, call.clone()])
         }
-        [Value::Uint(..), Value::Address(_), Value::Address(owner)]
-            if *owner == call.sender && names_function(rules) =>
+        [Value::Address(from), Value::Address(to), Value::Uint(value, _)]
+            if !is_nft && is_actor(*from) && from != to && !value.is_zero() =>
         {
-            let sender = users().find(|it| it != owner)?;
-            let allowance = vec![sender.into(), (U256::ONE << 95_usize).into()];
-            trial
-                .call_of((*owner, trial.subject.address), "approve(address,uint256)", allowance)
-                .map(|it| vec![it, Transaction { sender, ..call.clone() }])
+            by_spender(*from, call)
+        }
+        [Value::Uint(..), Value::Address(_), Value::Address(owner)] if at == 0 && *owner == call.sender => {
+            by_spender(*owner, call)
         }
         _ => None,
-    };
-    Some(all.into_iter().map(|call| vec![call]).chain(approval).collect())
+    });
+    let approved = Vec::from_iter(approved);
+    Some(all.into_iter().map(|call| vec![call]).chain(approved).collect())
 }
