@@ -199,6 +199,7 @@ impl Prepared {
         let reported = (!self.is_compiling()).then(|| self.build.left_out.clone());
         deadline.start_if(reported.is_some());
         let mut problems = Vec::new();
+        let stops_the_run = |it: &Arc<Finding>| arguments.fail_fast && it.is_serious() && known(it).is_none();
         rebase(&campaign, (&self.build, &self.project, generation), &deadline, || {
             progress.tick(&campaign, report, started, self.builds.as_ref().and_then(Builds::compiling));
         })?;
@@ -209,8 +210,14 @@ impl Prepared {
                 Ok(Event::Found { finding, .. }) => {
                     if self.builds.as_mut().is_none_or(|builds| builds.confirm(&finding, &self.project)) {
                         progress.found(&self.name, &finding);
-                        has_failed |= arguments.fail_fast && finding.is_serious() && known(&finding).is_none();
+                        has_failed |= stops_the_run(&finding);
                     }
+                }
+                // Shrinking can drop the step that lowered a finding's level.
+                Ok(Event::Shrunk { finding, .. }) => {
+                    let is_confirmed =
+                        self.builds.as_mut().is_none_or(|builds| builds.confirm(&finding, &self.project));
+                    has_failed |= is_confirmed && stops_the_run(&finding);
                 }
                 Ok(event) => {
                     if let (Event::Worldless { build, contract, why, .. }, Some(builds)) = (&event, &mut self.builds) {
