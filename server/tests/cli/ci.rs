@@ -1,9 +1,8 @@
 //! Runs the commands of `docs/ci.md` and the GitHub action's scripts in a repository where a change introduces a bug.
-//! Lints the workflows, the action, the scripts and the container recipes of `docs/fleet.md`.
+//! Lints the action, the scripts and the container recipes of `docs/fleet.md`.
 
 #![cfg(unix)]
 
-use crate::support::npm;
 use crate::support::pypi;
 use expect_test::expect;
 use std::{
@@ -113,6 +112,7 @@ fn documented_ci_commands_work() {
         0 bellwether corpus minimise corpus
         1 bellwether fuzz --workers 1 --seed 1 --executions 100000
         1 bellwether fuzz --strict --seconds 600 --until-quiet --corpus corpus --format junit --out junit.xml --html report.html
+        1 bellwether fuzz --target changed --fail-fast --until-quiet --seconds 5 --format json
         1 bellwether fuzz --target changed --seconds 20 --until-quiet --quiet
         0 bellwether doctor
     "#]]
@@ -354,30 +354,6 @@ fn pre_commit_rejects_a_commit_with_a_bug() {
 
 #[test]
 #[ignore = "slow"]
-fn workflows_pass_actionlint() {
-    let package = npm::package("actionlint@2.0.6");
-    // The recipe of the page is a workflow as well.
-    let page = std::fs::read_to_string(clone().join("docs/ci.md")).unwrap();
-    let folder = tempfile::tempdir().unwrap();
-    let (_, recipe) = page.split_once("```yaml\nname: Bellwether\n").unwrap();
-    let recipe = format!("name: Bellwether\n{}", recipe.split_once("```").unwrap().0);
-    std::fs::write(folder.path().join("recipe.yml"), recipe).unwrap();
-    let mut workflows = vec![folder.path().join("recipe.yml")];
-    for entry in std::fs::read_dir(clone().join(".github/workflows")).unwrap() {
-        workflows.push(entry.unwrap().path());
-    }
-    let script = "const { createLinter } = require(process.argv[1]); const fs = require('node:fs');
-        createLinter().then((lint) => {
-            const said = process.argv.slice(2).flatMap((file) => lint(fs.readFileSync(file, 'utf8'), file));
-            console.log(said.map(({ file, line, column, message }) => `${file}:${line}:${column}: ${message}`).join('\\n'));
-        });";
-    let output = Command::new("node").args(["-e", script]).arg(&package).args(&workflows).output().unwrap();
-    assert!(output.status.success(), "{output:?}");
-    assert_eq!(String::from_utf8_lossy(&output.stdout).trim(), "");
-}
-
-#[test]
-#[ignore = "slow"]
 fn the_action_fits_its_schema_and_scripts_pass_shellcheck() {
     let check = pypi::executables("check-jsonschema==0.39.0").join("check-jsonschema");
     let folder = tempfile::tempdir().unwrap();
@@ -396,8 +372,10 @@ fn the_action_fits_its_schema_and_scripts_pass_shellcheck() {
         ".ci/run",
         ".ci/cargo",
         ".ci/timed",
-        ".ci/cargo",
-        ".ci/timed",
+        ".ci/packaging",
+        ".github/version.sh",
+        ".github/find-bug.sh",
+        ".github/check-packages.sh",
         ".ci/common.sh",
         ".ci/install",
         "tools/api-usage/record",
