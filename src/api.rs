@@ -64,7 +64,7 @@ pub mod finding {
         told_setup_calls, trace, upgrade_findings,
     };
     #[doc(hidden)]
-    pub use bellwether_finding::finding::{FileChange, GeneratedTest, TestFiles, host_path};
+    pub use bellwether_finding::finding::{FileChange, GeneratedTest, MUTANT, TestFiles, host_path};
 }
 
 /// A live chain's state, from caches or a node.

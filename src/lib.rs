@@ -7,6 +7,8 @@ pub mod corpus;
 pub mod diff;
 pub mod fuzz;
 #[doc(hidden)]
+pub mod mutate;
+#[doc(hidden)]
 pub mod recorder;
 pub mod report;
 mod search;

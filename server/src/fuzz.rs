@@ -13,6 +13,7 @@ mod target;
 mod wanted;
 
 pub(crate) use arguments::Arguments;
+pub(crate) use changed::changed_since;
 
 use crate::{
     baseline::OldFindings,

@@ -12,6 +12,7 @@ mod fleet;
 mod fork_arguments;
 mod fuzz;
 mod lsp;
+mod mutate;
 mod output;
 mod record;
 mod replay;
@@ -43,6 +44,8 @@ enum Command {
     Fuzz(Box<fuzz::Arguments>),
     /// Show how a project behaves differently from a git revision
     Diff(diff::Arguments),
+    /// Show which changes of the code the tests miss, and write tests that notice them
+    Mutate(mutate::Arguments),
     /// Suggest annotations that hold
     Suggest(suggest::Arguments),
     /// Record the transactions of a Hardhat project's tests or deployment, to fuzz from them
@@ -67,6 +70,7 @@ pub fn run() -> ExitCode {
         Command::Lsp(arguments) => lsp::run(&arguments),
         Command::Fuzz(arguments) => fuzz::run(&arguments),
         Command::Diff(arguments) => diff::run(&arguments),
+        Command::Mutate(arguments) => mutate::run(&arguments),
         Command::Suggest(arguments) => suggest::run(&arguments),
         Command::Record(arguments) => record::run(&arguments),
         Command::Corpus(arguments) => corpus::run(&arguments),

@@ -10,6 +10,7 @@ mod change;
 mod conditions;
 mod confirm;
 mod constants;
+mod distinction;
 mod edits;
 mod effects;
 mod evidence;
@@ -26,6 +27,7 @@ mod tally;
 mod verdict;
 
 pub use change::{Change, ChangeKind, Version};
+pub(crate) use distinction::{Distinction, Starts, distinguish};
 pub use edits::{Edit, files_with_edited_code, focus_on_edits};
 pub(crate) use report::Diff;
 pub use report::{DiffReport, EditReport};

@@ -117,6 +117,12 @@ impl DiffSearch {
         }
     }
 
+    /// Adds sequences whose states and calls mutations may use.
+    pub(super) fn start_from(&mut self, sequences: &[Sequence]) {
+        let step = sequences.len().div_ceil(MAX_POOL).max(1);
+        self.starts.extend(sequences.iter().step_by(step).cloned());
+    }
+
     /// Whether any sequence is waiting to be compared or shrunk.
     pub(crate) fn has_backlog(&self) -> bool {
         !(self.seeds.is_empty() && self.entries.is_empty() && self.shrinking.is_empty())

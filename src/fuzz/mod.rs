@@ -38,6 +38,7 @@ pub use coverage::survey::{
 };
 pub use event::{Event, EventSink};
 pub use fuzzer::Fuzzer;
+pub(crate) use fuzzer::dictionary_of;
 pub use options::{Lines, Options};
 pub use pool::Pool;
 pub use pool::fair_queue::Focus;

@@ -16,6 +16,7 @@ mod json;
 mod junit;
 mod known;
 mod lcov;
+mod mutation;
 mod path;
 mod problem;
 mod reach;
@@ -34,6 +35,8 @@ pub use count::{counted, rate};
 pub use coverage::{BranchCoverage, FileCoverage, FunctionCoverage};
 
 pub use known::Known;
+#[doc(hidden)]
+pub use mutation::{MutationOutput, mutant_reason};
 pub use problem::{Problem, ProblemKind};
 
 use crate::{

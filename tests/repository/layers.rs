@@ -8,7 +8,7 @@ use imports::Imports;
 use std::{collections::BTreeSet, path::Path};
 
 /// The engine's modules, lowest layer first. A module may import only from itself and from earlier modules.
-const LAYERS: [&str; 29] = [
+const LAYERS: [&str; 30] = [
     "budget",
     "fork",
     "names",
@@ -35,6 +35,7 @@ const LAYERS: [&str; 29] = [
     "search",
     "diff",
     "fuzz",
+    "mutate",
     "suggest",
     "recorder",
     "report",

@@ -18,7 +18,6 @@ mod plants;
 mod process;
 mod saves;
 mod sites;
-mod slips;
 mod stateful;
 mod suggestions;
 #[path = "../../tests/support/mod.rs"]
@@ -125,9 +124,9 @@ fn main() {
     if let Some(count) = arguments.mutants {
         drop(compiler);
         if arguments.slips.is_some() {
-            return oracles::run(&arguments, &copy, &work, &slips::slips(&copy.project(), &build, seed), count);
+            return oracles::run(&arguments, &copy, &work, &mutants::slips(&copy.project(), &build, seed), count);
         }
-        let all = mutants::mutants(&build, &sites::sites(&copy.project(), &build), seed);
+        let all = mutants::mutants(&copy.project(), &build, seed);
         let run = match arguments {
             Arguments { suggestions: Some(_), .. } => suggestions::run,
             Arguments { verdicts: true, .. } => verdicts::run,

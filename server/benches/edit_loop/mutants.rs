@@ -1,26 +1,14 @@
-//! Mechanical edits of production code: [`Mutant`]s that should change behaviour, and refactorings that must not.
+//! Mechanical edits of production code: the [`Mutant`]s of `bellwether mutate`, and refactorings, which must not change behaviour.
 
-use crate::sites::Site;
-use bellwether::compile::{Build, NodeKind, Source, Span};
+use crate::sites::{Site, sites};
+use bellwether::{
+    compile::{Build, NodeKind, Source, Span},
+    mutate::{MutantKind, mutants_of, production_sources},
+    project::Project,
+};
 use rand::{SeedableRng, seq::SliceRandom};
 use std::collections::BTreeMap;
 
-const OPERATORS: [(&str, &str); 14] = [
-    (" <= ", " < "),
-    (" >= ", " > "),
-    (" < ", " <= "),
-    (" > ", " >= "),
-    (" == ", " != "),
-    (" != ", " == "),
-    (" + ", " - "),
-    (" - ", " + "),
-    (" * ", " / "),
-    (" / ", " * "),
-    (" += ", " -= "),
-    (" -= ", " += "),
-    (" && ", " || "),
-    (" || ", " && "),
-];
 const PRESERVING: [&str; 4] = ["rename", "extract a function", "cache a read", "reorder"];
 
 /// One edit of one file.
@@ -35,7 +23,7 @@ pub(crate) struct Mutant {
 }
 
 impl Mutant {
-    pub(crate) fn new(kind: &'static str, source: &Source, span: Span, replacement: String) -> Self {
+    fn new(kind: &'static str, source: &Source, span: Span, replacement: String) -> Self {
         Self { kind, file: source.name.clone(), line: source.lines.line(span.start), span, replacement }
     }
 
@@ -59,12 +47,24 @@ impl Mutant {
 }
 
 /// All edits in a seeded order, in which the kinds take turns. Some do not compile.
-pub(crate) fn mutants(build: &Build, sites: &[Site], seed: u64) -> Vec<Mutant> {
+pub(crate) fn mutants(project: &Project, build: &Build, seed: u64) -> Vec<Mutant> {
     let source = |site: &Site| build.sources.iter().find(|source| source.name == site.file);
-    shuffled(sites.iter().filter_map(|site| of_site(source(site)?, site)).flatten().collect(), seed)
+    let refactorings = sites(project, build).into_iter().filter_map(|site| refactorings(source(&site)?, &site));
+    shuffled(of_kinds(project, build, |_| true).into_iter().chain(refactorings.flatten()).collect(), seed)
 }
 
-pub(crate) fn shuffled(mut all: Vec<Mutant>, seed: u64) -> Vec<Mutant> {
+/// The likely security slips, in the same kind of order.
+pub(crate) fn slips(project: &Project, build: &Build, seed: u64) -> Vec<Mutant> {
+    shuffled(of_kinds(project, build, MutantKind::is_security_slip), seed)
+}
+
+fn of_kinds(project: &Project, build: &Build, is_wanted: fn(MutantKind) -> bool) -> Vec<Mutant> {
+    let all = production_sources(project, build).into_iter().filter_map(|source| mutants_of(project, source));
+    let wanted = all.flatten().filter(|it| is_wanted(it.kind));
+    wanted.map(|it| Mutant::new(it.kind.name(), &it.source, it.span, it.padded_replacement())).collect()
+}
+
+fn shuffled(mut all: Vec<Mutant>, seed: u64) -> Vec<Mutant> {
     all.sort();
     all.dedup();
     all.shuffle(&mut rand_chacha::ChaCha8Rng::seed_from_u64(seed));
@@ -73,7 +73,7 @@ pub(crate) fn shuffled(mut all: Vec<Mutant>, seed: u64) -> Vec<Mutant> {
     all
 }
 
-fn of_site(source: &Source, site: &Site) -> Option<Vec<Mutant>> {
+fn refactorings(source: &Source, site: &Site) -> Option<Vec<Mutant>> {
     let line = source.code_on(site.line as u32 + 1)?;
     let code = line.text(&source.text).split("//").next()?.trim_end();
     let line = Span::new(line.start, line.start + code.len() as u32);
@@ -84,24 +84,6 @@ fn of_site(source: &Source, site: &Site) -> Option<Vec<Mutant>> {
         |kind, within: Span| source.ast.nodes.iter().filter(move |it| it.kind == kind && within.contains(it.span));
     // Revert strings are left alone.
     let head = code.split(['"', '\'']).next()?;
-
-    nodes(NodeKind::Invocation, function).for_each(|modifier| add("drop a modifier", modifier.span, String::new()));
-    if code.starts_with("require(") || code.starts_with("revert") {
-        add("drop a require", line, String::new());
-    } else if nodes(NodeKind::Write, line).any(|write| write.span.start == line.start) {
-        add("drop an assignment", line, String::new());
-    }
-    for (old, new) in OPERATORS.into_iter().filter(|(old, _)| head.contains(old)) {
-        add("change an operator", line, code.replacen(old, new, 1));
-    }
-    if let Some(number) = words(head).find_map(|word| word.parse::<u64>().ok()) {
-        add("change a constant", line, renamed(code, &number.to_string(), &(number + 1).to_string()));
-    }
-    for list in head.split('(').skip(1).filter_map(|rest| rest.split(')').next()) {
-        for pair in Vec::from_iter(list.split(", ")).windows(2).filter(|pair| pair[0] != pair[1]) {
-            add("swap arguments", line, code.replacen(&pair.join(", "), &format!("{}, {}", pair[1], pair[0]), 1));
-        }
-    }
 
     let (body, text) = (function.text(&source.text), |start, end| Span::new(start, end).text(&source.text));
     if let Some(parameter) = &site.parameter {
@@ -147,7 +129,7 @@ fn is_boundary(letter: char) -> bool {
     !letter.is_alphanumeric() && letter != '_'
 }
 
-pub(crate) fn words(code: &str) -> impl Iterator<Item = &str> {
+fn words(code: &str) -> impl Iterator<Item = &str> {
     code.split(is_boundary)
 }
 

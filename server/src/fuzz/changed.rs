@@ -16,8 +16,14 @@ pub(super) fn changed(root: &Path, trusted: bool) -> Result<Vec<(PathBuf, RangeI
     let commit = repository.commit("HEAD").context(
         "--target changed compares with the last commit; run it in a git repository with one, or name lines",
     )?;
-    let tree = repository.tree(&commit, |file| file.ends_with(".sol"));
-    let committed = tree.context("--target changed: the commit cannot be read; fix that, or name lines")?.files;
+    changed_since(root, &commit, trusted).context("--target changed")
+}
+
+/// The same for any commit.
+pub(crate) fn changed_since(root: &Path, commit: &str, trusted: bool) -> Result<Vec<(PathBuf, RangeInclusive<usize>)>> {
+    let repository = Repository::at(root, trusted);
+    let tree = repository.tree(commit, |file| file.ends_with(".sol"));
+    let committed = tree.context("the commit cannot be read; fix that, or name lines")?.files;
     let mut changed = Vec::new();
     for (file, text) in &committed {
         let path = root.join(file);

@@ -4,7 +4,7 @@ use super::{
     behaviour,
     client::capabilities::Capabilities,
     documents::{Documents, TrackedRange},
-    pages,
+    mutants, pages,
     project::{
         FuzzedProject,
         build::{BuildFailure, Compiled},
@@ -14,7 +14,7 @@ use super::{
 };
 use bellwether::{
     compile::{self, AnnotationFix, Severity, SourceId, Span},
-    finding::{BEHAVIOUR, Finding, Pattern, Step, TurningPoint},
+    finding::{BEHAVIOUR, Finding, MUTANT, Pattern, Step, TurningPoint},
     fuzz::IdleIgnore,
     project::{CompilerDiagnostics, FileRole, Level, ProjectError},
 };
@@ -53,7 +53,7 @@ pub(super) struct DiagnosticsContext<'a> {
 
 /// Whether a diagnostic is a finding, possibly stale. Configuration problems have the same `source` but no oracle code.
 pub(super) fn is_finding(diagnostic: &Diagnostic) -> bool {
-    let is_oracle = |code: &NumberOrString| matches!(code, NumberOrString::String(code) if ![TARGET, NOT_FUZZED, BEHAVIOUR].contains(&code.as_str()));
+    let is_oracle = |code: &NumberOrString| matches!(code, NumberOrString::String(code) if ![TARGET, NOT_FUZZED, BEHAVIOUR, MUTANT].contains(&code.as_str()));
     diagnostic.source.as_deref() == Some(OURS) && diagnostic.code.as_ref().is_some_and(is_oracle)
 }
 
@@ -71,6 +71,7 @@ pub(super) fn files(project: &FuzzedProject) -> BTreeSet<PathBuf> {
         files.extend(compiled.project.warnings.iter().filter_map(|warning| warning.file.clone()));
     }
     files.extend(results.behaviour.iter().flat_map(|it| &it.1.edits).map(|it| it.edit.source.path.clone()));
+    files.extend(results.mutants.values().map(|(mutant, _)| mutant.source.path.clone()));
     files.extend(results.unused_suppressions().map(|idle| idle.path.clone()));
     files.extend(results.remarks().map(|(remark, _)| remark.path.clone()));
     files.extend(results.not_fuzzed().map(|contract| contract.source().path.clone()));
@@ -110,6 +111,7 @@ impl DiagnosticsContext<'_> {
         let mut diagnostics: Vec<Diagnostic> =
             findings.filter_map(|pattern| self.of_finding(results, pattern)).collect();
         diagnostics.extend(behaviour::shown(results, self.documents, path).iter().map(behaviour::Shown::diagnostic));
+        diagnostics.extend(mutants::missed(results, self.documents, path).iter().map(mutants::Missed::diagnostic));
         let targets = by_file.targets.into_iter().flat_map(|targets| targets.unreached_in(path));
         diagnostics.extend(targets.filter_map(|unreached| self.of_target(results, path, &unreached)));
         let left_out = results.not_fuzzed().filter(|contract| contract.source().path == path);

@@ -4,7 +4,10 @@
 use super::{
     client::command::Control,
     focus_tracker::ActiveEditor,
-    project::event::{ProjectEvent, ProjectId},
+    project::{
+        event::{ProjectEvent, ProjectId},
+        mutation::Scope,
+    },
 };
 use serde_json::Value;
 use std::{path::PathBuf, sync::mpsc::Sender};
@@ -30,6 +33,8 @@ pub(super) enum ServerEvent {
     /// A request that may compile and run code has started (`true`) or ended (`false`). The string is the progress
     /// title.
     Generating(&'static str, bool),
+    /// The user asked for mutation testing.
+    Mutate(Scope),
     /// Shuts the server down.
     Shutdown { reply: Reply<()> },
 

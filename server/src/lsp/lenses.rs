@@ -37,8 +37,10 @@ pub(super) fn of_file<'a>(results: &'a Results, path: &'a Path) -> Vec<Lens<'a>>
     let edits = edits.map(|it| {
         Lens::above(&it.edit.source, it.edit.head, it.summary.replace('`', ""), words::of_edit(&it.explanation()))
     });
+    let scores = super::mutants::scores(results, path).into_iter();
+    let scores = scores.map(|(source, function, title)| Lens::above(source, function, title, words::SCORE.to_owned()));
     // Edit summaries go last: they are long and would push the verdict off screen.
-    let lenses = not_fuzzed(results, path).chain(verdicts).chain(edits);
+    let lenses = not_fuzzed(results, path).chain(verdicts).chain(scores).chain(edits);
     lenses.map(|lens| Lens { is_stale: is_stale || lens.is_stale, ..lens }).collect()
 }
 

@@ -26,6 +26,7 @@ mod focus_tracker;
 mod hint_refresh;
 mod lens_refresh;
 mod lenses;
+mod mutants;
 mod pages;
 mod panics;
 mod parent;

@@ -9,6 +9,7 @@ mod comparer;
 pub(super) mod event;
 mod handlers;
 pub(super) mod measured;
+pub(super) mod mutation;
 pub(super) mod results;
 mod stamps;
 pub(super) mod targets;
@@ -29,6 +30,7 @@ use build_queue::{BACKGROUND, BuildQueue};
 use builder::Builder;
 use event::ProjectId;
 use measured::Measured;
+use mutation::{MutationQueue, Scope};
 use results::{NotFuzzed, Results};
 use std::{
     collections::BTreeSet,
@@ -57,6 +59,7 @@ pub(super) struct FuzzedProject {
     trusted: bool,
     builder: Builder,
     queue: BuildQueue,
+    mutation: MutationQueue,
     timeline: Timeline,
     /// Descriptions of the foreground and background compilations.
     compiling: Option<String>,
@@ -136,6 +139,7 @@ impl FuzzedProject {
             timeline: Timeline::new(builder.clock.clone()),
             builder,
             queue: BuildQueue::default(),
+            mutation: MutationQueue::default(),
             compiling: None,
             in_background: None,
             to_confirm: BTreeSet::new(),
@@ -210,6 +214,29 @@ impl FuzzedProject {
         self.queue.ask(reason, now);
         self.timeline.saved(now);
         self.results_mut().set_stale(true);
+        self.mutation.interrupt();
+        self.results_mut().mutants = Arc::default();
+    }
+
+    /// Queues mutation testing of a file or a function.
+    pub(super) fn ask_to_mutate(&mut self, scope: Scope) {
+        self.mutation.ask(scope);
+    }
+
+    /// Whether the user waits for mutation testing.
+    pub(super) fn is_mutating(&self) -> bool {
+        self.mutation.is_awaited()
+    }
+
+    /// Starts mutation testing if some is due and no build is. Edited functions wait until fuzzing is idle.
+    pub(super) fn mutate(&mut self, paused: bool) {
+        let is_built = !self.queue.busy() && !self.queue.has_pending();
+        let Some(compiled) = self.results.compiled.as_ref().filter(|_| is_built) else { return };
+        let is_idle = compiled.project.mutates_when_idle() && !paused && !self.is_active() && !self.waits_to_be_asked();
+        let edits = self.results.behaviour.iter().filter(|_| is_idle).flat_map(|it| &it.1.edits).map(|it| &it.edit);
+        let edited = edits.filter(|it| !it.function.is_empty());
+        let edited = edited.map(|it| Scope { file: it.source.path.clone(), function: Some(it.function.clone()) });
+        self.mutation.advance(edited, (compiled, &self.workspace), &self.builder.events);
     }
 
     /// Starts the pending build if it is due.

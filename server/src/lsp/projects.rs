@@ -184,6 +184,15 @@ impl Projects {
         self.rebuild(reason, |id, project| Some(id) == innermost || compiles(project));
     }
 
+    /// Queues mutation testing in the innermost project that compiles the scope's file.
+    pub(super) fn mutate(&mut self, scope: super::project::mutation::Scope) {
+        let compiling = self.open.values_mut().filter(|project| project.builds(&scope.file));
+        let depth = |it: &&mut FuzzedProject| (scope.file.starts_with(it.path()), it.path().components().count());
+        if let Some(project) = compiling.max_by_key(depth) {
+            project.ask_to_mutate(scope);
+        }
+    }
+
     /// Rebuilds the projects that had sources in a deleted folder.
     pub(super) fn rebuild_without(&mut self, folder: &Path) {
         self.rebuild("a folder is gone", |_, project| project.builds_below(folder));
@@ -292,7 +301,9 @@ impl Projects {
             if project.spend(now) {
                 tracing::info!(project = %project.path().display(), "the time for this save is over");
             }
-            project.set_paused(self.paused || self.on_battery && project.pauses_on_battery());
+            let paused = self.paused || self.on_battery && project.pauses_on_battery();
+            project.set_paused(paused);
+            project.mutate(paused);
             if project.measured_again_at().is_some_and(|at| now >= at) {
                 project.measure(now);
                 measured = true;
@@ -318,7 +329,8 @@ impl Projects {
     /// The title of the work that the user waits for, if there is any.
     pub(super) fn work(&self) -> Option<&'static str> {
         let deploying = || self.iter().any(FuzzedProject::is_deploying).then_some("Deploying contracts");
-        self.is_compiling().then_some("Compiling Solidity").or_else(deploying)
+        let mutating = || self.iter().any(FuzzedProject::is_mutating).then_some("Testing mutants");
+        self.is_compiling().then_some("Compiling Solidity").or_else(deploying).or_else(mutating)
     }
 
     /// Whether a build is being made.

@@ -13,6 +13,7 @@ pub(super) mod finding;
 pub(super) mod hover;
 mod ignore;
 pub(super) mod inlay_hint;
+pub(super) mod mutant_actions;
 pub(super) mod record;
 pub(super) mod regression_test;
 pub(super) mod run_test;

@@ -5,7 +5,7 @@
 
 use super::{
     client::{
-        command::{Control, RECORD, SUGGEST, WRITE_TEST},
+        command::{Control, MUTATE, RECORD, SUGGEST, WRITE_TEST},
         coverage::FileCoverage,
         outbox::Outbox,
         test_item::TestItems,
@@ -23,6 +23,7 @@ use super::{
         finding::{self, FindingParams, Trace},
         hover::hover,
         inlay_hint::inlay_hints,
+        mutant_actions,
         record::TestRun,
         regression_test,
         run_test::{RunTestParams, TestOutput, run_test},
@@ -318,6 +319,11 @@ impl LanguageServer for Server {
                 self.read(move |view| write_test(view, &params.arguments)).await?.map_err(Error::invalid_params)?;
             self.outbox.send(edit);
             self.check_later(check);
+            return Ok(None);
+        }
+        if params.command == MUTATE {
+            let scope = self.read(move |view| mutant_actions::scope(view, &params.arguments)).await?;
+            self.send(ServerEvent::Mutate(scope.map_err(Error::invalid_params)?));
             return Ok(None);
         }
         if params.command == SUGGEST {

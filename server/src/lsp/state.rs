@@ -125,6 +125,7 @@ impl GlobalState {
                     self.generating.remove(at);
                 }
             }
+            ServerEvent::Mutate(scope) => self.projects.mutate(scope),
             ServerEvent::Pulled(settings) => self.pulled(&settings),
             ServerEvent::ProgressAllowed { number, allowed } => self.progress.answered(number, allowed, &self.outbox),
             ServerEvent::TrustAnswered { workspace, answer } => self.trust_answered(&workspace, answer),
@@ -467,6 +468,13 @@ impl GlobalState {
 
     fn handle_project_event(&mut self, id: ProjectId, event: ProjectEvent) {
         let is_build = matches!(event, ProjectEvent::Built(_));
+        if let ProjectEvent::Mutated(mutated) = &event
+            && mutated.is_asked
+            && mutated.is_current()
+        {
+            let (kind, words) = super::mutants::message(mutated);
+            self.show(kind, words);
+        }
         if self.projects.handle(id, event, Instant::now()) {
             self.publisher.touch_all();
         }

@@ -21,6 +21,7 @@ mod killed;
 mod known;
 mod layers;
 mod messages;
+mod mutate;
 mod near_misses;
 mod one_file;
 mod one_test;

@@ -12,7 +12,11 @@ use std::collections::BTreeSet;
 
 /// The constants and string literals of the contracts under test, and the address of an unprivileged contract.
 pub(crate) fn dictionary(session: &Session) -> Dictionary {
-    let harness = &session.harness;
+    dictionary_of(&session.harness)
+}
+
+/// The same without a session.
+pub(crate) fn dictionary_of(harness: &Harness) -> Dictionary {
     let (build, programs) = (&harness.build, &harness.programs);
     let (mut words, mut strings) = (BTreeSet::new(), Vec::new());
     for contract in subjects(harness) {

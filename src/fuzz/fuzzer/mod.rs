@@ -44,4 +44,5 @@ mod unpaid;
 mod withdrawals;
 
 pub(super) use dictionary::dictionary;
+pub(crate) use dictionary::dictionary_of;
 pub use model::Fuzzer;

@@ -113,6 +113,7 @@ impl PendingFile {
         project: &Project,
         solc: &Version,
         errors: Arc<[Message]>,
+        last_resort: CodeGeneration,
     ) -> ControlFlow<(FileId, Arc<[Message]>), Self> {
         if self.how == CodeGeneration::Fast {
             // Only the project's own settings decide whether a file has errors.
@@ -120,7 +121,8 @@ impl PendingFile {
         }
         let too_deep = errors.iter().any(Message::is_stack_too_deep);
         let first = self.first.get_or_insert_with(|| FailedAttempt { solc: solc.clone(), errors }).errors.clone();
-        if too_deep && let Some(how) = self.how.next(&project.code_options(self.profile, solc), solc) {
+        let next = self.how.next(&project.code_options(self.profile, solc), solc);
+        if let Some(how) = next.filter(|how| too_deep && *how <= last_resort) {
             self.how = how;
             return ControlFlow::Continue(self);
         }

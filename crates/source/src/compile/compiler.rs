@@ -63,6 +63,8 @@ pub struct Compiler {
     only: Option<PathBuf>,
     /// The files that are compared with a baseline.
     edited: BTreeSet<PathBuf>,
+    /// The last mode that is tried after "stack too deep".
+    last_resort: CodeGeneration,
 }
 
 impl Compiler {
@@ -90,6 +92,7 @@ impl Compiler {
             last: KnownFiles::default(),
             only: None,
             edited: BTreeSet::new(),
+            last_resort: CodeGeneration::ViaIr,
         }
     }
 
@@ -113,6 +116,15 @@ impl Compiler {
     #[must_use]
     pub fn comparing(self, edited: BTreeSet<PathBuf>) -> Self {
         Self { edited, ..self }
+    }
+
+    /// After "stack too deep", tries only the settings that `build` needed. Via-IR can take minutes.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn falling_back_like(self, build: &Build) -> Self {
+        let is_used = |how: &CodeGeneration| build.notes.iter().any(|note| note.ends_with(how.describe()));
+        let used = [CodeGeneration::ViaIr, CodeGeneration::Optimized].into_iter().find(is_used);
+        Self { last_resort: used.unwrap_or(CodeGeneration::Configured), ..self }
     }
 
     /// Compiles what changed. An error becomes a diagnostic of the build, and the rest is still compiled.
@@ -342,7 +354,7 @@ impl Compiler {
             }
             for unit in units {
                 match outcome.failed.remove(&unit.id) {
-                    Some(errors) => match unit.after(project, solc.version(), errors) {
+                    Some(errors) => match unit.after(project, solc.version(), errors, self.last_resort) {
                         ControlFlow::Continue(unit) => again.push(unit),
                         ControlFlow::Break((id, errors)) => {
                             compilation.failed.insert(graph.closures.name(id).to_owned());

@@ -202,6 +202,12 @@ impl Project {
         &self.extra.diff
     }
 
+    /// The `mutateWhenIdle` setting.
+    #[doc(hidden)]
+    pub fn mutates_when_idle(&self) -> bool {
+        self.extra.mutate_when_idle == Some(true)
+    }
+
     /// Whether `run` is `onType`.
     #[doc(hidden)]
     pub fn runs_on_type(&self) -> bool {

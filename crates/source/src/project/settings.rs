@@ -205,6 +205,7 @@ const PROJECT: &[Setting] = &[
     setting("codeLens", SettingKind::Boolean, "true", "Show findings, coverage and skipped contracts in code lenses."),
     setting("diff.enabled", SettingKind::Boolean, "true", "Show how edited functions behave differently from the baseline."),
     setting("diff.base", SettingKind::Text, "\"HEAD\"", "The git revision that behaviour is compared with."),
+    setting("mutateWhenIdle", SettingKind::Boolean, "false", "Once fuzzing is idle, show which changes of the edited functions the tests miss. Needs `diff.enabled`."),
     setting("inlayValues", SettingKind::Boolean, "false", "Show compared and written values as inlay hints on every line of a finding's failing \
         call, not only on the finding's own line."),
     setting("coverage", SettingKind::Boolean, "false", "Show line coverage in the gutter: reached, not reached yet, unreachable, or run by a failing call."),

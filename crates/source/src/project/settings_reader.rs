@@ -222,6 +222,7 @@ impl<'a> Reader<'a> {
             "diff.enabled" => self.extra.diff.enabled = node.boolean(),
             "diff.base" => self.extra.diff.base = text.map(str::to_owned),
             _ if key.starts_with("fork.") => self.extra.fork.set(key, node),
+            "mutateWhenIdle" => self.extra.mutate_when_idle = node.boolean(),
             "inlayValues" => self.config.inlay_values = node.boolean(),
             "coverage" => self.config.coverage = node.boolean(),
             "compilerDiagnostics" => {

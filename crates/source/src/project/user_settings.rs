@@ -18,6 +18,7 @@ pub(super) struct ExtraSettings {
     pub(super) fork: ForkSettings,
     /// Whether `run` is `onType`, which [`Config::run`] shows as `OnSave`.
     pub(super) on_type: Option<bool>,
+    pub(super) mutate_when_idle: Option<bool>,
 }
 
 impl ExtraSettings {
@@ -27,6 +28,7 @@ impl ExtraSettings {
             diff: self.diff.over(&weaker.diff),
             fork: self.fork.over(&weaker.fork),
             on_type: self.on_type.or(weaker.on_type),
+            mutate_when_idle: self.mutate_when_idle.or(weaker.mutate_when_idle),
         }
     }
 }

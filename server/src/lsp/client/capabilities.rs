@@ -2,7 +2,8 @@
 //! else reads the raw client capabilities.
 
 use super::command::{
-    Control, EXPLAIN, IGNORE_CHANGE, PIN_BEHAVIOUR, RECORD, SHOW_FINDING, SHOW_TEST, SUGGEST, WRITE_IGNORE, WRITE_TEST,
+    Control, EXPLAIN, IGNORE_CHANGE, MUTATE, PIN_BEHAVIOUR, RECORD, SHOW_FINDING, SHOW_TEST, SUGGEST, WRITE_IGNORE,
+    WRITE_MUTANT_TEST, WRITE_TEST,
 };
 use crate::lsp::documents::position::Encoding;
 use tower_lsp_server::ls_types::{
@@ -116,7 +117,8 @@ impl Capabilities {
     pub(crate) fn commands(self) -> impl Iterator<Item = &'static str> {
         let write = self.actions_are_commands().then_some([WRITE_TEST, WRITE_IGNORE]).into_iter().flatten();
         let show = self.show_document.then_some([SHOW_TEST, SHOW_FINDING]).into_iter().flatten();
-        let changes = self.apply_edit.then_some([PIN_BEHAVIOUR, IGNORE_CHANGE, SUGGEST]).into_iter().flatten();
+        let changes =
+            self.apply_edit.then_some([PIN_BEHAVIOUR, IGNORE_CHANGE, SUGGEST, WRITE_MUTANT_TEST]).into_iter().flatten();
         Control::ALL
             .map(Control::name)
             .into_iter()
@@ -124,6 +126,7 @@ impl Capabilities {
             .chain(show)
             .chain(changes)
             .chain(self.code_action_literals.then_some(RECORD))
+            .chain([MUTATE])
             .chain(self.code_lens.then_some(EXPLAIN))
     }
 
@@ -146,7 +149,11 @@ impl Capabilities {
                 ..CompletionOptions::default()
             }),
             code_action_provider: Some(CodeActionProviderCapability::Options(CodeActionOptions {
-                code_action_kinds: Some(vec![CodeActionKind::QUICKFIX, CodeActionKind::REFACTOR_REWRITE]),
+                code_action_kinds: Some(vec![
+                    CodeActionKind::QUICKFIX,
+                    CodeActionKind::REFACTOR_REWRITE,
+                    CodeActionKind::SOURCE,
+                ]),
                 work_done_progress_options: WorkDoneProgressOptions::default(),
                 resolve_provider: self.resolve_edits.then_some(true),
             })),

@@ -25,6 +25,12 @@ pub(crate) const IGNORE_CHANGE: &str = "bellwether.ignoreChange";
 /// Inserts suggested annotations. Arguments: a file and the name of a contract in it.
 pub(crate) const SUGGEST: &str = "bellwether.suggestAnnotations";
 
+/// Starts mutation testing. Arguments: a file, and optionally the name of a function in it.
+pub(crate) const MUTATE: &str = "bellwether.mutate";
+
+/// Writes a test that kills a mutant. Argument: its id.
+pub(crate) const WRITE_MUTANT_TEST: &str = "bellwether.writeMutantTest";
+
 /// Runs and records a Hardhat project's tests. Argument: the path of its root.
 pub(crate) const RECORD: &str = "bellwether.record";
 

@@ -13,6 +13,9 @@ use bellwether::{
 
 /// The title for a contract whose assertions are all proved.
 pub(super) const PROVED: &str = "proved: no assertion here can fail within this world";
+pub(super) const SCORE: &str = "Bellwether made small changes to this function and ran the tests on each. A hint marks a missed \
+    change for which it found calls, and its quick fix writes the test. `bellwether mutate` lists all of them.";
+
 pub(super) const PROOF: &str =
     "Static analysis shows that no call, in any state, reaches a failing assertion of this contract.";
 const UNCHECKED: &str = "This code ran, and no oracle reports an error or a warning. Nothing checks its logic yet: \

@@ -63,6 +63,8 @@ pub(crate) struct Builder {
     is_needed: Arc<AtomicBool>,
     /// Times the thread's work.
     pub(super) clock: Clock,
+    /// The sink that the project's other threads share with this one.
+    pub(super) events: EventSink,
     thread: JoinHandle<()>,
 }
 
@@ -91,7 +93,7 @@ impl Builder {
             toolchain,
             pool,
             exchange,
-            events,
+            events: events.clone(),
             stale: stale.clone(),
             is_needed: is_needed.clone(),
             clock: clock.clone(),
@@ -108,7 +110,7 @@ impl Builder {
         };
         let thread =
             std::thread::Builder::new().name(format!("build-{}", id.0)).spawn(move || builds.work(&receiver))?;
-        Ok(Self { orders, stale, is_needed, clock, thread })
+        Ok(Self { orders, stale, is_needed, clock, events, thread })
     }
 
     /// Queues a build.

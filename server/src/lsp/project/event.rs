@@ -1,6 +1,6 @@
 //! A [`ProjectEvent`] comes from a project's builder thread or fuzzing threads.
 
-use super::{build::Built, measured::Measured};
+use super::{build::Built, measured::Measured, mutation::Mutated};
 use bellwether::{compile::CompilerEvent, finding::Finding, fuzz, harness::Harness};
 use std::sync::Arc;
 
@@ -22,6 +22,8 @@ pub(crate) enum ProjectEvent {
     Comparing { build: String, baseline: Option<String> },
     /// The comparison found or shrank a change.
     BehaviourChanged,
+    /// A request for mutation testing has ended.
+    Mutated(Box<Mutated>),
     /// Files have changed on disk, and the client does not watch them.
     FilesChanged,
     /// The builder is idle again.
@@ -33,6 +35,12 @@ pub(crate) enum ProjectEvent {
 /// Receives a project's events. It is called on the project's threads and does not block.
 #[derive(Clone)]
 pub(crate) struct EventSink(Arc<dyn Fn(ProjectEvent) + Send + Sync>);
+
+impl std::fmt::Debug for EventSink {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("EventSink")
+    }
+}
 
 impl EventSink {
     /// A sink that hands each event to `listener`.

@@ -53,6 +53,12 @@ impl FuzzedProject {
                 }
             }
             ProjectEvent::BehaviourChanged => self.update_behaviour(),
+            ProjectEvent::Mutated(mutated) if mutated.is_current() => {
+                self.mutation.finish();
+                let mutants = mutated.results.into_iter().flat_map(|it| it.mutants).map(|it| (it.0.id.clone(), it));
+                Arc::make_mut(&mut self.results_mut().mutants).extend(mutants);
+            }
+            ProjectEvent::Mutated(_) => return false,
             ProjectEvent::FilesChanged => self.changed("a file changed on disk", now),
             ProjectEvent::BuilderIdle => self.builder_idle(now),
             ProjectEvent::Fuzzed(event) => return self.fuzzed(event, now),

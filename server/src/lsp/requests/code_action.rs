@@ -6,6 +6,7 @@
 use super::{
     annotation_actions, behaviour_actions,
     ignore::{WrittenIgnore, ignore},
+    mutant_actions,
     regression_test::{WrittenTest, checked_test, draft_test},
     suggestions, world_actions,
 };
@@ -35,10 +36,13 @@ pub(crate) fn code_actions(
     let may_suggest = capabilities.code_action_literals && capabilities.apply_edit;
     let suggestions = (may_suggest && wants(context, &CodeActionKind::REFACTOR_REWRITE))
         .then(|| suggestions::actions(view, path, range));
+    let checks = (capabilities.code_action_literals && wants(context, &CodeActionKind::SOURCE))
+        .then(|| mutant_actions::checks(view, path, range));
+    let others = [suggestions, checks].into_iter().flatten().reduce(|all, more| [all, more].concat());
     if !(capabilities.code_action_literals || capabilities.actions_are_commands())
         || !wants(context, &CodeActionKind::QUICKFIX)
     {
-        return suggestions;
+        return others;
     }
     let is_requested = |finding: &Finding| {
         context
@@ -66,9 +70,10 @@ pub(crate) fn code_actions(
             }
         }
         actions.extend(behaviour_actions::actions(view, results, path, range));
+        actions.extend(mutant_actions::fixes(view, results, path, range));
         actions.extend(world_actions::actions(view, results, path, range));
     }
-    actions.extend(suggestions.into_iter().flatten());
+    actions.extend(others.into_iter().flatten());
     Some(actions)
 }
 

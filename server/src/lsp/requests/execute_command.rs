@@ -5,12 +5,13 @@
 use super::{
     behaviour_actions, finding,
     ignore::{WrittenIgnore, ignore},
+    mutant_actions,
     regression_test::{WrittenTest, draft_test, shown},
     test_check::TestCheck,
 };
 use crate::lsp::{
     client::{
-        command::{EXPLAIN, IGNORE_CHANGE, PIN_BEHAVIOUR, SHOW_FINDING, SHOW_TEST, WRITE_IGNORE},
+        command::{EXPLAIN, IGNORE_CHANGE, PIN_BEHAVIOUR, SHOW_FINDING, SHOW_TEST, WRITE_IGNORE, WRITE_MUTANT_TEST},
         outbox::Outgoing,
     },
     project::results::Results,
@@ -27,6 +28,7 @@ pub(crate) fn execute_command(view: &View, params: &ExecuteCommandParams) -> Res
     match params.command.as_str() {
         WRITE_IGNORE => write_ignore(view, &params.arguments),
         PIN_BEHAVIOUR => behaviour_actions::pin(view, &params.arguments),
+        WRITE_MUTANT_TEST => mutant_actions::write_test(view, &params.arguments),
         IGNORE_CHANGE => behaviour_actions::ignore(view, &params.arguments),
         EXPLAIN => match &params.arguments[..] {
             [Value::String(text)] => Ok(Outgoing::Show(MessageType::INFO, text.clone())),

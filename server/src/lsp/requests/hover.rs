@@ -5,6 +5,7 @@ use crate::lsp::{
     behaviour,
     coverage::{UnreachedLine, unreached_at},
     documents::{Documents, TrackedRange},
+    mutants,
     view::View,
 };
 use bellwether::{
@@ -33,8 +34,14 @@ pub(crate) fn hover(view: &View, path: &Path, position: Position) -> Option<Hove
             let range = [it.range, it.head].into_iter().find(|range| (range.start..=range.end).contains(&position))?;
             Some(shown(markdown, it.hover(markdown), range))
         });
+        let missed = view.projects.iter().flat_map(|results| mutants::missed(results, &view.documents, path));
+        let missed = Vec::from_iter(missed.filter(|it| (it.range.start..=it.range.end).contains(&position)));
+        let missed = missed.first().map(|first| {
+            shown(markdown, Vec::from_iter(missed.iter().map(|it| it.hover(markdown))).join("\n"), first.range)
+        });
         return worlds(view, path, position, markdown)
             .or(changed)
+            .or(missed)
             .or_else(|| unreached(view, path, position, markdown));
     };
     let separator = if markdown { "\n---\n\n" } else { "\n" };

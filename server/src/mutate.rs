@@ -1,0 +1,241 @@
+//! `bellwether mutate`: which changes of the code the project's tests miss.
+
+use crate::{
+    baseline::{self, first_error, without_via_ir},
+    fork_arguments::ForkArguments,
+    fuzz::changed_since,
+    output,
+    roots::{given_file, project_name},
+    seed::random_seed,
+    trust, user_file,
+};
+use anyhow::{Context, Result, bail};
+use bellwether::{
+    compile::{Compiler, Timeouts, Toolchain, cache_folder, project_folder},
+    fuzz::Lines,
+    mutate::{self, MutateError, Mutation, Options, Outcome, Results, Stage, WrittenTests},
+    project::{Config, Project},
+    report::MutationOutput,
+};
+use clap::ValueEnum;
+use std::{
+    io::IsTerminal,
+    path::PathBuf,
+    process::ExitCode,
+    sync::{Arc, Mutex, PoisonError, atomic::Ordering},
+    thread::available_parallelism,
+    time::{Duration, Instant},
+};
+
+/// The default budget for the search of one survivor. Heuristic.
+pub(crate) const EXECUTIONS: u64 = 10_000;
+/// How often progress is logged if standard error is not a terminal.
+const LOG_INTERVAL: Duration = Duration::from_secs(10);
+
+#[derive(Debug, Clone, Copy, ValueEnum)]
+enum Format {
+    Text,
+    /// Stryker's mutation-testing-report
+    Json,
+    Sarif,
+}
+
+/// Options of `bellwether mutate`.
+#[derive(Debug, clap::Args)]
+#[command(
+    after_help = "Exit code: 0 it ran, 1 the score is below --min-score, 2 could not run or score, 130 interrupted."
+)]
+pub(crate) struct Arguments {
+    /// A project's folder, or a .sol file
+    #[arg(default_value = ".")]
+    path: PathBuf,
+    /// Mutate only the lines that changed since this git revision
+    #[arg(long, value_name = "REV")]
+    since: Option<String>,
+    /// Run only the mutant with this id; can be repeated
+    #[arg(long, value_name = "ID")]
+    mutant: Vec<String>,
+    /// Write tests that pass now and kill the survivors
+    #[arg(long)]
+    write_tests: bool,
+    /// Exit with 1 if the tests kill less than this percentage of the mutants
+    #[arg(long, value_name = "PERCENT", value_parser = percentage)]
+    min_score: Option<f64>,
+    /// Stop after this many seconds; the next run resumes [default: no limit]
+    #[arg(long, value_name = "N")]
+    seconds: Option<u64>,
+    /// Search each survivor for about this many transactions; 0 skips the search
+    #[arg(long, value_name = "N", default_value_t = EXECUTIONS)]
+    executions: u64,
+    /// Neither use nor keep stored results
+    #[arg(long)]
+    fresh: bool,
+    /// Use this many threads [default: all cores]
+    #[arg(long, value_name = "N")]
+    workers: Option<usize>,
+    /// Make all random choices from this seed [default: random, printed]
+    #[arg(long, value_name = "N")]
+    seed: Option<u64>,
+    /// Compile with this compiler: an executable or a version
+    #[arg(long, value_name = "PATH|VERSION")]
+    solc: Option<String>,
+    /// Trust the project: allow its `solc` path, its `cache` setting and compilers inside it
+    #[arg(long)]
+    trust: bool,
+    #[command(flatten)]
+    fork: ForkArguments,
+    /// Write the result in this format
+    #[arg(long, value_enum, default_value = "text")]
+    format: Format,
+    /// Write the result to a file
+    #[arg(long, value_name = "FILE")]
+    out: Option<PathBuf>,
+}
+
+fn percentage(text: &str) -> Result<f64, &'static str> {
+    text.parse().ok().filter(|it| (0.0..=100.0).contains(it)).ok_or("give a number from 0 to 100")
+}
+
+/// The file that keeps a project's results between runs.
+pub(crate) fn store_path(project: &Project) -> PathBuf {
+    project_folder(&cache_folder(project), &project.root).join("mutants-1.json")
+}
+
+/// Runs the command.
+pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
+    if let Some(file) = &arguments.out {
+        user_file::check_output("--out", file)?;
+    }
+    if arguments.write_tests && arguments.executions == 0 {
+        bail!("--write-tests needs the calls that the search finds; give --executions above 0");
+    }
+    let toolchain = Toolchain::waiting(Timeouts::default());
+    let interrupted = crate::fuzz::on_interrupt(&toolchain)?;
+    let mut project = without_via_ir(&trust::open(&arguments.path, arguments.trust)?);
+    arguments.fork.configure(&mut project);
+    project.configure(Config { solc: arguments.solc.clone(), ..Config::default() });
+    trust::print_warnings(&project);
+    let options = Options {
+        workers: arguments.workers.unwrap_or_else(|| available_parallelism().map_or(1, usize::from)),
+        seed: arguments.seed.unwrap_or_else(random_seed),
+        is_seed_chosen: arguments.seed.is_some(),
+        executions: arguments.executions,
+        lines: lines(arguments, &project)?,
+        ids: arguments.mutant.clone(),
+        store: (!arguments.fresh).then(|| store_path(&project)),
+        needs_calls: arguments.write_tests,
+        background: false,
+    };
+    let compiler =
+        || Compiler::sharing(&toolchain, &cache_folder(&project), &project.root, &project.root, arguments.trust);
+    let build = Arc::new(compiler().build_linked(&project));
+    if interrupted.load(Ordering::SeqCst) {
+        return Ok(ExitCode::from(130));
+    }
+    let is_mutated = |file: &String| options.lines.iter().flatten().any(|it| project.relative(&it.file) == *file);
+    let does_not_compile =
+        || format!("the project does not compile: {}; fix that first", first_error(&project, &build));
+    if build.failed.iter().any(is_mutated) {
+        bail!(does_not_compile());
+    }
+
+    let seconds = arguments.seconds.filter(|it| *it > 0).map(Duration::from_secs);
+    let (end, flag) = (seconds.and_then(|it| Instant::now().checked_add(it)), interrupted.clone());
+    let stop = Arc::new(move || flag.load(Ordering::SeqCst) || end.is_some_and(|end| Instant::now() >= end));
+    let (seed, logged) = (options.seed, Mutex::new(Instant::now()));
+    let progress = |stage, done, total| show_progress(&logged, stage, done, total);
+    let mut request =
+        Mutation { project: &project, build: &build, compiler: &compiler, options, stop, progress: &progress };
+    let results = match mutate::run(&request) {
+        Err(MutateError::NoTests) if !build.failed.is_empty() => bail!(does_not_compile()),
+        results => results.with_context(|| arguments.path.display().to_string())?,
+    };
+    // The tests for what has been found are written even if the time is up.
+    let flag = interrupted.clone();
+    request.stop = Arc::new(move || flag.load(Ordering::SeqCst));
+    let tests = arguments.write_tests.then(|| mutate::write_tests(&request, &results.mutants, &user_file::read));
+    output::rewrite("");
+    let tests = tests.filter(|_| !interrupted.load(Ordering::SeqCst));
+    tests.iter().try_for_each(|tests| save(tests, &project))?;
+
+    let name = project_name(&arguments.path, &project);
+    print(arguments, &MutationOutput { results: &results, tests: tests.as_ref(), project: &name, seed })?;
+    Ok(ExitCode::from(if interrupted.load(Ordering::SeqCst) { 130 } else { exit_code(arguments, &results) }))
+}
+
+/// The lines that the path and `--since` select; `None` for all.
+fn lines(arguments: &Arguments, project: &Project) -> Result<Option<Vec<Lines>>> {
+    let file = given_file(&arguments.path, project)?;
+    let Some(revision) = &arguments.since else {
+        return Ok(file.map(|file| vec![Lines { file, lines: 1..=usize::MAX }]));
+    };
+    let commit = baseline::commit(project, revision, arguments.trust)?;
+    let changed =
+        changed_since(&project.root, &commit, arguments.trust).with_context(|| format!("--since {revision}"))?;
+    let changed = changed.into_iter().filter(|(path, _)| file.as_ref().is_none_or(|file| file == path));
+    Ok(Some(changed.map(|(file, lines)| Lines { file, lines }).collect()))
+}
+
+fn show_progress(logged: &Mutex<Instant>, stage: Stage, done: usize, total: usize) {
+    let count = if total == 0 { String::new() } else { format!(": {done} of {total}") };
+    let (text, mut logged) =
+        (format!("{}{count}", stage.description()), logged.lock().unwrap_or_else(PoisonError::into_inner));
+    if std::io::stderr().is_terminal() {
+        output::rewrite(&text);
+    } else if logged.elapsed() >= LOG_INTERVAL {
+        *logged = Instant::now();
+        output::note(&text);
+    }
+}
+
+fn save(tests: &WrittenTests, project: &Project) -> Result<()> {
+    for change in &tests.changes {
+        let name = project.relative(&change.path);
+        if user_file::read(&change.path).ok().as_ref() != Some(&change.before) {
+            bail!("{name} was changed meanwhile; run again");
+        }
+        let folder = change.path.parent().map_or(Ok(()), std::fs::create_dir_all);
+        let written = folder.and_then(|()| user_file::write(&change.path, &change.after));
+        written.with_context(|| format!("{name} cannot be written; make it writable"))?;
+        output::note(&format!("wrote {name}"));
+    }
+    Ok(())
+}
+
+fn print(arguments: &Arguments, report: &MutationOutput<'_>) -> Result<()> {
+    let text = match arguments.format {
+        Format::Text => report.to_text(),
+        Format::Json => format!("{:#}", report.to_stryker()),
+        Format::Sarif => format!("{:#}", report.to_sarif()),
+    };
+    match (&arguments.out, arguments.format) {
+        (Some(file), _) => {
+            user_file::write(file, &format!("{text}\n")).inspect_err(|_| output::line(&text)).with_context(|| {
+                format!("--out {}: cannot be written; give a file in an existing folder", file.display())
+            })?;
+        }
+        (None, Format::Text) => output::line(&text),
+        (None, _) => output::verbatim(&text),
+    }
+    Ok(())
+}
+
+fn exit_code(arguments: &Arguments, results: &Results) -> u8 {
+    let outcomes = || results.mutants.iter().map(|(_, outcome)| outcome);
+    let (code, message) = match (results.score(), arguments.min_score) {
+        // A pull request may change no code, or only code whose mutants are suppressed.
+        (None, _) if arguments.since.is_some() && outcomes().all(|it| matches!(it, Outcome::Ignored(_))) => return 0,
+        (None, _) => {
+            (2, "there is no score; see the notes of the report, or give a file with production code".to_owned())
+        }
+        (_, Some(_)) if outcomes().any(|it| matches!(it, Outcome::Pending)) => {
+            (2, "--min-score needs every mutant to be tested; allow more --seconds, or run again to resume".to_owned())
+        }
+        (Some(score), Some(least)) if score.percent() < least => {
+            (1, format!("the tests kill {} of {} mutants, less than --min-score {least}", score.killed, score.total))
+        }
+        _ => return 0,
+    };
+    output::note(&format!("error: {message}"));
+    code
+}

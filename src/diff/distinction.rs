@@ -1,0 +1,266 @@
+//! A [`Distinction`] is one sequence that tells two builds apart, if possible by something that a caller can see. The search of the
+//! behaviour diff finds it. Where only storage differs, a further call is looked for that shows the difference.
+
+use super::{
+    change::ChangeKind,
+    lockstep::{Lockstep, Prefixes, Step},
+    ordinary::is_ordinary,
+    report::Diff,
+    search::DiffSearch,
+};
+use crate::{
+    compile::Build,
+    finding::{Assertion, summarise},
+    harness::Harness,
+    input::{EnvStep, FunctionKind, Generator, Sequence, Transaction, Value},
+};
+use alloy_primitives::{Address, B256, U256};
+use rand::{RngExt, SeedableRng, seq::IndexedRandom};
+use rand_chacha::ChaCha8Rng;
+use std::{collections::HashSet, sync::Arc};
+
+// These limits are heuristics.
+/// The calls of each view that are tried after a difference in storage.
+const VIEW_CALLS: usize = 24;
+/// The calls of the corpus that are tried after them.
+const CORPUS_CALLS: usize = 128;
+/// The transactions that shrinking may take beyond the budget.
+const SHRINKING: u64 = 10_000;
+/// A distinction that is not a plain one ends the search after this part of the budget.
+const PATIENCE: u64 = 3;
+
+/// The ABI types that every test framework can compare.
+const PLAIN_TYPES: [&str; 5] = ["uint", "int", "address", "bool", "bytes32"];
+
+/// Where the search in one world starts.
+pub(crate) struct Starts<'a> {
+    pub(crate) harness: &'a Arc<Harness>,
+    pub(crate) generator: &'a Generator,
+    /// The sequences to compare first.
+    pub(crate) seeds: Vec<Sequence>,
+    pub(crate) corpus: &'a [Sequence],
+}
+
+/// Calls whose last one differs between two builds, each run from a fresh deployment.
+#[derive(Debug)]
+pub(crate) struct Distinction {
+    pub(crate) harness: Arc<Harness>,
+    pub(crate) sequence: Sequence,
+    /// The function of the last call.
+    pub(crate) function: String,
+    pub(crate) kind: ChangeKind,
+    /// What the last call does on the other build and on the current one.
+    pub(crate) behaviour: [String; 2],
+    /// What a caller sees only on the current build; empty if that is nothing.
+    pub(crate) assertions: Vec<Assertion>,
+}
+
+impl Distinction {
+    /// The calls as they run on the current build, as numbered lines.
+    pub(crate) fn story(&self) -> String {
+        summarise(&self.harness, &self.sequence).to_text()
+    }
+
+    /// Lower is better, and 0 is a plain difference in ordinary calls.
+    fn rank(&self) -> u8 {
+        match self.kind {
+            _ if self.assertions.is_empty() => 4,
+            ChangeKind::RevertReason => 3,
+            _ if !is_ordinary(&self.sequence.transactions) => 2,
+            ChangeKind::Events => 1,
+            _ => 0,
+        }
+    }
+
+    fn of(lockstep: &Lockstep<'_>, sequence: &Sequence, last: &Step) -> Option<Self> {
+        let (harness, comparison) = (lockstep.harness, lockstep.comparison(&last.call, last.sides.each_ref()));
+        let function = sequence.transactions.last().map(|it| harness.calls.function(it.call));
+        let output = &last.sides[1].outcome.output;
+        let visible = |kind: ChangeKind| {
+            let [_, mut current] = comparison.assertions(&[kind]);
+            let assertions = match (kind, &function?.outputs[..]) {
+                (ChangeKind::NowSucceeds, _) => vec![Assertion::Returns(None)],
+                (ChangeKind::NowReverts, _) => vec![Assertion::Reverts],
+                (ChangeKind::ReturnData, [only])
+                    if output.len() == 32 && PLAIN_TYPES.iter().any(|it| is_plain(&only.ty.to_string(), it)) =>
+                {
+                    vec![Assertion::Returns(Some((only.ty.to_string(), U256::from_be_slice(output))))]
+                }
+                (ChangeKind::ReturnData | ChangeKind::RevertReason, _) => current,
+                (ChangeKind::Assets | ChangeKind::Events, _) if current.len() > 1 => {
+                    current[0] = Assertion::Returns(None);
+                    current
+                }
+                _ => return None,
+            };
+            Some((kind, [assertions, vec![Assertion::Prepared]].concat()))
+        };
+        let (kind, assertions) =
+            last.kinds.iter().find_map(|kind| visible(*kind)).unwrap_or((*last.kinds.first()?, Vec::new()));
+        let verb = match kind {
+            ChangeKind::Storage => "leaves ",
+            ChangeKind::Assets => "moves ",
+            _ => "",
+        };
+        Some(Self {
+            harness: harness.clone(),
+            sequence: sequence.clone(),
+            function: function.map_or("constructor", |it| &it.name).to_owned(),
+            behaviour: comparison
+                .describe(kind)
+                .map(|lines| format!("{verb}{}", lines.first().map_or("nothing", |it| it))),
+            kind,
+            assertions,
+        })
+    }
+}
+
+/// Whether `ty` is `plain`, or an integer type of that family.
+fn is_plain(ty: &str, plain: &str) -> bool {
+    ty.strip_prefix(plain).is_some_and(|bits| bits.bytes().all(|it| it.is_ascii_digit()))
+}
+
+/// Searches up to `max_worlds` worlds of the current build for a difference from `other`, in about `transactions` transactions.
+///
+/// # Errors
+///
+/// Why there is nothing to search.
+pub(crate) fn distinguish<'a>(
+    other: Arc<Build>,
+    worlds: impl Iterator<Item = Starts<'a>>,
+    max_worlds: usize,
+    (transactions, seed): (u64, u64),
+    stop: &dyn Fn() -> bool,
+) -> Result<Option<Distinction>, &'static str> {
+    const NO_WORLD: &str = "no contract with this code could be deployed; run `bellwether fuzz` for the reason";
+    let mut worlds = worlds.peekable();
+    let first = worlds.peek().ok_or(NO_WORLD)?.harness;
+    let diff = Arc::new(Diff::new(other, first.build.clone(), first.programs.clone(), Box::new(|| ())));
+    let mut searches =
+        Vec::from_iter(worlds.filter(|it| diff.applies_to(it.harness)).take(max_worlds).map(|mut world| {
+            let seeds = std::mem::take(&mut world.seeds);
+            let mut search = DiffSearch::new(diff.clone(), world.harness.clone(), world.generator.clone(), seed, seeds);
+            search.start_from(world.corpus);
+            (search, world)
+        }));
+    if searches.is_empty() {
+        return Err(NO_WORLD);
+    }
+    let (mut best, mut spent, mut tried) = (None::<Distinction>, 0, Vec::new());
+    let limit = |best: &Option<Distinction>| match best.as_ref().map(Distinction::rank) {
+        Some(0) => 0,
+        Some(1) => transactions / (PATIENCE * PATIENCE),
+        Some(_) => transactions / PATIENCE,
+        None => transactions,
+    };
+    while !searches.is_empty() && spent < limit(&best) && !stop() {
+        searches.retain_mut(|(search, world)| {
+            let before = spent;
+            if spent >= limit(&best) {
+                return true;
+            }
+            spent += search.run(stop).0;
+            while search.is_shrinking() && spent - before < SHRINKING && !stop() {
+                spent += search.run(stop).0.max(1);
+            }
+            for change in diff.report().changes.into_iter().filter(|it| Arc::ptr_eq(&it.harness, world.harness)) {
+                if best.as_ref().is_none_or(|it| it.rank() > 0) && !tried.iter().any(|it| Arc::ptr_eq(it, &change)) {
+                    let found = examine(&mut Lockstep::new(&diff.builds, world.harness), world, &change.sequence, seed);
+                    best = best.take().into_iter().chain(found).min_by_key(Distinction::rank);
+                    tried.push(change);
+                }
+            }
+            spent > before || search.has_backlog()
+        });
+    }
+    Ok(best)
+}
+
+/// The best distinction that a sequence gives: by its last call, or by one more.
+fn examine(lockstep: &mut Lockstep<'_>, world: &Starts<'_>, sequence: &Sequence, seed: u64) -> Option<Distinction> {
+    lockstep.name_slots(true);
+    let prefixes = &mut Prefixes::default();
+    let steps = lockstep.run(sequence, prefixes);
+    let last = steps.iter().rfind(|it| !it.kinds.is_empty() || !sequence.transactions.is_empty())?;
+    let is_complete = steps.len() == sequence.len();
+    let ends_in_test = sequence.transactions.last().is_some_and(|it| world.harness.is_test_call(it.call));
+    let mut best =
+        Distinction::of(lockstep, sequence, last).filter(|_| is_complete || sequence.transactions.is_empty());
+    if ends_in_test {
+        best.iter_mut().for_each(|it| it.assertions.clear());
+    }
+    let is_stored = sequence.transactions.is_empty()
+        || last.kinds.iter().any(|it| matches!(it, ChangeKind::Storage | ChangeKind::Assets));
+    if !is_complete
+        || !is_stored
+        || best.as_ref().is_some_and(|it| !it.assertions.is_empty() && it.kind != ChangeKind::Events)
+    {
+        return best;
+    }
+    let mut longer = sequence.clone();
+    for call in follow_ups(world, sequence, &steps, &mut ChaCha8Rng::seed_from_u64(seed)) {
+        longer.transactions.truncate(sequence.transactions.len());
+        longer.transactions.push(call);
+        let Some(last) = lockstep.run(&longer, prefixes).get(longer.len() - 1).cloned() else { continue };
+        let found = Distinction::of(lockstep, &longer, &last).filter(|it| !it.assertions.is_empty());
+        let is_plain = found.as_ref().is_some_and(|it| it.kind < ChangeKind::Events);
+        best = found.into_iter().chain(best).min_by_key(Distinction::rank);
+        if is_plain {
+            break;
+        }
+    }
+    best
+}
+
+/// The calls that may show what a sequence has stored: views with the values that occur in it, its own calls again, and calls of the
+/// corpus.
+fn follow_ups(world: &Starts<'_>, sequence: &Sequence, steps: &[Arc<Step>], rng: &mut ChaCha8Rng) -> Vec<Transaction> {
+    let calls = &world.harness.calls;
+    let (mut words, mut accounts) = (vec![U256::ZERO, U256::ONE], vec![calls.main().address]);
+    let mut values = Vec::from_iter(sequence.transactions.iter().flat_map(|it| it.arguments.clone()));
+    accounts
+        .extend(sequence.transactions.iter().map(|it| it.sender).chain(values.iter().filter_map(Value::as_address)));
+    words.extend(values.iter().filter_map(Value::as_word).map(|it| U256::from_be_bytes(it.0)));
+    // The keys of the mappings that the last call used.
+    for preimage in
+        steps.last().iter().flat_map(|it| &it.sides).flat_map(|it| &it.preimages).filter(|it| it.bytes.len() == 64)
+    {
+        let key = B256::from_slice(&preimage.bytes[..32]);
+        words.push(key.into());
+        accounts.extend(key[..12].iter().all(|it| *it == 0).then(|| Address::from_word(key)));
+    }
+    values.extend(accounts.into_iter().map(Value::Address));
+    let sender = sequence.transactions.last().map_or(world.harness.senders()[0], |it| it.sender);
+    let views = calls.calls().iter().filter(|it| {
+        let function = calls.function(**it);
+        function.kind == FunctionKind::Function && !function.can_change_state() && !world.harness.is_test_call(**it)
+    });
+    let (views, mut found, mut seen) = (Vec::from_iter(views), Vec::new(), HashSet::new());
+    for view in views.iter().cycle().take(views.len() * VIEW_CALLS) {
+        let drawn = world.generator.transaction(rng, **view);
+        let mut call = Transaction { sender, value: U256::ZERO, env: EnvStep::default(), reaction: None, ..drawn };
+        for argument in &mut call.arguments {
+            let word = words.choose(rng).copied().unwrap_or_default();
+            let alike = Vec::from_iter(values.iter().filter(|it| it.as_type() == argument.as_type()));
+            *argument = match &*argument {
+                Value::Uint(_, bits) if word.bit_len() <= *bits => Value::Uint(word, *bits),
+                Value::FixedBytes(_, 32) => Value::FixedBytes(word.into(), 32),
+                other => alike.choose(rng).copied().unwrap_or(other).clone(),
+            };
+        }
+        found.extend(seen.insert((call.call, call.calldata(calls))).then_some(call));
+    }
+    let later = |call: &Transaction| Transaction {
+        env: EnvStep { seconds: 86_400, blocks: 1, ..EnvStep::default() },
+        ..call.clone()
+    };
+    found.extend(Vec::from_iter(found.iter().take(CORPUS_CALLS).map(later)));
+    found.extend(sequence.transactions.iter().rev().cloned());
+    for _ in 0..CORPUS_CALLS {
+        let call = world.corpus.choose(rng).and_then(|it| it.transactions.last());
+        found
+            .extend(call.map(|it| Transaction { sender: if rng.random() { sender } else { it.sender }, ..it.clone() }));
+    }
+    found.retain(|it| !world.harness.is_test_call(it.call));
+    found
+}

@@ -1,0 +1,28 @@
+//! Mutation testing: which small changes of the code do the project's tests miss, and which calls would notice them?
+//!
+//! `mutator.rs` lists the mutants. `kill.rs` runs the tests that reach each, on one build of all (`schema.rs`) where it can.
+//! `survivors.rs` compiles each survivor alone and searches it with the behaviour diff, and `pins.rs` writes the calls as tests.
+//! Nothing here writes to the project.
+
+#![allow(missing_docs, reason = "not part of the public API")]
+
+mod context;
+mod kill;
+mod mutant;
+mod mutator;
+mod operators;
+mod outcome;
+mod pins;
+mod run;
+mod runner;
+mod schema;
+mod store;
+mod suite;
+mod survivors;
+
+pub use context::{Mutation, Options, Stage};
+pub use mutant::{Mutant, MutantKind};
+pub use mutator::{functions, mutants_of, production_sources};
+pub use outcome::{Gap, Outcome, Results, Score, Search};
+pub use pins::{WrittenTests, write_tests};
+pub use run::{MutateError, run};

@@ -1,0 +1,231 @@
+//! A [`Runner`] runs the tests of one contract on one build, as forge would, and says how each run ends. It chooses no input.
+
+use crate::{
+    budget,
+    code::{BlockId, ProgramId},
+    compile::{Source, SourceRange, Span},
+    evm::{CheckResult, Executor, FailureKind, Outcome, Snapshot, Status},
+    harness::{Action, Harness, HarnessKind},
+    input::{CallId, PropertyKind, Transaction},
+    oracle::{self, OracleSet},
+    spec::AnnotationId,
+};
+use revm::bytecode::opcode;
+use std::{
+    collections::{BTreeSet, HashMap},
+    sync::Arc,
+};
+
+/// How a run ends.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum Ending {
+    Passed,
+    /// `vm.assume` or `vm.skip` rejected it.
+    Rejected,
+    /// This call fails; `None` for the setup.
+    Failed(Option<CallId>),
+    /// It passes otherwise, but makes this annotation false.
+    Broke(AnnotationId),
+    /// It cannot be run here, for this reason.
+    Unsupported(String),
+    /// It takes more work than was allowed.
+    Loops,
+}
+
+/// How test code observes gas.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum GasUse {
+    #[default]
+    None,
+    /// Through `gasleft()`, which can be made a constant.
+    Gasleft,
+    /// Through the result of a cheatcode.
+    Cheatcode,
+}
+
+/// What runs have executed.
+#[derive(Debug, Default)]
+pub(super) struct Trace {
+    pub(super) gas: GasUse,
+    /// The indices of the watched ranges that ran.
+    pub(super) ranges: BTreeSet<usize>,
+    pub(super) broken: BTreeSet<AnnotationId>,
+}
+
+/// Records a [`Trace`].
+struct Tracer {
+    watched: Arc<[SourceRange]>,
+    blocks: HashMap<(ProgramId, BlockId), (GasUse, Vec<usize>)>,
+    trace: Trace,
+}
+
+pub(super) struct Runner {
+    pub(super) harness: Arc<Harness>,
+    executor: Executor,
+    oracles: OracleSet,
+    selected: Option<(u32, u32)>,
+    /// The annotations that are false without any mutant.
+    excused: Arc<BTreeSet<AnnotationId>>,
+    tracer: Option<Tracer>,
+}
+
+impl Runner {
+    pub(super) fn new(harness: Arc<Harness>, excused: Arc<BTreeSet<AnnotationId>>) -> Self {
+        let oracles = OracleSet::of(&harness, oracle::find("property").into_iter());
+        Self { executor: harness.executor(), harness, oracles, selected: None, excused, tracer: None }
+    }
+
+    /// A runner of the original code. It records a [`Trace`], in which it lists broken annotations in place of failing.
+    pub(super) fn tracing(harness: Arc<Harness>, watched: Arc<[SourceRange]>) -> Self {
+        let tracer = Tracer { watched, blocks: HashMap::new(), trace: Trace::default() };
+        Self { tracer: Some(tracer), ..Self::new(harness, Arc::default()) }
+    }
+
+    /// Selects a mutant of a schema for the next runs.
+    pub(super) fn select(&mut self, selected: Option<(u32, u32)>) {
+        self.selected = selected;
+    }
+
+    /// The sites of a schema that the last run reached, in order.
+    pub(super) fn reached(&mut self) -> Box<[u32]> {
+        self.executor.switch().reached.iter().copied().collect()
+    }
+
+    /// What has run since the last call.
+    pub(super) fn take_trace(&mut self) -> Trace {
+        self.tracer.as_mut().map(|it| std::mem::take(&mut it.trace)).unwrap_or_default()
+    }
+
+    /// Deploys the contract and calls its `setUp()`, within a number of basic blocks.
+    pub(super) fn set_up(&mut self, blocks: u64) -> Result<Snapshot, Ending> {
+        let harness = self.harness.clone();
+        self.bounded(blocks, false, |this| {
+            harness.setup.steps().iter().try_fold(harness.world.genesis.clone(), |state, step| {
+                let action = Action::of(step);
+                let outcome = this.act(action, &state)?;
+                let is_required = harness.has_fixed_setup() || action.transaction().is_none();
+                match outcome.status {
+                    _ if outcome.is_given_up() => Err(Ending::Rejected),
+                    Status::Revert | Status::Halt(_) | Status::Refused if is_required => Err(Ending::Failed(None)),
+                    _ => this.check_annotations().map(|()| this.executor.commit()),
+                }
+            })
+        })
+    }
+
+    /// Runs calls in turn, within a number of basic blocks. With `steady_gas`, `gasleft()` is a constant.
+    pub(super) fn run(&mut self, start: &Snapshot, calls: &[Transaction], blocks: u64, steady_gas: bool) -> Ending {
+        let harness = self.harness.clone();
+        let ended = self.bounded(blocks, steady_gas, |this| {
+            let mut state = start.clone();
+            for (number, call) in (1..).zip(calls) {
+                let (outcome, kind) = (this.act(Action::Call(call), &state)?, harness.calls.property(call.call));
+                if this.fails(&outcome, kind) {
+                    return Err(Ending::Failed(Some(call.call)));
+                }
+                let is_test = kind.is_some_and(|it| !it.holds_in_all_states());
+                if is_test && outcome.is_given_up() {
+                    return Err(Ending::Rejected);
+                }
+                this.check_annotations()?;
+                if number < calls.len() && (is_test || kind.is_none()) {
+                    state = this.executor.commit();
+                }
+            }
+            Ok(())
+        });
+        ended.err().unwrap_or(Ending::Passed)
+    }
+
+    fn bounded<T>(
+        &mut self,
+        blocks: u64,
+        steady_gas: bool,
+        work: impl FnOnce(&mut Self) -> Result<T, Ending>,
+    ) -> Result<T, Ending> {
+        self.executor.set_instruments(self.oracles.instruments());
+        self.executor.set_steady_gas(steady_gas);
+        let switch = self.executor.switch();
+        (switch.selected, switch.reached) = (self.selected, BTreeSet::new());
+        budget::within(blocks, || work(self)).unwrap_or_else(|_| {
+            self.executor = self.harness.executor();
+            budget::check();
+            Err(Ending::Loops)
+        })
+    }
+
+    fn act(&mut self, action: Action<'_>, state: &Snapshot) -> Result<Outcome, Ending> {
+        let outcome = self.executor.run(state, &self.harness.call(action, state.moment()));
+        if let Some(tracer) = &mut self.tracer {
+            tracer.record(&self.harness, &self.executor);
+        }
+        if outcome.is_void() {
+            return Err(Ending::Unsupported(String::from_utf8_lossy(&outcome.output).into_owned()));
+        }
+        for failure in &self.executor.observation().failures {
+            if let FailureKind::Cheatcode { name, .. } = failure.kind {
+                return Err(Ending::Unsupported(format!("it calls `vm.{name}`, which is not available here")));
+            }
+        }
+        Ok(outcome)
+    }
+
+    fn fails(&mut self, outcome: &Outcome, kind: Option<PropertyKind>) -> bool {
+        if self.harness.kind() == HarnessKind::Contract && kind.is_none()
+            || self.oracles.judge(&self.executor, outcome).is_empty()
+        {
+            return false;
+        }
+        // The oracle also reports the assertions of an early ds-test, which forge ignores.
+        let is_legacy = self.harness.world.genesis.chain().is_some_and(|chain| chain.legacy_assertions);
+        let has_returned = outcome.status == Status::Success && kind.is_some_and(PropertyKind::holds_without_revert);
+        !has_returned || is_legacy || self.executor.after().has_failed()
+    }
+
+    fn check_annotations(&mut self) -> Result<(), Ending> {
+        let broken = self.executor.checks().iter().filter(|it| matches!(it.result, CheckResult::Broken { .. }));
+        let mut broken = broken.map(|it| it.id).filter(|id| !self.excused.contains(id));
+        if let Some(tracer) = &mut self.tracer {
+            tracer.trace.broken.extend(&mut broken);
+        }
+        broken.next().map_or(Ok(()), |id| Err(Ending::Broke(id)))
+    }
+}
+
+impl Tracer {
+    fn record(&mut self, harness: &Harness, executor: &Executor) {
+        for visit in &executor.observation().blocks {
+            let (gas, ranges) = self.blocks.entry((visit.program, visit.block)).or_insert_with(|| {
+                let program = harness.programs.get(visit.program);
+                let (mut gas, mut ranges) = (GasUse::None, Vec::new());
+                for instruction in program.instructions_of(program.block(visit.block)) {
+                    let Some((source, span)) = program.range(instruction.pc) else { continue };
+                    gas = gas.max(gas_use(instruction.opcode, harness.build.source(source), span));
+                    let watched = self.watched.iter().enumerate();
+                    ranges.extend(watched.filter(|(_, it)| it.0 == source && it.1.contains(span)).map(|(at, _)| at));
+                }
+                ranges.dedup();
+                (gas, ranges)
+            });
+            self.trace.gas = self.trace.gas.max(*gas);
+            self.trace.ranges.extend(&*ranges);
+        }
+    }
+}
+
+/// How an instruction of a test or its libraries observes gas.
+fn gas_use(opcode: u8, source: &Source, span: Span) -> GasUse {
+    let code = span.text(&source.text);
+    match opcode {
+        opcode::GAS if source.foreign && code == "gasleft()" => GasUse::Gasleft,
+        opcode::CALL | opcode::STATICCALL => {
+            let callee = code.split('(').next().unwrap_or_default();
+            let measures = ["lastCallGas", "lastFrameGas", "snapshotGasLast", "stopSnapshotGas"];
+            let line = source.code_on(source.lines.line(span.start));
+            // A measurement that is a statement of its own only goes to forge's snapshot file.
+            let is_used = || line.is_none_or(|line| line.start != span.start);
+            if measures.iter().any(|it| callee.contains(it)) && is_used() { GasUse::Cheatcode } else { GasUse::None }
+        }
+        _ => GasUse::None,
+    }
+}

@@ -1,0 +1,142 @@
+//! A [`Store`] keeps outcomes between runs. A kill holds while the sources that the killing contract may run are unchanged. Any other
+//! outcome holds while those of all contracts that test the mutant's file are.
+
+use super::{
+    context::{Mutation, visible_sources},
+    mutant::Mutant,
+    outcome::Outcome,
+};
+use crate::{
+    compile::{ContractId, SourceId, hash, write_atomically},
+    project::read_text,
+};
+use serde::{Deserialize, Serialize};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    path::PathBuf,
+    time::{Duration, Instant},
+};
+
+/// How much work a killed process may lose.
+const SAVE_INTERVAL: Duration = Duration::from_secs(2);
+
+#[derive(Serialize, Deserialize)]
+struct Record {
+    file: String,
+    /// A hash of everything that the outcome depends on.
+    basis: String,
+    outcome: Outcome,
+}
+
+/// The contents of the file.
+#[derive(Default, Serialize, Deserialize)]
+struct Stored {
+    /// By the id of the mutant.
+    records: BTreeMap<String, Record>,
+    /// The tests that were left out, by the hash of the sources that their contract may run.
+    notes: BTreeMap<String, BTreeSet<String>>,
+}
+
+pub(super) struct Store {
+    path: Option<PathBuf>,
+    stored: Stored,
+    /// For each production file and each file with tests, a hash of the sources that it may run, and their names.
+    files: BTreeMap<String, (String, BTreeSet<String>)>,
+    suites: BTreeSet<String>,
+    settings: String,
+    saved: Instant,
+}
+
+impl Store {
+    /// A file that is missing or damaged counts as empty.
+    pub(super) fn open(request: &Mutation<'_>, suites: &[ContractId]) -> Self {
+        let Mutation { project, build, options, .. } = request;
+        let text = options.store.as_deref().and_then(|path| read_text(path).ok());
+        let stored = text.and_then(|text| serde_json::from_str(&text).ok()).unwrap_or_default();
+        let suites = BTreeSet::from_iter(suites.iter().map(|id| build.contract(*id).source));
+        let hashes = Vec::from_iter((0..).map(SourceId).zip(&build.sources).map(|(id, source)| {
+            let compilers = Vec::from_iter(build.contracts_in(id).map(|it| format!("{} {}", it.solc, it.settings)));
+            hash([source.name.as_str(), &source.text].into_iter().chain(compilers.iter().map(String::as_str)))
+        }));
+        let own = (0..).map(SourceId).zip(&build.sources).filter(|(id, it)| !it.foreign || suites.contains(id));
+        let files = own.map(|(id, source)| {
+            let visible = visible_sources(project, build, id);
+            let names = visible.iter().map(|it| build.source(*it).name.clone()).collect();
+            (source.name.clone(), (hash(visible.iter().map(|it| hashes[it.0 as usize].as_str())), names))
+        });
+        let seed = options.is_seed_chosen.then_some(options.seed);
+        let (version, tools) = (env!("CARGO_PKG_VERSION"), build.tools());
+        let settings = format!(
+            "{version} {seed:?} {tools:?} {:?} {:?} {:?}",
+            build.test_config, build.properties, project.config.world
+        );
+        Self {
+            path: options.store.clone(),
+            stored,
+            files: files.collect(),
+            suites: suites.into_iter().map(|id| build.source(id).name.clone()).collect(),
+            settings: hash([settings.as_str()]),
+            saved: Instant::now(),
+        }
+    }
+
+    /// The stored outcome of a mutant, if it still holds.
+    pub(super) fn get(&self, mutant: &Mutant) -> Option<Outcome> {
+        let record = self.stored.records.get(&mutant.id)?;
+        (self.basis(&record.file, &record.outcome)? == record.basis).then(|| record.outcome.clone())
+    }
+
+    pub(super) fn put(&mut self, mutant: &Mutant, outcome: &Outcome) {
+        let file = mutant.source.name.clone();
+        match self.basis(&file, outcome).filter(|_| !matches!(outcome, Outcome::LeftOut(_))) {
+            Some(basis) => {
+                self.stored.records.insert(mutant.id.clone(), Record { file, basis, outcome: outcome.clone() })
+            }
+            None => self.stored.records.remove(&mutant.id),
+        };
+        if self.saved.elapsed() >= SAVE_INTERVAL {
+            // The last save reports a failure.
+            let _ = self.save();
+        }
+    }
+
+    /// Keeps a note on the tests of a file, for the runs that reuse outcomes and so run no test.
+    pub(super) fn add_note(&mut self, file: &str, note: String) {
+        self.stored.notes.entry(self.key(file)).or_default().insert(note);
+    }
+
+    /// The notes on the current tests.
+    pub(super) fn notes(&self) -> impl Iterator<Item = String> {
+        self.suites.iter().filter_map(|file| self.stored.notes.get(&self.key(file))).flatten().cloned()
+    }
+
+    fn key(&self, file: &str) -> String {
+        hash([self.settings.as_str(), self.files.get(file).map_or("", |it| &it.0)])
+    }
+
+    /// Writes the outcomes that still hold.
+    pub(super) fn save(&mut self) -> Result<(), String> {
+        self.saved = Instant::now();
+        let Stored { mut records, mut notes } = std::mem::take(&mut self.stored);
+        records.retain(|_, it| self.basis(&it.file, &it.outcome).as_ref() == Some(&it.basis));
+        notes.retain(|key, _| self.suites.iter().any(|file| self.key(file) == *key));
+        self.stored = Stored { records, notes };
+        let Some(path) = &self.path else { return Ok(()) };
+        let text = serde_json::to_string(&self.stored).map_err(|error| error.to_string())?;
+        let written =
+            path.parent().map_or(Ok(()), std::fs::create_dir_all).and_then(|()| write_atomically(path, &text));
+        written.map_err(|error| format!("the results cannot be kept in {} ({error}); make it writable", path.display()))
+    }
+
+    fn basis(&self, file: &str, outcome: &Outcome) -> Option<String> {
+        let mut parts = vec![self.settings.as_str(), &self.files.get(file)?.0];
+        match outcome {
+            Outcome::Killed { file, .. } => parts.push(&self.files.get(file)?.0),
+            _ => {
+                let suites = self.suites.iter().filter_map(|it| self.files.get(it));
+                parts.extend(suites.filter(|(_, visible)| visible.contains(file)).map(|(hash, _)| hash.as_str()));
+            }
+        }
+        Some(hash(parts))
+    }
+}

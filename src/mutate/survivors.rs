@@ -1,0 +1,198 @@
+//! Searches survivors for calls that tell them from the original. The original code is fuzzed once. Each survivor is then compiled
+//! alone, and the behaviour diff starts from the sequences that reach its lines.
+
+use super::{
+    context::{Context, Stage},
+    kill::not_compiled,
+    mutant::Mutant,
+    outcome::{Gap, Outcome, Search},
+    schema::Texts,
+};
+use crate::{
+    code::{Line, Lines},
+    compile::{Build, Contract, ContractId, SourceId, wrapped_file},
+    diff::{Starts, distinguish},
+    evm::Status,
+    fuzz::{self, Campaign, Event, Explored, dictionary_of},
+    harness::{Checkpoints, HarnessKind},
+    input::Generator,
+    oracle::OracleMeta,
+    project::{Config, Level},
+    world::World,
+};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    ops::ControlFlow,
+    sync::{Arc, mpsc},
+    time::Duration,
+};
+
+// These limits are heuristics.
+/// The fuzzing of each contract gets this many times the transactions of one survivor's search.
+const EXPLORATION: u64 = 4;
+/// The sequences that are kept for each basic block, of those that succeed and of those that revert.
+const PER_BLOCK: usize = 4;
+/// The most sequences from which the search in one world starts.
+const MAX_SEEDS: usize = 48;
+/// The most worlds in which a survivor is searched.
+const MAX_WORLDS: usize = 4;
+const TICK: Duration = Duration::from_millis(50);
+
+/// The corpus of one world.
+struct Corpus {
+    explored: Explored,
+    generator: Generator,
+    /// The indices of sequences whose last call runs a line.
+    reach: BTreeMap<Line, BTreeSet<usize>>,
+}
+
+/// Searches survivors, each given with whether a test reaches it. Passes the index and the new outcome of each to `record`.
+pub(super) fn search(cx: &Context<'_>, survivors: &[(&Mutant, bool)], record: &(dyn Fn(usize, Outcome) + Sync)) {
+    let build = cx.request.build;
+    let mut holders = BTreeMap::new();
+    for (mutant, _) in survivors {
+        holders.entry((&mutant.source.name, mutant.function)).or_insert_with(|| holders_of(build, mutant));
+    }
+    let explored = match explore(cx, &holders.values().flatten().copied().collect(), survivors) {
+        Ok(explored) => explored,
+        Err(why) => return (0..survivors.len()).for_each(|at| record(at, Outcome::LeftOut(why.clone()))),
+    };
+    let reach = cx.each(Stage::Explore, &explored, |(): &mut (), it| reach(it));
+    if cx.is_stopped() {
+        return;
+    }
+    let corpora = Vec::from_iter(explored.into_iter().zip(reach).map(|(explored, (_, reach))| {
+        let harness = &explored.harness;
+        let mut generator = Generator::new(harness.calls.clone(), harness.senders(), World::senders());
+        generator.dictionary = dictionary_of(harness);
+        Corpus { explored, generator, reach }
+    }));
+    cx.each(Stage::Search, &Vec::from_iter(survivors.iter().enumerate()), |(): &mut (), (at, (mutant, is_covered))| {
+        let files = holders[&(&mutant.source.name, mutant.function)].iter();
+        let files = files.map(|id| build.source(build.contract(*id).source).path.clone());
+        let Some(alone) = cx.compile(files, &Texts::from([(mutant.source.path.clone(), mutant.text().into())])) else {
+            return;
+        };
+        if !alone.failed.is_empty() {
+            return record(*at, not_compiled(&alone));
+        }
+        let search = search_one(cx, mutant, alone, &corpora);
+        if matches!(search, Search::Found(_)) || !cx.is_stopped() {
+            record(*at, Outcome::Survived { is_covered: *is_covered, search });
+        }
+    });
+}
+
+/// The contracts, other than tests, whose code may change with a mutant.
+fn holders_of(build: &Build, mutant: &Mutant) -> Vec<ContractId> {
+    let Some(file) = build.source_at(&mutant.source.path) else { return Vec::new() };
+    let importers = build.dependents_of(file);
+    let holds = |contract: &Contract| {
+        let mut code = contract.runtime.map.iter().chain(&contract.creation.map);
+        mutant.function.is_none_or(|function| code.any(|it| it.source == Some(file) && function.contains(it.span)))
+    };
+    let is_holder = |id: &ContractId| {
+        let contract = build.contract(*id);
+        importers[contract.source.0 as usize]
+            && !contract.creation.code.is_empty()
+            && !build.source(contract.source).is_generated_test()
+            && HarnessKind::of(build, *id) == HarnessKind::Contract
+            && holds(contract)
+    };
+    build.contract_ids().filter(is_holder).collect()
+}
+
+/// Fuzzes contracts without oracles, and returns the corpus of each of their worlds.
+fn explore(
+    cx: &Context<'_>,
+    holders: &BTreeSet<ContractId>,
+    survivors: &[(&Mutant, bool)],
+) -> Result<Vec<Explored>, String> {
+    let (build, request) = (cx.request.build, cx.request);
+    // A linked library runs in the worlds of its callers.
+    let links = |contract: &Contract| {
+        let mut libraries = contract.runtime.links.iter().filter_map(|it| build.find_contract(&it.file, &it.library));
+        !build.source(contract.source).foreign && libraries.any(|it| holders.contains(&it))
+    };
+    let fuzzed = build.contract_ids().filter(|id| holders.contains(id) || links(build.contract(*id)));
+    let names = fuzzed.filter(|id| build.contract(*id).is_deployable()).map(|id| build.qualified_name(id));
+    let contracts = Vec::from_iter(names.map(|(file, name)| format!("{}:{name}", wrapped_file(file))));
+    if contracts.is_empty() {
+        return Ok(Vec::new());
+    }
+    (request.progress)(Stage::Explore, 0, 0);
+    let lines = BTreeSet::from_iter(survivors.iter().map(|(it, _)| (&it.source.path, it.line() as usize)));
+    let options = fuzz::Options {
+        workers: request.options.workers,
+        seed: request.options.seed,
+        executions: Some(request.options.executions.saturating_mul(EXPLORATION * contracts.len() as u64)),
+        until_quiet: true,
+        targets: lines.into_iter().map(|(file, line)| fuzz::Lines { file: file.clone(), lines: line..=line }).collect(),
+        background: request.options.background,
+        contracts,
+        ..fuzz::Options::default()
+    };
+    let oracles = OracleMeta::ids().map(|id| (id.to_owned(), Level::Off)).collect();
+    let config = Config { oracles, levels: Some(Vec::new()), ..request.project.config.clone() };
+    let (send, events) = mpsc::channel();
+    // The receiver is gone once fuzzing is over.
+    let campaign = Campaign::start(options, Arc::new(move |event| drop(send.send(event))));
+    let campaign = campaign.map_err(|error| format!("cannot start the fuzzing threads: {error}"))?;
+    campaign.set_paused(true);
+    campaign.rebase_until(build, &config, 1, request.stop.clone());
+    campaign.set_paused(false);
+    while !cx.is_stopped() && !matches!(events.recv_timeout(TICK), Ok(Event::Quiet { .. })) {}
+    campaign.end();
+    campaign.wind_up(10 * TICK);
+    let worlds = campaign.survey().contracts.into_iter().flat_map(|it| it.explored());
+    Ok(worlds.filter(|it| it.harness.kind() == HarnessKind::Contract).collect())
+}
+
+fn reach(Explored { harness, sequences }: &Explored) -> BTreeMap<Line, BTreeSet<usize>> {
+    let (mut executor, mut checkpoints) = (harness.executor(), Checkpoints::default());
+    let mut blocks = BTreeMap::<_, Vec<usize>>::new();
+    for (index, sequence) in sequences.iter().enumerate() {
+        let _ = harness.run_while(&mut executor, sequence, &mut checkpoints, |step| {
+            for visit in step.executor.observation().blocks.iter().filter(|_| step.left == 0) {
+                let kept =
+                    blocks.entry((visit.program, visit.block, step.outcome.status == Status::Success)).or_default();
+                kept.extend((kept.len() < PER_BLOCK).then_some(index));
+            }
+            ControlFlow::Continue(())
+        });
+    }
+    let (lines, mut reach) = (Lines::of(&harness.build, &harness.programs), BTreeMap::<_, BTreeSet<_>>::new());
+    for ((program, block, _), kept) in blocks {
+        lines.of_block(program, block).into_iter().for_each(|line| reach.entry(line).or_default().extend(&kept));
+    }
+    reach
+}
+
+fn search_one(cx: &Context<'_>, mutant: &Mutant, alone: Arc<Build>, corpora: &[Corpus]) -> Search {
+    let file = cx.request.build.source_at(&mutant.source.path).unwrap_or(SourceId(u32::MAX));
+    let lines = |span: crate::compile::Span| {
+        (file, mutant.source.lines.line(span.start))..=(file, mutant.source.lines.line(span.end))
+    };
+    let mut worlds = Vec::from_iter(corpora.iter().map(|Corpus { explored, generator, reach }| {
+        let at = |span| reach.range(lines(span)).flat_map(|(_, sequences)| sequences.iter().copied());
+        let near = at(mutant.span).chain(mutant.function.into_iter().flat_map(at));
+        let (mut seen, Explored { harness, sequences }) = (BTreeSet::new(), explored);
+        let seeds = near.chain(0..sequences.len()).filter(|it| seen.insert(*it)).take(MAX_SEEDS);
+        let seeds = seeds.map(|it| sequences[it].clone()).collect();
+        // A test's world is deployed as the author intends, and gives the shortest test.
+        let rank =
+            (at(mutant.span).next().is_none(), harness.build.is_wrapper(harness.contract), harness.suite().is_none());
+        (rank, Starts { harness, generator, seeds, corpus: sequences })
+    }));
+    worlds.sort_by_key(|(rank, _)| *rank);
+    let (options, worlds) = (&cx.request.options, worlds.into_iter().map(|(_, starts)| starts));
+    match distinguish(alone, worlds, MAX_WORLDS, (options.executions, options.seed), &|| cx.is_stopped()) {
+        Err(why) => Search::Impossible(why.to_owned()),
+        Ok(None) => Search::Nothing(options.executions),
+        Ok(Some(found)) => {
+            let [mutated, original] = found.behaviour.clone();
+            let (function, calls) = (found.function.clone(), found.story());
+            Search::Found(Gap { function, original, mutated, calls, distinction: Some(Arc::new(found)) })
+        }
+    }
+}
