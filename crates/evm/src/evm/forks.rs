@@ -32,15 +32,15 @@ pub(super) struct Fork {
 
 impl Fork {
     pub(super) fn new(source: Arc<Source>, block: Arc<RemoteBlock>) -> Self {
-        Self { source, moment: moment_of(&block.header), block, accounts: Accounts::default() }
+        Self { source, moment: moment_of(&block.header, block.chain_id), block, accounts: Accounts::default() }
     }
 }
 
-pub(super) fn moment_of(header: &Header) -> Moment {
+pub(super) fn moment_of(header: &Header, chain_id: u64) -> Moment {
     Moment {
         timestamp: header.timestamp.to(),
-        number: header.l1_block_number.unwrap_or(header.number).to(),
-        prevrandao: header.prevrandao(),
+        number: header.evm_number(chain_id),
+        prevrandao: header.prevrandao(chain_id),
         base_fee: header.base_fee_per_gas.unwrap_or_default().to(),
         coinbase: header.miner,
     }

@@ -2,11 +2,11 @@
 
 use super::{
     block::RemoteBlock,
-    client::Limits,
     endpoint::{Endpoint, Secret, masked},
     foreign::DEV_CHAIN,
     reads::Missing,
     source::Source,
+    throttle::Limits,
 };
 use alloy_chains::NamedChain;
 use reqwest::Url;
@@ -68,13 +68,14 @@ impl ForkAccess {
 
     /// The URL behind an alias, a masked URL or a text with variables.
     pub fn url(&self, name: &str) -> Result<Secret, Missing> {
-        if let Some(endpoint) = self.endpoints.get(name) {
-            return endpoint.url.expanded(&self.variables);
-        }
+        // A test may have put a masked URL into an endpoint's variable.
+        let aliased = self.endpoints.get(name).map(|it| it.url.expanded(&self.variables)).transpose()?;
+        let name = aliased.as_ref().map_or(name, |url| &url.0);
         let configured = self.endpoints.values().filter_map(|it| it.url.expanded(&self.variables).ok());
         let mut known = configured.chain(self.variables.values().filter(|it| it.0.contains("://")).cloned());
         let unmasked = known.find_map(|Secret(url)| Some(format!("{url}{}", name.strip_prefix(&masked(&url)?)?)));
-        Secret(unmasked.unwrap_or_else(|| name.to_owned())).expanded(&self.variables)
+        let url = Secret(unmasked.unwrap_or_else(|| name.to_owned()));
+        if aliased.is_some() { Ok(url) } else { url.expanded(&self.variables) }
     }
 
     /// The endpoint with this name, or else those with this URL.

@@ -2,8 +2,9 @@
 //! and builds share it.
 
 use super::{
-    client::{Client, Failure},
+    client::Client,
     data::{Entry, Header},
+    failure::Failure,
     node::Key,
     reads::{self, Missing},
     records::RecordFile,
@@ -125,7 +126,7 @@ impl RemoteBlock {
     fn download(&self, client: &Client<'_>, upstream: &Upstream, item: Item) -> Result<(), Failure> {
         let block = U64::from(self.number);
         if !upstream.is_verified.load(Ordering::Relaxed) {
-            if !is_same_block(&client.call(GET_BLOCK, &json!([block, false]))?, &self.header) {
+            if !is_same_block(&client.call(GET_BLOCK, &json!([block, false]))?, &self.header, self.chain_id) {
                 return Err(Failure::OtherBlock);
             }
             upstream.is_verified.store(true, Ordering::Relaxed);
@@ -139,11 +140,12 @@ impl RemoteBlock {
                 let code = hex_digits(client, "eth_getCode", &params)?.parse().map_err(|_| Failure::Invalid)?;
                 Entry::Account { address, balance, nonce, code }
             }
-            Item::Slot(address, slot) if !self.slots.contains_key(&(address, slot)) => Entry::Slot {
-                address,
-                slot,
-                value: quantity(client, "eth_getStorageAt", &json!([address, slot, block]))?,
-            },
+            Item::Slot(address, slot) if !self.slots.contains_key(&(address, slot)) => {
+                // The value is a string of bytes, which some nodes leave empty for zero.
+                let digits = hex_digits(client, "eth_getStorageAt", &json!([address, slot, block]))?;
+                let value = U256::from_str_radix(&format!("0{digits}"), 16).map_err(|_| Failure::Invalid)?;
+                Entry::Slot { address, slot, value }
+            }
             // Another fetch has stored the entry in the meantime.
             _ => return Ok(()),
         };
@@ -166,10 +168,10 @@ impl RemoteBlock {
 }
 
 /// Whether two headers at one number are of the same block. forge's cache has no hash, and rewrites other fields on some chains.
-pub(super) fn is_same_block(one: &Header, other: &Header) -> bool {
+pub(super) fn is_same_block(one: &Header, other: &Header, chain_id: u64) -> bool {
     match one.hash.zip(other.hash) {
         Some((one, other)) => one == other,
-        None => (one.timestamp, one.prevrandao()) == (other.timestamp, other.prevrandao()),
+        None => (one.timestamp, one.prevrandao(chain_id)) == (other.timestamp, other.prevrandao(chain_id)),
     }
 }
 

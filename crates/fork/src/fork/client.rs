@@ -1,102 +1,45 @@
-//! A [`Client`] sends one thread's requests to a node, within the [`Limits`] that all threads share.
+//! A [`Client`] sends one thread's requests to a node, and retries those that fail for a passing reason.
 
-use super::endpoint::Secret;
-use alloy_rpc_client::RpcClient;
-use alloy_transport::{RpcError, TransportError};
+use super::{
+    endpoint::{Secret, is_loopback},
+    failure::Failure,
+    throttle::Throttle,
+};
+use alloy_json_rpc::{Id, Request, Response, ResponsePayload};
 use reqwest::{
     Url,
-    header::{AUTHORIZATION, HeaderMap},
+    header::{AUTHORIZATION, CONTENT_TYPE, HeaderMap, RETRY_AFTER},
+    redirect::Policy,
 };
 use serde::de::DeserializeOwned;
 use serde_json::Value;
-use std::{
-    net::IpAddr,
-    sync::{Mutex, MutexGuard, PoisonError},
-    time::{Duration, Instant},
-};
+use std::time::{Duration, Instant};
 
-/// The back-off after a node's first "too many requests" response. It doubles on each repeat.
+/// The pause before the first retry. It doubles with each further one.
 const FIRST_BACK_OFF: Duration = Duration::from_millis(250);
-/// Substrings of the errors that nodes return for pruned state.
-const PRUNED: [&str; 6] = ["trie", "prun", "archiv", "historical", "not available", "outofrange"];
-
-/// The request limits per process and node.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Limits {
-    pub per_second: u64,
-    pub max_requests: u64,
-    /// The longest wait for an answer, and for the end of a rate limit.
-    pub timeout: Duration,
-}
-
-/// Why a request failed. The message is printed after the node's name. It never quotes the response, which may contain
-/// the URL.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-pub(super) enum Failure {
-    #[error("cannot be reached; start it, or correct the URL")]
-    Down,
-    #[error("did not answer within {0} s; use another node, or raise `fork.timeout`")]
-    Slow(u64),
-    #[error("keeps limiting the rate; lower `fork.requestsPerSecond`, or check your quota")]
-    RateLimited,
-    #[error("answers with HTTP status {0}; check the URL and its key")]
-    Http(u16),
-    #[error("gave an invalid answer; check that the URL is that of an Ethereum JSON-RPC node")]
-    Invalid,
-    #[error("has had its budget of {0} requests; raise `fork.maxRequests`, or restart to continue from the cache")]
-    OverBudget(u64),
-    #[error("no longer has the state of this block; use an archive node, or a recent block")]
-    Pruned,
-    #[error("does not have this block or transaction; check it, and that the node is on the right chain")]
-    Unknown,
-    #[error("now has another block at this number than the cache; restart to fork that one")]
-    OtherBlock,
-    #[error("rejects the request with error code {0}; check the key, or use another node")]
-    Rejected(i64),
-}
-
-impl Failure {
-    /// Whether other requests would fail too.
-    pub(super) fn is_general(self) -> bool {
-        matches!(self, Self::Down | Self::Slow(_) | Self::RateLimited | Self::Http(_) | Self::OverBudget(_))
-    }
-}
-
-/// Counts and spaces the requests to a node.
-pub(super) struct Throttle(Mutex<Pace>);
-
-pub(super) struct Pace {
-    pub(super) limits: Limits,
-    pub(super) requests: u64,
-    next: Instant,
-}
-
-impl Throttle {
-    pub(super) fn new(limits: Limits) -> Self {
-        Self(Mutex::new(Pace { limits, requests: 0, next: Instant::now() }))
-    }
-
-    pub(super) fn lock(&self) -> MutexGuard<'_, Pace> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    /// Reserves a send time at or after `earliest`, and returns it. Later requests queue behind this one.
-    fn reserve(&self, earliest: Instant) -> Result<Instant, Failure> {
-        let mut pace = self.lock();
-        if pace.requests >= pace.limits.max_requests {
-            return Err(Failure::OverBudget(pace.limits.max_requests));
-        }
-        let at = pace.next.max(earliest);
-        pace.requests += 1;
-        pace.next = at + Duration::from_nanos(1_000_000_000 / pace.limits.per_second.max(1));
-        Ok(at)
-    }
-}
+/// `Retry-After` is honoured for this long even beyond the timeout, since providers count requests by the minute.
+const MAX_RETRY_AFTER: Duration = Duration::from_secs(65);
+const MAX_REDIRECTS: usize = 5;
+/// Firewalls reject a request without one.
+const USER_AGENT: &str = concat!("bellwether/", env!("CARGO_PKG_VERSION"));
 
 pub(super) struct Client<'a> {
-    rpc: RpcClient,
+    http: reqwest::Client,
+    url: Url,
     runtime: tokio::runtime::Runtime,
     throttle: &'a Throttle,
+}
+
+/// A failed attempt.
+struct Rejection {
+    failure: Failure,
+    retry_after: Option<Duration>,
+}
+
+impl From<Failure> for Rejection {
+    fn from(failure: Failure) -> Self {
+        Self { failure, retry_after: None }
+    }
 }
 
 impl<'a> Client<'a> {
@@ -104,64 +47,68 @@ impl<'a> Client<'a> {
         // Another thread may have installed the provider already.
         let _ = rustls::crypto::ring::default_provider().install_default();
         let headers = HeaderMap::from_iter(auth.and_then(|auth| Some((AUTHORIZATION, auth.0.parse().ok()?))));
-        let http = reqwest::Client::builder().default_headers(headers).redirect(reqwest::redirect::Policy::none());
-        let host = url.host_str()?.trim_matches(['[', ']']);
-        let is_local = host == "localhost" || host.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback());
-        let http = if is_local { http.no_proxy() } else { http }.build().ok()?;
+        let redirects = Policy::custom(|attempt| match attempt.previous() {
+            all @ [.., last] if all.len() <= MAX_REDIRECTS && may_follow(last, attempt.url()) => attempt.follow(),
+            _ => attempt.stop(),
+        });
+        let http = reqwest::Client::builder().default_headers(headers).user_agent(USER_AGENT);
+        let http = http.redirect(redirects).referer(false);
+        let http = if is_loopback(url) { http.no_proxy() } else { http }.build().ok()?;
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().ok()?;
-        Some(Self { rpc: RpcClient::new_http_with_client(http, url.clone()), runtime, throttle })
+        Some(Self { http, url: url.clone(), runtime, throttle })
     }
 
-    /// Sends a request. Retries after rate limiting, and once after a broken connection.
+    /// Sends a request. The pauses between its retries add up to at most the timeout, unless the node asks for more.
     pub(super) fn call<T: DeserializeOwned>(&self, method: &'static str, params: &Value) -> Result<T, Failure> {
         // The transport logs the URL.
         let _silent = tracing::subscriber::set_default(tracing::subscriber::NoSubscriber::new());
-        let (timeout, mut pause) = (self.throttle.lock().limits.timeout, Duration::ZERO);
+        let body = serde_json::to_vec(&Request::new(method, Id::Number(1), params)).map_err(|_| Failure::Invalid)?;
+        let timeout = self.throttle.lock().limits.timeout;
+        let (mut retries, mut pause, mut paused) = (0, Duration::ZERO, Duration::ZERO);
         loop {
             std::thread::sleep(self.throttle.reserve(Instant::now() + pause)?.duration_since(Instant::now()));
-            let request = async { tokio::time::timeout(timeout, self.rpc.request(method, params.clone())).await };
+            let request = async { tokio::time::timeout(timeout, self.send(body.clone())).await };
             let answer = self.runtime.block_on(request).map_err(|_| Failure::Slow(timeout.as_secs()))?;
-            match answer.map_err(|error| classify(&error)) {
-                Err(Failure::RateLimited) if pause * 4 <= timeout => {}
-                Err(Failure::Down | Failure::Http(500..)) if pause.is_zero() => {}
-                answer => return decode(&answer?),
+            let Rejection { failure, retry_after } = match answer {
+                Ok(value) => return decode(&value),
+                Err(rejection) => rejection,
+            };
+            pause = (FIRST_BACK_OFF * 2_u32.pow(retries)).max(retry_after.unwrap_or_default());
+            (retries, paused) = (retries + 1, paused.saturating_add(pause));
+            let patience = if retry_after.is_some() { timeout.max(MAX_RETRY_AFTER) } else { timeout };
+            if retries > failure.retries() || paused > patience {
+                return Err(failure);
             }
-            pause = FIRST_BACK_OFF.max(pause * 2);
         }
     }
+
+    async fn send(&self, body: Vec<u8>) -> Result<Value, Rejection> {
+        let request = self.http.post(self.url.clone()).header(CONTENT_TYPE, "application/json").body(body);
+        let response = request.send().await.map_err(|_| Failure::Down)?;
+        let status = response.status();
+        let seconds = response.headers().get(RETRY_AFTER).and_then(|it| it.to_str().ok()?.trim().parse().ok());
+        let body = response.bytes().await.map_err(|_| Failure::Down)?;
+        let error = match serde_json::from_slice::<Response>(&body).map(|it| it.payload) {
+            Ok(ResponsePayload::Success(result)) if status.is_success() => {
+                return serde_json::from_str(result.get()).map_err(|_| Failure::Invalid.into());
+            }
+            Ok(ResponsePayload::Failure(error)) => Some(error),
+            _ => None,
+        };
+        let failure = Failure::of(status.as_u16(), error.as_ref());
+        Err(Rejection { failure, retry_after: seconds.map(Duration::from_secs) })
+    }
+}
+
+/// Whether a redirect stays with the node, which alone may see the URL's key.
+fn may_follow(from: &Url, to: &Url) -> bool {
+    let is_upgrade = from.host() == to.host() && to.scheme() == "https" && to.port().is_none();
+    from.origin() == to.origin() || is_upgrade
 }
 
 pub(super) fn decode<T: DeserializeOwned>(value: &Value) -> Result<T, Failure> {
     T::deserialize(value).map_err(|_| if value.is_null() { Failure::Unknown } else { Failure::Invalid })
 }
 
-fn classify(error: &TransportError) -> Failure {
-    match error {
-        RpcError::ErrorResp(error) => match error.message.to_lowercase() {
-            message if message.contains("header not found") => Failure::Unknown,
-            _ if error.is_retry_err() => Failure::RateLimited,
-            message if PRUNED.iter().any(|word| message.contains(word)) => Failure::Pruned,
-            _ => Failure::Rejected(error.code),
-        },
-        RpcError::Transport(error) => match error.as_http_error() {
-            Some(error) if error.is_rate_limit_err() => Failure::RateLimited,
-            Some(error) => Failure::Http(error.status),
-            None => Failure::Down,
-        },
-        _ => Failure::Invalid,
-    }
-}
-
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn requests_are_spaced_until_the_budget_is_spent() {
-        let throttle = Throttle::new(Limits { per_second: 10, max_requests: 4, timeout: Duration::ZERO });
-        let start = Instant::now();
-        let sent = [0, 0, 1_000, 0, 0]
-            .map(|pause| throttle.reserve(start + Duration::from_millis(pause)).map(|at| (at - start).as_millis()));
-        assert_eq!(sent, [Ok(0), Ok(100), Ok(1_000), Ok(1_100), Err(Failure::OverBudget(4))]);
-    }
-}
+mod tests;

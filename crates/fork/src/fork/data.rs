@@ -1,5 +1,6 @@
 //! The parts of a chain's blocks, accounts and transactions that a fork needs. Other fields are ignored, since they differ between chains.
 
+use alloy_chains::NamedChain;
 use alloy_primitives::{Address, B256, Bytes, U8, U64, U128, U256};
 use serde::{Deserialize, Serialize};
 
@@ -22,13 +23,21 @@ pub struct Header {
     pub(crate) mix_hash: Option<B256>,
     pub excess_blob_gas: Option<U64>,
     /// The value of `block.number` on Arbitrum.
-    pub l1_block_number: Option<U64>,
+    pub(crate) l1_block_number: Option<U64>,
 }
 
 impl Header {
-    /// `block.prevrandao`, which is the difficulty on chains without a beacon.
-    pub fn prevrandao(&self) -> U256 {
-        self.mix_hash.filter(|hash| !hash.is_zero()).map_or(self.difficulty, Into::into)
+    /// `block.prevrandao`, which is the difficulty on chains without a beacon. BNB Smart Chain keeps milliseconds in `mixHash`.
+    pub fn prevrandao(&self, chain_id: u64) -> U256 {
+        let is_bsc =
+            matches!(chain_id.try_into(), Ok(NamedChain::BinanceSmartChain | NamedChain::BinanceSmartChainTestnet));
+        self.mix_hash.filter(|hash| !hash.is_zero() && !is_bsc).map_or(self.difficulty, Into::into)
+    }
+
+    /// `block.number`.
+    pub fn evm_number(&self, chain_id: u64) -> u64 {
+        let is_arbitrum = NamedChain::try_from(chain_id).is_ok_and(NamedChain::is_arbitrum);
+        self.l1_block_number.filter(|_| is_arbitrum).unwrap_or(self.number).to()
     }
 }
 
@@ -100,4 +109,20 @@ pub(super) enum Entry {
     Account { address: Address, balance: U256, nonce: u64, code: Bytes },
     Slot { address: Address, slot: U256, value: U256 },
     BlockHash { number: u64, hash: B256 },
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_header_means_what_it_means_on_its_chain() {
+        let header: Header = serde_json::from_value(serde_json::json!({
+            "number": "0x64", "timestamp": "0x1", "miner": Address::ZERO, "gasLimit": "0x1",
+            "difficulty": "0x2", "mixHash": B256::with_last_byte(250), "l1BlockNumber": "0x32",
+        }))
+        .unwrap();
+        let values = [1, 56, 42_161].map(|chain| (header.evm_number(chain), header.prevrandao(chain).to::<u64>()));
+        assert_eq!(values, [(100, 250), (100, 2), (50, 250)]);
+    }
 }

@@ -3,7 +3,7 @@
 use super::reads::Missing;
 use alloy_primitives::{hex, keccak256};
 use reqwest::Url;
-use std::{collections::BTreeMap, fmt};
+use std::{collections::BTreeMap, fmt, net::IpAddr};
 
 /// A string that may contain an API key. `Debug` prints only its hash.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -59,6 +59,11 @@ pub fn masked(text: &str) -> Option<String> {
 pub(super) fn host(url: &Url) -> String {
     let name = url.host_str().unwrap_or_default();
     url.port().map_or_else(|| name.to_owned(), |port| format!("{name}:{port}"))
+}
+
+pub(super) fn is_loopback(url: &Url) -> bool {
+    let host = url.host_str().unwrap_or_default().trim_matches(['[', ']']);
+    host == "localhost" || host.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback())
 }
 
 /// A hash of sixteen hex digits.

@@ -6,21 +6,23 @@ mod block;
 mod client;
 mod data;
 mod endpoint;
+mod failure;
 mod foreign;
 mod node;
 pub mod reads;
 mod records;
 mod replies;
 mod source;
+mod throttle;
 
 pub use access::{ForkAccess, ForkTarget};
 pub use block::RemoteBlock;
-pub use client::Limits;
 pub use data::{FullBlock, Header, MinedLog, MinedTransaction};
 pub use endpoint::{Endpoint, Secret, masked};
 pub use reads::Missing;
 pub use source::Source;
 pub use source::{Usage, usage};
+pub use throttle::Limits;
 
 /// Runs `work`. If fork state was missing, also returns a message with the cause and the fix.
 pub fn with_missing_state<T>(work: impl FnOnce() -> T) -> (T, Option<String>) {

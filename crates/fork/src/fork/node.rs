@@ -1,9 +1,11 @@
 //! A [`Node`] runs RPC fetches on its own threads, deduplicated by key. After a failure, fetches fail fast for a while.
 
 use super::{
-    client::{Client, Failure, Limits, Throttle},
-    endpoint::{Secret, digest, host},
+    client::Client,
+    endpoint::{Secret, digest, host, is_loopback},
+    failure::Failure,
     reads::{self, Missing, OnMiss},
+    throttle::{Limits, Throttle},
 };
 use crate::budget;
 use reqwest::Url;
@@ -82,7 +84,8 @@ impl Queue {
 
 impl Node {
     pub(super) fn new(url: Url, auth: Option<Secret>, limits: Limits) -> Self {
-        Self { url, auth, throttle: Throttle::new(limits), queue: Mutex::default(), changed: Condvar::new() }
+        let throttle = Throttle::new(limits, is_loopback(&url));
+        Self { url, auth, throttle, queue: Mutex::default(), changed: Condvar::new() }
     }
 
     /// Its host and port.

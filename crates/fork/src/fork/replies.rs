@@ -2,8 +2,9 @@
 //! is requested once per process, which pins "latest". If the node fails, the response from an earlier run is used.
 
 use super::{
-    client::{Client, Failure, decode},
+    client::{Client, decode},
     data::Header,
+    failure::Failure,
     node::{Key, Node},
     reads::{self, Missing, OnMiss},
     records::RecordFile,

@@ -3,7 +3,6 @@
 
 use super::{
     block::{Backing, RemoteBlock, Upstream, is_same_block},
-    client::Limits,
     data::{FullBlock, Header},
     endpoint::Secret,
     foreign::{AnvilState, DEV_CHAIN, ForgeBlock},
@@ -11,6 +10,7 @@ use super::{
     reads::Missing,
     records::{RecordFile, evict},
     replies::{GET_BLOCK, Replies},
+    throttle::Limits,
 };
 use alloy_primitives::{U64, hex};
 use reqwest::Url;
@@ -170,7 +170,7 @@ impl Source {
             match chain_id.clone().and_then(|id| Ok((id, replies.header(number)?))) {
                 Ok((id, (header, is_live))) => {
                     let forges = files.get(&id).and_then(|file| ForgeBlock::read(file).ok());
-                    let entries = forges.filter(|it| is_same_block(&it.header, &header)).map(|it| it.entries);
+                    let entries = forges.filter(|it| is_same_block(&it.header, &header, id)).map(|it| it.entries);
                     (id, header, is_live, entries.unwrap_or_default())
                 }
                 Err(Missing::Deferred) => return Err(Missing::Deferred),

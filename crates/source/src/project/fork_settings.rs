@@ -52,6 +52,7 @@ impl ForkSettings {
             |value: Option<u64>, key| value.or_else(|| Setting::own(key)?.default_value().as_u64()).unwrap_or(1);
         Limits {
             per_second: or_default(self.requests_per_second, "fork.requestsPerSecond"),
+            per_second_on_loopback: self.requests_per_second.unwrap_or(u64::MAX),
             max_requests: or_default(self.max_requests, "fork.maxRequests"),
             timeout: Duration::from_secs(or_default(self.timeout, "fork.timeout")),
         }

@@ -212,7 +212,7 @@ const PROJECT: &[Setting] = &[
     setting("compilerDiagnostics", SettingKind::Choice(CompilerDiagnostics::NAMES), "\"errors\"", "Which of the compiler's messages to show."),
     setting("fork.url", SettingKind::Text, "null", "The fork that tests and harnesses start on: a node's URL, an alias of `[rpc_endpoints]`, or an anvil state file. `${NAME}` stands for a variable. Needs a trusted workspace."),
     setting("fork.blockNumber", SettingKind::Integer { least: 0 }, "null", "The block to fork in place of the latest."),
-    setting("fork.requestsPerSecond", SettingKind::Integer { least: 1 }, "25", "The most requests that a node gets in a second."),
+    setting("fork.requestsPerSecond", SettingKind::Integer { least: 1 }, "25", "The most requests that a node gets in a second. Unless this is set, a node on loopback has no limit."),
     setting("fork.maxRequests", SettingKind::Integer { least: 0 }, "20000", "The most requests that a node gets from one run or editor session. 0: use only cached state."),
     setting("fork.timeout", SettingKind::Integer { least: 1 }, "20", "How long to wait for a node's answer, or for the end of its rate limit, in seconds."),
     setting("cache", SettingKind::Path, "null", "Where builds, corpus and findings are kept. Default: the platform's cache folder."),

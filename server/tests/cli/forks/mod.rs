@@ -154,7 +154,7 @@ fn a_bad_node_gives_no_verdict_and_a_rate_limit_is_waited_out() {
         ("eth_chainId", Fault::Status(429), "lower `fork.requestsPerSecond`"),
         (STORAGE, Fault::Error("missing trie node"), "use an archive node"),
         (STORAGE, Fault::Garbage, "invalid answer"),
-        (STORAGE, Fault::Result(json!("0x")), "invalid answer"),
+        (STORAGE, Fault::Result(json!("")), "invalid answer"),
     ] {
         let timeout = if matches!(fault, Fault::Silence | Fault::Status(429)) { 2 } else { 20 };
         workspace.write("bellwether.toml", &format!("{SETTINGS}timeout = {timeout}"));
@@ -173,6 +173,38 @@ fn a_bad_node_gives_no_verdict_and_a_rate_limit_is_waited_out() {
     workspace.fuzz("--trust").assert_all("not-run", "is damaged");
     workspace.clear_cache();
     workspace.fuzz("--trust").assert_all("not-run", "cannot be reached; start it");
+}
+
+#[test]
+fn slots_and_variables_that_a_test_sets_reach_its_first_fork_as_in_forge() {
+    let node = Node::start();
+    let source = "contract EarlyTest {
+        function test_store() public {
+            vm.store(address(MARKET), bytes32(uint256(77)), bytes32(uint256(9)));
+            vm.createSelectFork('mainnet', 2);
+            assert(vm.load(address(MARKET), bytes32(uint256(77))) == bytes32(uint256(9)) && address(MARKET).code.length > 0);
+        }
+        function test_variable() public {
+            vm.setEnv('LATE_URL', vm.envString('NODE_URL'));
+            vm.createSelectFork('late', 2);
+            assert(block.number == 2);
+        }
+    }";
+    let workspace = with_tests(&node, source);
+    workspace.write("foundry.toml", &FOUNDRY.replace("[profile", "late = '${LATE_URL}'\n[profile"));
+    let ours = workspace.fuzz("--trust");
+    ours.assert_all("passed", "chain 1 at block 2");
+    assert_eq!(ours.verdicts(), workspace.forge());
+}
+
+#[test]
+fn an_empty_storage_value_is_zero() {
+    let node = Node::start();
+    let source = "contract EmptyTest {
+        function test_zero() public { vm.createSelectFork('mainnet', 2); assert(vm.load(address(MARKET), 0) == 0); }
+    }";
+    node.fail(STORAGE, Fault::Result(json!("0x")), usize::MAX);
+    with_tests(&node, source).fuzz("--trust").assert_all("passed", "chain 1 at block 2");
 }
 
 #[test]

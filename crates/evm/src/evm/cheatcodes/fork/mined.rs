@@ -33,11 +33,12 @@ pub(super) fn run(
 ) -> Result<Vec<Log>, CheatError> {
     let (mut forked, mut logs) = (state.clone(), Vec::new());
     forked.select_fork(id, &[]);
+    let chain_id = forked.forked_block().map_or(forked.chain_id(), |block| block.chain_id);
     for transaction in transactions.iter().filter(|it| !SYSTEM_TYPES.contains(&it.kind.to()) && !reads::is_void()) {
         let mut context = Context::mainnet().with_db(forked.clone()).with_cfg(cfg.clone());
         context.cfg.chain_id = forked.chain_id();
         context.block.gas_limit = header.gas_limit.saturating_to();
-        set_block(&mut context.block, moment_of(header));
+        set_block(&mut context.block, moment_of(header, chain_id));
         let ended = context.build_mainnet().transact(environment(transaction));
         let ended = ended.map_err(CheatError::context("the transaction cannot run on this fork"))?;
         forked = forked.with(ended.state, forked.moment());

@@ -39,8 +39,13 @@ pub(in crate::evm::cheatcodes) const FAMILY: CheatFamily = CheatFamily {
     ],
 };
 
-pub(super) fn access<'a>(call: &'a CheatCall<'_>) -> Result<&'a Arc<ForkAccess>, Missing> {
-    call.chain().fork_access.as_ref().ok_or_else(ForkAccess::untrusted)
+/// The project's access to nodes, with the variables that the test has set.
+pub(super) fn access(call: &CheatCall<'_>) -> Result<Arc<ForkAccess>, Missing> {
+    let mut access = call.chain().fork_access.clone().ok_or_else(ForkAccess::untrusted)?;
+    for (name, value) in call.cheats.state().environment.iter() {
+        Arc::make_mut(&mut access).variables.insert(name.clone(), value.as_str().into());
+    }
+    Ok(access)
 }
 
 /// Whether the project's tests may fork, so that a variable may hold a node's URL.

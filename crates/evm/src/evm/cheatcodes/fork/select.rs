@@ -12,14 +12,13 @@ use crate::{
             arguments::Arguments,
             cheatcode::{Answer, CheatCall, CheatFamily, supported},
             error::{CheatError, ensure},
-            returns,
+            journal, returns,
         },
         forks::{Fork, moment_of},
     },
     fork::{FullBlock, Source},
 };
 use alloy_primitives::{Address, B256, U256};
-use std::sync::Arc;
 
 /// The maximum number of forks of one state. A handler may create one in each call.
 const MAX_FORKS: usize = 256;
@@ -86,7 +85,7 @@ fn find(call: &CheatCall<'_>, id: Option<U256>) -> Result<(usize, Fork), CheatEr
 }
 
 fn create(call: &mut CheatCall<'_>, arguments: Arguments<'_>, at: At, selects: bool) -> Answer {
-    let (access, name) = (Arc::clone(access(call)?), arguments.text(0)?);
+    let (access, name) = (access(call)?, arguments.text(0)?);
     let (source, block) = access.open(&name, at.number(&*access.source(&name)?)?)?;
     persist_caller(call)?;
     let list = &mut state_mut(call).forks_mut().list;
@@ -109,12 +108,29 @@ fn select(call: &mut CheatCall<'_>, id: U256) -> Answer {
     ensure(call.cheats.broadcast.is_none(), "cannot select forks during a broadcast")?;
     let (id, _) = find(call, Some(id))?;
     if call.machine.journaled_state.database.active_fork() != Some(id) {
+        let stored = stored_before_any_fork(call);
         change_state(call, |state, created| {
             state.select_fork(id, created);
             Ok(())
         })?;
+        for (address, slot, word) in stored {
+            journal::store(call.machine, address, slot, word);
+        }
     }
     Ok(returns::nothing())
+}
+
+/// The slots that this transaction wrote in accounts without code. As in forge, the first fork gets them.
+fn stored_before_any_fork(call: &CheatCall<'_>) -> Vec<(Address, U256, U256)> {
+    let journal = &call.machine.journaled_state;
+    let is_first = journal.database.active_fork().is_none();
+    let accounts = journal.state.iter().filter(|(_, it)| is_first && it.info.is_empty_code_hash() && !it.is_created());
+    let mut stored = Vec::from_iter(accounts.flat_map(|(address, account)| {
+        account.changed_storage_slots().map(move |(slot, word)| (*address, *slot, word.present_value))
+    }));
+    // The journal's iteration order is arbitrary.
+    stored.sort_unstable();
+    stored
 }
 
 fn roll(call: &mut CheatCall<'_>, id: Option<U256>, at: At) -> Answer {
@@ -124,7 +140,7 @@ fn roll(call: &mut CheatCall<'_>, id: Option<U256>, at: At) -> Answer {
     let mut earlier = None;
     if let At::Transaction(hash) = at {
         let FullBlock { header, transactions } = source.full_block(fork.block.number + 1)?;
-        fork.moment = moment_of(&header);
+        fork.moment = moment_of(&header, block.chain_id);
         earlier = Some((header, Vec::from_iter(transactions.into_iter().take_while(|it| it.hash != hash))));
     }
     let cfg = call.machine.cfg.clone();
