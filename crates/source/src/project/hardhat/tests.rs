@@ -203,6 +203,18 @@ fn solidity_tests_can_start_on_a_fork() {
 }
 
 #[test]
+fn a_configuration_variable_is_read_when_the_fork_needs_it() {
+    let (tree, project) = with(
+        "import { configVariable } from 'hardhat/config';
+        export default { solidity: '0.8.30', test: { solidity: { forking: {
+            url: configVariable('NODE'), rpcEndpoints: { base: configVariable('KEY', 'https://b.test/{variable}') } } } } }",
+    );
+    assert_eq!(project.fork_config.url, Some("${NODE}".into()));
+    assert_eq!(project.fork_config.endpoints["base"].url, "https://b.test/${KEY}".into());
+    assert!(tree.show_warnings(&project).is_empty());
+}
+
+#[test]
 fn a_spread_that_cannot_be_read_is_a_warning_with_its_line() {
     let warned = |config: &str| with(config).1.warnings.iter().map(|it| it.line.unwrap()).collect::<Vec<_>>();
     let settings =

@@ -79,6 +79,11 @@ impl Evaluator<'_> {
     fn pure_function(&mut self, name: &str, arguments: &[Value]) -> Option<Value> {
         let paths = || arguments.iter().map(|it| if let Value::Text(text) = it { Some(&**text) } else { None });
         Some(match (name, arguments) {
+            // The variable is read when a fork needs it, as in `foundry.toml`.
+            ("configVariable", [Value::Text(name)]) => Value::text(&format!("${{{name}}}")),
+            ("configVariable", [Value::Text(name), Value::Text(format)]) => {
+                Value::text(&format.replace("{variable}", &format!("${{{name}}}")))
+            }
             ("Boolean", [value, ..]) => Value::Boolean(value.is_truthy()),
             ("String", [value, ..]) => Value::Text(value.to_text()?),
             ("Number", [value, ..]) => Value::Number(value.to_number()?),
