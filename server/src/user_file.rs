@@ -56,6 +56,8 @@ pub(crate) fn write(path: &Path, text: &str) -> io::Result<()> {
         // A pipe or a terminal has no contents to protect, so write directly.
         return there.write_all(text.as_bytes());
     }
+    // Windows cannot rename over a file that is open.
+    drop(there);
     let folder = path.parent().unwrap_or(Path::new("."));
     let mut new = match tempfile::Builder::new().prefix(".tmp").tempfile_in(folder) {
         Ok(new) => new,

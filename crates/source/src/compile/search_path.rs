@@ -134,8 +134,8 @@ impl SearchPath {
 /// A program's file name, with this platform's extension.
 fn file_name(name: &str) -> String {
     match name {
-        // On Windows, npm is a batch script.
-        "npm" if cfg!(windows) => "npm.cmd".to_owned(),
+        // On Windows, these are batch scripts.
+        "npm" | "code" if cfg!(windows) => format!("{name}.cmd"),
         _ => format!("{name}{}", std::env::consts::EXE_SUFFIX),
     }
 }
