@@ -32,7 +32,8 @@ groups:
       - msg: "`transferFrom` does not spend the allowance"
         harm: The spender can repeat it until the owner has nothing left.
         prop: >-
-          #if_succeeds moves && visible && from != msg.sender && is_user(msg.sender) && allowed > 0 && allowed < 2 ** 96
+          #if_succeeds moves && from != to && from != msg.sender && is_user(msg.sender) && allowed > 0 && allowed < 2 ** 96
+          && (visible || balanceOf(from) + value == old(balanceOf(from)))
           ==> allowance(from, msg.sender) < allowed;
       - msg: transfer does not credit the recipient
         harm: The tokens are lost.
