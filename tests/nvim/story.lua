@@ -290,5 +290,21 @@ vim.cmd([[%s/balance - totalShares;/balance - totalShares - totalQueued;/]])
 vim.cmd.write()
 no_finding()
 
+step('a long build is announced, and the message is cleared afterwards')
+-- Headless Neovim has no command line, and a cached build is too quick to be announced.
+local echoed
+vim.api.nvim_list_uis = function()
+  return { {} }
+end
+vim.api.nvim_echo = function(chunks)
+  echoed = chunks[1][1]
+end
+for _, expected in ipairs({ { 'compiling', 'Bellwether: compiling…' }, { 'quiet', '' } }) do
+  await('the message while ' .. expected[1], function()
+    client().handlers['bellwether/status'](nil, { state = expected[1] }, { client_id = client().id })
+    return echoed == expected[2]
+  end)
+end
+
 step('left')
 vim.cmd.qall()

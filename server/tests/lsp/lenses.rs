@@ -128,9 +128,11 @@ fn after_a_save_each_lens_keeps_its_line_and_text_until_the_new_verdict() {
     client.status("paused");
     assert!(of_add(&mut client).is_some_and(|it| it == old || it.starts_with(new)));
     client.request("workspace/executeCommand", json!({ "command": "bellwether.resume" }));
-    while let Some(lens) = Some(of_add(&mut client).expect("the lens stays")).filter(|it| !it.starts_with(new)) {
-        assert_eq!(lens, old);
-    }
+    crate::client::poll::poll_until("the new verdict", || {
+        let lens = of_add(&mut client).expect("the lens stays");
+        assert!(lens == old || lens.starts_with(new), "{lens}");
+        lens != old
+    });
     client.shut_down_while_fuzzing();
 }
 
