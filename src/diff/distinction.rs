@@ -12,20 +12,23 @@ use crate::{
     compile::Build,
     finding::{Assertion, summarise},
     harness::Harness,
-    input::{EnvStep, FunctionKind, Generator, Sequence, Transaction, Value},
+    input::{CallId, EnvStep, FunctionKind, Generator, InstanceId, Sequence, Transaction, Value},
 };
 use alloy_primitives::{Address, B256, U256};
 use rand::{RngExt, SeedableRng, seq::IndexedRandom};
 use rand_chacha::ChaCha8Rng;
-use std::{collections::HashSet, sync::Arc};
+use std::{
+    collections::{BTreeSet, HashSet},
+    sync::Arc,
+};
 
 // These limits are heuristics.
 /// The calls of each view that are tried after a difference in storage.
-const VIEW_CALLS: usize = 24;
+const VIEW_CALLS: usize = 64;
 /// The calls of the corpus that are tried after them.
 const CORPUS_CALLS: usize = 128;
-/// The transactions that shrinking may take beyond the budget.
-const SHRINKING: u64 = 10_000;
+/// The transactions that shrinking a sequence may take, beyond the budget.
+const SHRINKING: u64 = 30_000;
 /// A distinction that is not a plain one ends the search after this part of the budget.
 const PATIENCE: u64 = 3;
 
@@ -160,8 +163,9 @@ pub(crate) fn distinguish<'a>(
                 return true;
             }
             spent += search.run(stop).0;
-            while search.is_shrinking() && spent - before < SHRINKING && !stop() {
-                spent += search.run(stop).0.max(1);
+            let mut shrinking = 0;
+            while search.is_shrinking() && shrinking < SHRINKING && !stop() {
+                shrinking += search.run(stop).0.max(1);
             }
             for change in diff.report().changes.into_iter().filter(|it| Arc::ptr_eq(&it.harness, world.harness)) {
                 if best.as_ref().is_none_or(|it| it.rank() > 0) && !tried.iter().any(|it| Arc::ptr_eq(it, &change)) {
@@ -229,16 +233,28 @@ fn follow_ups(world: &Starts<'_>, sequence: &Sequence, steps: &[Arc<Step>], rng:
         words.push(key.into());
         accounts.extend(key[..12].iter().all(|it| *it == 0).then(|| Address::from_word(key)));
     }
-    values.extend(accounts.into_iter().map(Value::Address));
+    // The contracts that the last call changed come first. Those that a call created are known only by their address.
+    let sides = steps.last().into_iter().flat_map(|it| &it.sides);
+    let touched = BTreeSet::from_iter(sides.flat_map(|it| it.before.touched(&it.after)));
+    let mut targets = Vec::from_iter(touched.iter().filter_map(|address| match calls.at(*address) {
+        Some(id) if !calls.is_created(id) => Some((id, None)),
+        _ => Some((
+            world.harness.kind_at(&steps.last()?.sides[1].after, *address).filter(|it| calls.is_created(*it))?,
+            Some(*address),
+        )),
+    }));
+    targets.extend((!targets.contains(&(InstanceId::MAIN, None))).then_some((InstanceId::MAIN, None)));
+    values.extend(accounts.into_iter().chain(touched).collect::<BTreeSet<_>>().into_iter().map(Value::Address));
     let sender = sequence.transactions.last().map_or(world.harness.senders()[0], |it| it.sender);
-    let views = calls.calls().iter().filter(|it| {
-        let function = calls.function(**it);
-        function.kind == FunctionKind::Function && !function.can_change_state() && !world.harness.is_test_call(**it)
+    let views = targets.into_iter().flat_map(|(target, at)| {
+        let functions = calls.instance(target).interface.functions.iter();
+        let views = functions.filter(|it| it.kind == FunctionKind::Function && !it.can_change_state());
+        views.map(move |it| (CallId { target, function: it.id }, at))
     });
     let (views, mut found, mut seen) = (Vec::from_iter(views), Vec::new(), HashSet::new());
-    for view in views.iter().cycle().take(views.len() * VIEW_CALLS) {
-        let drawn = world.generator.transaction(rng, **view);
-        let mut call = Transaction { sender, value: U256::ZERO, env: EnvStep::default(), reaction: None, ..drawn };
+    for &(view, at) in views.iter().cycle().take(views.len() * VIEW_CALLS) {
+        let drawn = world.generator.transaction(rng, view);
+        let mut call = Transaction { sender, value: U256::ZERO, env: EnvStep::default(), at, reaction: None, ..drawn };
         for argument in &mut call.arguments {
             let word = words.choose(rng).copied().unwrap_or_default();
             let alike = Vec::from_iter(values.iter().filter(|it| it.as_type() == argument.as_type()));
@@ -248,7 +264,7 @@ fn follow_ups(world: &Starts<'_>, sequence: &Sequence, steps: &[Arc<Step>], rng:
                 other => alike.choose(rng).copied().unwrap_or(other).clone(),
             };
         }
-        found.extend(seen.insert((call.call, call.calldata(calls))).then_some(call));
+        found.extend(seen.insert((view, at, call.calldata(calls))).then_some(call));
     }
     let later = |call: &Transaction| Transaction {
         env: EnvStep { seconds: 86_400, blocks: 1, ..EnvStep::default() },

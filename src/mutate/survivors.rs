@@ -2,7 +2,7 @@
 //! alone, and the behaviour diff starts from the sequences that reach its lines.
 
 use super::{
-    context::{Context, Stage},
+    context::{Context, Stage, lock},
     kill::not_compiled,
     mutant::Mutant,
     outcome::{Gap, Outcome, Search},
@@ -11,7 +11,7 @@ use super::{
 use crate::{
     code::{Line, Lines},
     compile::{Build, Contract, ContractId, SourceId, wrapped_file},
-    diff::{Starts, distinguish},
+    diff::{Distinction, Starts, distinguish},
     evm::Status,
     fuzz::{self, Campaign, Event, Explored, dictionary_of},
     harness::{Checkpoints, HarnessKind},
@@ -23,14 +23,14 @@ use crate::{
 use std::{
     collections::{BTreeMap, BTreeSet},
     ops::ControlFlow,
-    sync::{Arc, mpsc},
+    sync::{Arc, Mutex, mpsc},
     time::Duration,
 };
 
 // These limits are heuristics.
 /// The fuzzing of each contract gets this many times the transactions of one survivor's search.
 const EXPLORATION: u64 = 4;
-/// The sequences that are kept for each basic block, of those that succeed and of those that revert.
+/// The shortest sequences that are kept for each basic block, of those that succeed and of those that revert.
 const PER_BLOCK: usize = 4;
 /// The most sequences from which the search in one world starts.
 const MAX_SEEDS: usize = 48;
@@ -55,7 +55,10 @@ pub(super) fn search(cx: &Context<'_>, survivors: &[(&Mutant, bool)], record: &(
     }
     let explored = match explore(cx, &holders.values().flatten().copied().collect(), survivors) {
         Ok(explored) => explored,
-        Err(why) => return (0..survivors.len()).for_each(|at| record(at, Outcome::LeftOut(why.clone()))),
+        Err(why) => {
+            let outcome = |is_covered| Outcome::Survived { is_covered, search: Search::Impossible(why.clone()) };
+            return survivors.iter().enumerate().for_each(|(at, (_, is_covered))| record(at, outcome(*is_covered)));
+        }
     };
     let reach = cx.each(Stage::Explore, &explored, |(): &mut (), it| reach(it));
     if cx.is_stopped() {
@@ -67,6 +70,7 @@ pub(super) fn search(cx: &Context<'_>, survivors: &[(&Mutant, bool)], record: &(
         generator.dictionary = dictionary_of(harness);
         Corpus { explored, generator, reach }
     }));
+    let found = Mutex::new(BTreeMap::<_, Vec<_>>::new());
     cx.each(Stage::Search, &Vec::from_iter(survivors.iter().enumerate()), |(): &mut (), (at, (mutant, is_covered))| {
         let files = holders[&(&mutant.source.name, mutant.function)].iter();
         let files = files.map(|id| build.source(build.contract(*id).source).path.clone());
@@ -76,7 +80,12 @@ pub(super) fn search(cx: &Context<'_>, survivors: &[(&Mutant, bool)], record: &(
         if !alone.failed.is_empty() {
             return record(*at, not_compiled(&alone));
         }
-        let search = search_one(cx, mutant, alone, &corpora);
+        let function = (&mutant.source.name, mutant.function);
+        let earlier = lock(&found).get(&function).cloned().unwrap_or_default();
+        let search = search_one(cx, mutant, alone, &corpora, &earlier);
+        if let Search::Found(gap) = &search {
+            lock(&found).entry(function).or_default().extend(gap.distinction.clone());
+        }
         if matches!(search, Search::Found(_)) || !cx.is_stopped() {
             record(*at, Outcome::Survived { is_covered: *is_covered, search });
         }
@@ -156,7 +165,8 @@ fn reach(Explored { harness, sequences }: &Explored) -> BTreeMap<Line, BTreeSet<
             for visit in step.executor.observation().blocks.iter().filter(|_| step.left == 0) {
                 let kept =
                     blocks.entry((visit.program, visit.block, step.outcome.status == Status::Success)).or_default();
-                kept.extend((kept.len() < PER_BLOCK).then_some(index));
+                kept.insert(kept.partition_point(|it| sequences[*it].len() <= sequence.len()), index);
+                kept.truncate(PER_BLOCK);
             }
             ControlFlow::Continue(())
         });
@@ -168,23 +178,43 @@ fn reach(Explored { harness, sequences }: &Explored) -> BTreeMap<Line, BTreeSet<
     reach
 }
 
-fn search_one(cx: &Context<'_>, mutant: &Mutant, alone: Arc<Build>, corpora: &[Corpus]) -> Search {
+/// `found` holds the distinctions of other mutants of the same function.
+fn search_one(
+    cx: &Context<'_>,
+    mutant: &Mutant,
+    alone: Arc<Build>,
+    corpora: &[Corpus],
+    found: &[Arc<Distinction>],
+) -> Search {
     let file = cx.request.build.source_at(&mutant.source.path).unwrap_or(SourceId(u32::MAX));
     let lines = |span: crate::compile::Span| {
         (file, mutant.source.lines.line(span.start))..=(file, mutant.source.lines.line(span.end))
     };
     let mut worlds = Vec::from_iter(corpora.iter().map(|Corpus { explored, generator, reach }| {
-        let at = |span| reach.range(lines(span)).flat_map(|(_, sequences)| sequences.iter().copied());
-        let near = at(mutant.span).chain(mutant.function.into_iter().flat_map(at));
         let (mut seen, Explored { harness, sequences }) = (BTreeSet::new(), explored);
-        let seeds = near.chain(0..sequences.len()).filter(|it| seen.insert(*it)).take(MAX_SEEDS);
-        let seeds = seeds.map(|it| sequences[it].clone()).collect();
+        let at = |span| {
+            let mut found = Vec::from_iter(reach.range(lines(span)).flat_map(|(_, it)| it.iter().copied()));
+            found.sort_by_key(|it| sequences[*it].len());
+            found
+        };
+        let (on_line, in_function) = (at(mutant.span), mutant.function.map(at).unwrap_or_default());
+        let is_suite =
+            |id| harness.contract_of(id).is_some_and(|it| HarnessKind::of(&harness.build, it) == HarnessKind::Test);
+        let deploys_tests = harness.suite().is_none() && harness.calls.deployed().any(|(id, _)| is_suite(id));
         // A test's world is deployed as the author intends, and gives the shortest test.
-        let rank =
-            (at(mutant.span).next().is_none(), harness.build.is_wrapper(harness.contract), harness.suite().is_none());
+        let style = (harness.build.is_wrapper(harness.contract), deploys_tests, harness.suite().is_none());
+        let rank = ((on_line.is_empty(), in_function.is_empty()), style);
+        let seeds = on_line.into_iter().chain(in_function).chain(0..sequences.len());
+        let mut seeds =
+            Vec::from_iter(seeds.filter(|it| seen.insert(*it)).take(MAX_SEEDS).map(|it| sequences[it].clone()));
+        // The calls that told another mutant of the function apart have reached a state that matters there.
+        let earlier = found.iter().rev().filter(|it| Arc::ptr_eq(&it.harness, harness)).take(MAX_SEEDS);
+        seeds.splice(..0, earlier.map(|it| it.sequence.clone()));
         (rank, Starts { harness, generator, seeds, corpus: sequences })
     }));
     worlds.sort_by_key(|(rank, _)| *rank);
+    let nearest = worlds.first().map(|((distance, _), _)| *distance);
+    worlds.retain(|((distance, _), _)| Some(*distance) == nearest);
     let (options, worlds) = (&cx.request.options, worlds.into_iter().map(|(_, starts)| starts));
     match distinguish(alone, worlds, MAX_WORLDS, (options.executions, options.seed), &|| cx.is_stopped()) {
         Err(why) => Search::Impossible(why.to_owned()),

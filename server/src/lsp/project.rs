@@ -28,7 +28,7 @@ use bellwether::{
 use build::{BuildOrder, Extent};
 use build_queue::{BACKGROUND, BuildQueue};
 use builder::Builder;
-use event::ProjectId;
+use event::{ProjectEvent, ProjectId};
 use measured::Measured;
 use mutation::{MutationQueue, Scope};
 use results::{NotFuzzed, Results};
@@ -236,7 +236,9 @@ impl FuzzedProject {
         let edits = self.results.behaviour.iter().filter(|_| is_idle).flat_map(|it| &it.1.edits).map(|it| &it.edit);
         let edited = edits.filter(|it| !it.function.is_empty());
         let edited = edited.map(|it| Scope { file: it.source.path.clone(), function: Some(it.function.clone()) });
-        self.mutation.advance(edited, (compiled, &self.workspace), &self.builder.events);
+        let events = self.builder.events.clone();
+        self.mutation
+            .advance(edited, (compiled, &self.workspace), move |it| events.emit(ProjectEvent::Mutated(Box::new(it))));
     }
 
     /// Starts the pending build if it is due.

@@ -1,10 +1,7 @@
 //! Mutation testing of functions and files, one request at a time on a thread of the lowest priority. A save stops it, and an
 //! unfinished request starts again once the build is done.
 
-use super::{
-    build::Compiled,
-    event::{EventSink, ProjectEvent},
-};
+use super::build::Compiled;
 use crate::{
     baseline::{first_error, without_via_ir},
     mutate::{EXECUTIONS, store_path},
@@ -103,12 +100,12 @@ impl MutationQueue {
         !self.asked.is_empty() || self.running.as_ref().is_some_and(|job| job.is_asked)
     }
 
-    /// Starts the next request, or else the first of `edited` that is new.
+    /// Starts the next request, or else the first of `edited` that is new. `done` is called on its thread.
     pub(super) fn advance(
         &mut self,
         mut edited: impl Iterator<Item = Scope>,
         (compiled, workspace): (&Arc<Compiled>, &Path),
-        events: &EventSink,
+        done: impl FnOnce(Mutated) + Send + 'static,
     ) {
         if self.running.is_some() {
             return;
@@ -120,11 +117,11 @@ impl MutationQueue {
         let (stopped, toolchain) = (Arc::<AtomicBool>::default(), Toolchain::waiting(Timeouts::default()));
         self.running =
             Some(Job { scope: scope.clone(), is_asked, stopped: stopped.clone(), toolchain: toolchain.clone() });
-        let (compiled, workspace, events) = (compiled.clone(), workspace.to_owned(), events.clone());
+        let (compiled, workspace) = (compiled.clone(), workspace.to_owned());
         let work = move || {
             let results = catch_unwind(AssertUnwindSafe(|| run(&scope, (&compiled, &workspace), &toolchain, &stopped)));
             let results = results.unwrap_or_else(|_| Err("internal error; see the log".to_owned()));
-            events.emit(ProjectEvent::Mutated(Box::new(Mutated { scope, is_asked, results, stopped })));
+            done(Mutated { scope, is_asked, results, stopped });
         };
         if let Err(error) = std::thread::Builder::new().name("mutate".to_owned()).spawn(work) {
             tracing::error!("cannot start the thread for mutation testing: {error}");
