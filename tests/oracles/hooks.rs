@@ -40,3 +40,16 @@ fn a_hook_that_is_no_missing_check_is_not_named() {
         assert!(text.contains(oracle) && !text.contains("is empty"), "{members}\n{text}");
     }
 }
+
+#[test]
+fn the_implementation_that_an_upgrade_replaces_is_named_as_such() {
+    let source = "//- src/Staking.sol\npragma solidity ^0.8.0;
+contract Staking { bool ready; address owner; constructor() { ready = true; }
+    function initialize() external { require(!ready); ready = true; owner = msg.sender; }
+    function proxiableUUID() external pure returns (bytes32) {}
+    function upgradeTo(address next) external {
+        assembly { sstore(0x360894a13ba1a3210667c828492db98dca3e2076cc3735a920a3ca505d382bbc, next) } } }";
+    let found = given::findings(&Sandbox::new(source).build(), "Staking", "alice: upgradeTo(alice)");
+    let text = found[0].summary().to_text();
+    assert!(text.contains("ERC-1967 implementation: stakingImplementation → alice"), "{text}");
+}

@@ -10,16 +10,16 @@ contract FactoryRegressionTest {
     address constant owner = 0x000000000000000000000000000000000000F00D;
     address constant alice = 0x00000000000000000000000000000000000A11cE;
     address constant bob = 0x0000000000000000000000000000000000000B0b;
-    Token token;
-    Token token2;
+    Token tokenA;
+    Token tokenB;
     Factory factory;
 
     function setUp() public {
         vm.setNonceUnsafe(owner, 1);
         vm.startPrank(owner);
-        token = new Token({name_: "\"T\"", symbol_: "\"T\""});
+        tokenA = new Token({name_: "\"T\"", symbol_: "\"T\""});
         vm.setNonceUnsafe(owner, 2);
-        token2 = new Token({name_: "\"T\"", symbol_: "\"T\""});
+        tokenB = new Token({name_: "\"T\"", symbol_: "\"T\""});
         vm.setNonceUnsafe(owner, 0);
         factory = new Factory();
         vm.stopPrank();
@@ -28,15 +28,15 @@ contract FactoryRegressionTest {
     /// Bellwether finding b10bc62cc1d4fb08: assertion can fail, src/Pair.sol:108.
     function test_swap_doesNotPanic() public {
         vm.prank(alice);
-        Pair pair = Pair(factory.createPair(address(token), address(token2)));
+        Pair pair = Pair(factory.createPair(address(tokenA), address(tokenB)));
         vm.prank(owner);
-        token.mint(address(pair), 2);
+        tokenA.mint(address(pair), 2);
         vm.prank(owner);
-        token2.mint(address(pair), 2);
+        tokenB.mint(address(pair), 2);
         vm.prank(alice);
         pair.mint(alice);
         vm.prank(owner);
-        token.mint(address(pair), 1);
+        tokenA.mint(address(pair), 1);
 
         vm.prank(bob);
         try pair.swap(1, 0, bob, "") {}

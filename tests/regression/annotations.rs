@@ -105,6 +105,6 @@ fn each_kind_of_annotation_is_red_with_the_bug_and_green_with_the_fix() {
     place.check(&Vec::from_iter(found), &[SOLC], &[], |root| fill(root, true));
     for at in 0..CASES.len() {
         let text = std::fs::read_to_string(place.project.root.join(format!("test/A{at}.bellwether.t.sol"))).unwrap();
-        assert!(!text.contains("address(uint160("), "an account needs no conversion\n{text}");
+        assert!(!text.replace("uint160(uint256(", "").contains("uint160("), "an account needs no conversion\n{text}");
     }
 }

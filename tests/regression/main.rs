@@ -11,6 +11,7 @@ mod inherited;
 mod oracles;
 mod placement;
 mod projects;
+mod readable;
 mod starting_points;
 #[path = "../support/mod.rs"]
 mod support;

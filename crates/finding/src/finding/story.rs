@@ -18,7 +18,7 @@ use crate::{
         brief::short,
         print::{Names, amount, brief, display_call, duration},
     },
-    world::{Account, World},
+    world::{Account, PROXY_SLOTS, World},
 };
 use alloy_primitives::{Address, U256};
 use foundry_compilers::artifacts::StorageLayout;
@@ -293,6 +293,8 @@ pub(super) struct VisibleStorage<'a> {
 #[derive(Debug, Default)]
 pub(super) struct CreatedNames {
     created: BTreeMap<Address, (Option<InstanceId>, String)>,
+    /// The first implementation of each proxy, with a name if the world has only numbered it.
+    implementations: BTreeMap<Address, (Address, Option<String>)>,
     /// The latest state, for the labels of `vm.label`.
     state: Option<Snapshot>,
 }
@@ -319,12 +321,42 @@ impl CreatedNames {
                 std::iter::once(plain.clone()).chain((2..).map(|number| format!("{plain}{number}"))).find(is_free);
             self.created.insert(at, (kind, name.unwrap_or_default()));
         }
+        self.record_implementations(harness, state);
         self.state = Some(state.clone());
+    }
+
+    /// Names `staking2` as `stakingImplementation`, if a proxy starts with it.
+    fn record_implementations(&mut self, harness: &Harness, state: &Snapshot) {
+        for proxy in harness.calls.instances() {
+            let id = match proxy.origin {
+                _ if self.implementations.contains_key(&proxy.address) => None,
+                Origin::Proxy(id) => Some(id),
+                _ => harness.calls.at(Address::from_word(state.slot(proxy.address, PROXY_SLOTS[0]).into())),
+            };
+            let Some(instance) = id.filter(|it| *it != InstanceId::MAIN).map(|it| harness.calls.instance(it)) else {
+                continue;
+            };
+            let numbered = instance.name.split_at_checked(instance.contract.len()).filter(|(stem, number)| {
+                stem.eq_ignore_ascii_case(&instance.contract) && number.parse::<u32>().is_ok()
+            });
+            let is_taken = |name: &String| {
+                harness.calls.named(name).is_some()
+                    || (self.implementations.values())
+                        .any(|(at, it)| *at != instance.address && it.as_ref() == Some(name))
+            };
+            let name = numbered.map(|(stem, _)| format!("{stem}Implementation")).filter(|it| !is_taken(it));
+            self.implementations.insert(proxy.address, (instance.address, name));
+        }
+    }
+
+    /// The name of a proxy's implementation, if it replaces the world's.
+    fn implementation(&self, address: Address) -> Option<String> {
+        self.implementations.values().find(|(at, _)| *at == address)?.1.clone()
     }
 
     /// The name of an account, including contracts created during the sequence.
     pub(super) fn account(&self, harness: &Harness, address: Address) -> Option<String> {
-        name(harness, address).or_else(|| self.name(address))
+        self.implementation(address).or_else(|| name(harness, address)).or_else(|| self.name(address))
     }
 
     /// The storage of an account; `None` for an attacker or a stub, whose script or return values the call already
@@ -412,7 +444,7 @@ fn plain_call(harness: &Harness, call: &Transaction, name: &dyn Fn(Address) -> O
     match call.call.target {
         InstanceId::MAIN => call_text,
         _ => {
-            let at = call.at.and_then(name);
+            let at = name(call.at.unwrap_or(instance.address));
             format!("{}.{call_text}", at.as_ref().unwrap_or(&instance.name))
         }
     }

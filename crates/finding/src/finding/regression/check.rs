@@ -5,6 +5,7 @@ mod evidence;
 mod law;
 mod overwrite;
 mod pin;
+mod slot_getter;
 mod values;
 
 use super::{error::RegressionError, model::Check, sign::Sign, write::Writer};
@@ -23,6 +24,7 @@ pub(super) fn of_finding(
 ) -> Result<Check, RegressionError> {
     let evidence = match sign {
         Sign::Evidence(evidence) => evidence,
+        Sign::Leaves(word) => return evidence::leaves(writer, word, replay),
         Sign::Overwrite(overwrite) => return overwrite::check(writer, (finding, overwrite), replay),
     };
     match (&finding.witness.annotation, &finding.witness.law, evidence) {

@@ -12,14 +12,8 @@ use semver::Version;
 use std::collections::BTreeSet;
 
 /// The files of forge-std that declare what tests use, `Test.sol` first.
-const FILES: [&str; 6] = [
-    "src/Test.sol",
-    "src/Vm.sol",
-    "src/StdAssertions.sol",
-    "src/StdCheats.sol",
-    "src/StdError.sol",
-    "lib/ds-test/src/test.sol",
-];
+const FILES: [&str; 5] =
+    ["src/Test.sol", "src/Vm.sol", "src/StdAssertions.sol", "src/StdCheats.sol", "src/StdError.sol"];
 
 /// The cheatcodes that generated tests call.
 pub(super) const CHEATCODES: [&str; 29] = [
@@ -60,6 +54,8 @@ pub(super) struct Framework {
     helpers: BTreeSet<String>,
     /// The functions of the inherited `vm`; empty if there is none.
     cheatcodes: BTreeSet<String>,
+    /// Whether ds-test is so old that a failure only sets a variable, which forge does not read.
+    fails_silently: bool,
 }
 
 impl Framework {
@@ -68,7 +64,11 @@ impl Framework {
         let accepts = |pragma: &&str| SolData::parse_version_req(pragma).is_ok_and(|it| it.matches(solc));
         let installed = project.libraries.iter().map(|folder| folder.join("forge-std")).find_map(|folder| {
             let test = read_text(&folder.join(FILES[0])).ok().filter(|text| pragmas(text).iter().all(accepts))?;
-            Some((test, FILES[1..].iter().filter_map(move |file| read_text(&folder.join(file)).ok())))
+            // The copy of another dependency may take the place of forge-std's own.
+            let remapped = project.remappings.iter().find(|it| it.name == "ds-test/" && it.context.is_none());
+            let ds_test = remapped.map_or_else(|| folder.join("lib/ds-test/src"), |it| project.root.join(&it.path));
+            let others = FILES[1..].iter().map(move |file| folder.join(file)).chain([ds_test.join("test.sol")]);
+            Some((test, others.filter_map(|file| read_text(&file).ok())))
         });
         let mut framework = Self::default();
         if let Some((test, others)) = installed {
@@ -93,15 +93,17 @@ impl Framework {
     }
 
     fn read(&mut self, text: &str) {
+        self.fails_silently |= text.contains("contract DSTest {") && !text.contains("\"failed\"");
         let names = if text.contains("interface Vm") { &mut self.cheatcodes } else { &mut self.helpers };
         let tokens = tokens(text);
         let declared = tokens.windows(2).filter(|pair| matches!(pair[0].text, "function" | "library"));
         names.extend(declared.map(|pair| pair[1].text.to_owned()));
     }
 
-    /// Whether this assertion, helper or library exists.
+    /// Whether this assertion, helper or library exists, and works.
     pub(super) fn has(&self, name: &str) -> bool {
-        self.helpers.contains(name)
+        let is_silent = self.fails_silently && name.starts_with("assert") && !self.has_cheatcode("assertNotEq");
+        self.helpers.contains(name) && !is_silent
     }
 
     pub(super) fn has_vm(&self) -> bool {

@@ -59,6 +59,12 @@ pub(super) fn is_public(harness: &Harness, call: CallId) -> bool {
     Definition::at(&harness.build.source(source).text, span).is("public")
 }
 
+/// Whether the project's files with the parent and its bases use `msg.sender`, which an external call of a test would change.
+pub(super) fn reads_sender(harness: &Harness) -> bool {
+    let bases = parent(harness).map(|it| bases(&harness.build, it)).unwrap_or_default();
+    bases.iter().map(|(id, _)| harness.build.source(*id)).any(|it| !it.foreign && it.text.contains("msg.sender"))
+}
+
 /// Expressions of type `address` for the parent and for the addresses in its visible state variables.
 pub(super) fn variables(
     build: &Build,

@@ -45,6 +45,7 @@ impl Observed<'_> {
         }
         let evidence = match self.sign {
             Sign::Evidence(evidence) => evidence,
+            Sign::Leaves(it) => return vec![Some(call.after.slot(call.at(it.account), it.slot))],
             Sign::Overwrite(Overwrite { account, slot, mask }) => {
                 let [before, after] = [call.before, call.after].map(|it| it.slot(call.at(account), slot) & mask);
                 return [before.is_zero(), before == after].map(|it| Some(U256::from(it))).into();

@@ -19,7 +19,7 @@ use crate::{
     finding::model::Finding,
     harness::Harness,
     input::{Sequence, SetupStep},
-    oracle::{Cause, Evidence, Expected, is_attack, is_stated},
+    oracle::{Cause, Evidence, Expected, Grounds, is_attack, is_stated},
     project::Project,
     world::users,
 };
@@ -226,6 +226,9 @@ impl<'a> Plan<'a> {
         };
         if let Some(blame) = &finding.witness.blame {
             return position >= blame.from;
+        }
+        if matches!(finding.witness.values, Grounds::Wraps(_)) && self.replay.steps[at].wraps {
+            return true;
         }
         let is_test = self.harness.calls.instance(call.call.target).address == self.harness.test_address();
         let is_attackers = steps.last().and_then(transaction).is_some_and(|last| last.sender == call.sender);

@@ -2,7 +2,7 @@
 
 use super::{error::RegressionError, sign::Sign};
 use crate::{
-    evm::{CallEvent, CallKind, CallTree, Instruments, Snapshot, Status, signatures::Signature},
+    evm::{CallEvent, CallKind, CallTree, FailureKind, Instruments, Snapshot, Status, signatures::Signature},
     finding::model::Finding,
     harness::Harness,
     input::{InstanceId, Sequence},
@@ -31,6 +31,8 @@ pub(super) struct ReplayedStep {
     pub(super) reads_sender: bool,
     /// Whether it reads `tx.origin`.
     pub(super) reads_origin: bool,
+    /// Whether unchecked arithmetic wraps around in it.
+    pub(super) wraps: bool,
     pub(super) signatures: Vec<Signature>,
     pub(super) created: Option<CreatedContract>,
 }
@@ -80,6 +82,7 @@ impl<'a> Replayed<'a> {
                 after: step.after.clone(),
                 reads_sender: runs(opcode::CALLER),
                 reads_origin: runs(opcode::ORIGIN),
+                wraps: observation.failures.iter().any(|it| matches!(it.kind, FailureKind::Wrap(_))),
                 succeeded: step.outcome.status == Status::Success,
                 signatures: step.executor.signatures().to_vec(),
                 created,
@@ -129,7 +132,7 @@ impl<'a> Replayed<'a> {
         let violation = &finding.violation;
         let oracle = oracle::find(violation.oracle).ok_or(RegressionError::Gone)?;
         let evidence = oracle.evidence(violation, &self.last).map(Sign::Evidence);
-        evidence.or_else(|why| Sign::in_slot(finding, &self.last).ok_or(RegressionError::NotVisible { why }))
+        evidence.or_else(|why| Sign::fallback(finding, &self.last).ok_or(RegressionError::NotVisible { why }))
     }
 }
 

@@ -1,9 +1,10 @@
-//! A [`Sign`] is how a test detects a bug: by its oracle's evidence, or else by the slot that a storage collision overwrites.
+//! A [`Sign`] is how a test detects a bug: by its oracle's evidence, or else by the slot that its witness names.
 
 use crate::{
+    compile::OperationKind,
     evm::FailureKind,
     finding::model::Finding,
-    oracle::{Cause, Evidence, Grounds, Replay, StoredWord},
+    oracle::{Arrival, Cause, Difference, Evidence, Expected, Grounds, OutOfOrder, Overwriting, Replay},
 };
 use alloy_primitives::{Address, U256, U512};
 use std::collections::BTreeSet;
@@ -14,6 +15,16 @@ pub(super) enum Sign {
     Evidence(Evidence),
     /// The call changes a variable that nothing reads.
     Overwrite(Overwrite),
+    /// The call leaves a wrong word in a contract, which a call may have created.
+    Leaves(Word),
+}
+
+/// A word in storage.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Word {
+    pub(super) account: Address,
+    pub(super) slot: U256,
+    pub(super) value: U256,
 }
 
 /// The place of an overwritten variable.
@@ -26,11 +37,34 @@ pub(super) struct Overwrite {
 }
 
 impl Sign {
-    /// The sign of a storage collision in the slot itself; `None` if the last call leaves none there.
-    pub(super) fn in_slot(finding: &Finding, replay: &Replay<'_>) -> Option<Self> {
-        let Grounds::Overwrites(overwriting) = &finding.witness.values else {
-            return of_proxy(finding, replay).map(Self::Overwrite);
+    /// The sign of a finding for which its oracle has no evidence, if there is one.
+    pub(super) fn fallback(finding: &Finding, replay: &Replay<'_>) -> Option<Self> {
+        // A fix that reverts leaves the old value.
+        let leaves = |account, slot| {
+            let value = replay.after.slot(account, slot);
+            (value != replay.before.slot(account, slot)).then_some(Self::Leaves(Word { account, slot, value }))
         };
+        match &finding.witness.values {
+            Grounds::OutOfOrder(found) => match **found {
+                OutOfOrder::Left { account, slot, .. } => leaves(account, slot),
+                OutOfOrder::Told { .. } => None,
+            },
+            Grounds::Overwrites(overwriting) => Self::in_slot(overwriting, replay),
+            Grounds::Wraps(difference) => {
+                let Difference { wrap, arrival, .. } = **difference;
+                let stored =
+                    if let Arrival::Stored { address, slot, .. } = arrival { leaves(address, slot) } else { None };
+                // No wider type holds this result, so a fix must reject the call.
+                let must_revert =
+                    matches!(wrap.kind, OperationKind::Add | OperationKind::Subtract) && wrap.ty.bits == 256;
+                stored.or(must_revert.then_some(Self::Evidence(Evidence::Broken(Expected::Revert))))
+            }
+            _ => of_proxy(finding, replay).map(Self::Overwrite),
+        }
+    }
+
+    /// The sign of a slot collision in the slot itself; `None` if the last call leaves none there.
+    fn in_slot(overwriting: &Overwriting, replay: &Replay<'_>) -> Option<Self> {
         let (account, slot) = (overwriting.write.account, overwriting.write.slot);
         let writes = replay.writes.iter().filter(|it| (it.address, it.slot) == (account, slot));
         match BTreeSet::from_iter(writes.map(|it| it.at)).len() {
@@ -39,10 +73,7 @@ impl Sign {
                 Some(Self::Overwrite(Overwrite { account, slot, mask: overwriting.variable.1.mask }))
             }
             // The call also sets the variable as intended, so it changes after a fix too.
-            _ => {
-                let (instance, word) = (replay.harness.calls.at(account)?, replay.after.slot(account, slot));
-                Some(Self::Evidence(Evidence::Stores(StoredWord { instance, slot, word })))
-            }
+            _ => Some(Self::Leaves(Word { account, slot, value: replay.after.slot(account, slot) })),
         }
     }
 

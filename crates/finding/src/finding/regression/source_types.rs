@@ -23,6 +23,8 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 /// The most statements that build the arguments of one call.
 const MAX_STATEMENTS: usize = 64;
+/// The longest `bytes` or `bytes32` expression that stays among several arguments.
+const MAX_LITERAL: usize = 64;
 /// Words that cannot name a variable, beside those of [`is_identifier`].
 const KEYWORDS: &str = "address after anonymous as assembly assert block bool break bytes case catch constant continue contract default \
     delete do else enum ether event external false final for function if import in indexed inline int interface internal is let \
@@ -120,7 +122,8 @@ impl<'a> SourceTypes<'a> {
         let is_word = plain.starts_with(char::is_alphabetic) && is_identifier(&plain);
         let is_free = is_word && !RESERVED.contains(&&*plain) && KEYWORDS.split_whitespace().all(|it| it != plain);
         let plain = if is_free { plain } else { format!("the_{plain}").to_lower_camel_case() };
-        let numbered = (2..).map(|number| format!("{plain}{number}"));
+        let separator = if plain.ends_with(|it: char| it.is_ascii_digit()) { "_" } else { "" };
+        let numbered = (2..).map(|number| format!("{plain}{separator}{number}"));
         let mut names = std::iter::once(plain.clone()).chain(numbered);
         let name = names.find(|name| !self.taken.contains(name)).unwrap_or_default();
         self.taken.insert(name.clone());
@@ -194,8 +197,14 @@ impl<'a> SourceTypes<'a> {
         }
     }
 
-    /// The receiver of a getter's call and its result, if the getter takes and returns only plain values.
-    pub(super) fn getter(&mut self, id: InstanceId, address: &str, signature: &str) -> Option<(String, Output)> {
+    /// The call of a getter and its result, if the getter takes and returns only plain values and contracts.
+    pub(super) fn getter(
+        &mut self,
+        id: InstanceId,
+        address: &str,
+        signature: &str,
+        arguments: &[String],
+    ) -> Option<(String, Output)> {
         self.attempt(|types| {
             let contract = types.receiver_type(id, address, signature)?;
             let function = contract.abi.functions().find(|it| it.signature() == signature)?;
@@ -205,9 +214,15 @@ impl<'a> SourceTypes<'a> {
             let [output] = &function.outputs[..] else { return None };
             let returned = output.internal_type.as_ref().and_then(InternalType::as_contract).map(ToOwned::to_owned);
             let is_view = matches!(function.state_mutability, StateMutability::View | StateMutability::Pure);
-            (is_view && overloads.count() == 1 && function.inputs.iter().all(is_plain)).then_some(())?;
+            (is_view && overloads.count() == 1).then_some(())?;
             (returned.is_some() || is_plain(output)).then_some(())?;
-            Some((types.cast(contract, address)?, Output { ty: output.ty.clone(), contract: returned }))
+            let argument = |(input, code): (&Param, &String)| match &input.internal_type {
+                Some(InternalType::Contract(ty)) => types.cast_to_declared(contract, ty, code),
+                _ => is_plain(input).then(|| code.clone()),
+            };
+            let arguments = function.inputs.iter().zip(arguments).map(argument).collect::<Option<Vec<_>>>()?;
+            let call = format!("{}.{}({})", types.cast(contract, address)?, function.name, arguments.join(", "));
+            Some((call, Output { ty: output.ty.clone(), contract: returned }))
         })
     }
 
@@ -323,6 +338,14 @@ impl<'a> SourceTypes<'a> {
         })
     }
 
+    /// Casts an `address` expression to the contract type that `owner` means by this name.
+    fn cast_to_declared(&mut self, owner: ContractType<'_>, ty: &str, address: &str) -> Option<String> {
+        let declarer = self.declarer(owner, ty)?;
+        let contract = self.harness.build.contracts_in(declarer).find(|it| it.name == ty)?;
+        self.import_type(owner, ty)?;
+        self.cast(ContractType { name: ty, abi: &contract.abi, source: Some(declarer) }, address)
+    }
+
     /// The nearest file in `owner`'s import graph that declares the first segment of a type name.
     fn declarer(&self, owner: ContractType<'_>, ty: &str) -> Option<SourceId> {
         let (build, name) = (&self.harness.build, top_name(ty));
@@ -359,7 +382,16 @@ impl<'a> SourceTypes<'a> {
         let argument = |(value, input): (&Value, &Param)| {
             let ty = source_type(input);
             if !matches!(value, Value::Tuple(_) | Value::Array(_) | Value::FixedArray(_)) {
-                return self.leaf(owner, value, (input, &ty), names);
+                let code = self.leaf(owner, value, (input, &ty), names)?;
+                // Beside other arguments, a signature or a hash would take a line for each.
+                let is_long = matches!(&*ty, "bytes" | "bytes32") && code.len() > MAX_LITERAL && inputs.len() > 2;
+                if !is_long || input.name.is_empty() {
+                    return Some(code);
+                }
+                let name = self.local(&input.name);
+                self.locals += 1;
+                self.statements.push(format!("{ty}{} {name} = {code}", if ty == "bytes" { " memory" } else { "" }));
+                return Some(name);
             }
             self.import_base(owner, input, &ty)?;
             if matches!(value, Value::Array(items) if items.is_empty()) {
@@ -441,12 +473,7 @@ impl<'a> SourceTypes<'a> {
         match (&input.internal_type, value) {
             (Some(InternalType::AddressPayable(_)), _) => Some(format!("payable({literal})")),
             _ if is_elementary(input, ty) => Some(literal),
-            (Some(InternalType::Contract(_)), _) => {
-                let declarer = self.declarer(owner, ty)?;
-                let contract = self.harness.build.contracts_in(declarer).find(|it| it.name == ty)?;
-                self.import_type(owner, ty)?;
-                self.cast(ContractType { name: ty, abi: &contract.abi, source: Some(declarer) }, &literal)
-            }
+            (Some(InternalType::Contract(_)), _) => self.cast_to_declared(owner, ty, &literal),
             (Some(InternalType::Enum { .. }), Value::Uint(number, _)) => {
                 let declared = &self.harness.build.source(self.declarer(owner, ty)?).ast.declarations.enums;
                 let member = declared.iter().find(|(name, _)| name == ty)?.1.get(usize::try_from(*number).ok()?)?;

@@ -57,6 +57,8 @@ pub(super) struct Writer<'a> {
     names: BTreeMap<InstanceId, String>,
     /// The deployments that are still to come, and whose addresses must be predicted until then.
     coming: Vec<Deployment>,
+    /// The instance that stands for each named contract that a call has created.
+    kinds: BTreeMap<Address, InstanceId>,
     /// Whether `setUp()` or a test function ran since the last direct call, and may have left a prank open.
     may_prank: bool,
     /// Whether a prank may set `tx.origin`. Handlers start pranks of their own, which that would prevent.
@@ -86,7 +88,7 @@ impl<'a> Writer<'a> {
         types: SourceTypes<'a>,
         attacker: Option<Address>,
     ) -> Self {
-        let (abi, variables, named, inherited, reachable, names, coming) = Default::default();
+        let (abi, variables, named, inherited, reachable, names, coming, kinds) = Default::default();
         let mut writer = Self {
             harness,
             project,
@@ -102,6 +104,7 @@ impl<'a> Writer<'a> {
             reachable,
             names,
             coming,
+            kinds,
             may_prank: true,
             may_set_origin: !inheriting::calls_handlers(harness, script.own()),
         };
@@ -159,6 +162,11 @@ impl<'a> Writer<'a> {
     pub(super) fn name(&self, address: Address) -> Option<String> {
         let name = self.inherited.get(&address).or_else(|| self.named.get(&address));
         name.cloned().or_else(|| address.is_zero().then(|| "address(0)".to_owned()))
+    }
+
+    /// The instance at an address, or the one that stands for the created contract there.
+    pub(super) fn instance_at(&self, address: Address) -> Option<InstanceId> {
+        self.harness.calls.at(address).or_else(|| self.kinds.get(&address).copied())
     }
 
     /// The expression for an address, or else its literal.

@@ -1,12 +1,16 @@
 //! The check of the [`Evidence`] that an oracle names: what a test records before the failing call, and asserts afterwards.
 
-use super::values::{Expr, bytes32, number, result_class, type_name};
+use super::{
+    slot_getter,
+    values::{Expr, bytes32, number, result_class, type_name},
+};
 use crate::{
     finding::regression::{
         abi::bare,
         error::RegressionError,
         model::{Check, Claim, Ending, Statement, simple},
         print::wrap::grouped,
+        sign::Word,
         write::Writer,
     },
     input::{InstanceId, print::amount},
@@ -80,11 +84,8 @@ pub(super) fn check(writer: &Writer<'_>, evidence: Evidence, replay: &Replay<'_>
             Claim::Compare(format!("vm.load({}, {slot})", instance(InstanceId::MAIN)?), "==", "bytes32(0)".into())
         }
         Evidence::Stores(stored) | Evidence::Keeps(stored) => {
-            let wrong =
-                explained("The value that the bug leaves in storage.", "bytes32", "wrong", bytes32(stored.word));
-            let slot = writer.local("slot");
-            after.push(simple!("bytes32 {slot} = {}", bytes32(stored.slot)));
-            Claim::Compare(format!("vm.load({}, {slot})", instance(stored.instance)?), "!=", wrong)
+            let account = writer.harness.calls.instance(stored.instance).address;
+            return leaves(writer, Word { account, slot: stored.slot, value: stored.word }, replay);
         }
         Evidence::Leaves(account, wei) => {
             after.push(Statement::comment("The balance that the bug leaves."));
@@ -130,6 +131,24 @@ pub(super) fn check(writer: &Writer<'_>, evidence: Evidence, replay: &Replay<'_>
     };
     after.push(Statement::Assert(claim));
     Ok(check)
+}
+
+/// The last call must not leave this word.
+pub(super) fn leaves(writer: &Writer<'_>, Word { account, slot, value }: Word, replay: &Replay<'_>) -> Result<Check> {
+    let mut after = vec![Statement::comment("The value that the bug leaves in storage.")];
+    let other = Some(replay.before.slot(account, slot)).filter(|it| *it != value).unwrap_or(!value);
+    if let Some(assertion) = slot_getter::assertion(writer, replay, (account, slot), "!=", [value, other]) {
+        after.extend(assertion);
+    } else {
+        let [wrong, at] = ["wrong", "slot"].map(|it| writer.local(it));
+        let word = format!("vm.load({}, {at})", writer.name(account).ok_or(UNKNOWN)?);
+        after.extend([
+            simple!("bytes32 {wrong} = {}", bytes32(value)),
+            simple!("bytes32 {at} = {}", bytes32(slot)),
+            Statement::Assert(Claim::Compare(word, "!=", wrong)),
+        ]);
+    }
+    Ok(Check { after, ..Check::default() })
 }
 
 /// The address of a getter's contract, the getter, and its argument.

@@ -1,6 +1,9 @@
 //! The check of a [`Law`].
 
-use super::values::{Expr, load, number, result_class, returned_type, type_name};
+use super::{
+    slot_getter,
+    values::{Expr, load, number, result_class, returned_type, type_name},
+};
 use crate::{
     experiment::{Law, Term},
     finding::regression::{
@@ -45,8 +48,20 @@ pub(super) fn check(writer: &Writer<'_>, law: &Law, replay: &Replay<'_>) -> Chec
                 .then_some(Class::Address);
             let class =
                 account.or(terms.class(left)).or(terms.class(right)).filter(|_| is_equal).unwrap_or(Class::Unsigned);
-            let [left, right] = [left, right].map(|side| bare(&terms.term(side, class).code));
-            after.push(Statement::Assert(Claim::Compare(left, if is_equal { "==" } else { "<=" }, right)));
+            let by_getter = match *law {
+                Law::Equal(Term::Stored(account, slot), Term::Number(word)) => slot_getter::assertion(
+                    writer,
+                    replay,
+                    (account, slot),
+                    "==",
+                    [word, replay.after.slot(account, slot)],
+                ),
+                _ => None,
+            };
+            after.extend(by_getter.unwrap_or_else(|| {
+                let [left, right] = [left, right].map(|side| bare(&terms.term(side, class).code));
+                vec![Statement::Assert(Claim::Compare(left, if is_equal { "==" } else { "<=" }, right))]
+            }));
             if holds_after_revert(law, replay) {
                 ending = Ending::Any;
             }

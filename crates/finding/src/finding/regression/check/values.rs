@@ -65,7 +65,7 @@ impl Writer<'_> {
 
     /// The functions of the contract at an address.
     pub(super) fn functions_at(&self, address: Address) -> impl Iterator<Item = &Function> {
-        let id = self.harness.calls.at(address);
+        let id = self.instance_at(address);
         let built_in = id.and_then(|id| self.harness.blueprint(id).built_in()).map(|(_, abi)| abi);
         let compiled = || Some(&self.harness.build.contract(self.harness.contract_of(id?)?).abi);
         built_in.or_else(compiled).into_iter().flat_map(|abi| abi.functions())
@@ -96,16 +96,15 @@ impl Writer<'_> {
                 _ => value.clone().to(class).code,
             }
         };
-        let arguments = Vec::from_iter(arguments.iter().zip(types.split(',')).map(argument)).join(", ");
-        let instance = address.and_then(|it| self.harness.calls.at(it));
-        let typed = instance.and_then(|id| self.types.borrow_mut().getter(id, callee, signature));
-        let typed = typed.and_then(|(receiver, output)| {
-            let call = format!("{receiver}.{name}({arguments})");
+        let arguments = Vec::from_iter(arguments.iter().zip(types.split(',')).map(argument));
+        let instance = address.and_then(|it| self.instance_at(it));
+        let typed = instance.and_then(|id| self.types.borrow_mut().getter(id, callee, signature, &arguments));
+        let typed = typed.and_then(|(call, output)| {
             Expr::of_type(if output.contract.is_some() { format!("address({call})") } else { call }, &output.ty)
         });
         typed.map(|it| it.to(class)).unwrap_or_else(|| {
             let interface = self.abi.borrow_mut().getter(name, types, &type_name(class));
-            Expr { code: format!("{interface}({callee}).{name}({arguments})"), class }
+            Expr { code: format!("{interface}({callee}).{name}({})", arguments.join(", ")), class }
         })
     }
 }

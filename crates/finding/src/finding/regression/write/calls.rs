@@ -11,9 +11,9 @@ use crate::{
         loops::Loop,
         regression::{
             inheriting,
-            model::{Check, Ending, Statement, Step, simple},
+            model::{Check, Ending, Statement, Step, code_of, simple, uses},
             replay::{CreatedContract, ReplayedStep},
-            script::transaction,
+            script::{mentions, transaction},
             source_types::abi_entry,
             write::pranks,
         },
@@ -84,8 +84,16 @@ impl Writer<'_> {
         check: impl FnOnce(&Self) -> Result<Check, E>,
     ) -> Result<Step, E> {
         self.inherit(&replayed.before);
+        let contracts = self.name_contracts(&replayed.before, |_| true);
         let check = check(self)?;
-        Ok(self.call(call, replayed, Role::Checked(&check), None))
+        let mut step = self.call(call, replayed, Role::Checked(&check), None);
+        for (name, declaration) in contracts.into_iter().rev() {
+            let code = [&step.prepare, &step.act, &step.then].map(|it| code_of(it)).join(";");
+            if uses(&code, &name) || step.prank.as_ref().is_some_and(|it| uses(it, &name)) {
+                step.prepare.splice(..0, declaration);
+            }
+        }
+        Ok(step)
     }
 
     fn call(&mut self, call: &Transaction, replayed: &ReplayedStep, role: Role<'_>, rounds: Option<Rounds>) -> Step {
@@ -105,7 +113,11 @@ impl Writer<'_> {
             self.predict(&mut step);
             return step;
         }
-        let call = &self.signed(call, replayed, &mut step);
+        // A variable of a loop's body would be out of scope afterwards.
+        let (harness, own) = (self.harness, SetupStep::Call(call.clone()));
+        let contracts = self.name_contracts(&replayed.before, |it| rounds.is_none() && mentions(harness, &own, it));
+        let mut opening = Vec::from_iter(contracts.into_iter().flat_map(|(_, declaration)| declaration));
+        let call = &self.signed(call, replayed, &mut opening);
         let locals = self.types.borrow().locals;
         self.attacker(call, role, &mut step);
         if !is_test && (changes_state || replayed.reads_sender || replayed.reads_origin) {
@@ -126,6 +138,7 @@ impl Writer<'_> {
             true => step.act = vec![Statement::Block(String::new(), [arguments, step.act].concat())],
             false => step.prepare = [arguments, step.prepare].concat(),
         }
+        step.prepare.splice(..0, opening);
         self.predict(&mut step);
         step.then.extend(self.name_main(replayed));
         step
@@ -145,14 +158,14 @@ impl Writer<'_> {
     }
 
     /// The call with finished signatures in place of their placeholders.
-    fn signed(&self, call: &Transaction, replayed: &ReplayedStep, step: &mut Step) -> Transaction {
+    fn signed(&self, call: &Transaction, replayed: &ReplayedStep, comments: &mut Vec<Statement>) -> Transaction {
         let (calls, mut data) = (&self.harness.calls, call.calldata(&self.harness.calls));
         let signers = Vec::from_iter(replayed.signatures.iter().map(|it| it.signer.name));
         if signers.is_empty() || calls.function(call.call).kind != FunctionKind::Function {
             return call.clone();
         }
         replayed.signatures.iter().for_each(|it| it.write(&mut data));
-        step.prepare.push(Statement::Comment(format!("Signed by {}.", signers.join(" and "))));
+        comments.push(Statement::Comment(format!("Signed by {}.", signers.join(" and "))));
         Transaction { arguments: decode(&calls.function(call.call).inputs, &data[4..]), ..call.clone() }
     }
 
@@ -218,6 +231,7 @@ impl Writer<'_> {
             _ => self.local(kind.map_or("created", |id| &self.harness.calls.instance(id).contract)),
         };
         let (ty, value) = self.with_types(|types, _| types.convert(kind, &value, contract.as_deref()));
+        self.kinds.extend(kind.map(|id| (created.address, id)));
         let variable = self.declare(created.address, &name, ty.as_deref());
         step.act.push(simple!("{variable} = {value}"));
     }
@@ -233,10 +247,12 @@ impl Writer<'_> {
         };
         let parent = inheriting::parent_id(self.harness);
         let arguments = || self.with_types(|types, names| types.inherited(parent?, call, names));
-        if let Some(arguments) =
-            (must_succeed && inheriting::is_public(self.harness, call.call)).then(arguments).flatten()
-        {
-            return Form::Internal(format!("{}({})", function.name, arguments.join(", ")));
+        let receiver = match inheriting::is_public(self.harness, call.call) {
+            true => Some(""),
+            false => (!is_pranked && !inheriting::reads_sender(self.harness)).then_some("this."),
+        };
+        if let Some((receiver, arguments)) = receiver.filter(|_| must_succeed).and_then(|it| Some((it, arguments()?))) {
+            return Form::Internal(format!("{receiver}{}({})", function.name, arguments.join(", ")));
         }
         let overloads = inheriting::parent(self.harness).and_then(|it| it.abi.function(&function.name));
         let data = match overloads.is_some_and(|it| it.len() == 1).then(arguments).flatten() {

@@ -7,7 +7,7 @@ use super::{
     endings::{Form, Role},
 };
 use crate::{
-    evm::TEST_ADDRESS,
+    evm::{Snapshot, TEST_ADDRESS},
     finding::regression::{
         abi::bare,
         inheriting,
@@ -65,10 +65,11 @@ impl Writer<'_> {
             let mut passed = script.own().iter().flat_map(|step| {
                 let (values, inputs): (&[Value], &[Parameter]) = match step {
                     SetupStep::Deploy(it) => (&it.arguments, &calls.instance(it.instance).interface.constructor.inputs),
-                    SetupStep::Call(it) if is_nameless => (&it.arguments, &calls.function(it.call).inputs),
-                    SetupStep::Call(_) => (&[], &[]),
+                    SetupStep::Call(it) => (&it.arguments, &calls.function(it.call).inputs),
                 };
-                values.iter().zip(inputs)
+                // A call's parameter of type `address` is mostly an account, such as `from`.
+                let is_telling = is_nameless || matches!(step, SetupStep::Deploy(_));
+                values.iter().zip(inputs).filter(move |(_, it)| is_telling || it.ty.is_contract())
             });
             let parameter = passed.find(|(value, it)| **value == Value::Address(instance.address) && it.name.len() > 2);
             match parameter {
@@ -254,13 +255,37 @@ impl Writer<'_> {
         let main = self.harness.calls.main().address;
         let name = self.names.get(&InstanceId::MAIN).filter(|_| self.name(main).is_none());
         let Some(name) = name.filter(|_| replayed.after.has_code(main)).cloned() else { return Vec::new() };
-        let known = self.named.keys().copied().filter(|it| replayed.after.has_code(*it));
-        let mut getters = inheriting::getters(self.harness, &replayed.after, known).into_iter();
-        let getter = getters.find(|(it, by)| *it == main && self.named.contains_key(&by.owner)).map(|(_, by)| by);
-        let value = self.locate(InstanceId::MAIN, getter.as_ref());
-        let ty = self.with_types(|types, _| types.as_instance(InstanceId::MAIN, "")).map(|(ty, _)| ty);
-        let variable = self.declare(main, &name, ty.as_deref());
-        let warning = "The factory does not return this address. Read it from the factory, or an edit may move it.";
+        self.name_created((InstanceId::MAIN, main), &name, &replayed.after)
+    }
+
+    /// Gives a variable to each wanted contract that an earlier step has created without returning it. Returns the name of each, with
+    /// its declaration.
+    pub(super) fn name_contracts(
+        &mut self,
+        state: &Snapshot,
+        is_wanted: impl Fn(Address) -> bool,
+    ) -> Vec<(String, Vec<Statement>)> {
+        let harness = self.harness;
+        let mut created = Vec::from_iter(state.created().filter(|it| self.name(*it).is_none() && is_wanted(*it)));
+        created.reverse();
+        let named = created.into_iter().filter_map(|address| {
+            let id = harness.calls.at(address).or_else(|| harness.kind_at(state, address))?;
+            let name = self.local(&harness.calls.instance(id).contract);
+            let declaration = self.name_created((id, address), &name, state);
+            Some((name, declaration))
+        });
+        named.collect()
+    }
+
+    fn name_created(&mut self, (id, address): (InstanceId, Address), name: &str, state: &Snapshot) -> Vec<Statement> {
+        let known = self.named.keys().chain(self.inherited.keys()).copied().filter(|it| state.has_code(*it));
+        let mut getters = inheriting::getters(self.harness, state, known).into_iter();
+        let getter = getters.find(|(it, by)| *it == address && self.name(by.owner).is_some()).map(|(_, by)| by);
+        let value = self.locate((id, address), getter.as_ref());
+        let ty = self.with_types(|types, _| types.as_instance(id, "")).map(|(ty, _)| ty);
+        self.kinds.insert(address, id);
+        let variable = self.declare(address, name, ty.as_deref());
+        let warning = "No call returns this address, and an edit may move it.";
         getter
             .is_none()
             .then(|| Statement::comment(warning))

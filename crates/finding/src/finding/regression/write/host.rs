@@ -43,7 +43,7 @@ impl Writer<'_> {
         let (mut code, mut statements) = (code.to_owned(), Vec::new());
         for Reachable { instance, name, declaration, getter } in self.reachable.iter().rev() {
             if uses(&code, name) {
-                let value = self.locate(*instance, getter.as_ref());
+                let value = self.locate((*instance, self.harness.calls.instance(*instance).address), getter.as_ref());
                 code += &format!(";{value}");
                 statements.insert(0, simple!("{declaration} = {value}"));
             }
@@ -52,8 +52,7 @@ impl Writer<'_> {
     }
 
     /// An instance by its getter or else its address, with its contract type if the test can name that.
-    pub(super) fn locate(&self, instance: InstanceId, getter: Option<&Getter>) -> String {
-        let address: Address = self.harness.calls.instance(instance).address;
+    pub(super) fn locate(&self, (instance, address): (InstanceId, Address), getter: Option<&Getter>) -> String {
         let (code, contract) = match getter {
             Some(Getter { owner, signature }) => self.read_address(*owner, signature),
             None => (address.to_string(), None),
@@ -63,10 +62,11 @@ impl Writer<'_> {
 
     /// The call of a getter, and the contract type that it returns in place of `address`.
     fn read_address(&self, owner: Address, signature: &str) -> (String, Option<String>) {
-        let (callee, name) = (self.address(owner), signature.split('(').next().unwrap_or_default());
-        let typed = self.harness.calls.at(owner).and_then(|id| self.types.borrow_mut().getter(id, &callee, signature));
+        let callee = self.address(owner);
+        let typed =
+            self.harness.calls.at(owner).and_then(|id| self.types.borrow_mut().getter(id, &callee, signature, &[]));
         match typed {
-            Some((receiver, output)) => (format!("{receiver}.{name}()"), output.contract),
+            Some((call, output)) => (call, output.contract),
             None => (format!("_addressFrom({callee}, \"{signature}\")"), None),
         }
     }

@@ -1,0 +1,152 @@
+//! What makes a test readable in real projects: getters in place of slots, variables in place of addresses, and assertions that work.
+
+use crate::{
+    support::{campaign::fuzz_contracts, forge::forge_test},
+    workplace::{FOUNDRY, SOLC, Workplace, address, deployed, step, write},
+};
+use bellwether::finding::{Finding, regression_path};
+
+fn place(source: &str, more: &[(&str, &str)]) -> Workplace {
+    Workplace::with(|root| {
+        write(&root.join("src/A.sol"), &format!("pragma solidity ^0.8.20;\n{source}"));
+        [FOUNDRY].iter().chain(more).for_each(|(name, text)| write(&root.join(name), text));
+    })
+}
+
+fn fix(place: &Workplace, bug: &str, fix: &str) {
+    let path = place.project.root.join("src/A.sol");
+    write(&path, &std::fs::read_to_string(&path).unwrap().replace(bug, fix));
+}
+
+#[track_caller]
+fn assert_has(place: &Workplace, finding: &Finding, parts: &[&str]) {
+    let text = std::fs::read_to_string(regression_path(finding, &place.project)).unwrap();
+    assert!(parts.iter().all(|part| text.contains(part)) && !text.contains("vm.load("), "{text}");
+}
+
+fn found(place: &Workplace, oracle: &str) -> Vec<Finding> {
+    let all = fuzz_contracts(&place.build, &place.project.config, 1, 3_000, &[]).findings;
+    let found = Vec::from_iter(all.iter().filter(|it| it.violation.oracle == oracle).map(|it| Finding::clone(it)));
+    assert!(!found.is_empty(), "{:?}", Vec::from_iter(all.iter().map(|it| &it.message)));
+    found
+}
+
+#[test]
+fn a_packed_variable_is_read_through_its_getter() {
+    let place = place(
+        "contract A { uint8 mode = 1; address private admin = msg.sender; uint256 fee;
+            function keeper() external view returns (address) { return admin; }
+            function setFee(uint256 n) external { require(msg.sender == admin); fee = n; }
+            function resign() external { /**/ admin = address(0); } }",
+        &[],
+    );
+    let findings = [place.finding("A", deployed([]), [step("alice", "resign()", [])])];
+    place.check(&findings, &[SOLC], &[], |_| fix(&place, "/**/", "require(msg.sender == admin);"));
+    assert_has(&place, &findings[0], &["a.keeper() == "]);
+}
+
+#[test]
+fn an_entry_is_read_through_its_getter_and_a_preparing_overflow_may_be_rejected() {
+    let place = place(
+        "interface Coin { function ping() external; }
+        contract A { mapping(Coin => mapping(address => uint256)) public held; uint256 public total;
+            function lend(Coin coin, uint256 n) external { unchecked { held[coin][msg.sender] -= n; } }
+            function burn(Coin coin) external { if (held[coin][msg.sender] > 0) { unchecked { total -= 1; } } } }",
+        &[],
+    );
+    let (bob, lend) = (address("bob"), || step("alice", "lend(address,uint256)", [&address("bob"), "1"]));
+    let findings = [
+        place.finding("A", deployed([]), [lend()]),
+        place.finding("A", deployed([]), [lend(), step("alice", "burn(address)", [&bob])]),
+    ];
+    place.check(&findings, &[SOLC], &[], |_| fix(&place, "unchecked", ""));
+    assert_has(&place, &findings[0], &["a.held(Coin(bob), alice) != type(uint256).max", "a.total() != "]);
+}
+
+#[test]
+fn a_sum_that_wraps_back_must_revert() {
+    let place = place(
+        "contract A { mapping(address => uint256) held;
+            function give(address to, uint256 n) external { unchecked { held[msg.sender] -= n; held[to] += n; } } }",
+        &[],
+    );
+    place.check(&found(&place, "overflow"), &[SOLC], &[], |_| fix(&place, "unchecked", ""));
+}
+
+#[test]
+fn a_contract_that_only_a_test_function_holds_gets_a_variable() {
+    let test = "pragma solidity ^0.8.20; import '../src/A.sol';
+        contract ATest { function setUp() public {} function test_open() external { new A('foo').add(1); } }";
+    let place = place(
+        "contract A { uint256 public total;
+            constructor(string memory key) {
+                require(sha256(bytes(key)) == 0x2c26b46b68ffc68ff99b453c1d30413413422d706483bfa0f98a5e886266e7ae); }
+            function add(uint8 n) external { total += n; }
+            function take(uint8 n) external { unchecked { total -= n; } } }",
+        &[("test/A.t.sol", test)],
+    );
+    let all =
+        crate::support::campaign::fuzz_with_errors(&place.build, &place.project.config, 1, 1_500, &["A"]).findings;
+    let finding = all.iter().find(|it| it.violation.oracle == "overflow").unwrap();
+    place.add(finding);
+    let run = || forge_test(&place.project.root, &[SOLC], &["--match-test", "_noOverflow"]);
+    assert_eq!(run().failed.len(), 1);
+    fix(&place, "unchecked", "");
+    assert_eq!(run().passed.len(), 1);
+    assert_has(&place, finding, &["A a = ", "a.total() != "]);
+}
+
+#[test]
+fn a_reentrancy_in_a_contract_from_a_factory() {
+    let ring = "(bool ok,) = msg.sender.call(\"\"); require(ok);";
+    let place = place(
+        &format!(
+            "contract Book {{ uint256 public last; mapping(address => uint256) visits;
+                function visit() external {{ uint256 number = last + 1; {ring} last = number; visits[msg.sender] += 1; }} }}
+            contract A {{ function open() external returns (Book) {{ return new Book(); }} }}"
+        ),
+        &[],
+    );
+    let findings = [place.first_found("A", 1, |it| it.violation.oracle == "reentrancy").unwrap()];
+    place.check(&findings, &[SOLC], &[], |_| {
+        fix(&place, &format!("{ring} last = number;"), &format!("last = number; {ring}"))
+    });
+    assert_has(&place, &findings[0], &["book.last() != "]);
+}
+
+#[test]
+fn a_long_literal_gets_a_variable() {
+    let place = place(
+        "contract A { function cash(uint256, uint256, bytes memory proof) external pure { assert(proof.length != 65); } }",
+        &[],
+    );
+    let proof = format!("0x{}", "ab".repeat(65));
+    let findings =
+        [place.finding("A", deployed([]), [step("alice", "cash(uint256,uint256,bytes)", ["1", "2", &proof])])];
+    place.check(&findings, &[SOLC], &[], |_| fix(&place, "assert(", "require("));
+    assert_has(&place, &findings[0], &["bytes memory proof =", "a.cash(1, 2, proof)"]);
+}
+
+#[test]
+fn the_assertions_of_a_ds_test_whose_failures_forge_ignores_are_not_used() {
+    let ds_test = "pragma solidity >=0.8.0; contract DSTest { bool public failed;
+        function assertTrue(bool condition, string memory) internal { if (!condition) failed = true; } }";
+    let test = "pragma solidity >=0.8.0; import 'ds-test/test.sol'; import './Vm.sol';
+        abstract contract Test is DSTest { Vm constant vm = Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D); }";
+    let place = place(
+        "contract A { function check(uint256 n) external pure { assert(n != 7); } }",
+        &[
+            ("remappings.txt", "ds-test/=lib/kit/ds-test/\nforge-std/=lib/forge-std/src/\n"),
+            ("lib/kit/ds-test/test.sol", ds_test),
+            (
+                "lib/forge-std/lib/ds-test/src/test.sol",
+                &ds_test.replace("bool public failed;", "bool public failed; // \"failed\""),
+            ),
+            ("lib/forge-std/src/Test.sol", test),
+            ("lib/forge-std/src/Vm.sol", "pragma solidity >=0.8.0; interface Vm { function prank(address) external; }"),
+        ],
+    );
+    let findings = [place.finding("A", deployed([]), [step("alice", "check(uint256)", ["7"])])];
+    place.check(&findings, &[SOLC], &[], |_| fix(&place, "assert(", "require("));
+    assert_has(&place, &findings[0], &[" is Test {", "require(code != 0x01"]);
+}
