@@ -117,10 +117,11 @@ impl Testing<'_> {
         let queue = Vec::from_iter(together.into_iter().map(|it| (it, 0)).chain(alone.iter().copied().zip(0..)));
         self.cx.each(Stage::Test, &queue, |ports, (index, watch)| {
             let mutant = self.mutants[*index];
-            let mut relevant =
-                baseline.controls.iter().filter(|it| it.visible.contains(&mutant.source.name)).peekable();
+            let file = &mutant.source.name;
+            let has_tests = suites.iter().any(|(_, visible)| visible.contains(file));
+            let has_cases = baseline.controls.iter().any(|it| it.visible.contains(file) && !it.suite.cases.is_empty());
             let outcome = match schema.selection(*index) {
-                _ if relevant.peek().is_some() && relevant.all(|it| it.suite.cases.is_empty()) => {
+                _ if has_tests && !has_cases => {
                     Some(Outcome::LeftOut("no test of its file passes without a mutant".to_owned()))
                 }
                 Some(selection) => Some(baseline.test_in_schema(ports, selection)),

@@ -1,7 +1,7 @@
 //! An [`Outcome`] is what became of one mutant, and [`Results`] are those of a run.
 
 use super::mutant::Mutant;
-use crate::diff::Distinction;
+use crate::{diff::Distinction, input::print::counted};
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -64,6 +64,32 @@ impl Outcome {
             Self::Invalid(_) => "does-not-compile",
             Self::LeftOut(_) => "left-out",
             Self::Ignored(_) => "ignored",
+        }
+    }
+
+    /// Why the mutant has it, in one line with code in backticks.
+    pub fn reason(&self) -> String {
+        match self {
+            Self::Pending => "the run ended before its turn; run again to resume".to_owned(),
+            Self::Killed { by, .. } => format!("{by} fails"),
+            Self::Survived { is_covered, search } => {
+                let tests = if *is_covered { "all tests pass" } else { "no passing test runs this code" };
+                match search {
+                    Search::NotRun => tests.to_owned(),
+                    Search::Impossible(why) => format!("{tests}, and it was not searched: {why}"),
+                    Search::Nothing(budget) => {
+                        format!(
+                            "{tests}, and a search of up to {} found no difference",
+                            counted(*budget, "transaction")
+                        )
+                    }
+                    Search::Found(Gap { function, original, mutated, .. }) => {
+                        format!("{tests}, but `{function}` then {mutated} where it now {original}")
+                    }
+                }
+            }
+            Self::Loops(test) => format!("{test} does not end with it"),
+            Self::Invalid(why) | Self::LeftOut(why) | Self::Ignored(why) => why.clone(),
         }
     }
 

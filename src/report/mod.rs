@@ -35,8 +35,6 @@ pub use count::{counted, rate};
 pub use coverage::{BranchCoverage, FileCoverage, FunctionCoverage};
 
 pub use known::Known;
-#[doc(hidden)]
-pub use mutation::{MutationOutput, mutant_reason};
 pub use problem::{Problem, ProblemKind};
 
 use crate::{
@@ -49,6 +47,7 @@ use crate::{
         verdict::{PARTLY_FUZZED, Skip, Verdict, is_blame, summary},
     },
     harness::HarnessKind,
+    mutate::{Results, WrittenTests},
     project::{FileRole, Products, Project},
 };
 use gaps::{Gaps, Unchecked};
@@ -140,6 +139,20 @@ pub struct DiffOutput<'a> {
     project: &'a str,
     base: &'a str,
     seed: u64,
+}
+
+/// The result of `bellwether mutate`.
+#[doc(hidden)]
+#[derive(Debug)]
+pub struct MutationOutput<'a> {
+    /// The outcomes.
+    pub results: &'a Results,
+    /// The tests that were written, if that was asked for.
+    pub tests: Option<&'a WrittenTests>,
+    /// The path of the project's root as the user gave it.
+    pub project: &'a str,
+    /// The seed of the run.
+    pub seed: u64,
 }
 
 impl Report {

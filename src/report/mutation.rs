@@ -1,12 +1,13 @@
 //! The output formats of mutation testing: text, SARIF, and Stryker's mutation-testing-report JSON.
 
 use super::{
+    MutationOutput,
     path::path,
     sarif::{SCHEMA, of_line},
 };
 use crate::{
     input::print::counted,
-    mutate::{Gap, Mutant, Outcome, Results, Search, WrittenTests},
+    mutate::{Mutant, Outcome},
 };
 use serde_json::{Map, Value, json};
 use std::{
@@ -16,42 +17,6 @@ use std::{
 
 /// The scores from which Stryker's viewers show green, and below which they show red: its defaults.
 const THRESHOLDS: [u32; 2] = [80, 60];
-
-/// The result of `bellwether mutate`.
-#[derive(Debug)]
-pub struct MutationOutput<'a> {
-    /// The outcomes.
-    pub results: &'a Results,
-    /// The tests that were written, if that was asked for.
-    pub tests: Option<&'a WrittenTests>,
-    /// The path of the project's root as the user gave it.
-    pub project: &'a str,
-    /// The seed of the run.
-    pub seed: u64,
-}
-
-/// Why a mutant has its outcome, in one line with code in backticks.
-pub fn mutant_reason(outcome: &Outcome) -> String {
-    match outcome {
-        Outcome::Pending => "the run ended before its turn; run again to resume".to_owned(),
-        Outcome::Killed { by, .. } => format!("{by} fails"),
-        Outcome::Survived { is_covered, search } => {
-            let tests = if *is_covered { "all tests pass" } else { "no test runs this code" };
-            match search {
-                Search::NotRun => tests.to_owned(),
-                Search::Impossible(why) => format!("{tests}, and it was not searched: {why}"),
-                Search::Nothing(budget) => {
-                    format!("{tests}, and a search of up to {} found no difference", counted(*budget, "transaction"))
-                }
-                Search::Found(Gap { function, original, mutated, .. }) => {
-                    format!("{tests}, but `{function}` then {mutated} where it now {original}")
-                }
-            }
-        }
-        Outcome::Loops(test) => format!("{test} does not end with it"),
-        Outcome::Invalid(why) | Outcome::LeftOut(why) | Outcome::Ignored(why) => why.clone(),
-    }
-}
 
 impl MutationOutput<'_> {
     /// The mutants that need attention, those with calls first.
@@ -72,7 +37,7 @@ impl MutationOutput<'_> {
             Ok(name) => format!("\n  new test: {name}"),
             Err(why) => format!("\n  no test written: {why}"),
         });
-        format!("{}{calls}{}", mutant_reason(outcome), test.unwrap_or_default())
+        format!("{}{calls}{}", outcome.reason(), test.unwrap_or_default())
     }
 
     /// What is left out of the score.
@@ -81,7 +46,7 @@ impl MutationOutput<'_> {
         let unscored =
             mutants.filter(|(_, it)| matches!(it, Outcome::Loops(_) | Outcome::Invalid(_) | Outcome::LeftOut(_)));
         let unscored = unscored.map(|(mutant, outcome)| {
-            format!("{}: {}: {} ({})", self.place(mutant), outcome.name(), mutant.description(), mutant_reason(outcome))
+            format!("{}: {}: {} ({})", self.place(mutant), outcome.name(), mutant.description(), outcome.reason())
         });
         unscored.chain(self.results.notes.iter().cloned()).collect()
     }

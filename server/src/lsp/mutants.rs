@@ -8,7 +8,7 @@ use bellwether::{
     compile::{Source, Span},
     finding::MUTANT,
     mutate::{Mutant, Outcome, Score},
-    report::{counted, mutant_reason},
+    report::counted,
 };
 use std::{collections::BTreeMap, path::Path};
 use tower_lsp_server::ls_types::{Diagnostic, DiagnosticSeverity, MessageType, NumberOrString, Range};
@@ -37,7 +37,7 @@ pub(super) fn missed<'a>(results: &'a Results, documents: &Documents, path: &Pat
 
 impl Missed<'_> {
     fn message(&self) -> String {
-        format!("If you {}, {}", self.mutant.description(), mutant_reason(self.outcome))
+        format!("If you {}, {}", self.mutant.description(), self.outcome.reason())
     }
 
     pub(super) fn diagnostic(&self) -> Diagnostic {

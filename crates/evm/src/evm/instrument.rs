@@ -124,6 +124,17 @@ pub(super) fn instrument_cheatcodes<const IS_INSTRUMENTED: bool>(
     set(opcode::BLOCKHASH, new(chosen_blockhash), new(host::blockhash), new(host::blockhash));
 }
 
+/// CALLDATALOAD, which also answers the sites of mutants.
+pub(super) fn switched_calldataload(at: At<'_>) -> InstructionExecResult {
+    if let Some(offset) = at.interpreter.stack.top()
+        && let Some(variant) = at.host.chain.switch.answer(*offset)
+    {
+        *offset = U256::from(variant);
+        return Ok(());
+    }
+    system::calldataload(at)
+}
+
 /// GASPRICE. Senders are not charged, so the price does not come from the transaction. It is at least the base fee (EIP-1559),
 /// except in tests, where forge sets the two independently.
 pub(super) fn gas_price(at: At<'_>) -> InstructionExecResult {

@@ -1,9 +1,7 @@
 //! A [`Switch`] selects one mutant in code that holds many. Such code asks for the variant of a site with a `CALLDATALOAD` far
 //! beyond the calldata. That is allowed in a `pure` function, is not seen by any cheatcode, and gives 0 on any other EVM.
 
-use super::hooks::Machine;
 use alloy_primitives::U256;
-use revm::interpreter::{InstructionContext, InstructionExecResult, instructions::system, interpreter::EthInterpreter};
 use std::collections::BTreeSet;
 
 /// The bits of a question's offset above the number of its site.
@@ -21,19 +19,12 @@ pub struct Switch {
 impl Switch {
     /// The offset at which site 0 asks. Site `n` asks at `n` more.
     pub const OFFSET: U256 = U256::from_limbs([0, MARK, 0, 0]);
-}
 
-/// CALLDATALOAD, which also answers the question of a site.
-pub(super) fn calldataload(at: InstructionContext<'_, Machine, EthInterpreter>) -> InstructionExecResult {
-    if let Some(offset) = at.interpreter.stack.top()
-        && let [site, MARK, 0, 0] = *offset.as_limbs()
-        && let Ok(site) = u32::try_from(site)
-    {
-        let switch = &mut at.host.chain.switch;
-        switch.reached.insert(site);
-        *offset =
-            U256::from(switch.selected.filter(|(selected, _)| *selected == site).map_or(0, |(_, variant)| variant));
-        return Ok(());
+    /// The variant of the site that asks at this offset; `None` for an ordinary read of calldata.
+    pub(super) fn answer(&mut self, offset: U256) -> Option<u32> {
+        let [site, MARK, 0, 0] = *offset.as_limbs() else { return None };
+        let site = u32::try_from(site).ok()?;
+        self.reached.insert(site);
+        Some(self.selected.filter(|(selected, _)| *selected == site).map_or(0, |(_, variant)| variant))
     }
-    system::calldataload(at)
 }

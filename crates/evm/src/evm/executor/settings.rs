@@ -53,7 +53,7 @@ impl Executor {
     #[doc(hidden)]
     pub fn switch(&mut self) -> &mut switch::Switch {
         self.evm.inner.instruction.instruction_table_mut()[usize::from(revm::bytecode::opcode::CALLDATALOAD)] =
-            revm::interpreter::Instruction::new(switch::calldataload);
+            revm::interpreter::Instruction::new(instrument::switched_calldataload);
         &mut self.evm.inner.ctx.chain.switch
     }
 
