@@ -7,6 +7,8 @@ use crate::{
 };
 use anyhow::{Context, Result, ensure};
 use bellwether::{
+    code::Programs,
+    compile::Build,
     finding::{Finding, GeneratedTest, TestFiles, host_path, regression_path},
     fuzz::Options,
     project::Project,
@@ -41,10 +43,12 @@ impl Subject {
     pub(crate) fn measure(&self, arguments: &Arguments) -> Result<Vec<Row>> {
         let (project, patched) = (self.copy.project(), self.apply(&["--numstat"])?);
         let files = Vec::from_iter(patched.lines().filter_map(|line| line.rsplit('\t').next()));
-        let mut seen = BTreeSet::from_iter(fuzz(&project, &files, arguments)?.iter().map(|it| bug(it)));
+        let original = campaign::build(&project);
+        let mut seen = BTreeSet::from_iter(fuzz(&project, &original, &files, arguments)?.iter().map(|it| bug(it)));
         self.apply(&[])?;
-        let mut findings = fuzz(&project, &files, arguments)?;
-        findings.retain(|it| seen.insert(bug(it)));
+        let mut findings = fuzz(&project, &campaign::build(&project), &files, arguments)?;
+        let programs = Arc::new(Programs::of(&original));
+        findings.retain(|it| !it.fails_on(&original, &programs, &project.config) && seen.insert(bug(it)));
 
         // Each test is measured as the only one. Forge then runs all at once.
         let (mut rows, mut styles) = (Vec::new(), Vec::new());
@@ -115,8 +119,7 @@ impl Subject {
 }
 
 /// The findings in the contracts that have code from these files.
-fn fuzz(project: &Project, files: &[&str], arguments: &Arguments) -> Result<Vec<Arc<Finding>>> {
-    let build = campaign::build(project);
+fn fuzz(project: &Project, build: &Arc<Build>, files: &[&str], arguments: &Arguments) -> Result<Vec<Arc<Finding>>> {
     ensure!(!build.has_errors(), "the project does not compile: {:?}", build.diagnostics);
     let contracts = build.contracts.iter().filter(|it| {
         let own = build.source(it.source);
@@ -126,8 +129,8 @@ fn fuzz(project: &Project, files: &[&str], arguments: &Arguments) -> Result<Vec<
     let contracts = Vec::from_iter(contracts.map(|it| format!("{}:{}", build.source(it.source).name, it.name)));
     ensure!(!contracts.is_empty(), "the patch changes no contract");
     let executions = Some(arguments.executions * contracts.len() as u64);
-    let options = Options { contracts, executions, ..campaign::options(&build, arguments.seed, 0) };
-    Ok(campaign::run(&build, &project.config, options).findings)
+    let options = Options { contracts, executions, ..campaign::options(build, arguments.seed, 0) };
+    Ok(campaign::run(build, &project.config, options).findings)
 }
 
 /// What identifies a bug, in any world and wherever a patch moves its code.
