@@ -183,9 +183,13 @@ impl Comparison<'_> {
                 }
                 ChangeKind::Events => {
                     let same = outcome.logs.iter().zip(&other.logs).take_while(|(own, other)| own == other).count();
-                    let logs = outcome.logs[same..].iter().map(|log| {
+                    let logs = outcome.logs.iter().enumerate().skip(same).map(|(at, log)| {
                         let known = signatures[side].log(&log.data, names);
-                        if known.starts_with("log(") { signatures[1].log(&log.data, names) } else { known }
+                        let text = if known.starts_with("log(") { signatures[1].log(&log.data, names) } else { known };
+                        match other.logs.get(at).is_some_and(|it| it.data == log.data && it.address != log.address) {
+                            true => format!("{text} in {}", account(self.harness, log.address)),
+                            false => text,
+                        }
                     });
                     let none = (outcome.logs.len() == same).then(|| "no such event".to_owned());
                     logs.chain(none).map(|log| format!("emits {log}")).collect()
@@ -277,10 +281,13 @@ pub(super) fn gains(harness: &Harness, own: &Ledger, other: &Ledger, sender: Add
     let lines = entries.into_iter().take(MAX_LINES).map(|(_, holder, asset)| {
         let change = own.change(asset, holder);
         let sign = if change.is_negative() { '-' } else { '+' };
+        // Two rounded amounts could look the same.
+        let units = Some(short(&magnitude(change).to_string())).filter(|it| !it.starts_with('≈'));
+        let units = units.unwrap_or_else(|| magnitude(change).to_string());
         let what = match asset {
             Asset::Ether => amount(magnitude(change)),
-            Asset::Erc20(token) | Asset::Erc721(token) => format!("{} {}", magnitude(change), account(harness, token)),
-            Asset::Erc1155(token, id) => format!("{} {} #{id}", magnitude(change), account(harness, token)),
+            Asset::Erc20(token) | Asset::Erc721(token) => format!("{units} {}", account(harness, token)),
+            Asset::Erc1155(token, id) => format!("{units} {} #{id}", account(harness, token)),
         };
         format!("{} {sign}{what}", account(harness, holder))
     });

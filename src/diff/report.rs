@@ -197,7 +197,10 @@ impl Diff {
         let mut changes: Vec<_> = changes.iter().filter(|(it, _)| !is_implied(it)).map(|(_, it)| it.clone()).collect();
         changes.sort_by_key(|change| {
             let is_direct = change.function.trim_start_matches("exposed_") == change.edit.function;
-            (change.kind > ChangeKind::AssetGain, !is_ordinary(&change.sequence.transactions), change.kind, !is_direct)
+            // A varied setup, such as an account in a token's place, seldom shows what the edit is about.
+            let is_varied = !change.harness.has_fixed_setup() && change.sequence.setup != change.harness.setup;
+            let is_contrived = is_varied || !is_ordinary(&change.sequence.transactions);
+            (change.kind > ChangeKind::AssetGain, is_contrived, change.kind, !is_direct)
         });
         let edits = (0..self.builds.edits.len()).map(|id| self.edit_report(id, &changes, tally)).collect();
         let BuildPair { baseline, build, .. } = &self.builds;

@@ -105,6 +105,23 @@ fn a_change_names_the_rule_that_it_breaks() {
 }
 
 #[test]
+fn a_change_in_the_planned_setup_leads_one_in_a_varied_setup() {
+    let source = "pragma solidity ^0.8.20; contract Quoter { bool isOpen; constructor(bool to) { isOpen = to; }
+        function quote(uint8 n) external view returns (uint) { require(isOpen); return uint(n) * 2; } }";
+    let (_, report) = diff_in("", source, &[("require(isOpen", "require(isOpen || n > 9"), ("* 2", "* 3")]);
+    assert_eq!(kinds(&report), ["hint quote return-data", "hint quote now-succeeds"]);
+}
+
+#[test]
+fn an_event_that_differs_only_in_its_emitter_names_that() {
+    let source = "pragma solidity ^0.8.20; contract Bell { event Rung(); function ring() external { emit Rung(); } }
+        contract Tower { Bell low = new Bell(); Bell high = new Bell(); function ring() external { low.ring(); } }";
+    let (_, report) = diff_in("", source, &[("low.ring()", "high.ring()")]);
+    let (before, after) = (&report.changes[0].before[0], &report.changes[0].after[0]);
+    assert!(before != after && [before, after].iter().all(|it| it.starts_with("emits Rung() in ")), "{before} {after}");
+}
+
+#[test]
 fn refactorings_show_no_difference() {
     for edits in [
         &[("cap = to", "most = to"), ("uint cap;", "uint most;")][..],
