@@ -30,9 +30,13 @@ impl Times {
 pub(crate) struct Timeline<'a>(pub(crate) &'a str);
 
 impl<'a> Timeline<'a> {
-    /// The first timeline in a log. It ends at the first finding, or earlier if the work after the build is done by then.
-    pub(crate) fn first(log: &'a str) -> Option<Self> {
-        log.split_once("timeline until=")?.1.lines().next().map(Self)
+    /// The first timeline of each save: the one after its build, which may be logged after the next save. It ends at the
+    /// first finding, or earlier if the work after the build is done by then.
+    pub(crate) fn of_saves(log: &'a str) -> impl Iterator<Item = Option<Self>> {
+        log.match_indices(": saved ").map(|(at, _)| {
+            let after_build = log[at..].split_once(": compiled project")?.1;
+            after_build.split_once("timeline until=")?.1.lines().next().map(Self)
+        })
     }
 
     pub(crate) fn time(&self, name: &str) -> Duration {

@@ -23,12 +23,13 @@ pub(crate) fn run(arguments: &Arguments, copy: &ProjectCopy, work: &Path, count:
     fs::write(work.join("server.log"), &log).unwrap();
 
     let (mut firsts, mut owns, mut ratios) = (Vec::new(), Vec::new(), Vec::new());
-    for ((edit, squiggle), part) in rows.iter().zip(log.split(": saved ").skip(1).step_by(2)) {
+    for ((edit, squiggle), timeline) in rows.iter().zip(Timeline::of_saves(&log).step_by(2)) {
         let label = format!("{} in {}:{}", edit.kind, edit.file, edit.function);
-        let Some((squiggle, timeline)) = squiggle.zip(Timeline::first(part)) else {
+        let Some(squiggle) = *squiggle else {
             print(format!("{label}: no squiggle"));
             continue;
         };
+        let timeline = timeline.expect("the server logs a timeline for each save");
         let own = squiggle.saturating_sub(timeline.time("solc"));
         print(format!("{label}: squiggle {squiggle:.2?}, own {own:.2?}\n    timeline until={}", timeline.0));
         firsts.push(if timeline.0.starts_with("finding") { timeline.time("own") } else { own }.as_secs_f64());
