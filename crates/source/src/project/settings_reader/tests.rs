@@ -185,9 +185,8 @@ fn every_setting_of_the_table_reaches_the_config() {
             SettingKind::Text | SettingKind::Path => json!("x"),
         };
         let (config, warnings) = json(json!({ setting.key: value }));
-        let diff = super::DiffSettings::from_json(&json!({ setting.key: value }));
-        let fork = super::ForkSettings::from_json(&json!({ setting.key: value }));
-        assert_ne!((config, diff, fork), Default::default(), "{} is accepted and then forgotten", setting.key);
+        let extra = UserSettings::from_json(&json!({ setting.key: value })).0.extra;
+        assert_ne!((config, extra), Default::default(), "{} is accepted and then forgotten", setting.key);
         assert_eq!(warnings, [] as [&str; 0], "{}", setting.key);
     }
 }
