@@ -120,6 +120,8 @@ impl FuzzedProject {
 
     fn replayed(&mut self, generation: u64, findings: Vec<Arc<Finding>>, measured: Measured, now: Instant) {
         if generation == self.generation {
+            // The list may have a finding whose own event is still on its way.
+            findings.iter().filter(|it| self.results.is_new(it)).for_each(|it| self.timeline.found(it));
             self.results_mut().replayed(findings);
             self.budget = FuzzingTime::of(self.results.compiled.as_deref().map_or(0, budget), now);
             (self.throughput, self.settles_at) = (None, now + SETTLING);
