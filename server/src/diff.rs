@@ -3,10 +3,9 @@
 use crate::{
     baseline::{self, Baseline, first_error, without_via_ir},
     deadline::Deadline,
-    fork_arguments::ForkArguments,
     output,
     roots::{given_file, project_name},
-    seed::random_seed,
+    search_arguments::SearchArguments,
     trust, user_file,
 };
 use anyhow::{Context, Result, bail};
@@ -27,7 +26,6 @@ use std::{
         atomic::{AtomicBool, Ordering},
         mpsc,
     },
-    thread::available_parallelism,
     time::Duration,
 };
 
@@ -64,20 +62,8 @@ pub(crate) struct Arguments {
     /// Also exit with 1 if something was not checked, such as an edit with an inconclusive result
     #[arg(long)]
     strict: bool,
-    /// Use this many threads [default: all cores]
-    #[arg(long, value_name = "N")]
-    workers: Option<usize>,
-    /// Make all random choices from this seed [default: random, printed]
-    #[arg(long, value_name = "N")]
-    seed: Option<u64>,
-    /// Compile with this compiler: an executable or a version
-    #[arg(long, value_name = "PATH|VERSION")]
-    solc: Option<String>,
-    /// Trust the project: allow its `solc` path, its `cache` setting and compilers inside it
-    #[arg(long)]
-    trust: bool,
     #[command(flatten)]
-    fork: ForkArguments,
+    search: SearchArguments,
     /// Write the result in this format
     #[arg(long, value_enum, default_value = "text")]
     format: Format,
@@ -93,23 +79,28 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     }
     let toolchain = Toolchain::waiting(Timeouts::default());
     let interrupted = crate::fuzz::on_interrupt(&toolchain)?;
-    let mut project = without_via_ir(&trust::open(&arguments.path, arguments.trust)?);
+    let mut project = without_via_ir(&trust::open(&arguments.path, arguments.search.trust)?);
     // Disable the oracles: the fuzzers only supply call sequences for the comparison.
     let oracles = OracleMeta::ids().map(|id| (id.to_owned(), Level::Off)).collect();
-    arguments.fork.configure(&mut project);
-    project.configure(Config { solc: arguments.solc.clone(), oracles, levels: Some(Vec::new()), ..Config::default() });
+    arguments.search.fork.configure(&mut project);
+    project.configure(Config {
+        solc: arguments.search.solc.clone(),
+        oracles,
+        levels: Some(Vec::new()),
+        ..Config::default()
+    });
     trust::print_warnings(&project);
     let configured = || project.diff_settings().base.clone();
     let base = arguments.base.clone().or_else(configured).unwrap_or_else(|| "HEAD".to_owned());
-    let commit = baseline::commit(&project, &base, arguments.trust)?;
-    let mut baseline = Baseline::of_commit(&project, &base, &commit, arguments.trust)?;
+    let commit = baseline::commit(&project, &base, arguments.search.trust)?;
+    let mut baseline = Baseline::of_commit(&project, &base, &commit, arguments.search.trust)?;
 
     let compiler =
-        || Compiler::sharing(&toolchain, &cache_folder(&project), &project.root, &project.root, arguments.trust);
+        || Compiler::sharing(&toolchain, &cache_folder(&project), &project.root, &project.root, arguments.search.trust);
     let file = given_file(&arguments.path, &project)?;
     let edited = baseline.edited(&project).chain(file.clone()).collect();
     let build = Arc::new(compiler().only(file.clone()).comparing(edited).build_linked(&project));
-    let (before, seed) = (baseline.build_for(&project, &build, compiler)?, arguments.seed.unwrap_or_else(random_seed));
+    let (before, seed) = (baseline.build_for(&project, &build, compiler)?, arguments.search.seed_or_random());
     let mut report = match &before {
         Some(before) => compare(arguments, &project, [before, &build], file.as_deref(), seed, &interrupted)?,
         None if build.failed.is_empty() => DiffReport::default(),
@@ -176,7 +167,7 @@ fn compare(
         contracts.retain(|contract| contract.rsplit_once(':').is_some_and(|(file, _)| files.contains(&file)));
     }
     let options = Options {
-        workers: arguments.workers.unwrap_or_else(|| available_parallelism().map_or(1, usize::from)),
+        workers: arguments.search.workers(),
         seed,
         executions: if contracts.is_empty() { Some(0) } else { arguments.executions },
         until_quiet: arguments.until_quiet.is_some(),

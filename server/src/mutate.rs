@@ -2,11 +2,10 @@
 
 use crate::{
     baseline::{self, first_error, without_via_ir},
-    fork_arguments::ForkArguments,
     fuzz::changed_since,
     output,
     roots::{given_file, project_name},
-    seed::random_seed,
+    search_arguments::SearchArguments,
     trust, user_file,
 };
 use anyhow::{Context, Result, bail};
@@ -23,7 +22,6 @@ use std::{
     path::PathBuf,
     process::ExitCode,
     sync::{Arc, Mutex, PoisonError, atomic::Ordering},
-    thread::available_parallelism,
     time::{Duration, Instant},
 };
 
@@ -70,20 +68,8 @@ pub(crate) struct Arguments {
     /// Neither use nor keep stored results
     #[arg(long)]
     fresh: bool,
-    /// Use this many threads [default: all cores]
-    #[arg(long, value_name = "N")]
-    workers: Option<usize>,
-    /// Make all random choices from this seed [default: random, printed]
-    #[arg(long, value_name = "N")]
-    seed: Option<u64>,
-    /// Compile with this compiler: an executable or a version
-    #[arg(long, value_name = "PATH|VERSION")]
-    solc: Option<String>,
-    /// Trust the project: allow its `solc` path, its `cache` setting and compilers inside it
-    #[arg(long)]
-    trust: bool,
     #[command(flatten)]
-    fork: ForkArguments,
+    search: SearchArguments,
     /// Write the result in this format
     #[arg(long, value_enum, default_value = "text")]
     format: Format,
@@ -111,14 +97,14 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     }
     let toolchain = Toolchain::waiting(Timeouts::default());
     let interrupted = crate::fuzz::on_interrupt(&toolchain)?;
-    let mut project = without_via_ir(&trust::open(&arguments.path, arguments.trust)?);
-    arguments.fork.configure(&mut project);
-    project.configure(Config { solc: arguments.solc.clone(), ..Config::default() });
+    let mut project = without_via_ir(&trust::open(&arguments.path, arguments.search.trust)?);
+    arguments.search.fork.configure(&mut project);
+    project.configure(Config { solc: arguments.search.solc.clone(), ..Config::default() });
     trust::print_warnings(&project);
     let options = Options {
-        workers: arguments.workers.unwrap_or_else(|| available_parallelism().map_or(1, usize::from)),
-        seed: arguments.seed.unwrap_or_else(random_seed),
-        is_seed_chosen: arguments.seed.is_some(),
+        workers: arguments.search.workers(),
+        seed: arguments.search.seed_or_random(),
+        is_seed_chosen: arguments.search.seed.is_some(),
         executions: arguments.executions,
         lines: lines(arguments, &project)?,
         ids: arguments.mutant.clone(),
@@ -127,7 +113,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
         background: false,
     };
     let compiler =
-        || Compiler::sharing(&toolchain, &cache_folder(&project), &project.root, &project.root, arguments.trust);
+        || Compiler::sharing(&toolchain, &cache_folder(&project), &project.root, &project.root, arguments.search.trust);
     let build = Arc::new(compiler().build_linked(&project));
     if interrupted.load(Ordering::SeqCst) {
         return Ok(ExitCode::from(130));
@@ -169,9 +155,9 @@ fn lines(arguments: &Arguments, project: &Project) -> Result<Option<Vec<Lines>>>
     let Some(revision) = &arguments.since else {
         return Ok(file.map(|file| vec![Lines { file, lines: 1..=usize::MAX }]));
     };
-    let commit = baseline::commit(project, revision, arguments.trust)?;
+    let commit = baseline::commit(project, revision, arguments.search.trust)?;
     let changed =
-        changed_since(&project.root, &commit, arguments.trust).with_context(|| format!("--since {revision}"))?;
+        changed_since(&project.root, &commit, arguments.search.trust).with_context(|| format!("--since {revision}"))?;
     let changed = changed.into_iter().filter(|(path, _)| file.as_ref().is_none_or(|file| file == path));
     Ok(Some(changed.map(|(file, lines)| Lines { file, lines }).collect()))
 }

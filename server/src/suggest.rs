@@ -3,10 +3,9 @@
 use crate::{
     baseline::first_error,
     deadline::Deadline,
-    fork_arguments::ForkArguments,
     output::{self, Format},
     roots::given_file,
-    seed::random_seed,
+    search_arguments::SearchArguments,
     trust,
 };
 use anyhow::{Context, Result, bail};
@@ -28,7 +27,6 @@ use std::{
         atomic::{AtomicBool, Ordering},
         mpsc,
     },
-    thread::available_parallelism,
     time::Duration,
 };
 
@@ -49,20 +47,8 @@ pub(crate) struct Arguments {
     /// Fuzz for about this many transactions instead
     #[arg(long, value_name = "N", conflicts_with = "seconds")]
     executions: Option<u64>,
-    /// Use this many threads [default: all cores]
-    #[arg(long, value_name = "N")]
-    workers: Option<usize>,
-    /// Make all random choices from this seed [default: random, printed]
-    #[arg(long, value_name = "N")]
-    seed: Option<u64>,
-    /// Compile with this compiler: an executable or a version
-    #[arg(long, value_name = "PATH|VERSION")]
-    solc: Option<String>,
-    /// Trust the project: allow its `solc` path, its `cache` setting and compilers inside it
-    #[arg(long)]
-    trust: bool,
     #[command(flatten)]
-    fork: ForkArguments,
+    search: SearchArguments,
     /// Write the result in this format
     #[arg(long, value_enum, default_value = "text")]
     format: Format,
@@ -72,7 +58,7 @@ pub(crate) struct Arguments {
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     let toolchain = Toolchain::waiting(Timeouts::default());
     let interrupted = crate::fuzz::on_interrupt(&toolchain)?;
-    let seed = arguments.seed.unwrap_or_else(random_seed);
+    let seed = arguments.search.seed_or_random();
     let found = find(arguments, &toolchain, seed, &interrupted);
     if interrupted.load(Ordering::SeqCst) {
         output::note("interrupted: candidates that were not fuzzed to the end are not suggested");
@@ -101,17 +87,22 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
 }
 
 fn find(arguments: &Arguments, toolchain: &Toolchain, seed: u64, interrupted: &Arc<AtomicBool>) -> Result<Suggestions> {
-    let mut project = trust::open(&arguments.path, arguments.trust)?;
-    arguments.fork.configure(&mut project);
+    let mut project = trust::open(&arguments.path, arguments.search.trust)?;
+    arguments.search.fork.configure(&mut project);
     // Only the corpus is needed. Annotations stay on, so that those already written are known.
     let level = |id| if id == "annotation" { Level::Error } else { Level::Off };
     let oracles = OracleMeta::ids().map(|id| (id.to_owned(), level(id))).collect();
-    project.configure(Config { solc: arguments.solc.clone(), oracles, levels: Some(Vec::new()), ..Config::default() });
+    project.configure(Config {
+        solc: arguments.search.solc.clone(),
+        oracles,
+        levels: Some(Vec::new()),
+        ..Config::default()
+    });
     trust::print_warnings(&project);
     let file = given_file(&arguments.path, &project)?;
     let files = file.clone().map_or_else(|| project.files_and_tests(), |file| vec![file]);
     let mut compiler =
-        Compiler::sharing(toolchain, &cache_folder(&project), &project.root, &project.root, arguments.trust);
+        Compiler::sharing(toolchain, &cache_folder(&project), &project.root, &project.root, arguments.search.trust);
     let build = Arc::new(compiler.build_overlaid(&project, files, &BTreeMap::new()));
 
     let products = project.config.products();
@@ -153,7 +144,7 @@ fn explore(
     interrupted: &Arc<AtomicBool>,
 ) -> Result<Campaign> {
     let options = Options {
-        workers: arguments.workers.unwrap_or_else(|| available_parallelism().map_or(1, usize::from)),
+        workers: arguments.search.workers(),
         seed,
         executions: arguments.executions,
         until_quiet: true,
