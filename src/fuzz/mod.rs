@@ -42,6 +42,7 @@ pub(crate) use fuzzer::dictionary_of;
 pub use options::{Lines, Options};
 pub use pool::Pool;
 pub use pool::fair_queue::Focus;
+pub(crate) use pool::yield_to_others;
 pub use progress::{Progress, TargetReport};
 pub use schedule::Configuration;
 pub use session::Session;

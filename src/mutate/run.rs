@@ -12,10 +12,9 @@ use super::{
 };
 use crate::{
     finding::{MUTANT, ignore_comments},
-    fuzz::Lines,
+    fuzz::{Lines, yield_to_others},
 };
 use std::sync::Mutex;
-use thread_priority::{ThreadPriority, set_current_thread_priority};
 
 /// Why no mutant can be tested.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -34,10 +33,8 @@ pub enum MutateError {
 ///
 /// If the project has no tests, or a wanted mutant does not exist.
 pub fn run(request: &Mutation<'_>) -> Result<Results, MutateError> {
-    if request.options.background
-        && let Err(error) = set_current_thread_priority(ThreadPriority::Min)
-    {
-        tracing::debug!(%error, "mutating at normal priority");
+    if request.options.background {
+        yield_to_others();
     }
     let contracts = suite_contracts(request.build);
     if contracts.is_empty() {

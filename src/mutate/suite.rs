@@ -29,6 +29,13 @@ pub(super) const MAX_BLOCKS: u64 = 1 << 27;
 /// A test gets no more inputs once they have taken this many basic blocks.
 const BLOCKS_PER_TEST: u64 = 1 << 26;
 
+/// A generator of calls with the fuzzer's dictionary.
+pub(super) fn generator_of(harness: &Harness) -> Generator {
+    let mut generator = Generator::new(harness.calls.clone(), harness.senders(), World::senders());
+    generator.dictionary = dictionary_of(harness);
+    generator
+}
+
 /// Calls that pass after the setup: a test with one input, or a sequence with the invariants after each call.
 pub(super) struct Case {
     /// `None` for a sequence.
@@ -81,8 +88,7 @@ impl Suite {
                 return suite;
             }
         };
-        let mut generator = Generator::new(harness.calls.clone(), harness.senders(), World::senders());
-        generator.dictionary = dictionary_of(&harness);
+        let generator = generator_of(&harness);
         let mut recorder = Recorder { suite, runner, start, generator, rng: ChaCha8Rng::seed_from_u64(seed) };
         let mut properties = harness.calls.rules().properties.clone();
         properties.retain(|it| is_wanted(&harness.calls.function(it.call).name));

@@ -7,18 +7,18 @@ use super::{
     mutant::Mutant,
     outcome::{Gap, Outcome, Search},
     schema::Texts,
+    suite::generator_of,
 };
 use crate::{
     code::{Line, Lines},
     compile::{Build, Contract, ContractId, SourceId, wrapped_file},
     diff::{Distinction, Starts, distinguish},
     evm::Status,
-    fuzz::{self, Campaign, Event, Explored, dictionary_of},
+    fuzz::{self, Campaign, Event, Explored},
     harness::{Checkpoints, HarnessKind},
     input::Generator,
     oracle::OracleMeta,
     project::{Config, Level},
-    world::World,
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -65,9 +65,7 @@ pub(super) fn search(cx: &Context<'_>, survivors: &[(&Mutant, bool)], record: &(
         return;
     }
     let corpora = Vec::from_iter(explored.into_iter().zip(reach).map(|(explored, (_, reach))| {
-        let harness = &explored.harness;
-        let mut generator = Generator::new(harness.calls.clone(), harness.senders(), World::senders());
-        generator.dictionary = dictionary_of(harness);
+        let generator = generator_of(&explored.harness);
         Corpus { explored, generator, reach }
     }));
     let found = Mutex::new(BTreeMap::<_, Vec<_>>::new());

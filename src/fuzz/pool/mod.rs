@@ -15,3 +15,4 @@ mod waiting;
 mod worker;
 
 pub use model::Pool;
+pub(crate) use worker::yield_to_others;

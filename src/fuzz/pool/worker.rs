@@ -108,9 +108,9 @@ impl Executors {
 }
 
 /// Gives this thread the lowest priority, so that an editor, a build or a game goes first.
-fn yield_to_others() {
+pub(crate) fn yield_to_others() {
     if let Err(error) = thread_priority::set_current_thread_priority(thread_priority::ThreadPriority::Min) {
-        tracing::debug!(%error, "fuzzing at normal priority");
+        tracing::debug!(%error, "the thread keeps its normal priority");
     }
 }
 
