@@ -12,6 +12,7 @@ use super::{
     shadow::Shadow,
     signatures::{ECRECOVER, Signatures},
 };
+use crate::fork::{missing_precompile, reads};
 use alloy_primitives::{Address, Bytes};
 use revm::{
     context::{Evm, FrameStack, JournalTr},
@@ -81,6 +82,19 @@ impl Observed {
             let result = InterpreterResult::new(InstructionResult::Return, signer.into_word().into(), gas);
             FrameResult::Call(CallOutcome::new(result, call.return_memory_offset.clone()))
         })
+    }
+
+    /// Voids a transaction that calls a precompile which only the forked chain has.
+    fn check_precompile(&self, input: &FrameInput) {
+        if let Some(block) = self.inner.ctx.journaled_state.database.forked_block()
+            && let FrameInput::Call(call) = input
+            && let Some(missing) =
+                missing_precompile(block.chain_id, call.bytecode_address, call.known_bytecode.1.original_byte_slice())
+            && !call.input.is_empty()
+            && !self.inner.precompiles.contains(&call.bytecode_address)
+        {
+            reads::record_miss(missing);
+        }
     }
 
     /// Records that the running frame called an unsupported cheatcode.
@@ -211,6 +225,9 @@ impl EvmTr for Observed {
         let cheats = self.inner.ctx.chain.cheats.is_some();
         let answer = if cheats { self.open(&mut init) } else { None };
         let answer = answer.or_else(|| self.recover(&init.frame_input));
+        if answer.is_none() {
+            self.check_precompile(&init.frame_input);
+        }
         // Substitute the code only after a prank has set the deployer.
         if let (FrameInput::Create(create), Some(substitute)) = (&mut init.frame_input, &self.substitute) {
             substitute(create.init_code()).apply(create);

@@ -13,7 +13,7 @@ use reqwest::Url;
 use std::{collections::BTreeMap, path::PathBuf, sync::Arc};
 
 /// The chain ids that development nodes report, whichever chain they fork.
-const DEV_CHAINS: [u64; 2] = [DEV_CHAIN, 1_337];
+pub(super) const DEV_CHAINS: [u64; 2] = [DEV_CHAIN, 1_337];
 
 /// The fork on which a configuration starts its tests.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -93,11 +93,8 @@ impl ForkAccess {
         let file = self.root.join(&url.0);
         let is_local = ["localhost:", "127.0.0.1:"].iter().any(|host| url.0.starts_with(host));
         match Url::parse(&if is_local { format!("http://{}", url.0) } else { url.0 }) {
-            Ok(url) if matches!(url.scheme(), "http" | "https") => {
+            Ok(url) if matches!(url.scheme(), "http" | "https" | "ws" | "wss") => {
                 Ok(Source::of_node(url, auth, self.limits, &self.cache, self.forge_cache.as_deref()))
-            }
-            Ok(url) if matches!(url.scheme(), "ws" | "wss") => {
-                Err(Missing::because("WebSocket nodes are not supported; use the node's HTTP URL"))
             }
             _ if file.is_file() => Source::of_file(&file, self.chain_id),
             _ => {
@@ -105,7 +102,7 @@ impl ForkAccess {
                 let is_alias = self.endpoints.contains_key(name) || name.parse::<NamedChain>().is_ok();
                 let subject = if is_alias { format!("the fork `{name}`") } else { "the fork".to_owned() };
                 Err(Missing::because(format!(
-                    "{subject} has neither an HTTP URL nor an existing state file; correct it, or add it to `[rpc_endpoints]`"
+                    "{subject} has neither a URL nor an existing state file; correct it, or add it to `[rpc_endpoints]`"
                 )))
             }
         }

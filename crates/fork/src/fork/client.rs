@@ -1,16 +1,14 @@
 //! A [`Client`] sends one thread's requests to a node, and retries those that fail for a passing reason.
 
 use super::{
-    endpoint::{Secret, is_loopback},
+    endpoint::Secret,
     failure::Failure,
+    http::{Http, Reply},
     throttle::Throttle,
+    websocket::WebSocket,
 };
 use alloy_json_rpc::{Id, Request, Response, ResponsePayload};
-use reqwest::{
-    Url,
-    header::{AUTHORIZATION, CONTENT_TYPE, HeaderMap, RETRY_AFTER},
-    redirect::Policy,
-};
+use reqwest::Url;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use std::time::{Duration, Instant};
@@ -19,15 +17,15 @@ use std::time::{Duration, Instant};
 const FIRST_BACK_OFF: Duration = Duration::from_millis(250);
 /// `Retry-After` is honoured for this long even beyond the timeout, since providers count requests by the minute.
 const MAX_RETRY_AFTER: Duration = Duration::from_secs(65);
-const MAX_REDIRECTS: usize = 5;
-/// Firewalls reject a request without one.
-const USER_AGENT: &str = concat!("bellwether/", env!("CARGO_PKG_VERSION"));
 
 pub(super) struct Client<'a> {
-    http: reqwest::Client,
-    url: Url,
-    runtime: tokio::runtime::Runtime,
+    transport: Transport,
     throttle: &'a Throttle,
+}
+
+enum Transport {
+    Http(Http),
+    WebSocket(WebSocket),
 }
 
 /// A failed attempt.
@@ -46,30 +44,23 @@ impl<'a> Client<'a> {
     pub(super) fn new(url: &Url, auth: Option<&Secret>, throttle: &'a Throttle) -> Option<Self> {
         // Another thread may have installed the provider already.
         let _ = rustls::crypto::ring::default_provider().install_default();
-        let headers = HeaderMap::from_iter(auth.and_then(|auth| Some((AUTHORIZATION, auth.0.parse().ok()?))));
-        let redirects = Policy::custom(|attempt| match attempt.previous() {
-            all @ [.., last] if all.len() <= MAX_REDIRECTS && may_follow(last, attempt.url()) => attempt.follow(),
-            _ => attempt.stop(),
-        });
-        let http = reqwest::Client::builder().default_headers(headers).user_agent(USER_AGENT);
-        let http = http.redirect(redirects).referer(false);
-        let http = if is_loopback(url) { http.no_proxy() } else { http }.build().ok()?;
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().ok()?;
-        Some(Self { http, url: url.clone(), runtime, throttle })
+        let transport = match url.scheme() {
+            "ws" | "wss" => Transport::WebSocket(WebSocket::new(url, auth)),
+            _ => Transport::Http(Http::new(url, auth)?),
+        };
+        Some(Self { transport, throttle })
     }
 
     /// Sends a request. The pauses between its retries add up to at most the timeout, unless the node asks for more.
     pub(super) fn call<T: DeserializeOwned>(&self, method: &'static str, params: &Value) -> Result<T, Failure> {
         // The transport logs the URL.
         let _silent = tracing::subscriber::set_default(tracing::subscriber::NoSubscriber::new());
-        let body = serde_json::to_vec(&Request::new(method, Id::Number(1), params)).map_err(|_| Failure::Invalid)?;
+        let body = serde_json::to_string(&Request::new(method, Id::Number(1), params)).map_err(|_| Failure::Invalid)?;
         let timeout = self.throttle.lock().limits.timeout;
         let (mut retries, mut pause, mut paused) = (0, Duration::ZERO, Duration::ZERO);
         loop {
             std::thread::sleep(self.throttle.reserve(Instant::now() + pause)?.duration_since(Instant::now()));
-            let request = async { tokio::time::timeout(timeout, self.send(body.clone())).await };
-            let answer = self.runtime.block_on(request).map_err(|_| Failure::Slow(timeout.as_secs()))?;
-            let Rejection { failure, retry_after } = match answer {
+            let Rejection { failure, retry_after } = match self.send(&body, timeout) {
                 Ok(value) => return decode(&value),
                 Err(rejection) => rejection,
             };
@@ -82,28 +73,20 @@ impl<'a> Client<'a> {
         }
     }
 
-    async fn send(&self, body: Vec<u8>) -> Result<Value, Rejection> {
-        let request = self.http.post(self.url.clone()).header(CONTENT_TYPE, "application/json").body(body);
-        let response = request.send().await.map_err(|_| Failure::Down)?;
-        let status = response.status();
-        let seconds = response.headers().get(RETRY_AFTER).and_then(|it| it.to_str().ok()?.trim().parse().ok());
-        let body = response.bytes().await.map_err(|_| Failure::Down)?;
+    fn send(&self, body: &str, timeout: Duration) -> Result<Value, Rejection> {
+        let Reply { status, retry_after, body } = match &self.transport {
+            Transport::Http(http) => http.send(body, timeout)?,
+            Transport::WebSocket(socket) => socket.send(body, timeout)?,
+        };
         let error = match serde_json::from_slice::<Response>(&body).map(|it| it.payload) {
-            Ok(ResponsePayload::Success(result)) if status.is_success() => {
+            Ok(ResponsePayload::Success(result)) if (200..300).contains(&status) => {
                 return serde_json::from_str(result.get()).map_err(|_| Failure::Invalid.into());
             }
             Ok(ResponsePayload::Failure(error)) => Some(error),
             _ => None,
         };
-        let failure = Failure::of(status.as_u16(), error.as_ref());
-        Err(Rejection { failure, retry_after: seconds.map(Duration::from_secs) })
+        Err(Rejection { failure: Failure::of(status, error.as_ref()), retry_after })
     }
-}
-
-/// Whether a redirect stays with the node, which alone may see the URL's key.
-fn may_follow(from: &Url, to: &Url) -> bool {
-    let is_upgrade = from.host() == to.host() && to.scheme() == "https" && to.port().is_none();
-    from.origin() == to.origin() || is_upgrade
 }
 
 pub(super) fn decode<T: DeserializeOwned>(value: &Value) -> Result<T, Failure> {

@@ -5,6 +5,9 @@ use alloy_primitives::{hex, keccak256};
 use reqwest::Url;
 use std::{collections::BTreeMap, fmt, net::IpAddr};
 
+/// Firewalls reject a request without one.
+pub(super) const USER_AGENT: &str = concat!("bellwether/", env!("CARGO_PKG_VERSION"));
+
 /// A string that may contain an API key. `Debug` prints only its hash.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Secret(pub String);

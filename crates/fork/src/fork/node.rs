@@ -112,6 +112,11 @@ impl Node {
         self.lock().failures.values().max_by_key(|(at, _)| *at).map(|(_, failure)| self.explain(*failure))
     }
 
+    /// Whether it has said that it no longer has the state of a block.
+    pub(super) fn has_pruned(&self, number: u64) -> bool {
+        self.lock().failures.get(&Some(number.to_string())).is_some_and(|(_, failure)| *failure == Failure::Pruned)
+    }
+
     pub(super) fn explain(&self, failure: Failure) -> Missing {
         Missing::because(format!("the node {} {failure}", self.name()))
     }

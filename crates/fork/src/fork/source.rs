@@ -122,7 +122,7 @@ impl Source {
     pub fn block(&self, number: Option<u64>, likely_chain: Option<u64>) -> Result<Arc<RemoteBlock>, Missing> {
         let number = match (number, &self.replies) {
             (Some(number), _) => number,
-            (None, Some(replies)) => replies.number("eth_blockNumber")?,
+            (None, Some(replies)) => replies.latest()?,
             (None, None) => self.first_block(),
         };
         if let Some(known) = lock(&self.blocks).get(&number) {
@@ -251,3 +251,6 @@ impl PartialEq for Source {
         std::ptr::eq(self, other)
     }
 }
+
+#[cfg(test)]
+mod tests;

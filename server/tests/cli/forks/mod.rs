@@ -1,5 +1,7 @@
 //! Fork tests, against a real anvil and compared with the real forge.
 
+#![cfg(unix)]
+
 mod node;
 mod workspace;
 
@@ -347,4 +349,29 @@ fn the_behaviour_diff_runs_on_the_fork() {
     node.fail(STORAGE, Fault::Error("missing trie node"), usize::MAX);
     let run = workspace.run("diff --trust --strict --workers 1 --seed 1 --executions 1000");
     assert!(run.code != 0 && run.text.contains("archive node") && run.text.contains("Not checked"), "{}", run.text);
+}
+
+#[test]
+fn a_websocket_node_serves_like_an_http_one() {
+    let node = Node::start();
+    let workspace = with_tests(&node, READERS);
+    workspace.write(".env", &format!("NODE_URL=ws://{}/?key={KEY}", node.address()));
+    workspace.fuzz("--trust").assert_all("passed", "block 2");
+}
+
+#[test]
+fn a_precompile_of_another_chain_is_not_run_unless_it_is_mocked() {
+    let node = Node::start();
+    // Arbitrum's nodes return this code for their precompiles.
+    let source = "contract ATest {
+        function setUp() public { vm.createSelectFork('mainnet', 2); vm.etch(address(0x64), hex'fe'); }
+        function test_calls() public view { (bool ok,) = address(0x64).staticcall(hex'a3b1b31d'); require(ok); }
+        function test_mocks() public { vm.mockCall(address(0x64), bytes(''), abi.encode(1)); test_calls(); }
+    }";
+    let run = with_tests(&node, source).fuzz("--trust");
+    assert!(
+        run.verdicts().values().eq(["not-run", "passed"]) && run.text.contains("0x64, a precompile"),
+        "{}",
+        run.text
+    );
 }

@@ -105,11 +105,15 @@ impl Node {
         node
     }
 
+    /// anvil's own host and port.
+    pub(super) fn address(&self) -> String {
+        self.relay.lock().unwrap().upstream.clone().unwrap()
+    }
+
     /// Stops anvil, and returns its state file. The relay keeps its port, and hangs up from now on.
     pub(super) fn stop(&mut self) -> PathBuf {
         self.relay.lock().unwrap().upstream = None;
-        rustix::process::kill_process(rustix::process::Pid::from_child(&self.anvil), rustix::process::Signal::TERM)
-            .unwrap();
+        assert!(Command::new("sh").args(["-c", &format!("kill {}", self.anvil.id())]).status().unwrap().success());
         self.anvil.wait().unwrap();
         self.folder.path().join("state.json")
     }

@@ -1,7 +1,7 @@
 //! The client against a scripted server on loopback.
 
 use super::*;
-use crate::fork::throttle::Limits;
+use crate::fork::{http::may_follow, throttle::Limits};
 use serde_json::json;
 use std::{
     io::{BufRead, BufReader, Read, Write},
