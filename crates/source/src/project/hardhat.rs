@@ -3,6 +3,7 @@
 //! defaults.
 
 mod compilers;
+mod forking;
 pub(super) mod keys;
 
 use std::{
@@ -14,7 +15,6 @@ use super::{
     boundary::Boundary,
     document::{DocumentNode, Value},
     environment::Environment,
-    fork_settings::ForkConfig,
     javascript::{self, COMPUTED, Exported, UnknownKey},
     model::{Layout, Project},
     node,
@@ -29,8 +29,16 @@ use compilers::Compilers;
 /// Loads a Hardhat project from its configuration file. Unreadable settings become warnings.
 pub(super) fn load(root: &Path, file: &Path, boundary: &Boundary, environment: &Environment) -> Project {
     let mut project = Project { layout: Layout::Hardhat, ..Project::empty(root) };
-    let Exported { document, unknown, mut problems, sources } =
+    let Exported { document, mut unknown, mut problems, sources } =
         javascript::read(file, boundary, environment, &keys::is_read);
+    if forking::tests_of(&document).is_some_and(|it| it.get("forking").is_some()) {
+        let (fork, still_unknown) = forking::read(|variables| {
+            let exported = javascript::read_with(file, boundary, (environment, variables), &keys::is_read);
+            (exported.document, exported.unknown)
+        });
+        unknown.retain(|it| !forking::is_fork_key(it) || still_unknown.iter().any(|other| other.key == it.key));
+        project.fork_config = fork;
+    }
     problems.extend(unknown.iter().map(|key| (Some(key.line), describe(key))));
     if !matches!(document.value, Value::Table(_) | Value::Nothing | Value::Other(COMPUTED)) {
         problems
@@ -51,8 +59,7 @@ pub(super) fn load(root: &Path, file: &Path, boundary: &Boundary, environment: &
         let tables = compilers.all().chain([solidity]).filter(|it| matches!(it.value, Value::Table(_)));
         checked.extend(tables.map(|table| table.clone().nested("solidity")));
     }
-    if let Some(tests) = document.at("test.solidity") {
-        let tests = tests.at("profiles.default").unwrap_or(tests);
+    if let Some(tests) = forking::tests_of(&document) {
         configure_tests(&mut project, tests);
         checked.push(tests.clone().nested("test.solidity"));
     }
@@ -110,8 +117,6 @@ fn configure_tests(project: &mut Project, tests: &DocumentNode) {
     };
     project.tools.chain = test_chain::read(by_foundry_key);
     project.tools.chain.origin = tests.get("txOrigin").and_then(DocumentNode::address);
-    project.fork_config = ForkConfig::read(tests.at("forking.url"), tests.at("forking.blockNumber"));
-    tests.at("forking.rpcEndpoints").into_iter().for_each(|table| project.fork_config.add_endpoints(table));
     project.test_config = TestConfig::default().with_values(by_foundry_key);
     project.config.seed = tests.at("fuzz.seed").and_then(DocumentNode::uint).map(|seed| seed.as_limbs()[0]);
     if let Some(host) = &mut project.host {

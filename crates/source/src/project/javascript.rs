@@ -25,6 +25,7 @@ pub(super) use export::{COMPUTED, UnknownKey};
 use oxc_allocator::Allocator;
 pub(super) use sources::SourceMap;
 use std::path::Path;
+pub(super) use variables::Variables;
 
 /// The evaluator's stack, enough for its deepest recursion in an unoptimised build. Only used pages take memory.
 const STACK_BYTES: usize = 32 << 20;
@@ -45,6 +46,16 @@ pub(super) fn read(
     file: &Path,
     boundary: &Boundary,
     environment: &Environment,
+    is_wanted: &dyn Fn(&[&str]) -> bool,
+) -> Exported {
+    read_with(file, boundary, (environment, Variables::Hidden), is_wanted)
+}
+
+/// Like [`read`], with a choice of what `process.env` holds.
+pub(super) fn read_with(
+    file: &Path,
+    boundary: &Boundary,
+    environment: (&Environment, Variables),
     is_wanted: &dyn Fn(&[&str]) -> bool,
 ) -> Exported {
     stacker::grow(STACK_BYTES, || {

@@ -215,6 +215,31 @@ fn a_configuration_variable_is_read_when_the_fork_needs_it() {
 }
 
 #[test]
+fn a_fork_names_the_variables_of_its_urls_and_never_holds_their_values() {
+    let url = |forking: &str| {
+        let config =
+            format!("import 'dotenv/config';\nexport default {{ test: {{ solidity: {{ forking: {forking} }} }} }}");
+        let tree = Tree::new(&format!("//- .env\nSET=https://a.test/key\n//- hardhat.config.ts\n{config}"));
+        let project = tree.load("");
+        assert!(tree.show_warnings(&project).is_empty(), "{forking}: {:?}", project.warnings);
+        let fork = project.fork_config;
+        fork.url.or(fork.endpoints.get("base").map(|it| it.url.clone())).map(|it| it.0)
+    };
+    for (forking, expected) in [
+        ("{ url: process.env.SET }", Some("${SET}")),
+        ("{ url: process.env.UNSET }", Some("${UNSET}")),
+        ("{ url: process.env.UNSET ?? '', blockNumber: 2n }", Some("${UNSET}")),
+        ("{ url: process.env.UNSET || process.env.SET }", Some("${SET}")),
+        ("{ url: process.env.UNSET || 'https://b.test' }", Some("https://b.test")),
+        ("{ rpcEndpoints: { base: `https://b.test/${process.env.UNSET}` } }", Some("https://b.test/${UNSET}")),
+        ("process.env.SET ? { url: process.env.SET } : undefined", Some("${SET}")),
+        ("process.env.UNSET ? { url: process.env.UNSET } : undefined", None),
+    ] {
+        assert_eq!(url(forking).as_deref(), expected, "{forking}");
+    }
+}
+
+#[test]
 fn a_spread_that_cannot_be_read_is_a_warning_with_its_line() {
     let warned = |config: &str| with(config).1.warnings.iter().map(|it| it.line.unwrap()).collect::<Vec<_>>();
     let settings =

@@ -5,6 +5,7 @@ use super::{
     heap::{PROCESS_ENV, Property, RESOLVED_CONFIG},
     sources,
     value::{Value, not_evaluated},
+    variables::placeholder,
 };
 use crate::project::paths::{clean, resolve};
 use serde_json::Value as Json;
@@ -80,9 +81,9 @@ impl Evaluator<'_> {
         let paths = || arguments.iter().map(|it| if let Value::Text(text) = it { Some(&**text) } else { None });
         Some(match (name, arguments) {
             // The variable is read when a fork needs it, as in `foundry.toml`.
-            ("configVariable", [Value::Text(name)]) => Value::text(&format!("${{{name}}}")),
+            ("configVariable", [Value::Text(name)]) => Value::text(&placeholder(name)),
             ("configVariable", [Value::Text(name), Value::Text(format)]) => {
-                Value::text(&format.replace("{variable}", &format!("${{{name}}}")))
+                Value::text(&format.replace("{variable}", &placeholder(name)))
             }
             ("Boolean", [value, ..]) => Value::Boolean(value.is_truthy()),
             ("String", [value, ..]) => Value::Text(value.to_text()?),

@@ -7,6 +7,7 @@ use super::{
     heap::{Closure, Object, Yargs},
     sources::SourceMap,
     value::{Cause, ObjectId, Value, not_evaluated},
+    variables::Variables,
 };
 use crate::project::{boundary::Boundary, environment::Environment};
 use oxc_allocator::Allocator;
@@ -28,6 +29,7 @@ pub(super) struct Evaluator<'a> {
     pub(super) root: &'a Path,
     pub(super) boundary: &'a Boundary,
     pub(super) environment: &'a Environment,
+    pub(super) variables: Variables,
     pub(super) sources: SourceMap,
     /// The `module` object of each file that was loaded, or why there is none.
     pub(super) modules: BTreeMap<PathBuf, Value>,
@@ -79,13 +81,14 @@ impl<'a> Evaluator<'a> {
         allocator: &'a Allocator,
         root: &'a Path,
         boundary: &'a Boundary,
-        environment: &'a Environment,
+        (environment, variables): (&'a Environment, Variables),
     ) -> Self {
         let mut evaluator = Self {
             allocator,
             root,
             boundary,
             environment,
+            variables,
             sources: SourceMap::default(),
             modules: BTreeMap::new(),
             // `process.env`

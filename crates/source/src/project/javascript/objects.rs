@@ -4,6 +4,7 @@ use super::{
     evaluator::Evaluator,
     heap::{Object, PROCESS_ENV, Property, RESOLVED_CONFIG},
     value::{Cause, ObjectId, Value},
+    variables::{Variables, placeholder},
 };
 use std::{collections::BTreeSet, rc::Rc};
 
@@ -60,6 +61,9 @@ impl Evaluator<'_> {
                         self.cause(&unknown.cause.reason).assume(unknown.assumed.clone())
                     }
                     (Some(value), _) => value.clone(),
+                    (None, _) if *id == PROCESS_ENV && self.variables == Variables::AllNamed => {
+                        Value::text(&placeholder(name))
+                    }
                     (None, Some(cause)) => cause.assume(length.or(Some(Value::Undefined))),
                     (None, None) => length.unwrap_or(Value::Undefined),
                 }

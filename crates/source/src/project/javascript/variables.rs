@@ -7,6 +7,22 @@ use crate::project::evm::parse_evm_version;
 /// The digits of the greatest number of optimizer runs, 2^32 - 1.
 const MAX_DIGITS: usize = 10;
 
+/// What `process.env` gives for a variable that is no compiler setting.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(in crate::project) enum Variables {
+    /// An unknown value.
+    Hidden,
+    /// The text `${NAME}`, which a fork expands when it needs it.
+    Named,
+    /// The same, also for a variable that is not set.
+    AllNamed,
+}
+
+/// A variable as Foundry's configuration names it.
+pub(super) fn placeholder(name: &str) -> String {
+    format!("${{{name}}}")
+}
+
 impl Evaluator<'_> {
     /// Adds the variables of the process and of a `.env` text that are not set yet.
     pub(super) fn add_variables(&mut self, dotenv: String) {
@@ -18,7 +34,12 @@ impl Evaluator<'_> {
             if self.objects[PROCESS_ENV].get(&name).is_none() {
                 let reason =
                     format!("the value of the environment variable `{name}` is not read, as it could be a secret");
-                let value = if is_setting(&text) { Value::text(&text) } else { self.cause(&reason).assume(None) };
+                let value = match self.variables {
+                    Variables::AllNamed if text.is_empty() => Value::text(&placeholder(&name)),
+                    _ if is_setting(&text) => Value::text(&text),
+                    Variables::Hidden => self.cause(&reason).assume(None),
+                    Variables::Named | Variables::AllNamed => Value::text(&placeholder(&name)),
+                };
                 self.write(PROCESS_ENV, name.into(), value, self.line);
             }
         }
