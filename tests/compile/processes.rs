@@ -199,6 +199,13 @@ fn stopping_the_toolchain_kills_hung_compilers() {
     });
     let build = scripted.build();
     assert_eq!(build.failed.len(), 1);
+    assert!(
+        build
+            .diagnostics
+            .iter()
+            .map(|it| &it.message)
+            .eq(["the run was interrupted while solc was compiling; run again"])
+    );
     wait_until_gone(stop.join().unwrap());
     wait_until_gone(scripted.process("parent"));
 }

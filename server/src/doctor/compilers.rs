@@ -68,7 +68,7 @@ fn of_compiler(needed: &NeededCompiler, on_path: Option<&[u32]>, programs: &Prog
 
 /// Checks Node and npm, which are needed for compilers from npm.
 fn of_node(is_needed: bool, programs: &Programs, checks: &mut Vec<Check>) {
-    let remedy = "install Node 20 or newer, with npm: compilers that svm does not have are fetched and run with them";
+    let remedy = "install Node 20 or newer, with npm: they fetch and run solc where no native executable is available";
     for name in ["node", "npm"] {
         let check = match programs.version(name) {
             Some(Ok(version)) => {

@@ -138,9 +138,9 @@ fn each_problem_is_reported_with_a_remedy() {
         ✗ solc: for src/B.sol: no release from 0.4.11 on meets =0.8.28 and =0.8.29
           → widen one of the pragmas, or `solc` in the settings
         ! node: is not on PATH
-          → install Node 20 or newer, with npm: compilers that svm does not have are fetched and run with them
+          → install Node 20 or newer, with npm: they fetch and run solc where no native executable is available
         ! npm: is not on PATH
-          → install Node 20 or newer, with npm: compilers that svm does not have are fetched and run with them
+          → install Node 20 or newer, with npm: they fetch and run solc where no native executable is available
         ✓ cache: $ROOT/home/.cache/bellwether, 0 KiB
         ! on PATH: there is no `bellwether`, which editors start
           → put this executable on PATH, or name it in the editor's settings (VS Code: `bellwether.server.path`)
@@ -194,4 +194,24 @@ fn completions_are_generated_for_each_shell() {
 fn bash(folder: &Path, script: &str) -> Output {
     let arguments = ["--norc", "-c", script, env!("CARGO_BIN_EXE_bellwether")];
     Command::new("bash").args(arguments).current_dir(folder).output().unwrap()
+}
+
+#[test]
+fn a_foundry_project_gets_the_compiler_that_forge_would_choose() {
+    let chosen = |config: &str, installed: &[&str], pragmas: &[&str]| {
+        let machine = Machine::new(&[(config, "")]);
+        installed.iter().for_each(|it| machine.program(&format!("home/.svm/{it}/solc-{it}"), ""));
+        for (at, pragma) in pragmas.iter().enumerate() {
+            let folder = if config == "foundry.toml" { "src" } else { "contracts" };
+            machine.write(&format!("project/{folder}/A{at}.sol"), &format!("pragma solidity {pragma};"));
+        }
+        let said = machine.said(&machine.doctor(&[]));
+        let versions = said.lines().filter_map(|line| line.split_once(" for ")?.0.rsplit(' ').next());
+        Vec::from_iter(versions.filter(|it| it.starts_with("0."))).join(" ")
+    };
+    assert_eq!(chosen("foundry.toml", &["0.7.6", "0.8.21", "0.8.28"], &["^0.8.20"]), "0.8.28");
+    assert_eq!(chosen("foundry.toml", &["0.8.19"], &["^0.8.20"]), "0.8.37");
+    assert_eq!(chosen("foundry.toml", &["0.8.28"], &["^0.8.20", "0.8.24"]), "0.8.24");
+    assert_eq!(chosen("foundry.toml", &["0.8.28"], &["^0.8.20", "^0.7.0"]), "0.7.6 0.8.28");
+    assert_eq!(chosen("hardhat.config.js", &["0.8.28"], &["^0.8.20"]), "0.8.37");
 }

@@ -14,7 +14,7 @@ use super::{
     toolchain::NoCompiler,
     versions,
 };
-use crate::project::{FileRole, InlineConfig, ProfileId, Project, SolcChoice};
+use crate::project::{FileRole, InlineConfig, Layout, ProfileId, Project, SolcChoice};
 use semver::{Version, VersionReq};
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap, HashSet, VecDeque},
@@ -202,7 +202,7 @@ pub(super) fn units(
             Some(SolcChoice::Requirement(_)) | None => {
                 let mut requirements = requirements.clone();
                 requirements.extend(choice.and_then(SolcChoice::requirement).cloned().map(Pragma::from));
-                let hints = hints.get_or_insert_with(|| project.compiler_hints());
+                let hints = hints.get_or_insert_with(|| versions::preferred(project));
                 versions::candidates(&requirements, hints, published).into()
             }
         });
@@ -219,8 +219,24 @@ pub(super) fn units(
         })
     };
     let mut units: Vec<_> = names.into_iter().filter_map(unit).collect();
+    // forge compiles all files with one release if it can.
+    if let Some(hints) = hints.filter(|_| project.layout == Layout::Foundry && choice.is_none()) {
+        let usable = known.iter().filter(|(_, candidates)| !candidates.is_empty());
+        let all = Vec::from_iter(usable.flat_map(|(requirements, _)| requirements).cloned());
+        if let Some(common) = versions::candidates(&all, &hints, published).first() {
+            units.iter_mut().filter(|unit| !unit.candidates.is_empty()).for_each(|unit| unit.prefer(common));
+        }
+    }
     follow_tests(graph, &mut units);
     units
+}
+
+impl PendingFile {
+    /// Tries a release first.
+    fn prefer(&mut self, version: &Version) {
+        self.candidates.retain(|it| it != version);
+        self.candidates.push_front(version.clone());
+    }
 }
 
 pub(super) fn plain(version: &Version) -> Version {
@@ -239,7 +255,7 @@ fn follow_tests(graph: &Graph, units: &mut [PendingFile]) {
         for unit in units.iter_mut().filter(|unit| graph.depends_on(id, unit.id) || graph.depends_on(unit.id, id)) {
             let is_newer = unit.candidates.front().is_some_and(|own| own.minor == version.minor && *own > version);
             if is_newer && unit.requirements.iter().all(|requirement| requirement.matches(&version)) {
-                unit.candidates.push_front(version.clone());
+                unit.prefer(&version);
                 open.push((unit.id, version.clone()));
             }
         }

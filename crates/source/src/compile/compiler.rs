@@ -330,7 +330,7 @@ impl Compiler {
                         }
                         (Some(errors), _) => compilation.reasons.does_not_compile(unit.id, errors.errors),
                         (None, Unavailable::Missing(error)) => {
-                            compilation.reasons.no_compiler(unit.id, error.to_string());
+                            compilation.reasons.no_compiler(unit.id, self.toolchain.explain(&error));
                         }
                     }
                     compilation.failed.insert(name);
@@ -370,7 +370,7 @@ impl Compiler {
             compilation.uncached.extend(Uncached::all(project, &solc, profile, how, outcome.uncached));
             if let Some(error) = outcome.unanswered {
                 self.toolchain.forget(&solc);
-                compilation.reasons.no_answer(error.to_string());
+                compilation.reasons.no_answer(self.toolchain.explain(&error));
             }
         }
         again

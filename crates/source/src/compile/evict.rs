@@ -10,8 +10,9 @@ use std::{
 /// The maximum depth of a cache file below a project's folder, as in `archive/1/Vault-3f2a9c01d4e5/corpus/`.
 const MAX_FOLDER_DEPTH: usize = 4;
 
-/// The file in which the language server keeps the behaviour that the user accepted.
+/// The files with the behaviour that the user accepted, and with the results of mutation testing.
 const ACCEPTED: &str = "accepted-1.json";
+const MUTANTS: &str = "mutants-1.json";
 
 /// Files unused for this long are removed. A heuristic.
 const MAX_AGE: Duration = Duration::from_secs(30 * 24 * 60 * 60);
@@ -59,7 +60,7 @@ pub(super) fn remove_projects(projects: &Path, own: &Path, now: SystemTime) {
             forms.for_each(|form| found.search(form, MAX_FOLDER_DEPTH - 2));
             found.folders.push(folder.join(part));
         }
-        found.files.extend(Some(folder.join(ACCEPTED)).filter(|file| file.is_file()));
+        found.files.extend([ACCEPTED, MUTANTS].map(|name| folder.join(name)).into_iter().filter(|file| file.is_file()));
         found.folders.push(folder);
         if found.files.iter().chain(&found.folders).filter(|path| path.exists()).all(is_old) {
             found.remove();
@@ -150,6 +151,7 @@ mod tests {
             ("old-111111111111", &compiled),
             ("old-111111111111", &entry),
             ("old-111111111111", ACCEPTED),
+            ("old-111111111111", MUTANTS),
             ("old-111111111111", "build/2/.tmpHalf"),
             ("used-222222222222", &compiled),
             ("used-222222222222", &entry),

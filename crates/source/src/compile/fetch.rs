@@ -13,7 +13,7 @@ use std::{
     collections::{BTreeMap, BTreeSet},
     fmt,
     path::{Path, PathBuf},
-    sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError, mpsc},
+    sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError},
     time::{Duration, Instant},
 };
 
@@ -21,7 +21,7 @@ use std::{
 const NPM_LIMITS: [&str; 2] = ["--fetch-retries=1", "--fetch-timeout=30000"];
 
 /// The timeout for each request for the release list. Heuristic.
-const LIST_LIMIT: Duration = Duration::from_secs(5);
+pub(super) const LIST_LIMIT: Duration = Duration::from_secs(5);
 
 /// Called when a compiler was fetched, or could not be.
 pub(super) type FetchListener = Box<dyn Fn() + Send + Sync>;
@@ -139,54 +139,6 @@ impl Drop for FetchGuard {
     }
 }
 
-/// The reason why svm fetched nothing.
-#[derive(Debug)]
-pub(super) struct SvmFailure {
-    /// Whether svm's server was unreachable, so that other versions would fail too.
-    pub(super) is_unreachable: bool,
-    pub(super) words: String,
-}
-
-/// Fetches a native compiler.
-pub(super) fn by_svm(version: &Version, limit: Duration) -> Result<(), SvmFailure> {
-    let wanted = version.clone();
-    ask_svm(limit, move || svm::blocking_install(&wanted).map(drop))
-}
-
-/// The releases that svm's server lists for this platform.
-pub(super) fn releases_by_svm() -> Option<Vec<Version>> {
-    ask_svm(LIST_LIMIT, svm::blocking_all_versions).ok()
-}
-
-/// Runs svm on its own thread, since it panics on unexpected responses and has a ten-minute timeout.
-fn ask_svm<T: Send + 'static>(
-    limit: Duration,
-    ask: impl FnOnce() -> Result<T, svm::SvmError> + Send + 'static,
-) -> Result<T, SvmFailure> {
-    let (send, receive) = mpsc::channel();
-    let run = move || {
-        choose_tls_provider();
-        send.send(ask().map_err(|error| SvmFailure {
-            is_unreachable: matches!(error, svm::SvmError::ReqwestError(_) | svm::SvmError::UnsuccessfulResponse(..)),
-            words: error.to_string().lines().next().unwrap_or("failed").to_owned(),
-        }))
-    };
-    let failure = |is_unreachable, words| Err(SvmFailure { is_unreachable, words });
-    if let Err(error) = std::thread::Builder::new().name("svm".to_owned()).spawn(run) {
-        return failure(false, error.to_string());
-    }
-    match receive.recv_timeout(limit) {
-        Ok(answer) => answer,
-        Err(mpsc::RecvTimeoutError::Timeout) => failure(true, format!("no answer within {} s", limit.as_secs_f32())),
-        Err(mpsc::RecvTimeoutError::Disconnected) => failure(false, "svm panicked".to_owned()),
-    }
-}
-
-fn choose_tls_provider() {
-    // Another thread may have installed the provider already.
-    let _ = rustls::crypto::ring::default_provider().install_default();
-}
-
 /// The settings for installing compilers with npm.
 pub(super) struct Npm {
     pub(super) processes: Processes,
@@ -231,8 +183,7 @@ impl Npm {
             RunError::Hung => format!("npm did not end within {} s", self.limits.fetch.as_secs_f32()),
         })?;
         if !output.status.success() {
-            let stderr = String::from_utf8_lossy(&output.stderr);
-            return Err(stderr.lines().next_back().unwrap_or("npm failed without a message").trim().to_owned());
+            return Err(cause(&String::from_utf8_lossy(&output.stderr)).to_owned());
         }
         let staged = staging.keep();
         if std::fs::rename(&staged, self.folder.join(version.to_string())).is_err() {
@@ -242,6 +193,13 @@ impl Npm {
         let installed = package_folder(&self.folder, version).is_dir();
         installed.then_some(()).ok_or_else(|| "the package holds no compiler".to_owned())
     }
+}
+
+/// The line of npm's error that gives its cause. The first lines hold only codes, and the last ones advice and the path of the log.
+fn cause(stderr: &str) -> &str {
+    let lines = || stderr.lines().map(str::trim).filter(|line| !line.is_empty());
+    let sentence = lines().find(|line| line.split_whitespace().count() > 4 && !line.contains("complete log"));
+    sentence.or_else(|| lines().next()).unwrap_or("npm failed without a message")
 }
 
 /// The folder of a package below the folder that packages are kept in.
@@ -257,9 +215,18 @@ fn package_version(version: &Version) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::sync::mpsc;
 
     fn wanted(patch: u64) -> FetchKey {
         (PathBuf::from("/cache"), Version::new(0, 8, patch))
+    }
+
+    #[test]
+    fn npms_error_is_quoted_by_its_cause() {
+        let request = "npm error request to https://a.test/solc failed, reason: getaddrinfo ENOTFOUND a.test";
+        let log = "npm error A complete log of this run can be found in: a.log";
+        assert_eq!(cause(&format!("npm error code ENOTFOUND\nnpm error errno -3\n{request}\n{log}\n")), request);
+        assert_eq!(cause(&format!("npm error code E1\n{log}")), "npm error code E1");
     }
 
     #[test]
@@ -287,7 +254,7 @@ mod tests {
         let listener = Box::new(move || done.lock().unwrap().send(()).unwrap());
         let fetches = Fetches::new(Duration::ZERO, Some(listener));
         let (go, wait) = mpsc::channel::<()>();
-        let first = fetches.order(wanted(1), move || panic!("svm does that: {:?}", wait.recv()));
+        let first = fetches.order(wanted(1), move || panic!("a download panics: {:?}", wait.recv()));
         let second = fetches.order(wanted(1), || panic!("it is under way"));
         assert_eq!((first, second), (Fetch::Running, Fetch::Running));
         go.send(()).unwrap();

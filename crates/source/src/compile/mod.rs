@@ -33,6 +33,7 @@ mod linked;
 mod message;
 mod metadata;
 mod names;
+mod native;
 mod needed;
 mod optional;
 mod output_store;

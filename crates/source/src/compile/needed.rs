@@ -1,7 +1,7 @@
 //! A [`NeededCompiler`] is a compiler that a project needs, with its location if installed. Nothing is run, downloaded
 //! or compiled.
 
-use super::{fetch::package_folder, hardhat_cache};
+use super::{fetch::package_folder, hardhat_cache, native};
 use semver::Version;
 use std::{
     collections::BTreeMap,
@@ -50,10 +50,10 @@ pub(super) fn gather(
     gathered.into_iter().map(needed).collect()
 }
 
-/// The path of an installed release: in svm's or Hardhat's cache, or as a package in ours.
+/// The path of an installed release: in svm's cache, in Hardhat's or in ours.
 fn kept(version: &Version, packages: &Path) -> Option<PathBuf> {
-    let native = svm::version_binary(&version.to_string());
-    let package = package_folder(packages, version);
-    let native = native.is_file().then_some(native).or_else(|| hardhat_cache::compilers().remove(version));
-    native.or_else(|| package.join("package.json").is_file().then_some(package))
+    let (svm, hardhat) = (svm::version_binary(&version.to_string()), hardhat_cache::compilers().remove(version));
+    let native =
+        [Some(svm), hardhat, Some(native::path(packages, version))].into_iter().flatten().find(|it| it.is_file());
+    native.or_else(|| Some(package_folder(packages, version)).filter(|it| it.join("package.json").is_file()))
 }

@@ -157,6 +157,10 @@ impl Processes {
         }
     }
 
+    pub(super) fn is_stopped(&self) -> bool {
+        self.running().stopped
+    }
+
     fn running(&self) -> MutexGuard<'_, Running> {
         lock(&self.running)
     }

@@ -5,6 +5,7 @@ use super::{
     cache_files::{sweep, write_atomically},
     fetch::{self, Fetch, Fetches, Npm, package_folder},
     hardhat_cache,
+    native::{self, DownloadError, Downloads},
     output_store::{self, OutputStore},
     process::Processes,
     progress::{CompileStage, StageReporter},
@@ -56,9 +57,9 @@ struct Shared {
     /// The compilers of the project that was built last in an editor.
     warm: Mutex<Vec<Weak<Solc>>>,
     fetches: Fetches,
-    /// The time at which svm's server could not be reached, so that a machine without access to it does not wait for each
-    /// version.
-    svm_failed: Mutex<Option<Instant>>,
+    /// The time at which the server of native compilers could not be reached, so that a machine without access to it
+    /// does not wait for each version.
+    server_failed: Mutex<Option<Instant>>,
     idle: Sender<()>,
     /// The folder of the [`OutputStore`]s.
     outputs: Option<PathBuf>,
@@ -114,7 +115,7 @@ impl Toolchain {
             found: Mutex::default(),
             warm: Mutex::default(),
             fetches: Fetches::new(limits.refetch, listener),
-            svm_failed: Mutex::default(),
+            server_failed: Mutex::default(),
             idle,
             outputs: outputs.or_else(|| std::env::var_os(output_store::VARIABLE).map(PathBuf::from)),
         });
@@ -174,24 +175,32 @@ impl Shared {
         kept.filter_map(|solc| solc.stop_if_idle(warm.iter().any(|warm| warm.as_ptr() == Arc::as_ptr(&solc)))).min()
     }
 
-    /// Downloads a compiler with svm, or else from npm.
+    /// Downloads a native compiler, and checks that this system can run it.
+    fn download(&self, version: &Version, npm: &Npm) -> Result<(), String> {
+        if lock(&self.server_failed).is_some_and(|at| at.elapsed() < self.limits.refetch) {
+            return Err("its server could not be reached a moment ago".to_owned());
+        }
+        tracing::info!(%version, "downloading a native solc");
+        let downloads = Downloads::official(self.limits.fetch).ok_or(DownloadError::Unpublished);
+        let path = downloads.and_then(|it| it.install(version, &npm.folder)).map_err(|error| {
+            if matches!(error, DownloadError::Unreachable(_)) {
+                *lock(&self.server_failed) = Some(Instant::now());
+            }
+            error.to_string()
+        })?;
+        let mut command = npm.search.command(&path, &npm.folder);
+        command.arg("--version");
+        let starts = self.processes.run(command, Vec::new(), self.limits.start).is_ok_and(|it| it.status.success());
+        starts.then_some(()).ok_or_else(|| "it does not start on this system".to_owned())
+    }
+
+    /// Downloads a native compiler, or else one from npm. With `has_native`, one is installed but does not start.
     fn fetch(&self, version: &Version, has_native: bool, npm: &Npm) -> Result<(), Vec<String>> {
         let mut attempts = Vec::new();
-        if has_native {
-            // svm's binary is installed but does not start.
-        } else if lock(&self.svm_failed).is_some_and(|at| at.elapsed() < self.limits.refetch) {
-            attempts.push(format!("download of {version} by svm: its server could not be reached a moment ago"));
-        } else {
-            tracing::info!(%version, "fetching solc by svm");
-            match fetch::by_svm(version, self.limits.fetch) {
-                Ok(()) => return Ok(()),
-                Err(error) => {
-                    if error.is_unreachable {
-                        *lock(&self.svm_failed) = Some(Instant::now());
-                    }
-                    attempts.push(format!("download of {version} by svm: {}", error.words));
-                }
-            }
+        match (!has_native).then(|| self.download(version, npm)) {
+            Some(Ok(())) => return Ok(()),
+            Some(Err(error)) => attempts.push(format!("download of {version}: {error}")),
+            None => {}
         }
         tracing::info!(%version, "fetching solc from npm");
         npm.install(version).map_err(|error| {
@@ -227,6 +236,14 @@ impl ProjectToolchain {
         lock(&self.searched).clear();
     }
 
+    /// The message for a compiler that failed. After [`Toolchain::stop`], nothing is wrong with it.
+    pub(super) fn explain(&self, failure: &dyn std::error::Error) -> String {
+        match self.shared.processes.is_stopped() {
+            true => "the run was interrupted while solc was compiling; run again".to_owned(),
+            false => failure.to_string(),
+        }
+    }
+
     /// Keeps this build's compilers loaded for the next save, until another project calls this method.
     pub(super) fn keep_warm(&self) {
         *lock(&self.shared.warm) = lock(&self.searched).values().flatten().map(Arc::downgrade).collect();
@@ -245,7 +262,7 @@ impl ProjectToolchain {
     }
 
     /// The first compiler that meets `choice` and all `requirements`, in this order: the configured path, svm's, PATH, Hardhat's, our
-    /// cache; else one that is fetched, by svm or by npm.
+    /// cache; else one that is downloaded.
     pub(super) fn find(&self, choice: Option<&SolcChoice>, requirements: &[VersionReq]) -> CompilerLookup {
         let key = format!("{choice:?} {requirements:?}");
         if let Some(searched) = lock(&self.searched).get(&key) {
@@ -289,7 +306,7 @@ impl ProjectToolchain {
             attempts.push("no download, because Foundry's `offline` is set".to_owned());
             return CompilerLookup::Missing(no_compiler(&requirements, attempts));
         }
-        let has_native = svm::version_binary(&version.to_string()).is_file();
+        let has_native = native::path(&self.folder, &version).is_file();
         let (shared, wanted) = (self.shared.clone(), version.clone());
         let npm = self.npm();
         let fetch = move || shared.fetch(&wanted, has_native, &npm);
@@ -307,7 +324,8 @@ impl ProjectToolchain {
         if self.offline {
             return published::stored(&self.folder);
         }
-        published::current(&self.folder, || self.npm().releases().or_else(fetch::releases_by_svm))
+        let native = || Some(Downloads::official(fetch::LIST_LIMIT)?.list().ok()?.into_versions());
+        published::current(&self.folder, || self.npm().releases().or_else(native))
     }
 
     fn npm(&self) -> Npm {
@@ -339,10 +357,14 @@ impl ProjectToolchain {
             Some(Err(error)) => attempts.push(format!("solc on PATH: {error}")),
             None => attempts.push("there is no solc on PATH".to_owned()),
         }
-        if let Some((version, path)) = hardhat_cache::compilers().into_iter().rfind(|(version, _)| matches(version)) {
-            match self.native(&path) {
-                Ok(solc) => return Ok(solc),
-                Err(error) => attempts.push(format!("Hardhat's {version}: {error}")),
+        for (owner, all) in
+            [("Hardhat's", hardhat_cache::compilers()), ("the downloaded", native::compilers(&self.folder))]
+        {
+            if let Some((version, path)) = all.into_iter().rfind(|(version, _)| matches(version)) {
+                match self.native(&path) {
+                    Ok(solc) => return Ok(solc),
+                    Err(error) => attempts.push(format!("{owner} {version}: {error}")),
+                }
             }
         }
         match self.packages().into_iter().filter(|v| matches(v)).max() {
@@ -433,7 +455,8 @@ impl ProjectToolchain {
     fn environment(&self, key: &SolcKey) -> SolcEnvironment {
         // Only a downloaded release is identified by its path. Any other executable can change.
         let store = |folder: &PathBuf| {
-            let release = key.package.as_ref().or(Some(&key.program).filter(|it| it.starts_with(svm::data_dir())))?;
+            let is_downloaded = [svm::data_dir(), &self.folder].iter().any(|it| key.program.starts_with(it));
+            let release = key.package.as_ref().or(is_downloaded.then_some(&key.program))?;
             Some(OutputStore::new(folder, [release.canonicalize().ok()?.to_str()?, WORKER_SCRIPT]))
         };
         SolcEnvironment {

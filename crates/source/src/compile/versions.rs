@@ -1,11 +1,21 @@
 //! The compilers that may be tried for a file, the best first. The list follows from its pragmas, the project's configuration
-//! and the list of releases alone. Installed compilers do not matter.
+//! and the list of releases. Installed compilers matter only in a Foundry project, as they do for forge.
 
 use super::{
     pragma::Pragma,
     releases::{LAST_BUILT_IN, releases},
 };
+use crate::project::{Layout, Project};
 use semver::Version;
+
+/// The releases that a project prefers, the best first. forge takes the newest one that svm has installed.
+pub(super) fn preferred(project: &Project) -> Vec<Version> {
+    let installed = (project.layout == Layout::Foundry).then(|| svm::installed_versions().unwrap_or_default());
+    let mut installed = installed.unwrap_or_default();
+    installed.retain(|version| version.pre.is_empty());
+    installed.sort_by(|one, other| other.cmp(one));
+    [installed, project.compiler_hints()].concat()
+}
 
 /// The releases that meet every requirement, in the order in which they are tried: those that the project seems to use itself
 /// (`hints`), the newest, and then the newest of each older series, since code for an older series often compiles with no other.
