@@ -3,7 +3,7 @@
 use crate::workplace::{FOUNDRY, SOLC, Workplace, write};
 
 /// Each contract with its bug and the fix.
-const CASES: [(&str, &str, &str); 11] = [
+const CASES: [(&str, &str, &str); 15] = [
     (
         "/// #invariant sum(positions.held) == issued;
         contract A { struct Position { uint64 since; uint128 held; } mapping(address => Position) positions; uint256 issued;
@@ -85,6 +85,38 @@ const CASES: [(&str, &str, &str); 11] = [
             function spend(uint8 n) external { held -= 2 * n; } }",
         "2 * n",
         "n",
+    ),
+    // These are false inside another call.
+    (
+        "contract A { mapping(address => uint256) public held; uint256 total;
+            /// #if_succeeds total == old(total) + n && held[msg.sender] == old(held[msg.sender]) + n;
+            function _add(uint256 n) internal { held[msg.sender] += n; total += 0; }
+            function twice(uint8 n) external { _add(n); _add(n); } }",
+        "+= 0",
+        "+= n",
+    ),
+    (
+        "contract A { uint256 public rate;
+            /// #if_succeeds n > 0;
+            function _set(uint256 n) internal { rate = n + 1; }
+            function open(uint8 n) external { _set(n); } }",
+        "rate = n",
+        "require(n > 0); rate = n",
+    ),
+    (
+        "contract A { function fee(uint8 n) external pure returns (uint256 due) {
+            due = uint256(n) + 1;
+            /// #assert due <= n;
+            return due; } }",
+        " + 1",
+        " / 2",
+    ),
+    (
+        "/// #invariant _isSound();
+        contract A { uint128 low; uint128 high; function _isSound() internal view returns (bool) { return low <= high; }
+            function raise() external { low += 1; high += 0; } }",
+        "+= 0",
+        "+= 1",
     ),
 ];
 

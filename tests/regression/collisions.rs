@@ -1,4 +1,4 @@
-//! The tests of storage collisions whose overwritten variable nothing reads.
+//! The tests of storage collisions that no getter shows after a call.
 
 use crate::{
     support::campaign::fuzz_contracts,
@@ -6,15 +6,16 @@ use crate::{
 };
 use bellwether::finding::Finding;
 use expect_test::expect;
+use std::collections::BTreeSet;
 
-/// Checks that the test of a source's only finding is red, and green after each of these replacements. Returns its function.
+/// Checks that the tests of a source's findings are red, and green after each of these replacements. Returns the first function.
 fn check(oracle: &str, source: &str, fixes: &[(&str, &str)]) -> String {
     let (source, mut text) = (format!("pragma solidity ^0.8.20;\n{source}"), String::new());
     for (bug, fix) in fixes {
         let place = Workplace::of_files([FOUNDRY, ("src/A.sol", &source)]);
         let found = fuzz_contracts(&place.build, &place.project.config, 1, 2_000, &[]).findings;
         let found = Vec::from_iter(found.iter().map(|it| Finding::clone(it)));
-        assert_eq!(Vec::from_iter(found.iter().map(|it| it.violation.oracle)), [oracle]);
+        assert_eq!(BTreeSet::from_iter(found.iter().map(|it| it.violation.oracle)), [oracle].into());
         place.check(&found, &[SOLC], &[], |root| write(&root.join("src/A.sol"), &source.replace(bug, fix)));
         let file = place.project.root.join(format!("test/{}.bellwether.t.sol", found[0].contract));
         text = std::fs::read_to_string(file).unwrap();
@@ -56,4 +57,37 @@ fn a_variable_that_a_proxy_never_uses() {
     let text =
         check("layout-collision", source, &[("uint256 public count", "uint256 private reserve; uint256 public count")]);
     assert!(text.contains("// Update it if your fix moves that variable."), "{text}");
+}
+
+/// A proxy whose own code reads its variable.
+const PROXY: &str = "contract CounterProxy { uint256 public reserve = 5; address private immutable code;
+    constructor(address to) { code = to; }
+    fallback() external { (bool ok,) = code.delegatecall(msg.data); require(ok); } }";
+
+#[test]
+fn a_collision_that_only_the_layouts_show_is_fixed_in_either_contract() {
+    let source = format!("contract CounterLogic {{ uint256 public count; function ping() external {{}} }} {PROXY}");
+    let fixes = [
+        ("uint256 public count", "uint256 private reserve; uint256 public count"),
+        ("public reserve", "public constant reserve"),
+    ];
+    let text = check("layout-collision", &source, &fixes);
+    assert!(text.contains("_accesses(\"src/A.sol:CounterProxy\"") && text.contains("counterLogic.count"), "{text}");
+}
+
+#[test]
+fn a_collision_in_transient_storage() {
+    for (variable, body) in [
+        // The call also sets the variable, which leaves bits for the marker.
+        ("address", "held = msg.sender; assembly { tstore(LOCK, 1) tstore(LOCK, 0) }"),
+        ("uint256", "assembly { if tload(LOCK) { revert(0, 0) } tstore(LOCK, 1) tstore(LOCK, 0) }"),
+        // The call uses the overwritten value.
+        ("uint256", "held = 9; assembly { tstore(LOCK, 1) } total = held + 1;"),
+    ] {
+        let source = format!(
+            "contract A {{ uint256 private constant LOCK = 0; uint256 public total; {variable} private transient held;
+                function enter() external {{ {body} }} }}"
+        );
+        check("slot-collision", &source, &[("LOCK = 0", "LOCK = 7")]);
+    }
 }

@@ -48,6 +48,8 @@ pub enum CheckResult {
         clause: u16,
         operands: Vec<(u16, U256)>,
         write: Option<SlotWrite>,
+        /// The positions of its reads in those of the observation.
+        reads: std::ops::Range<usize>,
         /// Whether a number in it needed more than 256 bits.
         is_wide: bool,
     },

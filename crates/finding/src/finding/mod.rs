@@ -65,7 +65,7 @@ pub use model::{Discovery, Finding, TextRange};
 pub use pattern::{Pattern, patterns};
 pub use realism::can_send;
 #[doc(hidden)]
-pub use regression::{FileChange, GeneratedTest, TestFiles, host_path};
+pub use regression::{FileChange, GeneratedTest, Pin, TestFiles, host_of, host_path};
 pub use regression::{
     RegressionError, RegressionTest, TestChange, Verified, VerifyError, regression_path, regression_test,
     regression_test_at,

@@ -5,6 +5,7 @@ mod abi;
 mod artifacts;
 mod check;
 mod draft;
+mod effects;
 mod error;
 mod existing;
 mod framework;
@@ -32,7 +33,7 @@ use draft::Target;
 pub(crate) use draft::import_path;
 pub use error::RegressionError;
 #[doc(hidden)]
-pub use generate::{FileChange, GeneratedTest, TestFiles, host_path};
+pub use generate::{FileChange, GeneratedTest, Pin, TestFiles, host_of, host_path};
 pub use placement::TestChange;
 use plan::Plan;
 pub(crate) use source_types::source_type;
@@ -127,7 +128,7 @@ pub fn regression_test_at(
     project: &Project,
     existing: Option<&str>,
 ) -> Result<RegressionTest, RegressionError> {
-    self_contained(path, &Plan::new(finding)?, project, existing)
+    self_contained(path, Plan::new(finding)?, project, existing)
 }
 
 /// A test that replays a sequence and checks `assertions` after the last call. `titles` holds the test's name and a
@@ -143,13 +144,13 @@ pub fn pinning_test(
     if !project.may_write_test(&path) {
         return Err(RegressionError::Outside { path });
     }
-    self_contained(&path, &Plan::pinning(calls, titles, assertions)?, project, existing)
+    self_contained(&path, Plan::pinning(calls, titles, assertions)?, project, existing)
 }
 
 /// A test that needs no other file and no framework, and is one insertion into an existing file.
 fn self_contained(
     path: &Path,
-    plan: &Plan<'_>,
+    plan: Plan<'_>,
     project: &Project,
     existing: Option<&str>,
 ) -> Result<RegressionTest, RegressionError> {
@@ -161,7 +162,7 @@ fn self_contained(
         imports_types: true,
         uses_framework: false,
     };
-    let draft = plan.draft(target)?;
+    let draft = plan.or_by_effects(target).draft(target)?;
     let (name, change) = match existing.filter(|text| !text.trim().is_empty()) {
         None => (
             draft.test.as_ref().map(|it| it.name.clone()).unwrap_or_default(),

@@ -48,9 +48,10 @@ impl Oracle for AnnotationHolds {
         let harness = trial.harness;
         let is_it = |check: &&Check| failure(&harness.programs, check) == Some((violation.place, violation.cause));
         let check = trial.runner.executor.checks().iter().find(is_it)?.clone();
-        let (clause, operands, write, is_wide) = match &check.result {
-            CheckResult::Broken { clause, operands, write, is_wide } => {
-                (usize::from(*clause), operands, *write, *is_wide)
+        let (clause, operands, write, reads, is_wide) = match &check.result {
+            CheckResult::Broken { clause, operands, write, reads, is_wide } => {
+                let reads = trial.runner.executor.observation().reads.get(reads.clone()).unwrap_or_default();
+                (usize::from(*clause), operands, *write, reads.to_vec(), *is_wide)
             }
             CheckResult::Error(error) => {
                 let (what, remedy) = error.describe();
@@ -72,6 +73,7 @@ impl Oracle for AnnotationHolds {
             clause,
             operands: operands.collect(),
             write,
+            reads,
             is_wide,
             has_reverted: check.is_of_revert,
         });

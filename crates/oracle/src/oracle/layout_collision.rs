@@ -86,7 +86,7 @@ impl Oracle for LayoutCollision {
     fn evidence(&self, violation: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {
         let (build, calls) = (&replay.harness.build, &replay.harness.calls);
         let Cause::Collision(own, written) = violation.cause else {
-            return Err("it was found by comparing layouts, and no call sequence through the proxy shows it yet");
+            return Err("the layouts have not been compared on this build yet");
         };
         let slots = replay.failures.iter().filter_map(|failure| match failure.kind {
             FailureKind::DelegatedWrite { account, slot, .. } => Some((account, calls.at(account)?, slot)),

@@ -3,7 +3,7 @@
 use super::evidence::{Evidence, Replay, StoredWord};
 use crate::{
     compile::ContractId,
-    evm::SlotWrite,
+    evm::{SlotAccess, SlotWrite},
     harness::Harness,
     spec::{Annotation, AnnotationId, Kind, Operand},
 };
@@ -21,6 +21,8 @@ pub struct BrokenAnnotation {
     pub operands: Vec<(Operand, U256)>,
     /// The last write to a slot that the annotation reads.
     pub(crate) write: Option<SlotWrite>,
+    /// The slots that it reads.
+    pub reads: Vec<SlotAccess>,
     /// Whether a number in it needed more than 256 bits.
     pub is_wide: bool,
     /// Whether the annotated function reverted.

@@ -11,6 +11,7 @@ mod getter;
 mod model;
 pub mod operands;
 pub mod sentinel;
+mod shared_slot;
 mod values;
 mod violation;
 
@@ -26,3 +27,4 @@ pub use self::{
     violation::{Cause, Place, PlaceKind, Violation},
 };
 pub use culprit::Culprit;
+pub use shared_slot::{SharedSlot, SlotEffect};

@@ -6,6 +6,7 @@ use super::{
     counterfactual::Counterfactual,
     culprit::Culprit,
     evidence::{Evidence, Expected, Replay},
+    shared_slot::SharedSlot,
     values::Grounds,
 };
 use crate::{
@@ -25,6 +26,8 @@ pub struct Witness {
     /// The condition that the last call breaks, if a test can observe it.
     pub law: Option<Law>,
     pub annotation: Option<BrokenAnnotation>,
+    /// The proof of a collision that a comparison of layouts has found.
+    pub shared_slot: Option<SharedSlot>,
     pub values: Grounds,
     pub blame: Option<Blame>,
     pub culprit: Option<Culprit>,
@@ -71,6 +74,7 @@ impl Default for Witness {
             counterfactual: None,
             law: None,
             annotation: None,
+            shared_slot: None,
             values: Grounds::Always(""),
             blame: None,
             culprit: None,

@@ -35,7 +35,7 @@ impl Expectation {
         match must_revert {
             Some(expected) if expected == has_reverted => CheckResult::Held { is_changed: false },
             Some(must_revert) if must_revert || !is_excused => {
-                CheckResult::Broken { clause: 0, operands, write: None, is_wide }
+                CheckResult::Broken { clause: 0, operands, write: None, reads: 0..0, is_wide }
             }
             _ => CheckResult::Vacuous,
         }

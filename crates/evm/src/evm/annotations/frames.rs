@@ -314,6 +314,7 @@ impl Steering<'_, '_> {
                 clause,
                 operands: evaluation.operands,
                 write: self.last_write(reads),
+                reads: reads..self.machine.chain.recorder.observation.reads.len(),
                 is_wide: evaluation.is_wide,
             },
             // A contract or proxy under construction has no code yet, so its self-calls fail.

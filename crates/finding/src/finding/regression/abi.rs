@@ -10,6 +10,7 @@ use crate::input::{
     encode::encode,
     print::{Names, solidity_literal},
 };
+use alloy_json_abi::{Event, EventParam};
 use alloy_primitives::hex;
 use std::collections::BTreeMap;
 
@@ -22,7 +23,7 @@ const GETTERS: &str = "Getters";
 const KEYWORDS: &str = "alias apply auto calldata constructor copyof define emit fallback immutable implements macro mutable \
     override partial promise receive reference sealed sizeof supports typedef unchecked virtual at error layout leave super this transient";
 
-/// An interface or a struct at file level.
+/// An interface, a library or a struct at file level.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Declaration {
     pub(super) keyword: &'static str,
@@ -42,6 +43,7 @@ impl Declaration {
 #[derive(Debug, Default)]
 pub(super) struct Abi {
     structs: Vec<Declaration>,
+    events: Vec<Declaration>,
     /// Function declarations by interface and signature.
     interfaces: BTreeMap<String, BTreeMap<String, String>>,
     /// Functions that build arrays, by name.
@@ -49,14 +51,14 @@ pub(super) struct Abi {
 }
 
 impl Abi {
-    /// Structs, each after those that it contains, then interfaces.
+    /// Structs, each after those that it contains, then libraries and interfaces.
     pub(super) fn declarations(&self) -> Vec<Declaration> {
         let interfaces = self.interfaces.iter().map(|(name, functions)| Declaration {
             keyword: "interface",
             name: name.clone(),
             members: functions.values().cloned().collect(),
         });
-        self.structs.iter().cloned().chain(interfaces).collect()
+        self.structs.iter().chain(&self.events).cloned().chain(interfaces).collect()
     }
 
     /// Declares a function, and returns the receiver and the arguments of its call; `None` if only a low-level call can make it.
@@ -91,6 +93,17 @@ impl Abi {
             functions.insert(function.signature.clone(), declaration);
         }
         Some((receiver, arguments))
+    }
+
+    /// Declares an event, and returns the name of its library. Any compiler can emit a library's event, and it clashes with none that
+    /// the test inherits.
+    pub(super) fn event(&mut self, event: &Event) -> String {
+        let parameter = |it: &EventParam| format!("{}{}", it.ty, if it.indexed { " indexed" } else { "" });
+        let parameters = Vec::from_iter(event.inputs.iter().map(parameter));
+        let members = vec![wrapped(4, &format!("event {}", event.name), &parameters, ";").join("\n")];
+        let name = format!("{}Event", event.name);
+        self.events.push(Declaration { keyword: "library", name: name.clone(), members });
+        name
     }
 
     /// Declares a getter with these parameter types, and returns the name of its interface.

@@ -3,7 +3,7 @@
 
 use super::script::{Script, deployed_by};
 use crate::{
-    compile::{Build, SourceId},
+    compile::{Build, ContractId, SourceId},
     harness::Harness,
     input::SetupStep,
     syntax::tokens::pragmas,
@@ -12,21 +12,24 @@ use foundry_compilers::resolver::parse::SolData;
 use semver::Version;
 use std::collections::BTreeSet;
 
-/// The non-project files whose contracts a script deploys and `code` loads by name, if they compile with the test's compiler.
+/// The non-project files whose contracts `code` loads by name, if they compile with the test's compiler.
 pub(super) fn sources(harness: &Harness, script: &Script, code: &str, solc: Option<&Version>) -> BTreeSet<SourceId> {
     let build = &harness.build;
     let deployed = script.own().iter().filter_map(|step| match step {
         SetupStep::Deploy(deployment) => harness.deployed_contract(deployment.instance),
         SetupStep::Call(call) => deployed_by(harness, call),
     });
-    let importable = deployed.map(|id| build.contract(id)).filter(|contract| {
-        // A test without a compiler of its own takes any recent one.
-        let solc = solc.unwrap_or(&contract.solc);
-        build.source(contract.source).foreign
-            && code.contains(&format!(":{}\"", contract.name))
-            && solc.minor >= 8
-            && compiles_with(build, contract.source, &Version::new(solc.major, solc.minor, solc.patch))
-    });
+    let is_named =
+        |id: &ContractId| code.contains(&format!("{}:{}\"", build.qualified_name(*id).0, build.contract(*id).name));
+    let importable =
+        deployed.chain(build.contract_ids().filter(is_named)).map(|id| build.contract(id)).filter(|contract| {
+            // A test without a compiler of its own takes any recent one.
+            let solc = solc.unwrap_or(&contract.solc);
+            build.source(contract.source).foreign
+                && code.contains(&format!(":{}\"", contract.name))
+                && solc.minor >= 8
+                && compiles_with(build, contract.source, &Version::new(solc.major, solc.minor, solc.patch))
+        });
     importable.map(|contract| contract.source).collect()
 }
 

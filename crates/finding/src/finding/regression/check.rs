@@ -1,10 +1,13 @@
 //! Turns a witness into a [`Check`]: its law, its annotation or the evidence of its oracle. A pinned behaviour becomes one too.
 
 mod annotation;
+mod event;
 mod evidence;
 mod law;
 mod overwrite;
 mod pin;
+mod repeats;
+mod shared_slot;
 mod slot_getter;
 mod values;
 
@@ -26,6 +29,11 @@ pub(super) fn of_finding(
         Sign::Evidence(evidence) => evidence,
         Sign::Leaves(word) => return evidence::leaves(writer, word, replay),
         Sign::Overwrite(overwrite) => return overwrite::check(writer, (finding, overwrite), replay),
+        Sign::Transient(marker) => return overwrite::transient(writer, finding, marker),
+        Sign::Repeats => return repeats::check(writer, finding, replay),
+        Sign::SharesSlot => {
+            return shared_slot::check(writer, finding.witness.shared_slot.as_ref().ok_or(RegressionError::Gone)?);
+        }
     };
     match (&finding.witness.annotation, &finding.witness.law, evidence) {
         (Some(broken), _, Evidence::Broken(_)) => {

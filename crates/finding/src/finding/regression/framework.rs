@@ -16,16 +16,19 @@ const FILES: [&str; 5] =
     ["src/Test.sol", "src/Vm.sol", "src/StdAssertions.sol", "src/StdCheats.sol", "src/StdError.sol"];
 
 /// The cheatcodes that generated tests call.
-pub(super) const CHEATCODES: [&str; 29] = [
+pub(super) const CHEATCODES: [&str; 33] = [
+    "accesses(address account) external returns (bytes32[] memory reads, bytes32[] memory writes)",
     "chainId(uint256 id) external",
     "clearMockedCalls() external",
     "coinbase(address account) external",
     "computeCreateAddress(address deployer, uint256 nonce) external pure returns (address)",
     "deal(address account, uint256 balance) external",
     "etch(address account, bytes calldata code) external",
+    "expectEmit(bool topic1, bool topic2, bool topic3, bool data) external",
     "expectRevert() external",
     "fee(uint256 amount) external",
     "getCode(string calldata artifact) external view returns (bytes memory code)",
+    "getDeployedCode(string calldata artifact) external view returns (bytes memory code)",
     "getNonce(address account) external view returns (uint64)",
     "load(address account, bytes32 slot) external view returns (bytes32)",
     "mockCall(address callee, bytes calldata data, bytes calldata result) external",
@@ -34,6 +37,7 @@ pub(super) const CHEATCODES: [&str; 29] = [
     "prank(address sender) external",
     "prank(address sender, address origin) external",
     "prevrandao(bytes32 word) external",
+    "record() external",
     "recordLogs() external",
     "revertToState(uint256 id) external returns (bool)",
     "roll(uint256 number) external",

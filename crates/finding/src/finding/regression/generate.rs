@@ -32,6 +32,16 @@ pub struct TestFiles {
     support: Option<String>,
 }
 
+/// The request for a test that replays a sequence, and checks `assertions` after the last call.
+pub struct Pin<'a> {
+    pub calls: (&'a Harness, &'a Sequence),
+    /// The wanted name, and a description of the behaviour.
+    pub titles: (String, String),
+    pub assertions: &'a [Assertion],
+    /// Whether it leaves out what the current code does not need for the same result.
+    pub is_shrunk: bool,
+}
+
 /// A new or changed file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct FileChange {
@@ -54,7 +64,11 @@ pub struct GeneratedTest {
 
 /// The project's own test file that sets up the world of a finding, if its test can join the contract there.
 pub fn host_path(finding: &Finding, project: &Project) -> Option<PathBuf> {
-    let harness = &finding.harness;
+    host_of(&finding.harness, project).filter(|_| finding.witness.shared_slot.is_none())
+}
+
+/// The project's own test file that sets up a world, if a test can join the contract there.
+pub fn host_of(harness: &Harness, project: &Project) -> Option<PathBuf> {
     let source = harness.build.source(inheriting::parent(harness).filter(|_| !harness.is_scripted())?.source);
     let is_own = source.is_test && source.path.starts_with(&project.root) && project.may_write_test(&source.path);
     let is_library = project.libraries.iter().any(|folder| source.path.starts_with(folder));
@@ -94,18 +108,19 @@ impl TestFiles {
         finding: &Finding,
         project: &Project,
     ) -> Result<[Option<GeneratedTest>; 3], RegressionError> {
-        let (whole, target) = (Plan::new(finding)?, self.target(Some(finding), project));
+        let target = self.target(Some(&finding.harness), project);
+        let whole = Plan::new(finding)?.or_by_effects(target);
         let shrunk = self.placed(&whole.shrunk_draft(target)?)?;
         let [typed, plain] = [target, Target { imports_types: false, uses_framework: false, ..target }]
             .map(|target| whole.draft(target).and_then(|it| self.placed(&it)).ok());
         Ok([Some(shrunk), typed, plain])
     }
 
-    fn target<'a>(&'a self, finding: Option<&Finding>, project: &'a Project) -> Target<'a> {
+    fn target<'a>(&'a self, harness: Option<&Harness>, project: &'a Project) -> Target<'a> {
         Target {
             project,
             path: &self.path,
-            is_in_place: finding.and_then(|it| host_path(it, project)).is_some_and(|it| it == self.path),
+            is_in_place: harness.and_then(|it| host_of(it, project)).is_some_and(|it| it == self.path),
             is_self_contained: !self.path.starts_with(&project.root) || !project.may_write_test(&self.support_path),
             imports_types: true,
             uses_framework: true,
@@ -136,20 +151,15 @@ impl TestFiles {
         [FileChange { path: self.path.clone(), before: self.text.clone(), after }].into_iter().chain(support).collect()
     }
 
-    /// Adds a test that replays a sequence and checks `assertions` after the last call. `titles` holds the
-    /// wanted name and a description of the behaviour. The test has not been compiled.
+    /// Adds a test that pins a behaviour. It has not been compiled.
     ///
     /// # Errors
     ///
     /// If the calls cannot be written, or the file cannot take a test.
-    pub fn pin(
-        &mut self,
-        calls: (&Harness, &Sequence),
-        titles: (String, String),
-        assertions: &[Assertion],
-        project: &Project,
-    ) -> Result<GeneratedTest, RegressionError> {
-        let test = self.placed(&Plan::pinning(calls, titles, assertions)?.draft(self.target(None, project))?)?;
+    pub fn pin(&mut self, pin: Pin<'_>, project: &Project) -> Result<GeneratedTest, RegressionError> {
+        let (plan, target) =
+            (Plan::pinning(pin.calls, pin.titles, pin.assertions)?, self.target(Some(pin.calls.0), project));
+        let test = self.placed(&if pin.is_shrunk { plan.shrunk_draft(target) } else { plan.draft(target) }?)?;
         for change in &test.changes {
             *(if change.path == self.path { &mut self.text } else { &mut self.support }) = Some(change.after.clone());
         }

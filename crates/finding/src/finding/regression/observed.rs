@@ -1,24 +1,26 @@
 //! [`Observed`] evaluates, in the EVM, the values that the assertion of a test compares with constants of the finding.
 
 use super::{
+    check::Assertion,
     script::Needs,
     sign::{Overwrite, Sign},
 };
 use crate::{
-    evm::{Call, CallTarget, DEFAULT_SENDER, Executor, Outcome, Snapshot, Status},
+    evm::{Call, CallTarget, DEFAULT_SENDER, Executor, Outcome, SlotAccess, Snapshot, Status},
     experiment::{Law, Term},
     harness::Harness,
     oracle::Evidence,
 };
-use alloy_primitives::{Address, U256, keccak256};
+use alloy_primitives::{Address, Log, U256, keccak256};
 use std::collections::BTreeMap;
 
-/// The assertion of a finding.
+/// The assertion of a test.
 #[derive(Clone, Copy)]
-pub(super) struct Observed<'a> {
-    pub(super) harness: &'a Harness,
-    pub(super) law: Option<&'a Law>,
-    pub(super) sign: Sign,
+pub(super) enum Observed<'a> {
+    Finding(Option<&'a Law>, Sign),
+    /// The last call's output, and these slots.
+    Effects(&'a [SlotAccess]),
+    Pins(&'a [Assertion]),
 }
 
 /// The last call of a run.
@@ -32,8 +34,21 @@ pub(super) struct Ended<'a> {
 
 impl Observed<'_> {
     /// The values, with the addresses of the finding. They are empty if the path of the call decides the assertion.
-    pub(super) fn values(&self, executor: &mut Executor, call: &Ended<'_>, needs: &Needs) -> Vec<Option<U256>> {
-        if let Some(Law::Equal(left, right) | Law::AtMost(left, right)) = self.law {
+    pub(super) fn values(
+        &self,
+        (harness, executor): (&Harness, &mut Executor),
+        call: &Ended<'_>,
+        needs: &Needs,
+    ) -> Vec<Option<U256>> {
+        let (law, sign) = match *self {
+            Self::Finding(law, sign) => (law, sign),
+            Self::Effects(slots) => {
+                let words = slots.iter().map(|it| call.after.slot(call.at(it.address), it.slot));
+                return words.chain(call.outcome.output.chunks(32).map(U256::from_be_slice)).map(Some).collect();
+            }
+            Self::Pins(assertions) => return assertions.iter().flat_map(|it| call.pinned(it)).map(Some).collect(),
+        };
+        if let Some(Law::Equal(left, right) | Law::AtMost(left, right)) = law {
             // A constant may be the old content of a slot, with an address in it.
             let earlier = Ended { after: call.before, ..*call };
             let slots = [left, right].into_iter().filter(|it| matches!(it, Term::Stored(..))).map(|it| (&earlier, it));
@@ -43,8 +58,9 @@ impl Observed<'_> {
                 .map(|(at, it)| at.value(executor, it))
                 .collect();
         }
-        let evidence = match self.sign {
+        let evidence = match sign {
             Sign::Evidence(evidence) => evidence,
+            Sign::Repeats | Sign::Transient(_) | Sign::SharesSlot => return Vec::new(),
             Sign::Leaves(it) => return vec![Some(call.after.slot(call.at(it.account), it.slot))],
             Sign::Overwrite(Overwrite { account, slot, mask }) => {
                 let [before, after] = [call.before, call.after].map(|it| it.slot(call.at(account), slot) & mask);
@@ -52,9 +68,9 @@ impl Observed<'_> {
             }
         };
         let value = match evidence {
-            Evidence::Writes(slot) => call.after.slot(call.at(self.harness.calls.main().address), slot),
+            Evidence::Writes(slot) => call.after.slot(call.at(harness.calls.main().address), slot),
             Evidence::Stores(it) | Evidence::Keeps(it) => {
-                call.after.slot(call.at(self.harness.calls.instance(it.instance).address), it.slot)
+                call.after.slot(call.at(harness.calls.instance(it.instance).address), it.slot)
             }
             Evidence::Says(word) => {
                 let word = word.to_be_bytes::<32>();
@@ -81,9 +97,34 @@ impl Ended<'_> {
 
     /// The value of a term, with the finding's address if it is one; `None` if a getter fails.
     pub(super) fn value(&self, executor: &mut Executor, term: &Term) -> Option<U256> {
-        let word = self.word(executor, term)?;
+        Some(self.unmoved(self.word(executor, term)?))
+    }
+
+    /// A word, or the finding's address if it is one that was moved.
+    fn unmoved(&self, word: U256) -> U256 {
         let original = self.moved.iter().find(|(_, new)| U256::from_be_slice(new.as_slice()) == word);
-        Some(original.map_or(word, |(old, _)| old.into_word().into()))
+        original.map_or(word, |(old, _)| old.into_word().into())
+    }
+
+    /// The words that an assertion compares. Only a return value and an event's arguments are written by the names of accounts.
+    fn pinned(&self, assertion: &Assertion) -> Vec<U256> {
+        let words = |data: &[u8]| Vec::from_iter(data.chunks(32).map(U256::from_be_slice));
+        let of_log = |log: &Log| {
+            [words(&Vec::from_iter(log.topics().iter().flat_map(|it| it.0))), words(&log.data.data)].concat()
+        };
+        match assertion {
+            Assertion::Ends(_, Some(_)) => words(&self.outcome.output),
+            Assertion::Returns(Some(_)) => words(&self.outcome.output).into_iter().map(|it| self.unmoved(it)).collect(),
+            Assertion::Balance(account, _) => vec![self.after.balance(self.at(*account))],
+            Assertion::Stores(account, slot, _) => vec![self.after.slot(self.at(*account), *slot)],
+            Assertion::Emits(_) => self.outcome.logs.iter().flat_map(of_log).collect(),
+            Assertion::Event(_, at) => {
+                self.outcome.logs.get(*at).into_iter().flat_map(of_log).map(|it| self.unmoved(it)).collect()
+            }
+            Assertion::Ends(_, None) | Assertion::Returns(None) | Assertion::Reverts | Assertion::Prepared => {
+                Vec::new()
+            }
+        }
     }
 
     fn word(&self, executor: &mut Executor, term: &Term) -> Option<U256> {

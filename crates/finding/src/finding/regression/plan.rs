@@ -3,6 +3,7 @@
 use super::{
     check::{self, Assertion},
     draft::{Draft, Functions, Target},
+    effects::Effects,
     error::RegressionError,
     inheriting,
     model::{Check, Statement, Step, code_of, simple, uses},
@@ -50,13 +51,12 @@ enum Purpose<'a> {
 impl<'a> Plan<'a> {
     /// The test of a finding, in all of the fuzzer's world.
     pub(super) fn new(finding: &'a Finding) -> Result<Self, RegressionError> {
-        let harness = &*finding.harness;
+        let (harness, sequence) = calls(finding);
         if harness.build.source(harness.compiled().source).is_generated_test() {
             return Err(RegressionError::NotVisible {
                 why: "it is the failure of a generated test, which needs no other",
             });
         }
-        let sequence = inheriting::sequence(finding);
         let replay = Replayed::of(harness, Some(finding.violation.oracle), &sequence).ok_or(RegressionError::Gone)?;
         let sign = replay.sign(finding)?;
         let title =
@@ -70,7 +70,10 @@ impl<'a> Plan<'a> {
             }
             None => format!("Found on a fork of {block}."),
         });
-        let titles = (name(finding, sign), std::iter::once(title).chain(fork).collect());
+        // An isolated call starts with empty transient storage.
+        let config = matches!(sign, Sign::Transient(_)).then(|| "forge-config: default.isolate = false".to_owned());
+        let titles =
+            (name(finding, (harness, &sequence), sign), std::iter::once(title).chain(fork).chain(config).collect());
         Ok(Self::of(&sequence, replay, Purpose::Finding(finding, sign), titles))
     }
 
@@ -101,9 +104,21 @@ impl<'a> Plan<'a> {
         Self { harness, script, needs, replay, purpose, name, comment }
     }
 
+    /// The same plan, or one that checks the effects of the last call if a test cannot state the broken annotation.
+    pub(super) fn or_by_effects(self, target: Target<'_>) -> Self {
+        match self.purpose {
+            Purpose::Finding(finding, _) if finding.witness.annotation.is_some() && self.write(target).is_err() => {
+                Self { purpose: Purpose::Finding(finding, Sign::Repeats), ..self }
+            }
+            _ => self,
+        }
+    }
+
     /// Writes the test without what it does not need.
     pub(super) fn shrunk_draft(&self, target: Target<'_>) -> Result<Draft, RegressionError> {
-        let mut kept = Needs::default();
+        let is_fixed = self.effects().is_some_and(|it| it.has_hashed_slot());
+        let mut kept =
+            Needs { deployer: is_fixed, account_addresses: is_fixed, contract_addresses: is_fixed, ..Needs::default() };
         while let Some(plan) = self.shrunk(target.project, &kept) {
             let (draft, code) = plan.write(target)?;
             // An address that could only be written as a literal must stay what it is, which takes new rehearsals.
@@ -117,30 +132,47 @@ impl<'a> Plan<'a> {
 
     /// The plan without what its test does not need, but with the addresses of `kept`; `None` if a rehearsal cannot tell.
     fn shrunk(&self, project: &Project, kept: &Needs) -> Option<Self> {
-        let (harness, Purpose::Finding(finding, sign)) = (self.harness, self.purpose) else { return None };
-        let mut operands = finding.witness.annotation.iter().flat_map(|it| &it.operands);
-        // Other addresses have other state on a fork, and a comparison of two blocks or with a block's value needs that very block.
-        if finding.witness.fork.is_some()
-            || matches!(sign, Sign::Evidence(Evidence::Moved { .. }))
-            || operands.any(|(operand, _)| operand.text.starts_with("block."))
-        {
-            return None;
-        }
-        let waits = self.script.own().iter().filter_map(transaction).any(|it| it.env.seconds > 0 || it.env.blocks > 0);
-        let freedom = Freedom {
-            world: self.replay.last.outcome.status == Status::Success
-                || matches!(sign, Sign::Evidence(Evidence::Reverts(_) | Evidence::Burns)),
-            clock: !(project.compiler.via_ir && waits),
-            kept,
+        let (harness, last, effects) = (self.harness, &self.replay.last, self.effects());
+        let (observed, oracle, needs_world) = match self.purpose {
+            Purpose::Pin(_) if last.after.forked_block().is_some() => return None,
+            Purpose::Pin(assertions) => (Observed::Pins(assertions), None, last.outcome.status != Status::Success),
+            Purpose::Finding(finding, sign) => {
+                let mut operands = finding.witness.annotation.iter().flat_map(|it| &it.operands);
+                // Other addresses have other state on a fork, and a comparison of two blocks or with a block's value needs that very
+                // block.
+                if finding.witness.fork.is_some()
+                    || matches!(sign, Sign::Evidence(Evidence::Moved { .. }))
+                    || operands.any(|(operand, _)| operand.text.starts_with("block."))
+                {
+                    return None;
+                }
+                let may_fail = matches!(sign, Sign::Evidence(Evidence::Reverts(_) | Evidence::Burns));
+                let observed = match &effects {
+                    Some(effects) => Observed::Effects(&effects.slots),
+                    None => Observed::Finding(finding.witness.law.as_ref(), sign),
+                };
+                // The rehearsal does not write the shared slot, so its call takes another path than the test's.
+                let needs_world = last.outcome.status != Status::Success && !may_fail || sign == Sign::SharesSlot;
+                (observed, Some(finding.violation.oracle), needs_world)
+            }
         };
-        let observed = Observed { harness, law: finding.witness.law.as_ref(), sign };
+        let waits = self.script.own().iter().filter_map(transaction).any(|it| it.env.seconds > 0 || it.env.blocks > 0);
+        // A pin is run on its mutant, and replaced if it has lost too much.
+        let world = !needs_world || matches!(self.purpose, Purpose::Pin(_));
+        let freedom = Freedom { world, steps: !needs_world, clock: !(project.compiler.via_ir && waits), kept };
         let (whole, start) = ((self.script.clone(), self.needs.clone()), self.replay.before(self.script.inherited));
         let (script, needs) = shrink(harness, whole, start, observed, freedom);
         let replay = match script == self.script {
             true => self.replay.clone(),
-            false => Replayed::of(harness, Some(finding.violation.oracle), &script.sequence()?)?,
+            false => Replayed::of(harness, oracle, &script.sequence()?)?,
         };
         Some(Self { script, needs, replay, name: self.name.clone(), comment: self.comment.clone(), ..*self })
+    }
+
+    /// What the test compares, if it checks the effects of its last call.
+    fn effects(&self) -> Option<Effects> {
+        let Purpose::Finding(finding, Sign::Repeats) = self.purpose else { return None };
+        Some(Effects::of(finding, &self.replay.last))
     }
 
     /// Writes the test.
@@ -281,11 +313,19 @@ pub(super) fn pinned(
     is_changed.then(|| Needs { deployer, account_addresses, ..needs.clone() })
 }
 
+/// The world and the calls of a finding's test. Those of a shared slot call the implementation, and not its proxy.
+pub(super) fn calls(finding: &Finding) -> (&Harness, Sequence) {
+    match &finding.witness.shared_slot {
+        Some(it) => (&it.harness, Sequence { setup: it.harness.setup.clone(), transactions: vec![it.call.clone()] }),
+        None => (&finding.harness, inheriting::sequence(finding)),
+    }
+}
+
 /// `test_`, the function of the last call, and what it is expected to do.
-fn name(finding: &Finding, sign: Sign) -> String {
-    let setup = &finding.sequence.setup;
-    let last = finding.sequence.transactions.last().or_else(|| setup.call(setup.steps().len() - 1));
-    let function = last.map_or("constructor", |call| &finding.harness.calls.function(call.call).name);
+fn name(finding: &Finding, (harness, sequence): (&Harness, &Sequence), sign: Sign) -> String {
+    let setup = &sequence.setup;
+    let last = sequence.transactions.last().or_else(|| setup.call(setup.steps().len() - 1));
+    let function = last.map_or("constructor", |call| &harness.calls.function(call.call).name);
     let expectation = match (finding.violation.oracle, &finding.witness.law, sign.evidence()) {
         ("annotation", ..) => "keepsAnnotation",
         ("property", ..) => "holds",

@@ -1,6 +1,9 @@
 //! A [`Replayed`] finding was replayed in detail, so that its oracle can decide how a test detects the bug.
 
-use super::{error::RegressionError, sign::Sign};
+use super::{
+    error::RegressionError,
+    sign::{Sign, TransientAccess},
+};
 use crate::{
     evm::{CallEvent, CallKind, CallTree, FailureKind, Instruments, Snapshot, Status, signatures::Signature},
     finding::model::Finding,
@@ -19,6 +22,7 @@ pub(super) struct Replayed<'a> {
     pub(super) steps: Vec<ReplayedStep>,
     /// The last call.
     pub(super) last: Rc<Replay<'a>>,
+    transients: Vec<TransientAccess>,
 }
 
 /// One replayed step.
@@ -57,7 +61,7 @@ impl<'a> Replayed<'a> {
             instruments.add(oracle.needs_on(build, programs).instruments);
         }
         executor.set_instruments(&instruments);
-        let (mut steps, mut last) = (Vec::new(), None);
+        let (mut steps, mut last, mut transients) = (Vec::new(), None, Vec::new());
         let mut own_slots = BTreeSet::new();
         // An inherited `setUp()` runs before the test starts recording.
         let recorded = harness.suite().map_or(usize::MAX, |_| sequence.transactions.len());
@@ -88,6 +92,14 @@ impl<'a> Replayed<'a> {
                 created,
             });
             if step.left == 0 {
+                for visit in &observation.blocks {
+                    let program = programs.get(visit.program);
+                    let instructions = program.instructions_of(program.block(visit.block)).iter();
+                    let accesses = instructions.filter(|it| matches!(it.opcode, opcode::TLOAD | opcode::TSTORE));
+                    transients.extend(accesses.filter_map(|it| {
+                        Some(TransientAccess { stores: it.opcode == opcode::TSTORE, range: program.range(it.pc)? })
+                    }));
+                }
                 last = Some(Replay {
                     harness,
                     is_deployment: step.action.transaction().is_none(),
@@ -103,7 +115,7 @@ impl<'a> Replayed<'a> {
                 });
             }
         });
-        Some(Self { steps, last: Rc::new(last?) })
+        Some(Self { steps, last: Rc::new(last?), transients })
     }
 
     /// The state before the step at an index, or after the last one.
@@ -126,13 +138,18 @@ impl<'a> Replayed<'a> {
                 why: "its signatures depend on the address that a factory gives the contract, which may differ under forge",
             });
         }
+        if finding.witness.shared_slot.is_some() {
+            return Ok(Sign::SharesSlot);
+        }
         if let Some(evidence) = finding.stored.map(Evidence::Reads).or_else(|| finding.witness.evidence(&self.last)) {
             return Ok(Sign::Evidence(evidence));
         }
         let violation = &finding.violation;
         let oracle = oracle::find(violation.oracle).ok_or(RegressionError::Gone)?;
         let evidence = oracle.evidence(violation, &self.last).map(Sign::Evidence);
-        evidence.or_else(|why| Sign::fallback(finding, &self.last).ok_or(RegressionError::NotVisible { why }))
+        evidence.or_else(|why| {
+            Sign::fallback(finding, &self.last, &self.transients).ok_or(RegressionError::NotVisible { why })
+        })
     }
 }
 

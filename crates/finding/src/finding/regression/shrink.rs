@@ -23,8 +23,10 @@ const ROUND_WAITS: [u64; 3] = [86_400, 3_600, 60];
 /// What a test may leave out.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Freedom<'a> {
-    /// Steps of the setup, the deployer and the chain. A call that has to succeed after the fix may need more of them than it does now.
+    /// The deployer and the chain.
     pub(super) world: bool,
+    /// Steps of the setup. A call that reverts now may need more of them once it gets further.
+    pub(super) steps: bool,
     /// The absolute time and block number.
     pub(super) clock: bool,
     /// The deployer and the addresses that these needs have must stay.
@@ -54,7 +56,7 @@ pub(super) fn shrink(
     let mut shrinker = Shrinker { harness, rehearsal, script, needs, expected, created };
     shrinker.drop_circumstances(freedom);
     shrinker.rehearsal.gas = 0;
-    if freedom.world {
+    if freedom.steps {
         shrinker.drop_steps();
     }
     shrinker.simplify_waits();
@@ -78,7 +80,7 @@ impl Shrinker<'_> {
         self.rehearsal.gas < GAS_BUDGET
     }
 
-    fn drop_circumstances(&mut self, Freedom { world, clock, kept }: Freedom<'_>) {
+    fn drop_circumstances(&mut self, Freedom { world, clock, kept, .. }: Freedom<'_>) {
         let may_be_test =
             world && self.script.deployer().is_some_and(|it| Signer::at(it).is_none() && !self.reacts(it));
         // The user's own choice of a chain stays.

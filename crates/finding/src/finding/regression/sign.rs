@@ -1,7 +1,8 @@
 //! A [`Sign`] is how a test detects a bug: by its oracle's evidence, or else by the slot that its witness names.
 
+use super::model::uses;
 use crate::{
-    compile::OperationKind,
+    compile::{OperationKind, SourceRange},
     evm::FailureKind,
     finding::model::Finding,
     oracle::{Arrival, Cause, Difference, Evidence, Expected, Grounds, OutOfOrder, Overwriting, Replay},
@@ -17,6 +18,12 @@ pub(super) enum Sign {
     Overwrite(Overwrite),
     /// The call leaves a wrong word in a contract, which a call may have created.
     Leaves(Word),
+    /// The call has the effects that it has with the bug. The bug itself shows only inside the call.
+    Repeats,
+    /// The call overwrites a marker in the transient slot of a variable.
+    Transient(Word),
+    /// The call uses the bytes of another contract's variable.
+    SharesSlot,
 }
 
 /// A word in storage.
@@ -36,9 +43,16 @@ pub(super) struct Overwrite {
     pub(super) mask: U256,
 }
 
+/// A `TLOAD` or `TSTORE` that a call ran.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct TransientAccess {
+    pub(super) stores: bool,
+    pub(super) range: SourceRange,
+}
+
 impl Sign {
     /// The sign of a finding for which its oracle has no evidence, if there is one.
-    pub(super) fn fallback(finding: &Finding, replay: &Replay<'_>) -> Option<Self> {
+    pub(super) fn fallback(finding: &Finding, replay: &Replay<'_>, transients: &[TransientAccess]) -> Option<Self> {
         // A fix that reverts leaves the old value.
         let leaves = |account, slot| {
             let value = replay.after.slot(account, slot);
@@ -49,7 +63,8 @@ impl Sign {
                 OutOfOrder::Left { account, slot, .. } => leaves(account, slot),
                 OutOfOrder::Told { .. } => None,
             },
-            Grounds::Overwrites(overwriting) => Self::in_slot(overwriting, replay),
+            Grounds::Overwrites(it) if it.write.is_transient => Self::in_transient_slot(it, replay, transients),
+            Grounds::Overwrites(it) => Some(Self::in_slot(it, replay)),
             Grounds::Wraps(difference) => {
                 let Difference { wrap, arrival, .. } = **difference;
                 let stored =
@@ -63,17 +78,34 @@ impl Sign {
         }
     }
 
-    /// The sign of a slot collision in the slot itself; `None` if the last call leaves none there.
-    fn in_slot(overwriting: &Overwriting, replay: &Replay<'_>) -> Option<Self> {
+    /// The sign of a slot collision in the slot itself.
+    fn in_slot(overwriting: &Overwriting, replay: &Replay<'_>) -> Self {
         let (account, slot) = (overwriting.write.account, overwriting.write.slot);
         let writes = replay.writes.iter().filter(|it| (it.address, it.slot) == (account, slot));
         match BTreeSet::from_iter(writes.map(|it| it.at)).len() {
-            _ if overwriting.write.is_transient => None,
             1 if !replay.is_deployment => {
-                Some(Self::Overwrite(Overwrite { account, slot, mask: overwriting.variable.1.mask }))
+                Self::Overwrite(Overwrite { account, slot, mask: overwriting.variable.1.mask })
             }
             // The call also sets the variable as intended, so it changes after a fix too.
-            _ => Some(Self::Leaves(Word { account, slot, value: replay.after.slot(account, slot) })),
+            _ => Self::Leaves(Word { account, slot, value: replay.after.slot(account, slot) }),
+        }
+    }
+
+    /// The sign of a collision in transient storage. A marker must be in bits that the call leaves alone after a fix.
+    fn in_transient_slot(overwriting: &Overwriting, replay: &Replay<'_>, accesses: &[TransientAccess]) -> Option<Self> {
+        let (Overwriting { write, variable: ((source, declaration), part), .. }, build) =
+            (overwriting, &replay.harness.build);
+        let name = build.source(*source).ast.declared(*declaration).map_or(&*part.label, |(name, _)| name);
+        let is_used = |stores: bool| {
+            let mut ranges = accesses.iter().filter(|it| it.stores == stores).map(|it| it.range);
+            ranges.any(|(source, span)| uses(span.text(&build.source(source).text), name))
+        };
+        let free = !write.after & if is_used(true) { !part.mask } else { U256::MAX };
+        match free.bit_len().checked_sub(1).filter(|_| !replay.is_deployment) {
+            Some(bit) => {
+                Some(Self::Transient(Word { account: write.account, slot: write.slot, value: U256::ONE << bit }))
+            }
+            None => (is_used(false) && !write.before.is_zero()).then_some(Self::Repeats),
         }
     }
 

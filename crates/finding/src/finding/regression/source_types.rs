@@ -32,7 +32,7 @@ const KEYWORDS: &str = "address after anonymous as assembly assert block bool br
     storage string struct switch true try tx type typeof uint using var view while days hours minutes \
     seconds weeks years wei gwei now abi";
 /// Names that generated tests use themselves.
-pub(super) const RESERVED: [&str; 23] = [
+pub(super) const RESERVED: [&str; 25] = [
     "Attacker",
     "Cheatcodes",
     "GasBurner",
@@ -42,6 +42,7 @@ pub(super) const RESERVED: [&str; 23] = [
     PROXY,
     STUB,
     "Test",
+    "TransientSlots",
     "Vm",
     "accounts",
     "cheatcodes",
@@ -56,6 +57,7 @@ pub(super) const RESERVED: [&str; 23] = [
     "returned",
     "success",
     "vm",
+    "wrongOutput",
 ];
 /// The first compiler whose `abi.encodeCall` has no known bug.
 const ENCODES_CALLS: Version = Version::new(0, 8, 13);

@@ -1,7 +1,12 @@
 //! Compiles a generated test and runs it as forge would, before it is written. A file that does not compile breaks the user's whole
 //! `forge test`, and a test that passes with the bug present hides it.
 
-use super::{draft::OLDEST, inheriting, plan::PIN_MESSAGE, replay::Replayed};
+use super::{
+    draft::OLDEST,
+    inheriting,
+    plan::{PIN_MESSAGE, calls},
+    replay::Replayed,
+};
 use crate::{
     code::Programs,
     compile::{Build, Compiler, ContractId, Severity},
@@ -85,7 +90,8 @@ pub(super) fn verify(
     files: &[(&Path, &str)],
     name: &str,
 ) -> Result<Verified, VerifyError> {
-    match compile_and_run((&finding.harness, &finding.sequence), project, compiler, files, name)? {
+    let (harness, sequence) = calls(finding);
+    match compile_and_run((harness, &sequence), project, compiler, files, name)? {
         Ending::Passed => Err(VerifyError::Green),
         Ending::Failed(outcome, call) if is_the_finding(finding, &outcome, call) => Ok(Verified::Red),
         Ending::Failed(outcome, _) => Err(VerifyError::OtherFailure(ending(&finding.harness, &outcome))),

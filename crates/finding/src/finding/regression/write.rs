@@ -18,6 +18,7 @@ use super::{
     source_types::SourceTypes,
 };
 use crate::{
+    compile::ContractId,
     evm::signatures::Signer,
     harness::Harness,
     input::{
@@ -174,7 +175,13 @@ impl<'a> Writer<'a> {
         self.name(address).unwrap_or_else(|| address.to_string())
     }
 
-    fn literals(&self, values: &[Value], inputs: &[Parameter]) -> Option<Vec<String>> {
+    /// The name by which forge finds the code of a contract.
+    pub(super) fn artifact(&self, id: ContractId) -> String {
+        let contract = self.harness.build.contract(id);
+        format!("{}:{}", self.project.relative(&self.harness.build.source(contract.source).path), contract.name)
+    }
+
+    pub(super) fn literals(&self, values: &[Value], inputs: &[Parameter]) -> Option<Vec<String>> {
         self.abi.borrow_mut().literals(values, inputs, &|address| self.name(address))
     }
 

@@ -1,6 +1,6 @@
 //! Compares the variables of a facet with those of the other facets of its diamond, which run on the same storage.
 
-use super::{proof::Running, report};
+use super::{proof::Running, report, sharing::Sharing};
 use crate::{
     code::{Clash, Delegates},
     finding::model::{Discovery, Finding},
@@ -25,7 +25,8 @@ pub(super) fn findings(facet: &Arc<Harness>, delegates: &Delegates, discovery: D
                     continue;
                 };
                 let running = running.get_or_insert_with(|| Running::of(facet)).as_mut();
-                let Some(effect) = running.and_then(|running| running.uses(overlap)) else { continue };
+                let Some(sharing) = running.and_then(|it| Sharing::of((facet, it), *other, overlap)) else { continue };
+                let effect = &sharing.effect;
                 reported.insert(place);
                 let [name, other, router] = [*contract, *other, diamond.router].map(|id| &build.contract(id).name);
                 let what = format!("`{}` of {name} shares storage with `{}` of {other}", after.name, before.name);
@@ -40,7 +41,7 @@ pub(super) fn findings(facet: &Arc<Harness>, delegates: &Delegates, discovery: D
                 };
                 let finding =
                     report::finding(facet, proxy_overlap(place), Level::Error, what, because, None, discovery);
-                found.push(doubt.into_iter().fold(finding, report::doubtful));
+                found.push(doubt.into_iter().fold(sharing.prove(finding), report::doubtful));
             }
         }
     }

@@ -8,6 +8,7 @@ mod initializer;
 mod proof;
 mod proxy;
 mod report;
+mod sharing;
 mod versions;
 
 pub use changes::{LAST_COMMIT, upgrade_findings};

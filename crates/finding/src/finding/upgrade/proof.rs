@@ -7,6 +7,7 @@ use crate::{
     harness::{Action, Harness},
     input::{CallId, EnvStep, Function, FunctionKind, Mutability, Transaction, Type, Value},
     oracle::{Compared, StoredRead},
+    witness::SlotEffect,
     world::{ACTORS, PROXY_SLOTS, World},
 };
 use alloy_primitives::{Address, Bytes, I256, U256};
@@ -38,11 +39,22 @@ pub(super) struct Proof {
     pub(super) description: String,
 }
 
+/// A call that uses the bytes of another contract's variable.
+pub(super) struct SlotUse {
+    pub(super) call: Transaction,
+    pub(super) word: Word,
+    pub(super) effect: SlotEffect,
+    pub(super) description: String,
+    /// Whether the call is the getter of the contract's own variable there.
+    pub(super) is_getter: bool,
+}
+
 /// A variable's slot and bit mask, and the length slots of the arrays that must be non-empty to reach it.
-struct Word {
-    slot: U256,
-    mask: U256,
-    lists: Vec<U256>,
+#[derive(Clone)]
+pub(super) struct Word {
+    pub(super) slot: U256,
+    pub(super) mask: U256,
+    pub(super) lists: Vec<U256>,
 }
 
 impl<'a> Upgrade<'a> {
@@ -190,28 +202,41 @@ impl<'a> Running<'a> {
         Some(Self { harness, executor, state: state? })
     }
 
-    /// Finds a call that writes or reads the bytes shared with a proxy's variable, and describes it.
-    pub(super) fn uses(&mut self, Clash { before: variable, after }: &Clash) -> Option<String> {
-        let word = Word::of(variable, variable.mask() & after.mask())?;
+    /// The calls that write or read the bytes shared with another contract's variable. A write ends the list.
+    pub(super) fn uses(&mut self, Clash { before: variable, after }: &Clash) -> Vec<SlotUse> {
+        let Some(word) = Word::of(variable, variable.mask() & after.mask()) else { return Vec::new() };
         let rest = self.state.slot(self.main(), word.slot) & !word.mask;
         let sender = U256::from_be_slice(World::owner().as_slice()) << after.mask().trailing_zeros();
         let values = [U256::ZERO, sender, U256::MAX].map(|value| rest | (value & word.mask));
-        let mut read = None;
-        for function in self.harness.interface().functions.iter().filter(|it| it.kind == FunctionKind::Function) {
+        let mut functions = Vec::from_iter(&self.harness.interface().functions);
+        functions.retain(|it| it.kind == FunctionKind::Function);
+        functions.sort_by_key(|it| it.can_change_state());
+        let mut uses = Vec::new();
+        for function in functions {
             let arguments = function.inputs.iter().map(|it| key(&it.ty).map_or_else(|| it.ty.zero(), |(key, _)| key));
-            let call = plain_call(function, arguments.collect());
-            let mut results = Vec::new();
-            for value in values {
-                results.push(Part(None).of(&self.call_with(&call, &word, value)));
-                if !((self.executor.slot_after(self.main(), word.slot) ^ value) & word.mask).is_zero() {
-                    return Some(format!("{} overwrites `{}`", self.format_call(&call), variable.name));
-                }
-            }
-            if read.is_none() && results.iter().any(|result| *result != results[0]) {
-                read = Some(format!("{} depends on `{}`", self.format_call(&call), variable.name));
+            let (call, mut results) = (plain_call(function, arguments.collect()), Vec::new());
+            let overwritten = values.into_iter().find(|value| {
+                results.push(Part(None).of(&self.call_with(&call, &word, *value)));
+                !((self.executor.slot_after(self.main(), word.slot) ^ *value) & word.mask).is_zero()
+            });
+            let (effect, verb) = match (overwritten, results.iter().position(|it| *it != results[0])) {
+                (Some(value), _) => (SlotEffect::Overwrites(value), "overwrites"),
+                (None, Some(other)) => (SlotEffect::DependsOn([values[0], values[other]]), "depends on"),
+                (None, None) => continue,
+            };
+            let description = format!("{} {verb} `{}`", self.format_call(&call), variable.name);
+            uses.push(SlotUse {
+                call,
+                word: word.clone(),
+                effect,
+                description,
+                is_getter: function.name == after.getter(),
+            });
+            if overwritten.is_some() {
+                break;
             }
         }
-        read
+        uses
     }
 
     fn main(&self) -> Address {

@@ -1,7 +1,7 @@
 //! Compares a proxy's variables with those of every possible implementation. Fuzzing covers only the writes of one
 //! implementation; this check also covers reads and the other implementations.
 
-use super::{proof::Running, report, versions::implementations};
+use super::{proof::Running, report, sharing::Sharing, versions::implementations};
 use crate::{
     code::{Clash, Layout, Stage, forwards_calls},
     compile::ContractId,
@@ -35,20 +35,21 @@ pub(super) fn findings(proxy: &Arc<Harness>, config: &Config, discovery: Discove
             continue;
         }
         let Ok(implementation) = Harness::with_config(build.clone(), programs.clone(), id, config) else { continue };
+        let implementation = Arc::new(implementation);
         let Some(mut running) = Running::of(&implementation) else { continue };
         let (name, other) = (&proxy.compiled().name, &implementation.compiled().name);
         for overlap @ Clash { before, after } in &overlaps {
             let mut places = before.declaration.into_iter().chain(after.declaration);
             let Some(place) = places.find(|(source, _)| !build.source(*source).foreign) else { continue };
-            let Some(effect) = running.uses(overlap).filter(|_| reported.insert((before.declaration, doubt))) else {
-                continue;
-            };
+            let sharing = Sharing::of((&implementation, &mut running), *contract, overlap);
+            let Some(sharing) = sharing.filter(|_| reported.insert((before.declaration, doubt))) else { continue };
+            let effect = &sharing.effect;
             let what = format!("`{}` of {name} shares storage with `{}` of {other}", before.name, after.name);
             let because = format!(
                 "With the storage of {name}, {other}'s {effect}. Move the proxy's variables to ERC-1967 slots, or declare them first in both contracts."
             );
             let finding = report::finding(proxy, proxy_overlap(place), Level::Error, what, because, None, discovery);
-            found.push(doubt.into_iter().fold(finding, report::doubtful));
+            found.push(doubt.into_iter().fold(sharing.prove(finding), report::doubtful));
         }
     }
     found

@@ -7,8 +7,8 @@ use crate::{
         overwritten::owner,
         regression::{
             error::RegressionError,
-            model::{Check, Claim, Statement, simple},
-            sign::Overwrite,
+            model::{Check, Claim, Ending, Statement, simple},
+            sign::{Overwrite, Word},
             write::Writer,
         },
     },
@@ -24,11 +24,7 @@ pub(super) fn check(
     let Cause::Collision(declaration, _) = finding.violation.cause else { return Err(RegressionError::Gone) };
     let (variable, [at, held]) = (owner(writer.harness, declaration), ["slot", "held"].map(|it| writer.local(it)));
     let word = format!("vm.load({}, {at})", writer.name(account).ok_or(UNKNOWN)?);
-    let value = match (mask.count_ones(), mask.trailing_zeros()) {
-        (256, _) => format!("uint256({word})"),
-        (bits, 0) => format!("uint{bits}(uint256({word}))"),
-        (bits, shift) => format!("uint{bits}(uint256({word}) >> {shift})"),
-    };
+    let value = bits(&word, mask);
     let mut before = vec![
         Statement::Comment(format!("The slot of {variable}.")),
         simple!("bytes32 {at} = {}", bytes32(slot)),
@@ -41,4 +37,32 @@ pub(super) fn check(
             .extend([Statement::comment("Moving the variable is a valid fix."), simple!("if ({held} == 0) return")]),
     }
     Ok(Check { before, after: vec![Statement::Assert(Claim::Compare(value, "==", held))], ..Check::default() })
+}
+
+/// The bits of a mask in an expression of type `bytes32`, as an unsigned integer.
+pub(super) fn bits(word: &str, mask: U256) -> String {
+    match (mask.count_ones(), mask.trailing_zeros()) {
+        (256, _) => format!("uint256({word})"),
+        (bits, 0) => format!("uint{bits}(uint256({word}))"),
+        (bits, shift) => format!("uint{bits}(uint256({word}) >> {shift})"),
+    }
+}
+
+/// The call succeeds, and keeps a marker in the transient slot of a variable.
+pub(super) fn transient(writer: &Writer<'_>, finding: &Finding, marker: Word) -> Result<Check, RegressionError> {
+    let Cause::Collision(declaration, _) = finding.violation.cause else { return Err(RegressionError::Gone) };
+    let (account, [at, name, left]) =
+        (writer.name(marker.account).ok_or(UNKNOWN)?, ["slot", "marker", "left"].map(|it| writer.local(it)));
+    let before = vec![
+        Statement::Comment(format!("The transient slot of {}.", owner(writer.harness, declaration))),
+        Statement::comment("Update it if your fix moves that variable."),
+        simple!("bytes32 {at} = {}", bytes32(marker.slot)),
+        simple!("uint256 {name} = 1 << {}", marker.value.trailing_zeros()),
+        simple!("_swapTransient({account}, {at}, {name})"),
+    ];
+    let after = vec![
+        simple!("uint256 {left} = _swapTransient({account}, {at}, 0)"),
+        Statement::Assert(Claim::True(format!("success && {left} & {name} != 0"))),
+    ];
+    Ok(Check { before, ending: Ending::Captured { success: true, output: false }, after, ..Check::default() })
 }

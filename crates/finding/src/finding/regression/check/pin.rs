@@ -1,6 +1,9 @@
 //! The check of a test that pins a call's behaviour.
 
-use super::values::{Expr, load, number};
+use super::{
+    event,
+    values::{Expr, load, number},
+};
 use crate::{
     finding::regression::{
         model::{Check, Claim, Ending, Statement, simple},
@@ -20,7 +23,10 @@ pub enum Assertion {
     Balance(Address, U256),
     /// An account, a slot and its word.
     Stores(Address, U256, U256),
+    /// The call emits exactly these events.
     Emits(Vec<Log>),
+    /// Of these events of the call, the one at this index matters.
+    Event(Vec<Log>, usize),
     /// The call succeeds. If it returns one word, this may hold its ABI type and value.
     Returns(Option<(String, U256)>),
     /// The call reverts, for any reason.
@@ -50,7 +56,13 @@ pub(crate) fn of_pins(writer: &Writer<'_>, assertions: &[Assertion]) -> Check {
             Assertion::Stores(account, slot, word) => {
                 claims.push(Claim::Compare(load(&writer.address(*account), &number(*slot)), "==", number(*word)));
             }
-            Assertion::Emits(logs) => {
+            Assertion::Emits(logs) | Assertion::Event(logs, _) => {
+                if let Assertion::Event(_, at) = assertion
+                    && let Some(expectation) = event::expectation(writer, &logs[*at])
+                {
+                    check.before.extend(expectation);
+                    continue;
+                }
                 check.before.push(simple!("vm.recordLogs()"));
                 let digest = logs.iter().fold(B256::ZERO, |digest, log| {
                     let words = std::iter::once(&digest).chain(log.topics()).flat_map(|word| word.0);
@@ -75,7 +87,7 @@ fn returns(writer: &Writer<'_>, ty: &str, word: U256) -> Option<Claim> {
 }
 
 /// Return or revert data as Solidity: readable if it is a revert string or a few words.
-fn expression(data: &[u8]) -> String {
+pub(super) fn expression(data: &[u8]) -> String {
     let reason = data.strip_prefix(&keccak256("Error(string)")[..4]).and_then(|encoded| {
         let value = DynSolType::String.abi_decode(encoded).ok().filter(|value| value.abi_encode() == encoded)?;
         value.as_str().map(solidity_string)

@@ -26,8 +26,39 @@ pub(super) fn assertion(
     replay: &Replay<'_>,
     (account, slot): (Address, U256),
     operator: &'static str,
-    [expected, other]: [U256; 2],
+    words: [U256; 2],
 ) -> Option<Vec<Statement>> {
+    let (Expr { code, class }, value) = find(writer, replay, (account, slot), words, |_| true)?;
+    let (mut literal, mut statements) = (bare(&writer.literal(class, value).code), Vec::new());
+    if literal.len() > MAX_INLINE {
+        let name = writer.local(if operator == "==" { "expected" } else { "wrong" });
+        statements.push(simple!("{} {name} = {literal}", type_name(class)));
+        literal = name;
+    }
+    statements.push(Statement::Assert(match class {
+        Class::Bool if value.is_zero() == (operator == "==") => Claim::False(code),
+        Class::Bool => Claim::True(code),
+        _ => Claim::Compare(code, operator, literal),
+    }));
+    Some(statements)
+}
+
+/// The call of a getter that returns a whole slot, and its value after the last call.
+pub(super) fn of_word(writer: &Writer<'_>, replay: &Replay<'_>, at: (Address, U256)) -> Option<(String, String)> {
+    let word = replay.after.slot(at.0, at.1);
+    let (Expr { code, class }, value) = find(writer, replay, at, [word, !word], |mask| mask == U256::MAX)?;
+    Some((code, bare(&writer.literal(class, value).code)))
+}
+
+/// The call of a getter that returns a part of the slot in which two words differ, and its value for the first. `is_wanted` takes the
+/// part's bits.
+fn find(
+    writer: &Writer<'_>,
+    replay: &Replay<'_>,
+    (account, slot): (Address, U256),
+    [expected, other]: [U256; 2],
+    is_wanted: impl Fn(U256) -> bool,
+) -> Option<(Expr, U256)> {
     let (callee, mut executor) = (writer.name(account)?, replay.harness.executor());
     let states = [expected, other].map(|word| replay.after.with_slot(account, slot, word));
     let mut returned = |function: &Function, keys: &[U256], state: &Snapshot| {
@@ -41,7 +72,7 @@ pub(super) fn assertion(
         Vec::from_iter(writer.functions_at(account).filter(|it| it.state_mutability == StateMutability::View));
     views.sort_by_key(|it| it.inputs.len());
     views.into_iter().find_map(|function| {
-        let (class, mask) = (result_class(function)?, mask(&function.outputs[0].ty)?);
+        let (class, mask) = (result_class(function)?, mask(&function.outputs[0].ty).filter(|it| is_wanted(*it))?);
         let classes = function.inputs.iter().map(|it| Class::of(&it.ty)).collect::<Option<Vec<_>>>()?;
         let (keys, value) = key_lists(replay, classes.len()).into_iter().find_map(|keys| {
             let (value, second) = (returned(function, &keys, &states[0])?, returned(function, &keys, &states[1])?);
@@ -49,19 +80,7 @@ pub(super) fn assertion(
             (value != second && (0..32).any(is_part)).then_some((keys, value))
         })?;
         let keys = Vec::from_iter(classes.into_iter().zip(keys).map(|(class, key)| writer.literal(class, key)));
-        let Expr { code, .. } = writer.read((Some(account), &callee), &function.signature(), &keys, class);
-        let (mut literal, mut statements) = (bare(&writer.literal(class, value).code), Vec::new());
-        if literal.len() > MAX_INLINE {
-            let name = writer.local(if operator == "==" { "expected" } else { "wrong" });
-            statements.push(simple!("{} {name} = {literal}", type_name(class)));
-            literal = name;
-        }
-        statements.push(Statement::Assert(match class {
-            Class::Bool if value.is_zero() == (operator == "==") => Claim::False(code),
-            Class::Bool => Claim::True(code),
-            _ => Claim::Compare(code, operator, literal),
-        }));
-        Some(statements)
+        Some((writer.read((Some(account), &callee), &function.signature(), &keys, class), value))
     })
 }
 

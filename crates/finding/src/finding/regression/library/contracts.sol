@@ -115,3 +115,13 @@ contract MinimalProxy {
         }
     }
 }
+
+// Gives access to the transient storage of the account that has this code.
+contract TransientSlots {
+    function swap(bytes32 slot, uint256 word) external returns (uint256 old) {
+        assembly {
+            old := tload(slot)
+            tstore(slot, word)
+        }
+    }
+}

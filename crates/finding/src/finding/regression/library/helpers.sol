@@ -224,3 +224,24 @@
         (, bytes memory output) = callee.staticcall(data);
         return keccak256(output);
     }
+
+    // Whether a call of a contract's code, in empty storage, reads or writes a slot.
+    function _accesses(string memory artifact, bytes memory data, bytes32 slot) internal returns (bool found) {
+        address account = address(bytes20(keccak256(bytes(artifact))));
+        vm.etch(account, vm.getDeployedCode(artifact));
+        vm.record();
+        (found,) = account.call(data);
+        (bytes32[] memory slots,) = vm.accesses(account);
+        found = false;
+        for (uint256 i = 0; i < slots.length; i++) {
+            found = found || slots[i] == slot;
+        }
+    }
+
+    // Writes a transient slot of another contract, and returns what it held.
+    function _swapTransient(address account, bytes32 slot, uint256 word) internal returns (uint256 old) {
+        bytes memory code = account.code;
+        vm.etch(account, type(TransientSlots).runtimeCode);
+        old = TransientSlots(account).swap(slot, word);
+        vm.etch(account, code);
+    }

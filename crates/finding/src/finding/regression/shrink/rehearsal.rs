@@ -81,7 +81,7 @@ impl<'a> Rehearsal<'a> {
         }
         let (before, outcome) = last?;
         let ended = Ended { before: &before, after: &state, outcome: &outcome, moved: &moves.0 };
-        Some(Run { paths, values: self.observed.values(&mut self.executor, &ended, needs) })
+        Some(Run { paths, values: self.observed.values((self.harness, &mut self.executor), &ended, needs) })
     }
 
     /// Inverting the bits reverses the order of addresses too, so code that sorts them takes another path.

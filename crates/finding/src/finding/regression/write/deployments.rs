@@ -209,9 +209,7 @@ impl Writer<'_> {
         let mut arguments = self.encoded(&deployment.arguments, inputs, &deployment.encoded_arguments());
         // A stored sequence may deploy the main instance that a factory creates now.
         let created = (harness.calls.instance(id).origin == Origin::Created).then_some(harness.contract);
-        let artifact = harness.deployed_contract(id).or(created).map(|id| harness.build.contract(id)).map(|contract| {
-            format!("{}:{}", self.project.relative(&harness.build.source(contract.source).path), contract.name)
-        });
+        let artifact = harness.deployed_contract(id).or(created).map(|id| self.artifact(id));
         let code = match &artifact {
             Some(artifact) => format!("vm.getCode({})", solidity_string(artifact)),
             None => match self.with_types(|types, names| types.creation(id, &deployment.arguments, names)) {

@@ -47,8 +47,11 @@ impl Form {
                 (typed(call.clone(), &check.ending, &mut step.then), Some(attempt(call, Try::default())))
             }
             Self::LowLevel(call) => {
-                let results =
-                    if matches!(check.ending, Ending::Captured { output: true, .. }) { "(, output)" } else { "(ok,)" };
+                let results = match check.ending {
+                    Ending::Captured { success: true, output: true } => "(success, output)",
+                    Ending::Captured { output: true, .. } => "(, output)",
+                    _ => "(ok,)",
+                };
                 (low_level(&call, &check.ending), Some(simple!("{results} = {call}")))
             }
         };

@@ -1,0 +1,44 @@
+//! The [`Effects`] of a call stand for a bug that shows only inside it. A fix changes them, or makes the call revert.
+
+use crate::{
+    evm::{SlotAccess, Status},
+    finding::model::Finding,
+    oracle::Replay,
+    world::PROXY_SLOTS,
+};
+use std::collections::BTreeSet;
+
+/// The most slots that a test compares. Heuristic.
+const MAX_SLOTS: usize = 8;
+
+/// What a test compares after the last call.
+pub(super) struct Effects {
+    /// The slots that the broken annotation reads, or else those that the call changes.
+    pub(super) slots: Vec<SlotAccess>,
+    /// Whether the return data counts, because the annotation reads no slot.
+    pub(super) has_output: bool,
+}
+
+impl Effects {
+    pub(super) fn of(finding: &Finding, replay: &Replay<'_>) -> Self {
+        let is_changed =
+            |it: &SlotAccess| replay.before.slot(it.address, it.slot) != replay.after.slot(it.address, it.slot);
+        let reads = finding.witness.annotation.iter().flat_map(|it| &it.reads).copied();
+        let mut slots = BTreeSet::from_iter(reads.filter(|it| !PROXY_SLOTS.contains(&it.slot)));
+        let is_succeeding_call = replay.outcome.status == Status::Success && !replay.is_deployment;
+        let has_output = slots.is_empty() && is_succeeding_call && !replay.outcome.output.is_empty();
+        if slots.is_empty() {
+            let writes = replay.writes.iter().map(|it| SlotAccess { address: it.address, slot: it.slot });
+            slots.extend(writes.filter(is_changed));
+        }
+        let mut slots = Vec::from_iter(slots);
+        slots.sort_by_key(|it| !is_changed(it));
+        slots.truncate(MAX_SLOTS);
+        Self { slots, has_output }
+    }
+
+    /// Whether a slot is hashed, and so may depend on an address.
+    pub(super) fn has_hashed_slot(&self) -> bool {
+        self.slots.iter().any(|it| it.slot.bit_len() > 128)
+    }
+}
