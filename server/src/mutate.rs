@@ -26,7 +26,7 @@ use std::{
 };
 
 /// The default budget for the search of one survivor. Heuristic.
-pub(crate) const EXECUTIONS: u64 = 10_000;
+pub(crate) const EXECUTIONS: u64 = 30_000;
 /// How often progress is logged if standard error is not a terminal.
 const LOG_INTERVAL: Duration = Duration::from_secs(10);
 
@@ -56,6 +56,9 @@ pub(crate) struct Arguments {
     /// Write tests that pass now and kill the survivors
     #[arg(long)]
     write_tests: bool,
+    /// Add the tests to your own test contracts, where those set up their world
+    #[arg(long, requires = "write_tests")]
+    in_place: bool,
     /// Exit with 1 if the tests kill less than this percentage of the mutants
     #[arg(long, value_name = "PERCENT", value_parser = percentage)]
     min_score: Option<f64>,
@@ -110,6 +113,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
         ids: arguments.mutant.clone(),
         store: (!arguments.fresh).then(|| store_path(&project)),
         needs_calls: arguments.write_tests,
+        in_place: arguments.in_place,
         background: false,
     };
     let compiler =

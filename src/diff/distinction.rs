@@ -5,8 +5,10 @@ use super::{
     change::ChangeKind,
     lockstep::{Lockstep, Prefixes, Step},
     ordinary::is_ordinary,
+    preparation::prepared,
     report::Diff,
     search::DiffSearch,
+    setups,
 };
 use crate::{
     compile::Build,
@@ -77,11 +79,18 @@ impl Distinction {
 
     fn of(lockstep: &Lockstep<'_>, sequence: &Sequence, last: &Step) -> Option<Self> {
         let (harness, comparison) = (lockstep.harness, lockstep.comparison(&last.call, last.sides.each_ref()));
-        let function = sequence.transactions.last().map(|it| harness.calls.function(it.call));
+        let call = sequence.transactions.last().or_else(|| sequence.setup.call(sequence.setup.steps().len() - 1));
+        let function = call.map(|it| harness.calls.function(it.call));
+        let [others, logs] = last.sides.each_ref().map(|it| &it.outcome.logs);
+        let own_log = logs.iter().position(|it| others.iter().all(|other| other.data != it.data));
         let output = &last.sides[1].outcome.output;
         let visible = |kind: ChangeKind| {
             let [_, mut current] = comparison.assertions(&[kind]);
-            let assertions = match (kind, &function?.outputs[..]) {
+            let assertions = match (kind, function.map_or(&[][..], |it| &it.outputs)) {
+                // The setup of a test is no call that another test can repeat.
+                _ if sequence.transactions.is_empty() && (harness.has_fixed_setup() || harness.suite().is_some()) => {
+                    return None;
+                }
                 (ChangeKind::NowSucceeds, _) => vec![Assertion::Returns(None)],
                 (ChangeKind::NowReverts, _) => vec![Assertion::Reverts],
                 (ChangeKind::ReturnData, [only])
@@ -90,6 +99,9 @@ impl Distinction {
                     vec![Assertion::Returns(Some((only.ty.to_string(), U256::from_be_slice(output))))]
                 }
                 (ChangeKind::ReturnData | ChangeKind::RevertReason, _) => current,
+                (ChangeKind::Events, _) if own_log.is_some() => {
+                    vec![Assertion::Returns(None), Assertion::Event(logs.clone(), own_log?)]
+                }
                 (ChangeKind::Assets | ChangeKind::Events, _) if current.len() > 1 => {
                     current[0] = Assertion::Returns(None);
                     current
@@ -139,13 +151,16 @@ pub(crate) fn distinguish<'a>(
     let mut worlds = worlds.peekable();
     let first = worlds.peek().ok_or(NO_WORLD)?.harness;
     let diff = Arc::new(Diff::new(other, first.build.clone(), first.programs.clone(), Box::new(|| ())));
-    let mut searches =
-        Vec::from_iter(worlds.filter(|it| diff.applies_to(it.harness)).take(max_worlds).map(|mut world| {
-            let seeds = std::mem::take(&mut world.seeds);
-            let mut search = DiffSearch::new(diff.clone(), world.harness.clone(), world.generator.clone(), seed, seeds);
-            search.start_from(world.corpus);
-            (search, world)
-        }));
+    let worlds = Vec::from_iter(worlds.filter(|it| diff.applies_to(it.harness)));
+    let planned = worlds.iter().map(|it| it.harness).filter(|it| !it.has_fixed_setup() && it.suite().is_none());
+    let planned = Vec::from_iter(planned.take(max_worlds));
+    let mut searches = Vec::from_iter(worlds.into_iter().take(max_worlds).map(|mut world| {
+        let mut seeds = std::mem::take(&mut world.seeds);
+        seeds.extend(prepared((world.harness, world.generator), &seeds, &mut ChaCha8Rng::seed_from_u64(seed)));
+        let mut search = DiffSearch::new(diff.clone(), world.harness.clone(), world.generator.clone(), seed, seeds);
+        search.start_from(world.corpus);
+        (search, world)
+    }));
     if searches.is_empty() {
         return Err(NO_WORLD);
     }
@@ -177,6 +192,13 @@ pub(crate) fn distinguish<'a>(
             spent > before || search.has_backlog()
         });
     }
+    for harness in planned {
+        if best.as_ref().is_none_or(|it| it.assertions.is_empty()) && !stop() {
+            let lockstep = &mut Lockstep::new(&diff.builds, harness);
+            let found = setups::differing(lockstep, stop).and_then(|(it, last)| Distinction::of(lockstep, &it, &last));
+            best = found.or(best);
+        }
+    }
     Ok(best)
 }
 
@@ -190,7 +212,7 @@ fn examine(lockstep: &mut Lockstep<'_>, world: &Starts<'_>, sequence: &Sequence,
     let ends_in_test = sequence.transactions.last().is_some_and(|it| world.harness.is_test_call(it.call));
     let mut best =
         Distinction::of(lockstep, sequence, last).filter(|_| is_complete || sequence.transactions.is_empty());
-    if ends_in_test {
+    if ends_in_test || !is_complete || !steps.last().is_some_and(|it| Arc::ptr_eq(it, last)) {
         best.iter_mut().for_each(|it| it.assertions.clear());
     }
     let is_stored = sequence.transactions.is_empty()

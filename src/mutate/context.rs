@@ -36,6 +36,8 @@ pub struct Options {
     pub store: Option<PathBuf>,
     /// Whether stored gaps are searched again, so that [`write_tests`](super::write_tests) has their calls.
     pub needs_calls: bool,
+    /// Whether a written test joins the project's own test contract, if that sets up its world.
+    pub in_place: bool,
     /// Whether the calling thread and all others get the lowest priority, for good.
     pub background: bool,
 }

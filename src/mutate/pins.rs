@@ -1,5 +1,5 @@
 //! Writes gaps as tests that pin today's behaviour. Every candidate is compiled and run, on the original code and on the mutants. Only
-//! those that are the first to kill some mutant are kept.
+//! those that are the first to kill some mutant are kept. A candidate is shrunk, unless it then misses its mutant.
 
 use super::{
     context::{Context, Mutation, lock},
@@ -11,7 +11,7 @@ use super::{
 use crate::{
     compile::Build,
     diff::{ChangeKind, Distinction},
-    finding::{FileChange, RegressionError, TestFiles, test_path},
+    finding::{FileChange, Pin, RegressionError, TestFiles, host_of, test_path},
     project::Project,
 };
 use std::{
@@ -30,7 +30,7 @@ type Read<'a> = &'a dyn Fn(&Path) -> Result<Option<String>, String>;
 #[derive(Debug, Clone, Default)]
 pub struct WrittenTests {
     pub changes: Vec<FileChange>,
-    /// By the id of a survivor with calls: the name of the test that kills it, or why there is none.
+    /// By the id of a survivor: the name of the test that kills it, or why its calls have none.
     pub tests: BTreeMap<String, Result<String, String>>,
 }
 
@@ -39,6 +39,8 @@ struct Candidate<'a> {
     mutant: &'a Mutant,
     calls: &'a Distinction,
     name: String,
+    path: PathBuf,
+    is_shrunk: bool,
     /// Why it is not written.
     problem: Option<String>,
 }
@@ -50,31 +52,50 @@ pub fn write_tests(request: &Mutation<'_>, mutants: &[(Mutant, Outcome)], read: 
         let calls = outcome.gap()?.distinction.as_deref()?;
         let problem =
             calls.assertions.is_empty().then(|| "no call was found that shows the difference to a caller".to_owned());
+        let host = host_of(&calls.harness, request.project).filter(|_| request.options.in_place);
         Some(Candidate {
             mutant,
             calls,
+            path: host.unwrap_or_else(|| test_path(&calls.harness, request.project)),
+            is_shrunk: true,
             name: format!("test_{}_{}_{}", calls.function, expectation(calls.kind), &mutant.id[..6]),
             problem,
         })
     }));
     // A test with a plain assertion and few calls should be the first to kill.
     candidates.sort_by_key(|it| (it.calls.kind >= ChangeKind::Events, it.calls.sequence.transactions.len()));
-    let mutants = Vec::from_iter(candidates.iter().map(|it| it.mutant));
+    // A test for one gap may also kill a survivor for which the search found nothing.
+    let others = mutants.iter().filter(|(_, it)| it.is_survivor() && it.gap().is_none()).map(|(mutant, _)| mutant);
+    let all = Vec::from_iter(candidates.iter().map(|it| it.mutant).chain(others));
     let mut killers = BTreeMap::new();
-    if let Some((changes, build)) = compile(&cx, &mut candidates, read) {
-        killers = first_killers(&cx, (&changes, &build), &mutants, &mut candidates);
-    }
-    let is_killer = |name: &str| killers.values().any(|it: &String| function_of(it) == name);
-    for candidate in candidates.iter_mut().filter(|it| !is_killer(&it.name)) {
-        let why = if cx.is_stopped() { "the run was stopped" } else { "its test does not fail with the mutant" };
-        candidate.problem.get_or_insert_with(|| why.to_owned());
+    for is_shrunk in [true, false] {
+        let is_open = |at: &usize| !killers.contains_key(at) && !candidates[*at].calls.assertions.is_empty();
+        let mut open = Vec::from_iter((0..candidates.len()).filter(is_open));
+        if open.is_empty() {
+            break;
+        }
+        for at in &open {
+            (candidates[*at].is_shrunk, candidates[*at].problem) = (is_shrunk, None);
+        }
+        open.extend((candidates.len()..all.len()).filter(|_| is_shrunk));
+        if let Some((changes, build)) = compile(&cx, &all, &mut candidates, read) {
+            killers.extend(first_killers(&cx, (&changes, &build), (&all, &open), &mut candidates));
+        }
+        let is_killer = |name: &str| killers.values().any(|it| it == name);
+        for candidate in candidates.iter_mut().filter(|it| !is_killer(&it.name)) {
+            let why = if cx.is_stopped() { "the run was stopped" } else { "its test does not fail with the mutant" };
+            candidate.problem.get_or_insert_with(|| why.to_owned());
+        }
+        // A file that fails to compile in the second round must not take the tests of the first with it.
+        candidates.iter_mut().filter(|it| is_killer(&it.name)).for_each(|it| it.problem = None);
     }
     let changes = draft(request.project, &mut candidates, read);
     let tests = candidates.iter().enumerate().map(|(index, candidate)| {
-        let killer = killers.get(&index).map(|it| function_of(it).to_owned());
+        let killer = killers.get(&index).cloned();
         (candidate.mutant.id.clone(), killer.ok_or_else(|| candidate.problem.clone().unwrap_or_default()))
     });
-    WrittenTests { changes, tests: tests.collect() }
+    let others = killers.range(candidates.len()..).map(|(at, test)| (all[*at].id.clone(), Ok(test.clone())));
+    WrittenTests { changes, tests: tests.chain(others).collect() }
 }
 
 fn expectation(kind: ChangeKind) -> &'static str {
@@ -95,17 +116,22 @@ fn function_of(test: &str) -> &str {
 /// The files with the candidates that have no problem. Those that cannot be written get one.
 fn draft(project: &Project, candidates: &mut [Candidate<'_>], read: Read<'_>) -> Vec<FileChange> {
     let mut files = BTreeMap::<PathBuf, FileChange>::new();
-    for Candidate { mutant, calls, name, problem } in candidates.iter_mut().filter(|it| it.problem.is_none()) {
-        let path = test_path(&calls.harness, project);
+    let wanted = candidates.iter_mut().filter(|it| it.problem.is_none());
+    for Candidate { mutant, calls, name, path, is_shrunk, problem } in wanted {
+        let path = path.clone();
         let current = |path: &Path| files.get(path).map_or_else(|| read(path), |it| Ok(Some(it.after.clone())));
         let (behaviour, file, line) = (&calls.behaviour[1], &mutant.source.name, mutant.line());
         let description = format!("`{}` {behaviour} ({file}:{line}). Confirm that it is intended", calls.function);
         let test = match TestFiles::read(&path, project, current) {
             _ if !project.may_write_test(&path) => Err(RegressionError::Outside { path }.to_string()),
             Err(why) => Err(format!("{} {why}", project.relative(&path))),
-            Ok(mut files) => files
-                .pin((&calls.harness, &calls.sequence), (name.clone(), description), &calls.assertions, project)
-                .map_err(|error| error.to_string()),
+            Ok(mut files) => {
+                let (assertions, titles, calls) =
+                    (&calls.assertions, (name.clone(), description), (&*calls.harness, &calls.sequence));
+                files
+                    .pin(Pin { calls, titles, assertions, is_shrunk: *is_shrunk }, project)
+                    .map_err(|it| it.to_string())
+            }
         };
         match test {
             Err(why) => *problem = Some(why),
@@ -128,13 +154,14 @@ fn texts(changes: &[FileChange]) -> Texts {
 /// Compiles the candidates, without those that have errors.
 fn compile(
     cx: &Context<'_>,
+    mutants: &[&Mutant],
     candidates: &mut [Candidate<'_>],
     read: Read<'_>,
 ) -> Option<(Vec<FileChange>, Arc<Build>)> {
     let project = cx.request.project;
     for round in 1..=MAX_ROUNDS + 1 {
         let changes = Some(draft(project, candidates, read)).filter(|it| !it.is_empty())?;
-        let build = cx.compile(candidates.iter().map(|it| it.mutant.source.path.clone()), &texts(&changes))?;
+        let build = cx.compile(mutants.iter().map(|it| it.source.path.clone()), &texts(&changes))?;
         if build.failed.is_empty() {
             return Some((changes, build));
         }
@@ -147,7 +174,7 @@ fn compile(
             blamed.insert((error.file.clone(), function.filter(is_candidate)), first_line(error));
         }
         for candidate in candidates.iter_mut().filter(|it| it.problem.is_none()) {
-            let path = test_path(&candidate.calls.harness, project);
+            let path = candidate.path.clone();
             let has_failed = build.failed.contains(&project.relative(&path));
             let of_file = || {
                 let is_explained = blamed.keys().any(|(file, function)| *file == path && function.is_some());
@@ -163,11 +190,11 @@ fn compile(
     None
 }
 
-/// For the index of each mutant that a candidate kills, the `Contract.function` of the first that does.
+/// For each `open` mutant that is killed, the name of the first test that does it. The candidates are those of the first mutants.
 fn first_killers(
     cx: &Context<'_>,
     (changes, build): (&[FileChange], &Arc<Build>),
-    mutants: &[&Mutant],
+    (all, open): (&[&Mutant], &[usize]),
     candidates: &mut [Candidate<'_>],
 ) -> BTreeMap<usize, String> {
     let names = BTreeSet::from_iter(candidates.iter().filter(|it| it.problem.is_none()).map(|it| it.name.clone()));
@@ -175,23 +202,25 @@ fn first_killers(
     contracts.retain(|id| build.contract(*id).abi.functions.keys().any(|it| names.contains(it)));
     let (is_wanted, unwritten, killers) =
         (&|name: &str| names.contains(name), &texts(changes), Mutex::new(BTreeMap::new()));
-    let notes = Testing { cx, original: build, unwritten, contracts, is_wanted, mutants }.run(&|index, outcome| {
+    let mutants = &Vec::from_iter(open.iter().map(|at| all[*at]));
+    let notes = Testing { cx, original: build, unwritten, contracts, is_wanted, mutants }.run(&|at, outcome| {
         if let Outcome::Killed { by, .. } = outcome {
-            lock(&killers).insert(index, by);
+            lock(&killers).insert(open[at], function_of(&by).to_owned());
         }
     });
     let mut killers = std::mem::take(&mut *lock(&killers));
-    for (index, candidate) in candidates.iter_mut().enumerate() {
+    for (index, candidate) in candidates.iter_mut().enumerate().filter(|(index, _)| open.contains(index)) {
         if notes.iter().any(|(_, note)| note.contains(&format!(".{} is left out", candidate.name))) {
             candidate.problem = Some("its test does not pass on the original code".to_owned());
         }
         // A `setUp()` that fails kills too, but only its own test makes sure that it is written.
-        if killers.get(&index).is_some_and(|by| !names.contains(function_of(by))) {
+        if killers.get(&index).is_some_and(|by| !names.contains(by)) {
             match candidate.problem {
                 None => killers.insert(index, candidate.name.clone()),
                 Some(_) => killers.remove(&index),
             };
         }
     }
+    killers.retain(|_, by| names.contains(by));
     killers
 }

@@ -94,7 +94,7 @@ pub(super) fn write_test(view: &View, arguments: &[Value]) -> Result<Outgoing, S
         project,
         build: &compiled.build,
         compiler: &|| compiled.verifier.compiler(project),
-        options: Options::default(),
+        options: Options { in_place: true, ..Options::default() },
         stop: Arc::new(|| false),
         progress: &|_, _, _| (),
     };

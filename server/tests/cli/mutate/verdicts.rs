@@ -188,3 +188,35 @@ fn written_tests_pass_under_forge_and_fail_with_their_mutants() {
     let survivors = Vec::from_iter(mutants(&after).filter(|it| it["status"] != "Killed").map(|it| &it["description"]));
     assert_eq!(survivors, ["replace `a > b` with `a >= b`"]);
 }
+
+#[test]
+fn events_and_constructor_checks_get_plain_tests_in_place() {
+    let source = "pragma solidity ^0.8.20;
+contract Bank {
+    event Paid(address indexed to, uint64 amount, string note);
+    constructor(uint256 fee) { require(fee < 9000, \"fee\"); }
+    function pay(uint64 amount) external { emit Paid(msg.sender, amount, \"a\"); }
+}";
+    let repository = project(
+        source,
+        "Bank bank;\n    function setUp() public { bank = new Bank(1); }\n    function test_pay() public { bank.pay(1); }",
+    );
+    let written = report(&repository, &["--executions=2000", "--write-tests", "--in-place"]);
+    let read = |name: &str| std::fs::read_to_string(repository.path(&format!("p/test/{name}.t.sol"))).unwrap();
+    let (own, added) = (read("Bank"), read("Bank.bellwether"));
+    assert!(own.contains("emit PaidEvent.Paid(owner, 0, \"a\");"), "{own}");
+    assert!(added.contains("new Bank({fee: 9000});") && !added.contains("warp") && !added.contains("prank"), "{added}");
+    let (version, _) = newest_compiler();
+    let forge = || forge_test(&repository.path("p"), &[version.split('+').next().unwrap()], &[]);
+    assert!(forge().failed.is_empty(), "{written}");
+    repository.write(
+        "p/src/Bank.sol",
+        &source.replace("fee < 9000", "fee <= 9000").replace("emit Paid", "if (false) emit Paid"),
+    );
+    let red = forge();
+    assert!(
+        ["test_constructor_", "test_pay_emits"].iter().all(|name| red.failed.iter().any(|it| it.0.contains(name))),
+        "{}",
+        red.output
+    );
+}
