@@ -22,6 +22,7 @@ export function whyNot(command: Command, { status, paused }: Situation): string 
     case "bellwether.resume":
       return running ? (isPaused(status, paused) ? undefined : "Fuzzing is not paused: each save is fuzzed.") : NO_SERVER;
     case "bellwether.clear":
+    case "bellwether.mutateFile":
     case "bellwether.undoAcceptance":
     case "bellwether.toggleCoverage":
     case "bellwether.showCoverage":

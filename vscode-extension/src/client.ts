@@ -2,7 +2,7 @@
 // for, and a server that ends by itself is started again after the wait that backoff.ts names.
 
 import { homedir } from "node:os";
-import { commands, env, window, workspace } from "vscode";
+import { commands, env, window, workspace, type Uri } from "vscode";
 import { BackOff } from "./backoff";
 import { findServer, isExecutableFile, type Lookup } from "./server";
 import type { ServerCommand } from "./commands";
@@ -52,6 +52,11 @@ export class Client {
   /** Has the server carry out a command, if there is one. */
   async execute(command: ServerCommand): Promise<void> {
     await this.#session?.execute(command);
+  }
+
+  /** Starts mutation testing of a file, if there is a server. */
+  async mutate(file: Uri): Promise<void> {
+    await this.#session?.mutate(file);
   }
 
   /** The coverage of all files; none without a server. */

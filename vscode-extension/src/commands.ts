@@ -11,6 +11,7 @@ export const COMMANDS = [
   "bellwether.pause",
   "bellwether.resume",
   "bellwether.generateTests",
+  "bellwether.mutateFile",
   "bellwether.toggleCoverage",
   "bellwether.showCoverage",
   "bellwether.showTargets",

@@ -53,6 +53,7 @@ export async function activate(context: ExtensionContext): Promise<void> {
     "bellwether.stop": () => started.stop(),
     "bellwether.restart": () => started.restart(),
     "bellwether.generateTests": () => generateTests(started),
+    "bellwether.mutateFile": () => mutateFile(started),
     "bellwether.toggleCoverage": () => change("coverage", (shown) => shown !== true),
     "bellwether.showCoverage": () => view.showCoverage(),
     "bellwether.showOutput": () => output.show(),
@@ -122,6 +123,16 @@ async function generateTests(running: Client): Promise<void> {
     await window.showTextDocument(Uri.parse(first.file));
   }
   void window.showInformationMessage(describe(outcomes));
+}
+
+/** Starts mutation testing of the active file. */
+async function mutateFile(running: Client): Promise<void> {
+  const file = window.activeTextEditor?.document.uri;
+  if (file?.path.endsWith(".sol") === true) {
+    await running.mutate(file);
+  } else {
+    void window.showInformationMessage("Open a Solidity file first.");
+  }
 }
 
 /** A generated test does not compile without its support file. */

@@ -165,6 +165,11 @@ export class Session {
     }
   }
 
+  /** Starts mutation testing of a file. The server sends a message when it is done. */
+  async mutate(file: Uri): Promise<void> {
+    await this.#client.sendRequest(ExecuteCommandRequest.type, { command: "bellwether.mutate", arguments: [this.#client.code2ProtocolConverter.asUri(file)] });
+  }
+
   /** The coverage of all files. */
   async coverage(): Promise<FileCoverage[]> {
     const files: unknown = await this.#client.sendRequest(COVERAGE, {});

@@ -13,7 +13,7 @@ function applicable(status: Status, paused = false): Command[] {
 }
 
 const always: Command[] = ["bellwether.restart", "bellwether.showMenu", "bellwether.showOutput", "bellwether.toggleTrace", "bellwether.howToInstall"];
-const running: Command[] = ["bellwether.stop", "bellwether.clear", "bellwether.undoAcceptance", "bellwether.toggleCoverage", "bellwether.showCoverage"];
+const running: Command[] = ["bellwether.stop", "bellwether.clear", "bellwether.mutateFile", "bellwether.undoAcceptance", "bellwether.toggleCoverage", "bellwether.showCoverage"];
 const situations: [string, Status, boolean, Command[]][] = [
   ["fuzzing", fuzzing, false, [...running, "bellwether.pause"]],
   ["with a finding", { ...fuzzing, findings: 1 }, false, [...running, "bellwether.pause", "bellwether.generateTests"]],

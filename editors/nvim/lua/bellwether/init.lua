@@ -146,14 +146,17 @@ function M._say(text, level)
 end
 local say = M._say
 
---- Has every server do something.
-local function execute(command)
-  local running = clients()
+--- Runs a command on some servers, or else on all.
+--- @param command string
+--- @param arguments? any[]
+--- @param servers? vim.lsp.Client[]
+local function execute(command, arguments, servers)
+  local running = servers or clients()
   if #running == 0 then
     say(NO_SERVER, vim.log.levels.WARN)
   end
   for _, client in ipairs(running) do
-    client:request('workspace/executeCommand', { command = command }, function(error)
+    client:request('workspace/executeCommand', { command = command, arguments = arguments }, function(error)
       if error then
         say(error.message, vim.log.levels.ERROR)
       end
@@ -184,6 +187,14 @@ M.commands = {
   tests = function()
     if not require('bellwether.tests').open() then
       say(#clients() == 0 and NO_SERVER or 'no tests have been compiled')
+    end
+  end,
+  mutate = function()
+    local attached = vim.lsp.get_clients({ name = NAME, bufnr = 0 })
+    if #attached == 0 then
+      say(#clients() == 0 and NO_SERVER or 'open a Solidity file first')
+    else
+      execute('bellwether.mutate', { vim.uri_from_bufnr(0) }, attached)
     end
   end,
   targets = function()
