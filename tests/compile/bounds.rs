@@ -61,7 +61,7 @@ fn imports_cannot_leave_an_untrusted_workspace() {
     std::fs::write(outside.path().join("Secret.sol"), "pragma solidity ^0.8.20;\ncontract Secret {}\n").unwrap();
     let secret = outside.path().canonicalize().unwrap().join("Secret.sol");
     let mut sandbox = Sandbox::new(&importing(&secret.display().to_string()));
-    std::os::unix::fs::symlink(&secret, sandbox.root().join("Linked.sol")).unwrap();
+    crate::support::links::symlink(&secret, sandbox.root().join("Linked.sol")).unwrap();
     sandbox.write("lib/dep/Inside.sol", "pragma solidity ^0.8.20;\ncontract Inside {}\n");
     sandbox.write("C.sol", "pragma solidity ^0.8.20;\nimport \"dep/Inside.sol\";\ncontract C is Inside {}\n");
     assert_eq!(names(&sandbox.build()), ["A", "B", "C", "Secret"], "a trusted one may read what it names");

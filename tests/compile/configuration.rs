@@ -215,7 +215,7 @@ fn packages_resolve_from_their_importer() {
         alias/=node_modules/both/"#,
     );
     for name in ["kit", "both"] {
-        std::os::unix::fs::symlink(
+        crate::support::links::symlink(
             format!(".pnpm/kit@1/node_modules/{name}"),
             sandbox.root().join("node_modules").join(name),
         )

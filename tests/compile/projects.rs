@@ -206,10 +206,10 @@ fn unusable_files_affect_only_their_importers() {
     std::fs::write(file("Latin.sol"), b"pragma solidity ^0.8.20;\n// \xe9\ncontract Latin {}").unwrap();
     std::fs::write(file("NeedsLatin.sol"), "pragma solidity ^0.8.20;\nimport \"./Latin.sol\";\ncontract NeedsLatin {}")
         .unwrap();
-    std::os::unix::fs::symlink(file("Nowhere.sol"), file("Dangling.sol")).unwrap();
-    std::os::unix::fs::symlink(file("Turn.sol"), file("Return.sol")).unwrap();
-    std::os::unix::fs::symlink(file("Return.sol"), file("Turn.sol")).unwrap();
-    std::os::unix::fs::symlink(sandbox.root().join("src"), file("again")).unwrap();
+    crate::support::links::symlink(file("Nowhere.sol"), file("Dangling.sol")).unwrap();
+    crate::support::links::symlink(file("Turn.sol"), file("Return.sol")).unwrap();
+    crate::support::links::symlink(file("Return.sol"), file("Turn.sol")).unwrap();
+    crate::support::links::symlink(sandbox.root().join("src"), file("again")).unwrap();
     std::fs::write(file("NeedsTurn.sol"), "pragma solidity ^0.8.20;\nimport \"./Turn.sol\";\ncontract NeedsTurn {}")
         .unwrap();
 

@@ -134,7 +134,6 @@ fn fetch(version: &str) {
 /// Writes an executable unless it is up to date. It is renamed into place, so that it never runs while open for
 /// writing.
 fn provide_script(path: &Path, text: &str) {
-    use std::os::unix::fs::PermissionsExt;
     let _lock = lock("scripts");
     if std::fs::read_to_string(path).is_ok_and(|present| present == text) {
         return;
@@ -143,6 +142,6 @@ fn provide_script(path: &Path, text: &str) {
     std::fs::create_dir_all(folder).unwrap();
     let file = tempfile::NamedTempFile::new_in(folder).unwrap().into_temp_path();
     std::fs::write(&file, text).unwrap();
-    std::fs::set_permissions(&file, std::fs::Permissions::from_mode(0o755)).unwrap();
+    super::links::make_executable(&file);
     file.persist(path).unwrap();
 }

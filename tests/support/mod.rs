@@ -11,6 +11,7 @@ pub mod exploits;
 pub mod files;
 pub mod forge;
 pub mod given;
+pub mod links;
 pub mod npm;
 pub mod poll;
 pub mod recordings;

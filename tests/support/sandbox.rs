@@ -28,7 +28,7 @@ impl Sandbox {
         std::fs::create_dir_all(&solc).unwrap();
         let cache = folder.path().join("cache");
         std::fs::create_dir_all(&cache).unwrap();
-        std::os::unix::fs::symlink(solc, cache.join("solc")).unwrap();
+        super::links::symlink(solc, cache.join("solc")).unwrap();
         let root = folder.path().join("project");
         std::fs::create_dir_all(&root).unwrap();
         let sandbox = Self { compiler: compiler(&root, true), folder };

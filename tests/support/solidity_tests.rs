@@ -82,7 +82,7 @@ impl Tests {
              [bind_json]\nout = 'data/bindings.txt'",
             &sources,
         );
-        std::os::unix::fs::symlink("../.env", tests.sandbox.lock().unwrap().root().join("data/link")).unwrap();
+        super::links::symlink("../.env", tests.sandbox.lock().unwrap().root().join("data/link")).unwrap();
         tests
     }
 

@@ -1,7 +1,6 @@
 //! Runs a command under a time limit, and records its output, CPU time and peak memory.
 
 use crate::process::{Memory, descendants, processor_time};
-use rustix::process::{Pid, Signal, kill_process};
 use std::{
     io::{BufRead, BufReader, Read},
     process::{Command, Output, Stdio},
@@ -63,9 +62,9 @@ pub(crate) fn watch(command: &mut Command, wall_limit: Duration, cpu_limit: Dura
             (cpu, sampled) = (cpu.max(processor_time(child.id())), Instant::now());
         }
         if stopped.is_some_and(|since| since.elapsed() >= GRACE) {
-            signal_tree(child.id(), Signal::KILL);
+            signal_tree(child.id(), "KILL");
         } else if stopped.is_none() && (started.elapsed() >= wall_limit || cpu >= cpu_limit) {
-            signal_tree(child.id(), Signal::TERM);
+            signal_tree(child.id(), "TERM");
             stopped = Some(Instant::now());
         }
         thread::sleep(POLL);
@@ -76,9 +75,8 @@ pub(crate) fn watch(command: &mut Command, wall_limit: Duration, cpu_limit: Dura
     Watched { output, lines, wall, cpu, peak, timed_out: stopped.is_some() }
 }
 
-fn signal_tree(process: u32, signal: Signal) {
-    for id in [process].into_iter().chain(descendants(process)).filter_map(|id| Pid::from_raw(id as i32)) {
-        // It may have ended since it was listed.
-        let _ = kill_process(id, signal);
-    }
+fn signal_tree(process: u32, signal: &str) {
+    let ids = [process].into_iter().chain(descendants(process)).map(|id| id.to_string());
+    // Some may have ended since they were listed.
+    let _ = Command::new("kill").args(["-s", signal]).args(ids).output();
 }

@@ -4,7 +4,6 @@ use crate::{client::project::copy, copy::ProjectCopy};
 use std::{
     fs,
     hash::{BuildHasher, BuildHasherDefault, DefaultHasher},
-    os::unix::process::CommandExt,
     path::{Path, PathBuf},
     process::{Command, Stdio},
     time::{Duration, Instant},
@@ -41,7 +40,9 @@ impl TimedForge {
         copy(&self.built, &output);
         self.project.write(file, text);
         let (mut command, report) = (self.command(), output.join("report.json"));
-        command.stdout(fs::File::create(&report).unwrap()).stdin(Stdio::null()).process_group(0);
+        command.stdout(fs::File::create(&report).unwrap()).stdin(Stdio::null());
+        #[cfg(unix)]
+        std::os::unix::process::CommandExt::process_group(&mut command, 0);
         let (started, mut forge) = (Instant::now(), command.spawn().unwrap());
         while forge.try_wait().unwrap().is_none() && started.elapsed() < limit {
             std::thread::sleep(Duration::from_millis(10));

@@ -371,6 +371,9 @@ fn the_action_fits_its_schema_and_scripts_pass_shellcheck() {
     let scripts = [
         ".ci/run",
         ".ci/cargo",
+        ".ci/cross",
+        ".ci/no-cc",
+        ".ci/wine",
         ".ci/timed",
         ".ci/packaging",
         ".github/version.sh",

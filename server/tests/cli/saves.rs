@@ -1,7 +1,7 @@
 //! A save in the editor: its timeline, the work that it reuses, and saves that come too fast or find damaged files.
 
 use crate::{
-    client::{Client, project::Project, uri, vscode},
+    client::{Client, project::Project, uri},
     support::poll::poll_until,
 };
 use serde_json::{Value, json};
@@ -157,7 +157,7 @@ fn a_branch_switch_during_a_compilation_discards_its_verdicts() {
         let wait = format!("while [ -e {gate:?} ]; do : >{waits:?}; sleep 0.05; done");
         project.write("solc.sh", &format!("#!/bin/sh\n{real:?} \"$@\"\n{wait}\n"));
         fs::set_permissions(&solc, fs::Permissions::from_mode(0o755)).unwrap();
-        let (mut capabilities, mut options) = (vscode(), project.options());
+        let (mut capabilities, mut options) = (crate::client::vscode(), project.options());
         capabilities["workspace"]["didChangeWatchedFiles"]["dynamicRegistration"] = json!(watches_files);
         (options["solc"], options["trusted"]) = (json!(solc), json!(true));
         let mut client = Client::start_with(|command| _ = command.env_remove("BELLWETHER_SOLC_OUTPUTS"));

@@ -182,7 +182,6 @@ fn fetch_compiler() {
 }
 
 /// The newest compiler: its version, and the folder of its package.
-#[cfg(unix)]
 pub(crate) fn newest_compiler() -> (String, PathBuf) {
     use bellwether::{compile, project};
     let folder = tempfile::tempdir().unwrap();

@@ -1,16 +1,19 @@
 //! Corpus sync through a folder, including malformed records and bad addresses. For servers see `services.rs`.
 
 use crate::machines::{
-    FEW, OTHER, Place, Running, STAGES, bellwether, end_together, folder, fuzz, ids, number, numbers, read, share,
-    stages, status,
+    FEW, OTHER, Running, STAGES, bellwether, end_together, folder, fuzz, ids, number, read, share, stages, status,
 };
 use crate::support::files::files;
-use crate::support::poll::{poll, poll_until};
+use crate::support::poll::poll;
+#[cfg(unix)]
+use crate::{
+    machines::{Place, numbers},
+    support::poll::poll_until,
+};
 use serde_json::{Value, json};
 use std::{
     collections::BTreeSet,
     path::{Path, PathBuf},
-    process::{Command, Stdio},
 };
 
 #[test]
@@ -253,8 +256,8 @@ fn a_live_status_is_rewritten_on_a_terminal() {
     place.fuzz(project.path(), &["--seed", "1", "--executions", "20000"]);
     let live = format!("stty rows 24 columns 60; exec {} fleet status . --live", env!("CARGO_BIN_EXE_bellwether"));
     // `script` gives the program a pseudo-terminal, and copies its output.
-    let mut script = Command::new("script");
-    script.args(["--quiet", "--flush", "--return", "--command", &live, "/dev/null"]).stdin(Stdio::null());
+    let mut script = std::process::Command::new("script");
+    script.args(["--quiet", "--flush", "--return", "--command", &live, "/dev/null"]).stdin(std::process::Stdio::null());
     let mut terminal = Running::of(script.current_dir(place.address));
     let mut lines = terminal.lines().map(|line| line.trim_end_matches('\r').to_owned());
     let first = lines.next().unwrap();

@@ -1,6 +1,5 @@
 //! Persistence: after a shutdown or a kill, the next server shows the findings without fuzzing.
 
-use crate::client;
 use crate::client::{
     Client,
     poll::poll_until,
@@ -86,7 +85,7 @@ fn findings_survive_a_kill() {
     let vault = project.path("src/Vault.sol");
     let mut raw = Raw::start(server());
     let own = raw.id();
-    let id = raw.ask("initialize", initialize(&project.root(), project.options(), client::vscode(), own));
+    let id = raw.ask("initialize", initialize(&project.root(), project.options(), crate::client::vscode(), own));
     raw.answer(&id);
     raw.notify("initialized", json!({}));
     let found = raw.diagnostics(&uri(&vault));

@@ -8,13 +8,14 @@ use super::{
     titles::Shown,
     workspace::Workspace,
 };
+use crate::support::links::symlink;
 use rand::{
     SeedableRng,
     seq::{IndexedRandom, SliceRandom},
 };
 use rand_chacha::ChaCha8Rng;
 use serde_json::Value;
-use std::{collections::BTreeSet, fs, os::unix::fs::symlink, path::Path, time::Instant};
+use std::{collections::BTreeSet, fs, path::Path, time::Instant};
 
 pub(crate) const KINDS: [&str; 8] = ["edits", "mock", "link", "rename", "restart", "contract", "cold", "warm"];
 /// Names that have a meaning inside a project, and must have none for its root.

@@ -8,7 +8,6 @@ use crate::{
 use serde_json::Value;
 use std::{
     fs,
-    os::unix::fs::symlink,
     path::{Path, PathBuf},
     process::Command,
 };
@@ -22,7 +21,7 @@ impl<'a> Workspace<'a> {
     pub(super) fn new(plan: &'a Plan<'a>) -> Self {
         let workspace = Self { plan, project: Project::files(&[]) };
         workspace.project.add_copy(plan.project, "");
-        symlink(workspace.project.cache(), workspace.beside("bellwether")).unwrap();
+        crate::support::links::symlink(workspace.project.cache(), workspace.beside("bellwether")).unwrap();
         workspace
     }
 

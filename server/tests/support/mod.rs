@@ -8,13 +8,13 @@ pub mod cache;
 pub mod debian;
 #[path = "../../../tests/support/files.rs"]
 pub mod files;
-#[cfg(unix)]
 #[path = "../../../tests/support/forge.rs"]
 pub mod forge;
+#[path = "../../../tests/support/links.rs"]
+pub mod links;
 #[cfg(unix)]
 #[path = "../../../tests/support/neovim.rs"]
 pub mod neovim;
-#[cfg(unix)]
 #[path = "../../../tests/support/npm.rs"]
 pub mod npm;
 #[path = "../../../tests/support/poll.rs"]

@@ -37,7 +37,7 @@ impl Workspace {
         let forge = forge_command(workspace.0.path(), &[SOLC]);
         let shared = PathBuf::from(forge.get_envs().find(|(name, _)| *name == "HOME").unwrap().1.unwrap());
         fs::create_dir(workspace.home()).unwrap();
-        std::os::unix::fs::symlink(shared.join(".svm"), workspace.home().join(".svm")).unwrap();
+        crate::support::links::symlink(shared.join(".svm"), workspace.home().join(".svm")).unwrap();
         workspace
     }
 

@@ -1,11 +1,12 @@
 //! The worlds that a user states: instances in `[world]`, and the `setUp()` that the quick fix writes.
 
-use crate::client::{
-    Client,
-    project::{Project, position},
-    uri,
+use crate::client::project::Project;
+use serde_json::Value;
+#[cfg(unix)]
+use {
+    crate::client::{Client, project::position, uri},
+    serde_json::json,
 };
-use serde_json::{Value, json};
 
 /// The JSON report of a short run on one contract.
 fn report(project: &Project, contract: &str) -> Value {
