@@ -36,7 +36,7 @@ pub(crate) struct Arguments {
     /// Show every call, with the calls inside it: arguments, results, events, and what was read and written
     #[arg(long)]
     trace: bool,
-    /// Trust the project: allow its `solc` path, its `cache` setting and compilers inside it
+    /// Trust the project: allow its own compiler, cache and artifacts, and its tests' forks, files and environment variables
     #[arg(long)]
     trust: bool,
     #[command(flatten)]
@@ -58,7 +58,7 @@ pub(crate) struct TestArguments {
     /// Add the test to your own test contract, if that sets up the finding's world
     #[arg(long, conflicts_with = "out")]
     in_place: bool,
-    /// Trust the project: allow its `solc` path, its `cache` setting and compilers inside it
+    /// Trust the project: allow its own compiler, cache and artifacts, and its tests' forks, files and environment variables
     #[arg(long)]
     trust: bool,
     #[command(flatten)]

@@ -14,7 +14,7 @@ pub(crate) struct SearchArguments {
     /// Compile with this compiler: an executable or a version
     #[arg(long, value_name = "PATH|VERSION")]
     pub(crate) solc: Option<String>,
-    /// Trust the project: allow its `solc` path, its `cache` setting and compilers inside it
+    /// Trust the project: allow its own compiler, cache and artifacts, and its tests' forks, files and environment variables
     #[arg(long)]
     pub(crate) trust: bool,
     #[command(flatten)]

@@ -125,6 +125,7 @@ fn a_broken_test_contract_is_reported_and_others_still_run() {
             SetUpNeverEnds: setUp() fails: out of gas
             SetUpReverts: setUp() fails: revert "SetUpReverts: the cap is below the supply", at src/Token.sol:13
             error[property] test/Broken.t.sol:11: test setup fails: setUp()
+            error[property] test/Broken.t.sol:30: test setup fails: setUp()
             error[property] test/Broken.t.sol:71: test fails: test_here()
             error[property] test/Broken.t.sol:91: test fails: test_twice()
             error[property] test/BrokenTwin.t.sol:8: test fails: test_there()

@@ -5,7 +5,9 @@ mkdir -p .bellwether
 out=.bellwether
 
 if [ "$BELLWETHER_MODE" = prune ]; then
-  if [ -d "$out/corpus" ]; then bellwether corpus minimise "$out/corpus" "$BELLWETHER_PATH"; else echo "There is no corpus yet."; fi
+  minimise=(corpus minimise "$out/corpus" "$BELLWETHER_PATH")
+  if [ "${BELLWETHER_TRUST:-false}" = true ]; then minimise+=(--trust); fi
+  if [ -d "$out/corpus" ]; then bellwether "${minimise[@]}"; else echo "There is no corpus yet."; fi
   code=$?
   echo "exit-code=$code" >> "$GITHUB_OUTPUT"
   exit "$code"

@@ -14,7 +14,7 @@ pub(super) struct Subject {
     /// Only these contracts: NAME or path.sol:NAME
     #[arg(long, value_name = "NAME")]
     contract: Vec<String>,
-    /// Trust the project: allow its `solc` path, its `cache` setting and compilers inside it
+    /// Trust the project: allow its own compiler, cache and artifacts, and its tests' forks, files and environment variables
     #[arg(long)]
     trust: bool,
 }

@@ -25,7 +25,7 @@ pub(super) struct Arguments {
     /// The project, or a folder of projects [default: the current folder]
     #[arg(value_name = "PATH", default_value = ".", hide_default_value = true)]
     project: PathBuf,
-    /// Trust the project: allow its `solc` path, its `cache` setting and compilers inside it
+    /// Trust the project: allow its own compiler, cache and artifacts, and its tests' forks, files and environment variables
     #[arg(long)]
     trust: bool,
 }

@@ -138,7 +138,7 @@ pub(crate) struct Arguments {
     /// Compile for this EVM version
     #[arg(long, value_name = "NAME", help_heading = COMPILING)]
     evm_version: Option<String>,
-    /// Trust the project: allow its `solc` path, its `cache` setting and compilers inside it
+    /// Trust the project: allow its own compiler, cache and artifacts, and its tests' forks, files and environment variables
     #[arg(long, help_heading = COMPILING)]
     pub(crate) trust: bool,
     #[command(flatten)]

@@ -45,7 +45,7 @@ impl Oracle for PropertyHolds {
 
     fn after_transaction(&self, execution: &Execution<'_>, violations: &mut Violations<'_>) {
         let Some(harness) = execution.harness else { return };
-        if harness.world.reports_setup && execution.outcome.status == Status::Revert {
+        if harness.world.reports_setup && matches!(execution.outcome.status, Status::Revert | Status::Halt(_)) {
             let contract = Place {
                 source: harness.compiled().source,
                 span: harness.build.name_span(harness.contract),

@@ -217,7 +217,7 @@ const PROJECT: &[Setting] = &[
     setting("fork.timeout", SettingKind::Integer { least: 1 }, "20", "How long to wait for a node's answer, or for the end of its rate limit, in seconds."),
     setting("cache", SettingKind::Path, "null", "Where builds, corpus and findings are kept. Default: the platform's cache folder."),
     setting("solc", SettingKind::Text, "null", "The compiler: a version (`0.8.28`), a range of versions (`^0.8.20`), or the path of an executable. Default: the project's own choice, else what each file's pragma asks for."),
-    setting("seed", SettingKind::Integer { least: 0 }, "null", "The seed of the random generator. Default: a new one each time."),
+    setting("seed", SettingKind::Integer { least: 0 }, "null", "The seed of the random generator. Default: the project's `fuzz.seed` in an editor, else a new one each time."),
     setting("world", SettingKind::Worlds, "{}", "Deployment overrides by contract name: `instances` adds contracts, `parameters` picks the contract to pass for a \
         parameter, `constructor` fixes constructor arguments, `chain_id` sets the chain id, and `calls` lists setup calls to make before fuzzing."),
     setting("test.directory", SettingKind::Path, "null", "The folder that regression tests are written to. Default: the project's test folder. A folder outside of the workspace counts only in the editor's settings."),
