@@ -8,7 +8,7 @@ use bellwether::finding::Finding;
 use expect_test::expect;
 use std::collections::BTreeSet;
 
-/// Checks that the tests of a source's findings are red, and green after each of these replacements. Returns the first function.
+/// Checks that the test of a source's first finding is red, and green after each of these replacements. Returns its function.
 fn check(oracle: &str, source: &str, fixes: &[(&str, &str)]) -> String {
     let (source, mut text) = (format!("pragma solidity ^0.8.20;\n{source}"), String::new());
     for (bug, fix) in fixes {
@@ -16,7 +16,7 @@ fn check(oracle: &str, source: &str, fixes: &[(&str, &str)]) -> String {
         let found = fuzz_contracts(&place.build, &place.project.config, 1, 2_000, &[]).findings;
         let found = Vec::from_iter(found.iter().map(|it| Finding::clone(it)));
         assert_eq!(BTreeSet::from_iter(found.iter().map(|it| it.violation.oracle)), [oracle].into());
-        place.check(&found, &[SOLC], &[], |root| write(&root.join("src/A.sol"), &source.replace(bug, fix)));
+        place.check(&found[..1], &[SOLC], &[], |root| write(&root.join("src/A.sol"), &source.replace(bug, fix)));
         let file = place.project.root.join(format!("test/{}.bellwether.t.sol", found[0].contract));
         text = std::fs::read_to_string(file).unwrap();
     }

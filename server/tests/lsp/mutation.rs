@@ -71,6 +71,7 @@ fn an_action_shows_gaps_and_a_score_until_the_next_save_and_a_fix_writes_the_tes
     client.request("workspace/executeCommand", fix["command"].clone());
     let edit = client.edit().to_string();
     assert!(edit.contains(".expectRevert();") && edit.contains("setFee(77);"), "{edit}");
+    assert_eq!(client.document()["uri"], uri(&project.path("test/Fees.t.sol")));
 
     client.save(&file, SOURCE);
     client.diagnostics_with(&file, "nothing", <[Value]>::is_empty);

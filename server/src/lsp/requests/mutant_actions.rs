@@ -1,6 +1,9 @@
 //! Code actions of mutation testing: check a function or a file, and write the test that closes a gap.
 
-use super::file_edits;
+use super::{
+    file_edits,
+    regression_test::{self, WrittenTest, shown},
+};
 use crate::{
     baseline::without_via_ir,
     lsp::{
@@ -14,7 +17,10 @@ use crate::{
         view::View,
     },
 };
-use bellwether::mutate::{self, Mutation, Options};
+use bellwether::{
+    finding::GeneratedTest,
+    mutate::{self, Mutation, Options},
+};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::{path::Path, sync::Arc};
@@ -83,7 +89,7 @@ pub(super) fn fixes(view: &View, results: &Results, path: &Path, range: Range) -
     fixes.collect()
 }
 
-/// Compiles and runs the test for a gap, then asks the client to write it.
+/// Compiles and runs the test for a gap, then asks the client to write and open it.
 pub(super) fn write_test(view: &View, arguments: &[Value]) -> Result<Outgoing, String> {
     let [Value::String(id)] = arguments else { return Err("the argument must be the id of one mutant".to_owned()) };
     let found = view.projects.iter().find_map(|it| it.compiled.as_ref().zip(it.mutants.get(id)));
@@ -101,7 +107,9 @@ pub(super) fn write_test(view: &View, arguments: &[Value]) -> Result<Outgoing, S
     let mut written =
         mutate::write_tests(&request, std::slice::from_ref(gap), &|path| file_edits::text(&view.documents, path));
     let test = written.tests.remove(id).unwrap_or_else(|| Err("no calls tell it from the original".to_owned()));
-    test.map_err(|why| format!("no test was written: {why}"))?;
-    let edit = file_edits::of_changes(&view.documents, view.capabilities, &written.changes);
-    Ok(Outgoing::ApplyEdit(Box::new(edit.ok_or("the test file has no URI")?), None))
+    let name = test.map_err(|why| format!("no test was written: {why}"))?;
+    written.changes.sort_by_key(|it| !it.after.contains(&name));
+    let WrittenTest { edit, uri, function } =
+        regression_test::written(view, &GeneratedTest { name, changes: written.changes })?;
+    Ok(Outgoing::ApplyEdit(Box::new(edit), view.capabilities.show_document.then(|| shown(uri, function))))
 }

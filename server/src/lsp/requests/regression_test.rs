@@ -120,7 +120,7 @@ pub(crate) fn resolve(view: &View, action: CodeAction) -> Result<(CodeAction, Op
     Ok((CodeAction { command, edit: Some(written.edit), ..action }, Some(check)))
 }
 
-fn written(view: &View, GeneratedTest { name, changes }: &GeneratedTest) -> Result<WrittenTest, String> {
+pub(super) fn written(view: &View, GeneratedTest { name, changes }: &GeneratedTest) -> Result<WrittenTest, String> {
     let FileChange { path, after, .. } = &changes[0];
     let at = after.find(&format!(" {name}(")).map_or(0, |at| at + 1);
     let function = view.documents.encoding.range(&Rope::from_str(after), at..at + name.len());
