@@ -3,6 +3,7 @@
 
 mod abi;
 mod artifacts;
+mod assertion;
 mod check;
 mod draft;
 mod effects;
@@ -28,7 +29,7 @@ mod write;
 
 use super::model::Finding;
 use crate::{compile::Compiler, harness::Harness, input::Sequence, project::Project};
-pub use check::Assertion;
+pub use assertion::Assertion;
 use draft::Target;
 pub(crate) use draft::import_path;
 pub use error::RegressionError;

@@ -31,7 +31,8 @@ pub(super) fn load(root: &Path, file: &Path, boundary: &Boundary, environment: &
     let mut project = Project { layout: Layout::Hardhat, ..Project::empty(root) };
     let Exported { document, mut unknown, mut problems, sources } =
         javascript::read(file, boundary, environment, &keys::is_read);
-    if forking::tests_of(&document).is_some_and(|it| it.get("forking").is_some()) {
+    let has_fork = forking::tests_of(&document).is_some_and(|it| it.get("forking").is_some());
+    if has_fork || unknown.iter().any(forking::is_fork_key) {
         let (fork, still_unknown) = forking::read(|variables| {
             let exported = javascript::read_with(file, boundary, (environment, variables), &keys::is_read);
             (exported.document, exported.unknown)

@@ -22,10 +22,10 @@ mod yargs;
 use super::{boundary::Boundary, document::DocumentNode, environment::Environment};
 use evaluator::Evaluator;
 pub(super) use export::{COMPUTED, UnknownKey};
+pub(super) use heap::Variables;
 use oxc_allocator::Allocator;
 pub(super) use sources::SourceMap;
 use std::path::Path;
-pub(super) use variables::Variables;
 
 /// The evaluator's stack, enough for its deepest recursion in an unoptimised build. Only used pages take memory.
 const STACK_BYTES: usize = 32 << 20;

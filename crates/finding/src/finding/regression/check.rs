@@ -16,7 +16,6 @@ use crate::{
     finding::model::Finding,
     oracle::{Evidence, Replay},
 };
-pub use pin::Assertion;
 pub(super) use pin::of_pins;
 
 /// The check that the last call of a finding fails.

@@ -1,7 +1,7 @@
 //! Generates a test with the changes to its files. The most readable draft comes first; plainer ones replace it if it does not work.
 
 use super::{
-    check::Assertion,
+    assertion::Assertion,
     draft::{Draft, Target},
     error::RegressionError,
     inheriting, library,

@@ -1,7 +1,7 @@
 //! [`Observed`] evaluates, in the EVM, the values that the assertion of a test compares with constants of the finding.
 
 use super::{
-    check::Assertion,
+    assertion::Assertion,
     script::Needs,
     sign::{Overwrite, Sign},
 };

@@ -1,7 +1,8 @@
 //! A [`Plan`] is the content of a test before it is written: a shrunk script, and what its last call must not do.
 
 use super::{
-    check::{self, Assertion},
+    assertion::Assertion,
+    check,
     draft::{Draft, Functions, Target},
     effects::Effects,
     error::RegressionError,

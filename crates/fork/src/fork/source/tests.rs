@@ -1,7 +1,7 @@
 //! A source against a scripted WebSocket node on loopback.
 
 use super::*;
-use crate::fork::with_missing_state;
+use crate::fork::reads::with_last_miss;
 use alloy_primitives::{Address, B256, U256};
 use std::{
     net::TcpListener,
@@ -68,11 +68,10 @@ fn the_latest_block_stays_until_the_node_prunes_it() {
     assert!(open("").block(None, None).unwrap_err().to_string().contains("HTTP status 401"));
 
     let source = open("a:b%40@");
-    let read =
-        |slot: u8| with_missing_state(|| source.block(None, None).unwrap().slot(Address::ZERO, U256::from(slot)));
+    let read = |slot: u8| with_last_miss(|| source.block(None, None).unwrap().slot(Address::ZERO, U256::from(slot)));
     assert_eq!(read(0), (U256::from(5), None));
     latest.store(200, Ordering::SeqCst);
     assert_eq!(read(0), (U256::from(5), None));
-    assert!(read(1).1.unwrap().contains("no longer has the state"));
+    assert!(read(1).1.unwrap().to_string().contains("no longer has the state"));
     assert_eq!(read(1), (U256::from(200), None));
 }

@@ -219,7 +219,9 @@ fn a_fork_names_the_variables_of_its_urls_and_never_holds_their_values() {
     let url = |forking: &str| {
         let config =
             format!("import 'dotenv/config';\nexport default {{ test: {{ solidity: {{ forking: {forking} }} }} }}");
-        let tree = Tree::new(&format!("//- .env\nSET=https://a.test/key\n//- hardhat.config.ts\n{config}"));
+        let tree = Tree::new(&format!(
+            "//- contracts/A.sol\n//- .env\nSET=https://a.test/key\n//- hardhat.config.ts\n{config}"
+        ));
         let project = tree.load("");
         assert!(tree.show_warnings(&project).is_empty(), "{forking}: {:?}", project.warnings);
         let fork = project.fork_config;

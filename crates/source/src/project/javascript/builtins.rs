@@ -2,10 +2,9 @@
 
 use super::{
     evaluator::Evaluator,
-    heap::{PROCESS_ENV, Property, RESOLVED_CONFIG},
+    heap::{PROCESS_ENV, Property, RESOLVED_CONFIG, placeholder},
     sources,
     value::{Value, not_evaluated},
-    variables::placeholder,
 };
 use crate::project::paths::{clean, resolve};
 use serde_json::Value as Json;

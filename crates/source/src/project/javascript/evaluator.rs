@@ -4,10 +4,9 @@
 //! the likelier side is assumed.
 
 use super::{
-    heap::{Closure, Object, Yargs},
+    heap::{Closure, Object, Variables, Yargs},
     sources::SourceMap,
     value::{Cause, ObjectId, Value, not_evaluated},
-    variables::Variables,
 };
 use crate::project::{boundary::Boundary, environment::Environment};
 use oxc_allocator::Allocator;

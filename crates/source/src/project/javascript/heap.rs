@@ -9,6 +9,22 @@ pub(super) const PROCESS_ENV: ObjectId = 0;
 /// The name of the argument of an `extendConfig` callback.
 pub(super) const RESOLVED_CONFIG: &str = "hre.config";
 
+/// What `process.env` gives for a variable that is no compiler setting.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(in crate::project) enum Variables {
+    /// An unknown value.
+    Hidden,
+    /// The text `${NAME}`, which a fork expands when it needs it.
+    Named,
+    /// The same, also for a variable that is not set.
+    AllNamed,
+}
+
+/// A variable as Foundry's configuration names it.
+pub(super) fn placeholder(name: &str) -> String {
+    format!("${{{name}}}")
+}
+
 /// An object. An array's keys are its indices.
 #[derive(Default)]
 pub(super) struct Object {

@@ -2,9 +2,8 @@
 
 use super::{
     evaluator::Evaluator,
-    heap::{Object, PROCESS_ENV, Property, RESOLVED_CONFIG},
+    heap::{Object, PROCESS_ENV, Property, RESOLVED_CONFIG, Variables, placeholder},
     value::{Cause, ObjectId, Value},
-    variables::{Variables, placeholder},
 };
 use std::{collections::BTreeSet, rc::Rc};
 

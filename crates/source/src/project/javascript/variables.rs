@@ -1,27 +1,16 @@
 //! Models `process.env` and dotenv. An untrusted configuration could copy a secret into a setting, and from there into a
 //! warning, so only values that look like compiler settings are known.
 
-use super::{evaluator::Evaluator, heap::PROCESS_ENV, sources, value::Value};
+use super::{
+    evaluator::Evaluator,
+    heap::{PROCESS_ENV, Variables, placeholder},
+    sources,
+    value::Value,
+};
 use crate::project::evm::parse_evm_version;
 
 /// The digits of the greatest number of optimizer runs, 2^32 - 1.
 const MAX_DIGITS: usize = 10;
-
-/// What `process.env` gives for a variable that is no compiler setting.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(in crate::project) enum Variables {
-    /// An unknown value.
-    Hidden,
-    /// The text `${NAME}`, which a fork expands when it needs it.
-    Named,
-    /// The same, also for a variable that is not set.
-    AllNamed,
-}
-
-/// A variable as Foundry's configuration names it.
-pub(super) fn placeholder(name: &str) -> String {
-    format!("${{{name}}}")
-}
 
 impl Evaluator<'_> {
     /// Adds the variables of the process and of a `.env` text that are not set yet.

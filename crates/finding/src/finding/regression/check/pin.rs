@@ -6,6 +6,7 @@ use super::{
 };
 use crate::{
     finding::regression::{
+        assertion::Assertion,
         model::{Check, Claim, Ending, Statement, simple},
         write::Writer,
     },
@@ -13,27 +14,7 @@ use crate::{
     spec::Class,
 };
 use alloy_dyn_abi::DynSolType;
-use alloy_primitives::{Address, B256, Bytes, Log, U256, hex, keccak256};
-
-/// A condition that holds after the last call.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Assertion {
-    /// Whether the call succeeds, and optionally its return or revert data.
-    Ends(bool, Option<Bytes>),
-    Balance(Address, U256),
-    /// An account, a slot and its word.
-    Stores(Address, U256, U256),
-    /// The call emits exactly these events.
-    Emits(Vec<Log>),
-    /// Of these events of the call, the one at this index matters.
-    Event(Vec<Log>, usize),
-    /// The call succeeds. If it returns one word, this may hold its ABI type and value.
-    Returns(Option<(String, U256)>),
-    /// The call reverts, for any reason.
-    Reverts,
-    /// The earlier calls that succeed now must succeed.
-    Prepared,
-}
+use alloy_primitives::{B256, U256, hex, keccak256};
 
 pub(crate) fn of_pins(writer: &Writer<'_>, assertions: &[Assertion]) -> Check {
     let (mut check, mut claims) = (Check::default(), Vec::new());
