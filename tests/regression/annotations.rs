@@ -3,7 +3,7 @@
 use crate::workplace::{FOUNDRY, SOLC, Workplace, write};
 
 /// Each contract with its bug and the fix.
-const CASES: [(&str, &str, &str); 15] = [
+const CASES: [(&str, &str, &str); 16] = [
     (
         "/// #invariant sum(positions.held) == issued;
         contract A { struct Position { uint64 since; uint128 held; } mapping(address => Position) positions; uint256 issued;
@@ -117,6 +117,14 @@ const CASES: [(&str, &str, &str); 15] = [
             function raise() external { low += 1; high += 0; } }",
         "+= 0",
         "+= 1",
+    ),
+    (
+        "contract A { uint256 open; uint256 sold;
+            function list() external { open = 1; (bool ok,) = msg.sender.call(''); require(ok); open = 0; }
+            /// #if_succeeds open == 0;
+            function buy() external { sold = 7; } }",
+        "sold = 7",
+        "require(open == 0); sold = 7",
     ),
 ];
 

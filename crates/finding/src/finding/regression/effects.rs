@@ -4,7 +4,7 @@ use crate::{
     evm::{SlotAccess, Status},
     finding::model::Finding,
     oracle::Replay,
-    world::PROXY_SLOTS,
+    world::{PROXY_SLOTS, is_actor},
 };
 use std::collections::BTreeSet;
 
@@ -13,7 +13,7 @@ const MAX_SLOTS: usize = 8;
 
 /// What a test compares after the last call.
 pub(super) struct Effects {
-    /// The slots that the broken annotation reads, or else those that the call changes.
+    /// The slots that the broken annotation reads, or else those that the call changes. With a callback, also all that it writes.
     pub(super) slots: Vec<SlotAccess>,
     /// Whether the return data counts, because the annotation reads no slot.
     pub(super) has_output: bool,
@@ -27,9 +27,11 @@ impl Effects {
         let mut slots = BTreeSet::from_iter(reads.filter(|it| !PROXY_SLOTS.contains(&it.slot)));
         let is_succeeding_call = replay.outcome.status == Status::Success && !replay.is_deployment;
         let has_output = slots.is_empty() && is_succeeding_call && !replay.outcome.output.is_empty();
-        if slots.is_empty() {
+        // A fix may reject only the callback, whose revert the attacker hides.
+        let has_callback = replay.transaction.as_ref().is_some_and(|it| it.reaction.is_some());
+        if slots.is_empty() || has_callback {
             let writes = replay.writes.iter().map(|it| SlotAccess { address: it.address, slot: it.slot });
-            slots.extend(writes.filter(is_changed));
+            slots.extend(writes.filter(|it| !is_actor(it.address) && (has_callback || is_changed(it))));
         }
         let mut slots = Vec::from_iter(slots);
         slots.sort_by_key(|it| !is_changed(it));
