@@ -5,10 +5,10 @@ use super::runner::{Ending, GasUse, Runner};
 use crate::{
     budget,
     compile::SourceRange,
-    evm::Snapshot,
+    evm::{DEFAULT_SENDER, Snapshot},
     fuzz::dictionary_of,
     harness::{Harness, HarnessKind},
-    input::{CallId, Generator, Omission, Property, PropertyKind, Transaction},
+    input::{CallId, Generator, Omission, Property, PropertyKind, Transaction, Value},
     spec::AnnotationId,
     world::World,
 };
@@ -21,6 +21,8 @@ use std::{collections::BTreeSet, sync::Arc};
 const MAX_RUNS: u64 = 1_024;
 /// The inputs that a fuzz test may reject for each of its runs.
 const REJECTS_PER_RUN: u64 = 16;
+/// The most contracts that are tried for each address parameter of a fuzz test.
+const MAX_KNOWN: usize = 8;
 /// The number and the length of the random sequences for invariants and annotations.
 const SEQUENCES: usize = 32;
 const DEPTH: usize = 50;
@@ -163,6 +165,9 @@ impl Recorder {
                 break;
             }
         }
+        if kind.is_drawn() && rows.is_none() && !cases.is_empty() {
+            self.add_known_addresses(test, &mut cases);
+        }
         if cases.is_empty() {
             self.suite.leave_out(&name, &Ending::Rejected);
         } else if cases.iter().any(|it| it.steady_gas) {
@@ -171,6 +176,19 @@ impl Recorder {
                 .push(format!("{name} runs with a constant `gasleft()`, so that gas alone kills no mutant"));
         }
         self.suite.cases.extend(cases);
+    }
+
+    /// Adds cases whose address arguments are the world's contracts and forge's sender, which its dictionary has too. Many tests fail
+    /// for these without a mutant, so such an input is only skipped.
+    fn add_known_addresses(&mut self, test: CallId, cases: &mut Vec<Case>) {
+        let calls = self.suite.harness.calls.clone();
+        let known = calls.instances().iter().map(|it| it.address).take(MAX_KNOWN).chain([DEFAULT_SENDER]);
+        for (address, index) in known.flat_map(|it| (0..calls.function(test).inputs.len()).map(move |at| (it, at))) {
+            let mut call = self.generator.transaction(&mut self.rng, test);
+            let Value::Address(argument) = &mut call.arguments[index] else { continue };
+            *argument = address;
+            cases.extend(self.case(Some(test), [calls.prelude(&call), vec![call]].concat(), cases.len()));
+        }
     }
 
     fn sequences(&mut self, mut invariants: Vec<Property>) {

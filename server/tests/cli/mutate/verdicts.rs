@@ -220,3 +220,16 @@ contract Bank {
         red.output
     );
 }
+
+#[test]
+fn a_fuzz_test_also_gets_the_addresses_of_its_contracts() {
+    let source = "pragma solidity ^0.8.20;
+contract Bank {
+    function sizeOf(address account) external view returns (uint256 size) { size = account.code.length; }
+}";
+    let tests = "Bank bank;
+    function setUp() public { bank = new Bank(); }
+    function testFuzz_size(address a) public view { require(a != address(this)); require(a != address(bank) || bank.sizeOf(a) > 0); }";
+    let outcomes = outcomes(&report(&project(source, tests), &["--executions=0"]));
+    assert_eq!(outcomes, "3 delete `size = account.code.length;` => killed: BankTest.testFuzz_size fails\n");
+}
