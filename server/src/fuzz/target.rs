@@ -4,12 +4,12 @@ use super::{arguments::Arguments, changed::changed, prepared::Prepared, wanted::
 use anyhow::{Result, bail};
 use bellwether::{
     code::Programs,
-    compile::{Build, Source},
+    compile::{Build, Source, SourceId},
     fuzz::{Lines, Options, Targets},
     harness::Harness,
     project::{Config, FileIdentity},
 };
-use std::{ops::RangeInclusive, path::Path, sync::Arc};
+use std::{collections::BTreeSet, ops::RangeInclusive, path::Path, sync::Arc};
 
 /// Sets each project's target lines, and deselects the contracts that contain none.
 pub(super) fn choose(arguments: &Arguments, mut projects: Vec<Prepared>) -> Result<Vec<Prepared>> {
@@ -21,28 +21,55 @@ pub(super) fn choose(arguments: &Arguments, mut projects: Vec<Prepared>) -> Resu
         .iter()
         .map(|project| Ok(harnesses(&project.options(arguments, 0, None)?, &project.build, &project.project.config)))
         .collect::<Result<_>>()?;
+    let mut affected = vec![BTreeSet::new(); projects.len()];
     for target in wanted {
         match target {
             Wanted::Changed => {
-                for project in &mut projects {
-                    let changed = changed(&project.project.root, arguments.trust)?;
-                    let inside = changed.into_iter().filter_map(|(file, lines)| {
-                        Some(Lines { file: source_at(&project.build, &file)?.path.clone(), lines })
-                    });
-                    project.targets.extend(inside);
+                for ((project, harnesses), affected) in projects.iter_mut().zip(&harnesses).zip(&mut affected) {
+                    affected.extend(edits(project, harnesses, arguments.trust)?);
                 }
             }
             Wanted::Lines { file, lines } => line(&file, &lines, &mut projects, &harnesses)?,
         }
     }
-    for (project, harnesses) in projects.iter_mut().zip(&harnesses) {
+    for ((project, harnesses), affected) in projects.iter_mut().zip(&harnesses).zip(&affected) {
         let options = Options { targets: project.targets.clone(), ..Options::default() };
         let has_any = |harness: &&Harness| !project.targets.is_empty() && !options.targets_of(harness).is_empty();
-        let chosen: Vec<String> = harnesses.iter().filter(has_any).map(name).collect();
+        let is_affected = |harness: &&Harness| affected.contains(&harness.build.contract(harness.contract).source);
+        let chosen: Vec<String> = harnesses.iter().filter(|it| is_affected(it) || has_any(it)).map(name).collect();
         project.contracts = chosen.len() as u64;
         project.chosen = Some(chosen);
     }
     Ok(projects)
+}
+
+/// Adds the lines that differ from HEAD as targets. An edit that left no code, such as a check that is commented out or
+/// a changed constant, targets the code around it instead. Returns the files of such edits, and their importers.
+fn edits(project: &mut Prepared, harnesses: &[Harness], trusted: bool) -> Result<BTreeSet<SourceId>> {
+    let build = &project.build;
+    let hunks: Vec<_> = changed(&project.project.root, trusted)?
+        .into_iter()
+        .filter_map(|(file, lines)| Some((build.source_at(&source_at(build, &file)?.path)?, lines)))
+        .collect();
+    let files: BTreeSet<SourceId> = hunks.iter().map(|(file, _)| *file).collect();
+    let files: Vec<_> = files.into_iter().map(|file| (file, 1..=usize::MAX)).collect();
+    let mut code = BTreeSet::new();
+    for harness in harnesses {
+        code.extend(Targets::of_places(harness, &files).list().iter().map(|it| (it.source, it.line as usize)));
+    }
+    let mut affected = BTreeSet::new();
+    for (file, mut lines) in hunks {
+        let (start, end) = ((file, *lines.start()), (file, *lines.end()));
+        if code.range(start..=end).next().is_none() {
+            let before = code.range((file, 0)..start).next_back().unwrap_or(&start);
+            let after = code.range(end..=(file, usize::MAX)).next().unwrap_or(&end);
+            lines = before.1..=after.1;
+            let dependents = (0..).map(SourceId).zip(build.dependents_of(file));
+            affected.extend(dependents.filter_map(|(id, depends)| depends.then_some(id)));
+        }
+        project.targets.push(Lines { file: build.source(file).path.clone(), lines });
+    }
+    Ok(affected)
 }
 
 /// The harnesses that would be fuzzed. Link errors are reported later, by the campaign.

@@ -201,6 +201,40 @@ fn changed_lines_are_targets_in_every_file_state() {
 }
 
 #[test]
+fn a_line_that_is_commented_out_targets_the_code_around_it() {
+    let repository = Repository::new();
+    repository.write("p/src/Gate.sol", &SOURCE.replace("opened = key;", "opened = 1;\n            opened = key;"));
+    repository.commit();
+    repository.write("p/src/Gate.sol", &SOURCE.replace("opened = key;", "// opened = 1;\n            opened = key;"));
+    assert_eq!(repository.targets(), set(["src/Gate.sol:5", "src/Gate.sol:7"]));
+}
+
+#[test]
+fn an_edit_of_a_file_without_code_fuzzes_its_importers() {
+    let repository = Repository::new();
+    repository.write("p/src/Slot.sol", "pragma solidity ^0.8.20;\nstruct Slot {\n    uint256 value;\n}\n");
+    repository.write(
+        "p/src/Store.sol",
+        "pragma solidity ^0.8.20;
+import {Slot} from './Slot.sol';
+contract Store {
+    Slot slot;
+    function count() external {
+        unchecked { slot.value += 200; }
+        assert(slot.value >= 200);
+    }
+}
+",
+    );
+    repository.commit();
+    repository.write("p/src/Slot.sol", "pragma solidity ^0.8.20;\nstruct Slot {\n    uint8 value;\n}\n");
+    let output = repository.fuzz();
+    assert_eq!(output.status.code(), Some(1), "{output:?}");
+    let result: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
+    assert_eq!(result["contracts"].as_array().unwrap().len(), 1, "Gate does not import it: {result}");
+}
+
+#[test]
 fn a_linked_work_tree_is_a_repository_too() {
     let repository = Repository::new();
     repository.git(&["worktree", "add", "--quiet", "linked"]);
