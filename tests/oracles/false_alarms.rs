@@ -232,6 +232,32 @@ fn a_token_is_not_blamed_after_an_upgrade_to_an_account_of_the_fuzzer() {
 }
 
 #[test]
+fn a_token_is_not_blamed_for_a_callback_that_an_earlier_transaction_set_up() {
+    let found = |credit: u8, recipient: &str| {
+        let source = format!(
+            "pragma solidity ^0.8.0; interface Receiver {{ function onERC721Received(address, address, uint, bytes calldata) external returns (bytes4); }}
+            contract A {{ mapping(uint => address) public ownerOf; mapping(address => uint) public balanceOf; uint next;
+                event Transfer(address indexed from, address indexed to, uint indexed id);
+                function mint() external {{ ownerOf[next] = msg.sender; balanceOf[msg.sender]++; emit Transfer(address(0), msg.sender, next++); }}
+                function safeTransferFrom(address from, address to, uint id) external {{
+                    require(from == msg.sender && ownerOf[id] == from && to != address(0));
+                    balanceOf[from]--; balanceOf[to] += {credit}; ownerOf[id] = to; emit Transfer(from, to, id);
+                    require(to.code.length == 0 || Receiver(to).onERC721Received(from, from, id, '') == Receiver.onERC721Received.selector); }} }}"
+        );
+        // From the owner's `mint` on, alice answers a call with a `mint` of her own.
+        let (first, calls) =
+            (OnceCell::new(), format!("alice: mint(); mint(); safeTransferFrom(owner, {recipient}, 1)"));
+        told::text(&given::findings_after(&Sandbox::single(&source).build(), "A", &calls, |call| {
+            let first = first.get_or_init(|| call.clone());
+            let reaction = Reaction::new(first.sender, Deed::Call(Box::new(first.clone())));
+            Transaction { reaction: (*first != call && call.arguments.is_empty()).then(|| Box::new(reaction)), ..call }
+        }))
+    };
+    assert!(found(2, "bob").contains("transfer does not credit the recipient"));
+    assert_eq!(found(1, "alice"), "");
+}
+
+#[test]
 fn a_setting_that_its_holders_wallet_approves_is_not_open() {
     let found = |check: &str| {
         let source = format!(

@@ -78,6 +78,10 @@ impl Oracle for TokenStandard {
                 if run.calls.iter().any(|it| it.code != it.target && is_actor(it.code)) {
                     return None;
                 }
+                // An attacker keeps its code from an earlier transaction, and its callback may move tokens too.
+                if run.calls.iter().any(|it| it.success && it.parent.is_some_and(|at| is_actor(run.calls[at].target))) {
+                    return None;
+                }
                 let digest = trial.runner.last_digest();
                 let mut has_held = false;
                 let broken = rules.iter().find_map(|it| {
