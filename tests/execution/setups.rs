@@ -338,7 +338,7 @@ fn regression_tests_fail_under_forge_until_the_fix() {
         names.push(format!("VaultInVaultTestRegressionTest::{}", test.name));
     }
     names.sort();
-    let run = || forge_test(&sandbox.root(), &[SOLC], &["--match-test", "_doesNotPanic|_noEtherTheft"]);
+    let run = || forge_test(&sandbox.root(), &[SOLC], &["--match-test", "_doesNotPanic|_no(Ether|Token)Theft"]);
     let red = run();
     assert_eq!(red.failed.into_iter().map(|(name, _)| name).collect::<Vec<_>>(), names, "{}", red.output);
     let mended = VAULT

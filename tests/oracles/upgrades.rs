@@ -310,6 +310,31 @@ fn a_regression_test_covers_an_array_element() {
     );
 }
 
+#[test]
+fn a_regression_test_finds_a_variable_without_a_getter() {
+    for members in [
+        "address private keeper = msg.sender; function ping() external {}",
+        "uint64 private count; function up() external { count += 1; }",
+        "mapping(address => uint256) private paid; function pay(uint256 amount) external { paid[msg.sender] = amount; }",
+        "bytes32 private root; event Seen(bytes32); function show() external { emit Seen(root); }",
+    ] {
+        check_test(members, &format!("uint256 private fee; {members}"), &format!("{members} uint256 private fee;"));
+    }
+}
+
+#[test]
+fn a_regression_test_finds_a_replaced_or_narrowed_variable_without_a_getter() {
+    let pay = "function pay() external { fee += 1; }";
+    check_test(
+        "address private keeper;",
+        &format!("uint256 private fee; {pay}"),
+        &format!("address private keeper; uint256 private fee; {pay}"),
+    );
+    let [wide, narrow] =
+        [256, 128].map(|bits| format!("uint{bits} private cap; function set(uint64 to) external {{ cap = to; }}"));
+    check_test(&wide, &narrow, &wide);
+}
+
 /// The `//~ UPGRADE` notes of the fixture, whose folder `deployed` has the older sources.
 #[test]
 fn notes_of_upgrades() {

@@ -83,6 +83,12 @@ fn a_collision_in_transient_storage() {
         ("uint256", "assembly { if tload(LOCK) { revert(0, 0) } tstore(LOCK, 1) tstore(LOCK, 0) }"),
         // The call uses the overwritten value.
         ("uint256", "held = 9; assembly { tstore(LOCK, 1) } total = held + 1;"),
+        // The call sets the variable, and never reads it.
+        ("uint256", "held = 9; assembly { tstore(LOCK, 1) }"),
+        (
+            "uint256",
+            "assembly { if tload(LOCK) { revert(0, 0) } tstore(LOCK, 1) } held = 9; held = 0; assembly { tstore(LOCK, 0) }",
+        ),
     ] {
         let source = format!(
             "contract A {{ uint256 private constant LOCK = 0; uint256 public total; {variable} private transient held;

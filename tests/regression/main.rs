@@ -7,6 +7,7 @@ mod annotations;
 mod collisions;
 mod contracts;
 mod exploits;
+mod hidden;
 mod inherited;
 mod oracles;
 mod placement;

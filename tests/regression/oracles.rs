@@ -5,11 +5,7 @@ use crate::{
     workplace::{FOUNDRY, SOLC, Workplace, address, deployed, step, take_twin, write},
 };
 use alloy_primitives::{B256, U256, keccak256};
-use bellwether::{
-    finding::{Finding, RegressionError, regression_test},
-    oracle::SENTINEL_SLOT,
-};
-use expect_test::expect;
+use bellwether::{finding::Finding, oracle::SENTINEL_SLOT};
 use serde_json::{Value, json};
 
 #[test]
@@ -349,29 +345,6 @@ fn reverting_callees_and_arbitrary_jumps() {
             take_twin(root, contract);
         }
     });
-}
-
-const HIDDEN: &str = include_str!("Hidden.sol");
-
-/// The reason why the contract's only finding gets no regression test.
-fn refusal(contract: &str) -> String {
-    let place = Workplace::of_files([FOUNDRY, ("src/A.sol", &format!("pragma solidity ^0.8.20;\n{contract}"))]);
-    let found = fuzz_contracts(&place.build, &place.project.config, 1, 20_000, &[]).findings;
-    let [finding] = &found[..] else { panic!("{}: {}", contract, found.len()) };
-    format!("{}: {}", finding.violation.oracle, regression_test(finding, &place.project, None).unwrap_err())
-}
-
-#[test]
-fn an_unobservable_finding_gets_a_reason_instead_of_a_test() {
-    let hidden = Workplace::of_files([FOUNDRY, ("src/Hidden.sol", HIDDEN)]);
-    let finding = hidden.finding("Hidden", deployed([]), [step("alice", "run(uint256)", ["7"])]);
-    let error = regression_test(&finding, &hidden.project, None).unwrap_err();
-    assert!(matches!(error, RegressionError::NotVisible { .. }), "{error}");
-    let told = refusal(
-        "contract A { bool constant OPEN = false; uint256 public count; function pay() external payable { require(msg.value > 9); count++; }
-            function take() external { if (OPEN) payable(msg.sender).transfer(address(this).balance); } }",
-    );
-    expect!["frozen-ether: no test can show this bug, because a test sees only that its code has instructions which send ether, and not that no call reaches them; check a fix with `bellwether replay`"].assert_eq(&told);
 }
 
 /// Fuzzes a contract, expects the finding `told`, and checks that its regression test fails until `fixed` replaces the

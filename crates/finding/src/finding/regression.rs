@@ -164,6 +164,9 @@ fn self_contained(
         uses_framework: false,
     };
     let draft = plan.or_by_effects(target).draft(target)?;
+    if draft.wrapper.is_some() {
+        return Err(RegressionError::NotVisible { why: "before solc 0.6.8, a wrapper needs a file of its own" });
+    }
     let (name, change) = match existing.filter(|text| !text.trim().is_empty()) {
         None => (
             draft.test.as_ref().map(|it| it.name.clone()).unwrap_or_default(),

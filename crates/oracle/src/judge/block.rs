@@ -5,10 +5,10 @@ use crate::{
     attack::{Lab, Sighting, account_storage::has_part},
     code::{BlockId, ProgramId, Programs},
     compile::SourceRange,
-    evm::{Call, Executor, FailureKind, Moment, Outcome, Preimage, Snapshot, Status, block_hash},
+    evm::{Call, Executor, FailureKind, Moment, Outcome, Preimage, SlotAccess, Snapshot, Status, block_hash},
     experiment::{Asset, Divergence, Intervention, Override, Record, Runner, magnitude},
     input::Transaction,
-    witness::{Counterfactual, Moved, Mover, Place, Violation},
+    witness::{Counterfactual, Moved, Mover, Place, RandomWord, Violation},
     world::{ACTORS, World, is_actor},
 };
 use alloy_primitives::{Address, B256, U256};
@@ -86,8 +86,11 @@ pub(crate) fn draw_at(lab: &mut Lab<'_>, mover: Mover, place: Place) -> Option<(
     reads.retain(|it| it.at.0 == read.at.0);
     lab.witness.related = related(&reads);
     let executor = &mut lab.runner.executor;
+    let (call, before) = (executor.call()?.clone(), executor.before().clone());
     if read.is_random {
-        return Some((draw(executor, mover)?, true));
+        let (draw, slot) = draw(executor, mover)?;
+        lab.witness.random_word = random_word(executor, (&before, &call), mover, slot);
+        return Some((draw, true));
     }
     let shifted = |executor: &mut Executor, before: &Snapshot, call: &Call, by: i64| {
         executor.shift_block_read(Some((read.at, by.unsigned_abs())));
@@ -95,7 +98,6 @@ pub(crate) fn draw_at(lab: &mut Lab<'_>, mover: Mover, place: Place) -> Option<(
         executor.shift_block_read(None);
         outcome
     };
-    let (call, before) = (executor.call()?.clone(), executor.before().clone());
     let mut is_entropy = hashes_block(mover, &executor.observation().preimages, call.moment);
     if is_entropy && reads_elsewhere {
         executor.set_detailed(true);
@@ -107,21 +109,42 @@ pub(crate) fn draw_at(lab: &mut Lab<'_>, mover: Mover, place: Place) -> Option<(
     if !is_entropy && mover == Mover::Seconds {
         return None;
     }
-    Some((draw_under(executor, shifted)?, is_entropy))
+    let (draw, slot) = draw_under(executor, shifted)?;
+    lab.witness.random_word = random_word(executor, (&before, &call), mover, slot);
+    Some((draw, is_entropy))
+}
+
+/// The next block in which a call leaves another word in this slot, or without one returns another.
+fn random_word(
+    executor: &mut Executor,
+    (before, call): (&Snapshot, &Call),
+    mover: Mover,
+    slot: Option<SlotAccess>,
+) -> Option<RandomWord> {
+    let mut word_at = |moment| {
+        let outcome = executor.run(before, &Call { moment, ..call.clone() });
+        let returned = || outcome.output.get(..32).map(U256::from_be_slice);
+        let word = slot.map_or_else(returned, |it| Some(executor.slot_after(it.address, it.slot)));
+        word.filter(|_| outcome.status == Status::Success)
+    };
+    let first = word_at(call.moment)?;
+    let mut later = (1..=MOST).map(|by| mover.moved(call.moment, by));
+    Some(RandomWord { slot, other_block: later.find(|it| word_at(*it).is_some_and(|word| word != first))? })
 }
 
 /// The draw that the executor's last call makes over the next blocks.
-fn draw(executor: &mut Executor, mover: Mover) -> Option<Draw> {
+fn draw(executor: &mut Executor, mover: Mover) -> Option<(Draw, Option<SlotAccess>)> {
     draw_under(executor, |executor, before, call, by| {
         executor.run(before, &Call { moment: mover.moved(call.moment, by), ..call.clone() })
     })
 }
 
-/// A word that the executor's last call stores or returns, and that rises and falls as the call is shifted further.
+/// A word that the executor's last call stores or returns, and that rises and falls as the call is shifted further, with
+/// its slot.
 fn draw_under(
     executor: &mut Executor,
     shifted: impl Fn(&mut Executor, &Snapshot, &Call, i64) -> Outcome,
-) -> Option<Draw> {
+) -> Option<(Draw, Option<SlotAccess>)> {
     let (call, before) = (executor.call()?.clone(), executor.before().clone());
     let (mut slots, mut ends, mut returned) = (BTreeSet::new(), Vec::new(), Vec::new());
     for by in 0..=MOST {
@@ -132,11 +155,15 @@ fn draw_under(
             returned.extend(outcome.output.get(..32).map(U256::from_be_slice));
         }
     }
-    let stored = slots.into_iter().filter_map(|(account, slot)| {
-        let bits = random_bits(&Vec::from_iter(ends.iter().map(|end| end.slot(account, slot))))?;
-        Some(if bits <= DRAW_BITS { Draw::StoresNumber } else { Draw::StoresWord })
+    let stored = slots.into_iter().filter_map(|(address, slot)| {
+        let bits = random_bits(&Vec::from_iter(ends.iter().map(|end| end.slot(address, slot))))?;
+        Some((
+            if bits <= DRAW_BITS { Draw::StoresNumber } else { Draw::StoresWord },
+            Some(SlotAccess { address, slot }),
+        ))
     });
-    stored.min().or_else(|| random_bits(&returned).filter(|bits| *bits <= DRAW_BITS).map(|_| Draw::ReturnsNumber))
+    let returned = || random_bits(&returned).filter(|bits| *bits <= DRAW_BITS).map(|_| (Draw::ReturnsNumber, None));
+    stored.min_by_key(|(draw, _)| *draw).or_else(returned)
 }
 
 /// The number of bits in which the words differ, if they rise and fall repeatedly.

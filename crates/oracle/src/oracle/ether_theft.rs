@@ -27,7 +27,7 @@ const META: OracleMeta = oracle_meta!("ether-theft", "Theft of ether or tokens")
 /// Theft of ether.
 const TAKEN: &str = "anyone can take ether";
 /// Theft of tokens.
-const TOKENS_TAKEN: &str = "anyone can take tokens";
+pub const TOKENS_TAKEN: &str = "anyone can take tokens";
 /// Front-running.
 const FRONT_RUNNING: &str = "anyone who sees this call before it is mined can make it first, and take the ether";
 /// `tx.origin` phishing.

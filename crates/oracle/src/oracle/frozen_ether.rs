@@ -24,6 +24,9 @@ use std::sync::Arc;
 
 const META: OracleMeta = oracle_meta!("frozen-ether", "Locked ether");
 
+/// The oracle's id.
+pub const FROZEN_ETHER: &str = META.id;
+
 #[derive(Debug)]
 pub(super) struct FrozenEther;
 

@@ -57,6 +57,6 @@ impl Oracle for LayoutChange {
     }
 
     fn evidence(&self, _: &Violation, _: &Replay<'_>) -> Result<Evidence, &'static str> {
-        Err("no function returns what was stored, in a form that a test can compare")
+        Err("no call stores or reads the variable in another place than before")
     }
 }

@@ -48,6 +48,8 @@ pub use self::{
     annotation::ANNOTATION,
     blocked_exit::samples_panics,
     entry::{contract_place, function_place},
+    ether_theft::TOKENS_TAKEN,
+    frozen_ether::FROZEN_ETHER,
     intent::is_harness,
     layout_change::{LAYOUT_CHANGE, is_layout_change, layout_change, proxy_overlap},
     layout_collision::LAYOUT_COLLISION,

@@ -107,7 +107,7 @@ impl Oracle for SlotCollision {
         });
         let (failure, write, Collision { rival, written }) = shown.ok_or("nothing is overwritten any more")?;
         if write.is_transient {
-            return Err("the call also sets the overwritten transient variable, and does not read it");
+            return Err("the call reads neither of the two transient values, and ends with the same word either way");
         }
         if replay.is_deployment {
             return Err("it happens while the contract is deployed, before anybody can ask for the variable");

@@ -11,7 +11,7 @@ use crate::{
     code::{Part, Programs},
     compile::{Build, Contract, NodeKind},
     evm::{SlotWrite, Snapshot, Status},
-    witness::{Cause, Evidence, Getter, Place, Replay, Violation},
+    witness::{Cause, Evidence, Getter, Place, Replay, StoredWord, Violation},
 };
 
 const META: OracleMeta = oracle_meta!("uninitialized-storage", "Uninitialised storage pointer");
@@ -55,13 +55,22 @@ impl Oracle for UninitializedStorage {
 
     fn evidence(&self, violation: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {
         let harness = &replay.harness;
-        let getter = replay.writes.iter().filter(|_| !replay.is_deployment).find_map(|write| {
+        let overwrites = replay.writes.iter().filter_map(|write| {
             let found = overwritten(&harness.build, &harness.programs, &replay.before, write);
             let (_, part) = found.filter(|(place, _)| *place == violation.place)?;
-            let getters = Getter::candidates(replay, harness.calls.at(write.address)?, &part.label, None);
-            getters.into_iter().find(|getter| replay.alters(getter))
+            Some((harness.calls.at(write.address)?, write, part))
         });
-        getter.map(Evidence::Alters).ok_or("no function returns the variable that is overwritten")
+        let getter = overwrites.clone().filter(|_| !replay.is_deployment).find_map(|(instance, _, part)| {
+            Getter::candidates(replay, instance, &part.label, None).into_iter().find(|getter| replay.alters(getter))
+        });
+        let mut words = overwrites.map(|(instance, write, _)| {
+            Evidence::Stores(StoredWord {
+                instance,
+                slot: write.slot,
+                word: replay.after.slot(write.address, write.slot),
+            })
+        });
+        getter.map(Evidence::Alters).or_else(|| words.next()).ok_or("nothing is overwritten any more")
     }
 }
 

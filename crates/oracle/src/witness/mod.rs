@@ -9,6 +9,7 @@ mod culprit;
 mod evidence;
 mod getter;
 mod model;
+mod old_slot;
 pub mod operands;
 pub mod sentinel;
 mod shared_slot;
@@ -27,4 +28,6 @@ pub use self::{
     violation::{Cause, Place, PlaceKind, Violation},
 };
 pub use culprit::Culprit;
+pub use model::RandomWord;
+pub use old_slot::{OldSlot, SlotUsage};
 pub use shared_slot::{SharedSlot, SlotEffect};

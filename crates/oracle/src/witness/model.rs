@@ -6,6 +6,7 @@ use super::{
     counterfactual::Counterfactual,
     culprit::Culprit,
     evidence::{Evidence, Expected, Replay},
+    old_slot::OldSlot,
     shared_slot::SharedSlot,
     values::Grounds,
 };
@@ -28,6 +29,10 @@ pub struct Witness {
     pub annotation: Option<BrokenAnnotation>,
     /// The proof of a collision that a comparison of layouts has found.
     pub shared_slot: Option<SharedSlot>,
+    /// For a layout change that no getter shows.
+    pub old_slot: Option<OldSlot>,
+    /// For a random number that no payout depends on.
+    pub random_word: Option<RandomWord>,
     pub values: Grounds,
     pub blame: Option<Blame>,
     pub culprit: Option<Culprit>,
@@ -55,6 +60,14 @@ pub struct Witness {
     pub failing_check: Option<SourceRange>,
 }
 
+/// A word that the last call stores or returns, and that differs in another block.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct RandomWord {
+    /// The slot; `None` for the return value.
+    pub slot: Option<crate::evm::SlotAccess>,
+    pub other_block: crate::evm::Moment,
+}
+
 /// A description of an attack, and the call that is at fault.
 #[derive(Debug, Clone)]
 pub struct Blame {
@@ -75,6 +88,8 @@ impl Default for Witness {
             law: None,
             annotation: None,
             shared_slot: None,
+            old_slot: None,
+            random_word: None,
             values: Grounds::Always(""),
             blame: None,
             culprit: None,

@@ -160,8 +160,6 @@ fn a_finding_in_a_recording_lasts_until_its_fix() {
         run(&project, &format!("replay found/{}", found[0].file_name().display()))
     };
 
-    assert_has(&run(&project, "test found").1, &["may differ under forge"]);
-
     // The proxy gets another address.
     let (code, text) = replay(&SOURCE.replace("fallback() external", "fallback() external payable"));
     assert!(code == 0 && text.contains("still fails"), "{text}");
@@ -172,6 +170,22 @@ fn a_finding_in_a_recording_lasts_until_its_fix() {
 
     let (code, text) = replay(&SOURCE.replace("assert(amount", "require(amount"));
     assert_eq!(code, 1, "{text}");
+}
+
+#[test]
+#[cfg(unix)]
+fn the_signature_of_a_test_stays_valid_if_a_factory_chooses_another_address() {
+    let project = project(SOURCE, &recording(true));
+    fuzz(&project, 6000);
+    let (code, text) = run(&project, "test found");
+    assert_eq!(code, 0, "{text}");
+    let forge = || crate::support::forge::forge_test(&project.root(), &["0.8.30"], &["--contracts", "contracts"]);
+    let red = forge();
+    assert!(matches!(&red.failed[..], [(_, reason)] if reason.contains("assert")), "{}", red.output);
+    // The metadata of every contract in the file changes with it.
+    fs::write(project.path(FILE), SOURCE.replace("assert(amount", "require(amount")).unwrap();
+    let green = forge();
+    assert_eq!((green.passed.len(), green.failed.len()), (1, 0), "{}", green.output);
 }
 
 #[test]

@@ -4,11 +4,15 @@ mod annotation;
 mod event;
 mod evidence;
 mod law;
+mod old_slot;
 mod overwrite;
 mod pin;
+mod random;
+mod recorded;
 mod repeats;
 mod shared_slot;
 mod slot_getter;
+mod transient;
 mod values;
 
 use super::{error::RegressionError, model::Check, sign::Sign, write::Writer};
@@ -24,15 +28,19 @@ pub(super) fn of_finding(
     (finding, sign): (&Finding, Sign),
     replay: &Replay<'_>,
 ) -> Result<Check, RegressionError> {
+    let (witness, gone) = (&finding.witness, RegressionError::Gone);
     let evidence = match sign {
         Sign::Evidence(evidence) => evidence,
-        Sign::Leaves(word) => return evidence::leaves(writer, word, replay),
+        Sign::Leaves(word) => return Ok(evidence::leaves(writer, word, replay)),
         Sign::Overwrite(overwrite) => return overwrite::check(writer, (finding, overwrite), replay),
-        Sign::Transient(marker) => return overwrite::transient(writer, finding, marker),
-        Sign::Repeats => return repeats::check(writer, finding, replay),
-        Sign::SharesSlot => {
-            return shared_slot::check(writer, finding.witness.shared_slot.as_ref().ok_or(RegressionError::Gone)?);
-        }
+        Sign::Transient(sign) => return transient::check(writer, finding, sign),
+        Sign::Repeats => return Ok(repeats::check(writer, finding, replay)),
+        Sign::SharesSlot => return Ok(shared_slot::check(writer, witness.shared_slot.as_ref().ok_or(gone)?)),
+        Sign::MovesSlot(_) => return Ok(old_slot::check(writer, witness.old_slot.as_ref().ok_or(gone)?)),
+        Sign::Random(word) => return Ok(random::check(writer, word, replay)),
+        Sign::HidesPanic(selector, code) => return Ok(recorded::hidden_panic(writer, selector, code)),
+        Sign::Passes(selector, position, word) => return Ok(recorded::passed(writer, selector, position, word)),
+        Sign::NeverPays => return Ok(recorded::payout(writer, replay)),
     };
     match (&finding.witness.annotation, &finding.witness.law, evidence) {
         (Some(broken), _, Evidence::Broken(_)) => {

@@ -32,7 +32,7 @@ use foundry_compilers::resolver::parse::SolData;
 use semver::{Version, VersionReq};
 use std::{
     collections::{BTreeMap, BTreeSet},
-    path::{Component, Path},
+    path::{Component, Path, PathBuf},
 };
 
 /// The oldest compiler for a test that loads its contracts by name: the first with both `abicoder v2` and `unicode` strings.
@@ -97,6 +97,8 @@ pub(super) struct Draft {
     pub(super) declarations: Vec<Item>,
     /// The names that it imports from the support file.
     pub(super) mocks: Vec<String>,
+    /// The file with the wrapper of a library, if that needs an older compiler than the test.
+    pub(super) wrapper: Option<String>,
     /// Names that the file may have in scope without mentioning them.
     pub(super) in_scope: BTreeSet<String>,
 }
@@ -125,12 +127,9 @@ impl<'a> Target<'a> {
                 (own, own_pragmas(&build.source(source).text).iter().map(|it| format!("solidity {it}")).collect(), true)
             }
             _ if parent.is_some() => (own, old, true),
-            _ if is_wrapper && own < OLDEST_IMPORTED => {
-                return Err(RegressionError::NotVisible { why: "a test of its wrapper needs solc 0.6.8 or newer" });
-            }
             // The mocks need solc 0.8.
             Ok(solc)
-                if !is_wrapper && (!self.imports_types || own < OLDEST_IMPORTED || has_mocks && solc.minor >= 8) =>
+                if own < OLDEST_IMPORTED || !is_wrapper && (!self.imports_types || has_mocks && solc.minor >= 8) =>
             {
                 let oldest = if solc.minor >= 8 { &solc } else { &OLDEST };
                 (solc.clone(), vec![format!("solidity >={oldest} <0.9.0"), "abicoder v2".to_owned()], false)
@@ -168,6 +167,12 @@ impl Frame<'_> {
             ty.strip_prefix("contract ").into_iter().for_each(|contract| types.know(name, contract));
         }
         types
+    }
+
+    /// The file from which the test loads a wrapper that it cannot contain.
+    pub(super) fn wrapper_path(&self, harness: &Harness) -> Option<PathBuf> {
+        (harness.build.is_wrapper(harness.contract) && !self.shares_compiler)
+            .then(|| library::wrapper_path(self.target.path))
     }
 
     /// Prints the functions, and gathers all that they use.
@@ -309,7 +314,16 @@ impl Frame<'_> {
             }
         }
         draft.imports.extend(by_path.into_iter().map(|(path, names)| Import::Names(names, path)));
-        if let Some(source) = wrapper.map(|id| build.source(id)) {
+        if let Some(source) = wrapper.map(|id| build.source(id)).filter(|_| !self.shares_compiler) {
+            let solc = &harness.compiled().solc;
+            let pragmas =
+                [format!("solidity ^0.{}.{}", solc.minor, solc.patch), "experimental ABIEncoderV2".to_owned()];
+            let pragmas = pragmas.into_iter().map(|it| format!("pragma {it};\n"));
+            let imports = source.imports.iter().map(|id| format!("import {};\n", self.import_path(build.source(*id))));
+            let contract = source.text.find("\ncontract ").map_or("", |at| &source.text[at..]);
+            draft.wrapper =
+                Some(format!("// forgefmt: disable-start\n{}{contract}", String::from_iter(pragmas.chain(imports))));
+        } else if let Some(source) = wrapper.map(|id| build.source(id)) {
             draft.imports.extend(source.imports.iter().map(|id| Import::Whole(self.import_path(build.source(*id)))));
             draft.declarations.push(unformatted(Item {
                 name: harness.compiled().name.clone(),

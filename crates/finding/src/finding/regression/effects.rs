@@ -6,6 +6,7 @@ use crate::{
     oracle::Replay,
     world::{PROXY_SLOTS, is_actor},
 };
+use alloy_primitives::U256;
 use std::collections::BTreeSet;
 
 /// The most slots that a test compares. Heuristic.
@@ -39,8 +40,12 @@ impl Effects {
         Self { slots, has_output }
     }
 
-    /// Whether a slot is hashed, and so may depend on an address.
+    /// Whether a slot may depend on an address.
     pub(super) fn has_hashed_slot(&self) -> bool {
-        self.slots.iter().any(|it| it.slot.bit_len() > 128)
+        self.slots.iter().any(|it| is_hashed(it.slot))
     }
+}
+
+pub(super) fn is_hashed(slot: U256) -> bool {
+    slot.bit_len() > 128
 }

@@ -16,10 +16,11 @@ const FILES: [&str; 5] =
     ["src/Test.sol", "src/Vm.sol", "src/StdAssertions.sol", "src/StdCheats.sol", "src/StdError.sol"];
 
 /// The cheatcodes that generated tests call.
-pub(super) const CHEATCODES: [&str; 33] = [
+pub(super) const CHEATCODES: [&str; 34] = [
     "accesses(address account) external returns (bytes32[] memory reads, bytes32[] memory writes)",
     "chainId(uint256 id) external",
     "clearMockedCalls() external",
+    "cloneAccount(address source, address target) external",
     "coinbase(address account) external",
     "computeCreateAddress(address deployer, uint256 nonce) external pure returns (address)",
     "deal(address account, uint256 balance) external",

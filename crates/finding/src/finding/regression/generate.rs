@@ -22,7 +22,7 @@ use std::path::{Path, PathBuf};
 /// The file name used to verify a test whose destination is outside the project.
 pub(super) const OUTSIDE: &str = "Outside.bellwether.t.sol";
 
-/// The current contents of the test file and its support file.
+/// The current contents of the test file, its support file and its wrapper file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TestFiles {
     /// The test file.
@@ -30,6 +30,7 @@ pub struct TestFiles {
     text: Option<String>,
     support_path: PathBuf,
     support: Option<String>,
+    wrapper: Option<String>,
 }
 
 /// The request for a test that replays a sequence, and checks `assertions` after the last call.
@@ -58,7 +59,7 @@ pub struct FileChange {
 pub struct GeneratedTest {
     /// The name of its function.
     pub name: String,
-    /// The test file, then the support file if that changes. Empty if the file has the test already.
+    /// The test file, then the support file and the wrapper file if they change. Empty if the file has the test already.
     pub changes: Vec<FileChange>,
 }
 
@@ -87,7 +88,8 @@ impl TestFiles {
         read: impl Fn(&Path) -> Result<Option<String>, E>,
     ) -> Result<Self, E> {
         let support_path = library::support_path(path, project);
-        Ok(Self { path: path.to_owned(), text: read(path)?, support: read(&support_path)?, support_path })
+        let (text, wrapper) = (read(path)?, read(&library::wrapper_path(path))?);
+        Ok(Self { path: path.to_owned(), text, support: read(&support_path)?, support_path, wrapper })
     }
 
     /// The shrunk test of a finding, then the same in all of the fuzzer's world, then one that imports nothing. None has been compiled.
@@ -139,7 +141,16 @@ impl TestFiles {
                 (placed.name.clone(), placed.apply(text))
             }
         };
-        Ok(GeneratedTest { name, changes: self.changes(after, &draft.mocks) })
+        let mut changes = self.changes(after, &draft.mocks);
+        let path = library::wrapper_path(&self.path);
+        match (&self.wrapper, draft.wrapper.clone()) {
+            (None, Some(after)) => changes.push(FileChange { path, before: None, after }),
+            (Some(existing), Some(wanted)) if !existing.lines().eq(wanted.lines()) => {
+                return Err(RegressionError::Existing { path, why: "differs from the current wrapper".to_owned() });
+            }
+            _ => {}
+        }
+        Ok(GeneratedTest { name, changes })
     }
 
     /// The change of the test file, then that of the support file if it lacks some of these mocks.
@@ -161,7 +172,12 @@ impl TestFiles {
             (Plan::pinning(pin.calls, pin.titles, pin.assertions)?, self.target(Some(pin.calls.0), project));
         let test = self.placed(&if pin.is_shrunk { plan.shrunk_draft(target) } else { plan.draft(target) }?)?;
         for change in &test.changes {
-            *(if change.path == self.path { &mut self.text } else { &mut self.support }) = Some(change.after.clone());
+            let text = match &change.path {
+                path if *path == self.path => &mut self.text,
+                path if *path == self.support_path => &mut self.support,
+                _ => &mut self.wrapper,
+            };
+            *text = Some(change.after.clone());
         }
         Ok(test)
     }
@@ -199,6 +215,8 @@ impl TestFiles {
             let mut files = Vec::from_iter(checked.changes.iter().map(|it| (&*it.path, &*it.after)));
             // An unsaved support file is not on disk.
             files.extend(self.support.as_deref().filter(|_| files.len() == 1).map(|text| (&*self.support_path, text)));
+            let wrapper_path = library::wrapper_path(&self.path);
+            files.extend(self.wrapper.as_deref().filter(|_| !files.is_empty()).map(|text| (&*wrapper_path, text)));
             let verified = if files.is_empty() {
                 Ok(Verified::Red)
             } else {

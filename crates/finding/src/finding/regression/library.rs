@@ -36,6 +36,12 @@ pub(super) fn support_path(test: &Path, project: &Project) -> PathBuf {
     folder.join(SUPPORT_FILE)
 }
 
+/// The file with the wrapper that the test file at `test` loads by name.
+pub(super) fn wrapper_path(test: &Path) -> PathBuf {
+    let name = test.file_name().unwrap_or_default().to_string_lossy();
+    test.with_file_name(format!("{}.wrapper.sol", name.trim_end_matches(".sol").trim_end_matches(".t")))
+}
+
 /// A support file with these mocks. What an `existing` file has stays, since earlier tests may use it.
 pub(super) fn support_file(existing: Option<&str>, names: &[String]) -> String {
     let mut text = existing.unwrap_or(SUPPORT_HEAD).to_owned();

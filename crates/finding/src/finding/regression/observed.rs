@@ -60,12 +60,15 @@ impl Observed<'_> {
         }
         let evidence = match sign {
             Sign::Evidence(evidence) => evidence,
-            Sign::Repeats | Sign::Transient(_) | Sign::SharesSlot => return Vec::new(),
+            Sign::MovesSlot(slot) => {
+                return vec![Some(call.unmoved(call.after.slot(call.at(harness.calls.main().address), slot)))];
+            }
             Sign::Leaves(it) => return vec![Some(call.after.slot(call.at(it.account), it.slot))],
             Sign::Overwrite(Overwrite { account, slot, mask }) => {
                 let [before, after] = [call.before, call.after].map(|it| it.slot(call.at(account), slot) & mask);
                 return [before.is_zero(), before == after].map(|it| Some(U256::from(it))).into();
             }
+            _ => return Vec::new(),
         };
         let value = match evidence {
             Evidence::Writes(slot) => call.after.slot(call.at(harness.calls.main().address), slot),

@@ -20,8 +20,8 @@ use crate::{
     experiment::Law,
     finding::model::Finding,
     harness::Harness,
-    input::{Sequence, SetupStep},
-    oracle::{Cause, Evidence, Expected, Grounds, is_attack, is_stated},
+    input::{Sequence, SetupStep, Transaction},
+    oracle::{Cause, Evidence, Expected, Grounds, TOKENS_TAKEN, is_attack, is_stated},
     project::Project,
     world::users,
 };
@@ -117,7 +117,11 @@ impl<'a> Plan<'a> {
 
     /// Writes the test without what it does not need.
     pub(super) fn shrunk_draft(&self, target: Target<'_>) -> Result<Draft, RegressionError> {
-        let is_fixed = self.effects().is_some_and(|it| it.has_hashed_slot());
+        let has_keys = match self.purpose {
+            Purpose::Finding(finding, _) => finding.witness.old_slot.as_ref().is_some_and(|it| it.has_keys),
+            Purpose::Pin(_) => false,
+        };
+        let is_fixed = has_keys || self.effects().is_some_and(|it| it.has_hashed_slot());
         let mut kept =
             Needs { deployer: is_fixed, account_addresses: is_fixed, contract_addresses: is_fixed, ..Needs::default() };
         while let Some(plan) = self.shrunk(target.project, &kept) {
@@ -142,7 +146,7 @@ impl<'a> Plan<'a> {
                 // Other addresses have other state on a fork, and a comparison of two blocks or with a block's value needs that very
                 // block.
                 if finding.witness.fork.is_some()
-                    || matches!(sign, Sign::Evidence(Evidence::Moved { .. }))
+                    || matches!(sign, Sign::Evidence(Evidence::Moved { .. }) | Sign::Random(_))
                     || operands.any(|(operand, _)| operand.text.starts_with("block."))
                 {
                     return None;
@@ -186,6 +190,8 @@ impl<'a> Plan<'a> {
         let frame = target.frame(self.harness, &self.script)?;
         let context = (self.harness, target.project, &frame.framework);
         let mut writer = Writer::new(context, (&self.script, &self.needs), frame.types(self.harness), self.attacker());
+        writer.has_signatures = self.replay.steps.iter().any(|it| !it.signatures.is_empty());
+        writer.wrapper_path = frame.wrapper_path(self.harness);
         let (set_up, test) = self.bodies(&mut writer)?;
         let code = format!("{};{}", code_of(&set_up), code_of(&test));
         let (finding, message) = match self.purpose {
@@ -221,7 +227,7 @@ impl<'a> Plan<'a> {
             SetupStep::Call(call) => writer.last_call(call, replayed, check)?,
         };
         step.prepare.splice(..0, (!steps.is_empty()).then_some(Statement::Blank));
-        let pranks_again = uses(&code_of(&step.then), "_revertsInside");
+        let pranks_again = ["_revertsInside", "_paysOut"].iter().any(|it| uses(&code_of(&step.then), it));
         steps.push(step);
         let test = pranks::statements(&steps, !pranks_again);
 
@@ -316,9 +322,14 @@ pub(super) fn pinned(
 
 /// The world and the calls of a finding's test. Those of a shared slot call the implementation, and not its proxy.
 pub(super) fn calls(finding: &Finding) -> (&Harness, Sequence) {
-    match &finding.witness.shared_slot {
-        Some(it) => (&it.harness, Sequence { setup: it.harness.setup.clone(), transactions: vec![it.call.clone()] }),
-        None => (&finding.harness, inheriting::sequence(finding)),
+    let after_setup = |harness: &Harness, call: Option<&Transaction>| Sequence {
+        setup: harness.setup.clone(),
+        transactions: Vec::from_iter(call.cloned()),
+    };
+    match (&finding.witness.shared_slot, &finding.witness.old_slot) {
+        (Some(it), _) => (&it.harness, after_setup(&it.harness, Some(&it.call))),
+        (_, Some(it)) => (&finding.harness, after_setup(&finding.harness, it.call.as_ref())),
+        _ => (&finding.harness, inheriting::sequence(finding)),
     }
 }
 
@@ -340,8 +351,11 @@ fn name(finding: &Finding, (harness, sequence): (&Harness, &Sequence), sign: Sig
         (.., Some(Evidence::Reverts(_) | Evidence::RevertsInside(_) | Evidence::Burns | Evidence::Logs)) => {
             "doesNotPanic"
         }
-        (.., Some(Evidence::Moved { .. })) => "ignoresBlock",
-        (.., Some(Evidence::Reads(_))) => "keepsLayout",
+        (.., evidence) if matches!(evidence, Some(Evidence::Moved { .. })) || matches!(sign, Sign::Random(_)) => {
+            "ignoresBlock"
+        }
+        ("layout-change", ..) => "keepsLayout",
+        _ if finding.violation.cause == Cause::Other(TOKENS_TAKEN) => "noTokenTheft",
         ("access-control", ..) => "keepsAccessControl",
         (oracle, ..) => &format!("no{}", oracle.to_upper_camel_case()),
     };

@@ -129,14 +129,8 @@ impl<'a> Replayed<'a> {
     ///
     /// If no test can detect it.
     pub(super) fn sign(&self, finding: &Finding) -> Result<Sign, RegressionError> {
-        let harness = self.last.harness;
-        if harness.recorded().is_some()
-            && finding.sequence.setup.main().is_none()
-            && self.steps.iter().any(|step| !step.signatures.is_empty())
-        {
-            return Err(RegressionError::NotVisible {
-                why: "its signatures depend on the address that a factory gives the contract, which may differ under forge",
-            });
+        if let Some(old) = &finding.witness.old_slot {
+            return Ok(Sign::MovesSlot(old.used));
         }
         if finding.witness.shared_slot.is_some() {
             return Ok(Sign::SharesSlot);

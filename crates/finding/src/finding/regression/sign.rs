@@ -1,14 +1,20 @@
 //! A [`Sign`] is how a test detects a bug: by its oracle's evidence, or else by the slot that its witness names.
 
-use super::model::uses;
+mod transient;
+
 use crate::{
-    compile::{OperationKind, SourceRange},
-    evm::FailureKind,
+    compile::OperationKind,
+    evm::{CallKind, CallNode, FailureKind},
     finding::model::Finding,
-    oracle::{Arrival, Cause, Difference, Evidence, Expected, Grounds, OutOfOrder, Overwriting, Replay},
+    oracle::{Arrival, Cause, Difference, Evidence, Expected, FROZEN_ETHER, Grounds, OutOfOrder, Overwriting, Replay},
+    witness::RandomWord,
 };
 use alloy_primitives::{Address, U256, U512};
 use std::collections::BTreeSet;
+pub(super) use transient::{Transient, TransientAccess};
+
+/// The selector of `Panic(uint256)`.
+pub(super) const PANIC: [u8; 4] = [0x4e, 0x48, 0x7b, 0x71];
 
 /// The observable sign of a bug.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -20,10 +26,19 @@ pub(super) enum Sign {
     Leaves(Word),
     /// The call has the effects that it has with the bug. The bug itself shows only inside the call.
     Repeats,
-    /// The call overwrites a marker in the transient slot of a variable.
-    Transient(Word),
+    Transient(Transient),
     /// The call uses the bytes of another contract's variable.
     SharesSlot,
+    /// The call uses this slot of the contract for a variable that the previous version stores elsewhere.
+    MovesSlot(U256),
+    /// The call's result depends on its block.
+    Random(RandomWord),
+    /// An inner call of this function panics with this code or burns its gas, and its caller goes on.
+    HidesPanic([u8; 4], u64),
+    /// An inner call of this function gets this wrapped result, as the argument word at this position.
+    Passes([u8; 4], usize, U256),
+    /// The contract accepts ether, and has instructions that send some, which no call reaches.
+    NeverPays,
 }
 
 /// A word in storage.
@@ -43,13 +58,6 @@ pub(super) struct Overwrite {
     pub(super) mask: U256,
 }
 
-/// A `TLOAD` or `TSTORE` that a call ran.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct TransientAccess {
-    pub(super) stores: bool,
-    pub(super) range: SourceRange,
-}
-
 impl Sign {
     /// The sign of a finding for which its oracle has no evidence, if there is one.
     pub(super) fn fallback(finding: &Finding, replay: &Replay<'_>, transients: &[TransientAccess]) -> Option<Self> {
@@ -58,24 +66,48 @@ impl Sign {
             let value = replay.after.slot(account, slot);
             (value != replay.before.slot(account, slot)).then_some(Self::Leaves(Word { account, slot, value }))
         };
-        match &finding.witness.values {
-            Grounds::OutOfOrder(found) => match **found {
-                OutOfOrder::Left { account, slot, .. } => leaves(account, slot),
+        let inner = || replay.calls.iter().filter(|it| it.depth > 0);
+        match (&finding.witness.values, finding.violation.cause) {
+            (Grounds::OutOfOrder(found), _) => match **found {
+                OutOfOrder::Left { account, slot, .. } => leaves(account, slot).or(Some(Self::Repeats)),
                 OutOfOrder::Told { .. } => None,
             },
-            Grounds::Overwrites(it) if it.write.is_transient => Self::in_transient_slot(it, replay, transients),
-            Grounds::Overwrites(it) => Some(Self::in_slot(it, replay)),
-            Grounds::Wraps(difference) => {
+            (Grounds::Overwrites(it), _) if it.write.is_transient => match Transient::of(it, replay, transients)? {
+                Transient::Reads => Some(Self::Repeats),
+                other => Some(Self::Transient(other)),
+            },
+            (Grounds::Overwrites(it), _) => Some(Self::in_slot(it, replay)),
+            (Grounds::Wraps(difference), _) => {
                 let Difference { wrap, arrival, .. } = **difference;
                 let stored =
                     if let Arrival::Stored { address, slot, .. } = arrival { leaves(address, slot) } else { None };
                 // No wider type holds this result, so a fix must reject the call.
                 let must_revert =
                     matches!(wrap.kind, OperationKind::Add | OperationKind::Subtract) && wrap.ty.bits == 256;
-                stored.or(must_revert.then_some(Self::Evidence(Evidence::Broken(Expected::Revert))))
+                let passed = || inner().find_map(|call| Self::passed(call, wrap.word()));
+                let revert = must_revert.then_some(Self::Evidence(Evidence::Broken(Expected::Revert)));
+                Some(stored.or(revert).or_else(passed).unwrap_or(Self::Repeats))
             }
-            _ => of_proxy(finding, replay).map(Self::Overwrite),
+            (_, Cause::Collision(..)) => of_proxy(finding, replay).map(Self::Overwrite),
+            (_, cause @ (Cause::Panic(_) | Cause::Invalid(_) | Cause::Guard)) => {
+                let (code, output) = if let Cause::Panic(code) = cause { (code, &PANIC[..]) } else { (1, &[][..]) };
+                // A test can replace only code that exists before the call.
+                let is_watched = |it: &&CallNode| it.kind != CallKind::Create && replay.before.has_code(it.code);
+                let failed = inner().filter(is_watched).rfind(|it| !it.success && it.output.starts_with(output));
+                Some(failed.map_or(Self::Repeats, |it| Self::HidesPanic(it.selector().unwrap_or_default(), code)))
+            }
+            _ if finding.violation.oracle == FROZEN_ETHER => Some(Self::NeverPays),
+            _ => finding.witness.random_word.map(Self::Random).or_else(|| {
+                // A fix rejects the callback, or changes what it gains.
+                replay.transaction.as_ref()?.reaction.as_ref().map(|_| Self::Repeats)
+            }),
         }
+    }
+
+    /// The sign of a call that has a word among its arguments.
+    fn passed(call: &CallNode, word: U256) -> Option<Self> {
+        let position = call.input.get(4..)?.chunks_exact(32).position(|it| U256::from_be_slice(it) == word)?;
+        Some(Self::Passes(call.selector()?, position, word))
     }
 
     /// The sign of a slot collision in the slot itself.
@@ -88,24 +120,6 @@ impl Sign {
             }
             // The call also sets the variable as intended, so it changes after a fix too.
             _ => Self::Leaves(Word { account, slot, value: replay.after.slot(account, slot) }),
-        }
-    }
-
-    /// The sign of a collision in transient storage. A marker must be in bits that the call leaves alone after a fix.
-    fn in_transient_slot(overwriting: &Overwriting, replay: &Replay<'_>, accesses: &[TransientAccess]) -> Option<Self> {
-        let (Overwriting { write, variable: ((source, declaration), part), .. }, build) =
-            (overwriting, &replay.harness.build);
-        let name = build.source(*source).ast.declared(*declaration).map_or(&*part.label, |(name, _)| name);
-        let is_used = |stores: bool| {
-            let mut ranges = accesses.iter().filter(|it| it.stores == stores).map(|it| it.range);
-            ranges.any(|(source, span)| uses(span.text(&build.source(source).text), name))
-        };
-        let free = !write.after & if is_used(true) { !part.mask } else { U256::MAX };
-        match free.bit_len().checked_sub(1).filter(|_| !replay.is_deployment) {
-            Some(bit) => {
-                Some(Self::Transient(Word { account: write.account, slot: write.slot, value: U256::ONE << bit }))
-            }
-            None => (is_used(false) && !write.before.is_zero()).then_some(Self::Repeats),
         }
     }
 

@@ -6,6 +6,7 @@ use super::{
     inheriting,
     plan::{PIN_MESSAGE, calls},
     replay::Replayed,
+    sign::PANIC,
 };
 use crate::{
     code::Programs,
@@ -22,8 +23,7 @@ use alloy_dyn_abi::{DynSolType, DynSolValue};
 use alloy_primitives::{Bytes, U256};
 use std::{collections::BTreeMap, path::Path, sync::Arc};
 
-/// The selectors of `Panic(uint256)` and `Error(string)`.
-const PANIC: [u8; 4] = [0x4e, 0x48, 0x7b, 0x71];
+/// The selector of `Error(string)`.
 const ERROR: [u8; 4] = [0x08, 0xc3, 0x79, 0xa0];
 /// The message of an unmet `vm.expectRevert()`.
 const UNEXPECTED_SUCCESS: &str = "did not revert as expected";

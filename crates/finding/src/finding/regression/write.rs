@@ -29,7 +29,7 @@ use crate::{
     world::{ACTORS, STRANGERS_CONTRACT},
 };
 use alloy_primitives::Address;
-use std::{cell::RefCell, collections::BTreeMap};
+use std::{cell::RefCell, collections::BTreeMap, path::PathBuf};
 
 /// The expression for the test contract.
 pub(super) const THIS: &str = "address(this)";
@@ -46,6 +46,10 @@ pub(super) struct Writer<'a> {
     pub(super) is_set_up: bool,
     /// Whether a step of the test function may change state.
     pub(super) changes_state: bool,
+    /// Whether the test has signatures, whose digests may hold the address of a contract that a factory creates.
+    pub(super) has_signatures: bool,
+    /// The file of the main contract, if that is a wrapper outside of the test file.
+    pub(super) wrapper_path: Option<PathBuf>,
     /// The variables that are declared if the test uses them.
     variables: Vec<Variable>,
     /// The expressions of type `address` that the test has made so far.
@@ -99,6 +103,8 @@ impl<'a> Writer<'a> {
             abi,
             is_set_up: false,
             changes_state: false,
+            has_signatures: false,
+            wrapper_path: None,
             variables,
             named,
             inherited,
@@ -178,7 +184,9 @@ impl<'a> Writer<'a> {
     /// The name by which forge finds the code of a contract.
     pub(super) fn artifact(&self, id: ContractId) -> String {
         let contract = self.harness.build.contract(id);
-        format!("{}:{}", self.project.relative(&self.harness.build.source(contract.source).path), contract.name)
+        let own = self.wrapper_path.as_ref().filter(|_| id == self.harness.contract);
+        let path = own.unwrap_or(&self.harness.build.source(contract.source).path);
+        format!("{}:{}", self.project.relative(path), contract.name)
     }
 
     pub(super) fn literals(&self, values: &[Value], inputs: &[Parameter]) -> Option<Vec<String>> {
@@ -200,6 +208,15 @@ impl<'a> Writer<'a> {
         }
         self.variables.push(Variable { name: name.to_owned(), declaration, is_local: false });
         name.to_owned()
+    }
+
+    /// The statements that move the main contract from where `created` says to its address in the finding, if signatures need that.
+    /// A `CREATE2` address depends on the compiler's metadata.
+    fn move_main(&self, created: &str) -> Option<[Statement; 2]> {
+        let main = self.harness.calls.main().address;
+        self.has_signatures.then(|| {
+            [Statement::comment("The signatures are for this address."), simple!("vm.cloneAccount({created}, {main})")]
+        })
     }
 
     /// Gives ether and code to the accounts for which `is_used` holds.

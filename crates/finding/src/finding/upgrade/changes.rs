@@ -2,6 +2,7 @@
 //! new code on the old storage; without a proof it is only a warning.
 
 use super::{
+    old_slot,
     proof::{Proof, Upgrade},
     report,
 };
@@ -12,6 +13,7 @@ use crate::{
     harness::Harness,
     oracle::layout_change,
     project::Level,
+    witness::Witness,
 };
 use std::{borrow::Borrow, sync::Arc};
 
@@ -106,7 +108,9 @@ impl LayoutComparison<'_> {
         let own = (harness.compiled().source, harness.build.name_span(harness.contract));
         let violation = layout_change(claim.at.unwrap_or(own));
         let because = self.because(group, &claim, &clashes);
-        report::finding(harness, violation, most, claim.what, because, claim.proof, self.discovery)
+        let finding = report::finding(harness, violation, most, claim.what, because, claim.proof, self.discovery);
+        let old_slot = finding.stored.is_none().then(|| old_slot::find(harness, &kept, &clashes)).flatten();
+        Finding { witness: Arc::new(Witness { old_slot, ..Witness::default() }), ..finding }
     }
 
     /// Whether running both builds shows that a retyped variable keeps its value, as an integer widened into spare

@@ -5,6 +5,7 @@ mod base;
 mod changes;
 mod facets;
 mod initializer;
+mod old_slot;
 mod proof;
 mod proxy;
 mod report;

@@ -213,8 +213,7 @@ impl<'a> Running<'a> {
         functions.sort_by_key(|it| it.can_change_state());
         let mut uses = Vec::new();
         for function in functions {
-            let arguments = function.inputs.iter().map(|it| key(&it.ty).map_or_else(|| it.ty.zero(), |(key, _)| key));
-            let (call, mut results) = (plain_call(function, arguments.collect()), Vec::new());
+            let (call, mut results) = (plain_call(function, sample_arguments(function)), Vec::new());
             let overwritten = values.into_iter().find(|value| {
                 results.push(Part(None).of(&self.call_with(&call, &word, *value)));
                 !((self.executor.slot_after(self.main(), word.slot) ^ *value) & word.mask).is_zero()
@@ -351,9 +350,14 @@ impl Word {
 }
 
 /// A call sent by the deployer.
-fn plain_call(function: &Function, arguments: Vec<Value>) -> Transaction {
+pub(super) fn plain_call(function: &Function, arguments: Vec<Value>) -> Transaction {
     let (call, sender) = (CallId::main(function.id), World::owner());
     Transaction { call, arguments, sender, value: U256::ZERO, env: EnvStep::default(), at: None, reaction: None }
+}
+
+/// Arguments that are sample mapping keys, as far as their types have one.
+pub(super) fn sample_arguments(function: &Function) -> Vec<Value> {
+    function.inputs.iter().map(|it| key(&it.ty).map_or_else(|| it.ty.zero(), |(key, _)| key)).collect()
 }
 
 /// A sample mapping key of this type, and its word.

@@ -1,6 +1,7 @@
 //! The check of the [`Evidence`] that an oracle names: what a test records before the failing call, and asserts afterwards.
 
 use super::{
+    random::in_another_block,
     slot_getter,
     values::{Expr, bytes32, number, result_class, type_name},
 };
@@ -25,14 +26,9 @@ type Result<T> = std::result::Result<T, RegressionError>;
 /// Gas given to a call that may burn all of it, and the least gas such a call burns. Heuristic.
 const GAS: (&str, &str) = ("10_000_000", "9_000_000");
 
-/// The error for a contract whose address a test cannot know.
-pub(super) const UNKNOWN: RegressionError = RegressionError::NotVisible {
-    why: "it shows in a contract that a call creates, whose address a test does not know",
-};
-
 pub(super) fn check(writer: &Writer<'_>, evidence: Evidence, replay: &Replay<'_>) -> Result<Check> {
     let mut check = Check::default();
-    let instance = |id: InstanceId| writer.name(writer.harness.calls.instance(id).address).ok_or(UNKNOWN);
+    let instance = |id: InstanceId| writer.address(writer.harness.calls.instance(id).address);
     let (before, after) = (&mut check.before, &mut check.after);
     let mut explained = |comment: &str, ty: &str, name: &str, value: String| {
         let name = writer.local(name);
@@ -48,7 +44,7 @@ pub(super) fn check(writer: &Writer<'_>, evidence: Evidence, replay: &Replay<'_>
             return Ok(Check { ending: Ending::Succeeds(None), ..check });
         }
         Evidence::Moved { moment, who, tokens } => return moved(writer, (moment, who, tokens), replay),
-        Evidence::Reads(read) => return Ok(reads(&instance(InstanceId::MAIN)?, read)),
+        Evidence::Reads(read) => return Ok(reads(&instance(InstanceId::MAIN), read)),
         Evidence::Tells(getter) => return read_only_reentrancy(writer, getter, replay),
         Evidence::Broken(Expected::True) => {
             check.ending = Ending::Succeeds(Some("bool".to_owned()));
@@ -81,11 +77,11 @@ pub(super) fn check(writer: &Writer<'_>, evidence: Evidence, replay: &Replay<'_>
         Evidence::Writes(slot) => {
             let comment = "No variable uses this slot: a caller who can write it can write any slot.";
             let slot = explained(comment, "bytes32", "slot", bytes32(slot));
-            Claim::Compare(format!("vm.load({}, {slot})", instance(InstanceId::MAIN)?), "==", "bytes32(0)".into())
+            Claim::Compare(format!("vm.load({}, {slot})", instance(InstanceId::MAIN)), "==", "bytes32(0)".into())
         }
         Evidence::Stores(stored) | Evidence::Keeps(stored) => {
             let account = writer.harness.calls.instance(stored.instance).address;
-            return leaves(writer, Word { account, slot: stored.slot, value: stored.word }, replay);
+            return Ok(leaves(writer, Word { account, slot: stored.slot, value: stored.word }, replay));
         }
         Evidence::Leaves(account, wei) => {
             after.push(Statement::comment("The balance that the bug leaves."));
@@ -106,7 +102,7 @@ pub(super) fn check(writer: &Writer<'_>, evidence: Evidence, replay: &Replay<'_>
                 "slot",
                 bytes32(slot),
             );
-            Claim::False(format!("_shares({}, {slot})", instance(id)?))
+            Claim::False(format!("_shares({}, {slot})", instance(id)))
         }
         Evidence::Delegates(code) => {
             before.push(simple!("vm.startStateDiffRecording()"));
@@ -134,28 +130,28 @@ pub(super) fn check(writer: &Writer<'_>, evidence: Evidence, replay: &Replay<'_>
 }
 
 /// The last call must not leave this word.
-pub(super) fn leaves(writer: &Writer<'_>, Word { account, slot, value }: Word, replay: &Replay<'_>) -> Result<Check> {
+pub(super) fn leaves(writer: &Writer<'_>, Word { account, slot, value }: Word, replay: &Replay<'_>) -> Check {
     let mut after = vec![Statement::comment("The value that the bug leaves in storage.")];
     let other = Some(replay.before.slot(account, slot)).filter(|it| *it != value).unwrap_or(!value);
     if let Some(assertion) = slot_getter::assertion(writer, replay, (account, slot), "!=", [value, other]) {
         after.extend(assertion);
     } else {
         let [wrong, at] = ["wrong", "slot"].map(|it| writer.local(it));
-        let word = format!("vm.load({}, {at})", writer.name(account).ok_or(UNKNOWN)?);
+        let word = format!("vm.load({}, {at})", writer.address(account));
         after.extend([
             simple!("bytes32 {wrong} = {}", bytes32(value)),
             simple!("bytes32 {at} = {}", bytes32(slot)),
             Statement::Assert(Claim::Compare(word, "!=", wrong)),
         ]);
     }
-    Ok(Check { after, ..Check::default() })
+    Check { after, ..Check::default() }
 }
 
 /// The address of a getter's contract, the getter, and its argument.
 fn resolve<'a>(writer: &'a Writer<'_>, getter: Getter) -> Result<(Address, &'a Function, Option<Expr>)> {
     let address = writer.harness.calls.instance(getter.instance).address;
     let function = writer.functions_at(address).find(|it| it.selector().0 == getter.selector);
-    let function = function.filter(|_| writer.name(address).is_some()).ok_or(UNKNOWN)?;
+    let function = function.ok_or(RegressionError::Gone)?;
     let class = function.inputs.first().and_then(|it| Class::of(&it.ty)).unwrap_or(Class::Unsigned);
     Ok((address, function, getter.key.map(|key| writer.literal(class, key))))
 }
@@ -207,13 +203,8 @@ fn moved(
         None => format!("{}.balance", writer.address(who)),
     };
     let [snapshot, before, is_paid] = ["snapshot", "balanceBefore", "isPaid"].map(|it| writer.local(it));
-    let mut again = vec![
-        simple!("bool {is_paid} = {balance} > {before}"),
-        Statement::Blank,
-        Statement::comment("The same call in another block."),
-        simple!("vm.revertToState({snapshot})"),
-    ];
-    again.extend(Writer::jump(replay.call.moment, moment));
+    let again =
+        [vec![simple!("bool {is_paid} = {balance} > {before}")], in_another_block(&snapshot, replay, moment)].concat();
     Ok(Check {
         before: vec![simple!("uint256 {snapshot} = vm.snapshotState()"), simple!("uint256 {before} = {balance}")],
         again: Some(again),

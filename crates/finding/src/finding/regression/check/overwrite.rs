@@ -1,14 +1,14 @@
 //! The check that a call leaves a variable's slot alone.
 
-use super::{evidence::UNKNOWN, values::bytes32};
+use super::values::bytes32;
 use crate::{
     finding::{
         model::Finding,
         overwritten::owner,
         regression::{
             error::RegressionError,
-            model::{Check, Claim, Ending, Statement, simple},
-            sign::{Overwrite, Word},
+            model::{Check, Claim, Statement, simple},
+            sign::Overwrite,
             write::Writer,
         },
     },
@@ -23,7 +23,7 @@ pub(super) fn check(
 ) -> Result<Check, RegressionError> {
     let Cause::Collision(declaration, _) = finding.violation.cause else { return Err(RegressionError::Gone) };
     let (variable, [at, held]) = (owner(writer.harness, declaration), ["slot", "held"].map(|it| writer.local(it)));
-    let word = format!("vm.load({}, {at})", writer.name(account).ok_or(UNKNOWN)?);
+    let word = format!("vm.load({}, {at})", writer.address(account));
     let value = bits(&word, mask);
     let mut before = vec![
         Statement::Comment(format!("The slot of {variable}.")),
@@ -46,23 +46,4 @@ pub(super) fn bits(word: &str, mask: U256) -> String {
         (bits, 0) => format!("uint{bits}(uint256({word}))"),
         (bits, shift) => format!("uint{bits}(uint256({word}) >> {shift})"),
     }
-}
-
-/// The call succeeds, and keeps a marker in the transient slot of a variable.
-pub(super) fn transient(writer: &Writer<'_>, finding: &Finding, marker: Word) -> Result<Check, RegressionError> {
-    let Cause::Collision(declaration, _) = finding.violation.cause else { return Err(RegressionError::Gone) };
-    let (account, [at, name, left]) =
-        (writer.name(marker.account).ok_or(UNKNOWN)?, ["slot", "marker", "left"].map(|it| writer.local(it)));
-    let before = vec![
-        Statement::Comment(format!("The transient slot of {}.", owner(writer.harness, declaration))),
-        Statement::comment("Update it if your fix moves that variable."),
-        simple!("bytes32 {at} = {}", bytes32(marker.slot)),
-        simple!("uint256 {name} = 1 << {}", marker.value.trailing_zeros()),
-        simple!("_swapTransient({account}, {at}, {name})"),
-    ];
-    let after = vec![
-        simple!("uint256 {left} = _swapTransient({account}, {at}, 0)"),
-        Statement::Assert(Claim::True(format!("success && {left} & {name} != 0"))),
-    ];
-    Ok(Check { before, ending: Ending::Captured { success: true, output: false }, after, ..Check::default() })
 }

@@ -1,7 +1,6 @@
 //! The check that a call no longer has the [`Effects`] that it has with the bug.
 
 use super::{
-    evidence::UNKNOWN,
     pin::expression,
     slot_getter,
     values::{load, number},
@@ -11,8 +10,7 @@ use crate::{
     finding::{
         model::Finding,
         regression::{
-            effects::Effects,
-            error::RegressionError,
+            effects::{Effects, is_hashed},
             model::{Check, Claim, Ending, Statement, simple},
             write::Writer,
         },
@@ -20,9 +18,9 @@ use crate::{
     oracle::Replay,
 };
 
-pub(super) fn check(writer: &Writer<'_>, finding: &Finding, replay: &Replay<'_>) -> Result<Check, RegressionError> {
+pub(super) fn check(writer: &Writer<'_>, finding: &Finding, replay: &Replay<'_>) -> Check {
     if replay.outcome.status != Status::Success {
-        return Ok(Check { ending: Ending::Succeeds(None), ..Check::default() });
+        return Check { ending: Ending::Succeeds(None), ..Check::default() };
     }
     let Effects { slots, has_output } = Effects::of(finding, replay);
     let (mut after, mut pairs) = (Vec::new(), Vec::new());
@@ -30,12 +28,12 @@ pub(super) fn check(writer: &Writer<'_>, finding: &Finding, replay: &Replay<'_>)
         let word = replay.after.slot(address, slot);
         pairs.push(match slot_getter::of_word(writer, replay, (address, slot)) {
             Some(pair) => pair,
-            None if slot.bit_len() > 128 => {
+            None if is_hashed(slot) => {
                 let name = writer.local("entrySlot");
                 after.push(simple!("uint256 {name} = {}", number(slot)));
-                (load(&writer.name(address).ok_or(UNKNOWN)?, &name), number(word))
+                (load(&writer.address(address), &name), number(word))
             }
-            None => (load(&writer.name(address).ok_or(UNKNOWN)?, &number(slot)), number(word)),
+            None => (load(&writer.address(address), &number(slot)), number(word)),
         });
     }
     if has_output {
@@ -45,7 +43,7 @@ pub(super) fn check(writer: &Writer<'_>, finding: &Finding, replay: &Replay<'_>)
     }
     after.push(Statement::comment("The bug is inside the call, which then ends with these values."));
     match &pairs[..] {
-        [] => return Ok(Check { ending: Ending::Reverts, ..Check::default() }),
+        [] => return Check { ending: Ending::Reverts, ..Check::default() },
         [(value, wrong)] => after.push(Statement::Assert(Claim::Compare(value.clone(), "!=", wrong.clone()))),
         [(value, wrong), others @ ..] => {
             let name = writer.local("isUnfixed");
@@ -55,5 +53,5 @@ pub(super) fn check(writer: &Writer<'_>, finding: &Finding, replay: &Replay<'_>)
         }
     }
     let ending = if has_output { Ending::Captured { success: true, output: true } } else { Ending::IfSucceeds(None) };
-    Ok(Check { ending, after, ..Check::default() })
+    Check { ending, after, ..Check::default() }
 }

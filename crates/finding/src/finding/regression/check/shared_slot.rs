@@ -1,13 +1,11 @@
 //! The check that a contract does not use the bytes of a variable of its proxy, or of another facet.
 
 use super::{
-    evidence::UNKNOWN,
     overwrite::bits,
     values::{bytes32, number},
 };
 use crate::{
     finding::regression::{
-        error::RegressionError,
         model::{Check, Claim, Ending, Statement, simple},
         write::Writer,
     },
@@ -16,9 +14,9 @@ use crate::{
 };
 use alloy_primitives::U256;
 
-pub(super) fn check(writer: &Writer<'_>, shared: &SharedSlot) -> Result<Check, RegressionError> {
+pub(super) fn check(writer: &Writer<'_>, shared: &SharedSlot) -> Check {
     let SharedSlot { harness, call, slot, mask, lists, effect, owner: (owner, variable), owners_access } = shared;
-    let (account, at) = (writer.name(harness.calls.main().address).ok_or(UNKNOWN)?, writer.local("slot"));
+    let (account, at) = (writer.address(harness.calls.main().address), writer.local("slot"));
     let mut before = vec![
         Statement::Comment(format!("The slot of `{variable}` of {}.", harness.build.contract(*owner).name)),
         simple!("bytes32 {at} = {}", bytes32(*slot)),
@@ -51,7 +49,7 @@ pub(super) fn check(writer: &Writer<'_>, shared: &SharedSlot) -> Result<Check, R
             let value = bits(&format!("vm.load({account}, {at})"), *mask);
             let claim =
                 Claim::Compare(format!("uint256({value})"), "==", number((word & *mask) >> mask.trailing_zeros()));
-            return Ok(Check { before, after: vec![Statement::Assert(claim)], ..Check::default() });
+            return Check { before, after: vec![Statement::Assert(claim)], ..Check::default() };
         }
     };
     let [snapshot, expected] = ["snapshot", "expected"].map(|it| writer.local(it));
@@ -64,5 +62,5 @@ pub(super) fn check(writer: &Writer<'_>, shared: &SharedSlot) -> Result<Check, R
     again.push(store(&at, second));
     let after = vec![Statement::Assert(Claim::SameBytes("abi.encode(success, output)".to_owned(), expected))];
     let ending = Ending::Captured { success: true, output: true };
-    Ok(Check { before, ending, again: Some(again), after, ..Check::default() })
+    Check { before, ending, again: Some(again), after, ..Check::default() }
 }

@@ -125,3 +125,26 @@ contract TransientSlots {
         }
     }
 }
+
+// Runs the code whose address follows its own. If that fails, it makes a call with the revert data as calldata.
+contract RevertWatcher {
+    fallback() external payable {
+        assembly {
+            codecopy(0, sub(codesize(), 32), 32)
+            calldatacopy(32, 0, calldatasize())
+            let given := gas()
+            let success := delegatecall(sub(given, 8000), mload(0), 32, calldatasize(), 0, 0)
+            let size := returndatasize()
+            returndatacopy(0, 0, size)
+            if success { return(0, size) }
+            // Before solc 0.8, a failing check burns all gas. That is shown as Panic(1).
+            let isBurnt := and(iszero(size), lt(gas(), add(div(given, 32), 8000)))
+            if isBurnt {
+                mstore(0, shl(224, 0x4e487b71))
+                mstore(4, 1)
+            }
+            pop(staticcall(gas(), 0, 0, add(size, mul(isBurnt, 36)), 0, 0))
+            revert(0, size)
+        }
+    }
+}

@@ -134,6 +134,57 @@
         return false;
     }
 
+    // Whether a recorded call of this function has this argument word.
+    function _hasPassed(bytes4 selector, uint256 position, uint256 word) internal returns (bool found) {
+        RecordedAccess[] memory calls = _recordedAccesses();
+        for (uint256 i = 0; i < calls.length; i++) {
+            bool isCalled = bytes4(_wordAt(calls[i].data, 0)) == selector;
+            found = found || (isCalled && _wordAt(calls[i].data, 4 + 32 * position) == bytes32(word));
+        }
+    }
+
+    // 32 bytes from an offset on, padded with zeros.
+    function _wordAt(bytes memory data, uint256 offset) internal pure returns (bytes32 word) {
+        for (uint256 i = 0; i < 32 && offset + i < data.length; i++) {
+            word |= bytes32(data[offset + i]) >> (8 * i);
+        }
+    }
+
+    // Goes back to a snapshot, and puts a RevertWatcher in front of each contract whose function was called since.
+    function _watchReverts(uint256 snapshot, bytes4 selector) internal {
+        RecordedAccess[] memory calls = _recordedAccesses();
+        vm.revertToState(snapshot);
+        for (uint256 i = 0; i < calls.length; i++) {
+            address account = calls[i].account;
+            address copy = address(bytes20(keccak256(abi.encode(account))));
+            bool isCalled = bytes4(_wordAt(calls[i].data, 0)) == selector;
+            if (!isCalled || account.code.length == 0 || copy.code.length > 0) continue;
+            vm.etch(copy, account.code);
+            vm.etch(account, abi.encodePacked(type(RevertWatcher).runtimeCode, abi.encode(copy)));
+        }
+        vm.startStateDiffRecording();
+    }
+
+    // Whether a function of a contract tries to send ether. Each gets the sender and the balance as arguments.
+    function _paysOut(address account, address sender) internal returns (bool found) {
+        bytes memory code = account.code;
+        vm.startStateDiffRecording();
+        for (uint256 offset = 0; offset < code.length; offset++) {
+            // Selectors follow a PUSH4.
+            if (code[offset] != 0x63) continue;
+            bytes4 selector = bytes4(_wordAt(code, offset + 1));
+            vm.prank(sender);
+            (found,) = account.call(abi.encodeWithSelector(selector, sender, account.balance));
+            vm.prank(sender);
+            (found,) = account.call(abi.encodeWithSelector(selector, account.balance, sender));
+        }
+        RecordedAccess[] memory calls = _recordedAccesses();
+        found = false;
+        for (uint256 i = 0; i < calls.length; i++) {
+            found = found || (calls[i].accessor == account && calls[i].value > 0);
+        }
+    }
+
     // Whether the recorded calls ran this code on the storage of another contract without a revert.
     function _delegatesTo(address code) internal returns (bool) {
         RecordedAccess[] memory accesses = _recordedAccesses();
@@ -231,8 +282,12 @@
         vm.etch(account, vm.getDeployedCode(artifact));
         vm.record();
         (found,) = account.call(data);
+        return _hasAccessed(account, slot);
+    }
+
+    // Whether a slot was read or written since `vm.record()`.
+    function _hasAccessed(address account, bytes32 slot) internal returns (bool found) {
         (bytes32[] memory slots,) = vm.accesses(account);
-        found = false;
         for (uint256 i = 0; i < slots.length; i++) {
             found = found || slots[i] == slot;
         }

@@ -230,6 +230,14 @@ impl Writer<'_> {
             Some(id) if is_main && self.names.contains_key(&id) => self.names[&id].clone(),
             _ => self.local(kind.map_or("created", |id| &self.harness.calls.instance(id).contract)),
         };
+        let address = contract.as_ref().map_or_else(|| value.clone(), |_| format!("address({value})"));
+        let (value, contract) = match self.move_main(&address).filter(|_| is_main) {
+            Some(statements) => {
+                step.act.extend(statements);
+                (created.address.to_string(), None)
+            }
+            None => (value, contract),
+        };
         let (ty, value) = self.with_types(|types, _| types.convert(kind, &value, contract.as_deref()));
         self.kinds.extend(kind.map(|id| (created.address, id)));
         let variable = self.declare(created.address, &name, ty.as_deref());

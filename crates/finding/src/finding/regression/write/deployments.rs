@@ -279,7 +279,10 @@ impl Writer<'_> {
         let known = self.named.keys().chain(self.inherited.keys()).copied().filter(|it| state.has_code(*it));
         let mut getters = inheriting::getters(self.harness, state, known).into_iter();
         let getter = getters.find(|(it, by)| *it == address && self.name(by.owner).is_some()).map(|(_, by)| by);
-        let value = self.locate((id, address), getter.as_ref());
+        let is_main = id == InstanceId::MAIN;
+        let read = getter.as_ref().filter(|_| is_main && self.has_signatures);
+        let moved = read.and_then(|_| self.move_main(&format!("address({})", self.locate((id, address), read))));
+        let value = self.locate((id, address), getter.as_ref().filter(|_| moved.is_none()));
         let ty = self.with_types(|types, _| types.as_instance(id, "")).map(|(ty, _)| ty);
         self.kinds.insert(address, id);
         let variable = self.declare(address, name, ty.as_deref());
@@ -288,6 +291,7 @@ impl Writer<'_> {
             .is_none()
             .then(|| Statement::comment(warning))
             .into_iter()
+            .chain(moved.into_iter().flatten())
             .chain([simple!("{variable} = {value}")])
             .collect()
     }

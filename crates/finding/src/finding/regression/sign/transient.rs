@@ -1,0 +1,73 @@
+//! A [`Transient`] sign shows a collision in transient storage, which no cheatcode reads or writes.
+
+use super::Word;
+use crate::{
+    compile::SourceRange,
+    evm::{FailureKind, PlacedWrite},
+    finding::regression::model::uses,
+    oracle::{Overwriting, Replay},
+};
+use alloy_primitives::U256;
+
+/// A `TLOAD` or `TSTORE` that a call ran.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct TransientAccess {
+    pub(crate) stores: bool,
+    pub(crate) range: SourceRange,
+}
+
+/// What a call does with the transient slot of a variable.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Transient {
+    /// It overwrites this marker.
+    Overwrites(Word),
+    /// It leaves this word in place of the variable's value.
+    Leaves(Word),
+    /// It takes this marker for its other value, and reverts.
+    Rejects(Word),
+    /// It reads the overwritten variable, so its effects show the collision.
+    Reads,
+}
+
+impl Transient {
+    pub(super) fn of(overwriting: &Overwriting, replay: &Replay<'_>, accesses: &[TransientAccess]) -> Option<Self> {
+        let (Overwriting { write, variable: ((source, declaration), part), .. }, build) =
+            (overwriting, &replay.harness.build);
+        let name = build.source(*source).ast.declared(*declaration).map_or(&*part.label, |(name, _)| name);
+        let is_variable = |(source, span): SourceRange| uses(span.text(&build.source(source).text), name);
+        let has =
+            |stores, of_variable| accesses.iter().any(|it| (it.stores, is_variable(it.range)) == (stores, of_variable));
+        let word = |value| Word { account: write.account, slot: write.slot, value };
+        // A marker must be in bits that the call leaves alone after a fix.
+        let free = !write.after & if has(true, true) { !part.mask } else { U256::MAX };
+        if let Some(bit) = free.bit_len().checked_sub(1).filter(|_| !replay.is_deployment) {
+            return Some(Self::Overwrites(word(U256::ONE << bit)));
+        }
+        if has(false, true) && !write.before.is_zero() {
+            return Some(Self::Reads);
+        }
+        let (others, ranges): (Vec<_>, Vec<_>) = (replay.failures.iter())
+            .filter_map(|it| {
+                let FailureKind::PlacedWrite(other) = it.kind else { return None };
+                let range = replay.harness.programs.get(it.program).range(it.pc).filter(|it| !is_variable(*it))?;
+                (other.is_transient && (other.account, other.slot) == (write.account, write.slot))
+                    .then_some((other, range))
+            })
+            .unzip();
+        // Only the writes that change the slot are recorded.
+        let is_final = accesses.iter().rfind(|it| it.stores).map(|it| it.range) == ranges.last().copied();
+        match others.last().filter(|last| is_final && last.after != last_value(&others)) {
+            Some(last) => Some(Self::Leaves(word(last.after))),
+            None => (has(false, false) && !replay.is_deployment).then_some(Self::Rejects(word(U256::ONE))),
+        }
+    }
+}
+
+/// The last value of a variable, from the other writes to its slot: it was set wherever the slot changed between two of them.
+fn last_value(others: &[PlacedWrite]) -> U256 {
+    let left = std::iter::once(U256::ZERO).chain(others.iter().map(|it| it.after));
+    others
+        .iter()
+        .zip(left)
+        .fold(U256::ZERO, |value, (write, left)| if write.before == left { value } else { write.before })
+}

@@ -1,0 +1,34 @@
+//! An [`OldSlot`] shows a layout change that no getter shows: by where the new code stores or reads a variable.
+
+use crate::input::Transaction;
+use alloy_primitives::U256;
+
+/// The slot of a variable in the previous version, and what a compatible version does with it.
+#[derive(Debug, Clone)]
+pub struct OldSlot {
+    pub variable: String,
+    /// The call after the setup; `None` if the setup alone shows the change.
+    pub call: Option<Transaction>,
+    pub slot: U256,
+    /// The variable's bits in the slot.
+    pub mask: U256,
+    /// The slot that the new code uses.
+    pub used: U256,
+    /// Whether the slots are those of a mapping's entry.
+    pub has_keys: bool,
+    pub expected: SlotUsage,
+}
+
+/// What a compatible version does with a slot.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum SlotUsage {
+    /// It leaves this value in the variable, also if the bits of `stale` were set before.
+    Stores {
+        value: U256,
+        is_address: bool,
+        stale: U256,
+    },
+    Accesses,
+    /// It does not access the slot, since the call uses only another variable.
+    Avoids,
+}
