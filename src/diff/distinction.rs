@@ -79,8 +79,7 @@ impl Distinction {
 
     fn of(lockstep: &Lockstep<'_>, sequence: &Sequence, last: &Step) -> Option<Self> {
         let (harness, comparison) = (lockstep.harness, lockstep.comparison(&last.call, last.sides.each_ref()));
-        let call = sequence.transactions.last().or_else(|| sequence.setup.call(sequence.setup.steps().len() - 1));
-        let function = call.map(|it| harness.calls.function(it.call));
+        let function = sequence.last_call().map(|it| harness.calls.function(it.call));
         let [others, logs] = last.sides.each_ref().map(|it| &it.outcome.logs);
         let own_log = logs.iter().position(|it| others.iter().all(|other| other.data != it.data));
         let output = &last.sides[1].outcome.output;

@@ -57,19 +57,19 @@ fn edits(project: &mut Prepared, harnesses: &[Harness], trusted: bool) -> Result
     for harness in harnesses {
         code.extend(Targets::of_places(harness, &files).list().iter().map(|it| (it.source, it.line as usize)));
     }
-    let mut affected = BTreeSet::new();
+    let mut without_code = BTreeSet::new();
     for (file, mut lines) in hunks {
         let (start, end) = ((file, *lines.start()), (file, *lines.end()));
         if code.range(start..=end).next().is_none() {
             let before = code.range((file, 0)..start).next_back().unwrap_or(&start);
             let after = code.range(end..=(file, usize::MAX)).next().unwrap_or(&end);
             lines = before.1..=after.1;
-            let dependents = (0..).map(SourceId).zip(build.dependents_of(file));
-            affected.extend(dependents.filter_map(|(id, depends)| depends.then_some(id)));
+            without_code.insert(file);
         }
         project.targets.push(Lines { file: build.source(file).path.clone(), lines });
     }
-    Ok(affected)
+    let dependents = without_code.into_iter().flat_map(|file| (0..).map(SourceId).zip(build.dependents_of(file)));
+    Ok(dependents.filter_map(|(id, depends)| depends.then_some(id)).collect())
 }
 
 /// The harnesses that would be fuzzed. Link errors are reported later, by the campaign.

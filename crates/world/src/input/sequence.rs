@@ -20,4 +20,10 @@ impl Sequence {
     pub fn len(&self) -> usize {
         self.setup.steps().len() + self.transactions.len()
     }
+
+    /// The last step, unless it is a deployment.
+    #[doc(hidden)]
+    pub fn last_call(&self) -> Option<&super::Transaction> {
+        self.transactions.last().or_else(|| self.setup.call(self.setup.steps().len() - 1))
+    }
 }

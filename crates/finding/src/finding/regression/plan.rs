@@ -335,9 +335,7 @@ pub(super) fn calls(finding: &Finding) -> (&Harness, Sequence) {
 
 /// `test_`, the function of the last call, and what it is expected to do.
 fn name(finding: &Finding, (harness, sequence): (&Harness, &Sequence), sign: Sign) -> String {
-    let setup = &sequence.setup;
-    let last = sequence.transactions.last().or_else(|| setup.call(setup.steps().len() - 1));
-    let function = last.map_or("constructor", |call| &harness.calls.function(call.call).name);
+    let function = sequence.last_call().map_or("constructor", |call| &harness.calls.function(call.call).name);
     let expectation = match (finding.violation.oracle, &finding.witness.law, sign.evidence()) {
         ("annotation", ..) => "keepsAnnotation",
         ("property", ..) => "holds",
