@@ -323,6 +323,17 @@ fn a_regression_test_finds_a_variable_without_a_getter() {
 }
 
 #[test]
+fn a_change_without_a_proof_lists_no_calls_and_is_tested_where_the_setup_stores_it() {
+    let members = "address private keeper; bool private isOpen;
+        function initialize(address first) external { require(keeper == address(0)); keeper = first; }";
+    let mut upgraded = Upgraded::start(&vault(members));
+    let found = upgraded.to(&vault(&format!("uint256 private fee; {members}")));
+    assert_eq!(found[0].summary().to_text(), "");
+    let test = regression_test(&found[0], &upgraded.sandbox.project(), None).unwrap();
+    assert_eq!(test.name, "test_initialize_keepsLayout");
+}
+
+#[test]
 fn a_regression_test_finds_a_replaced_or_narrowed_variable_without_a_getter() {
     let pay = "function pay() external { fee += 1; }";
     check_test(

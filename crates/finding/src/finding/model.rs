@@ -13,7 +13,7 @@ use crate::{
     evm::BlockSet,
     harness::{Harness, WorldSource},
     input::Sequence,
-    oracle::{OracleMeta, Place, StoredRead, Violation, contract_place, is_layout_change},
+    oracle::{OracleMeta, Place, StoredRead, Violation, contract_place},
     project::{Config, Level},
     witness::{Assumption, Culprit, Witness},
 };
@@ -248,7 +248,7 @@ impl Finding {
     /// The title and the calls that reproduce it.
     pub fn told(&self, separator: &str) -> String {
         // A layout change without a proving call lists no calls.
-        let is_shown = !self.sequence.transactions.is_empty() || !is_layout_change(&self.violation);
+        let is_shown = !self.summary.steps.is_empty();
         let calls = if is_shown { format!(": {}", self.summary.calls(separator)) } else { String::new() };
         format!("{}{calls}", self.what)
     }

@@ -1,14 +1,14 @@
 //! An [`OldSlot`] shows a layout change that no getter shows: by where the new code stores or reads a variable.
 
-use crate::input::Transaction;
+use crate::input::Sequence;
 use alloy_primitives::U256;
 
 /// The slot of a variable in the previous version, and what a compatible version does with it.
 #[derive(Debug, Clone)]
 pub struct OldSlot {
     pub variable: String,
-    /// The call after the setup; `None` if the setup alone shows the change.
-    pub call: Option<Transaction>,
+    /// The setup and one call, or the setup up to the step that shows the change.
+    pub sequence: Sequence,
     pub slot: U256,
     /// The variable's bits in the slot.
     pub mask: U256,

@@ -20,7 +20,7 @@ use crate::{
     experiment::Law,
     finding::model::Finding,
     harness::Harness,
-    input::{Sequence, SetupStep, Transaction},
+    input::{Sequence, SetupStep},
     oracle::{Cause, Evidence, Expected, Grounds, TOKENS_TAKEN, is_attack, is_stated},
     project::Project,
     world::users,
@@ -322,13 +322,11 @@ pub(super) fn pinned(
 
 /// The world and the calls of a finding's test. Those of a shared slot call the implementation, and not its proxy.
 pub(super) fn calls(finding: &Finding) -> (&Harness, Sequence) {
-    let after_setup = |harness: &Harness, call: Option<&Transaction>| Sequence {
-        setup: harness.setup.clone(),
-        transactions: Vec::from_iter(call.cloned()),
-    };
     match (&finding.witness.shared_slot, &finding.witness.old_slot) {
-        (Some(it), _) => (&it.harness, after_setup(&it.harness, Some(&it.call))),
-        (_, Some(it)) => (&finding.harness, after_setup(&finding.harness, it.call.as_ref())),
+        (Some(it), _) => {
+            (&it.harness, Sequence { setup: it.harness.setup.clone(), transactions: vec![it.call.clone()] })
+        }
+        (_, Some(it)) => (&finding.harness, it.sequence.clone()),
         _ => (&finding.harness, inheriting::sequence(finding)),
     }
 }

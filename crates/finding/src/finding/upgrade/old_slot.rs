@@ -6,7 +6,7 @@ use crate::{
     code::{Clash, Leaf},
     evm::{Executor, Snapshot},
     harness::{Action, Harness},
-    input::{FunctionKind, Transaction},
+    input::{FunctionKind, Sequence, Setup, Transaction},
     witness::{OldSlot, SlotUsage},
     world::{ACTORS, World},
 };
@@ -16,9 +16,9 @@ use std::collections::BTreeSet;
 /// The most nested mappings whose keys are guessed. Heuristic.
 const MAX_KEYS: usize = 3;
 
-/// The setup, or one call after it.
+/// The start of the setup, or one call after it.
 struct Run {
-    call: Option<Transaction>,
+    sequence: Sequence,
     after: Snapshot,
     accessed: BTreeSet<U256>,
 }
@@ -40,10 +40,15 @@ struct Search<'a> {
 
 /// `kept` pairs the old and the new place of each variable, and `clashes` each old variable with the one that took its place.
 pub(super) fn find(harness: &Harness, kept: &[Clash], clashes: &[Clash]) -> Option<OldSlot> {
-    let mut executor = harness.executor();
-    let start = harness.set_up(&mut executor, &harness.setup, |_| {}).1?;
+    let (mut executor, mut states) = (harness.executor(), Vec::new());
+    let start = harness.set_up(&mut executor, &harness.setup, |step| states.push(step.after.clone())).1?;
     let mut search = Search { harness, executor, main: harness.calls.main().address, start };
-    let runs = search.runs();
+    // A test cannot end in a `setUp()` that it inherits.
+    let steps = states.into_iter().enumerate().filter(|_| harness.suite().is_none()).filter_map(|(at, after)| {
+        let setup = Setup::new(harness.setup.steps().get(..=at)?.to_vec())?;
+        Some(Run { sequence: Sequence { setup, transactions: Vec::new() }, after, accessed: BTreeSet::new() })
+    });
+    let runs = Vec::from_iter(steps.chain(search.calls()));
     let [moves, takeovers] = [kept, clashes].map(|all| Vec::from_iter(all.iter().flat_map(Move::all)));
     let pairs = |moves| runs.iter().flat_map(move |run| <[Move<'_>]>::iter(moves).map(move |it| (run, it)));
     let stores = pairs(&moves).find_map(|(run, it)| Some((run, it, search.stores(run, it)?)));
@@ -64,7 +69,7 @@ pub(super) fn find(harness: &Harness, kept: &[Clash], clashes: &[Clash]) -> Opti
     let (run, Move { clash: Clash { before, .. }, old, new }, expected) = stores.or_else(accesses).or_else(avoids)?;
     Some(OldSlot {
         variable: before.name.clone(),
-        call: run.call.clone(),
+        sequence: run.sequence.clone(),
         slot: *old,
         mask: before.mask(),
         used: *new,
@@ -89,11 +94,9 @@ impl<'a> Move<'a> {
 }
 
 impl Search<'_> {
-    /// The setup, then each function as the deployer and as a user.
-    fn runs(&mut self) -> Vec<Run> {
-        // A test cannot end in a `setUp()` that it inherits.
-        let set_up = Run { call: None, after: self.start.clone(), accessed: BTreeSet::new() };
-        let mut runs = Vec::from_iter(self.harness.suite().is_none().then_some(set_up));
+    /// Each function as the deployer and as a user.
+    fn calls(&mut self) -> Vec<Run> {
+        let mut runs = Vec::new();
         for function in self.harness.interface().functions.iter().filter(|it| it.kind == FunctionKind::Function) {
             for sender in [World::owner(), ACTORS[1].address] {
                 let call = Transaction { sender, ..plain_call(function, sample_arguments(function)) };
@@ -102,7 +105,8 @@ impl Search<'_> {
                 let writes = observation.writes.iter().map(|it| (it.address, it.slot));
                 let all = observation.reads.iter().map(|it| (it.address, it.slot)).chain(writes);
                 let accessed = all.filter(|(account, _)| *account == self.main).map(|(_, slot)| slot).collect();
-                runs.push(Run { call: Some(call), after, accessed });
+                let sequence = Sequence { setup: self.harness.setup.clone(), transactions: vec![call] };
+                runs.push(Run { sequence, after, accessed });
             }
         }
         runs
@@ -127,6 +131,6 @@ impl Search<'_> {
         // A setter of a narrowed variable no longer clears its upper bits.
         let stale = Some(before.mask() & !after.mask()).filter(|it| old == new && !it.is_zero())?;
         let full = self.start.with_slot(main, *old, self.start.slot(main, *old) | before.mask());
-        (read(&self.run(&full, run.call.as_ref()?), new, after) == value).then_some(stores(stale))
+        (read(&self.run(&full, run.sequence.transactions.last()?), new, after) == value).then_some(stores(stale))
     }
 }

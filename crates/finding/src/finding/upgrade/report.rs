@@ -33,7 +33,13 @@ pub(super) fn finding(
         None => (Vec::new(), None),
     };
     let sequence = Sequence { setup: harness.setup.clone(), transactions };
-    let (story, summary) = (story::tell(harness, &sequence), summarise(harness, &sequence));
+    let story = story::tell(harness, &sequence);
+    // Without a call, the last step of the setup would be shown as the failing one.
+    let summary = if sequence.transactions.is_empty() {
+        story::Story { steps: Vec::new() }
+    } else {
+        summarise(harness, &sequence)
+    };
     let mut finding = Finding {
         id: identity::id(harness, &violation),
         violation,

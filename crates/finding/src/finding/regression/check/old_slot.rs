@@ -45,6 +45,6 @@ pub(super) fn check(writer: &Writer<'_>, old: &OldSlot) -> Check {
             Claim::False(is_accessed)
         }
     };
-    let ending = if old.call.is_some() { Ending::Any } else { Ending::Succeeds(None) };
+    let ending = if old.sequence.transactions.is_empty() { Ending::Succeeds(None) } else { Ending::Any };
     Check { before, ending, after: vec![Statement::Assert(claim)], ..Check::default() }
 }
