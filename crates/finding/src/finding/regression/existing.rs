@@ -41,6 +41,14 @@ impl<'a> Existing<'a> {
         self.tokens.iter().any(|token| token.text == word)
     }
 
+    /// Whether the file uses a name by itself, and not only as `Name as Alias` or `Module.Name`.
+    pub(super) fn has_in_scope(&self, name: &str) -> bool {
+        let text = |at: Option<usize>| at.and_then(|at| self.tokens.get(at)).map(|it| it.text);
+        (0..self.tokens.len()).any(|at| {
+            self.tokens[at].text == name && text(at.checked_sub(1)) != Some(".") && text(Some(at + 1)) != Some("as")
+        })
+    }
+
     /// Whether the file has this code, in any layout: in a contract, or else anywhere.
     pub(super) fn has(&self, contract: Option<&ContractOutline>, code: &str) -> bool {
         let (own, wanted) = (contract.map_or(&self.tokens[..], |it| self.within(it.span)), tokens(code));

@@ -183,10 +183,11 @@ fn contract(draft: &Draft) -> String {
 /// The import directives, without what an existing file has.
 fn imports(imports: &[Import], existing: Option<&Existing<'_>>) -> String {
     let is_new = |word: &str| existing.is_none_or(|it| !it.mentions(word));
+    let is_in_scope = |name: &str| existing.is_some_and(|it| it.has_in_scope(name));
     let mut aliases = numbered("Artifacts", "").filter(|it| is_new(it));
     let directive = |import: &Import| match import {
         Import::Names(names, path) => {
-            let names = Vec::from_iter(names.iter().map(String::as_str).filter(|it| is_new(it)));
+            let names = Vec::from_iter(names.iter().map(String::as_str).filter(|it| !is_in_scope(it)));
             let line = format!("import {{{}}} from {path};\n", names.join(", "));
             let broken = || format!("import {{\n    {}\n}} from {path};\n", names.join(",\n    "));
             (!names.is_empty()).then(|| if line.len() > WIDTH + 1 { broken() } else { line })

@@ -29,6 +29,18 @@ fn added(text: &str, draft: &Draft) -> String {
 }
 
 #[test]
+fn a_contract_that_the_file_knows_by_another_name_is_imported() {
+    for (head, count) in [
+        ("import {Vault} from \"../src/Vault.sol\";", 1),
+        ("import {Vault as V} from \"../src/Vault.sol\";", 1),
+        ("import * as All from \"../src/Vault.sol\"; contract T { All.Vault vault; }", 1),
+        ("import \"../src/Vault.sol\"; contract T { Vault vault; }", 0),
+    ] {
+        assert_eq!(added(head, &draft(1, "prank")).matches("import {Vault} from").count(), count, "{head}");
+    }
+}
+
+#[test]
 fn tests_of_one_world_share_a_contract_and_another_world_gets_its_own() {
     let mut second = draft(1, "label");
     second.variables.push(item("alice", "    address alice;\n"));
