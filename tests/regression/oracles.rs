@@ -358,6 +358,28 @@ fn check_fails_until_fixed(told: &str, contract: &str, fixed: &str) {
     place.check(&found, &[SOLC], &[], |root| write(&root.join("src/A.sol"), &text(fixed)));
 }
 
+#[test]
+fn a_lower_maximum_fixes_a_rejected_withdrawal() {
+    let vault = |most: &str| {
+        format!(
+            "{TOKEN} contract A {{ Token public asset; uint256 public totalSupply; mapping(address => uint256) public balanceOf;
+                constructor(Token token) {{ asset = token; }}
+                function totalAssets() external view returns (uint256) {{ return totalSupply; }}
+                function maxWithdraw(address owner) external view returns (uint256) {{ return {most}; }}
+                function deposit(uint256 amount, address to) external returns (uint256) {{
+                    require(asset.transferFrom(msg.sender, address(this), amount));
+                    balanceOf[to] += amount; totalSupply += amount; return amount; }}
+                function withdraw(uint256 amount, address to, address owner) external returns (uint256) {{
+                    require(owner == msg.sender && amount <= balanceOf[owner], \"too much\");
+                    balanceOf[owner] -= amount; totalSupply -= amount; require(asset.transfer(to, amount)); return amount; }} }}"
+        )
+    };
+    let text = |most| format!("pragma solidity ^0.8.20;\n{}", vault(most));
+    let place = Workplace::of_files([FOUNDRY, ("src/A.sol", &text("balanceOf[owner] + 1"))]);
+    let finding = place.first_found("A", 1, |it| it.what.contains("maxWithdraw")).unwrap();
+    place.check(&[finding], &[SOLC], &[], |root| write(&root.join("src/A.sol"), &text("balanceOf[owner]")));
+}
+
 /// Shares of a reserve whose price can be read during a withdrawal. `leave` is the end of the withdrawal.
 fn reserve(leave: &str) -> String {
     format!(

@@ -63,6 +63,34 @@ impl<'a, 'h> Conformance<'a, 'h> {
         })
     }
 
+    /// The amounts that a rule demands success for because the token's own getters allow them, each with its getter.
+    pub(crate) fn limits(&mut self, rule: &Rule) -> Vec<(U256, Term)> {
+        let Demand::SucceedsIf(condition) = &rule.demand else { return Vec::new() };
+        self.limits_in(condition).unwrap_or_default()
+    }
+
+    fn limits_in(&mut self, condition: &Expression) -> Option<Vec<(U256, Term)>> {
+        match condition {
+            Expression::Binary("&&", sides) => {
+                Some(sides.iter().filter_map(|it| self.limits_in(it)).flatten().collect())
+            }
+            Expression::Old(inner) => self.in_old_state(|it| it.limits_in(inner)),
+            Expression::Binary("==" | "<=", sides) => {
+                let token = self.token();
+                let limit = self.term(&sides[1]).filter(|it| matches!(it, Term::Before(it) if it.contract == token))?;
+                Some(vec![(self.number(&sides[0])?, limit)])
+            }
+            _ => None,
+        }
+    }
+
+    fn in_old_state<T>(&mut self, read: impl FnOnce(&mut Self) -> T) -> T {
+        let was_old = std::mem::replace(&mut self.is_old, true);
+        let result = read(self);
+        self.is_old = was_old;
+        result
+    }
+
     /// The call with the arguments assigned by `name == value && …`. Arrays are filled with the value, and unknown
     /// names are ignored.
     pub(crate) fn assigned(&mut self, assignments: &Expression) -> Option<Transaction> {
@@ -175,12 +203,7 @@ impl<'a, 'h> Conformance<'a, 'h> {
                 let at = usize::try_from(self.number(&parts[1])?).ok()?;
                 self.list(&parts[0])?.get(at).copied().map(Term::Number)
             }
-            Expression::Old(inner) => {
-                let was_old = std::mem::replace(&mut self.is_old, true);
-                let term = self.term(inner);
-                self.is_old = was_old;
-                term
-            }
+            Expression::Old(inner) => self.in_old_state(|it| it.term(inner)),
             Expression::Conditional(parts) => {
                 let chosen = self.chosen(parts)?;
                 self.term(chosen)

@@ -88,9 +88,9 @@ impl Oracle for TokenStandard {
                     let mut conformance = Conformance::new(&mut trial.runner, *it, run.last(), digest);
                     let broken = conformance.broken();
                     has_held |= conformance.has_held;
-                    broken
+                    broken.map(|it| (conformance.limits(it.0), it))
                 });
-                let Some((rule, law, breach)) = broken else { return has_held.then_some(Held(())) };
+                let Some((limits, (rule, law, breach))) = broken else { return has_held.then_some(Held(())) };
                 if matches!(law, Law::Succeeds | Law::Answers(_)) {
                     trial.witness.assume(Assumption::RevertingSetup);
                 }
@@ -101,13 +101,8 @@ impl Oracle for TokenStandard {
                     trial.lower(Level::Information, "no tokens are at risk in this contract");
                 }
                 let (title, harm) = (&rule.title, &rule.harm);
-                Some(Violated(Witness::new(
-                    trial.vary(&scenario, &[Replace(scenario.last(), calls)]),
-                    law,
-                    title,
-                    breach,
-                    harm,
-                )))
+                let scenario = trial.vary(&scenario, &[Replace(scenario.last(), calls)]);
+                Some(Violated(Witness { limits, ..Witness::new(scenario, law, title, breach, harm) }))
             })
         });
         let is_action = table.function(last.calls[0].call).can_change_state();

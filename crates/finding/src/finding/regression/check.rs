@@ -46,7 +46,7 @@ pub(super) fn of_finding(
         (Some(broken), _, Evidence::Broken(_)) => {
             annotation::check(writer, (finding, broken), replay).map_err(|why| RegressionError::NotVisible { why })
         }
-        (_, Some(law), _) => Ok(law::check(writer, law, replay)),
+        (_, Some(law), _) => Ok(law::check(writer, (law, &witness.limits), replay)),
         _ => evidence::check(writer, evidence, replay),
     }
 }

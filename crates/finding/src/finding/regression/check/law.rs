@@ -19,13 +19,20 @@ use crate::{
 };
 use alloy_primitives::{Address, U256, hex, keccak256};
 
-pub(super) fn check(writer: &Writer<'_>, law: &Law, replay: &Replay<'_>) -> Check {
+pub(super) fn check(writer: &Writer<'_>, (law, limits): (&Law, &[(U256, Term)]), replay: &Replay<'_>) -> Check {
     let mut terms = Terms { writer, returned: returned_type(replay), before: Vec::new() };
     let (mut ending, mut after) = (Ending::IfSucceeds(None), Vec::new());
     let attacker = replay.transaction.as_ref().and_then(|it| Some(it.reaction.as_ref()?.account));
     match law {
         Law::Reverts => ending = Ending::Reverts,
-        Law::Succeeds => ending = Ending::Succeeds(None),
+        Law::Succeeds => {
+            for (amount, limit) in limits {
+                let limit = terms.term(limit, Class::Unsigned).code;
+                terms.before.push(Statement::comment("A lower maximum is a valid fix."));
+                terms.before.push(simple!("if ({limit} < {}) return", number(*amount)));
+            }
+            ending = Ending::Succeeds(None);
+        }
         Law::SurvivesGift(account) => {
             let account = writer.address(*account);
             terms.before.push(simple!("vm.deal({account}, {account}.balance + 1)"));
