@@ -4,7 +4,7 @@ use crate::{
     support::campaign::fuzz_contracts,
     workplace::{FOUNDRY, SOLC, Workplace, write},
 };
-use bellwether::finding::Finding;
+use bellwether::finding::{Finding, RegressionError, TestFiles, regression_path};
 
 /// Checks that the test of an oracle's first finding in a contract is red, and green after a replacement.
 fn check((oracle, contract): (&str, &str), source: &str, (bug, fix): (&str, &str), solc: &[&str]) {
@@ -75,6 +75,21 @@ fn an_overflow_that_is_only_passed_on() {
 }
 
 #[test]
+fn a_reentrant_gain_in_a_contract_that_the_call_creates() {
+    let source = "pragma solidity ^0.8.20;
+        contract Ticket { uint256 public number; constructor(uint256 next) { number = next; } }
+        contract A { mapping(address => bool) has; uint256 public sold;
+            function claim() external { require(!has[msg.sender]);
+                (bool ok,) = msg.sender.call(\"\"); require(ok); has[msg.sender] = true; new Ticket(++sold); } }";
+    check(
+        ("reentrancy", "A"),
+        source,
+        ("require(!has[msg.sender]);", "require(!has[msg.sender]); has[msg.sender] = true;"),
+        &[SOLC],
+    );
+}
+
+#[test]
 fn an_uninitialized_pointer_over_a_private_variable() {
     let source = "pragma solidity ^0.4.24;
         contract A { struct Entry { uint256 size; } uint256 private limit = 5;
@@ -87,4 +102,18 @@ fn a_library_for_a_compiler_that_tests_cannot_use() {
     let source = "pragma solidity ^0.4.24;
         library Fees { function cut(uint256 amount) internal pure returns (uint256) { assert(amount != 77); return amount; } }";
     check(("assertion", "FeesWrapper"), source, ("assert(", "require("), &["0.4.26", SOLC]);
+
+    let place = Workplace::of_files([FOUNDRY, ("src/A.sol", source), ("test/README", "")]);
+    let finding = place.first_found("FeesWrapper", 1, |it| it.violation.oracle == "assertion").unwrap();
+    let (path, outside) = (regression_path(&finding, &place.project), tempfile::tempdir().unwrap());
+    let wrapper = path.with_file_name("FeesWrapper.bellwether.wrapper.sol");
+    let refusal = || {
+        let files = TestFiles::read(&path, &place.project, |it| Ok::<_, ()>(std::fs::read_to_string(it).ok()));
+        files.unwrap().drafts(&finding, &place.project).unwrap_err()
+    };
+    write(&wrapper, "// The user's text.");
+    assert!(matches!(refusal(), RegressionError::Existing { path, .. } if path == wrapper));
+    std::fs::remove_file(&wrapper).unwrap();
+    std::os::unix::fs::symlink(outside.path().join("A.sol"), &wrapper).unwrap();
+    assert_eq!(refusal(), RegressionError::Outside { path: wrapper.clone() });
 }

@@ -143,7 +143,13 @@ impl<'a> Target<'a> {
             None => Framework::of_project(self.project, &solc),
         };
         let imports_types = shares_compiler && (self.imports_types || is_wrapper);
-        Ok(Frame { target: Self { imports_types, ..self }, framework, solc, pragmas, shares_compiler })
+        let frame = Frame { target: Self { imports_types, ..self }, framework, solc, pragmas, shares_compiler };
+        match frame.wrapper_path(harness) {
+            Some(path) if path.starts_with(&self.project.root) && !self.project.may_write_test(&path) => {
+                Err(RegressionError::Outside { path })
+            }
+            _ => Ok(frame),
+        }
     }
 }
 
@@ -314,15 +320,8 @@ impl Frame<'_> {
             }
         }
         draft.imports.extend(by_path.into_iter().map(|(path, names)| Import::Names(names, path)));
-        if let Some(source) = wrapper.map(|id| build.source(id)).filter(|_| !self.shares_compiler) {
-            let solc = &harness.compiled().solc;
-            let pragmas =
-                [format!("solidity ^0.{}.{}", solc.minor, solc.patch), "experimental ABIEncoderV2".to_owned()];
-            let pragmas = pragmas.into_iter().map(|it| format!("pragma {it};\n"));
-            let imports = source.imports.iter().map(|id| format!("import {};\n", self.import_path(build.source(*id))));
-            let contract = source.text.find("\ncontract ").map_or("", |at| &source.text[at..]);
-            draft.wrapper =
-                Some(format!("// forgefmt: disable-start\n{}{contract}", String::from_iter(pragmas.chain(imports))));
+        if wrapper.is_some() && !self.shares_compiler {
+            draft.wrapper = Some(self.wrapper_file(build, harness.compiled()));
         } else if let Some(source) = wrapper.map(|id| build.source(id)) {
             draft.imports.extend(source.imports.iter().map(|id| Import::Whole(self.import_path(build.source(*id)))));
             draft.declarations.push(unformatted(Item {
@@ -342,6 +341,17 @@ impl Frame<'_> {
                 .imports
                 .push(Import::Names(draft.mocks.clone(), path_string(&import_path(self.target.path, &support))));
         }
+    }
+
+    /// The text of the file at [`Self::wrapper_path`]. It has all functions, since several tests share it.
+    fn wrapper_file(&self, build: &Build, wrapper: &Contract) -> String {
+        let (source, Version { minor, patch, .. }) = (build.source(wrapper.source), &wrapper.solc);
+        let imports = source.imports.iter().map(|id| format!("import {};\n", self.import_path(build.source(*id))));
+        format!(
+            "// forgefmt: disable-start\npragma solidity ^0.{minor}.{patch};\npragma experimental ABIEncoderV2;\n{}{}",
+            String::from_iter(imports),
+            source.text.find("\ncontract ").map_or("", |at| &source.text[at..])
+        )
     }
 
     /// The path by which the test imports a file, as a string literal. Hardhat takes a package's file only by the package's name.

@@ -216,7 +216,8 @@ impl TestFiles {
             // An unsaved support file is not on disk.
             files.extend(self.support.as_deref().filter(|_| files.len() == 1).map(|text| (&*self.support_path, text)));
             let wrapper_path = library::wrapper_path(&self.path);
-            files.extend(self.wrapper.as_deref().filter(|_| !files.is_empty()).map(|text| (&*wrapper_path, text)));
+            let wrapper = self.wrapper.as_deref().filter(|_| !files.is_empty() && twins.is_empty());
+            files.extend(wrapper.map(|text| (&*wrapper_path, text)));
             let verified = if files.is_empty() {
                 Ok(Verified::Red)
             } else {
