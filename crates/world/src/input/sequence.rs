@@ -23,7 +23,7 @@ impl Sequence {
 
     /// The last step, unless it is a deployment.
     #[doc(hidden)]
-    pub fn last_call(&self) -> Option<&super::Transaction> {
+    pub fn last_call(&self) -> Option<&transaction::Transaction> {
         self.transactions.last().or_else(|| self.setup.call(self.setup.steps().len() - 1))
     }
 }

@@ -11,7 +11,7 @@ use crate::{
 };
 use alloy_primitives::{Address, U256, U512};
 use std::collections::BTreeSet;
-pub(super) use transient::{Transient, TransientAccess};
+pub(super) use transient::{Effect, Transient, TransientAccess};
 
 /// The selector of `Panic(uint256)`.
 pub(super) const PANIC: [u8; 4] = [0x4e, 0x48, 0x7b, 0x71];
@@ -73,7 +73,7 @@ impl Sign {
                 OutOfOrder::Told { .. } => None,
             },
             (Grounds::Overwrites(it), _) if it.write.is_transient => match Transient::of(it, replay, transients)? {
-                Transient::Reads => Some(Self::Repeats),
+                Transient { effect: Effect::Reads, .. } => Some(Self::Repeats),
                 other => Some(Self::Transient(other)),
             },
             (Grounds::Overwrites(it), _) => Some(Self::in_slot(it, replay)),

@@ -8,7 +8,7 @@ use crate::{
         regression::{
             error::RegressionError,
             model::{Check, Claim, Ending, Statement, simple},
-            sign::Transient,
+            sign::{Effect, Transient},
             write::Writer,
         },
     },
@@ -16,28 +16,22 @@ use crate::{
 };
 
 pub(super) fn check(writer: &Writer<'_>, finding: &Finding, sign: Transient) -> Result<Check, RegressionError> {
-    let (
-        Cause::Collision(declaration, _),
-        Transient::Overwrites(word) | Transient::Leaves(word) | Transient::Rejects(word),
-    ) = (finding.violation.cause, sign)
-    else {
-        return Err(RegressionError::Gone);
-    };
+    let Cause::Collision(declaration, _) = finding.violation.cause else { return Err(RegressionError::Gone) };
     let (account, [at, marker, left]) =
-        (writer.address(word.account), ["slot", "marker", "left"].map(|it| writer.local(it)));
+        (writer.address(sign.account), ["slot", "marker", "left"].map(|it| writer.local(it)));
     let mut before = vec![
         Statement::Comment(format!("The transient slot of {}.", owner(writer.harness, declaration))),
         Statement::comment("Update it if your fix moves that variable."),
-        simple!("bytes32 {at} = {}", bytes32(word.slot)),
+        simple!("bytes32 {at} = {}", bytes32(sign.slot)),
     ];
-    if !matches!(sign, Transient::Leaves(_)) {
-        before.push(simple!("uint256 {marker} = 1 << {}", word.value.trailing_zeros()));
+    if sign.effect != Effect::Leaves {
+        before.push(simple!("uint256 {marker} = 1 << {}", sign.word.trailing_zeros()));
         before.push(simple!("_swapTransient({account}, {at}, {marker})"));
     }
-    let condition = match sign {
-        Transient::Overwrites(_) => Some(format!("{left} & {marker} != 0")),
-        Transient::Leaves(_) => Some(format!("{left} != {}", number(word.value))),
-        Transient::Rejects(_) | Transient::Reads => None,
+    let condition = match sign.effect {
+        Effect::Overwrites => Some(format!("{left} & {marker} != 0")),
+        Effect::Leaves => Some(format!("{left} != {}", number(sign.word))),
+        Effect::Rejects | Effect::Reads => None,
     };
     let read = condition.iter().map(|_| simple!("uint256 {left} = _swapTransient({account}, {at}, 0)"));
     let claim = condition.as_ref().map_or_else(|| "success".to_owned(), |it| format!("success && {it}"));

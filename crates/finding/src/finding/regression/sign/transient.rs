@@ -1,13 +1,12 @@
 //! A [`Transient`] sign shows a collision in transient storage, which no cheatcode reads or writes.
 
-use super::Word;
 use crate::{
     compile::SourceRange,
     evm::{FailureKind, PlacedWrite},
     finding::regression::model::uses,
     oracle::{Overwriting, Replay},
 };
-use alloy_primitives::U256;
+use alloy_primitives::{Address, U256};
 
 /// A `TLOAD` or `TSTORE` that a call ran.
 #[derive(Debug, Clone, Copy)]
@@ -16,16 +15,24 @@ pub(crate) struct TransientAccess {
     pub(crate) range: SourceRange,
 }
 
-/// What a call does with the transient slot of a variable.
+/// A transient slot of a variable, and what a call does with a word in it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Transient {
-    /// It overwrites this marker.
-    Overwrites(Word),
-    /// It leaves this word in place of the variable's value.
-    Leaves(Word),
-    /// It takes this marker for its other value, and reverts.
-    Rejects(Word),
-    /// It reads the overwritten variable, so its effects show the collision.
+pub(crate) struct Transient {
+    pub(crate) account: Address,
+    pub(crate) slot: U256,
+    pub(crate) word: U256,
+    pub(crate) effect: Effect,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Effect {
+    /// It overwrites the word, which the test stores as a marker.
+    Overwrites,
+    /// It leaves the word in place of the variable's value.
+    Leaves,
+    /// It takes the marker for its other value, and reverts.
+    Rejects,
+    /// It reads the word as the variable, so its effects show the collision.
     Reads,
 }
 
@@ -37,14 +44,14 @@ impl Transient {
         let is_variable = |(source, span): SourceRange| uses(span.text(&build.source(source).text), name);
         let has =
             |stores, of_variable| accesses.iter().any(|it| (it.stores, is_variable(it.range)) == (stores, of_variable));
-        let word = |value| Word { account: write.account, slot: write.slot, value };
+        let sign = |effect, word| Self { account: write.account, slot: write.slot, word, effect };
         // A marker must be in bits that the call leaves alone after a fix.
         let free = !write.after & if has(true, true) { !part.mask } else { U256::MAX };
         if let Some(bit) = free.bit_len().checked_sub(1).filter(|_| !replay.is_deployment) {
-            return Some(Self::Overwrites(word(U256::ONE << bit)));
+            return Some(sign(Effect::Overwrites, U256::ONE << bit));
         }
         if has(false, true) && !write.before.is_zero() {
-            return Some(Self::Reads);
+            return Some(sign(Effect::Reads, write.after));
         }
         let (others, ranges): (Vec<_>, Vec<_>) = (replay.failures.iter())
             .filter_map(|it| {
@@ -57,8 +64,8 @@ impl Transient {
         // Only the writes that change the slot are recorded.
         let is_final = accesses.iter().rfind(|it| it.stores).map(|it| it.range) == ranges.last().copied();
         match others.last().filter(|last| is_final && last.after != last_value(&others)) {
-            Some(last) => Some(Self::Leaves(word(last.after))),
-            None => (has(false, false) && !replay.is_deployment).then_some(Self::Rejects(word(U256::ONE))),
+            Some(last) => Some(sign(Effect::Leaves, last.after)),
+            None => (has(false, false) && !replay.is_deployment).then_some(sign(Effect::Rejects, U256::ONE)),
         }
     }
 }
