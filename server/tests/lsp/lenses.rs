@@ -166,7 +166,9 @@ fn a_click_on_the_lens_of_a_finding_shows_it_and_others_explain_their_verdict() 
 
 #[test]
 fn lenses_are_refreshed_only_if_supported_and_enabled() {
-    let project = gate();
+    // A contract without uncovered code becomes quiet sooner.
+    let source = "pragma solidity ^0.8.20; contract Gate { function open() external {} }";
+    let project = Project::files(&[("foundry.toml", ""), ("src/Gate.sol", source)]);
     let gate = project.path("src/Gate.sol");
     let mut able = vscode();
     for (refreshes, switched_on) in [(true, true), (false, true), (true, false)] {
