@@ -57,6 +57,6 @@ impl Oracle for LayoutChange {
     }
 
     fn evidence(&self, _: &Violation, _: &Replay<'_>) -> Result<Evidence, &'static str> {
-        Err("no call stores or reads the variable in another place than before")
+        Err("no single call that was tried uses the variable in another slot than before")
     }
 }
