@@ -1,7 +1,7 @@
 //! Finds a call by which a test sees a layout change without a getter. It needs only the new code: a version with the old layout
 //! stores the same value in the old slot, or accesses that slot in place of the new one.
 
-use super::proof::{plain_call, sample_arguments};
+use super::proof::{accessed_slots, plain_call, sample_arguments};
 use crate::{
     code::{Clash, Leaf},
     evm::{Executor, Snapshot},
@@ -101,10 +101,7 @@ impl Search<'_> {
             for sender in [World::owner(), ACTORS[1].address] {
                 let call = Transaction { sender, ..plain_call(function, sample_arguments(function)) };
                 let after = self.run(&self.start.clone(), &call);
-                let observation = self.executor.observation();
-                let writes = observation.writes.iter().map(|it| (it.address, it.slot));
-                let all = observation.reads.iter().map(|it| (it.address, it.slot)).chain(writes);
-                let accessed = all.filter(|(account, _)| *account == self.main).map(|(_, slot)| slot).collect();
+                let accessed = accessed_slots(&self.executor, self.main).collect();
                 let sequence = Sequence { setup: self.harness.setup.clone(), transactions: vec![call] };
                 runs.push(Run { sequence, after, accessed });
             }

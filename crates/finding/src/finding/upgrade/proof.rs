@@ -349,6 +349,14 @@ impl Word {
     }
 }
 
+/// The slots of an account that the executor's last call read or wrote.
+pub(super) fn accessed_slots(executor: &Executor, account: Address) -> impl Iterator<Item = U256> {
+    let observation = executor.observation();
+    let writes = observation.writes.iter().map(|it| (it.address, it.slot));
+    let all = observation.reads.iter().map(|it| (it.address, it.slot)).chain(writes);
+    all.filter_map(move |(address, slot)| (address == account).then_some(slot))
+}
+
 /// A call sent by the deployer.
 pub(super) fn plain_call(function: &Function, arguments: Vec<Value>) -> Transaction {
     let (call, sender) = (CallId::main(function.id), World::owner());

@@ -1,6 +1,6 @@
 //! Proves by execution that a contract uses the bytes of a variable of another one: of its proxy, or of another facet.
 
-use super::proof::{Running, SlotUse};
+use super::proof::{Running, SlotUse, accessed_slots};
 use crate::{
     code::Clash,
     compile::ContractId,
@@ -68,8 +68,6 @@ fn access(harness: &Harness, contract: ContractId, slot: U256) -> Option<Functio
         encode(&Vec::from_iter(function.inputs.iter().map(|it| it.ty.zero())), &mut data);
         let (target, moment) = (CallTarget::Account(SCRATCH, data.into()), state.moment());
         executor.run(&state, &Call { sender: DEFAULT_SENDER, target, value: U256::ZERO, moment, scripted: None });
-        let observation = executor.observation();
-        let writes = observation.writes.iter().map(|it| (it.address, it.slot));
-        observation.reads.iter().map(|it| (it.address, it.slot)).chain(writes).any(|it| it == (SCRATCH, slot))
+        accessed_slots(&executor, SCRATCH).any(|it| it == slot)
     })
 }

@@ -88,12 +88,10 @@ pub(super) fn check(writer: &Writer<'_>, evidence: Evidence, replay: &Replay<'_>
             Claim::Compare(format!("{}.balance", writer.address(account)), "!=", grouped(&amount(wei)))
         }
         Evidence::Freezes(count) => {
-            let callee = replay.calls.first().map_or(writer.harness.calls.main().address, |it| it.target);
-            // A typed call would no longer compile once the function is not payable.
-            check.ending = Ending::Captured { success: true, output: false };
-            after.push(simple!("if (!success) return"));
-            after.push(Statement::comment("A contract that accepts ether needs code that can send it."));
-            Claim::Compare(format!("_sendingInstructions({})", writer.address(callee)), ">", count.to_string())
+            let comment = "A contract that accepts ether needs code that can send it.";
+            return Ok(if_paid(writer, replay, comment, |callee| {
+                Claim::Compare(format!("_sendingInstructions({callee})"), ">", count.to_string())
+            }));
         }
         Evidence::Shares(id, slot) => {
             let slot = explained(
@@ -127,6 +125,22 @@ pub(super) fn check(writer: &Writer<'_>, evidence: Evidence, replay: &Replay<'_>
     };
     after.push(Statement::Assert(claim));
     Ok(check)
+}
+
+/// The check of a claim about the callee, if that accepts the ether of the last call.
+pub(super) fn if_paid(
+    writer: &Writer<'_>,
+    replay: &Replay<'_>,
+    comment: &str,
+    claim: impl FnOnce(&str) -> Claim,
+) -> Check {
+    let callee = writer.address(replay.calls.first().map_or(writer.harness.calls.main().address, |it| it.target));
+    Check {
+        // A typed call would no longer compile once the function is not payable.
+        ending: Ending::Captured { success: true, output: false },
+        after: vec![simple!("if (!success) return"), Statement::comment(comment), Statement::Assert(claim(&callee))],
+        ..Check::default()
+    }
 }
 
 /// The last call must not leave this word.

@@ -2,7 +2,7 @@
 
 use super::{
     slot_getter,
-    values::{load, number},
+    values::{load, number, type_name},
 };
 use crate::{
     finding::regression::{
@@ -17,8 +17,10 @@ pub(super) fn check(writer: &Writer<'_>, RandomWord { slot, other_block }: Rando
     let [snapshot, first] = ["snapshot", "first"].map(|it| writer.local(it));
     let (ending, kept, claim) = match slot {
         Some(at) => {
-            let (ty, value) = slot_getter::of_slot(writer, replay, (at.address, at.slot))
-                .unwrap_or_else(|| ("uint256".to_owned(), load(&writer.address(at.address), &number(at.slot))));
+            let (ty, value) = match slot_getter::of_word(writer, replay, (at.address, at.slot)) {
+                Some((getter, _)) => (type_name(getter.class), getter.code),
+                None => ("uint256".to_owned(), load(&writer.address(at.address), &number(at.slot))),
+            };
             (Ending::Any, simple!("{ty} {first} = {value}"), Claim::Compare(value, "==", first))
         }
         None => (

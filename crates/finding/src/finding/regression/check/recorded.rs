@@ -1,9 +1,9 @@
 //! The checks of what only the recorded inner calls show.
 
-use super::values::number;
+use super::{evidence::if_paid, values::number};
 use crate::{
     finding::regression::{
-        model::{Check, Claim, Ending, Statement, simple},
+        model::{Check, Claim, Statement, simple},
         write::Writer,
     },
     oracle::Replay,
@@ -36,19 +36,10 @@ pub(super) fn passed(writer: &Writer<'_>, selector: [u8; 4], position: usize, wo
 
 /// A contract that accepts the call's ether must have a function that sends some.
 pub(super) fn payout(writer: &Writer<'_>, replay: &Replay<'_>) -> Check {
-    let callee = writer.address(replay.calls.first().map_or(writer.harness.calls.main().address, |it| it.target));
     let senders = [replay.call.sender, crate::world::World::owner()];
-    let calls = senders.map(|sender| format!("_paysOut({callee}, {})", writer.address(sender)));
-    Check {
-        // A typed call would no longer compile once the function is not payable.
-        ending: Ending::Captured { success: true, output: false },
-        after: vec![
-            simple!("if (!success) return"),
-            Statement::comment("A contract that accepts ether needs a function that sends it."),
-            Statement::Assert(Claim::True(calls.join(" || "))),
-        ],
-        ..Check::default()
-    }
+    if_paid(writer, replay, "A contract that accepts ether needs a function that sends it.", |callee| {
+        Claim::True(senders.map(|sender| format!("_paysOut({callee}, {})", writer.address(sender))).join(" || "))
+    })
 }
 
 /// An expression for a selector, with the function's signature if the build has it.

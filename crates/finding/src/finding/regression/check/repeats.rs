@@ -27,7 +27,7 @@ pub(super) fn check(writer: &Writer<'_>, finding: &Finding, replay: &Replay<'_>)
     for SlotAccess { address, slot } in slots {
         let word = replay.after.slot(address, slot);
         pairs.push(match slot_getter::of_word(writer, replay, (address, slot)) {
-            Some(pair) => pair,
+            Some((getter, value)) => (getter.code, value),
             None if is_hashed(slot) => {
                 let name = writer.local("entrySlot");
                 after.push(simple!("uint256 {name} = {}", number(slot)));

@@ -44,17 +44,11 @@ pub(super) fn assertion(
 }
 
 /// The call of a getter that returns a whole slot, and its value after the last call.
-pub(super) fn of_word(writer: &Writer<'_>, replay: &Replay<'_>, at: (Address, U256)) -> Option<(String, String)> {
+pub(super) fn of_word(writer: &Writer<'_>, replay: &Replay<'_>, at: (Address, U256)) -> Option<(Expr, String)> {
     let word = replay.after.slot(at.0, at.1);
-    let (Expr { code, class }, value) = find(writer, replay, at, [word, !word], |mask| mask == U256::MAX)?;
-    Some((code, bare(&writer.literal(class, value).code)))
-}
-
-/// The type and the call of a getter that returns a whole slot.
-pub(super) fn of_slot(writer: &Writer<'_>, replay: &Replay<'_>, at: (Address, U256)) -> Option<(String, String)> {
-    let word = replay.after.slot(at.0, at.1);
-    let (Expr { code, class }, _) = find(writer, replay, at, [word, !word], |mask| mask == U256::MAX)?;
-    Some((type_name(class), code))
+    let (getter, value) = find(writer, replay, at, [word, !word], |mask| mask == U256::MAX)?;
+    let value = bare(&writer.literal(getter.class, value).code);
+    Some((getter, value))
 }
 
 /// The call of a getter that returns a part of the slot in which two words differ, and its value for the first. `is_wanted` takes the
