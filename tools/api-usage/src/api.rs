@@ -1,4 +1,4 @@
-//! An [`Api`] is rustdoc's JSON of one crate, with the paths by which other crates name its items.
+//! An [`Api`] is the merged JSON of a crate, with the paths by which other crates name its items.
 
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -44,7 +44,7 @@ impl<'a> Api<'a> {
     pub(crate) fn path(&self, id: impl ToString) -> Option<String> {
         let id = id.to_string();
         let summary = &self.json["paths"][&id];
-        if summary["crate_id"] == 0 || summary.is_null() {
+        if summary.is_null() {
             return self.paths.get(&id)?.iter().min_by_key(|path| path.len()).cloned();
         }
         let segments: Vec<&str> = list(&summary["path"]).map(text).collect();
