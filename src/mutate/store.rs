@@ -140,3 +140,16 @@ impl Store {
         Some(hash(parts))
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::Value;
+
+    #[test]
+    fn released_results_load_completely() {
+        let text = include_str!("../../server/tests/releases/ba83c839-mutants/mutants-1.json");
+        let stored: Stored = serde_json::from_str(text).unwrap();
+        assert_eq!(serde_json::to_value(stored).unwrap(), serde_json::from_str::<Value>(text).unwrap());
+    }
+}

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # `record.sh COMMIT EXECUTABLE` records what a release writes and accepts, for `cli/compatibility.rs`. Needs jq.
 # The folder COMMIT holds the release's bellwether.toml, and any sources to add to those of `project`.
-# Since 5e34eea8, the projects COMMIT-tests and COMMIT-fork are recorded too, which needs anvil and curl.
+# Since 5e34eea8, the project COMMIT-tests is recorded too. So is each of these folders, if it exists: COMMIT-mutants;
+# COMMIT-recording, which needs the node_modules of Hardhat 2's test in HARDHAT_MODULES; COMMIT-fork, which needs anvil and curl.
 set -euo pipefail
 executable=$(realpath "$2")
 cd "$(dirname "$0")/$1"
@@ -75,6 +76,35 @@ cd "$work/tests"
 "$executable" test "$(grep -l '"assertion can fail' "$release-tests"/findings/*)"
 mkdir "$release-tests/generated"
 cp test/*.bellwether.* "$release-tests/generated"
+
+# Mutants with their ids, suppressions, stored results and tests.
+if [ -d "$release-mutants" ]; then
+  rm -rf "$release-mutants/generated"
+  cp -R "$release-mutants" "$work/mutants"
+  cd "$work/mutants"
+  echo 'cache = "../mutants-cache"' >bellwether.toml
+  "$executable" mutate --trust --workers 1 --seed 1 --executions 2000 --format json --write-tests |
+    sed "s|$PWD|ROOT|g" >"$release-mutants/report.json"
+  cp ../mutants-cache/projects/*/mutants-1.json "$release-mutants"
+  mkdir "$release-mutants/generated"
+  cp test/*.bellwether.* "$release-mutants/generated"
+fi
+
+# A recording, and a corpus and findings in its worlds.
+if [ -d "$release-recording" ]; then
+  rm -rf "$release"-recording/{corpus,findings}
+  cp -R "$release/../../hardhat/v2" "$work/hardhat"
+  cd "$work/hardhat"
+  cp -R "$release-recording/contracts" .
+  ln -s "$HARDHAT_MODULES" node_modules
+  CI=true HARDHAT_DISABLE_TELEMETRY=true "$executable" record -- npx hardhat test
+  cp -R bellwether-recordings "$release-recording"
+  cd "$release-recording"
+  "$executable" fuzz . --workers 1 --seed 1 --executions 3000 --format json \
+    --out report.json --corpus corpus --findings findings || [ $? = 1 ]
+fi
+
+if [ ! -d "$release-fork" ]; then exit; fi
 
 # The fork cache. It knows a node by its URL, so the port is that of the project's foundry.toml.
 rm -rf "$release-fork/forks"
