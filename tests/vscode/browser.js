@@ -4,7 +4,7 @@
 "use strict";
 const fs = require("node:fs");
 const path = require("node:path");
-const { isExecutable, onPath, provide, run } = require("./cache");
+const { onPath, provide, run } = require("./cache");
 
 const REMEDY = "Install Chromium and ripgrep so that `chromium` and `rg` are on PATH; on Debian that needs no installation, only apt-get and dpkg.";
 
@@ -19,43 +19,47 @@ const FONTS = `<?xml version="1.0"?>
 </fontconfig>
 `;
 
-/** What it takes to start Chromium, and ripgrep, which the workbench searches with. */
+/** Chromium's executable, and the environment that it needs. */
 function browser() {
   const chromium = onPath("chromium", "chromium-browser", "google-chrome", "google-chrome-stable");
-  const ripgrep = onPath("rg");
-  if (chromium !== undefined && ripgrep !== undefined) {
-    return { chromium, ripgrep, env: {} };
+  if (chromium !== undefined) {
+    return { chromium, env: {} };
   }
   const root = unpacked();
-  const env = environment(root);
-  return {
-    chromium: chromium ?? path.join(root, "usr/lib/chromium/chromium"),
-    ripgrep: ripgrep ?? path.join(root, "usr/bin/rg"),
-    env: chromium === undefined ? env : {},
-  };
+  return { chromium: path.join(root, "usr/lib/chromium/chromium"), env: environment(root) };
+}
+
+/** The executable of ripgrep, which the workbench searches with. */
+function ripgrep() {
+  return onPath("rg") ?? path.join(provide("ripgrep", (root) => fetch(root, ["ripgrep"])), "usr/bin/rg");
 }
 
 /** The packages, unpacked. What the system had when they were fetched is not among them, so that they are fetched anew where it is gone. */
 function unpacked() {
-  const root = provide("chromium", fetch);
+  const root = provide("chromium", fetchChromium);
   if (works(root)) {
     return root;
   }
   fs.rmSync(root, { recursive: true, force: true });
-  return provide("chromium", fetch);
+  return provide("chromium", fetchChromium);
 }
 
 function works(root) {
   const chromium = path.join(root, "usr/lib/chromium/chromium");
   try {
     run(chromium, ["--version"], { cwd: root, env: environment(root), remedy: "" });
-    return isExecutable(path.join(root, "usr/bin/rg"));
+    return true;
   } catch {
     return false;
   }
 }
 
-function fetch(root) {
+function fetchChromium(root) {
+  fetch(root, ["chromium", "chromium-common", "fonts-dejavu-core", "fonts-liberation"]);
+  fs.writeFileSync(path.join(root, "fonts.conf"), FONTS);
+}
+
+function fetch(root, packages) {
   const apt = path.join(root, "apt");
   for (const folder of ["lists/partial", "archives/partial"]) {
     fs.mkdirSync(path.join(apt, folder), { recursive: true });
@@ -72,9 +76,8 @@ function fetch(root) {
     "APT::Sandbox::User": "root",
   };
   const flags = Object.entries(options).flatMap(([key, value]) => ["-o", `${key}=${value}`]);
-  const fonts = ["fonts-dejavu-core", "fonts-liberation"];
   run("apt-get", [...flags, "update", "-qq"], { cwd: root, remedy: REMEDY });
-  run("apt-get", [...flags, "install", "-y", "-qq", "--reinstall", "--no-install-recommends", "--download-only", "chromium", "ripgrep", ...fonts], {
+  run("apt-get", [...flags, "install", "-y", "-qq", "--reinstall", "--no-install-recommends", "--download-only", ...packages], {
     cwd: root,
     remedy: REMEDY,
   });
@@ -82,17 +85,17 @@ function fetch(root) {
     run("dpkg", ["-x", path.join(apt, "archives", name), root], { cwd: root, remedy: REMEDY });
   }
   fs.rmSync(apt, { recursive: true });
-  fs.writeFileSync(path.join(root, "fonts.conf"), FONTS);
 }
 
 /** Libraries and fonts are where the packages were unpacked, not where they would be installed. */
 function environment(root) {
-  const architecture = fs.readdirSync(path.join(root, "usr/lib")).find((name) => name.endsWith("-linux-gnu"));
-  const libraries = path.join(root, "usr/lib", architecture);
+  // There is no such folder if the system had every library.
+  const architectures = fs.readdirSync(path.join(root, "usr/lib")).filter((name) => name.endsWith("-linux-gnu"));
+  const libraries = architectures.flatMap((name) => [path.join(root, "usr/lib", name), path.join(root, "usr/lib", name, "pulseaudio")]);
   return {
-    LD_LIBRARY_PATH: [libraries, path.join(libraries, "pulseaudio"), process.env.LD_LIBRARY_PATH].filter(Boolean).join(":"),
+    LD_LIBRARY_PATH: [...libraries, process.env.LD_LIBRARY_PATH].filter(Boolean).join(":"),
     FONTCONFIG_FILE: path.join(root, "fonts.conf"),
   };
 }
 
-module.exports = { browser };
+module.exports = { browser, ripgrep };

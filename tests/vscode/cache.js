@@ -58,4 +58,4 @@ function isExecutable(file) {
   }
 }
 
-module.exports = { provide, run, onPath, isExecutable };
+module.exports = { provide, run, onPath };

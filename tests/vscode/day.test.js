@@ -14,7 +14,7 @@ const fs = require("node:fs");
 const os = require("node:os");
 const path = require("node:path");
 const { after, before, test } = require("node:test");
-const { browser: findBrowser } = require("./browser");
+const { browser: findBrowser, ripgrep } = require("./browser");
 const { Editor, LIMIT_MS, written } = require("./editor");
 const { killAll, processesOf, serversOf } = require("./processes");
 const { Workbench } = require("./workbench");
@@ -46,10 +46,10 @@ before(async () => {
   fs.writeFileSync(vault, text.replace(`${BROKEN}\n`, `${MENDED}\n`));
   assert.notEqual(fs.readFileSync(vault, "utf8"), text, "the fixture has its defect");
 
-  const { chromium, ripgrep, env } = findBrowser();
+  const { chromium, env } = findBrowser();
   workbench = await Workbench.start({
     folder,
-    ripgrep,
+    ripgrep: ripgrep(),
     server: BELLWETHER_SERVER,
     compilers: BELLWETHER_COMPILERS,
     forge: BELLWETHER_FORGE,
