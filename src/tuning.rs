@@ -2,6 +2,8 @@
 //! 1 to 24 of the `ablation` benchmark; reported results use seeds 101 to 124. `cargo bench --bench ablation -- sweep
 //! NAME VALUES` measures other values. Memory limits are defined beside the code that they bound.
 
+pub(crate) mod overrides;
+
 /// Declares the parameters, their defaults, and access by name. Adding a field to the public [`Tuning`] would be a
 /// breaking change, so a new parameter goes below `private`.
 macro_rules! tuning {

@@ -15,9 +15,10 @@ use crate::{
     finding::{Assertion, summarise},
     harness::Harness,
     input::{CallId, EnvStep, FunctionKind, Generator, InstanceId, Sequence, Transaction, Value},
+    tuning::overrides::search_rng,
 };
 use alloy_primitives::{Address, B256, U256};
-use rand::{RngExt, SeedableRng, seq::IndexedRandom};
+use rand::{RngExt, seq::IndexedRandom};
 use rand_chacha::ChaCha8Rng;
 use std::{
     collections::{BTreeSet, HashSet},
@@ -155,7 +156,7 @@ pub(crate) fn distinguish<'a>(
     let planned = Vec::from_iter(planned.take(max_worlds));
     let mut searches = Vec::from_iter(worlds.into_iter().take(max_worlds).map(|mut world| {
         let mut seeds = std::mem::take(&mut world.seeds);
-        seeds.extend(prepared((world.harness, world.generator), &seeds, &mut ChaCha8Rng::seed_from_u64(seed)));
+        seeds.extend(prepared((world.harness, world.generator), &seeds, &mut search_rng(seed)));
         let mut search = DiffSearch::new(diff.clone(), world.harness.clone(), world.generator.clone(), seed, seeds);
         search.start_from(world.corpus);
         (search, world)
@@ -223,7 +224,7 @@ fn examine(lockstep: &mut Lockstep<'_>, world: &Starts<'_>, sequence: &Sequence,
         return best;
     }
     let mut longer = sequence.clone();
-    for call in follow_ups(world, sequence, &steps, &mut ChaCha8Rng::seed_from_u64(seed)) {
+    for call in follow_ups(world, sequence, &steps, &mut search_rng(seed)) {
         longer.transactions.truncate(sequence.transactions.len());
         longer.transactions.push(call);
         let Some(last) = lockstep.run(&longer, prefixes).get(longer.len() - 1).cloned() else { continue };

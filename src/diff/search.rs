@@ -17,10 +17,11 @@ use crate::{
     finding::Shrinker,
     harness::{Harness, HarnessKind},
     input::{Deed, Field, Generator, InstanceId, Reaction, Sequence, Transaction, Value},
+    tuning::overrides::search_rng,
     world::users,
 };
 use alloy_primitives::U256;
-use rand::{RngExt, SeedableRng, seq::IndexedRandom};
+use rand::{RngExt, seq::IndexedRandom};
 use rand_chacha::ChaCha8Rng;
 use std::{
     collections::{BTreeMap, HashSet, VecDeque},
@@ -91,7 +92,7 @@ impl DiffSearch {
             diff,
             harness,
             generator,
-            rng: ChaCha8Rng::seed_from_u64(seed),
+            rng: search_rng(seed),
             seeds: seeds.into_iter().chain([start.clone()]).collect(),
             entries: VecDeque::new(),
             pool: Vec::new(),

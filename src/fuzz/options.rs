@@ -5,6 +5,7 @@ use crate::{
     compile::{Build, ContractId},
     corpus::{exchange::Exchange, store::CorpusStore},
     harness::{Harness, HarnessKind},
+    tuning::overrides,
 };
 use std::{ops::RangeInclusive, path::PathBuf, sync::Arc};
 
@@ -59,7 +60,7 @@ impl Default for Options {
             seed: 0,
             executions: None,
             until_quiet: false,
-            quiet_after: QUIET_AFTER,
+            quiet_after: overrides::quiet_after().unwrap_or(QUIET_AFTER),
             contracts: Vec::new(),
             targets: Vec::new(),
             techniques: Techniques::default(),

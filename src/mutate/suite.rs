@@ -10,9 +10,9 @@ use crate::{
     harness::{Harness, HarnessKind},
     input::{CallId, Generator, Omission, Property, PropertyKind, Transaction, Value},
     spec::AnnotationId,
+    tuning::overrides::search_rng,
     world::World,
 };
-use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -91,7 +91,7 @@ impl Suite {
             }
         };
         let generator = generator_of(&harness);
-        let mut recorder = Recorder { suite, runner, start, generator, rng: ChaCha8Rng::seed_from_u64(seed) };
+        let mut recorder = Recorder { suite, runner, start, generator, rng: search_rng(seed) };
         let mut properties = harness.calls.rules().properties.clone();
         properties.retain(|it| is_wanted(&harness.calls.function(it.call).name));
         let (invariants, tests): (Vec<_>, Vec<_>) =

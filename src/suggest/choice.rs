@@ -13,9 +13,8 @@ use crate::{
     fork::reads::{self, OnMiss},
     fuzz::ContractSurvey,
     spec::parse_expression,
+    tuning::overrides::search_rng,
 };
-use rand::SeedableRng;
-use rand_chacha::ChaCha8Rng;
 use serde::Serialize;
 use std::collections::BTreeSet;
 
@@ -69,7 +68,7 @@ impl Suggestions {
             quotes: quotes(build, id, &names),
             succeeded: BTreeSet::new(),
         };
-        let (worlds, mut rng) = (survey.explored(), ChaCha8Rng::seed_from_u64(seed));
+        let (worlds, mut rng) = (survey.explored(), search_rng(seed));
         for world in &worlds {
             let gas = GAS / worlds.len() as u64;
             reads::with_policy(OnMiss::Drop, || Trial::run(world, (&terms, &mut left), &mut rng, gas, stop));

@@ -14,14 +14,14 @@ use crate::{
     input::{Generator, InstanceId, Setup, Transaction},
     oracle::OracleSet,
     search::{PackedSlots, Search},
-    tuning::SearchParameters,
+    tuning::{SearchParameters, overrides::search_rng},
     world::{INITIAL_BALANCE, World},
 };
 use alloy_primitives::{
     Address, B256, U256,
     map::{HashMap, HashSet},
 };
-use rand::{RngExt, SeedableRng};
+use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 use std::sync::Arc;
 
@@ -118,7 +118,7 @@ impl Context {
             tuning,
             oracles: session.oracles(),
             // Fuzzers of one session, and sessions of one campaign, draw different numbers.
-            rng: ChaCha8Rng::seed_from_u64(session.seed ^ seed_salt(index, harness)),
+            rng: search_rng(session.seed ^ seed_salt(index, harness)),
             generator,
             roots: Vec::new(),
             corpus: LocalCorpus::new(session.tuning.clone()),

@@ -16,6 +16,12 @@ const SERVER: &str = "https://binaries.soliditylang.org";
 /// The folder of the executables, beside the packages from npm.
 const FOLDER: &str = "native";
 
+/// Whether native compilers are looked for and downloaded. With `BELLWETHER_SOLC_SOURCE=npm` they are not, so that tests
+/// run the same compilers on every machine. An executable that the settings name is still used.
+pub(super) fn is_enabled() -> bool {
+    std::env::var_os("BELLWETHER_SOLC_SOURCE").is_none_or(|source| source != "npm")
+}
+
 /// Why nothing was downloaded.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub(super) enum DownloadError {

@@ -197,7 +197,7 @@ impl Shared {
     /// Downloads a native compiler, or else one from npm. With `has_native`, one is installed but does not start.
     fn fetch(&self, version: &Version, has_native: bool, npm: &Npm) -> Result<(), Vec<String>> {
         let mut attempts = Vec::new();
-        match (!has_native).then(|| self.download(version, npm)) {
+        match (native::is_enabled() && !has_native).then(|| self.download(version, npm)) {
             Some(Ok(())) => return Ok(()),
             Some(Err(error)) => attempts.push(format!("download of {version}: {error}")),
             None => {}
@@ -344,28 +344,10 @@ impl ProjectToolchain {
             requirements.iter().all(|requirement| requirement.matches(&plain))
         };
         let mut attempts = Vec::new();
-        match svm::installed_versions().unwrap_or_default().into_iter().filter(|v| matches(v)).max() {
-            Some(version) => match self.native(&svm::version_binary(&version.to_string())) {
-                Ok(solc) => return Ok(solc),
-                Err(error) => attempts.push(format!("svm's {version}: {error}")),
-            },
-            None => attempts.push("svm has no version installed that fits".to_owned()),
-        }
-        match self.on_path("solc").map(|path| self.native(&path)) {
-            Some(Ok(solc)) if matches(solc.version()) => return Ok(solc),
-            Some(Ok(solc)) => attempts.push(format!("solc on PATH is {}", solc.version())),
-            Some(Err(error)) => attempts.push(format!("solc on PATH: {error}")),
-            None => attempts.push("there is no solc on PATH".to_owned()),
-        }
-        for (owner, all) in
-            [("Hardhat's", hardhat_cache::compilers()), ("the downloaded", native::compilers(&self.folder))]
+        if native::is_enabled()
+            && let Some(solc) = self.installed_native(matches, &mut attempts)
         {
-            if let Some((version, path)) = all.into_iter().rfind(|(version, _)| matches(version)) {
-                match self.native(&path) {
-                    Ok(solc) => return Ok(solc),
-                    Err(error) => attempts.push(format!("{owner} {version}: {error}")),
-                }
-            }
+            return Ok(solc);
         }
         match self.packages().into_iter().filter(|v| matches(v)).max() {
             Some(version) => match self.package(&version) {
@@ -375,6 +357,34 @@ impl ProjectToolchain {
             None => attempts.push(format!("{} holds no version that fits", self.folder.display())),
         }
         Err(attempts)
+    }
+
+    /// An installed executable whose version `matches`. Adds the error of each attempt to `attempts`.
+    fn installed_native(&self, matches: impl Fn(&Version) -> bool, attempts: &mut Vec<String>) -> Option<Arc<Solc>> {
+        match svm::installed_versions().unwrap_or_default().into_iter().filter(|v| matches(v)).max() {
+            Some(version) => match self.native(&svm::version_binary(&version.to_string())) {
+                Ok(solc) => return Some(solc),
+                Err(error) => attempts.push(format!("svm's {version}: {error}")),
+            },
+            None => attempts.push("svm has no version installed that fits".to_owned()),
+        }
+        match self.on_path("solc").map(|path| self.native(&path)) {
+            Some(Ok(solc)) if matches(solc.version()) => return Some(solc),
+            Some(Ok(solc)) => attempts.push(format!("solc on PATH is {}", solc.version())),
+            Some(Err(error)) => attempts.push(format!("solc on PATH: {error}")),
+            None => attempts.push("there is no solc on PATH".to_owned()),
+        }
+        for (owner, all) in
+            [("Hardhat's", hardhat_cache::compilers()), ("the downloaded", native::compilers(&self.folder))]
+        {
+            if let Some((version, path)) = all.into_iter().rfind(|(version, _)| matches(version)) {
+                match self.native(&path) {
+                    Ok(solc) => return Some(solc),
+                    Err(error) => attempts.push(format!("{owner} {version}: {error}")),
+                }
+            }
+        }
+        None
     }
 
     fn at_path(&self, path: &Path) -> CompilerLookup {

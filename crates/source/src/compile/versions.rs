@@ -2,6 +2,7 @@
 //! and the list of releases. Installed compilers matter only in a Foundry project, as they do for forge.
 
 use super::{
+    native,
     pragma::Pragma,
     releases::{LAST_BUILT_IN, releases},
 };
@@ -10,8 +11,8 @@ use semver::Version;
 
 /// The releases that a project prefers, the best first. forge takes the newest one that svm has installed.
 pub(super) fn preferred(project: &Project) -> Vec<Version> {
-    let installed = (project.layout == Layout::Foundry).then(|| svm::installed_versions().unwrap_or_default());
-    let mut installed = installed.unwrap_or_default();
+    let follows_svm = project.layout == Layout::Foundry && native::is_enabled();
+    let mut installed = if follows_svm { svm::installed_versions().unwrap_or_default() } else { Vec::new() };
     installed.retain(|version| version.pre.is_empty());
     installed.sort_by(|one, other| other.cmp(one));
     [installed, project.compiler_hints()].concat()

@@ -1,0 +1,25 @@
+//! The environment variables by which tests vary the search, also in an executable that they start. They are not
+//! settings: CONTRIBUTING.md lists them, and no release promises them.
+
+use rand::SeedableRng;
+use rand_chacha::ChaCha8Rng;
+
+/// The random generator of a search. `BELLWETHER_SEED_STREAM` selects an independent stream of the same seed, which
+/// exposes a test that passes by luck.
+pub(crate) fn search_rng(seed: u64) -> ChaCha8Rng {
+    let mut rng = ChaCha8Rng::seed_from_u64(seed);
+    if let Some(stream) = number("BELLWETHER_SEED_STREAM") {
+        rng.set_stream(stream);
+    }
+    rng
+}
+
+/// A replacement for the default length of a coverage plateau, in transactions.
+pub(crate) fn quiet_after() -> Option<u64> {
+    number("BELLWETHER_QUIET_AFTER")
+}
+
+fn number(variable: &str) -> Option<u64> {
+    let text = std::env::var(variable).ok()?;
+    text.parse().inspect_err(|_| tracing::warn!("{variable}={text} is ignored; give a whole number")).ok()
+}
