@@ -1,23 +1,21 @@
 'use strict';
 
-// The node worker against real releases of solc, the oldest, the newest and the last of each minor version, which npm
-// installs once into BELLWETHER_TEST_CACHE. Run with `node --test tests/solc_worker.test.js`.
+// The node worker against real releases of solc, the oldest, the newest and the last of each minor version, as tests/tools
+// pins them. Run with `cargo test --test repository solc_worker`.
 
 const assert = require('node:assert/strict');
-const { execFileSync, spawn, spawnSync } = require('node:child_process');
+const { spawn, spawnSync } = require('node:child_process');
 const fs = require('node:fs');
 const os = require('node:os');
 const path = require('node:path');
 const { after, before, describe, test } = require('node:test');
 
 const WORKER = path.join(__dirname, '..', 'crates', 'source', 'src', 'compile', 'solc_worker.js');
-const CACHE = path.join(process.env.BELLWETHER_TEST_CACHE ?? path.join(os.tmpdir(), 'bellwether-test-cache'), 'solc');
-const NEWEST = '0.8';
+const PACKAGES = process.env.BELLWETHER_TEST_PACKAGES;
+const NEWEST = '0.8.37';
 const RELEASES = ['0.4.11', '0.4.26', '0.5.17', '0.6.12', '0.7.6', NEWEST];
 
 const COUNTER = 'contract Counter { uint count; function add(uint n) public returns (uint) { count += n; return count; } }';
-
-before(installReleases);
 
 for (const release of RELEASES) {
   describe(`solc ${release}`, () => {
@@ -152,19 +150,8 @@ test('a folder without a compiler ends it with the reason', (t) => {
   assert.equal(status, 1);
 });
 
-function installReleases() {
-  const missing = RELEASES.filter((release) => !fs.existsSync(path.join(packageFolder(release), 'soljson.js')));
-  if (missing.length === 0) return;
-  fs.mkdirSync(CACHE, { recursive: true });
-  const packages = missing.map((release) => `solc-${release}@npm:solc@${release}`);
-  execFileSync('npm', ['install', '--prefix', CACHE, '--ignore-scripts', '--no-audit', '--no-fund', ...packages], {
-    stdio: ['ignore', 'ignore', 'inherit'],
-    shell: process.platform === 'win32',
-  });
-}
-
 function packageFolder(release) {
-  return path.join(CACHE, 'node_modules', `solc-${release}`);
+  return path.join(PACKAGES, `solc-${release}`);
 }
 
 function inputOf(source) {

@@ -1,4 +1,4 @@
-# Runs the tests, except the slow ones, and installs the packages on Linux, macOS and Windows. `.ci/run` has the remaining checks.
+# Runs the default tests, and installs the packages on Linux, macOS and Windows. `.ci/run` has the remaining checks.
 name: Test
 
 on:
@@ -32,10 +32,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
-          node-version: 22
-      - name: Allow the user namespaces of the full-disk tests
-        if: runner.os == 'Linux'
-        run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
+          node-version: 20
       - name: Test the npm package and the action
         run: node --test npm/test/*.test.cjs .github/actions/fuzz/*.test.cjs
       - name: Build

@@ -36,6 +36,9 @@ mod speed;
 mod subject;
 #[path = "../support/mod.rs"]
 mod support;
+#[allow(dead_code, reason = "shared with the tests")]
+#[path = "../../tests/support/tools.rs"]
+mod tools;
 
 use bellwether::project::Level;
 use list::{PACKAGES, Package};

@@ -241,7 +241,6 @@ fn a_pinned_test_is_run_before_it_is_written() {
 }
 
 #[test]
-#[ignore = "slow"]
 fn under_forge_a_pinned_behaviour_passes_on_its_version_only() {
     let edits = [0, 2, 5, 7].map(|at| (MUTANTS[at].0, MUTANTS[at].1));
     let edits = [&edits[..], &[("+= msg.value", "+= msg.value + 1")]].concat();

@@ -102,7 +102,7 @@ fn a_finding_transfers_within_a_few_transactions() {
 fn records_contain_no_source_code() {
     let (_, sent) = FIRST_ON_STAGES.clone();
     for Record { text, .. } in &sent {
-        for of_the_source in ["require", "assert(", "stage !=", "beef1234", "message", "because", "result"] {
+        for of_the_source in ["require", "assert(", "stage !=", "key ^", "message", "because", "result"] {
             assert!(!text.contains(of_the_source), "{of_the_source} in {text}");
         }
         assert!(text.contains("\"file\": \"A.sol\"") && text.contains("\"contract\": \"Stages\""), "{text}");

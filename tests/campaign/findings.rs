@@ -1,9 +1,6 @@
 //! How findings are displayed, saved and read back.
 
-use crate::support::{
-    campaign::{fuzz_build, fuzz_contracts},
-    sandbox::Sandbox,
-};
+use crate::support::{campaign::first_finding, recordings, sandbox::Sandbox};
 use bellwether::{
     finding::{Discovery, Finding, Pattern, Saved, distinct, last_violations, patterns},
     oracle::{self, OracleSet},
@@ -19,7 +16,7 @@ fn config() -> Config {
 }
 
 fn findings(contract: &str) -> Vec<Arc<Finding>> {
-    fuzz_build(&Sandbox::single(contract).build(), &config(), 1, 50_000).findings
+    recordings::findings(&Sandbox::single(contract).build(), &config(), &[])
 }
 
 /// The findings of a single contract, as `line: message`.
@@ -156,7 +153,7 @@ fn a_finding_is_read_back_as_it_was_saved() {
     }";
     let mut sandbox = Sandbox::single(contract);
     let build = sandbox.build();
-    let found = fuzz_build(&build, &config(), 1, 50_000).findings;
+    let found = recordings::findings(&build, &config(), &[]);
     assert_eq!(found.len(), 1);
     let json = found[0].to_json("somewhere");
     let saved = Saved::read(&json).unwrap();
@@ -172,7 +169,9 @@ fn a_finding_is_read_back_as_it_was_saved() {
 
 #[test]
 fn a_report_adds_the_build_and_time_to_a_saved_finding() {
-    let finding = findings("contract A { function f(uint256 x) external pure { assert(x < 1000); } }").remove(0);
+    let build = Sandbox::single("contract A { function f(uint256 x) external pure { assert(x < 1000); } }").build();
+    // A replayed finding has no time.
+    let finding = first_finding(&build, &config(), "A", |_| true).unwrap();
     let saved = finding.to_json("somewhere");
     let reported =
         ReportedFinding { project: "somewhere".to_owned(), finding: finding.clone(), known: None, copies: Vec::new() }
@@ -347,7 +346,7 @@ fn places<'a>(findings: impl IntoIterator<Item = &'a Arc<Finding>>) -> Vec<(&'a 
 #[test]
 fn a_bug_in_a_base_is_reported_once_at_the_best_location() {
     let build = Sandbox::new(PAIRS).build();
-    let all = fuzz_build(&build, &Config::default(), 1, 10_000).findings;
+    let all = recordings::findings(&build, &Config::default(), &[]);
     assert_eq!(
         places(&all),
         [("Pairs", 7, 7), ("Pairs", 8, 8), ("Early", 13, 13), ("Early", 14, 14), ("Late", 18, 21)],
@@ -355,7 +354,7 @@ fn a_bug_in_a_base_is_reported_once_at_the_best_location() {
     );
 
     // Fuzzed alone, each child reports the best location that it has.
-    let of = |name: &str| fuzz_contracts(&build, &Config::default(), 1, 10_000, &[name]).findings;
+    let of = |name: &str| recordings::findings(&build, &Config::default(), &[name]);
     let (early, late) = (of("Early"), of("Late"));
     assert_eq!(places(&early), [("Early", 6, 9), ("Early", 13, 13), ("Early", 14, 14)]);
     assert_eq!(places(&late), [("Late", 7, 7), ("Late", 8, 8), ("Late", 18, 21)]);

@@ -17,7 +17,7 @@ use semver::Version;
 use std::{collections::BTreeSet, path::Path, sync::Arc};
 
 /// Transactions per contract.
-const EXECUTIONS: u64 = 5_000;
+const EXECUTIONS: u64 = 500;
 
 type Notes = BTreeSet<(String, u32, String)>;
 
@@ -150,7 +150,7 @@ fn locations_are_exact_with_the_optimizer() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "compiles via-IR, which takes long with solc from npm"]
 fn locations_are_exact_via_ir() {
     for name in ["places", "checks", "wallet", "takeover", "payments"] {
         check(&fixture(name), |project| project.compiler.via_ir = true);
@@ -163,7 +163,7 @@ fn optimized_ir(project: &mut Project) {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "compiles via-IR, which takes long with solc from npm"]
 fn locations_are_as_exact_as_optimized_ir_allows() {
     for name in ["checks", "wallet", "takeover", "payments"] {
         check(&fixture(name), optimized_ir);

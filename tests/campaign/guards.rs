@@ -37,7 +37,7 @@ fn a_running_campaign_fails_on_a_compiler_error() {
 #[test]
 #[should_panic(expected = "not everything was fuzzed")]
 fn an_oracle_test_fails_on_an_undeployable_contract() {
-    recordings::findings(file!(), &Sandbox::single(UNDEPLOYABLE).build(), &Config::default());
+    recordings::findings(&with_compiler_error().build(), &Config::default(), &[]);
 }
 
 #[test]
@@ -84,4 +84,15 @@ fn given_calls_fail_on_a_compiler_error() {
 #[should_panic(expected = "the last call did not run")]
 fn given_calls_fail_on_an_undeployable_contract() {
     given::findings(&Sandbox::single(UNDEPLOYABLE).build(), "A", "f()");
+}
+
+/// No search finds these keys. The recording has one in this contract's corpus, and one in an attack on another contract.
+#[test]
+fn a_contract_without_findings_gets_its_stored_corpus_and_the_attack_on_its_twin() {
+    let source = "contract Lock { function open(uint256 key) external pure {
+        assert(sha256(abi.encode(key)) != 0xfcff39bf31f3800eb33397cea71160676565f4fbe3a7714675291159732ffbcc);
+        assert(sha256(abi.encode(key)) != 0x032e54012c7126a6d5c9c47e59b5d508923b6a3b50d64b25c193897aee2edc5b); } }";
+    let found = recordings::findings(&Sandbox::single(source).build(), &Config::default(), &[]);
+    let messages = Vec::from_iter(found.iter().map(|finding| &finding.message));
+    assert_eq!(messages, ["assertion can fail: open(48151623)", "assertion can fail: open(31415926)"]);
 }

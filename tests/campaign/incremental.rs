@@ -88,7 +88,7 @@ impl Editor {
     }
 
     fn findings(&self, build: &Arc<Build>) -> Vec<Arc<Finding>> {
-        fuzz_build(build, &self.sandbox.project().config, 1, 200).findings
+        fuzz_build(build, &self.sandbox.project().config, 1, 2_000).findings
     }
 
     fn failing_lines(&self, build: &Arc<Build>) -> Vec<u32> {

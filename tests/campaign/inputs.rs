@@ -1,13 +1,15 @@
 //! Assertions behind inputs that random mutation does not find.
 
-use crate::support::{campaign::fuzz_contracts, sandbox::Sandbox};
+use crate::support::{
+    campaign::{first_finding, fuzz_contracts},
+    sandbox::Sandbox,
+};
 use bellwether::project::Config;
 
 /// The calls with which the assertion of contract `A` fails.
 fn found(body: &str) -> String {
     let build = Sandbox::new(&format!("//- src/A.sol\npragma solidity ^0.8.0; contract A {{ {body} }}")).build();
-    let ended = fuzz_contracts(&build, &Config::default(), 1, 4_000, &["A"]);
-    let finding = ended.findings.iter().find(|it| it.violation.oracle == "assertion");
+    let finding = first_finding(&build, &Config::default(), "A", |finding| finding.violation.oracle == "assertion");
     finding.expect("the assertion fails").message.replace("assertion can fail: ", "")
 }
 
@@ -169,7 +171,7 @@ fn the_attacker_calls_the_initializer_first() {
 fn shrinking_keeps_the_attackers_code_at_its_own_account() {
     let source = "//- src/A.sol\npragma solidity ^0.8.0; contract A { address public owner = msg.sender;
         function give(address to) external { if (tx.origin != msg.sender) owner = to; } }";
-    let ended = fuzz_contracts(&Sandbox::new(source).build(), &Config::default(), 1, 4_000, &["A"]);
-    let reaction = ended.findings[0].sequence.transactions[0].reaction.as_ref().unwrap();
-    assert!(bellwether::world::is_actor(reaction.account), "{}", ended.findings[0].message);
+    let finding = first_finding(&Sandbox::new(source).build(), &Config::default(), "A", |_| true).unwrap();
+    let reaction = finding.sequence.transactions[0].reaction.as_ref().unwrap();
+    assert!(bellwether::world::is_actor(reaction.account), "{}", finding.message);
 }

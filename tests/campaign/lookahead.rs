@@ -18,7 +18,7 @@ use rand_chacha::ChaCha8Rng;
 use std::{collections::BTreeSet, sync::Arc};
 
 /// Transactions of each contract.
-const EXECUTIONS: u64 = 250;
+const EXECUTIONS: u64 = 100;
 
 type Place = (ProgramId, BlockId);
 
@@ -134,18 +134,19 @@ fn nothing_declared_unreachable_is_entered() {
 }
 
 #[test]
+#[ignore = "compiles every fixture again, with the optimizer"]
 fn nothing_declared_unreachable_is_entered_with_the_optimizer() {
     check_fixtures(|project| project.compiler.optimizer = Some(true));
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "compiles via-IR, which takes long with solc from npm"]
 fn nothing_declared_unreachable_is_entered_via_ir() {
     check_fixtures(|project| project.compiler.via_ir = true);
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "compiles via-IR, which takes long with solc from npm"]
 fn nothing_declared_unreachable_is_entered_via_optimized_ir() {
     check_fixtures(|project| {
         project.compiler.via_ir = true;

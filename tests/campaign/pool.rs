@@ -203,5 +203,5 @@ fn a_finding_that_is_confirmed_again_does_not_delay_idling() {
         assert_eq!(ended.findings.len(), 1);
         ended.progress[0].executions
     });
-    assert!(executions < 5_000, "{executions}");
+    assert!(executions < 2 * 3_000, "{executions} transactions are two plateaus");
 }

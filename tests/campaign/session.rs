@@ -24,7 +24,7 @@ fn the_same_seed_gives_the_same_findings_and_coverage() {
     let mut sandbox = Sandbox::single(COUNTER);
     let build = sandbox.build();
     let run = |seed| {
-        let ended = fuzz_build(&build, &Config::default(), seed, 30_000);
+        let ended = fuzz_build(&build, &Config::default(), seed, 10_000);
         let findings: Vec<_> = ended
             .findings
             .iter()

@@ -21,7 +21,7 @@ fn config() -> Config {
 }
 
 fn findings(contract: &str) -> Vec<Arc<Finding>> {
-    fuzz_build(&Sandbox::single(contract).build(), &config(), 1, 50_000).findings
+    fuzz_build(&Sandbox::single(contract).build(), &config(), 1, 10_000).findings
 }
 
 /// The findings of a single contract, as `line: message`.

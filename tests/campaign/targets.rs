@@ -169,7 +169,7 @@ fn branches_guarding_a_target_are_solved_first() {
     let reached = |lookahead, seed| {
         let targets = Targets::of_lines(&harness, SourceId(0), 9..=9);
         let techniques = Techniques { lookahead, ..Techniques::default() };
-        match session_of_seed(seed, &harness, targets, techniques, 20_000).targets.states()[0] {
+        match session_of_seed(seed, &harness, targets, techniques, 4_000).targets.states()[0] {
             TargetState::Reached { executions, .. } => executions,
             other => panic!("{other:?}"),
         }

@@ -9,6 +9,7 @@ use bellwether::{
     project::Config,
 };
 use expect_test::{Expect, expect};
+use regex::Regex;
 
 /// Enough transactions for unreachability proofs: twice the tuning's `late_proofs`.
 const TRANSACTIONS: u64 = 40_000;
@@ -37,6 +38,9 @@ fn check(mut sandbox: Sandbox, file: &str, expected: &Expect) {
         }
     }
     campaign.stop();
+    // The seed chooses among equally close calls, and with that the sides of a comparison of hashes.
+    let told = Regex::new(r"(closest call is `\w+)\([^`]+\)`").unwrap().replace_all(&told, "$1(…)`");
+    let told = Regex::new(r"(`keccak256[^`]*` was )\S+( and `[^`]*` was )[^.]+").unwrap().replace_all(&told, "$1…$2…");
     expected.assert_eq(&told);
 }
 
@@ -73,11 +77,11 @@ fn a_blocking_condition_is_shown_with_the_closest_call() {
         "A.sol",
         &expect![[r#"
             11: total = 0;
-                Not reached yet, in 40,000 transactions. `total > 200` in line 10 was never true. The closest call is `deposit(69)`, where `total` was 149.
+                Not reached yet, in 40,000 transactions. `total > 200` in line 10 was never true. The closest call is `deposit(…)`, where `total` was 149.
             14: total = 7;
-                Not reached yet, in 40,000 transactions. `total < 1000` in line 13 was never false. The closest call is `deposit(69)`, where `total` was 149.
+                Not reached yet, in 40,000 transactions. `total < 1000` in line 13 was never false. The closest call is `deposit(…)`, where `total` was 149.
             18: total = 1;
-                Not reached yet, in 40,000 transactions. `keccak256(abi.encode(preimage)) == bytes32(uint256(n))` in line 17 was never true. The closest call is `key(0x29c1…5c6f, 0)`, where `keccak256(abi.encode(preimage))` was 0xf296…7112 and `bytes32(uint256(n))` was 0.
+                Not reached yet, in 40,000 transactions. `keccak256(abi.encode(preimage)) == bytes32(uint256(n))` in line 17 was never true. The closest call is `key(…)`, where `keccak256(abi.encode(preimage))` was … and `bytes32(uint256(n))` was ….
             23: total = 3;
                 Not reached yet, in 40,000 transactions. `i < total && total > 5` in line 22 was never true.
         "#]],
@@ -130,7 +134,7 @@ contract A is Base {
         "A.sol",
         &expect![[r#"
             7: stored = scale(amount);
-                Not reached yet, in 40,000 transactions. `block.timestamp < 2 ** 200` in line 5 of Base.sol was never false. The closest call is `settle(7)`, where `block.timestamp` was 1700000000 and `2 ** 200` was 0x1000…0000. Every call of `settle` reverted, the first one after line 5 of Base.sol with revert Early.
+                Not reached yet, in 40,000 transactions. `block.timestamp < 2 ** 200` in line 5 of Base.sol was never false. The closest call is `settle(…)`, where `block.timestamp` was 1700000000 and `2 ** 200` was 0x1000…0000. Every call of `settle` reverted, the first one after line 5 of Base.sol with revert Early.
             11: stored += amount;
                 Not reached yet, in 40,000 transactions. `Feed(address(this)).price()` in line 10 failed each time. Every call of `read` reverted, the first one at line 10 with revert "none".
             15: stored = price;

@@ -320,7 +320,6 @@ fn edits_are_located_with_solc_0_4_and_0_7() {
 }
 
 #[test]
-#[ignore = "slow"]
 fn edits_are_located_with_solc_0_5_and_0_6() {
     check_releases(["0.5.17", "0.6.12"]);
 }

@@ -1,10 +1,7 @@
 //! Upgrade safety of storage layouts, compared with `@openzeppelin/upgrades-core`, and computed layouts, compared with
 //! solc's.
 
-use crate::support::{
-    forge::{cache, lock},
-    sandbox::Sandbox,
-};
+use crate::support::{npm, sandbox::Sandbox};
 use bellwether::code::{ChangeKind, Layout};
 use serde_json::{Value, json};
 use std::{
@@ -321,31 +318,13 @@ fn told(before: &Layout, after: &Layout) -> Vec<String> {
     changes.collect()
 }
 
-/// The folder of the upgrades-core package, fetched on first use.
-fn judge() -> PathBuf {
-    let folder = cache().join("upgrades-core-1.46.0");
-    let _lock = lock("upgrades-core");
-    if !folder.is_dir() {
-        let staging = tempfile::tempdir_in(cache()).unwrap();
-        std::fs::write(staging.path().join("package.json"), "{\"private\":true}").unwrap();
-        let output = Command::new("npm")
-            .args(["install", "--ignore-scripts", "--no-audit", "--no-fund", "--no-save", "--loglevel=error", JUDGE])
-            .arg(format!("solc@{SOLC}"))
-            .current_dir(staging.path())
-            .output()
-            .expect("npm is needed to fetch the judge");
-        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-        std::fs::rename(staging.keep(), &folder).unwrap();
-    }
-    folder
-}
-
 /// The complaints of upgrades-core about each pair.
 fn judged(pairs: &[(String, String)]) -> Vec<Vec<String>> {
     let script = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("tests/layouts/judge.js");
+    let packages = npm::packages(&[JUDGE, &format!("solc@{SOLC}")], &std::env::var_os("PATH").unwrap());
     let mut node = Command::new("node")
         .arg(script)
-        .arg(judge())
+        .arg(packages.parent().unwrap())
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .spawn()
@@ -358,6 +337,7 @@ fn judged(pairs: &[(String, String)]) -> Vec<Vec<String>> {
 }
 
 #[test]
+#[ignore = "needs OpenZeppelin's upgrades-core"]
 fn verdicts_are_those_of_upgrades_core() {
     let pairs: Vec<(String, String)> =
         PAIRS.iter().map(|(_, before, after, _)| (source(before), source(after))).collect();

@@ -189,13 +189,13 @@ fn edits_stay_local_with_the_optimizer() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "compiles via-IR, which takes long with solc from npm"]
 fn edits_stay_local_via_ir() {
     check(PIPELINES[2], 30, 120);
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "compiles via-IR, which takes long with solc from npm"]
 fn edits_stay_local_via_optimized_ir() {
     check(PIPELINES[3], 120, 500);
 }

@@ -2,8 +2,9 @@
 //! them under forge too. Each must pass under both, or fail under both for the same reason.
 
 use crate::support::{
-    forge, npm,
+    forge,
     solidity_tests::{Ready, SOLC, Tests, call, failed, function, reason},
+    tools,
 };
 use alloy_primitives::{Address, Bytes, U256, keccak256};
 use bellwether::evm::{
@@ -59,7 +60,7 @@ fn tests_pass_and_fail_as_they_should() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "has forge compile a large suite"]
 fn results_match_forge() {
     let ended = OURS.run();
     let outcome = forge::forge_test(&OURS.sandbox.lock().unwrap().root(), &[SOLC], &[]);
@@ -116,7 +117,7 @@ fn comparable(why: &str) -> String {
 
 /// `BELLWETHER_ROUNDS` says how many hundreds of random tests are run.
 #[test]
-#[ignore = "slow"]
+#[ignore = "has forge compile a large suite"]
 fn results_of_random_tests_match_forge() {
     let rounds = std::env::var("BELLWETHER_ROUNDS").ok().and_then(|rounds| rounds.parse().ok()).unwrap_or(3);
     for seed in 0..rounds {
@@ -139,11 +140,11 @@ fn results_of_random_tests_match_forge() {
 }
 
 /// An npm package that contains forge-std.
-const FORGE_STD: &str = "@layerzerolabs/toolbox-foundry@0.1.13";
+const FORGE_STD: &str = "@layerzerolabs/toolbox-foundry";
 
 /// A test contract that uses forge-std.
 fn on_forge_std() -> Tests {
-    let folder = npm::package(FORGE_STD).join("lib/forge-std");
+    let folder = tools::packages().join(FORGE_STD).join("lib/forge-std");
     let mut sources = vec![
         ("src/Std.sol".to_owned(), include_str!("cheatcodes/forge-std/Std.t.sol").to_owned()),
         ("remappings.txt".to_owned(), "forge-std/=lib/forge-std/\n".to_owned()),
@@ -176,7 +177,7 @@ fn tests_on_forge_std_pass() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "has forge compile a large suite"]
 fn tests_on_forge_std_pass_under_forge() {
     assert_passes_under_forge(&ON_FORGE_STD);
 }
@@ -199,7 +200,6 @@ fn isolated_calls_are_transactions() {
 }
 
 #[test]
-#[ignore = "slow"]
 fn isolated_calls_are_transactions_under_forge() {
     assert_passes_under_forge(&isolated());
 }

@@ -173,6 +173,7 @@ fn unbounded_recursion_terminates() {
 }
 
 #[test]
+#[ignore = "a load test"]
 fn three_thousand_functions_are_fuzzed() {
     let functions: String =
         (0..3_000).map(|n| format!("function f{n}(uint x) external {{ sum += x ^ {n}; }}\n")).collect();

@@ -393,9 +393,9 @@ configurations! {
     legacy_0_7_6 => ("0.7.6", false, [false, true]),
     legacy_0_8_0 => ("0.8.0", false, [false, true]),
     legacy_0_8_37 => ("0.8.37", false, [false, true]),
-    #[ignore = "slow"]
+    #[ignore = "compiles via-IR, which takes long with solc from npm"]
     ir_0_8_13 => ("0.8.13", true, [true]),
-    #[ignore = "slow"]
+    #[ignore = "compiles via-IR, which takes long with solc from npm"]
     ir_0_8_37 => ("0.8.37", true, [false, true]),
 }
 

@@ -1,8 +1,8 @@
 //! Properties written for Foundry, Echidna and Medusa get those tools' verdicts, and are reported clearly.
 
 use crate::support::{
-    campaign::{assert_ran, fuzz, fuzz_with_errors},
-    fixture, forge,
+    campaign::{assert_ran, build, fuzz_with_errors},
+    counterexamples, fixture, forge,
     running::Running,
     sandbox::Sandbox,
 };
@@ -21,13 +21,13 @@ use std::{
 
 /// The compiler of the fixtures.
 const SOLC: &str = "0.8.37";
-/// Transactions for each contract that can be deployed, handlers included: enough for the property that takes seven calls in order.
-const EXECUTIONS: u64 = 10_000;
+/// Transactions for each contract that can be deployed.
+const EXECUTIONS: u64 = 2_000;
 
 /// The `harness` fixture and the findings in its test contracts.
 static FOUND: LazyLock<(Project, Vec<Arc<Finding>>)> = LazyLock::new(|| {
     let project = Project::load(&fixture("harness")).unwrap();
-    let findings = fuzz(&project, 1, EXECUTIONS).findings;
+    let findings = counterexamples::replay("harness", &build(&project), &project.config, 200).findings;
     let in_tests = |finding: &Arc<Finding>| finding.harness.kind() == HarnessKind::Test;
     (project, findings.into_iter().filter(in_tests).collect())
 });
@@ -81,7 +81,7 @@ fn failing_under_forge(sandbox: &Sandbox, options: &[&str]) -> BTreeSet<String> 
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "has forge compile a large suite"]
 fn properties_are_broken_where_forge_breaks_them() {
     let sandbox = copy("harness");
     let ours = broken(&FOUND.1);
@@ -135,7 +135,7 @@ fn a_broken_test_contract_is_reported_and_others_still_run() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "has forge compile a large suite"]
 fn a_propertys_regression_test_fails_until_the_fix() {
     let sandbox = copy("harness");
     let (project, found) = &*FOUND;

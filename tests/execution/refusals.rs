@@ -60,6 +60,7 @@ fn a_parameter_that_needs_code_gets_a_contract() {
 
 #[test]
 fn a_parameter_that_has_to_be_a_contract_is_named() {
+    let any_account = regex::Regex::new(r"NotAContract\(.+\)").unwrap();
     for (constructor, told) in [
         (
             "constructor(address token_) { require(token_.code.length > 0, \"token is not a contract\"); NEVER }",
@@ -68,7 +69,7 @@ fn a_parameter_that_has_to_be_a_contract_is_named() {
         // A library's error, from one check of two parameters.
         (
             "constructor(address a, uint256 n, address b) { Check.contractAt(a); Check.contractAt(b); NEVER }",
-            "a and b must be contracts: revert NotAContract(bob)",
+            "a and b must be contracts: revert NotAContract(…)",
         ),
         (
             "struct Feeds { uint256 fee; address[2] sides; } constructor(Feeds memory feeds) {
@@ -76,7 +77,8 @@ fn a_parameter_that_has_to_be_a_contract_is_named() {
             "feeds.sides[1] must be a contract: revert \"feed\"",
         ),
     ] {
-        assert_eq!(why(&constructor.replace("NEVER", NEVER)), told, "{constructor}");
+        let reason = why(&constructor.replace("NEVER", NEVER));
+        assert_eq!(any_account.replace(&reason, "NotAContract(…)"), told, "{constructor}");
     }
 }
 

@@ -3,12 +3,13 @@
 use crate::support::{
     campaign::{Ended, fuzz_build, fuzz_contracts},
     forge::{forge_fmt, forge_test},
-    running::Running,
+    recordings,
+    running::{Running, until_quiet},
     sandbox::Sandbox,
 };
 use bellwether::{
     finding::{Finding, TestChange, regression_path, regression_test},
-    fuzz::Event,
+    fuzz::{Event, Options},
     harness::Harness,
     input::{CallId, Setup},
 };
@@ -16,7 +17,7 @@ use expect_test::{Expect, expect};
 use std::{collections::BTreeSet, fmt::Write, fs, sync::Arc};
 
 /// Transactions for each contract.
-const EXECUTIONS: u64 = 10_000;
+const EXECUTIONS: u64 = 5_000;
 /// The compiler, also for the real forge.
 const SOLC: &str = "0.8.37";
 
@@ -134,6 +135,10 @@ fn fuzz(sandbox: &mut Sandbox) -> Ended {
     fuzz_build(&sandbox.build(), &sandbox.project().config, 1, EXECUTIONS)
 }
 
+fn recorded(sandbox: &mut Sandbox) -> Vec<Arc<Finding>> {
+    recordings::findings(&sandbox.build(), &sandbox.project().config, &[])
+}
+
 /// A contract in the world that `VaultTest` sets up.
 fn made(sandbox: &mut Sandbox, file: &str, contract: &str) -> Harness {
     let build = sandbox.build();
@@ -163,8 +168,10 @@ fn check(findings: &[Arc<Finding>], expected: Expect) {
 #[test]
 fn contracts_are_fuzzed_in_the_state_of_set_up() {
     let ended = fuzz(&mut sandbox());
+    let found = recorded(&mut sandbox());
+    assert!(ended.findings.iter().map(|finding| &finding.id).eq(found.iter().map(|finding| &finding.id)));
     check(
-        &ended.findings,
+        &found,
         expect![[r#"
             Vault in VaultTest, line 42: assertion: assertion can fail: VaultTest.setUp(), token.mint(owner, 777), deposit(777)
               These calls make the assertion fail.
@@ -278,7 +285,7 @@ fn a_contract_that_only_set_up_can_deploy_is_fuzzed() {
 #[test]
 fn the_regression_test_inherits_the_test_contract() {
     let mut sandbox = sandbox();
-    let found = fuzz(&mut sandbox).findings;
+    let found = recorded(&mut sandbox);
     let finding = found.iter().find(|finding| finding.harness.suite().is_some()).unwrap();
     let path = regression_path(finding, &sandbox.project());
     assert_eq!(path.strip_prefix(sandbox.root()).unwrap().to_str(), Some("test/VaultInVaultTest.bellwether.t.sol"));
@@ -323,7 +330,7 @@ fn the_regression_test_inherits_the_test_contract() {
 #[test]
 fn regression_tests_fail_under_forge_until_the_fix() {
     let mut sandbox = sandbox();
-    let found = fuzz(&mut sandbox).findings;
+    let found = recorded(&mut sandbox);
     let project = sandbox.project();
     let mut names = Vec::new();
     for finding in found.iter().filter(|finding| finding.harness.suite().is_some()) {
@@ -353,10 +360,18 @@ fn regression_tests_fail_under_forge_until_the_fix() {
     assert_eq!(green.passed, names, "{}", green.output);
 }
 
+/// A campaign that has reached a short plateau on its first build.
+fn fuzzed_briefly(sandbox: &mut Sandbox) -> Running {
+    let running = Running::start_with(Options { quiet_after: 2_000, ..until_quiet(1) });
+    running.rebase(sandbox, 1);
+    running.wait_until_idle(1);
+    running
+}
+
 #[test]
 fn a_finding_follows_edits_of_its_contract_and_test() {
     let mut sandbox = sandbox();
-    let running = Running::until_idle(1, &mut sandbox);
+    let running = fuzzed_briefly(&mut sandbox);
     // With enough fuzzing, the assertion also fails in the inferred world.
     let is_theft_there =
         |finding: &&Arc<Finding>| finding.harness.suite().is_some() && finding.violation.oracle == "ether-theft";
@@ -399,7 +414,7 @@ fn a_finding_follows_edits_of_its_contract_and_test() {
 #[test]
 fn a_world_stays_until_its_test_is_recompiled() {
     let mut sandbox = sandbox();
-    let running = Running::until_idle(1, &mut sandbox);
+    let running = fuzzed_briefly(&mut sandbox);
     let is_there = |finding: &&Arc<Finding>| finding.harness.suite().is_some();
     let thefts = || {
         let findings = running.campaign.findings();

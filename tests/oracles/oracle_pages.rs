@@ -1,7 +1,7 @@
 //! Each oracle has a page that the index lists. Its vulnerable example is reported at the marked line, and its fixed
 //! example is clean. `BELLWETHER_UPDATE=1` regenerates the index.
 
-use crate::support::{campaign::fuzz_build, sandbox::Sandbox};
+use crate::support::{recordings, sandbox::Sandbox};
 use bellwether::{
     compile::Severity,
     finding::Finding,
@@ -74,13 +74,10 @@ fn found(oracle: &OracleMeta, example: &str) -> Vec<String> {
     assert_eq!(errors.map(|error| &error.message).collect::<Vec<_>>(), [""; 0], "{}", oracle.id);
     let switched_on = (oracle.level == Level::Off).then(|| (oracle.id.to_owned(), Level::Warning));
     let config = Config { oracles: BTreeMap::from_iter(switched_on), ..Config::default() };
-    let ended = fuzz_build(&build, &config, 1, 20_000);
+    let findings = recordings::findings(&build, &config, &[]);
     let is_about = |finding: &&Arc<Finding>| finding.violation.oracle == oracle.id || finding.level <= Level::Warning;
-    let told = ended
-        .findings
-        .iter()
-        .filter(is_about)
-        .map(|finding| format!("{}: {}", finding.lines.line, finding.violation.oracle));
+    let told =
+        findings.iter().filter(is_about).map(|finding| format!("{}: {}", finding.lines.line, finding.violation.oracle));
     told.collect()
 }
 

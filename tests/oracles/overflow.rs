@@ -370,7 +370,7 @@ fn operations_are_identified_with_and_without_the_optimizer() {
 
 /// With via-IR, a conversion is indistinguishable from any other mask.
 #[test]
-#[ignore = "slow"]
+#[ignore = "compiles via-IR, which takes long with solc from npm"]
 fn operations_are_identified_via_ir() {
     for optimizer in [false, true] {
         expect![

@@ -402,7 +402,7 @@ fn the_optimizer_moves_no_failure_in_random_contracts() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "compiles via-IR, which takes long with solc from npm"]
 fn failures_in_random_contracts_are_as_exact_as_via_ir_allows() {
     expect!["342 exact, 0 at a function, 0 elsewhere"].assert_eq(&agreement(IR));
     expect!["301 exact, 41 at a function, 0 elsewhere"].assert_eq(&agreement(OPTIMIZED_IR));
@@ -445,7 +445,7 @@ fn moved_in_fixtures(optimizer: bool, via_ir: bool) -> String {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "compiles every fixture again, with the optimizer"]
 fn the_optimizer_keeps_the_locations_in_all_fixtures() {
     // The optimizer removes `balance - amount >= 0`, so only the subtraction on the next line runs.
     expect![[r#"

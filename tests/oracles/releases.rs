@@ -1,16 +1,13 @@
 //! A bug and a near miss for each oracle, under three solc releases. The sources differ only in syntax, but each
 //! release, the optimizer and via-IR generate different code for checks, fallbacks and calls.
 
-use crate::support::{campaign::fuzz_build, sandbox::Sandbox};
+use crate::support::{recordings, sandbox::Sandbox};
 use bellwether::{
     compile::Severity,
     project::{Config, Level},
 };
 use expect_test::{Expect, expect};
 use std::{collections::BTreeSet, fmt::Write};
-
-/// Transactions per contract. The deepest of these bugs takes four calls.
-const EXECUTIONS: u64 = 4_000;
 
 /// A bug and its near miss.
 struct Pair {
@@ -367,10 +364,10 @@ fn column(release: &str, settings: &str) -> Vec<Result<(), String>> {
     assert!(errors.is_empty(), "{release}: {errors:#?}");
     // Several bugs also lack access control, which has no row of its own.
     let (config, _) = Config::from_json(&serde_json::json!({ "oracles": { "access-control": "off" } }));
-    let ended = fuzz_build(&build, &config, 1, EXECUTIONS);
+    let findings = recordings::findings(&build, &config, &[]);
     let told = |pair: &Pair, is_defect: bool| -> BTreeSet<(&'static str, u32)> {
         let file = path(pair, is_defect);
-        let of_file = ended.findings.iter().filter(|finding| finding.file == file);
+        let of_file = findings.iter().filter(|finding| finding.file == file);
         let counts = of_file.filter(|finding| {
             finding.level <= Level::Warning || finding.violation.oracle == pair.oracle && pair.oracle == "frozen-ether"
         });
@@ -446,7 +443,7 @@ fn oracles_separate_bugs_from_near_misses_in_each_release() {
 
 /// Via-IR dispatches function pointers by id, so arbitrary jumps are impossible.
 #[test]
-#[ignore = "slow"]
+#[ignore = "compiles via-IR, which takes long with solc from npm"]
 fn oracles_separate_bugs_from_near_misses_via_ir() {
     check(
         &[

@@ -1,6 +1,6 @@
 //! Theft of tokens, and intended payouts.
 
-use crate::support::{campaign::fuzz_contracts, sandbox::Sandbox, token::TOKEN, told};
+use crate::support::{recordings, sandbox::Sandbox, token::TOKEN, told};
 use bellwether::project::Config;
 use expect_test::{Expect, expect};
 
@@ -174,6 +174,6 @@ fn tokens_that_the_attacker_mints_are_no_gain() {
                 coin.transferFrom(address(reserve), address(this), all); pay(all); }
             function pay(uint256 amount) internal { Coin(coin).transferFrom(address(this), msg.sender, amount); } }",
     );
-    let findings = fuzz_contracts(&sandbox.build(), &Config::default(), 1, 20_000, &["Vault"]).findings;
+    let findings = recordings::findings(&sandbox.build(), &Config::default(), &["Vault"]);
     assert!(findings.iter().all(|it| it.violation.oracle != "ether-theft"), "{}", told::text(&findings));
 }

@@ -1,7 +1,7 @@
 //! Severity and its explanation: a check that only rejects bad arguments is information, and a failure that earlier
 //! calls caused is a bug.
 
-use crate::support::{campaign::fuzz_build, sandbox::Sandbox, told};
+use crate::support::{recordings, sandbox::Sandbox, told};
 use bellwether::{finding::patterns, project::Config};
 use expect_test::{Expect, expect};
 
@@ -160,7 +160,7 @@ fn equal_expressions_in_other_functions_are_grouped_only_as_information() {
             function low(uint256 x) external view { require(x < 9); assert(x != 7); }
             function high(uint256 x) external view { require(x > 5); assert(x != 7); } }",
     );
-    let found = fuzz_build(&sandbox.build(), &Config::default(), 1, 20_000).findings;
+    let found = recordings::findings(&sandbox.build(), &Config::default(), &[]);
     let told = patterns(&found).into_iter().map(|pattern| {
         let lines: Vec<String> = pattern.copies.iter().map(|copy| copy.lines.line.to_string()).collect();
         format!("{} {}: {}\n", pattern.finding.level.name(), pattern.finding.lines.line, lines.join(" "))

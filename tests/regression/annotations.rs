@@ -141,7 +141,7 @@ fn each_kind_of_annotation_is_red_with_the_bug_and_green_with_the_fix() {
     };
     let place = Workplace::with(|root| fill(root, false));
     let found = (0..CASES.len())
-        .map(|at| place.first_found(&format!("A{at}"), 1, |it| it.violation.oracle == "annotation").unwrap());
+        .map(|at| place.first_found(&format!("A{at}"), |it| it.violation.oracle == "annotation").unwrap());
     place.check(&Vec::from_iter(found), &[SOLC], &[], |root| fill(root, true));
     for at in 0..CASES.len() {
         let text = std::fs::read_to_string(place.project.root.join(format!("test/A{at}.bellwether.t.sol"))).unwrap();

@@ -1,25 +1,31 @@
 //! The tests of storage collisions that no getter shows after a call.
 
 use crate::{
-    support::campaign::fuzz_contracts,
-    workplace::{FOUNDRY, SOLC, Workplace, write},
+    batch::Batch,
+    support::recordings,
+    workplace::{FOUNDRY, Workplace},
 };
-use bellwether::finding::Finding;
 use expect_test::expect;
 use std::collections::BTreeSet;
 
 /// Checks that the test of a source's first finding is red, and green after each of these replacements. Returns its function.
 fn check(oracle: &str, source: &str, fixes: &[(&str, &str)]) -> String {
-    let (source, mut text) = (format!("pragma solidity ^0.8.20;\n{source}"), String::new());
-    for (bug, fix) in fixes {
-        let place = Workplace::of_files([FOUNDRY, ("src/A.sol", &source)]);
-        let found = fuzz_contracts(&place.build, &place.project.config, 1, 2_000, &[]).findings;
-        let found = Vec::from_iter(found.iter().map(|it| Finding::clone(it)));
-        assert_eq!(BTreeSet::from_iter(found.iter().map(|it| it.violation.oracle)), [oracle].into());
-        place.check(&found[..1], &[SOLC], &[], |root| write(&root.join("src/A.sol"), &source.replace(bug, fix)));
-        let file = place.project.root.join(format!("test/{}.bellwether.t.sol", found[0].contract));
-        text = std::fs::read_to_string(file).unwrap();
+    let mut function = String::new();
+    // These tests may load an artifact by its name, which is ambiguous in a batch of several.
+    for fix in fixes {
+        function = Batch::check(|batch| add_case(batch, oracle, source, *fix));
     }
+    function
+}
+
+fn add_case(batch: &mut Batch, oracle: &str, source: &str, (bug, fix): (&str, &str)) -> String {
+    let source = format!("pragma solidity ^0.8.20;\n{source}");
+    let place = Workplace::of_files([FOUNDRY, ("src/A.sol", &source)]);
+    let found = recordings::findings(&place.build, &place.project.config, &[]);
+    assert_eq!(BTreeSet::from_iter(found.iter().map(|finding| finding.violation.oracle)), [oracle].into());
+    batch.add(&place, &found[0], source.replace(bug, fix));
+    let file = place.project.root.join(format!("test/{}.bellwether.t.sol", found[0].contract));
+    let text = std::fs::read_to_string(file).unwrap();
     text[text.find("function test").unwrap()..].split("\n    }").next().unwrap().to_owned()
 }
 
@@ -77,7 +83,7 @@ fn a_collision_that_only_the_layouts_show_is_fixed_in_either_contract() {
 
 #[test]
 fn a_collision_in_transient_storage() {
-    for (variable, body) in [
+    let cases = [
         // The call also sets the variable, which leaves bits for the marker.
         ("address", "held = msg.sender; assembly { tstore(LOCK, 1) tstore(LOCK, 0) }"),
         ("uint256", "assembly { if tload(LOCK) { revert(0, 0) } tstore(LOCK, 1) tstore(LOCK, 0) }"),
@@ -89,11 +95,14 @@ fn a_collision_in_transient_storage() {
             "uint256",
             "assembly { if tload(LOCK) { revert(0, 0) } tstore(LOCK, 1) } held = 9; held = 0; assembly { tstore(LOCK, 0) }",
         ),
-    ] {
-        let source = format!(
+    ];
+    Batch::check(|batch| {
+        for (variable, body) in cases {
+            let source = format!(
             "contract A {{ uint256 private constant LOCK = 0; uint256 public total; {variable} private transient held;
                 function enter() external {{ {body} }} }}"
         );
-        check("slot-collision", &source, &[("LOCK = 0", "LOCK = 7")]);
-    }
+            add_case(batch, "slot-collision", &source, ("LOCK = 0", "LOCK = 7"));
+        }
+    });
 }

@@ -1,7 +1,7 @@
 //! The tests of bugs that neither a getter nor the end of a call shows.
 
 use crate::{
-    support::campaign::fuzz_contracts,
+    support::recordings,
     workplace::{FOUNDRY, SOLC, Workplace, write},
 };
 use bellwether::finding::{Finding, RegressionError, TestFiles, regression_path};
@@ -9,7 +9,7 @@ use bellwether::finding::{Finding, RegressionError, TestFiles, regression_path};
 /// Checks that the test of an oracle's first finding in a contract is red, and green after a replacement.
 fn check((oracle, contract): (&str, &str), source: &str, (bug, fix): (&str, &str), solc: &[&str]) {
     let place = Workplace::of_files([FOUNDRY, ("src/A.sol", source)]);
-    let found = fuzz_contracts(&place.build, &place.project.config, 1, 3_000, &[contract]).findings;
+    let found = recordings::findings(&place.build, &place.project.config, &[contract]);
     let finding =
         found.iter().find(|it| it.violation.oracle == oracle).unwrap_or_else(|| panic!("no finding: {source}"));
     place
@@ -104,7 +104,7 @@ fn a_library_for_a_compiler_that_tests_cannot_use() {
     check(("assertion", "FeesWrapper"), source, ("assert(", "require("), &["0.4.26", SOLC]);
 
     let place = Workplace::of_files([FOUNDRY, ("src/A.sol", source), ("test/README", "")]);
-    let finding = place.first_found("FeesWrapper", 1, |it| it.violation.oracle == "assertion").unwrap();
+    let finding = place.first_found("FeesWrapper", |it| it.violation.oracle == "assertion").unwrap();
     let (path, outside) = (regression_path(&finding, &place.project), tempfile::tempdir().unwrap());
     let wrapper = path.with_file_name("FeesWrapper.bellwether.wrapper.sol");
     let refusal = || {

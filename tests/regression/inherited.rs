@@ -168,7 +168,7 @@ fn production_asserts_that_fail_under_tests() {
 #[test]
 fn direct_calls_end_an_open_prank_and_name_contracts_by_expression() {
     let place = Workplace::of_files([FOUNDRY, ("src/Safe.sol", SOURCE), ("test/Safe.t.sol", TESTS)]);
-    let finding = place.first_found("Safe", 1, |it| it.harness.suite().is_some() && it.message.ends_with("audit()"));
+    let finding = place.first_found("Safe", |it| it.harness.suite().is_some() && it.message.ends_with("audit()"));
     red_then_green(&place, &[finding.unwrap()]);
     let text = std::fs::read_to_string(place.project.root.join("test/SafeInPranked.bellwether.t.sol")).unwrap();
     for part in
@@ -206,7 +206,7 @@ fn a_sequence_may_begin_with_a_test_that_leaves_a_prank_open() {
 fn a_test_joins_the_contract_of_its_world_and_leaves_the_rest_of_the_file() {
     let place = Workplace::of_files([FOUNDRY, ("src/Safe.sol", SOURCE), ("test/Safe.t.sol", TESTS)]);
     let finding =
-        place.first_found("Safe", 1, |it| it.harness.suite().is_some() && it.message.ends_with("audit()")).unwrap();
+        place.first_found("Safe", |it| it.harness.suite().is_some() && it.message.ends_with("audit()")).unwrap();
     let path = host_path(&finding, &place.project).unwrap();
     assert_eq!(place.add_to(&path, &finding).0, "Pranked::test_audit_doesNotPanic");
     let text = std::fs::read_to_string(&path).unwrap();

@@ -4,6 +4,7 @@
 #![cfg(unix)]
 
 mod annotations;
+mod batch;
 mod collisions;
 mod contracts;
 mod exploits;

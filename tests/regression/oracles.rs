@@ -1,7 +1,8 @@
 //! A test for each kind of finding.
 
 use crate::{
-    support::{campaign::fuzz_contracts, token::TOKEN},
+    batch::Batch,
+    support::{recordings, token::TOKEN},
     workplace::{FOUNDRY, SOLC, Workplace, address, deployed, step, take_twin, write},
 };
 use alloy_primitives::{B256, U256, keccak256};
@@ -154,7 +155,7 @@ contract Vault {
 }
 ";
     let bank = beside_token("Vault", vault);
-    let found = fuzz_contracts(&bank.build, &bank.project.config, 1, 20_000, &["Vault"]).findings;
+    let found = recordings::findings(&bank.build, &bank.project.config, &["Vault"]);
     let found: Vec<Finding> = found.iter().map(|finding| Finding::clone(finding)).collect();
     assert_eq!(found.iter().map(|finding| &*finding.what).collect::<Vec<_>>(), ["anyone can take tokens"]);
     bank.check(&found, &[SOLC], &[], |root| {
@@ -179,7 +180,7 @@ contract Wheel {
 }
 ";
     let place = beside_token("Wheel", wheel);
-    let found = fuzz_contracts(&place.build, &place.project.config, 1, 20_000, &["Wheel"]).findings;
+    let found = recordings::findings(&place.build, &place.project.config, &["Wheel"]);
     let found: Vec<Finding> = found.iter().map(|finding| Finding::clone(finding)).collect();
     let told: Vec<_> = found.iter().map(|finding| &*finding.what).collect();
     assert_eq!(told, ["the time of the block decides who gets tokens here"]);
@@ -207,7 +208,7 @@ contract Tickets {
 }
 ";
     let shop = Workplace::of_files([("foundry.toml", "[profile.default]\n"), ("src/Tickets.sol", tickets)]);
-    let found = fuzz_contracts(&shop.build, &shop.project.config, 1, 20_000, &["Tickets"]).findings;
+    let found = recordings::findings(&shop.build, &shop.project.config, &["Tickets"]);
     let found: Vec<Finding> = found.iter().map(|finding| Finding::clone(finding)).collect();
     assert_eq!(found.iter().map(|finding| &*finding.what).collect::<Vec<_>>(), ["anyone can take ether"]);
     shop.check(&found, &[SOLC], &[], |root| {
@@ -242,7 +243,7 @@ contract Sale {{
     };
     let shop =
         Workplace::of_files([("foundry.toml", "[profile.default]\n"), ("src/Sale.sol", &*sale("payBack(); note();"))]);
-    let found = fuzz_contracts(&shop.build, &shop.project.config, 1, 20_000, &["Sale"]).findings;
+    let found = recordings::findings(&shop.build, &shop.project.config, &["Sale"]);
     let found: Vec<Finding> = found.iter().map(|finding| Finding::clone(finding)).collect();
     assert_eq!(
         found.iter().map(|finding| &*finding.what).collect::<Vec<_>>(),
@@ -347,15 +348,13 @@ fn reverting_callees_and_arbitrary_jumps() {
     });
 }
 
-/// Fuzzes a contract, expects the finding `told`, and checks that its regression test fails until `fixed` replaces the
-/// contract.
-fn check_fails_until_fixed(told: &str, contract: &str, fixed: &str) {
+/// Expects the finding `told` in a contract. Its regression test must fail until `fixed` replaces the contract.
+fn add_case(batch: &mut Batch, told: &str, contract: &str, fixed: &str) {
     let text = |contract: &str| format!("pragma solidity ^0.8.20;\n{contract}");
     let place = Workplace::of_files([FOUNDRY, ("src/A.sol", &text(contract))]);
-    let found = fuzz_contracts(&place.build, &place.project.config, 1, 20_000, &[]).findings;
-    let found: Vec<Finding> = found.iter().map(|finding| Finding::clone(finding)).collect();
+    let found = recordings::findings(&place.build, &place.project.config, &[]);
     assert_eq!(found.iter().map(|finding| &*finding.what).collect::<Vec<_>>(), [told], "{contract}");
-    place.check(&found, &[SOLC], &[], |root| write(&root.join("src/A.sol"), &text(fixed)));
+    batch.add(&place, &found[0], text(fixed));
 }
 
 #[test]
@@ -376,7 +375,7 @@ fn a_lower_maximum_fixes_a_rejected_withdrawal() {
     };
     let text = |most| format!("pragma solidity ^0.8.20;\n{}", vault(most));
     let place = Workplace::of_files([FOUNDRY, ("src/A.sol", &text("balanceOf[owner] + 1"))]);
-    let finding = place.first_found("A", 1, |it| it.what.contains("maxWithdraw")).unwrap();
+    let finding = place.first_found("A", |it| it.what.contains("maxWithdraw")).unwrap();
     place.check(&[finding], &[SOLC], &[], |root| write(&root.join("src/A.sol"), &text("balanceOf[owner]")));
 }
 
@@ -402,13 +401,15 @@ fn read_only_reentrancy() {
     let told = "call can be re-entered while state is not up to date";
     let (early, late) =
         (reserve("total -= amount; pay(paid); reserve -= paid;"), "total -= amount; reserve -= paid; pay(paid);");
-    check_fails_until_fixed(told, &early, &reserve(late));
-    let of_account =
-        |leave: &str| reserve(leave).replace("function price() external view", "function price() private view");
-    check_fails_until_fixed(told, &of_account("total -= amount; pay(paid); reserve -= paid;"), &of_account(late));
-    // A view function that reverts during the external call is a valid fix too.
-    let locked = early.replace("(uint256) { return", "(uint256) { require(locked == 1); return");
-    check_fails_until_fixed(told, &early, &locked);
+    Batch::check(|batch| {
+        add_case(batch, told, &early, &reserve(late));
+        let of_account =
+            |leave: &str| reserve(leave).replace("function price() external view", "function price() private view");
+        add_case(batch, told, &of_account("total -= amount; pay(paid); reserve -= paid;"), &of_account(late));
+        // A view function that reverts during the external call is a valid fix too.
+        let locked = early.replace("(uint256) { return", "(uint256) { require(locked == 1); return");
+        add_case(batch, told, &early, &locked);
+    });
 }
 
 #[test]
@@ -417,26 +418,25 @@ fn locked_ether() {
         "contract A { uint256 public count; function pay() external payable { require(msg.value > 9); count++; } }";
     let give_back =
         "function take() external { require(count > 0); payable(msg.sender).transfer(address(this).balance); } }";
-    check_fails_until_fixed(
-        "ether is frozen",
-        chest,
-        &chest.replace("count++; } }", &format!("count++; }} {give_back}")),
-    );
-    check_fails_until_fixed("ether is frozen", chest, &chest.replace("payable { require(msg.value > 9);", "{"));
-    // A call without value does not unlock ether.
-    let noting = "contract Book { uint256 public count; function note() external { count++; } }
+    Batch::check(|batch| {
+        add_case(batch, "ether is frozen", chest, &chest.replace("count++; } }", &format!("count++; }} {give_back}")));
+        add_case(batch, "ether is frozen", chest, &chest.replace("payable { require(msg.value > 9);", "{"));
+        // A call without value does not unlock ether.
+        let noting = "contract Book { uint256 public count; function note() external { count++; } }
         contract A { Book public book = new Book(); function pay() external payable { require(msg.value > 9); book.note(); } }";
-    let give_back = format!("book.note(); }} {}", give_back.replace("count", "book.count()"));
-    check_fails_until_fixed("ether is frozen", noting, &noting.replace("book.note(); } }", &give_back));
-    // Neither does a creation without value.
-    let making = "contract Book {}
+        let give_back = format!("book.note(); }} {}", give_back.replace("count", "book.count()"));
+        add_case(batch, "ether is frozen", noting, &noting.replace("book.note(); } }", &give_back));
+        // Neither does a creation without value.
+        let making = "contract Book {}
         contract A { Book public book; function pay() external payable { require(msg.value > 9); book = new Book(); } }";
-    let take = "function take() external { payable(msg.sender).transfer(address(this).balance); } }";
-    check_fails_until_fixed(
-        "ether is frozen",
-        making,
-        &making.replace("new Book(); } }", &format!("new Book(); }} {take}")),
-    );
+        let take = "function take() external { payable(msg.sender).transfer(address(this).balance); } }";
+        add_case(
+            batch,
+            "ether is frozen",
+            making,
+            &making.replace("new Book(); } }", &format!("new Book(); }} {take}")),
+        );
+    });
 }
 
 #[test]
@@ -444,18 +444,20 @@ fn overflows_in_logs_payments_and_external_calls() {
     let checked = |contract: &str| contract.replace("unchecked", "");
     let log = "contract A { event Told(uint256 number);
         function tell(uint256 number) external { unchecked { emit Told(number + 1); } } }";
-    check_fails_until_fixed("sum can wrap around", log, &checked(log));
-    let pay = "contract A { address payable private immutable shop = payable(msg.sender);
+    Batch::check(|batch| {
+        add_case(batch, "sum can wrap around", log, &checked(log));
+        let pay = "contract A { address payable private immutable shop = payable(msg.sender);
         receive() external payable {}
         function pay(uint256 count) external payable {
             require(msg.value > 100);
             unchecked { shop.transfer(count * 2); } } }";
-    check_fails_until_fixed("product can wrap around", pay, &checked(pay));
-    let keep = "contract Book { mapping(address => uint256) public points;
+        add_case(batch, "product can wrap around", pay, &checked(pay));
+        let keep = "contract Book { mapping(address => uint256) public points;
             function note(address who, uint256 count) external { points[who] = count; } }
         contract A { Book private immutable book; constructor(Book it) { book = it; }
             function win(uint256 count) external { unchecked { book.note(msg.sender, count * 10); } } }";
-    check_fails_until_fixed("product can wrap around", keep, &checked(keep));
+        add_case(batch, "product can wrap around", keep, &checked(keep));
+    });
 }
 
 #[test]
@@ -470,14 +472,19 @@ fn proxy_storage_collisions() {
     };
     let told = "`code` of CounterProxy is written as `count` of CounterLogic";
     // The test observes the variable through its getter, or else through the proxy's own read.
-    check_fails_until_fixed(told, &proxy("public", ""), &proxy("public", "uint256 private count;"));
-    check_fails_until_fixed(told, &proxy("private", ""), &proxy("private", "uint256 private count;"));
-    // The proxy creates its implementation.
-    let creating = |slot: &str| {
-        let proxy = proxy("public", slot);
-        proxy.replace("constructor(address to) { code = to; }", "constructor() { code = address(new CounterLogic()); }")
-    };
-    check_fails_until_fixed(told, &creating(""), &creating("uint256 private count;"));
+    Batch::check(|batch| {
+        add_case(batch, told, &proxy("public", ""), &proxy("public", "uint256 private count;"));
+        add_case(batch, told, &proxy("private", ""), &proxy("private", "uint256 private count;"));
+        // The proxy creates its implementation.
+        let creating = |slot: &str| {
+            let proxy = proxy("public", slot);
+            proxy.replace(
+                "constructor(address to) { code = to; }",
+                "constructor() { code = address(new CounterLogic()); }",
+            )
+        };
+        add_case(batch, told, &creating(""), &creating("uint256 private count;"));
+    });
 }
 
 #[test]
@@ -490,7 +497,9 @@ fn reentrancy_with_a_lost_update() {
     };
     let ring = "(bool ok,) = msg.sender.call(\"\"); require(ok);";
     let told = "call can be re-entered while state is not up to date";
-    check_fails_until_fixed(told, &list(&format!("{ring} last = number;")), &list(&format!("last = number; {ring}")));
+    Batch::check(|batch| {
+        add_case(batch, told, &list(&format!("{ring} last = number;")), &list(&format!("last = number; {ring}")));
+    });
 }
 
 #[test]
@@ -502,7 +511,9 @@ fn callback_return_value() {
             require(rate > 1000 && rate < 1000000000 && rate * 7 == 5397763);
             assert(rate == 0);
             trades++; } }";
-    check_fails_until_fixed("assertion can fail", desk, &desk.replace("assert(rate == 0);", ""));
+    Batch::check(|batch| {
+        add_case(batch, "assertion can fail", desk, &desk.replace("assert(rate == 0);", ""));
+    });
 }
 
 #[test]
@@ -610,5 +621,7 @@ fn refund_of_unpaid_items() {
         function buy(uint256 count) external payable {
             require(count > 0 && count < 4); require(msg.value == PRICE); has[msg.sender] += count; }
         function refund() external { has[msg.sender] -= 1; payable(msg.sender).transfer(PRICE); } }";
-    check_fails_until_fixed("anyone can take ether", sale, &sale.replace("== PRICE", "== PRICE * count"));
+    Batch::check(|batch| {
+        add_case(batch, "anyone can take ether", sale, &sale.replace("== PRICE", "== PRICE * count"));
+    });
 }

@@ -1,7 +1,7 @@
 //! Where a finding is shown, and how serious it is, when dependencies and mocks take part.
 
 use crate::{
-    support::campaign::fuzz_contracts,
+    support::recordings,
     workplace::{FOUNDRY, Workplace, deployed, step},
 };
 use bellwether::{finding::Saved, project::Level};
@@ -84,7 +84,7 @@ fn a_helper_of_a_mock_causes_no_error() {
         let [coin, pool, path] =
             [MOCK, POOL, "src/mocks/MockCoin.sol"].map(|text| text.replace("MockCoin", name).replace("mocks", folder));
         let place = Workplace::of_files([FOUNDRY, (&path, &coin), ("src/Pool.sol", &pool)]);
-        let found = fuzz_contracts(&place.build, &place.project.config, 1, 10_000, &["Pool"]).findings;
+        let found = recordings::findings(&place.build, &place.project.config, &["Pool"]);
         ["solvent()", "empty()", "quote()"]
             .map(|last| found.iter().find(|it| it.message.ends_with(last)).map(|it| it.level <= Level::Warning))
     };

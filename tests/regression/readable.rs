@@ -107,7 +107,7 @@ fn a_reentrancy_in_a_contract_from_a_factory() {
         ),
         &[],
     );
-    let findings = [place.first_found("A", 1, |it| it.violation.oracle == "reentrancy").unwrap()];
+    let findings = [place.first_found("A", |it| it.violation.oracle == "reentrancy").unwrap()];
     place.check(&findings, &[SOLC], &[], |_| {
         fix(&place, &format!("{ring} last = number;"), &format!("last = number; {ring}"))
     });

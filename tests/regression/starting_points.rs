@@ -1,7 +1,7 @@
 //! Findings that start from a state inside a test, from a contract that only a test deploys, or from a deploy script.
 
 use crate::{
-    support::{campaign::fuzz_with_errors, forge::forge_test},
+    support::{campaign::fuzz_with_errors, forge::forge_test, search::search_until},
     workplace::{FOUNDRY, SOLC, Workplace, write},
 };
 use bellwether::{
@@ -62,9 +62,12 @@ contract DeskTest {{
 }
 
 fn assertions(place: &Workplace, contract: &str) -> Vec<Finding> {
-    let ended = fuzz_with_errors(&place.build, &place.project.config, 1, 1_500, &[contract]);
-    let failing = ended.findings.iter().filter(|it| it.violation.oracle == "assertion");
-    failing.map(|finding| Finding::clone(finding)).collect()
+    let search = |executions| {
+        let ended = fuzz_with_errors(&place.build, &place.project.config, 1, executions, &[contract]);
+        let failing = ended.findings.iter().filter(|finding| finding.violation.oracle == "assertion");
+        Vec::from_iter(failing.map(|finding| Finding::clone(finding)))
+    };
+    search_until(search, |found| !found.is_empty())
 }
 
 fn red_then_green(place: &Workplace, finding: &Finding, (file, source): (&str, &str)) {

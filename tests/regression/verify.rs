@@ -51,7 +51,7 @@ fn a_mock_in_the_test_folder_is_compiled_when_forge_runs_one_file() {
     let mock =
         "pragma solidity ^0.8.0; contract Gauge { uint256 public level = 6; function raise() external { level++; } }";
     let dam = Workplace::of_files([FOUNDRY, ("src/Dam.sol", source), ("test/mocks/Gauge.sol", mock)]);
-    let finding = dam.first_found("Dam", 1, |finding| finding.message.contains("raise()")).unwrap();
+    let finding = dam.first_found("Dam", |finding| finding.message.contains("raise()")).unwrap();
     dam.check(&[finding], &[SOLC], &["--match-path", "test/Dam.bellwether.t.sol"], |root| {
         require_instead(&root.join("src/Dam.sol"))
     });
@@ -71,7 +71,7 @@ fn an_echidna_harness_keeps_its_address_and_balance() {
         ("src/Driver.sol", source),
         ("echidna.yaml", "allContracts: true\nbalanceContract: 5"),
     ]);
-    let finding = driver.first_found("Driver", 1, |finding| finding.message.contains("lift()")).unwrap();
+    let finding = driver.first_found("Driver", |finding| finding.message.contains("lift()")).unwrap();
     driver.check(&[finding], &[SOLC], &[], |root| {
         write(&root.join("src/Driver.sol"), &source.replace("= true", "= false"))
     });
@@ -105,7 +105,7 @@ fn a_library_is_tested_through_its_wrapper() {
             function other(uint256 amount) internal pure returns (uint256) { return amount; }
         }";
     let fees = Workplace::of_files([FOUNDRY, ("src/Fees.sol", source)]);
-    let finding = fees.first_found("FeesWrapper", 1, |it| it.violation.oracle == "assertion").unwrap();
+    let finding = fees.first_found("FeesWrapper", |it| it.violation.oracle == "assertion").unwrap();
     let path = regression_path(&finding, &fees.project);
     fees.check(&[finding], &[SOLC], &[], |root| require_instead(&root.join("src/Fees.sol")));
     assert!(!std::fs::read_to_string(path).unwrap().contains("other"));

@@ -2,17 +2,16 @@
 //! call of a counterexample.
 
 use crate::support::{
-    campaign::start,
+    campaign::first_finding,
     compilers::compiler,
     fixture,
-    forge::{forge_fmt, forge_test},
+    forge::{ForgeOutcome, forge_fmt, forge_test},
 };
 use alloy_dyn_abi::DynSolType;
 use bellwether::{
     code::Programs,
     compile::{Build, Compiler, Severity},
     finding::{Discovery, Finding, TestFiles, Verified, describe, last_violations, regression_path, tell},
-    fuzz::{Event, Options},
     harness::Harness,
     input::Sequence,
     oracle::{self, OracleSet, Violation},
@@ -20,7 +19,7 @@ use bellwether::{
     world::World,
 };
 use serde_json::{Value, json};
-use std::{collections::BTreeMap, path::Path, sync::Arc};
+use std::{path::Path, sync::Arc};
 use tempfile::TempDir;
 
 /// The solc release for fixtures.
@@ -153,25 +152,8 @@ impl Workplace {
     }
 
     /// The first shrunk finding that is `wanted` while this contract is fuzzed. The campaign stops there.
-    pub fn first_found(&self, contract: &str, seed: u64, wanted: impl Fn(&Finding) -> bool) -> Option<Finding> {
-        let options = Options {
-            workers: 1,
-            seed,
-            executions: Some(1_000_000),
-            until_quiet: true,
-            quiet_after: 100_000,
-            contracts: [contract.to_owned()].into(),
-            ..Options::default()
-        };
-        let (campaign, events) = start(options);
-        campaign.rebase(&self.build, &self.project.config, 1);
-        let found =
-            events.iter().take_while(|event| !matches!(event, Event::Quiet { .. })).find_map(|event| match event {
-                Event::Shrunk { finding, .. } if wanted(&finding) => Some(Finding::clone(&finding)),
-                _ => None,
-            });
-        campaign.stop();
-        found
+    pub fn first_found(&self, contract: &str, wanted: impl Fn(&Finding) -> bool) -> Option<Finding> {
+        first_finding(&self.build, &self.project.config, contract, wanted).map(Arc::unwrap_or_clone)
     }
 
     /// A compiler for this project.
@@ -225,26 +207,30 @@ impl Workplace {
         rejection: Option<&str>,
         fix: impl Fn(&Path),
     ) {
-        let expected: BTreeMap<_, _> = findings.iter().map(|finding| self.add(finding)).collect();
-        let red = forge_test(&self.project.root, solc, options);
-        // forge-std appends the compared values to the message.
-        let is_expected = |(name, reason): &(String, String)| {
-            expected.get(name).is_some_and(|it| reason == it || reason.starts_with(&format!("{it}: ")))
-        };
-        assert!(
-            red.failed.len() == findings.len() && red.failed.iter().all(is_expected),
-            "{expected:?}\n{}",
-            red.output
-        );
-        assert_eq!(red.passed, Vec::<String>::new());
-        let complaint = red.output.lines().find(|line| line.contains("--> ") && line.contains(".bellwether.t.sol"));
-        assert_eq!(complaint, None, "{}", red.output);
+        let mut expected = Vec::from_iter(findings.iter().map(|finding| self.add(finding)));
+        expected.sort();
+        assert_red(&forge_test(&self.project.root, solc, options), &expected);
         fix(&self.project.root);
         let green = forge_test(&self.project.root, solc, options);
         assert!(green.failed.iter().all(|(_, reason)| Some(reason.as_str()) == rejection), "{}", green.output);
-        let passing = expected.into_keys().filter(|name| green.failed.iter().all(|(failed, _)| failed != name));
+        let passing = expected
+            .into_iter()
+            .map(|(name, _)| name)
+            .filter(|name| green.failed.iter().all(|(failed, _)| failed != name));
         assert_eq!(green.passed, passing.collect::<Vec<_>>(), "{}", green.output);
     }
+}
+
+/// Asserts that exactly the `expected` tests ran, and failed with these messages. The list must be sorted.
+pub fn assert_red(red: &ForgeOutcome, expected: &[(String, String)]) {
+    assert_eq!((red.failed.len(), red.passed.len()), (expected.len(), 0), "{expected:?}\n{}", red.output);
+    for ((failed, reason), (name, message)) in red.failed.iter().zip(expected) {
+        // forge-std appends the compared values to the message.
+        let has_message = reason == message || reason.starts_with(&format!("{message}: "));
+        assert!(failed == name && has_message, "{expected:?}\n{}", red.output);
+    }
+    let complaint = red.output.lines().find(|line| line.contains("--> ") && line.contains(".bellwether.t.sol"));
+    assert_eq!(complaint, None, "{}", red.output);
 }
 
 /// What forge reports for a test without an assertion, which fails as the finding's last call does.

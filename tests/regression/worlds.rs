@@ -202,7 +202,7 @@ fn check_with_pair(pair: &str) {
             function check() external view {{ assert(seen < 2); }} }}"
     );
     let place = Workplace::of_files([("foundry.toml", ""), ("src/A.sol", &source)]);
-    let finding = place.first_found("A", 1, |it| it.violation.oracle == "assertion").unwrap();
+    let finding = place.first_found("A", |it| it.violation.oracle == "assertion").unwrap();
     place
         .check(&[finding], &[SOLC], &[], |root| write(&root.join("src/A.sol"), &source.replace("assert(", "require(")));
 }

@@ -1,11 +1,13 @@
 //! Runs the JavaScript tests: the solc worker, the links in the docs, and the VS Code client. The client is also
 //! bundled, type-checked and linted.
 
+use crate::tools;
 use std::{path::Path, process::Command};
 
 fn run(folder: &str, program: &str, arguments: &[&str]) {
     let output = Command::new(program)
         .args(arguments)
+        .env("BELLWETHER_TEST_PACKAGES", tools::packages())
         .current_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join(folder))
         .output()
         .unwrap_or_else(|error| panic!("{program} cannot be started ({error}): install Node 20 or newer"));
@@ -27,7 +29,18 @@ fn doc_links_resolve() {
     run(".", "node", &["--test", "tests/links.test.js"]);
 }
 
+#[cfg(unix)]
 #[test]
+fn a_browser_on_path_is_used_without_ripgrep_and_without_a_download() {
+    let folder = tempfile::tempdir().unwrap();
+    std::os::unix::fs::symlink("/bin/sh", folder.path().join("chromium")).unwrap();
+    let script = "const folder = process.env.PATH = process.argv[1];
+        assert.deepEqual(require('./browser').browser(), { chromium: folder + '/chromium', env: {} });";
+    run("tests/vscode", "node", &["-e", script, folder.path().to_str().unwrap()]);
+}
+
+#[test]
+#[ignore = "needs the extension's TypeScript toolchain"]
 fn vs_code_client_builds_and_passes_its_tests() {
     run("vscode-extension", "npm", &["ci", "--no-audit", "--no-fund"]);
     for script in ["build", "test"] {

@@ -1,7 +1,15 @@
 //! The repository itself: module layers, generated documents, JavaScript and benchmark statistics.
 
+#[allow(dead_code, reason = "shared with other tests")]
+#[path = "../support/cache.rs"]
+mod cache;
+#[allow(dead_code, reason = "shared with other tests")]
+#[path = "../support/tools.rs"]
+mod tools;
+
 mod features;
 mod javascript;
 mod layers;
+mod missing_tools;
 mod settings;
 mod statistics;

@@ -1,7 +1,10 @@
 //! The download cache of the tests: `BELLWETHER_TEST_CACHE`, or else a folder in the platform's cache.
 
 use bellwether::compile::default_cache;
-use std::{fs::File, path::PathBuf};
+use std::{
+    fs::File,
+    path::{Path, PathBuf},
+};
 
 /// The cache folder, created if it is missing.
 pub fn cache() -> PathBuf {
@@ -20,4 +23,20 @@ pub fn lock(name: &str) -> File {
 /// The folder in which tests store solc's outputs, by a hash of the compiler and the input.
 pub fn solc_outputs() -> PathBuf {
     cache().join("solc-outputs")
+}
+
+/// Writes an executable unless it is up to date. It is renamed into place, so that it never runs while open for
+/// writing.
+pub fn provide_script(path: &Path, text: &str) {
+    let _lock = lock("scripts");
+    if std::fs::read_to_string(path).is_ok_and(|present| present == text) {
+        return;
+    }
+    let folder = path.parent().unwrap();
+    std::fs::create_dir_all(folder).unwrap();
+    let file = tempfile::NamedTempFile::new_in(folder).unwrap().into_temp_path();
+    std::fs::write(&file, text).unwrap();
+    #[cfg(unix)]
+    std::fs::set_permissions(&file, std::os::unix::fs::PermissionsExt::from_mode(0o755)).unwrap();
+    file.persist(path).unwrap();
 }

@@ -120,6 +120,26 @@ pub fn fuzz_with_errors(build: &Arc<Build>, config: &Config, seed: u64, executio
     run(build, config, Options { contracts: names, ..options(build, seed, executions) })
 }
 
+/// The first shrunk finding of a contract that is `wanted`. The search ends there, so its budget can be large enough
+/// for an unlucky seed.
+pub fn first_finding(
+    build: &Arc<Build>,
+    config: &Config,
+    contract: &str,
+    wanted: impl Fn(&Finding) -> bool,
+) -> Option<Arc<Finding>> {
+    assert_compiles(build);
+    let contracts = vec![contract.to_owned()];
+    let (campaign, events) = start(Options { contracts, ..options(build, 1, QUIET_AFTER) });
+    campaign.rebase(build, config, 1);
+    let found = events.iter().take_while(|event| !matches!(event, Event::Quiet { .. })).find_map(|event| match event {
+        Event::Shrunk { finding, .. } if wanted(&finding) => Some(finding),
+        _ => None,
+    });
+    campaign.stop();
+    found
+}
+
 /// Options for one worker and at most `executions` transactions per contract.
 pub fn options(build: &Build, seed: u64, executions: u64) -> Options {
     let deployable = build.contracts.iter().filter(|contract| contract.is_deployable()).count() as u64;

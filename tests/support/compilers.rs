@@ -1,6 +1,6 @@
 //! Solc processes and outputs that tests share. Loading solc takes far longer than compiling a small contract.
 
-use super::cache::solc_outputs;
+use super::{cache::solc_outputs, tools};
 use bellwether::compile::{Compiler, Timeouts, Toolchain, default_cache};
 use std::{path::Path, sync::Mutex};
 
@@ -22,6 +22,7 @@ thread_local! {
 
 /// A toolchain that reuses the outputs of earlier runs.
 pub fn toolchain() -> Toolchain {
+    tools::require();
     Toolchain::storing_outputs(Timeouts::default(), solc_outputs())
 }
 

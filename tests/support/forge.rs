@@ -1,14 +1,13 @@
-//! The real forge, from its npm package, with the compilers that the engine has. Both are kept between runs, in
-//! `BELLWETHER_TEST_CACHE` or else the platform's cache folder:
+//! The real forge, with the compilers that the engine runs. Its files are kept between runs in the test cache:
 //!
 //! ```text
 //! <cache>/
-//!   forge-1.7.1/                     the npm package
 //!   home-0.8.37/.svm/0.8.37/         a home folder for forge, with an executable for each compiler
 //!   solc-answers/0.8.37/             solc's output for forge, by a hash of the input
 //! ```
 
-pub use super::cache::{cache, lock};
+pub use super::cache::cache;
+use super::{cache::provide_script, shared_solc, tools};
 use bellwether::{
     compile::{Compiler, default_cache},
     project::Project,
@@ -17,9 +16,6 @@ use std::{
     path::{Path, PathBuf},
     process::Command,
 };
-
-/// The forge version that tests use.
-const FORGE: &str = "1.7.1";
 
 /// The results of `forge test`.
 #[derive(Debug)]
@@ -35,6 +31,7 @@ pub struct ForgeOutcome {
 /// Runs `forge test` offline with only the given solc versions. The project's configuration is not changed.
 pub fn forge_test(root: &Path, solc: &[&str], options: &[&str]) -> ForgeOutcome {
     let mut command = forge_command(root, solc);
+    command.envs(shared_solc::environment());
     let output = command.args(["test", "--color", "never"]).args(options).output().unwrap();
     let output = [String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr)].concat();
     let (mut suite, mut passed, mut failed) = (String::new(), Vec::new(), Vec::new());
@@ -77,44 +74,22 @@ pub fn forge_command(root: &Path, solc: &[&str]) -> Command {
     command
 }
 
-/// The executable of forge. Fetched the first time.
+/// The executable of forge, from the package for this platform.
 pub fn forge() -> PathBuf {
-    let folder = cache().join(format!("forge-{FORGE}"));
-    let _lock = lock("forge");
-    if !folder.is_dir() {
-        let staging = tempfile::tempdir_in(cache()).unwrap();
-        std::fs::write(staging.path().join("package.json"), "{\"private\":true}").unwrap();
-        // Skip the install script: npm already fetches the platform's binary as an optional dependency.
-        let output = Command::new("npm")
-            .args(["install", "--ignore-scripts", "--no-audit", "--no-fund", "--no-save", "--loglevel=error"])
-            .arg(format!("@foundry-rs/forge@{FORGE}"))
-            .current_dir(staging.path())
-            .output()
-            .expect("npm is needed to fetch forge");
-        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-        std::fs::rename(staging.keep(), &folder).unwrap();
-    }
-    let packages = std::fs::read_dir(folder.join("node_modules/@foundry-rs")).unwrap();
+    let packages = std::fs::read_dir(tools::packages().join("@foundry-rs")).unwrap();
     let executable = packages.map(|entry| entry.unwrap().path().join("bin/forge")).find(|path| path.is_file());
     executable.expect("npm has a forge for this platform")
 }
 
-/// An executable for this solc version: the native binary or a wrapper for the npm package, whichever the engine uses.
+/// An executable that runs the npm package of this solc version.
 pub fn solc_executable(version: &str) -> PathBuf {
-    let native = svm::version_binary(version);
+    tools::require();
     let package = default_cache().join("solc").join(version).join("node_modules/solc");
-    if !native.is_file() && !package.join("package.json").is_file() {
+    // The projects of a benchmark need compilers that the tests do not pin.
+    if !package.is_dir() {
         fetch(version);
     }
-    if native.is_file() {
-        return native;
-    }
-    // Search upwards, since the server crate's tests also include this file.
-    let folders = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors();
-    let script = folders
-        .map(|folder| folder.join("crates/source/src/compile/solc_worker.js"))
-        .find(|script| script.is_file())
-        .unwrap();
+    let script = shared_solc::worker_script();
     let executable = cache().join("solc").join(version);
     provide_script(
         &executable,
@@ -129,19 +104,4 @@ fn fetch(version: &str) {
     std::fs::write(root.path().join("A.sol"), format!("pragma solidity ={version};\n")).unwrap();
     let build = Compiler::new(&default_cache(), root.path(), true).build(&Project::load(root.path()).unwrap());
     assert!(!build.has_errors(), "{:?}", build.diagnostics);
-}
-
-/// Writes an executable unless it is up to date. It is renamed into place, so that it never runs while open for
-/// writing.
-fn provide_script(path: &Path, text: &str) {
-    let _lock = lock("scripts");
-    if std::fs::read_to_string(path).is_ok_and(|present| present == text) {
-        return;
-    }
-    let folder = path.parent().unwrap();
-    std::fs::create_dir_all(folder).unwrap();
-    let file = tempfile::NamedTempFile::new_in(folder).unwrap().into_temp_path();
-    std::fs::write(&file, text).unwrap();
-    super::links::make_executable(&file);
-    file.persist(path).unwrap();
 }

@@ -19,9 +19,12 @@ pub mod redact;
 pub mod report;
 pub mod running;
 pub mod sandbox;
+pub mod search;
+pub mod shared_solc;
 pub mod solidity_tests;
 pub mod token;
 pub mod told;
+pub mod tools;
 
 use std::path::{Path, PathBuf};
 
@@ -42,7 +45,7 @@ pub fn projects() -> Vec<PathBuf> {
     roots
 }
 
-/// Makes two tests of each `fn NAME(via_ir: bool)`: `NAME::legacy`, and the slow `NAME::via_ir`.
+/// Makes two tests of each `fn NAME(via_ir: bool)`: `NAME::legacy`, and the ignored `NAME::via_ir`.
 #[macro_export]
 macro_rules! test_both_pipelines {
     ($($name:ident),+ $(,)?) => {$(
@@ -53,7 +56,7 @@ macro_rules! test_both_pipelines {
             }
 
             #[test]
-            #[ignore = "slow"]
+            #[ignore = "compiles via-IR, which takes long with solc from npm"]
             fn via_ir() {
                 super::$name(true);
             }

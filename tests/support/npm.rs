@@ -1,6 +1,6 @@
-//! Pinned npm packages that tests compile, each in its own folder in the test cache. No package scripts are run.
+//! The npm packages that only ignored tests need, each in its own folder in the test cache. No package scripts are run.
 
-use super::forge::{cache, lock};
+use super::cache::{cache, lock};
 use std::{ffi::OsStr, path::PathBuf, process::Command};
 
 /// The folder of a package such as `solady@0.1.26`. Fetched the first time.

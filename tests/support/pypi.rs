@@ -1,10 +1,24 @@
-//! Pinned PyPI packages that tests run, each in its own virtual environment in the test cache.
+//! Python tools for tests: those on PATH, or else pinned packages, each in a virtual environment in the test cache.
 
-use super::cache::{cache, lock};
+use super::{
+    cache::{cache, lock},
+    search_path::on_path,
+};
 use std::{path::PathBuf, process::Command};
 
+/// The program `name` on PATH, or else that of the package `pin`.
+pub fn program(pin: &str, name: &str) -> PathBuf {
+    on_path(name).unwrap_or_else(|| executables(pin).join(name))
+}
+
+/// A Python that can import `module`: the one on PATH, or else one with the package `pin`.
+pub fn python(pin: &str, module: &str) -> PathBuf {
+    let import = Command::new("python3").args(["-c", &format!("import {module}")]).output();
+    if import.is_ok_and(|output| output.status.success()) { "python3".into() } else { executables(pin).join("python") }
+}
+
 /// The folder of executables of a package such as `moto[server]==5.2.5`. Fetched the first time.
-pub fn executables(pin: &str) -> PathBuf {
+fn executables(pin: &str) -> PathBuf {
     let folder = cache().join("pypi").join(pin.replace("==", "-").replace(['[', ']'], "-"));
     let _lock = lock("pypi");
     // A virtual environment cannot be renamed into place, so a file marks it as complete.
@@ -20,6 +34,6 @@ pub fn executables(pin: &str) -> PathBuf {
 }
 
 fn run(command: &mut Command) {
-    let output = command.output().unwrap_or_else(|error| panic!("{command:?}: {error}"));
+    let output = command.output().unwrap_or_else(|error| panic!("{command:?}: {error}; install Python 3"));
     assert!(output.status.success(), "{command:?}: {}", String::from_utf8_lossy(&output.stderr));
 }

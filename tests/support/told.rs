@@ -2,7 +2,7 @@
 
 use super::{recordings, sandbox::Sandbox};
 use bellwether::{finding::Finding, project::Config};
-use std::{panic::Location, sync::Arc};
+use std::sync::Arc;
 
 /// The findings of all contracts, each as level, oracle, line, message and reason.
 #[track_caller]
@@ -14,7 +14,7 @@ pub fn findings(sandbox: &mut Sandbox) -> String {
 #[track_caller]
 pub fn findings_under(sandbox: &mut Sandbox, config: &Config) -> String {
     let build = sandbox.build();
-    text(&recordings::findings(Location::caller().file(), &build, config))
+    text(&recordings::findings(&build, config, &[]))
 }
 
 /// The findings from replaying the recording `name`.

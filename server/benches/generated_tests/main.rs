@@ -8,9 +8,6 @@
 mod campaign;
 #[path = "../../tests/client/mod.rs"]
 mod client;
-#[allow(dead_code, unreachable_pub, reason = "shared with the tests")]
-#[path = "../../../tests/support/compilers.rs"]
-mod compilers;
 #[allow(dead_code, reason = "shared with another benchmark")]
 #[path = "../edit_loop/copy.rs"]
 mod copy;
@@ -31,7 +28,7 @@ use std::{
     path::{Path, PathBuf},
 };
 use subject::Subject;
-use support::{cache, forge};
+use support::{cache, compilers, forge};
 
 #[derive(Parser)]
 struct Arguments {

@@ -13,6 +13,7 @@ fn fuzz(files: &[(&str, String)], options: &str) -> String {
     );
     let output = Command::new("sh")
         .args(["-c", &script, env!("CARGO_BIN_EXE_bellwether")])
+        .envs(crate::support::environment())
         .current_dir(folder.path())
         .output()
         .unwrap();

@@ -18,6 +18,7 @@ fn command(project: &Project, options: &str) -> Command {
     let script = format!("ulimit -t 120 && exec \"$0\" fuzz --workers 1 --seed 1 --format json {options}");
     let mut command = Command::new("sh");
     command.args(["-c", &script, env!("CARGO_BIN_EXE_bellwether")]).current_dir(project.root());
+    command.envs(crate::support::environment());
     command
 }
 
@@ -82,8 +83,11 @@ fn an_endless_setup_ends_with_the_run_and_is_named() {
     let test = "pragma solidity ^0.8.20;
         contract StuckTest { function setUp() public pure { while (true) {} } function test_it() public pure {} }";
     let project = Project::files(&[ENDLESS_GAS, DIAL, ("test/Stuck.t.sol", test)]);
-    let output = command(&project, "--seconds 3").output().unwrap();
-    assert_eq!(result(&output), (Some(1), "assertion can fail: turn(77)".to_owned()));
+    let found = interrupted_after(&project, &["turn(77)"], "INT");
+    assert_eq!(found, (Some(130), "assertion can fail: turn(77)".to_owned()));
+
+    // No finding is due within this time.
+    let output = command(&project, "--seconds 1").output().unwrap();
     let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
     assert!(text.contains("Stuck") && text.contains("the run ended while its world was being deployed"), "{text}");
 }

@@ -1,11 +1,14 @@
 //! A finding names the cause that its witness shows, and no other.
 
 use crate::client::project::Project;
+use serde_json::json;
 
 fn fuzz(files: &[(&str, &str)]) -> String {
     let project = Project::files(&[&[("foundry.toml", "")], files].concat());
     let mut command = crate::support::executable();
-    command.args(["fuzz", "--workers=1", "--seed=1", "--executions=4000"]).current_dir(project.root());
+    command
+        .args(["fuzz", "--workers=1", "--seed=1", "--executions=4000", "--corpus=corpus"])
+        .current_dir(project.root());
     String::from_utf8(command.output().unwrap().stdout).unwrap()
 }
 
@@ -49,7 +52,12 @@ fn a_repeated_claim_names_the_variable_that_is_not_reset() {
         contract A { address owner = msg.sender; mapping(address => uint) awarded; mapping(address => uint) owed;
             function award(address to) external payable { require(msg.sender == owner); owed[to] = awarded[to] = msg.value; }
             function claim() external { require(awarded[msg.sender] < 2 ** 200); payable(msg.sender).transfer(owed[msg.sender]); } }";
-    let text = fuzz(&[("src/A.sol", source)]);
+    let [owner, alice, bob] = [0, 1, 2].map(|index| bellwether::world::World::senders()[index]);
+    let award = |to| json!({ "function": "award(address)", "args": [to], "sender": owner, "value": "1000" });
+    let claim = json!({ "function": "claim()", "args": [], "sender": alice, "value": "0" });
+    let deploy = json!({ "function": "constructor()", "args": [], "sender": owner, "value": "0" });
+    let entry = json!({ "sequence": [deploy, award(bob), award(alice), claim, claim] }).to_string();
+    let text = fuzz(&[("src/A.sol", source), (&format!("corpus/1/A-fe4f84f167ec/corpus/{:032}.json", 0), &entry)]);
     assert!(text.contains("The call pays `owed[") && text.contains("and does not reset it"), "{text}");
 }
 

@@ -1,17 +1,16 @@
 //! What released versions wrote and accepted still works. The data in `tests/releases` comes from their executables
 //! (see `record.sh`), and is never updated to make a test pass.
 
+mod mutants;
+
 use crate::{
     client::{Client, project::Project, uri},
     report_schema::violations,
-    support::{assert_fuzzed, cache::lock, files::files},
+    support::{assert_fuzzed, compilers::compiler, files::files},
 };
+use alloy_primitives::{hex, keccak256};
 use bellwether::{
-    code::Programs,
-    compile::{Compiler, default_cache, project_folder},
-    corpus::store::CorpusStore,
-    harness::Harness,
-    project::Config,
+    code::Programs, compile::project_folder, corpus::store::CorpusStore, harness::Harness, project::Config,
 };
 use serde_json::{Value, json};
 use std::{
@@ -22,11 +21,13 @@ use std::{
     sync::Arc,
 };
 
-const RELEASES: [&str; 4] = ["4b5604b", "5b796c7", "82cbfae", "5e34eea8"];
+const RELEASES: [&str; 5] = ["4b5604b", "5b796c7", "82cbfae", "5e34eea8", "ba83c839"];
 /// The index of the first release with samples of signatures, callbacks with several calls, a fleet and accepted behaviour.
 const FULLY_SAMPLED: usize = 2;
-/// The sample with test steps, annotation findings and generated tests.
-const WITH_TESTS: &str = "5e34eea8-tests";
+/// The samples with test steps, annotation findings and generated tests.
+const WITH_TESTS: [&str; 2] = ["5e34eea8-tests", "ba83c839-tests"];
+/// The sample with a recording, and with a corpus and a finding in its world.
+const WITH_RECORDING: &str = "ba83c839-recording";
 
 fn recorded(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/releases").join(name)
@@ -47,6 +48,10 @@ fn sample(name: &str) -> Project {
     let project = Project::files(&[]);
     project.add_copy(&recorded(name), "");
     project
+}
+
+fn projects_with_findings() -> impl Iterator<Item = Project> {
+    projects().into_iter().chain(WITH_TESTS.map(sample)).chain([sample(WITH_RECORDING)])
 }
 
 fn edit(project: &Project, file: &str, old: &str, new: &str) {
@@ -70,7 +75,8 @@ fn run(project: &Project, arguments: &str, code: i32) -> String {
 
 /// The report of a short run on the release's corpus.
 fn resume(project: &Project, options: &str, code: i32) -> Value {
-    let arguments = format!("fuzz . --corpus corpus --workers 1 --executions 600 --format json --quiet {options}");
+    let arguments =
+        format!("fuzz . --corpus corpus --workers 1 --seed 1 --executions 600 --format json --quiet {options}");
     serde_json::from_str(&run(project, &arguments, code)).unwrap()
 }
 
@@ -111,7 +117,7 @@ fn every_call_of_a_stored_corpus_is_loaded() {
         let stored: BTreeSet<_> = stored.iter().map(|file| calls(&read(file)["sequence"])).collect();
         assert!(stored.len() > 5);
         let sources = bellwether::project::Project::load(&project.root()).unwrap();
-        let build = Arc::new(Compiler::new(&default_cache(), &sources.root, true).build(&sources));
+        let build = Arc::new(compiler(&sources.root, true).build(&sources));
         let programs = Arc::new(Programs::of(&build));
         let store = CorpusStore::in_folder(&project.path("corpus"), ".", Box::new(|text| panic!("{text}"))).unwrap();
         let mut loaded = BTreeSet::new();
@@ -132,7 +138,7 @@ fn stored_findings_keep_their_ids_severities_and_ignores() {
         let fields = ["id", "oracle", "severity", "file", "line", "column", "executions", "ignored"];
         findings.as_array().into_iter().flatten().map(|it| json!(fields.map(|field| &it[field])).to_string()).collect()
     };
-    for project in projects().into_iter().chain([sample(WITH_TESTS)]) {
+    for project in projects_with_findings() {
         let (old, new) = (read(&project.path("report.json")), resume(&project, "", 1));
         assert_eq!(summary(&new["findings"]), summary(&old["findings"]));
         assert_eq!(summary(&new["ignored"]), summary(&old["ignored"]));
@@ -143,11 +149,13 @@ fn stored_findings_keep_their_ids_severities_and_ignores() {
 fn the_report_keeps_its_keys_and_old_reports_fit_the_schema() {
     for project in projects() {
         let old = read(&project.path("report.json"));
-        // The search gets through every function of the samples, which would leave `never_succeeded` empty.
+        // The search gets through every function of the samples, which would leave `never_succeeded` empty. And only a
+        // new finding has `elapsed_ms`.
         let closed = "pragma solidity ^0.8.20;\n\
-            contract Closed { uint256 count; function add() external { require(count > 0, \"closed\"); count++; } }";
+            contract Closed { uint256 count; function add() external { require(count > 0, \"closed\"); count++; }\n\
+            function fail() external pure { assert(false); } }";
         std::fs::write(project.path("src/Closed.sol"), closed).unwrap();
-        let new = fuzz(&project, "--executions 30000", 1);
+        let new = fuzz(&project, "--executions 3000 --corpus corpus", 1);
         assert_keeps_keys(&old, &new);
         assert_eq!([violations(&old), violations(&new)], ["", ""]);
     }
@@ -155,7 +163,7 @@ fn the_report_keeps_its_keys_and_old_reports_fit_the_schema() {
 
 #[test]
 fn old_reports_and_findings_are_baselines() {
-    for project in projects().into_iter().chain([sample(WITH_TESTS)]) {
+    for project in projects_with_findings() {
         let count = read(&project.path("report.json"))["findings"].as_array().unwrap().len();
         for baseline in ["report.json", "findings"] {
             let report = resume(&project, &format!("--baseline {baseline}"), 0);
@@ -185,7 +193,7 @@ fn every_command_keeps_its_flags() {
             let (command, flags) = line.split_once(':').unwrap();
             let help = run(&project, &format!("{command} -h"), 0);
             let offered = help.lines().flat_map(|line| line.split_whitespace().take_while(|it| it.starts_with('-')));
-            let offered: BTreeSet<_> = offered.filter_map(|flag| flag.split([',', '[']).next()).collect();
+            let offered: BTreeSet<_> = offered.filter_map(|flag| flag.split([',', '[', '.']).next()).collect();
             assert_eq!(
                 &flags.split_whitespace().collect::<BTreeSet<_>>() - &offered,
                 BTreeSet::new(),
@@ -294,60 +302,79 @@ fn accepted_behaviour_is_still_the_baseline() {
 
 #[test]
 fn the_report_keeps_the_keys_of_tests_and_annotations() {
-    let project = sample(WITH_TESTS);
-    let old = read(&project.path("report.json"));
-    assert_keeps_keys(&old, &fuzz(&project, "--executions 5000", 1));
-    assert_eq!(violations(&old), "");
+    for project in WITH_TESTS.map(sample) {
+        let old = read(&project.path("report.json"));
+        assert_keeps_keys(&old, &fuzz(&project, "--executions 5000", 1));
+        assert_eq!(violations(&old), "");
+    }
 }
 
 #[test]
 fn stored_test_steps_run_without_their_test() {
-    let project = sample(WITH_TESTS);
-    edit(&project, "test/Sale.t.sol", "sha256(\"sesame\")", "0");
-    edit(&project, "test/Sale.t.sol", "function test_buy", "function test_nothing() public {} function unused");
-    run(&project, "replay findings/5343c291feac013f.json", 0);
-    for file in files(&project.path("corpus")).iter().filter(|it| it.parent().unwrap().ends_with("findings")) {
-        std::fs::remove_file(file).unwrap();
+    for project in WITH_TESTS.map(sample) {
+        edit(&project, "test/Sale.t.sol", "sha256(\"sesame\")", "0");
+        edit(&project, "test/Sale.t.sol", "function test_buy", "function test_nothing() public {} function unused");
+        run(&project, "replay findings/5343c291feac013f.json", 0);
+        for file in files(&project.path("corpus")).iter().filter(|it| it.parent().unwrap().ends_with("findings")) {
+            std::fs::remove_file(file).unwrap();
+        }
+        let options = "--contract Sale --executions 2000";
+        assert_eq!(fuzz(&project, options, 0)["findings"], json!([]));
+        assert_eq!(fuzz(&project, &format!("{options} --corpus corpus"), 1)["findings"][0]["id"], "5343c291feac013f");
     }
-    let options = "--contract Sale --executions 2000";
-    assert_eq!(fuzz(&project, options, 0)["findings"], json!([]));
-    assert_eq!(fuzz(&project, &format!("{options} --corpus corpus"), 1)["findings"][0]["id"], "5343c291feac013f");
 }
 
 #[test]
 fn generated_tests_can_be_extended_and_pass_after_the_fix() {
-    let project = sample(WITH_TESTS);
-    project.add_copy(&project.path("generated"), "test");
-    let output = run(&project, "test findings", 0);
-    assert_eq!([" is already in ", " written to "].map(|words| output.matches(words).count()), [2, 1], "{output}");
-    assert_eq!(fuzz(&project, "--executions 2000", 1)["tests"]["failed"], 3);
+    for project in WITH_TESTS.map(sample) {
+        project.add_copy(&project.path("generated"), "test");
+        let output = run(&project, "test findings", 0);
+        assert_eq!([" is already in ", " written to "].map(|words| output.matches(words).count()), [2, 1], "{output}");
+        assert_eq!(fuzz(&project, "--executions 2000", 1)["tests"]["failed"], 3);
 
-    edit(&project, "src/Meter.sol", "total += amount;", "total += amount; require(total <= 300);");
-    edit(&project, "src/Meter.sol", " / 2", "");
-    edit(&project, "src/Sale.sol", "assert", "require");
-    assert_eq!(fuzz(&project, "--executions 2000", 0)["tests"]["passed"], 5);
+        edit(&project, "src/Meter.sol", "total += amount;", "total += amount; require(total <= 300);");
+        edit(&project, "src/Meter.sol", " / 2", "");
+        edit(&project, "src/Sale.sol", "assert", "require");
+        assert_eq!(fuzz(&project, "--executions 2000", 0)["tests"]["passed"], 5);
+    }
 }
 
 #[test]
 fn a_stored_fork_cache_is_read_without_a_request() {
-    // The cache knows a node by its URL, so this must be the recorded port.
-    let _lock = lock("recorded-node");
-    let node = TcpListener::bind("127.0.0.1:18547").expect("the recorded port is free");
+    let node = TcpListener::bind("127.0.0.1:0").unwrap();
     node.set_nonblocking(true).unwrap();
     let project = sample("5e34eea8-fork");
+    // The cache names a node's file by a hash of its URL, so the file moves with the node.
+    let (old, new) = ("http://127.0.0.1:18547", format!("http://{}", node.local_addr().unwrap()));
+    let file = |url: &str| format!("forks/1/nodes/{}.records", hex::encode(&keccak256(format!("{url}/"))[..8]));
+    std::fs::rename(project.path(&file(old)), project.path(&file(&new))).unwrap();
+    edit(&project, "foundry.toml", old, &new);
     std::fs::rename(project.path("forks"), project.cache().join("forks")).unwrap();
     project.write("bellwether.toml", "cache = '../cache'\nfork.maxRequests = 0");
     assert_eq!(fuzz(&project, "--trust --executions 100", 0)["tests"]["passed"], 1);
     assert!(node.accept().is_err(), "the node was contacted");
 }
 
-/// The sample was recorded from Hardhat 2, and has every kind of step.
+/// The samples were recorded from Hardhat 2, and have every kind of step.
 #[test]
 fn a_recording_of_format_1_loads_completely_and_deploys_its_contract() {
-    let project = sample("recording-1");
-    let file = project.path("bellwether-recordings/npx-hardhat-test.json");
-    let written = bellwether::recording::Recording::read(&file).unwrap().to_text();
-    assert_eq!(serde_json::from_str::<Value>(&written).unwrap(), read(&file));
-    let report = fuzz(&project, "--executions 3000", 1);
-    assert!(report["findings"].as_array().unwrap().iter().any(|it| it["oracle"] == "assertion"), "{report:#}");
+    for project in ["recording-1", WITH_RECORDING].map(sample) {
+        let file = project.path("bellwether-recordings/npx-hardhat-test.json");
+        let written = bellwether::recording::Recording::read(&file).unwrap().to_text();
+        assert_eq!(serde_json::from_str::<Value>(&written).unwrap(), read(&file));
+        let report = fuzz(&project, "--executions 3000", 1);
+        assert!(report["findings"].as_array().unwrap().iter().any(|it| it["oracle"] == "assertion"), "{report:#}");
+    }
+}
+
+#[test]
+fn a_finding_and_a_corpus_in_a_recorded_world_replay() {
+    let project = sample(WITH_RECORDING);
+    let old = read(&project.path("report.json"));
+    let finding = format!("findings/{}.json", old["findings"][0]["id"].as_str().unwrap());
+    run(&project, &format!("replay {finding}"), 0);
+    resume(&project, "--findings again", 1);
+    let (old, new) = (read(&project.path(&finding)), read(&project.path(&finding.replace("findings", "again"))));
+    assert_keeps_keys(&old, &new);
+    assert_eq!(new["sequence"], old["sequence"]);
 }

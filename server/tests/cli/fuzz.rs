@@ -232,8 +232,8 @@ fn text(output: &Output) -> String {
     text.lines().map(timeless).collect::<Vec<_>>().join("\n")
 }
 
-const POOL: &str = "contract Pool { constructor(address token_) { require(token_.code.length > 0, \"no token\");
-    require(keccak256(msg.data) == 0, \"never\"); } function f() external {} }";
+const POOL: &str = "contract Pool { constructor(address token_) { require(token_ != address(0));
+    require(token_.code.length > 0, \"no token\"); require(keccak256(msg.data) == 0, \"never\"); } function f() external {} }";
 
 #[test]
 fn unfuzzed_contracts_get_no_check_mark_and_alone_exit_with_2() {

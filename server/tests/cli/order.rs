@@ -1,10 +1,7 @@
 //! The likeliest answer comes first: findings, the tests that ran the edit, the corpus, and then the search.
 
 use crate::client::project::Project;
-use bellwether::{
-    compile::{Compiler, default_cache},
-    fuzz::{Campaign, Event, Options},
-};
+use bellwether::fuzz::{Campaign, Event, Options};
 use serde_json::Value;
 use std::sync::{Arc, mpsc};
 
@@ -53,7 +50,7 @@ fn findings_after(project: &Project, edits: &[(&str, &str)], contracts: &[&str])
         Options { workers: 1, seed: 1, until_quiet: true, quiet_after: 10_000, contracts, ..Options::default() };
     let (send, events) = mpsc::channel();
     let campaign = Campaign::start(options, Arc::new(move |event| drop(send.send(event)))).unwrap();
-    let mut compiler = Compiler::new(&default_cache(), &project.root(), false);
+    let mut compiler = crate::support::compilers::compiler(&project.root(), false);
     let mut fuzz = |generation| {
         let loaded = bellwether::project::Project::load(&project.root()).unwrap();
         let build = Arc::new(compiler.build(&loaded));

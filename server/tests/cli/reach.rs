@@ -36,6 +36,16 @@ fn oracles(report: &Value) -> Vec<&str> {
     serious.map(|it| it["oracle"].as_str().unwrap()).collect()
 }
 
+/// The report of a search that must end with a finding of this oracle.
+#[track_caller]
+fn find(project: &Project, oracle: &str) -> Value {
+    let is_found = |report: &Value| oracles(report).contains(&oracle);
+    let report =
+        crate::support::search::search_until(|count| fuzz(project, &format!("--executions={count}")), is_found);
+    assert!(is_found(&report), "{report:#}");
+    report
+}
+
 #[test]
 fn a_key_that_the_constructor_hashed_is_an_argument() {
     let source = "contract A { mapping(address => bool) listed;
@@ -227,8 +237,7 @@ fn a_wallet_is_made_to_call_itself() {
             if (kind == 0) { (bool ok,) = to.call{value: value, gas: gasLimit == 0 ? gasleft() : gasLimit % 999}(data); emit Ran(ok); } }
         event Ran(bool ok);
         function setLimit(uint8 n) external { require(msg.sender == address(this)); nonce = n; assert(n != 7); } }";
-    let report = fuzz(&project(source, ""), "--executions=5000");
-    assert!(oracles(&report).contains(&"assertion"), "{report:#}");
+    let report = find(&project(source, ""), "assertion");
     assert_eq!(report["contracts"][0]["never_succeeded"], Value::Null);
 }
 

@@ -1,6 +1,6 @@
 //! `docs/report.schema.json` describes every key of the JSON report.
 
-use crate::{client::project::Project, support::npm};
+use crate::{client::project::Project, support::tools};
 use serde_json::{Value, json};
 use std::process::Command;
 
@@ -16,7 +16,7 @@ pub(crate) fn violations(report: &Value) -> String {
     let file = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(&file, report.to_string()).unwrap();
     let mut node = Command::new("node");
-    node.args(["-e", VALIDATE]).arg(npm::package("ajv@8.17.1"));
+    node.args(["-e", VALIDATE]).arg(tools::packages().join("ajv"));
     let output = node.arg(include_str!("../../../docs/report.schema.json")).arg(file.path()).output().unwrap();
     assert!(output.status.success(), "{output:?}");
     String::from_utf8(output.stdout).unwrap()

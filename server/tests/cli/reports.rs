@@ -1,10 +1,6 @@
 //! SARIF, JUnit, lcov and HTML reports of real runs, also checked by third-party readers.
 
-use crate::support::debian;
-use crate::support::forge;
-use crate::support::npm;
-use crate::support::pypi;
-use crate::support::redact::redact;
+use crate::support::{debian, forge, links, npm, pypi, redact::redact, search_path::on_path};
 use expect_test::expect;
 use serde_json::Value;
 use std::{
@@ -136,9 +132,9 @@ fn reports_name_the_library_and_not_its_wrapper() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "needs Python and junitparser"]
 fn junitparser_reads_the_report() {
-    let python = pypi::executables("junitparser==5.0.3").join("python");
+    let python = pypi::python("junitparser==5.0.3", "junitparser");
     let folder = project(&FILES);
     written(folder.path(), &["--format", "junit", "--out", "junit.xml"], "junit.xml");
     let script = "\
@@ -563,7 +559,7 @@ fn bad_output_paths_are_rejected_before_the_run() {
 
 /// A program of lcov: the one on PATH, or else Debian's.
 fn lcov(program: &str) -> Command {
-    if Command::new(program).arg("--version").output().is_ok() {
+    if on_path(program).is_some() {
         return Command::new(program);
     }
     let folder = debian::unpacked("lcov", &["libjson-perl"]);
@@ -573,7 +569,7 @@ fn lcov(program: &str) -> Command {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "needs lcov"]
 fn lcov_and_genhtml_read_the_report() {
     let folder = project(&FILES[..2]);
     written(folder.path(), &["--lcov", "lcov.info"], "lcov.info");
@@ -600,21 +596,24 @@ fn lcov_and_genhtml_read_the_report() {
     );
 }
 
+fn download_sarif_multitool() -> std::path::PathBuf {
+    let package = npm::package("@microsoft/sarif-multitool@5.7.0");
+    let system = match std::env::consts::OS {
+        "windows" => "win32",
+        "macos" => "darwin",
+        other => other,
+    };
+    let program = package.with_file_name(format!("sarif-multitool-{system}")).join("Sarif.Multitool");
+    links::make_executable(&program);
+    program
+}
+
 #[test]
-#[ignore = "slow"]
+#[ignore = "needs the SARIF Multitool"]
 fn sarif_multitool_accepts_the_report() {
     let folder = project(&FILES);
     written(folder.path(), &["--format", "sarif", "--out", "run.sarif"], "run.sarif");
-    let package = npm::package("@microsoft/sarif-multitool@5.7.0");
-    let system = if cfg!(windows) { "win32" } else { std::env::consts::OS.trim_end_matches("os") };
-    let system = if system == "mac" { "darwin" } else { system };
-    let program = package.with_file_name(format!("sarif-multitool-{system}")).join("Sarif.Multitool");
-    #[cfg(unix)]
-    {
-        use std::os::unix::fs::PermissionsExt;
-        std::fs::set_permissions(&program, PermissionsExt::from_mode(0o755)).unwrap();
-    }
-    let output = Command::new(program)
+    let output = Command::new(on_path("sarif-multitool").unwrap_or_else(download_sarif_multitool))
         .args([
             "validate",
             "run.sarif",
@@ -646,7 +645,7 @@ fn sarif_multitool_accepts_the_report() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "needs Chromium"]
 fn the_html_report_works_in_a_browser() {
     let folder = hostile();
     written(folder.path(), &["--html", "page.html"], "page.html");

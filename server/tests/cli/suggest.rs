@@ -22,8 +22,12 @@ contract Bank {
 ";
 
 fn run(folder: &Path, arguments: &[&str]) -> (i32, String) {
+    run_for(6_000, folder, arguments)
+}
+
+fn run_for(executions: u64, folder: &Path, arguments: &[&str]) -> (i32, String) {
     let mut command = crate::support::executable();
-    command.args(arguments).args(["--executions", "6000", "--workers", "1", "--seed", "1"]);
+    command.args(arguments).args(["--executions", &executions.to_string(), "--workers", "1", "--seed", "1"]);
     let output = command.current_dir(folder).output().unwrap();
     let text = if output.stdout.is_empty() { output.stderr } else { output.stdout };
     (output.status.code().unwrap(), String::from_utf8(text).unwrap())
@@ -124,14 +128,18 @@ fn shares_are_not_compared_with_assets_and_a_total_that_can_fall_is_not_monotoni
 #[test]
 fn the_annotation_in_a_hint_is_valid_as_written() {
     let folder = tempfile::tempdir().unwrap();
-    let fuzzed = |source: &str| {
+    let fuzzed = |source: &str, awaited: &str| {
         fs::write(folder.path().join("Pool.sol"), source).unwrap();
-        run(folder.path(), &["fuzz"]).1
+        crate::support::search::search_until(
+            |count| run_for(count, folder.path(), &["fuzz"]).1,
+            |text| text.contains(awaited),
+        )
     };
     let leaking = POOL.replace("transfer(msg.sender, n)", "transfer(msg.sender, n + n / 8)");
-    let text = fuzzed(&leaking);
+    let text = fuzzed(&leaking, "/// #invariant _coin.");
     let comment = text.split('`').find(|it| it.starts_with("/// #invariant _coin.")).expect(&text);
-    let text = fuzzed(&leaking.replace("contract Pool", &format!("{comment}\ncontract Pool")));
+    let text =
+        fuzzed(&leaking.replace("contract Pool", &format!("{comment}\ncontract Pool")), "invariant can be broken");
     assert!(text.contains("invariant can be broken") && !text.contains("invalid"), "{text}");
 }
 

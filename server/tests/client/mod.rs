@@ -83,6 +83,16 @@ impl Client {
         Self::start_with(|_| {})
     }
 
+    /// Starts a server that idles only after this many transactions without new coverage.
+    pub(crate) fn start_with_plateau(transactions: u64) -> Self {
+        Self::start_with(|command| _ = command.env("BELLWETHER_QUIET_AFTER", (4 * transactions).to_string()))
+    }
+
+    /// Starts a server that fuzzes beyond the tuning's `late_proofs`, and so proves lines unreachable.
+    pub(crate) fn start_with_proofs() -> Self {
+        Self::start_with_plateau(25_000)
+    }
+
     /// Starts the server with an adjusted command.
     pub(crate) fn start_with(surround: impl FnOnce(&mut Command)) -> Self {
         let mut command = crate::support::executable();

@@ -2,7 +2,7 @@
 //! with the user's cache, so that no test fetches one again.
 
 use super::{position::Encoding, uri};
-use crate::support::redact;
+use crate::support::{compilers::compiler, redact, tools};
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 
@@ -24,6 +24,7 @@ impl Project {
 
     /// These files, by their paths from the root.
     pub(crate) fn files(files: &[(&str, &str)]) -> Self {
+        tools::require();
         let folder = tempfile::tempdir().unwrap();
         let project = Self { folder };
         std::fs::create_dir(project.root()).unwrap();
@@ -169,16 +170,8 @@ pub(crate) fn copy(from: &Path, to: &Path) {
 fn share_compilers(cache: &Path) {
     let compilers = bellwether::compile::default_cache().join("solc");
     std::fs::create_dir_all(&compilers).unwrap();
-    fetch_compiler();
     std::fs::create_dir_all(cache).unwrap();
     std::os::unix::fs::symlink(compilers, cache.join("solc")).unwrap();
-}
-
-/// Fetches the newest compiler before the first test: a server does not wait for it, and builds twice.
-#[cfg(unix)]
-fn fetch_compiler() {
-    static FETCHED: std::sync::Once = std::sync::Once::new();
-    FETCHED.call_once(|| drop(newest_compiler()));
 }
 
 /// The newest compiler: its version, and the folder of its package.
@@ -187,8 +180,7 @@ pub(crate) fn newest_compiler() -> (String, PathBuf) {
     let folder = tempfile::tempdir().unwrap();
     std::fs::write(folder.path().join("A.sol"), "pragma solidity ^0.8.20;\ncontract A {}").unwrap();
     let cache = compile::default_cache();
-    let mut compiler = compile::Compiler::new(&cache, folder.path(), false);
-    let build = compiler.build(&project::Project::load(folder.path()).unwrap());
+    let build = compiler(folder.path(), false).build(&project::Project::load(folder.path()).unwrap());
     let version = &build.contracts[0].solc;
     let package = cache.join("solc").join(format!("{}.{}.{}", version.major, version.minor, version.patch));
     (version.to_string(), package.join("node_modules/solc"))

@@ -86,7 +86,7 @@ fn an_idle_editor_shows_fleet_findings() {
 
 /// The campaign begins after the editor has connected. The editor creates no stream.
 #[test]
-#[ignore = "slow"]
+#[ignore = "needs a NATS server"]
 fn fleet_findings_arrive_through_read_only_nats() {
     let store = tempfile::tempdir().unwrap();
     let server = servers::nats_with_roles(store.path());
@@ -108,7 +108,7 @@ fn fleet_findings_arrive_through_read_only_nats() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "needs moto, a storage emulator in Python"]
 fn fleet_findings_arrive_from_a_read_only_bucket() {
     let (server, keys) = servers::s3_with_roles("corpora", [servers::READS, servers::FUZZES]);
     let endpoint = format!("http://127.0.0.1:{}", server.port());

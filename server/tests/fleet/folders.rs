@@ -250,6 +250,7 @@ fn a_machine_rejoins_a_restored_folder() {
 
 #[cfg(target_os = "linux")]
 #[test]
+#[ignore = "needs util-linux's `script`"]
 fn a_live_status_is_rewritten_on_a_terminal() {
     let (project, place) = (stages(), tempfile::tempdir().unwrap());
     let place = Place { address: place.path().to_str().unwrap(), environment: &[] };

@@ -23,7 +23,7 @@ use std::{
 
 /// The status of an unused campaign is an error.
 #[test]
-#[ignore = "slow"]
+#[ignore = "needs a NATS server"]
 fn status_and_merge_create_no_stream() {
     let (project, store) = (stages(), tempfile::tempdir().unwrap());
     let unused = "no fleet data at this location; check the address, or begin one with `bellwether fuzz --join`";
@@ -51,7 +51,7 @@ fn publish_to_nats(port: u16, subject: &str, content: &[u8]) {
 
 /// Also holds for records older than the server's deduplication window.
 #[test]
-#[ignore = "slow"]
+#[ignore = "needs a NATS server"]
 fn a_corpus_is_copied_to_a_nats_server_once() {
     let (project, store) = (stages(), tempfile::tempdir().unwrap());
     let [one, empty] = [tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap()];
@@ -102,7 +102,7 @@ fn share_by_a_bucket(scheme: &str, environment: &[(&str, &str)], remedy: &str) {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "needs moto, a storage emulator in Python"]
 fn processes_share_through_s3() {
     let server = servers::s3("corpora");
     let endpoint = format!("http://127.0.0.1:{}", server.port());
@@ -168,7 +168,7 @@ fn run_together(machines: usize, place: Place<'_>) {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "needs a NATS server"]
 fn two_and_eight_machines_lose_nothing_on_a_nats_server() {
     let store = tempfile::tempdir().unwrap();
     let server = servers::nats(store.path());
@@ -179,7 +179,7 @@ fn two_and_eight_machines_lose_nothing_on_a_nats_server() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "needs moto, a storage emulator in Python"]
 fn two_and_eight_machines_lose_nothing_on_an_s3_server() {
     let server = servers::s3("corpora");
     let endpoint = format!("http://127.0.0.1:{}", server.port());
@@ -191,7 +191,7 @@ fn two_and_eight_machines_lose_nothing_on_an_s3_server() {
 
 /// The outage is reported, and its results are shared afterwards.
 #[test]
-#[ignore = "slow"]
+#[ignore = "needs moto, a storage emulator in Python"]
 fn a_machine_rejoins_after_an_s3_outage() {
     let (project, server) = (several(6), servers::s3("corpora"));
     let proxy = Proxy::before(server.port());
@@ -200,10 +200,10 @@ fn a_machine_rejoins_after_an_s3_outage() {
     let [near, far] = [near, far].map(|environment| Place { address: "s3://corpora/night", environment });
     let running = far.start(project.path(), &["--seed", "1", "--seconds", "0"]);
     poll_until("a machine", || numbers(&near.status(project.path())).len() == 1);
-    proxy.set_away(true);
+    proxy.forward_to(None);
     let away = running.wait_for_line("joins again when it can");
     assert!(away.starts_with("warning: --join s3://corpora/night: "), "{away}");
-    proxy.set_away(false);
+    proxy.forward_to(Some(server.port()));
     running.wait_for_line("warning: --join s3://corpora/night: joined again");
     poll_until("a finding", || number(&near.status(project.path())["shared"]["findings"]) > 0);
     running.signal("-INT");
@@ -214,7 +214,7 @@ fn a_machine_rejoins_after_an_s3_outage() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "needs Azurite"]
 fn processes_share_through_azure() {
     let server = servers::azure("corpora");
     let endpoint = format!("http://127.0.0.1:{}", server.port());
@@ -223,7 +223,7 @@ fn processes_share_through_azure() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "needs moto, a storage emulator in Python"]
 fn processes_share_through_google_cloud_storage() {
     let server = servers::google("corpora");
     let endpoint = format!("http://127.0.0.1:{}", server.port());
@@ -234,7 +234,7 @@ fn processes_share_through_google_cloud_storage() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "needs a NATS server"]
 fn processes_share_through_nats() {
     let store = tempfile::tempdir().unwrap();
     let server = servers::nats(store.path());
@@ -247,7 +247,7 @@ fn processes_share_through_nats() {
 
 /// They are reported once, and the run continues.
 #[test]
-#[ignore = "slow"]
+#[ignore = "needs a NATS server"]
 fn malformed_messages_are_skipped() {
     let store = tempfile::tempdir().unwrap();
     let server = servers::nats(store.path());
@@ -320,7 +320,7 @@ fn certificate_and_key(folder: &Path) -> [PathBuf; 2] {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "needs a NATS server"]
 fn nats_works_with_tls_and_passwords() {
     let store = tempfile::tempdir().unwrap();
     let [certificate, key] = certificate_and_key(store.path());
@@ -357,7 +357,7 @@ fn nats_works_with_tls_and_passwords() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "needs a NATS server"]
 fn nats_works_with_tokens_and_client_certificates() {
     let store = tempfile::tempdir().unwrap();
     let server = servers::nats_configured(store.path(), "authorization { token: \"s3cret\" }");
@@ -396,7 +396,7 @@ fn nats_works_with_tokens_and_client_certificates() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "needs a NATS server"]
 fn nats_works_with_a_credentials_file() {
     let (store, folder) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let (server, text) = servers::operator::nats_of_operator(store.path());
@@ -431,7 +431,7 @@ fn nats_works_with_a_credentials_file() {
 
 /// The run warns once, and keeps its findings.
 #[test]
-#[ignore = "slow"]
+#[ignore = "needs a NATS server and user namespaces"]
 fn fuzzing_survives_a_full_disk_on_the_server() {
     let (project, store) = (several(6), tempfile::tempdir().unwrap());
     let server = servers::nats_on_small_disk(store.path(), 96 << 10);
@@ -449,7 +449,7 @@ fn fuzzing_survives_a_full_disk_on_the_server() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "needs user namespaces"]
 fn fuzzing_survives_a_folder_on_a_full_disk() {
     let (project, place) = (several(6), tempfile::tempdir().unwrap());
     let mut run = servers::on_small_disk(place.path(), 96 << 10);
@@ -476,7 +476,7 @@ fn fuzzing_survives_a_folder_on_a_full_disk() {
 
 /// A reader can get the status and copy the corpus, but cannot join.
 #[test]
-#[ignore = "slow"]
+#[ignore = "needs a NATS server"]
 fn the_documented_nats_permissions_suffice() {
     let store = tempfile::tempdir().unwrap();
     let server = servers::nats_with_roles(store.path());
@@ -503,7 +503,7 @@ fn the_documented_nats_permissions_suffice() {
 
 /// The same for a bucket.
 #[test]
-#[ignore = "slow"]
+#[ignore = "needs moto, a storage emulator in Python"]
 fn the_documented_bucket_permissions_suffice() {
     let (server, keys) = servers::s3_with_roles("corpora", [servers::READS, servers::FUZZES]);
     let endpoint = format!("http://127.0.0.1:{}", server.port());
@@ -528,7 +528,7 @@ fn the_documented_bucket_permissions_suffice() {
 /// Of three workers, one is killed and one is suspended and resumed, and the server restarts. No record is lost, all
 /// ids are released, and the findings equal those of one machine.
 #[test]
-#[ignore = "slow"]
+#[ignore = "needs a NATS server"]
 fn records_survive_worker_and_server_crashes() {
     let (project, store) = (several(6), tempfile::tempdir().unwrap());
     let mut server = servers::nats(store.path());
@@ -593,7 +593,7 @@ fn records_survive_worker_and_server_crashes() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "needs a NATS server"]
 fn a_nats_server_that_lost_its_store_gets_the_records_again() {
     let (project, store) = (stages(), tempfile::tempdir().unwrap());
     let mut server = servers::nats(store.path());

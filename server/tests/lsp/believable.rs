@@ -28,7 +28,7 @@ fn check(kinds: &[&'static str], run: impl FnOnce(&Plan<'_>, &mut Tally)) {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "a long run of random changes"]
 fn every_sabotage_changes_a_verdict() {
     let forge = |root: &Path| {
         let outcome = forge_test(root, &[newest_compiler().0.split('+').next().unwrap()], &["--fuzz-seed=1"]);
@@ -41,7 +41,7 @@ fn every_sabotage_changes_a_verdict() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "a long run of random changes"]
 fn indifferent_changes_keep_verdicts_and_findings() {
     check(&indifference::KINDS, indifference::check);
 }

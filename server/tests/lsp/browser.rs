@@ -3,18 +3,19 @@
 
 #![cfg(target_os = "linux")]
 
-use crate::support::forge;
+use crate::support::{QUIET_AFTER, forge};
 use bellwether::compile::default_cache;
 use std::{path::Path, process::Command};
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "needs Chromium, ripgrep, and a C++ compiler, make and Python to build VS Code's server"]
 fn the_extension_works_in_vscode() {
     let compilers = default_cache().join("solc");
     std::fs::create_dir_all(&compilers).unwrap();
     let output = Path::new(env!("CARGO_TARGET_TMPDIR")).with_file_name("vscode");
     let day = Command::new("node")
         .arg(Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/vscode/day.test.js"))
+        .env("BELLWETHER_QUIET_AFTER", QUIET_AFTER.to_string())
         .env("BELLWETHER_SERVER", env!("CARGO_BIN_EXE_bellwether"))
         .env("BELLWETHER_COMPILERS", compilers)
         .env("BELLWETHER_FORGE", forge::forge())

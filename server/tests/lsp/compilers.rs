@@ -81,7 +81,7 @@ fn npm(does: &str) -> tempfile::TempDir {
 
 /// Puts the mock npm first on PATH, and cuts off the network.
 fn surround(command: &mut Command, npm: &tempfile::TempDir) {
-    let own = std::env::var_os("PATH").unwrap();
+    let own = crate::support::environment()["PATH"].clone();
     let path = [npm.path().join("bin")].into_iter().chain(std::env::split_paths(&own));
     command.env("PATH", std::env::join_paths(path).unwrap()).env("HTTPS_PROXY", "http://127.0.0.1:1");
 }
@@ -159,14 +159,30 @@ fn the_cli_fetches_compilers_in_parallel_and_survives_failures() {
     let npm = npm(
         "touch \"begun-$version\"\nuntil [ $(ls begun-* | wc -l) = 5 ]; do sleep 0.1; done\necho 'no network' >&2\nexit 1",
     );
-    let mut command = Command::new(env!("CARGO_BIN_EXE_bellwether"));
+    let mut command = crate::support::executable();
     surround(&mut command, &npm);
+    // As for a user who has no compilers: the download of a native one fails first.
+    command.env_remove("BELLWETHER_SOLC_SOURCE").env("HOME", npm.path());
     let arguments = ["fuzz", "--trust", "--seed", "1", "--workers", "1", "--executions", "2000"];
     let output = command.args(arguments).current_dir(project.root()).output().unwrap();
     let said = String::from_utf8_lossy(&output.stdout);
     assert!(said.contains("assertion can fail"), "{said}{}", String::from_utf8_lossy(&output.stderr));
     for version in versions {
         assert!(said.contains(&format!("npm package solc@{version}: no network")), "{version}: {said}");
+    }
+}
+
+#[test]
+fn a_solc_on_path_is_tried_unless_the_source_is_npm() {
+    for (source, is_tried) in [("any", true), ("npm", false)] {
+        let project = Project::files(&[("bellwether.toml", "cache = '../cache'"), ("src/Counter.sol", COUNTER)]);
+        let home = npm("exit 1");
+        write_script(&home.path().join("bin/solc"), "#!/bin/sh\ntouch \"$0.ran\"\necho 'Version: 0.4.11'\n");
+        let mut command = crate::support::executable();
+        surround(&mut command, &home);
+        command.env("BELLWETHER_SOLC_SOURCE", source).env("HOME", home.path()).current_dir(project.root());
+        let output = command.args(["fuzz", "--trust", "--workers=1", "--seed=1", "--executions=1"]).output().unwrap();
+        assert_eq!(home.path().join("bin/solc.ran").exists(), is_tried, "{output:?}");
     }
 }
 

@@ -63,7 +63,7 @@ fn asked(client: &mut Client, params: Value) -> Vec<Value> {
 fn each_line_with_code_is_reached_or_not_or_unreachable_or_on_a_failing_path() {
     let project = gate();
     let gate = project.path("src/Gate.sol");
-    let mut client = Client::open_folder(&project.root(), with_coverage(&project));
+    let mut client = Client::start_with_proofs().initialized(&project.root(), with_coverage(&project));
     client.open(&gate);
     client.diagnostics_with(&gate, "the finding", client::is_shrunk);
     client.status("quiet");
@@ -105,7 +105,7 @@ fn coverage_is_pushed_only_if_enabled() {
     let gate = project.path("src/Gate.sol");
     for is_on in [true, false] {
         let options = if is_on { with_coverage(&project) } else { project.options() };
-        let mut client = Client::open_folder(&project.root(), options);
+        let mut client = Client::start_with_proofs().initialized(&project.root(), options);
         client.open(&gate);
         client.status("quiet");
         assert!(!asked(&mut client, json!({ "uri": uri(&gate) })).is_empty());
@@ -118,7 +118,7 @@ fn coverage_is_pushed_only_if_enabled() {
 fn lines_move_with_edits_and_edited_lines_are_in_no_list() {
     let project = gate();
     let gate = project.path("src/Gate.sol");
-    let mut client = Client::open_folder(&project.root(), with_coverage(&project));
+    let mut client = Client::start_with_proofs().initialized(&project.root(), with_coverage(&project));
     client.open(&gate);
     client.diagnostics_with(&gate, "the finding", client::is_shrunk);
     client.status("quiet");

@@ -29,7 +29,7 @@ impl Rng {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "a long run of random changes"]
 fn the_server_recovers_from_a_kill_at_any_point() {
     let rounds = std::env::var("BELLWETHER_ROUNDS").map_or(5, |rounds| rounds.parse().unwrap());
     let project = Project::fixture("vault");

@@ -67,7 +67,7 @@ fn gate() -> Project {
 fn lenses_show_findings_coverage_and_unfuzzed_contracts() {
     let project = gate();
     let gate = project.path("src/Gate.sol");
-    let mut client = Client::open_folder(&project.root(), project.options());
+    let mut client = Client::start_with_proofs().initialized(&project.root(), project.options());
     client.open(&gate);
     client.diagnostics_with(&gate, "the finding", |shown| shown.len() == 2);
     client.status("quiet");
@@ -88,7 +88,7 @@ fn lenses_show_findings_coverage_and_unfuzzed_contracts() {
 fn lenses_follow_edits_and_go_stale_on_compile_errors() {
     let project = gate();
     let gate = project.path("src/Gate.sol");
-    let mut client = Client::open_folder(&project.root(), project.options());
+    let mut client = Client::start_with_proofs().initialized(&project.root(), project.options());
     let text = client.open(&gate);
     client.diagnostics_with(&gate, "the finding", |shown| shown.len() == 2);
     client.status("quiet");
@@ -112,7 +112,7 @@ fn lenses_follow_edits_and_go_stale_on_compile_errors() {
 fn after_a_save_each_lens_keeps_its_line_and_text_until_the_new_verdict() {
     let project = gate();
     let gate = project.path("src/Gate.sol");
-    let mut client = Client::open_folder(&project.root(), project.options());
+    let mut client = Client::start_with_proofs().initialized(&project.root(), project.options());
     let text = client.open(&gate);
     client.diagnostics_with(&gate, "the finding", |shown| shown.len() == 2);
     client.status("quiet");
@@ -140,7 +140,7 @@ fn after_a_save_each_lens_keeps_its_line_and_text_until_the_new_verdict() {
 fn a_click_on_the_lens_of_a_finding_shows_it_and_others_explain_their_verdict() {
     let project = gate();
     let gate = project.path("src/Gate.sol");
-    let mut client = Client::open_folder(&project.root(), project.options());
+    let mut client = Client::start_with_proofs().initialized(&project.root(), project.options());
     client.open(&gate);
     let found = client.diagnostics_with(&gate, "the finding", |shown| shown.len() == 2);
     client.status("quiet");

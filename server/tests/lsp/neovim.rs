@@ -23,7 +23,7 @@ fn processes_with(variable: &str) -> Vec<String> {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "needs Neovim"]
 fn the_plugin_works_in_neovim() {
     let project = Project::fixture("vault");
     let root = project.root();
@@ -33,6 +33,7 @@ fn the_plugin_works_in_neovim() {
     let output = neovim::neovim()
         .args(["--headless", "--clean", "-l"])
         .arg(folder("tests/nvim/story.lua"))
+        .envs(crate::support::environment())
         .env("STORY_PLUGIN", folder("editors/nvim"))
         .env("STORY_SERVER", env!("CARGO_BIN_EXE_bellwether"))
         .env("STORY_PROJECT", &root)

@@ -92,7 +92,7 @@ fn run_off_hides_findings_and_manual_waits_for_resume() {
     let source = COUNTER.replace("    function sum", &format!("{never}    function sum"));
     let project = Project::files(&[("foundry.toml", "[profile.default]\n"), ("src/Counter.sol", &source)]);
     let file = project.path("src/Counter.sol");
-    let mut client = Client::open_folder(&project.root(), project.options());
+    let mut client = Client::start_with_plateau(100_000_000).initialized(&project.root(), project.options());
     assert_eq!(shown(&mut client, &file), assertion(1));
     let mut settings = project.options();
     settings["run"] = json!("off");

@@ -113,7 +113,7 @@ fn median(values: &[u64]) -> u64 {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "a long run of random changes"]
 fn diagnostics_after_many_edits_match_a_fresh_server() {
     let edits: usize = std::env::var("BELLWETHER_EDITS").map_or(40, |edits| edits.parse().unwrap());
     let mut rng = Rng(1);

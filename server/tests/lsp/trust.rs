@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use std::{
     os::unix::fs::PermissionsExt as _,
     path::{Path, PathBuf},
-    process::{Command, Output},
+    process::Output,
 };
 
 const COUNTER: &str = "pragma solidity ^0.8.20;
@@ -84,9 +84,9 @@ impl Workspace {
 
     /// The command line in the project, with a search path and a cache of its own, and without network but for npm.
     fn bellwether(&self, path: &[PathBuf], arguments: &[&str]) -> Output {
-        let own = std::env::var_os("PATH").unwrap();
+        let own = crate::support::environment()["PATH"].clone();
         let path = path.iter().cloned().chain(std::env::split_paths(&own));
-        Command::new(env!("CARGO_BIN_EXE_bellwether"))
+        crate::support::executable()
             .args(arguments)
             .current_dir(self.project.root())
             .env("PATH", std::env::join_paths(path).unwrap())
@@ -176,11 +176,12 @@ fn without_an_answer_nothing_runs_and_the_user_is_warned() {
 fn workspace_executables_on_path_need_trust() {
     let workspace = Workspace::new(&[("bellwether.toml", "workers = 1\nseed = 1\n")]);
     workspace.script("bin/solc", &workspace.compiler("touch sprung"));
-    let own = std::env::var_os("PATH").unwrap();
+    let own = crate::support::environment()["PATH"].clone();
     let path = [workspace.project.path("bin")].into_iter().chain(std::env::split_paths(&own));
     let path = std::env::join_paths(path).unwrap();
     let mut client = Client::start_with(|command| {
         command.env("XDG_CACHE_HOME", workspace.user.path().join("cache")).env("PATH", path);
+        command.env_remove("BELLWETHER_SOLC_SOURCE");
     });
     client.choice = Some("Don't Trust");
     client.initialize_as(profile("vscode"), Some(&workspace.project.root()), Value::Null);

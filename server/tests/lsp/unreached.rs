@@ -64,7 +64,7 @@ fn gate() -> Project {
 fn only_unreached_lines_show_their_blocking_branch() {
     let project = gate();
     let gate = project.path("src/Gate.sol");
-    let mut client = Client::open_folder(&project.root(), project.options());
+    let mut client = Client::start_with_proofs().initialized(&project.root(), project.options());
     client.open(&gate);
     client.status("quiet");
     expect![[r#"
@@ -80,7 +80,7 @@ fn only_unreached_lines_show_their_blocking_branch() {
 fn the_hover_follows_edits_and_leaves_an_edited_line() {
     let project = gate();
     let gate = project.path("src/Gate.sol");
-    let mut client = Client::open_folder(&project.root(), project.options());
+    let mut client = Client::start_with_proofs().initialized(&project.root(), project.options());
     client.open(&gate);
     client.status("quiet");
     let before = hover(&mut client, &gate, 14);
@@ -99,7 +99,7 @@ fn a_client_without_markdown_gets_plain_text() {
     let gate = project.path("src/Gate.sol");
     let mut plain = vscode();
     plain["textDocument"]["hover"]["contentFormat"] = json!(["plaintext"]);
-    let mut client = Client::start();
+    let mut client = Client::start_with_proofs();
     client.initialize(plain, Some(&project.root()), project.options());
     client.notify("initialized", json!({}));
     client.open(&gate);

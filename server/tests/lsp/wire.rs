@@ -304,11 +304,11 @@ mod linux {
                 );
             }
         };
-        edit(&mut raw, 10_000);
+        edit(&mut raw, 5_000);
         let before = resident(raw.id());
-        edit(&mut raw, 60_000);
+        edit(&mut raw, 30_000);
         let after = resident(raw.id());
-        assert!(after < before + 32 * 1024, "{before} kB, then {after} kB");
+        assert!(after < before + 16 * 1024, "{before} kB, then {after} kB");
 
         let workers = children(raw.id());
         raw.ask("shutdown", Value::Null);

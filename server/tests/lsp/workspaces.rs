@@ -144,7 +144,7 @@ fn a_file_without_a_workspace_is_fuzzed_when_it_is_opened() {
 #[test]
 fn pause_and_resume_update_the_status() {
     let project = Project::fixture("vault");
-    let mut client = Client::open_folder(&project.root(), project.options());
+    let mut client = Client::start_with_plateau(100_000_000).initialized(&project.root(), project.options());
     let vault = project.path("src/Vault.sol");
     client.diagnostics(&vault);
     client.request("workspace/executeCommand", json!({ "command": "bellwether.pause" }));

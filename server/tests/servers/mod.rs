@@ -1,10 +1,10 @@
-//! Servers for corpus sync, started on a free loopback port. They are fetched once, into the test cache:
+//! Servers for corpus sync, on loopback. Those that are not on PATH are fetched once, into the test cache:
 //!
 //! ```text
 //! <cache>/
-//!   nats-server/usr/sbin/nats-server     the one on PATH, or else Debian's package, unpacked
+//!   nats-server/usr/sbin/nats-server     Debian's package, unpacked
 //!   pypi/moto-server--5.2.5/bin/         an emulator of S3 and Google Cloud Storage, from PyPI
-//!   azurite-3.37.0/node_modules/         an emulator of Azure, from npm
+//!   npm/azurite-3.37.0/node_modules/     an emulator of Azure, from npm
 //! ```
 
 #![allow(dead_code, reason = "each test uses a part")]
@@ -15,75 +15,39 @@ mod cache;
 #[allow(unreachable_pub, reason = "other tests use it too")]
 #[path = "../../../tests/support/debian.rs"]
 mod debian;
+#[allow(unreachable_pub, reason = "other tests use it too")]
+#[path = "../../../tests/support/npm.rs"]
+mod npm;
 #[allow(unreachable_pub, reason = "the engine's tests use it too")]
 #[path = "../../../tests/support/poll.rs"]
 pub(crate) mod poll;
 #[allow(unreachable_pub, reason = "other tests use it too")]
 #[path = "../../../tests/support/pypi.rs"]
 mod pypi;
+#[allow(unreachable_pub, reason = "other tests use it too")]
+#[path = "../../../tests/support/search_path.rs"]
+mod search_path;
 
 pub(crate) mod operator;
+mod process;
 pub(crate) mod proxy;
 
-use cache::{cache, lock};
+pub(crate) use process::Server;
+
+use search_path::on_path;
 use std::{
-    net::{TcpListener, TcpStream},
+    io::{Read, Write},
+    net::TcpStream,
     path::{Path, PathBuf},
-    process::{Child, Command, Stdio},
+    process::Command,
 };
 
 const MOTO: &str = "moto[server]==5.2.5";
-const AZURITE: &str = "3.37.0";
-const AZURE_CLIENT: &str = "12.34.0";
+const AZURITE: &str = "azurite@3.37.0";
 
 /// The bucket permissions that `docs/fleet.md` lists.
 pub(crate) const READS: &[&str] = &["s3:ListBucket", "s3:GetObject"];
 pub(crate) const FUZZES: &[&str] = &["s3:ListBucket", "s3:GetObject", "s3:PutObject", "s3:DeleteObject"];
-
-/// A server process, killed on drop.
-pub(crate) struct Server {
-    start: Box<dyn Fn() -> Command>,
-    child: Child,
-    port: u16,
-}
-
-impl Server {
-    fn start(start: impl Fn(u16) -> Command + 'static) -> Self {
-        let port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
-        let start = Box::new(move || start(port));
-        let child = start().stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
-        let server = Self { start, child, port };
-        server.wait();
-        server
-    }
-
-    fn wait(&self) {
-        poll::poll_until("the server", || TcpStream::connect(("127.0.0.1", self.port)).is_ok());
-    }
-
-    pub(crate) fn port(&self) -> u16 {
-        self.port
-    }
-
-    /// Kills it.
-    pub(crate) fn kill(&mut self) {
-        self.child.kill().unwrap();
-        self.child.wait().unwrap();
-    }
-
-    /// Restarts it with the same port and data.
-    pub(crate) fn restart(&mut self) {
-        self.child = (self.start)().stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
-        self.wait();
-    }
-}
-
-impl Drop for Server {
-    fn drop(&mut self) {
-        let _ = self.child.kill();
-        let _ = self.child.wait();
-    }
-}
 
 /// A NATS server with JetStream, which keeps its streams in a folder.
 pub(crate) fn nats(folder: &Path) -> Server {
@@ -92,10 +56,9 @@ pub(crate) fn nats(folder: &Path) -> Server {
 
 /// The same, with a configuration file.
 pub(crate) fn nats_configured(folder: &Path, configuration: &str) -> Server {
-    let (executable, folder) = (nats_server(), folder.to_owned());
     let file = folder.join("nats.conf");
     std::fs::write(&file, configuration).unwrap();
-    Server::start(move |port| with_jetstream(Command::new(&executable), port, &folder, &file))
+    Server::start(with_jetstream(Command::new(nats_server()), folder, &file))
 }
 
 /// A NATS server with the users of `docs/fleet.md`: `fuzzer:f` may do everything, and `reader:r` may only read.
@@ -107,8 +70,9 @@ pub(crate) fn nats_with_roles(folder: &Path) -> Server {
 }
 
 /// Adds the arguments that enable JetStream with its store in a folder.
-fn with_jetstream(mut command: Command, port: u16, folder: &Path, configuration: &Path) -> Command {
-    command.args(["-js", "-a", "127.0.0.1", "-p", &port.to_string(), "-sd"]).arg(folder).arg("-c").arg(configuration);
+fn with_jetstream(mut command: Command, folder: &Path, configuration: &Path) -> Command {
+    // With the port -1, the system chooses one.
+    command.args(["-js", "-a", "127.0.0.1", "-p", "-1", "-sd"]).arg(folder).arg("-c").arg(configuration);
     command
 }
 
@@ -129,20 +93,14 @@ pub(crate) fn nats_on_small_disk(folder: &Path, bytes: u64) -> Server {
     let configuration = tempfile::NamedTempFile::new().unwrap();
     // The server would otherwise see at its start that the disk is small, and refuse streams that could become larger.
     std::fs::write(&configuration, "jetstream { max_file_store: 4GB, max_memory_store: 256MB }").unwrap();
-    let (executable, folder) = (nats_server(), folder.to_owned());
-    Server::start(move |port| {
-        let mut command = on_small_disk(&folder, bytes);
-        command.arg(&executable);
-        with_jetstream(command, port, &folder, configuration.path())
-    })
+    let mut command = on_small_disk(folder, bytes);
+    command.arg(nats_server());
+    Server::start(with_jetstream(command, folder, configuration.path()))
 }
 
 /// The executable of NATS.
 fn nats_server() -> PathBuf {
-    if Command::new("nats-server").arg("--version").output().is_ok_and(|output| output.status.success()) {
-        return "nats-server".into();
-    }
-    debian::unpacked("nats-server", &[]).join("usr/sbin/nats-server")
+    on_path("nats-server").unwrap_or_else(|| debian::unpacked("nats-server", &[]).join("usr/sbin/nats-server"))
 }
 
 /// An S3 emulator with an empty bucket.
@@ -152,19 +110,18 @@ pub(crate) fn s3(bucket: &str) -> Server {
 
 /// A Google Cloud Storage emulator with an empty bucket.
 pub(crate) fn google(bucket: &str) -> Server {
-    let python = pypi::executables(MOTO).join("python");
-    let server = Server::start(move |port| {
-        let mut command = Command::new(&python);
-        command.args(["-c", include_str!("google.py"), &port.to_string()]);
-        command
-    });
-    with_bucket(server, bucket)
+    let mut python = Command::new(pypi::python(MOTO, "moto.server"));
+    python.args(["-c", include_str!("google.py"), "0"]);
+    with_bucket(Server::start(python), bucket)
 }
 
 /// Creates an empty bucket, without authentication.
 fn with_bucket(server: Server, bucket: &str) -> Server {
-    let url = format!("http://127.0.0.1:{}/{bucket}", server.port);
-    run(Command::new("curl").args(["--silent", "--fail", "--retry", "9", "--retry-all-errors", "-X", "PUT", &url]));
+    let host = format!("127.0.0.1:{}", server.port());
+    let (mut stream, mut answer) = (TcpStream::connect(&host).unwrap(), String::new());
+    write!(stream, "PUT /{bucket} HTTP/1.1\r\nHost: {host}\r\nConnection: close\r\n\r\n").unwrap();
+    stream.read_to_string(&mut answer).unwrap();
+    assert_eq!(answer.split(' ').nth(1), Some("200"), "{answer}");
     server
 }
 
@@ -185,8 +142,8 @@ for number, actions in enumerate(users):
     key = iam.create_access_key(UserName=name)['AccessKey']
     print(key['AccessKeyId'], key['SecretAccessKey'])
 ";
-    let mut python = Command::new(pypi::executables(MOTO).join("python"));
-    python.args(["-c", make, &format!("http://127.0.0.1:{}", server.port), bucket]);
+    let mut python = Command::new(pypi::python(MOTO, "moto.server"));
+    python.args(["-c", make, &format!("http://127.0.0.1:{}", server.port()), bucket]);
     let output = python.args(may.map(|actions| actions.join(" "))).output().unwrap();
     assert!(output.status.success(), "{output:?}");
     let text = String::from_utf8(output.stdout).unwrap();
@@ -197,50 +154,32 @@ for number, actions in enumerate(users):
 
 /// An S3 emulator that requires authentication after this many requests, or never.
 fn moto(without_keys: Option<usize>) -> Server {
-    let executable = pypi::executables(MOTO).join("moto_server");
-    Server::start(move |port| {
-        let mut command = Command::new(&executable);
-        command.args(["-H", "127.0.0.1", "-p", &port.to_string()]);
-        command.envs(without_keys.map(|count| ("INITIAL_NO_AUTH_ACTION_COUNT", count.to_string())));
-        command
-    })
+    let mut command = Command::new(pypi::program(MOTO, "moto_server"));
+    command.args(["-H", "127.0.0.1", "-p", "0"]);
+    command.envs(without_keys.map(|count| ("INITIAL_NO_AUTH_ACTION_COUNT", count.to_string())));
+    Server::start(command)
 }
 
 /// An Azure emulator with an empty container in its default account.
 pub(crate) fn azure(container: &str) -> Server {
-    let modules = azurite();
-    let blobs = modules.join("azurite/dist/src/blob/main.js");
-    let server = Server::start(move |port| {
-        let mut command = Command::new("node");
-        command.arg(&blobs).args(["--blobPort", &port.to_string()]);
-        command.args(["--blobHost", "127.0.0.1", "--silent", "--skipApiVersionCheck", "--inMemoryPersistence"]);
-        command
-    });
-    let make = "const [, modules, url, container] = process.argv;\
-        const { BlobServiceClient, StorageSharedKeyCredential } = require(modules + '/@azure/storage-blob');\
-        const { EMULATOR_ACCOUNT_NAME, EMULATOR_ACCOUNT_KEY_STR } = require(modules + '/azurite/dist/src/blob/utils/constants.js');\
-        const who = new StorageSharedKeyCredential(EMULATOR_ACCOUNT_NAME, EMULATOR_ACCOUNT_KEY_STR);\
-        new BlobServiceClient(url + '/' + EMULATOR_ACCOUNT_NAME, who).createContainer(container);";
-    let url = format!("http://127.0.0.1:{}", server.port);
-    run(Command::new("node").args(["-e", make]).arg(azurite()).args([&url, container]));
+    let executable =
+        on_path("azurite-blob").unwrap_or_else(|| npm::package(AZURITE).with_file_name(".bin/azurite-blob"));
+    let mut command = Command::new(&executable);
+    command.args(["--blobHost", "127.0.0.1", "--blobPort", "0"]);
+    command.args(["--silent", "--skipApiVersionCheck", "--inMemoryPersistence", "--disableTelemetry"]);
+    let server = Server::start(command);
+    // "Create Container", signed with the emulator's shared key.
+    let create = r"const [, constants, port, container] = process.argv;
+        const { EMULATOR_ACCOUNT_NAME: account, EMULATOR_ACCOUNT_KEY: key } = require(constants);
+        const date = new Date().toUTCString();
+        const signed = `PUT${'\n'.repeat(12)}x-ms-date:${date}\n/${account}/${account}/${container}\nrestype:container`;
+        const signature = require('crypto').createHmac('sha256', key).update(signed).digest('base64');
+        const headers = { 'x-ms-date': date, authorization: `SharedKey ${account}:${signature}` };
+        fetch(`http://127.0.0.1:${port}/${account}/${container}?restype=container`, { method: 'PUT', headers })
+            .then(async (answer) => assert(answer.ok, await answer.text()));";
+    let mut node = Command::new("node");
+    node.args(["-e", create]).arg(executable.canonicalize().unwrap().with_file_name("utils/constants.js"));
+    let output = node.args([&server.port().to_string(), container]).output().unwrap();
+    assert!(output.status.success(), "{output:?}");
     server
-}
-
-/// The folder of modules with Azurite.
-fn azurite() -> PathBuf {
-    let folder = cache().join(format!("azurite-{AZURITE}"));
-    let _lock = lock("azurite");
-    if !folder.is_dir() {
-        let staging = tempfile::tempdir_in(cache()).unwrap();
-        let packages = [format!("azurite@{AZURITE}"), format!("@azure/storage-blob@{AZURE_CLIENT}")];
-        let install = ["install", "--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error", "--prefix", "."];
-        run(Command::new("npm").args(install).args(packages).current_dir(staging.path()));
-        std::fs::rename(staging.keep(), &folder).unwrap();
-    }
-    folder.join("node_modules")
-}
-
-fn run(command: &mut Command) {
-    let output = command.output().unwrap_or_else(|error| panic!("{command:?}: {error}"));
-    assert!(output.status.success(), "{command:?}: {}", String::from_utf8_lossy(&output.stderr));
 }

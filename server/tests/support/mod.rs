@@ -4,6 +4,8 @@
 
 #[path = "../../../tests/support/cache.rs"]
 pub mod cache;
+#[path = "../../../tests/support/compilers.rs"]
+pub mod compilers;
 #[path = "../../../tests/support/debian.rs"]
 pub mod debian;
 #[path = "../../../tests/support/files.rs"]
@@ -23,6 +25,20 @@ pub mod poll;
 pub mod pypi;
 #[path = "../../../tests/support/redact.rs"]
 pub mod redact;
+#[path = "../../../tests/support/search.rs"]
+pub mod search;
+#[path = "../../../tests/support/search_path.rs"]
+pub mod search_path;
+#[path = "../../../tests/support/shared_solc.rs"]
+pub mod shared_solc;
+#[path = "../../../tests/support/tools.rs"]
+pub mod tools;
+
+use std::{collections::BTreeMap, ffi::OsString, process::Command};
+
+/// Transactions without new coverage after which a contract idles; the editor takes a quarter. Heuristic: a
+/// twenty-fifth of the default, which is sized for real projects.
+pub const QUIET_AFTER: u64 = 40_000;
 
 /// Asserts that a JSON report is of a run that fuzzed a contract without an internal error. Only then does the absence
 /// of a finding mean anything.
@@ -33,9 +49,18 @@ pub fn assert_fuzzed(report: &serde_json::Value) {
     assert!(!report["errors"].to_string().contains("internal error"), "{report:#}");
 }
 
-/// The executable under test. It reuses solc's outputs from earlier runs.
-pub fn executable() -> std::process::Command {
-    let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_bellwether"));
-    command.env("BELLWETHER_SOLC_OUTPUTS", cache::solc_outputs());
+/// The executable under test.
+pub fn executable() -> Command {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_bellwether"));
+    command.envs(environment());
     command
+}
+
+/// The variables with which the executable reuses loaded compilers and their outputs, and idles early.
+pub fn environment() -> BTreeMap<&'static str, OsString> {
+    tools::require();
+    let mut variables = shared_solc::environment();
+    variables.insert("BELLWETHER_SOLC_OUTPUTS", cache::solc_outputs().into());
+    variables.insert("BELLWETHER_QUIET_AFTER", QUIET_AFTER.to_string().into());
+    variables
 }

@@ -61,7 +61,7 @@ fn collisions_are_located_with_and_without_the_optimizer() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "compiles via-IR, which takes long with solc from npm"]
 fn collisions_are_located_via_ir() {
     for optimizer in [false, true] {
         assert_eq!(found_when_compiled(optimizer, true), PLACES, "optimizer: {optimizer}");

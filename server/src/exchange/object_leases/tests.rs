@@ -104,7 +104,7 @@ async fn one_of_two_gets_the_number_of_a_dead_machine_in_a_folder() {
 }
 
 #[tokio::test]
-#[ignore = "slow"]
+#[ignore = "needs moto, a storage emulator in Python"]
 async fn one_of_two_gets_the_number_of_a_dead_machine_on_an_s3_server() {
     let server = servers::s3("corpora");
     // Another test may have installed the provider already.

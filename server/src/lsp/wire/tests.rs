@@ -202,7 +202,8 @@ fn frame_is_found_after_a_truncated_one() {
 fn header_limit_is_independent_of_chunking() {
     for length in MAX_HEADERS - 30..MAX_HEADERS + 30 {
         let input = format!("X: {}\r\n{}", "x".repeat(length - 5), frame(&request(1)));
-        let (all, pieces) = (input.as_bytes(), input.as_bytes().chunks(7).collect::<Vec<_>>());
+        let (head, rest) = input.as_bytes().split_at(MAX_HEADERS - 100);
+        let (all, pieces) = (input.as_bytes(), [head].into_iter().chain(rest.chunks(7)).collect::<Vec<_>>());
         assert_eq!(cut(&[all]), cut(&pieces), "{length}");
         assert_eq!(seen(&[all]).last().map(String::as_str), Some("m1"), "{length}");
     }

@@ -59,6 +59,7 @@ fn assert_distinct(requests: &[String]) {
 }
 
 #[test]
+#[ignore = "needs anvil"]
 fn cheatcodes_match_forge_online_and_offline() {
     let mut node = Node::start();
     let workspace = Workspace::new(&node, &[("test/A.t.sol", include_str!("Cheatcodes.t.sol"))]);
@@ -76,6 +77,7 @@ fn cheatcodes_match_forge_online_and_offline() {
 }
 
 #[test]
+#[ignore = "needs anvil"]
 fn a_bug_behind_a_forked_pool_is_found_from_each_source_and_its_test_turns_green() {
     let mut node = Node::start();
     let workspace = buyer(&node);
@@ -121,6 +123,7 @@ fn a_bug_behind_a_forked_pool_is_found_from_each_source_and_its_test_turns_green
 }
 
 #[test]
+#[ignore = "needs anvil"]
 fn the_editor_underlines_the_bug_and_a_save_repeats_no_request() {
     let node = Node::start();
     let workspace = buyer(&node);
@@ -144,6 +147,7 @@ fn the_editor_underlines_the_bug_and_a_save_repeats_no_request() {
 }
 
 #[test]
+#[ignore = "needs anvil"]
 fn a_bad_node_gives_no_verdict_and_a_rate_limit_is_waited_out() {
     let mut node = Node::start();
     let workspace = with_tests(&node, READERS);
@@ -178,6 +182,7 @@ fn a_bad_node_gives_no_verdict_and_a_rate_limit_is_waited_out() {
 }
 
 #[test]
+#[ignore = "needs anvil"]
 fn slots_and_variables_that_a_test_sets_reach_its_first_fork_as_in_forge() {
     let node = Node::start();
     let source = "contract EarlyTest {
@@ -200,6 +205,7 @@ fn slots_and_variables_that_a_test_sets_reach_its_first_fork_as_in_forge() {
 }
 
 #[test]
+#[ignore = "needs anvil"]
 fn an_empty_storage_value_is_zero() {
     let node = Node::start();
     let source = "contract EmptyTest {
@@ -210,6 +216,7 @@ fn an_empty_storage_value_is_zero() {
 }
 
 #[test]
+#[ignore = "needs anvil"]
 fn a_node_gets_requests_only_with_trust_and_within_the_budget() {
     let node = Node::start();
     let workspace = with_tests(&node, READERS);
@@ -227,6 +234,7 @@ fn a_node_gets_requests_only_with_trust_and_within_the_budget() {
 }
 
 #[test]
+#[ignore = "needs anvil"]
 fn random_accounts_do_not_flood_the_node_and_no_transaction_is_sent() {
     let node = Node::start();
     let source = "contract RandomTest {
@@ -240,6 +248,7 @@ fn random_accounts_do_not_flood_the_node_and_no_transaction_is_sent() {
 }
 
 #[test]
+#[ignore = "needs anvil"]
 fn the_search_fetches_no_account_that_it_made_up() {
     let node = Node::start();
     let test = include_str!("Buyer.t.sol")
@@ -252,6 +261,7 @@ fn the_search_fetches_no_account_that_it_made_up() {
 }
 
 #[test]
+#[ignore = "needs anvil"]
 fn stored_findings_and_inputs_outlast_missing_state() {
     let node = Node::start();
     let workspace = buyer(&node);
@@ -278,6 +288,7 @@ fn stored_findings_and_inputs_outlast_missing_state() {
 }
 
 #[test]
+#[ignore = "needs anvil"]
 fn flags_and_the_settings_of_each_tool_choose_the_fork() {
     let node = Node::start();
     let (url, holds) = (&node.url, "address(MARKET).code.length > 0 && MARKET.weth().balanceOf(OWNER) == 0");
@@ -303,6 +314,7 @@ fn flags_and_the_settings_of_each_tool_choose_the_fork() {
 }
 
 #[test]
+#[ignore = "needs anvil"]
 fn a_key_in_a_header_is_sent_and_one_that_a_dependency_uses_is_masked() {
     let node = Node::start();
     let library = "pragma solidity ^0.8.20; import {vm} from '../../test/Vm.sol';
@@ -320,6 +332,7 @@ fn a_key_in_a_header_is_sent_and_one_that_a_dependency_uses_is_masked() {
 }
 
 #[test]
+#[ignore = "needs anvil"]
 fn fleet_records_hold_no_key() {
     let node = Node::start();
     let source = "contract ATest {
@@ -334,6 +347,7 @@ fn fleet_records_hold_no_key() {
 }
 
 #[test]
+#[ignore = "needs anvil"]
 fn the_behaviour_diff_runs_on_the_fork() {
     let node = Node::start();
     let workspace = buyer(&node);
@@ -352,6 +366,7 @@ fn the_behaviour_diff_runs_on_the_fork() {
 }
 
 #[test]
+#[ignore = "needs anvil"]
 fn a_websocket_node_serves_like_an_http_one() {
     let node = Node::start();
     let workspace = with_tests(&node, READERS);
@@ -360,6 +375,7 @@ fn a_websocket_node_serves_like_an_http_one() {
 }
 
 #[test]
+#[ignore = "needs anvil"]
 fn a_precompile_of_another_chain_is_not_run_unless_it_is_mocked() {
     let node = Node::start();
     // Arbitrum's nodes return this code for their precompiles.

@@ -1,6 +1,6 @@
 //! A real anvil with Uniswap, WETH and Safe, behind a relay that records requests and can misbehave. Both listen on loopback.
 
-use crate::support::{forge::forge_command, npm::package, poll::poll};
+use crate::support::{forge::forge_command, npm::package, poll::poll, search_path::on_path};
 use serde_json::{Value, json};
 use std::{
     fs,
@@ -79,12 +79,10 @@ pub(super) struct Node {
 impl Node {
     pub(super) fn start() -> Self {
         let (code, folder) = (&*MARKET_CODE, tempfile::tempdir().unwrap());
-        let packages = package("@foundry-rs/anvil@1.7.1").parent().unwrap().read_dir().unwrap();
-        let executable = packages.map(|it| it.unwrap().path().join("bin/anvil")).find(|path| path.is_file()).unwrap();
         let log = folder.path().join("log");
         let options =
             "--port 0 --chain-id 1 --no-mining --gas-limit 100000000 --disable-code-size-limit --dump-state state.json";
-        let mut command = Command::new(executable);
+        let mut command = Command::new(on_path("anvil").unwrap_or_else(download_anvil));
         command.args(options.split(' ')).current_dir(&folder).env("HOME", folder.path());
         let anvil = command.stdout(fs::File::create(&log).unwrap()).spawn().unwrap();
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
@@ -126,6 +124,11 @@ impl Node {
     pub(super) fn take_requests(&self) -> Vec<String> {
         std::mem::take(&mut self.relay.lock().unwrap().requests)
     }
+}
+
+fn download_anvil() -> PathBuf {
+    let packages = package("@foundry-rs/anvil@1.7.1").parent().unwrap().read_dir().unwrap();
+    packages.map(|entry| entry.unwrap().path().join("bin/anvil")).find(|path| path.is_file()).unwrap()
 }
 
 impl Drop for Node {

@@ -68,6 +68,7 @@ impl Workspace {
             .current_dir(self.path(""))
             .env("HOME", self.home())
             .env_remove("XDG_CACHE_HOME")
+            .env_remove("BELLWETHER_SOLC_SOURCE")
             .env("NO_PROXY", "127.0.0.1");
     }
 

@@ -1,7 +1,7 @@
 //! The output formats.
 
 use super::{BANK, BANK_TESTS, mutate, project, report};
-use crate::support::npm;
+use crate::support::tools;
 use expect_test::expect;
 use serde_json::{Value, json};
 use std::process::Command;
@@ -14,11 +14,11 @@ const VALIDATE: &str = "const [ajv, schema, report] = process.argv.slice(1);
 /// A line for each place where a report differs from Stryker's schema.
 fn violations(report: &Value) -> String {
     let schema =
-        npm::package("mutation-testing-report-schema@3.9.0").join("dist/src/mutation-testing-report-schema.json");
+        tools::packages().join("mutation-testing-report-schema").join("dist/src/mutation-testing-report-schema.json");
     let mut node = Command::new("node");
     let output = node
         .args(["-e", VALIDATE])
-        .args([npm::package("ajv@8.17.1"), schema])
+        .args([tools::packages().join("ajv"), schema])
         .arg(report.to_string())
         .output()
         .unwrap();

@@ -23,7 +23,9 @@ impl Workspace {
         let (solc, inputs) = (format!("'{home}/.svm/{SOLC}/solc-{SOLC}' \"$@\""), workspace.0.path("inputs"));
         fs::create_dir(&inputs).unwrap();
         let logging = format!("tee '{}'/$$ | {solc}", inputs.display());
-        workspace.0.write("solc", &format!("#!/bin/sh\n[ $1 = --version ] && exec {solc}\n{logging}\n"));
+        let variables = crate::support::shared_solc::environment();
+        let exports = String::from_iter(variables.iter().map(|(name, value)| format!("export {name}={value:?}\n")));
+        workspace.0.write("solc", &format!("#!/bin/sh\n{exports}[ $1 = --version ] && exec {solc}\n{logging}\n"));
         fs::set_permissions(workspace.0.path("solc"), PermissionsExt::from_mode(0o755)).unwrap();
         workspace
     }

@@ -12,6 +12,7 @@ use serde_json::{Value, json};
 use std::fs;
 
 #[test]
+#[ignore = "needs Hardhat"]
 fn hardhat_2_with_ethers_is_recorded_without_keys_and_without_a_diff_the_second_time() {
     let hardhat = Hardhat::two();
     let text = || fs::read_to_string(hardhat.project.path("bellwether-recordings/npx-hardhat-test.json")).unwrap();
@@ -40,6 +41,7 @@ fn hardhat_2_with_ethers_is_recorded_without_keys_and_without_a_diff_the_second_
 }
 
 #[test]
+#[ignore = "needs Hardhat, and Node 22 or micromamba"]
 fn hardhat_3_with_viem_is_recorded_although_the_script_overwrites_node_options() {
     let hardhat = Hardhat::three();
     hardhat.record("npm test");
@@ -53,6 +55,7 @@ fn hardhat_3_with_viem_is_recorded_although_the_script_overwrites_node_options()
 }
 
 #[test]
+#[ignore = "needs Hardhat"]
 fn the_quick_fix_opens_a_contract_on_request_and_only_with_trust() {
     let Hardhat { project, .. } = Hardhat::two();
     let bank = project.path("contracts/Bank.sol");

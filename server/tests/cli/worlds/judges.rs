@@ -29,8 +29,10 @@ fn alarms(source: &str, test: &str, executions: &str) -> Vec<String> {
 /// The source has a finding with this title, and none once its `/*fix … */` comments are code.
 #[track_caller]
 fn check(title: &str, source: &str, test: &str) {
-    let found = alarms(source, test, "5000");
-    assert!(found.iter().any(|it| it.starts_with(title)), "{found:?}");
+    let has_title = |found: &Vec<String>| found.iter().any(|message| message.starts_with(title));
+    let found =
+        crate::support::search::search_until(|executions| alarms(source, test, &executions.to_string()), has_title);
+    assert!(has_title(&found), "{found:?}");
     assert_eq!(alarms(&source.replace("/*fix", "").replace("*/", ""), test, "5000"), [""; 0]);
 }
 

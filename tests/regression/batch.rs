@@ -1,0 +1,43 @@
+//! A [`Batch`] joins small projects, each with one regression test, so that forge runs twice for all of them.
+
+use crate::{
+    support::forge::forge_test,
+    workplace::{FOUNDRY, SOLC, Workplace, assert_red, copy, write},
+};
+use bellwether::finding::Finding;
+use std::path::PathBuf;
+use tempfile::TempDir;
+
+pub struct Batch {
+    folder: TempDir,
+    /// The name of each test, and the message with which it must fail.
+    tests: Vec<(String, String)>,
+    /// Each source, with its fixed text.
+    fixes: Vec<(PathBuf, String)>,
+}
+
+impl Batch {
+    /// Checks that the tests which `fill` adds fail under forge, and pass after their fixes. Returns the result of `fill`.
+    pub fn check<T>(fill: impl FnOnce(&mut Self) -> T) -> T {
+        let mut batch = Self { folder: tempfile::tempdir().unwrap(), tests: Vec::new(), fixes: Vec::new() };
+        let result = fill(&mut batch);
+        let root = batch.folder.path();
+        write(&root.join(FOUNDRY.0), FOUNDRY.1);
+        batch.tests.sort();
+        assert_red(&forge_test(root, &[SOLC], &[]), &batch.tests);
+        batch.fixes.iter().for_each(|(file, text)| write(file, text));
+        let green = forge_test(root, &[SOLC], &[]);
+        assert_eq!(green.passed, Vec::from_iter(batch.tests.into_iter().map(|(name, _)| name)), "{}", green.output);
+        result
+    }
+
+    /// Writes the test of a finding. `fixed` is the text of the project's `src/A.sol` without the bug.
+    pub fn add(&mut self, place: &Workplace, finding: &Finding, fixed: String) {
+        let folder = self.folder.path().join(format!("test/{}", self.tests.len()));
+        self.tests.push(place.add(finding));
+        for part in ["src", "test"] {
+            copy(&place.project.root.join(part), &folder.join(part));
+        }
+        self.fixes.push((folder.join("src/A.sol"), fixed));
+    }
+}
