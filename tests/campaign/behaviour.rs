@@ -1,6 +1,6 @@
 //! The behaviour diff between two builds.
 
-use crate::support::{campaign::start, forge::forge_test, sandbox::Sandbox};
+use crate::support::{campaign::start, forge::forge_test, sandbox::Sandbox, search::search_until};
 use bellwether::{
     compile::Compiler,
     diff::{DiffReport, Version},
@@ -40,13 +40,17 @@ fn edited(source: &str, edits: &[(&str, &str)]) -> String {
 
 /// Compares `src/A.sol` with an edited version, beside these other files.
 fn diff_in(others: &str, source: &str, edits: &[(&str, &str)]) -> (Sandbox, DiffReport) {
+    diff_for(8_000, others, source, edits)
+}
+
+fn diff_for(executions: u64, others: &str, source: &str, edits: &[(&str, &str)]) -> (Sandbox, DiffReport) {
     let mut sandbox = Sandbox::new(&format!("//- foundry.toml\n{others}"));
     let [before, after] = [source, &edited(source, edits)].map(|text| {
         sandbox.write("src/A.sol", text);
         sandbox.build()
     });
     assert!(!before.has_errors() && !after.has_errors(), "{:?}", after.diagnostics);
-    let options = Options { workers: 1, seed: 1, executions: Some(8_000), ..Options::default() };
+    let options = Options { workers: 1, seed: 1, executions: Some(executions), ..Options::default() };
     let (campaign, events) = start(options);
     campaign.set_paused(true);
     campaign.rebase(&after, &sandbox.project().config, 1);
@@ -79,7 +83,9 @@ const MUTANTS: [(&str, &str, &str); 9] = [
 #[test]
 fn each_observable_is_compared() {
     for (old, new, expected) in MUTANTS {
-        assert_eq!(kinds(&diff(&[(old, new)])).first().map(String::as_str), Some(expected), "{old} → {new}");
+        let search = |executions| kinds(&diff_for(executions, "", BANK, &[(old, new)]).1);
+        let found = search_until(search, |kinds| kinds.first().is_some_and(|kind| kind == expected));
+        assert_eq!(found.first().map(String::as_str), Some(expected), "{old} → {new}");
     }
 }
 
@@ -194,7 +200,7 @@ fn the_first_change_is_the_one_with_ordinary_numbers() {
 fn a_loop_that_no_longer_ends_is_a_change() {
     let source =
         "contract A { uint[9999] a; function fill() external { uint n; for (uint i; n < 2; i++) { a[i] = 1; n++; } } }";
-    assert_eq!(kinds(&diff_in("", source, &[("n++;", "")]).1), ["hint fill now-reverts"]);
+    assert_eq!(kinds(&diff_for(1_000, "", source, &[("n++;", "")]).1), ["hint fill now-reverts"]);
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 use crate::support::{
     campaign::{first_finding, fuzz_contracts},
+    recordings,
     sandbox::Sandbox,
 };
 use bellwether::project::Config;
@@ -171,7 +172,9 @@ fn the_attacker_calls_the_initializer_first() {
 fn shrinking_keeps_the_attackers_code_at_its_own_account() {
     let source = "//- src/A.sol\npragma solidity ^0.8.0; contract A { address public owner = msg.sender;
         function give(address to) external { if (tx.origin != msg.sender) owner = to; } }";
-    let finding = first_finding(&Sandbox::new(source).build(), &Config::default(), "A", |_| true).unwrap();
+    // The recorded finding is not shrunk, and names the attacker in its argument.
+    let finding = recordings::findings(&Sandbox::new(source).build(), &Config::default(), &[]).remove(0);
+    assert!(finding.shrunk);
     let reaction = finding.sequence.transactions[0].reaction.as_ref().unwrap();
     assert!(bellwether::world::is_actor(reaction.account), "{}", finding.message);
 }

@@ -1,6 +1,10 @@
 //! The project's tests as seeds: the fuzzer goes on from states that only a test reaches.
 
-use crate::support::{campaign::fuzz_contracts, running::Running, sandbox::Sandbox};
+use crate::support::{
+    campaign::{first_finding, fuzz_contracts},
+    running::Running,
+    sandbox::Sandbox,
+};
 use alloy_primitives::keccak256;
 
 /// Enough transactions for the sequences next to an edit, which are replayed before any search.
@@ -58,6 +62,35 @@ fn sequences(set_up: &str, test: &str) -> Vec<Vec<String>> {
 fn a_bug_one_call_beyond_a_test_is_found_with_its_sender_value_and_time() {
     assert_eq!(sequences("", "open(address(0xABCDEF));"), [["open", "close"]]);
     assert_eq!(sequences("", ""), [[""; 0]; 0]);
+}
+
+#[test]
+fn the_search_learns_an_account_that_only_a_test_sends_from() {
+    let mut sandbox = Sandbox::new(
+        "//- foundry.toml\n//- src/Door.sol
+        pragma solidity ^0.8.0;
+        contract Door {
+            uint knocks;
+            function knock() external { knocks++; }
+            function enter() external view {
+                assert(knocks > 0 || sha256(abi.encode(msg.sender)) != 0xd3a7b2a67a7b7b130b6f3c516ba0e7acb7bb19247af5c7c964f6ee1d55e57617);
+            }
+        }
+        //- test/Door.t.sol
+        pragma solidity ^0.8.0;
+        import '../src/Door.sol';
+        interface Vm { function prank(address) external; }
+        contract DoorTest {
+            Door door;
+            function setUp() public { door = new Door(); }
+            function test_knock() public {
+                Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D).prank(address(uint160(uint(sha256('guest')))));
+                door.knock();
+            }
+        }",
+    );
+    let finding = first_finding(&sandbox.build(), &sandbox.project().config, "Door", |_| true);
+    assert_eq!(finding.expect("the account calls `enter` first").violation.oracle, "assertion");
 }
 
 #[test]

@@ -38,9 +38,10 @@ fn check(mut sandbox: Sandbox, file: &str, expected: &Expect) {
         }
     }
     campaign.stop();
-    // The seed chooses among equally close calls, and with that the sides of a comparison of hashes.
+    // The seed chooses the closest call, and with it the time and any hash.
     let told = Regex::new(r"(closest call is `\w+)\([^`]+\)`").unwrap().replace_all(&told, "$1(…)`");
     let told = Regex::new(r"(`keccak256[^`]*` was )\S+( and `[^`]*` was )[^.]+").unwrap().replace_all(&told, "$1…$2…");
+    let told = Regex::new(r"(`block.timestamp` was )\d+").unwrap().replace_all(&told, "$1…");
     expected.assert_eq(&told);
 }
 
@@ -53,7 +54,7 @@ fn a_blocking_condition_is_shown_with_the_closest_call() {
             constructor() { cap = 100; }
             function deposit(uint256 amount) external {
                 require(amount <= cap && total + amount < 150, "full");
-                total += amount;
+                total = amount > 0 ? 149 : 0;
                 if (total > 200) {
                     total = 0;
                 }
@@ -134,7 +135,7 @@ contract A is Base {
         "A.sol",
         &expect![[r#"
             7: stored = scale(amount);
-                Not reached yet, in 40,000 transactions. `block.timestamp < 2 ** 200` in line 5 of Base.sol was never false. The closest call is `settle(…)`, where `block.timestamp` was 1700000000 and `2 ** 200` was 0x1000…0000. Every call of `settle` reverted, the first one after line 5 of Base.sol with revert Early.
+                Not reached yet, in 40,000 transactions. `block.timestamp < 2 ** 200` in line 5 of Base.sol was never false. The closest call is `settle(…)`, where `block.timestamp` was … and `2 ** 200` was 0x1000…0000. Every call of `settle` reverted, the first one after line 5 of Base.sol with revert Early.
             11: stored += amount;
                 Not reached yet, in 40,000 transactions. `Feed(address(this)).price()` in line 10 failed each time. Every call of `read` reverted, the first one at line 10 with revert "none".
             15: stored = price;

@@ -7,6 +7,7 @@ mod state;
 use crate::support::{
     campaign::{options, start},
     sandbox::Sandbox,
+    search::search_until,
 };
 use bellwether::{
     compile::Build,
@@ -17,8 +18,12 @@ use std::{collections::BTreeMap, sync::Arc};
 
 /// The verdicts by line (`holds`, `broken`, or why it is inconclusive), and the findings.
 fn verdicts(build: &Arc<Build>) -> (BTreeMap<u32, String>, Vec<String>) {
+    verdicts_after(6_000, build)
+}
+
+fn verdicts_after(executions: u64, build: &Arc<Build>) -> (BTreeMap<u32, String>, Vec<String>) {
     assert!(!build.has_errors(), "{:#?}", build.diagnostics);
-    let (campaign, events) = start(options(build, 1, 6_000));
+    let (campaign, events) = start(options(build, 1, executions));
     campaign.rebase(build, &Config::default(), 1);
     events.iter().find(|event| matches!(event, Event::Quiet { .. })).unwrap();
     let (mut verdicts, findings) = (BTreeMap::new(), campaign.findings());
@@ -50,9 +55,15 @@ fn verdicts(build: &Arc<Build>) -> (BTreeMap<u32, String>, Vec<String>) {
 /// Each annotation in `source` is followed by `=> ` and the start of its verdict. Returns the findings.
 #[track_caller]
 fn check_with(files: &str, source: &str) -> Vec<String> {
-    let (found, findings) = verdicts(&Sandbox::new(&format!("{files}//- src/A.sol\n{source}")).build());
+    let build = Sandbox::new(&format!("{files}//- src/A.sol\n{source}")).build();
     let expected = BTreeMap::from_iter(
         (1..).zip(source.lines()).filter_map(|(line, text)| Some((line, text.split_once("; => ")?.1))),
+    );
+    let (found, findings) = search_until(
+        |executions| verdicts_after(executions, &build),
+        |(found, _)| {
+            expected.iter().all(|(line, start)| found.get(line).is_some_and(|verdict| verdict.starts_with(start)))
+        },
     );
     let shortened = found
         .iter()

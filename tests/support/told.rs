@@ -18,8 +18,8 @@ pub fn findings_under(sandbox: &mut Sandbox, config: &Config) -> String {
 }
 
 /// The findings from replaying the recording `name`.
-pub fn findings_of_recording(sandbox: &mut Sandbox, name: &str) -> String {
-    text(&super::counterexamples::replay(name, &sandbox.build(), &Config::default(), 1_000).findings)
+pub fn findings_of_recording(sandbox: &mut Sandbox, name: &str, config: &Config) -> String {
+    text(&super::counterexamples::replay(name, &sandbox.build(), config, 1_000).findings)
 }
 
 /// Each finding as level, oracle, line, message and reason.

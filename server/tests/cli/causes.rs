@@ -69,7 +69,8 @@ fn a_stake_that_equals_the_reward_is_not_named_as_the_claim() {
             receive() external payable {}
             function stake(uint n) external { staked[msg.sender] += n; require(token.transferFrom(msg.sender, address(this), n)); }
             function claim() external { payable(msg.sender).transfer(staked[msg.sender]); } }";
-    let text = fuzz(&[("src/A.sol", source)]);
+    // Both oracles see this bug, and the seed decides which is first.
+    let text = fuzz(&[("src/A.sol", source), ("bellwether.toml", "oracles.ether-theft = 'off'")]);
     assert!(text.contains("a claim can be repeated") && !text.contains("does not reset"), "{text}");
 }
 

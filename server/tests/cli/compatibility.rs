@@ -153,7 +153,9 @@ fn the_report_keeps_its_keys_and_old_reports_fit_the_schema() {
         // new finding has `elapsed_ms`.
         let closed = "pragma solidity ^0.8.20;\n\
             contract Closed { uint256 count; function add() external { require(count > 0, \"closed\"); count++; }\n\
-            function fail() external pure { assert(false); } }";
+            function fail() external pure { assert(false); }\n\
+            // bellwether-ignore assertion: intended\n\
+            function failToo(bool yes) external pure { assert(!yes); } }";
         std::fs::write(project.path("src/Closed.sol"), closed).unwrap();
         let new = fuzz(&project, "--executions 3000 --corpus corpus", 1);
         assert_keeps_keys(&old, &new);
@@ -375,6 +377,8 @@ fn a_finding_and_a_corpus_in_a_recorded_world_replay() {
     run(&project, &format!("replay {finding}"), 0);
     resume(&project, "--findings again", 1);
     let (old, new) = (read(&project.path(&finding)), read(&project.path(&finding.replace("findings", "again"))));
-    assert_keeps_keys(&old, &new);
-    assert_eq!(new["sequence"], old["sequence"]);
+    for (key, value) in old.as_object().unwrap() {
+        let may_change = ["elapsed_ms", "build", "message", "because", "values"].contains(&key.as_str());
+        assert!(may_change || new[key] == *value, "{key}: {new:#}");
+    }
 }

@@ -1,6 +1,7 @@
 //! The fuzzer gets to the code: worlds from tests and from `[world]`, and the coverage of its own calls.
 
 use crate::support::assert_fuzzed;
+use crate::support::search::search_until;
 use crate::{client::project::Project, report_schema};
 use serde_json::{Value, json};
 
@@ -40,8 +41,7 @@ fn oracles(report: &Value) -> Vec<&str> {
 #[track_caller]
 fn find(project: &Project, oracle: &str) -> Value {
     let is_found = |report: &Value| oracles(report).contains(&oracle);
-    let report =
-        crate::support::search::search_until(|count| fuzz(project, &format!("--executions={count}")), is_found);
+    let report = search_until(|count| fuzz(project, &format!("--executions={count}")), is_found);
     assert!(is_found(&report), "{report:#}");
     report
 }

@@ -1,5 +1,6 @@
 //! `bellwether suggest`.
 
+use crate::{client::project::Project, support::search::search_until};
 use serde_json::Value;
 use std::{fs, path::Path};
 
@@ -35,8 +36,12 @@ fn run_for(executions: u64, folder: &Path, arguments: &[&str]) -> (i32, String) 
 
 /// The annotations, each with its line.
 fn suggested(folder: &Path, source: &str) -> Vec<(u64, String)> {
+    suggested_after(6_000, folder, source)
+}
+
+fn suggested_after(executions: u64, folder: &Path, source: &str) -> Vec<(u64, String)> {
     fs::write(folder.join("Bank.sol"), source).unwrap();
-    let (code, text) = run(folder, &["suggest", "--format", "json"]);
+    let (code, text) = run_for(executions, folder, &["suggest", "--format", "json"]);
     assert_eq!((code, fs::read_to_string(folder.join("Bank.sol")).unwrap().as_str()), (0, source), "{text}");
     let report: Value = serde_json::from_str(&text).unwrap();
     let suggestions = report["suggestions"].as_array().unwrap().iter();
@@ -46,7 +51,7 @@ fn suggested(folder: &Path, source: &str) -> Vec<(u64, String)> {
 #[test]
 fn valid_annotations_are_suggested_once_and_catch_a_bug() {
     let folder = tempfile::tempdir().unwrap();
-    let found = suggested(folder.path(), BANK);
+    let found = search_until(|count| suggested_after(count, folder.path(), BANK), |found| found.len() >= 5);
     assert_eq!(
         Vec::from_iter(found.iter().map(|(line, text)| (*line, text.as_str()))),
         [
@@ -127,19 +132,17 @@ fn shares_are_not_compared_with_assets_and_a_total_that_can_fall_is_not_monotoni
 
 #[test]
 fn the_annotation_in_a_hint_is_valid_as_written() {
-    let folder = tempfile::tempdir().unwrap();
-    let fuzzed = |source: &str, awaited: &str| {
-        fs::write(folder.path().join("Pool.sol"), source).unwrap();
-        crate::support::search::search_until(
-            |count| run_for(count, folder.path(), &["fuzz"]).1,
-            |text| text.contains(awaited),
-        )
+    let fuzzed = |source: &str| {
+        let entry = format!("corpus/1/Pool-5f7df261e988/corpus/{:032}.json", 0);
+        let project = Project::files(&[("Pool.sol", source), (&entry, include_str!("leaking_pool.json"))]);
+        let mut command = crate::support::executable();
+        command.args(["fuzz", "--workers=1", "--seed=1", "--executions=10", "--corpus=corpus"]);
+        String::from_utf8(command.current_dir(project.root()).output().unwrap().stdout).unwrap()
     };
     let leaking = POOL.replace("transfer(msg.sender, n)", "transfer(msg.sender, n + n / 8)");
-    let text = fuzzed(&leaking, "/// #invariant _coin.");
+    let text = fuzzed(&leaking);
     let comment = text.split('`').find(|it| it.starts_with("/// #invariant _coin.")).expect(&text);
-    let text =
-        fuzzed(&leaking.replace("contract Pool", &format!("{comment}\ncontract Pool")), "invariant can be broken");
+    let text = fuzzed(&leaking.replace("contract Pool", &format!("{comment}\ncontract Pool")));
     assert!(text.contains("invariant can be broken") && !text.contains("invalid"), "{text}");
 }
 

@@ -315,6 +315,14 @@ impl Client {
         }
     }
 
+    /// Waits until the server has pushed the coverage of a file.
+    pub(crate) fn wait_for_coverage(&mut self, path: &Path) {
+        let deadline = Instant::now() + PATIENCE;
+        while !self.coverages.iter().any(|coverage| coverage["uri"] == uri(path)) {
+            self.receive(deadline, "coverage");
+        }
+    }
+
     /// Waits for `workspace/applyEdit`.
     pub(crate) fn edit(&mut self) -> Value {
         let deadline = Instant::now() + PATIENCE;

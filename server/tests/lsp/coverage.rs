@@ -109,6 +109,9 @@ fn coverage_is_pushed_only_if_enabled() {
         client.open(&gate);
         client.status("quiet");
         assert!(!asked(&mut client, json!({ "uri": uri(&gate) })).is_empty());
+        if is_on {
+            client.wait_for_coverage(&gate);
+        }
         assert_eq!(client.coverages.is_empty(), !is_on);
         client.shut_down_while_fuzzing();
     }
@@ -124,7 +127,7 @@ fn lines_move_with_edits_and_edited_lines_are_in_no_list() {
     client.status("quiet");
     let [before] = &asked(&mut client, json!({ "uri": uri(&gate) }))[..] else { panic!("one file is asked for") };
     assert_eq!(before["uri"], uri(&gate));
-    assert!(client.coverages.iter().any(|told| told["uri"] == before["uri"]), "coverage is told");
+    client.wait_for_coverage(&gate);
     let top = json!({ "line": 1, "character": 0 });
     client.change(&gate, json!([{ "range": { "start": top, "end": top }, "text": "// one more\n" }]));
     let assigned = json!({ "line": 9, "character": 12 });

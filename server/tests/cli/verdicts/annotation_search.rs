@@ -1,6 +1,6 @@
 //! The search works for annotations, and names the call that keeps one unchecked.
 
-use crate::client::project::Project;
+use crate::{client::project::Project, support::search::search_until};
 use serde_json::Value;
 
 /// Contracts in which `BUG` is 1, or 0 once they are fixed, and the calls of each finding.
@@ -129,7 +129,10 @@ fn an_annotated_view_is_called_for_the_accounts_of_earlier_calls() {
             /// #succeeds_if true;
             function offset(address holder, uint32 index) external view returns (uint32) { return index - start[holder]; } }",
     );
-    let report = fuzz(&project, "3000");
+    let report = search_until(
+        |count| fuzz(&project, &count.to_string()),
+        |report| report["contracts"][0]["annotations"][2]["status"] == "broken",
+    );
     let states =
         report["contracts"][0]["annotations"].as_array().unwrap().iter().map(|it| it["status"].as_str().unwrap());
     // Only the first invariant cannot hold after a change at its key.

@@ -1,6 +1,6 @@
 //! The judges see every instance of a contract, and the deposits that a setup makes.
 
-use crate::client::project::Project;
+use crate::{client::project::Project, support::search::search_until};
 use serde_json::Value;
 
 const VM: &str = "interface Vm { function prank(address) external; function deal(address, uint) external; function warp(uint) external; }
@@ -30,8 +30,7 @@ fn alarms(source: &str, test: &str, executions: &str) -> Vec<String> {
 #[track_caller]
 fn check(title: &str, source: &str, test: &str) {
     let has_title = |found: &Vec<String>| found.iter().any(|message| message.starts_with(title));
-    let found =
-        crate::support::search::search_until(|executions| alarms(source, test, &executions.to_string()), has_title);
+    let found = search_until(|executions| alarms(source, test, &executions.to_string()), has_title);
     assert!(has_title(&found), "{found:?}");
     assert_eq!(alarms(&source.replace("/*fix", "").replace("*/", ""), test, "5000"), [""; 0]);
 }

@@ -1,6 +1,6 @@
 //! A finding is shown from the most real world, and is not reported if the project contradicts what it assumes.
 
-use crate::client::project::Project;
+use crate::{client::project::Project, support::search::search_until};
 use serde_json::Value;
 
 const VM: &str = "interface Vm { function startBroadcast() external; function prank(address) external;
@@ -38,13 +38,21 @@ fn tested(source: &str, set_up: &str, test: &str) -> Project {
 }
 
 fn run(project: &Project, arguments: &[&str]) -> std::process::Output {
+    run_for(3_000, project, arguments)
+}
+
+fn run_for(executions: u64, project: &Project, arguments: &[&str]) -> std::process::Output {
     let mut command = crate::support::executable();
-    command.args(["fuzz", "--workers=1", "--seed=1", "--executions=3000"]).args(arguments);
+    command.args(["fuzz", "--workers=1", "--seed=1", &format!("--executions={executions}")]).args(arguments);
     command.current_dir(project.root()).output().unwrap()
 }
 
 fn findings(project: &Project) -> Vec<Value> {
-    let output = run(project, &["--format=json"]);
+    findings_within(3_000, project)
+}
+
+fn findings_within(executions: u64, project: &Project) -> Vec<Value> {
+    let output = run_for(executions, project, &["--format=json"]);
     let report: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|error| panic!("{error}: {output:?}"));
     assert!(matches!(output.status.code(), Some(0 | 1)) && report["executions"].as_u64() > Some(0), "{output:?}");
     report["findings"].as_array().unwrap().clone()
@@ -52,8 +60,11 @@ fn findings(project: &Project) -> Vec<Value> {
 
 /// The level, oracle and source of each finding.
 fn verdicts(project: &Project) -> Vec<String> {
-    let verdict = |it: &Value| ["severity", "oracle", "source"].map(|key| it[key].as_str().unwrap()).join(" ");
     findings(project).iter().map(verdict).collect()
+}
+
+fn verdict(finding: &Value) -> String {
+    ["severity", "oracle", "source"].map(|key| finding[key].as_str().unwrap()).join(" ")
 }
 
 #[test]
@@ -191,11 +202,12 @@ fn a_judge_accepts_the_state_of_a_test_unless_no_transaction_can_make_it() {
     let source = "contract C { bool open; address public owner = msg.sender;
         function unlock() external { require(msg.sender == address(this) || address(0xd00d).balance > 1e40); open = true; }
         function take() external { require(open); owner = msg.sender; } }";
-    let after =
-        |step: &str| verdicts(&tested(source, "c = new C();", &format!("{step}; vm.deal(address(7), 1); c.take();")));
-    assert_eq!(after("vm.deal(address(0xd00d), 1e41); c.unlock()"), ["error access-control observed"]);
-    assert_eq!(after("vm.prank(address(c)); c.unlock()"), NONE);
-    assert_eq!(after("vm.store(address(c), 0, bytes32(uint(0x101)))"), NONE);
+    let after = |step: &str| tested(source, "c = new C();", &format!("{step}; vm.deal(address(7), 1); c.take();"));
+    let reachable = after("vm.deal(address(0xd00d), 1e41); c.unlock()");
+    let found = search_until(|count| findings_within(count, &reachable), |found| !found.is_empty());
+    assert_eq!(Vec::from_iter(found.iter().map(verdict)), ["error access-control observed"]);
+    assert_eq!(verdicts(&after("vm.prank(address(c)); c.unlock()")), NONE);
+    assert_eq!(verdicts(&after("vm.store(address(c), 0, bytes32(uint(0x101)))")), NONE);
 }
 
 #[test]
