@@ -462,7 +462,7 @@ fn oracles_separate_bugs_from_near_misses_via_ir() {
             reentrancy                   +         +
             ether-theft                  +         +
             tx.origin                    +         +
-            front-running                -         +
+            front-running                +         +
             unchecked-call               +         +
             exception-disorder           +         +
             requirement                  +         +
@@ -474,7 +474,6 @@ fn oracles_separate_bugs_from_near_misses_via_ir() {
             layout-collision             +         +
             arbitrary-jump in ir: missed arbitrary-jump 8
             arbitrary-jump in ir opt: missed arbitrary-jump 8
-            front-running in ir: missed ether-theft 8
         "#]],
     );
 }

@@ -20,6 +20,7 @@ pub mod report;
 pub mod running;
 pub mod sandbox;
 pub mod search;
+pub mod search_path;
 pub mod shared_solc;
 pub mod solidity_tests;
 pub mod token;

@@ -11,9 +11,15 @@ pub fn program(pin: &str, name: &str) -> PathBuf {
     on_path(name).unwrap_or_else(|| executables(pin).join(name))
 }
 
-/// A Python that can import `module`: the one on PATH, or else one with the package `pin`.
+/// A Python that can import `module` of the package `pin`. The one on PATH must have that version or a later one.
 pub fn python(pin: &str, module: &str) -> PathBuf {
-    let import = Command::new("python3").args(["-c", &format!("import {module}")]).output();
+    let check = r"import importlib.metadata, re, sys
+_, pin, module = sys.argv
+numbers = lambda version: [int(number) for number in re.findall(r'\d+', version)]
+package, oldest = pin.split('==')
+assert numbers(importlib.metadata.version(package.split('[')[0])) >= numbers(oldest)
+importlib.import_module(module)";
+    let import = Command::new("python3").args(["-c", check, pin, module]).output();
     if import.is_ok_and(|output| output.status.success()) { "python3".into() } else { executables(pin).join("python") }
 }
 

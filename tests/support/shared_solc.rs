@@ -3,7 +3,10 @@
 //!
 //! `shared_solc.sh` connects on loopback and names a release. The rest is the protocol of `solc_worker.js`.
 
-use super::cache::{cache, provide_script};
+use super::{
+    cache::{cache, provide_script},
+    search_path::on_path,
+};
 use bellwether::compile::default_cache;
 use std::{
     collections::BTreeMap,
@@ -46,6 +49,7 @@ fn start() -> BTreeMap<&'static str, OsString> {
     let path = env::join_paths([folder].into_iter().chain(env::split_paths(&env::var_os("PATH").unwrap()))).unwrap();
     BTreeMap::from([
         ("PATH", path),
+        ("SHARED_SOLC_NODE", on_path("node").unwrap().into()),
         ("SHARED_SOLC_PORT", port.to_string().into()),
         ("SHARED_SOLC_FOLDER", default_cache().join("solc").into()),
     ])

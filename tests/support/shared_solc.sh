@@ -4,7 +4,8 @@ package=${2-}
 release=${package%/node_modules/solc}
 release=${release##*/}
 if [[ ${1-} != */solc_worker.js || $* == *--version* || ! $package -ef $SHARED_SOLC_FOLDER/$release/node_modules/solc ]]; then
-  PATH=${PATH//"${0%/*}:"/} exec node "$@"
+  # A version manager's `node` may search PATH again.
+  PATH=${PATH//"${0%/*}:"/} exec "$SHARED_SOLC_NODE" "$@"
 fi
 
 exec 3<>"/dev/tcp/127.0.0.1/$SHARED_SOLC_PORT"

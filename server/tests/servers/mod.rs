@@ -154,8 +154,8 @@ for number, actions in enumerate(users):
 
 /// An S3 emulator that requires authentication after this many requests, or never.
 fn moto(without_keys: Option<usize>) -> Server {
-    let mut command = Command::new(pypi::program(MOTO, "moto_server"));
-    command.args(["-H", "127.0.0.1", "-p", "0"]);
+    let mut command = Command::new(pypi::python(MOTO, "moto.server"));
+    command.args(["-m", "moto.server", "-H", "127.0.0.1", "-p", "0"]);
     command.envs(without_keys.map(|count| ("INITIAL_NO_AUTH_ACTION_COUNT", count.to_string())));
     Server::start(command)
 }
