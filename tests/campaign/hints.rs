@@ -1,10 +1,6 @@
 //! The hint about a rule that every function but one keeps.
 
-use crate::support::{
-    running::{Running, until_quiet},
-    sandbox::Sandbox,
-};
-use bellwether::fuzz::Options;
+use crate::support::{running::Running, sandbox::Sandbox};
 
 const BANK: &str = "contract Bank {
     struct Position { uint64 since; uint128 held; }
@@ -16,10 +12,8 @@ const BANK: &str = "contract Bank {
 }";
 
 fn hints(source: &str) -> Vec<String> {
-    let running = Running::start_with(Options { quiet_after: 5_000, ..until_quiet(1) });
-    running.rebase(&mut Sandbox::single(&format!("pragma solidity ^0.8.20;\n{source}")), 1);
-    running.wait_until_idle(1);
-    running.assert_ran();
+    let running =
+        Running::until_plateau(5_000, 1, &mut Sandbox::single(&format!("pragma solidity ^0.8.20;\n{source}")));
     running.campaign.hints().into_iter().map(|it| it.message).collect()
 }
 

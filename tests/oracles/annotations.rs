@@ -16,9 +16,12 @@ use bellwether::{
 };
 use std::{collections::BTreeMap, sync::Arc};
 
+/// The fewest transactions after which an annotation may count as holding.
+const EXECUTIONS: u64 = 6_000;
+
 /// The verdicts by line (`holds`, `broken`, or why it is inconclusive), and the findings.
 fn verdicts(build: &Arc<Build>) -> (BTreeMap<u32, String>, Vec<String>) {
-    verdicts_after(6_000, build)
+    verdicts_after(EXECUTIONS, build)
 }
 
 fn verdicts_after(executions: u64, build: &Arc<Build>) -> (BTreeMap<u32, String>, Vec<String>) {
@@ -60,7 +63,7 @@ fn check_with(files: &str, source: &str) -> Vec<String> {
         (1..).zip(source.lines()).filter_map(|(line, text)| Some((line, text.split_once("; => ")?.1))),
     );
     let (found, findings) = search_until(
-        |executions| verdicts_after(executions, &build),
+        |executions| verdicts_after(executions.max(EXECUTIONS), &build),
         |(found, _)| {
             expected.iter().all(|(line, start)| found.get(line).is_some_and(|verdict| verdict.starts_with(start)))
         },

@@ -1,6 +1,9 @@
 //! The npm packages that only ignored tests need, each in its own folder in the test cache. No package scripts are run.
 
-use super::cache::{cache, lock};
+use super::{
+    cache::{cache, lock},
+    tools::{NPM, run},
+};
 use std::{ffi::OsStr, path::PathBuf, process::Command};
 
 /// The folder of a package such as `solady@0.1.26`. Fetched the first time.
@@ -17,15 +20,13 @@ pub fn packages(pins: &[&str], path: &OsStr) -> PathBuf {
         std::fs::create_dir_all(folder.parent().unwrap()).unwrap();
         let staging = tempfile::tempdir_in(folder.parent().unwrap()).unwrap();
         std::fs::write(staging.path().join("package.json"), "{\"private\":true}").unwrap();
-        let output = Command::new("npm")
-            .args(["install", "--ignore-scripts", "--no-audit", "--no-fund", "--no-save", "--legacy-peer-deps"])
+        let mut npm = Command::new(NPM);
+        npm.args(["install", "--ignore-scripts", "--no-audit", "--no-fund", "--no-save", "--legacy-peer-deps"])
             .arg("--loglevel=error")
             .args(pins)
             .env("PATH", path)
-            .current_dir(staging.path())
-            .output()
-            .expect("npm is needed to fetch packages");
-        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+            .current_dir(staging.path());
+        run(&mut npm, "Install npm, and check the network.").unwrap();
         std::fs::rename(staging.keep(), &folder).unwrap();
     }
     folder.join("node_modules")

@@ -3,6 +3,7 @@
 use super::{
     cache::{cache, lock},
     search_path::on_path,
+    tools::run,
 };
 use std::{path::PathBuf, process::Command};
 
@@ -32,14 +33,9 @@ fn executables(pin: &str) -> PathBuf {
     if !complete.exists() {
         let _ = std::fs::remove_dir_all(&folder);
         std::fs::create_dir_all(folder.parent().unwrap()).unwrap();
-        run(Command::new("python3").args(["-m", "venv"]).arg(&folder));
-        run(Command::new(folder.join("bin/pip")).args(["install", "--quiet", pin]));
+        run(Command::new("python3").args(["-m", "venv"]).arg(&folder), "Install Python 3.").unwrap();
+        run(Command::new(folder.join("bin/pip")).args(["install", "--quiet", pin]), "Check the network.").unwrap();
         std::fs::write(complete, "").unwrap();
     }
     folder.join("bin")
-}
-
-fn run(command: &mut Command) {
-    let output = command.output().unwrap_or_else(|error| panic!("{command:?}: {error}; install Python 3"));
-    assert!(output.status.success(), "{command:?}: {}", String::from_utf8_lossy(&output.stderr));
 }

@@ -32,7 +32,12 @@ impl Running {
 
     /// Fuzzes the sandbox as generation 1, until coverage plateaus.
     pub fn until_idle(seed: u64, sandbox: &mut Sandbox) -> Self {
-        let running = Self::start(seed);
+        Self::until_plateau(QUIET_AFTER, seed, sandbox)
+    }
+
+    /// The same with a plateau of this many transactions.
+    pub fn until_plateau(quiet_after: u64, seed: u64, sandbox: &mut Sandbox) -> Self {
+        let running = Self::start_with(Options { quiet_after, ..until_quiet(seed) });
         running.rebase(sandbox, 1);
         running.wait_until_idle(1);
         running.assert_ran();

@@ -12,7 +12,7 @@ use std::{
     sync::OnceLock,
 };
 
-const NPM: &str = if cfg!(windows) { "npm.cmd" } else { "npm" };
+pub const NPM: &str = if cfg!(windows) { "npm.cmd" } else { "npm" };
 const MANIFEST: &str = include_str!("../tools/package.json");
 const LOCK_FILE: &str = include_str!("../tools/package-lock.json");
 const OLDEST_NODE: u32 = 20;
@@ -89,7 +89,7 @@ fn copy_compilers(packages: &Path, compilers: &Path) -> io::Result<()> {
 }
 
 /// The output of a command, or its error followed by `remedy`.
-fn run(command: &mut Command, remedy: &str) -> Result<String, String> {
+pub fn run(command: &mut Command, remedy: &str) -> Result<String, String> {
     let program = command.get_program().display().to_string();
     let output = command.output().map_err(|error| format!("`{program}` cannot be started: {error}.\n{remedy}"))?;
     if !output.status.success() {

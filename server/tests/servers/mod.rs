@@ -27,6 +27,9 @@ mod pypi;
 #[allow(unreachable_pub, reason = "other tests use it too")]
 #[path = "../../../tests/support/search_path.rs"]
 mod search_path;
+#[allow(dead_code, unreachable_pub, reason = "other tests use it too")]
+#[path = "../../../tests/support/tools.rs"]
+mod tools;
 
 pub(crate) mod operator;
 mod process;
