@@ -4,12 +4,12 @@ use crate::support::{
     campaign::{Ended, fuzz_build, fuzz_contracts},
     forge::{forge_fmt, forge_test},
     recordings,
-    running::{Running, until_quiet},
+    running::Running,
     sandbox::Sandbox,
 };
 use bellwether::{
     finding::{Finding, TestChange, regression_path, regression_test},
-    fuzz::{Event, Options},
+    fuzz::Event,
     harness::Harness,
     input::{CallId, Setup},
 };
@@ -360,18 +360,10 @@ fn regression_tests_fail_under_forge_until_the_fix() {
     assert_eq!(green.passed, names, "{}", green.output);
 }
 
-/// A campaign that has reached a short plateau on its first build.
-fn fuzzed_briefly(sandbox: &mut Sandbox) -> Running {
-    let running = Running::start_with(Options { quiet_after: 2_000, ..until_quiet(1) });
-    running.rebase(sandbox, 1);
-    running.wait_until_idle(1);
-    running
-}
-
 #[test]
 fn a_finding_follows_edits_of_its_contract_and_test() {
     let mut sandbox = sandbox();
-    let running = fuzzed_briefly(&mut sandbox);
+    let running = Running::until_plateau(2_000, 1, &mut sandbox);
     // With enough fuzzing, the assertion also fails in the inferred world.
     let is_theft_there =
         |finding: &&Arc<Finding>| finding.harness.suite().is_some() && finding.violation.oracle == "ether-theft";
@@ -414,7 +406,7 @@ fn a_finding_follows_edits_of_its_contract_and_test() {
 #[test]
 fn a_world_stays_until_its_test_is_recompiled() {
     let mut sandbox = sandbox();
-    let running = fuzzed_briefly(&mut sandbox);
+    let running = Running::until_plateau(2_000, 1, &mut sandbox);
     let is_there = |finding: &&Arc<Finding>| finding.harness.suite().is_some();
     let thefts = || {
         let findings = running.campaign.findings();

@@ -226,7 +226,10 @@ impl Ranking<'_> {
                     best.plan.calls.is_used(call.target)
                         && calls.function(*call).inputs.iter().all(|it| it.ty.contract_types().is_empty())
                 };
-                after.score > before.score || (after.score == before.score && opened.any(needed_wiring))
+                let is_wired_to_itself =
+                    |step: &Transaction| step.names(calls.instance(step.call.target).address, &best.plan.calls);
+                let wins_tie = opened.any(needed_wiring) || best.plan.setup.as_calls().iter().any(is_wired_to_itself);
+                after.score > before.score || (after.score == before.score && wins_tie)
             }
             // Functions that only the factory may call lower the score, as they should. An instance that was deployed
             // before the main one cannot know its address.

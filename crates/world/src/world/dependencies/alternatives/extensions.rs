@@ -24,10 +24,6 @@ impl Alternatives {
     /// Adds the swaps of the extensions.
     pub(super) fn add_extensions(&mut self, choice: Choice<'_>) {
         let Choice { build, programs, configured: (main, config), .. } = choice;
-        // Configured calls were written for the world without extensions.
-        if !config.calls.is_empty() {
-            return;
-        }
         let is_dependency = |id: &InstanceId| {
             !self.all.is_subject(usize::from(id.0))
                 && matches!(self.all.blueprint(*id), Blueprint::Contract(it) if *it != main)
@@ -35,7 +31,11 @@ impl Alternatives {
         let dependencies = Vec::from_iter(self.shared().filter(is_dependency));
         self.extend(Extension::Setters, &dependencies, self.all.blueprints.len(), choice);
 
-        if self.all.blueprints[0] != Blueprint::Contract(main) || !config.parameters.is_empty() {
+        // A configuration was written for a main instance that is deployed directly.
+        if self.all.blueprints[0] != Blueprint::Contract(main)
+            || !config.parameters.is_empty()
+            || !config.calls.is_empty()
+        {
             return;
         }
         let constructor = programs.get(programs.id(main, Stage::Creation));
@@ -83,7 +83,7 @@ impl Alternatives {
                         || is_initializer(choice.build, Some(contract), it))
             });
             for (name, count) in [&interface.constructor].into_iter().chain(functions).flat_map(counted) {
-                self.supply(&mut swap, &name, count, first, choice);
+                self.supply(&mut swap, id, &name, count, first, choice);
             }
         }
         // All candidates share their code, so one contract that cannot be linked would fail them all.
@@ -97,22 +97,37 @@ impl Alternatives {
         self.swaps.push(swap);
     }
 
-    /// Finds or adds the instances for a type that no candidate provides.
-    fn supply(&mut self, swap: &mut Swap, name: &str, count: usize, first: usize, choice: Choice<'_>) {
+    /// Finds or adds the instances for a type that `user` takes and no candidate provides. A contract that forwards to
+    /// its own interface needs another one behind it.
+    fn supply(
+        &mut self,
+        swap: &mut Swap,
+        user: InstanceId,
+        name: &str,
+        count: usize,
+        first: usize,
+        choice: Choice<'_>,
+    ) {
         let is_given =
             |id: &InstanceId| *id == InstanceId::MAIN || !matches!(self.all.blueprint(*id), Blueprint::Created(_));
-        if self.all.fitting.get(name).is_some_and(|ids| ids.iter().any(is_given)) {
+        if self.all.fitting.get(name).is_some_and(|ids| ids.iter().any(|id| *id != user && is_given(id))) {
             return;
         }
         let mock = mock_for(name, choice);
         let fitting = swap.fitting.entry(name.to_owned()).or_insert_with(|| {
             let is_retired = |id: &InstanceId| self.swaps.iter().any(|it| it.retired.contains(id));
             // A vault is a token, but not its own asset.
-            let others = self.shared().skip(usize::from(mock.is_some())).filter(|id| !is_retired(id));
+            let others = self.shared().skip(usize::from(mock.is_some())).filter(|id| *id != user && !is_retired(id));
             others.filter(|id| can_be_given(self.all.blueprint(*id), name, choice)).collect()
         });
         while fitting.len() < count && self.all.blueprints.len() < MAX_INSTANCES.min(first + MAX_ADDED) {
-            let blueprint = mock.map_or_else(|| blueprint_of(name, &candidates(name, choice)), Blueprint::of_mock);
+            let mut others = candidates(name, choice);
+            let takes_own_type =
+                others.extract_if(.., |other| Some(*other) == self.all.blueprint(user).contract()).count() > 0;
+            if takes_own_type && others.is_empty() {
+                break;
+            }
+            let blueprint = mock.map_or_else(|| blueprint_of(name, &others), Blueprint::of_mock);
             fitting.push(self.all.add(blueprint, choice));
         }
     }
