@@ -270,7 +270,7 @@ impl RevertedCall {
         input.get(place_of(word)) != self.input.get(place_of(word))
     }
 
-    /// The calldata with these words taken from `input`.
+    /// The calldata with these words taken from `input`. It grows to the size of `input`, since a word may be a length.
     fn with_words(&self, input: &[u8], words: &[usize]) -> Bytes {
         let mut own = self.input.to_vec();
         for place in words.iter().map(|word| place_of(*word)) {
@@ -278,6 +278,7 @@ impl RevertedCall {
                 own.copy_from_slice(other);
             }
         }
+        own.extend_from_slice(input.get(own.len()..).unwrap_or_default());
         own.into()
     }
 
