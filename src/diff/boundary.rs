@@ -23,7 +23,7 @@ fn approach_unsigned(start: U256, branch: Branch, mut run: impl FnMut(U256) -> O
     let distance = branch.left.abs_diff(branch.right).max(U256::ONE);
     let guesses = [start.saturating_add(distance), start.saturating_sub(distance), start << 1, start >> 1];
     let mut answers = guesses.into_iter().filter(|guess| *guess != start).filter_map(|it| Some((it, run(it)?)));
-    let Some(mut last) = answers.next().filter(|(_, it)| gap(it) != gap(&branch)) else { return };
+    let Some(mut last) = answers.find(|(_, it)| gap(it) != gap(&branch)) else { return };
     let (mut before, mut near, mut far) = ((start, branch), start, None);
     for _ in 0..SECANT_STEPS {
         if last.1.taken == branch.taken {
