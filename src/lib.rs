@@ -23,4 +23,5 @@ pub use compat::{archive, subject};
 
 use bellwether_fork::budget;
 use bellwether_oracle::{attack, experiment, witness};
+use bellwether_repair::repair;
 use bellwether_source::{names, spec, syntax};

@@ -59,12 +59,12 @@ tuning! {
     // The stages of the loop.
 
     /// The weight of the stage that mutates the last transaction of a corpus entry.
-    mutate_last_weight: u32 = 35;
-    /// The weight of the stage that mutates an earlier transaction of a corpus entry.
-    mutate_sequence_weight: u32 = 15;
-    /// The weight of the stage that makes one call from a saved state.
+    mutate_last_weight: u32 = 20;
+    /// The weight of the stage that splices and edits sequences.
+    mutate_sequence_weight: u32 = 60;
+    /// The weight of a single call from a saved state.
     call_from_state_weight: u32 = 20;
-    /// The weight of the stage that runs a random walk of several calls.
+    /// The weight of a random walk of several calls.
     walk_weight: u32 = 30;
     /// Mutations of the last transaction of an entry when it is picked.
     mutations_per_entry: u32 = 16;
@@ -73,7 +73,7 @@ tuning! {
     /// The maximum number of state-changing calls in a walk.
     max_walk: u32 = 6;
     /// The sequence length at which a state is no longer extended.
-    max_depth: usize = 24;
+    max_depth: usize = 64;
     /// The number of preceding calls whose arguments are reused.
     related_calls: usize = 4;
     /// The number of most recent states that are preferred as starting points.
@@ -212,8 +212,10 @@ tuning! {
     test_walk_weight: u32 = 60;
     /// `max_walk` in a test contract.
     test_max_walk: u32 = 32;
-    /// `max_depth` in a test contract. Tuned on the time to break ten invariants, with seeds 1 to 16.
-    test_max_depth: usize = 48;
+    /// The sequence length from which a state is kept only for a new path, or for coming nearer to a target.
+    random_depth: usize = 24;
+    /// `random_depth` in a test contract. Tuned on the time to break ten invariants, with seeds 1 to 16.
+    test_random_depth: usize = 48;
 }
 
 impl Tuning {
@@ -238,7 +240,7 @@ impl SearchParameters {
             mutations_per_entry: self.test_mutations_per_entry,
             walk_weight: self.test_walk_weight,
             max_walk: self.test_max_walk,
-            max_depth: self.test_max_depth,
+            random_depth: self.test_random_depth,
             ..self.clone()
         }
     }

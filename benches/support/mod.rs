@@ -2,6 +2,7 @@
 
 #![allow(dead_code, reason = "each benchmark uses a part")]
 
+pub mod arguments;
 pub mod maze;
 pub mod npm;
 pub mod report;

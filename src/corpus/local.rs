@@ -22,6 +22,8 @@ pub(crate) struct LocalCorpus {
     lengths: HashMap<u64, Vec<u64>>,
     /// The number of entries that were replaced or dropped.
     pub(crate) departures: u64,
+    /// The number of the shared corpus's evictions that were applied here.
+    pub(crate) evictions: u64,
     /// The range of words that each changed slot has held.
     ranges: HashMap<(Address, U256), Range>,
 }
@@ -35,6 +37,7 @@ impl LocalCorpus {
             states: Vec::new(),
             lengths: HashMap::default(),
             departures: 0,
+            evictions: 0,
             ranges: HashMap::default(),
         }
     }

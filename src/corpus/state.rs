@@ -7,6 +7,7 @@ use super::{
 use crate::{
     evm::Snapshot,
     input::{Sequence, Setup, Transaction},
+    repair::Step,
 };
 use std::sync::Arc;
 
@@ -23,6 +24,12 @@ pub struct State {
     pub keys: Keys,
     /// The number of transactions that led here.
     pub depth: usize,
+    /// The last call that succeeded on the way here, linked to the earlier ones. These may have moved into the setup.
+    pub(crate) last_step: Option<Arc<Step>>,
+    /// Like `depth`, but with the calls of a test that are in the setup.
+    pub(crate) length: usize,
+    /// Whether the setup has a step of a test that no transaction can make, so that no finding may need this state.
+    pub(crate) is_impossible: bool,
     /// The memory charge of the difference from the state before.
     pub(crate) charge: MemoryCharge,
 }
@@ -31,14 +38,28 @@ impl State {
     /// The state right after a setup.
     pub fn root(snapshot: Snapshot, setup: Setup, meter: &Arc<MemoryAccount>) -> Self {
         let charge = meter.charge(size_of::<Self>() as u64 + memory::of_setup(&setup) + snapshot.bytes_beside(None));
-        Self { snapshot, setup: Arc::new(setup), from: None, keys: Keys::default(), depth: 0, charge }
+        Self::charged_root(snapshot, setup, charge)
     }
 
     /// The state after a setup that shares a prefix, and so most accounts, with the setup of `base`.
     pub(crate) fn root_beside(base: &Self, snapshot: Snapshot, setup: Setup, meter: &Arc<MemoryAccount>) -> Self {
         let own = size_of::<Self>() as u64 + memory::of_setup(&setup);
         let charge = meter.charge(own + snapshot.bytes_beside(Some(&base.snapshot)));
-        Self { snapshot, setup: Arc::new(setup), from: None, keys: Keys::default(), depth: 0, charge }
+        Self::charged_root(snapshot, setup, charge)
+    }
+
+    fn charged_root(snapshot: Snapshot, setup: Setup, charge: MemoryCharge) -> Self {
+        Self {
+            snapshot,
+            setup: Arc::new(setup),
+            from: None,
+            keys: Keys::default(),
+            depth: 0,
+            last_step: None,
+            length: 0,
+            is_impossible: false,
+            charge,
+        }
     }
 
     /// The state after a transaction that produced these keys.
@@ -58,7 +79,30 @@ impl State {
             keys,
             from: Some((before.clone(), transaction)),
             depth: before.depth + 1,
+            last_step: before.last_step.clone(),
+            length: before.length + 1,
+            is_impossible: before.is_impossible,
         }
+    }
+
+    /// Adds the record of the transaction that led here.
+    pub(crate) fn with_step(self, step: Step, meter: &Arc<MemoryAccount>) -> Self {
+        let charge = meter.charge(self.charge.bytes() + step.bytes() + memory::of_transaction(&step.call));
+        Self { last_step: Some(Arc::new(step)), charge, ..self }
+    }
+
+    /// The steps after the setup, in order, each with the state before it.
+    pub(crate) fn steps(&self) -> Vec<(Arc<Self>, Arc<Step>)> {
+        let mut steps = Vec::from_iter(self.ancestors().filter_map(Self::own_step));
+        steps.reverse();
+        steps
+    }
+
+    /// The step that led here, with the state before it. `None` after a setup, a test or a mere delay.
+    pub(crate) fn own_step(&self) -> Option<(Arc<Self>, Arc<Step>)> {
+        let ((before, _), step) = (self.from.as_ref()?, self.last_step.as_ref()?);
+        let is_inherited = before.last_step.as_ref().is_some_and(|earlier| Arc::ptr_eq(earlier, step));
+        (!is_inherited).then(|| (before.clone(), step.clone()))
     }
 
     /// This state, and those before it back to the deployment.

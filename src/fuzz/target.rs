@@ -11,6 +11,7 @@ use crate::{
     compile::SourceId,
     evm::Observation,
     harness::Harness,
+    spec::hook::{Hook, Operation},
 };
 use revm::bytecode::opcode;
 use std::{
@@ -346,4 +347,21 @@ fn ending(program: &Program, fails: impl Fn(&Program, &Block) -> bool) -> BTreeS
     });
     all.extend(callers.iter().map(|(caller, _)| *caller));
     all
+}
+
+/// Whether entering a block breaks an assertion or an annotation.
+pub(super) fn fails_check(harness: &Harness, (program, block): At) -> bool {
+    let program = harness.programs.get(program);
+    let next =
+        |block: &&Block| program.jumps_to(block).filter(|_| block.exit == Exit::Jump).map(|id| program.block(id));
+    // The code that fails is often shared, and a jump or two away.
+    std::iter::successors(Some(program.block(block)), next).take(3).any(|block| {
+        let instructions = program.instructions_of(block);
+        let mut hooks = instructions.iter().filter_map(|instruction| Hook::read(instruction.pushed(&program.code)?));
+        program.is_failing_assertion(block)
+            || instructions.last().is_some_and(|last| last.opcode == opcode::INVALID)
+            || hooks.any(|hook| {
+                hook.operation == Operation::Broken && harness.programs.annotations().all.contains_key(&hook.id)
+            })
+    })
 }

@@ -36,7 +36,6 @@ mod reach;
 mod runner;
 mod setup_words;
 mod storage;
-mod trace;
 mod variable;
 mod writers;
 
@@ -45,4 +44,3 @@ pub(crate) use knowledge::{PackedSlots, Search, Switches};
 pub(crate) use objective_search::Reached;
 pub(crate) use queue::TargetDistance;
 pub(crate) use runner::{KeepState, Runner, RunnerParts};
-pub(crate) use trace::Trace;

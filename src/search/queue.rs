@@ -10,7 +10,7 @@ use alloy_primitives::{
     Address, U256,
     map::{HashMap, HashSet},
 };
-use rand::{Rng, RngExt, seq::IndexedRandom};
+use rand::{Rng, RngExt};
 use std::sync::Arc;
 
 /// The distance from an objective to the nearest target after it.
@@ -221,14 +221,6 @@ impl ObjectiveQueue {
         Some(pick)
     }
 
-    /// An entry that missed an uncovered edge on a known path to a target. Nearer edges are chosen more often.
-    pub(crate) fn entry_on_way<R: Rng + ?Sized>(&self, coverage: &Coverage, rng: &mut R) -> Option<Arc<Entry>> {
-        let on_way = self.open.iter().filter(|open| open.is_on_way() && open.objective.is_open(coverage));
-        let draw = |open: &&Queued| u32::from(rng.random::<u16>()) * ((open.distance.blocks() + 1).ilog2() + 1);
-        let open = on_way.min_by_key(draw)?;
-        open.entries().choose(rng).map(|entry| Arc::clone(entry))
-    }
-
     /// Drops the entries whose pointers are not in `kept`. An objective without entries is removed until a run misses
     /// it again.
     pub(crate) fn retain(&mut self, kept: &HashSet<usize>) {
@@ -307,12 +299,6 @@ impl Queued {
         self.closest.iter().map(|(_, entry)| entry).chain(&self.latest).collect()
     }
 
-    fn is_on_way(&self) -> bool {
-        matches!(self.objective, Objective::Edge(_))
-            && self.distance != TargetDistance::Unguided
-            && self.distance.blocks() < u32::MAX
-    }
-
     /// Whether the objective is near a target, untried, and has no rank penalty.
     fn is_near_target(&self, tuning: &SearchParameters) -> bool {
         let is_near = match self.distance {
@@ -354,10 +340,9 @@ impl Queued {
 mod tests {
     use super::*;
     use crate::{
-        code::{ProgramId, Programs},
+        code::Programs,
         compile::Build,
         corpus::{MemoryAccount, sample},
-        evm::Edge,
     };
     use rand::SeedableRng;
     use rand_chacha::ChaCha8Rng;
@@ -414,25 +399,6 @@ mod tests {
             assert!(missed.pick(&coverage, 0, |_| true, &mut ChaCha8Rng::seed_from_u64(1)).is_some());
             assert!(!missed.is_near_target(), "{distance:?}");
         }
-    }
-
-    #[test]
-    fn entry_on_way_picks_only_edges_towards_a_target_and_prefers_near_ones() {
-        use TargetDistance::{Blocks, Unguided, Unreachable, Zero};
-        let (mut missed, coverage, meter) = (ObjectiveQueue::new(Arc::default()), coverage(), MemoryAccount::new());
-        let distances = [Zero, Blocks(7), Blocks(u32::MAX), Unreachable, Unguided];
-        let entries = Vec::from_iter((0..).zip(distances).map(|(pc, distance)| {
-            let edge = Objective::Edge(Edge { program: ProgramId(0), pc, taken: true });
-            let entry = sample::entry(&sample::root(&meter), false, vec![(edge, U256::ONE)], &meter);
-            missed.add(&entry, &coverage, |_| true, |_| distance);
-            entry
-        }));
-        let (mut rng, mut picks) = (ChaCha8Rng::seed_from_u64(1), [0; 5]);
-        for _ in 0..200 {
-            let picked = missed.entry_on_way(&coverage, &mut rng).unwrap();
-            picks[entries.iter().position(|entry| Arc::ptr_eq(entry, &picked)).unwrap()] += 1;
-        }
-        assert!(picks[0] > 3 * picks[1] && picks[1] > 0 && picks[2..] == [0; 3], "{picks:?}");
     }
 
     #[test]

@@ -19,6 +19,11 @@ pub(crate) fn quiet_after() -> Option<u64> {
     number("BELLWETHER_QUIET_AFTER")
 }
 
+/// The stages that `BELLWETHER_WITHOUT_STAGES` switches off for an ablation, separated by commas.
+pub(crate) fn without() -> Vec<String> {
+    std::env::var("BELLWETHER_WITHOUT_STAGES").unwrap_or_default().split_terminator(',').map(str::to_owned).collect()
+}
+
 fn number(variable: &str) -> Option<u64> {
     let text = std::env::var(variable).ok()?;
     text.parse().inspect_err(|_| tracing::warn!("{variable}={text} is ignored; give a whole number")).ok()

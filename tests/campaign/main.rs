@@ -5,6 +5,7 @@ mod support;
 
 mod archive;
 mod behaviour;
+mod deep;
 mod exchange;
 mod findings;
 mod fixtures;

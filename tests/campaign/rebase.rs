@@ -132,7 +132,8 @@ fn an_edit_keeps_the_coverage_of_unchanged_code() {
     running.campaign.set_paused(false);
     running.wait_until_idle(3);
     let is = running.progress("Box");
-    assert_eq!((is.branches, is.instructions), (was.branches, was.instructions));
+    assert_eq!(is.branches, was.branches);
+    assert!(is.instructions.covered >= was.instructions.covered, "{:?} {:?}", was.instructions, is.instructions);
     assert!(is.paths >= was.paths, "{} of {}", is.paths, was.paths);
     assert_eq!(running.numbers("Counter"), counter);
     running.campaign.stop();

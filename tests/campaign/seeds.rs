@@ -5,7 +5,8 @@ use crate::support::{
     running::Running,
     sandbox::Sandbox,
 };
-use alloy_primitives::keccak256;
+use alloy_primitives::{U256, keccak256};
+use bellwether::finding::Finding;
 
 /// Enough transactions for the sequences next to an edit, which are replayed before any search.
 const REPLAYED_FIRST: u64 = 32;
@@ -161,4 +162,67 @@ fn handlers_are_called_by_the_target_senders_only() {
     );
     let ended = fuzz_contracts(&sandbox.build(), &sandbox.project().config, 1, 5_000, &[]);
     assert!(ended.findings.is_empty() && ended.progress[0].succeeded > 1_000);
+}
+
+#[test]
+fn shrinking_drops_the_cheatcodes_that_a_failure_does_not_need() {
+    let test = "vm.deal(address(0xA), 5); vm.deal(address(0xFEE), 0); vm.deal(address(0xB), 5); open(address(this));";
+    let mut sandbox = project("vm.deal(address(0xFEE), 1);", test);
+    let is_assertion = |finding: &Finding| finding.violation.oracle == "assertion";
+    let finding = first_finding(&sandbox.build(), &sandbox.project().config, "Safe", is_assertion).unwrap();
+    let steps = finding.harness.test_steps(&finding.sequence.setup);
+    assert_eq!(steps.iter().filter(|step| !finding.harness.is_mark(step)).count(), 1, "{steps:#?}");
+}
+
+/// A contract `A`, and a test with these statements.
+fn tested(members: &str, test: &str) -> Sandbox {
+    Sandbox::new(&format!(
+        "//- foundry.toml\n//- src/A.sol\npragma solidity ^0.8.0; contract A {{ {members} }}
+        //- test/A.t.sol
+        pragma solidity ^0.8.0; import '../src/A.sol';
+        interface Vm {{ function prank(address) external; }}
+        contract ATest {{
+            Vm constant vm = Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D); A a;
+            function setUp() public {{ a = new A(); }}
+            function test_it() public {{ {test} }}
+        }}"
+    ))
+}
+
+#[test]
+fn a_test_runs_with_three_times_an_argument_and_the_id_that_follows() {
+    let tripled = keccak256(U256::from(3 * 20_202).to_be_bytes::<32>());
+    let members = format!(
+        "mapping(bytes32 => uint) fees;
+        function list(uint fee) external returns (bytes32 id) {{ id = sha256(abi.encode(fee)); fees[id] = fee; }}
+        function settle(bytes32 id) external {{ assert(keccak256(abi.encode(fees[id])) != {tripled}); delete fees[id]; }}"
+    );
+    let mut sandbox = tested(&members, "a.settle(a.list(20_202));");
+    let ended = fuzz_contracts(&sandbox.build(), &sandbox.project().config, 1, 1_000, &["A"]);
+    assert!(ended.findings.iter().any(|finding| finding.message.contains("list(60606)")));
+}
+
+#[test]
+fn an_assertion_that_failed_after_an_impossible_step_is_still_sought() {
+    let members = "uint level; bool isOpen = msg.sender.code.length > 0;
+        function jump() external { require(msg.sender == address(this)); level = 100; }
+        function climb(uint code) external { require(isOpen && code == 4242 * (level + 1)); level++; }
+        function check() external view { assert(level < 30); }";
+    let mut sandbox = tested(members, "vm.prank(address(a)); a.jump();");
+    let finding = first_finding(&sandbox.build(), &sandbox.project().config, "A", |_| true).unwrap();
+    assert_eq!(finding.sequence.transactions.len(), 31);
+}
+
+#[test]
+fn a_sequence_is_repaired_after_an_edit_of_its_guard() {
+    let sale = "contract Sale { uint sold; uint closed;
+        function buy(uint price) external { require(price == 700 + sold * 14); sold++; }
+        function close() external { require(sold == 12);
+            closed = 1; } }";
+    let mut sandbox = Sandbox::new(&format!("//- A.sol\n{sale}"));
+    let running = Running::until_idle(1, &mut sandbox);
+    sandbox.write("A.sol", &sale.replace("700", "900").replace("closed = 1", "assert(closed == 1)"));
+    running.rebase(&mut sandbox, 2);
+    let discovery = running.found().discovery;
+    assert!(discovery.executions <= 250, "{discovery:?}");
 }

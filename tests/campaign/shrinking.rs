@@ -356,3 +356,12 @@ fn time_passes_with_blocks_in_every_finding() {
         assert_eq!(found.story.steps[1].wait, wait);
     }
 }
+
+#[test]
+fn calls_after_a_removed_one_are_repaired() {
+    let contract = "contract A { uint sold; uint fee;
+        function raise() external { fee += 1234; }
+        function buy(uint price) external { require(price == 700 + sold * 14 + fee); assert(++sold < 3); } }";
+    let calls = ["raise()", "buy(1934)", "raise()", "buy(3182)", "buy(3196)"].map(|call| (World::owner(), call));
+    assert_eq!(shrunk_calls(contract, &calls, |_| {}), "buy(700), buy(714), buy(728)");
+}

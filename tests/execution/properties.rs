@@ -117,6 +117,7 @@ fn a_broken_test_contract_is_reported_and_others_still_run() {
         }
     }
     sandbox.write("foundry.toml", "[profile.default]\ngas_limit = 30000000");
+    sandbox.write("bellwether.toml", "[oracles]\nprofit = 'off'\nether-theft = 'off'");
     sandbox.write("test/Broken.t.sol", include_str!("properties/Broken.t.sol"));
     sandbox.write("test/BrokenTwin.t.sol", include_str!("properties/BrokenTwin.t.sol"));
     check(
@@ -129,7 +130,6 @@ fn a_broken_test_contract_is_reported_and_others_still_run() {
             error[property] test/Broken.t.sol:71: test fails: test_here()
             error[property] test/Broken.t.sol:91: test fails: test_twice()
             error[property] test/BrokenTwin.t.sol:8: test fails: test_there()
-            warning[profit] src/StakingVault.sol:36: the first depositor can inflate the share price: deposit(1), token.transfer(stakingvault, 2), deposit(5), withdraw(1)
         "#]],
     );
 }

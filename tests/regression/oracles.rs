@@ -625,3 +625,20 @@ fn refund_of_unpaid_items() {
         add_case(batch, "anyone can take ether", sale, &sale.replace("== PRICE", "== PRICE * count"));
     });
 }
+
+#[test]
+fn a_test_sets_the_gas_limit_and_the_gas_price() {
+    let source = "pragma solidity ^0.8.20;
+        contract Log { uint[] lines; function add() external { for (uint i; i < 60; i++) lines.push(1); } }
+        contract Relay { Log log = new Log(); uint lost;
+            function send() external { lost++; try log.add() { lost--; } catch {} }
+            function check() external view { assert(lost == 0); } }
+        contract Meter { uint lost; function run() external { if (gasleft() < 200_000) lost++; assert(lost == 0); } }
+        contract Refund { function pay() external view { uint lost = tx.gasprice; assert(lost == 0); } }";
+    let place = Workplace::of_files([FOUNDRY, ("src/Gas.sol", source)]);
+    let findings = ["Relay", "Meter", "Refund"]
+        .map(|contract| place.first_found(contract, |finding| finding.violation.oracle == "assertion").unwrap());
+    place.check(&findings, &[SOLC], &[], |root| {
+        write(&root.join("src/Gas.sol"), &source.replace("lost == 0", "lost >= 0"))
+    });
+}

@@ -8,7 +8,7 @@ use imports::Imports;
 use std::{collections::BTreeSet, path::Path};
 
 /// The engine's modules, lowest layer first. A module may import only from itself and from earlier modules.
-const LAYERS: [&str; 30] = [
+const LAYERS: [&str; 31] = [
     "budget",
     "fork",
     "names",
@@ -24,6 +24,7 @@ const LAYERS: [&str; 30] = [
     "harness",
     "solve",
     "lookahead",
+    "repair",
     "experiment",
     "witness",
     "attack",

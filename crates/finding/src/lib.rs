@@ -6,5 +6,6 @@ pub mod finding;
 
 use bellwether_evm::{code, evm};
 use bellwether_oracle::{attack, experiment, oracle, witness};
+use bellwether_repair::repair;
 use bellwether_source::{compile, names, project, spec, syntax};
 use bellwether_world::{harness, input, world};

@@ -2,7 +2,6 @@
 //! `cargo bench --bench edit_loop -- FOLDER`. `BENCHMARKS.md` has the method. The folder itself is not changed.
 
 mod behaviour;
-mod chains;
 #[path = "../../tests/client/mod.rs"]
 mod client;
 mod command;
@@ -18,7 +17,6 @@ mod plants;
 mod process;
 mod saves;
 mod sites;
-mod stateful;
 mod suggestions;
 #[path = "../../tests/support/mod.rs"]
 mod support;
@@ -67,9 +65,6 @@ struct Arguments {
     /// With `--saves`: start no further edit once the run would take longer than this.
     #[arg(long, requires = "saves")]
     seconds: Option<f64>,
-    /// Measure plants that need two earlier calls.
-    #[arg(long)]
-    stateful: bool,
     /// The build that is measured.
     #[arg(long, default_value = env!("CARGO_BIN_EXE_bellwether"))]
     executable: PathBuf,
@@ -105,9 +100,6 @@ fn main() {
     let folder = folder.canonicalize().unwrap_or_else(|error| panic!("{}: {error}", folder.display()));
     let work = Path::new(env!("CARGO_TARGET_TMPDIR")).join("edit_loop").join(folder.file_name().unwrap());
     let copy = ProjectCopy::new(&folder, work.join("project"));
-    if arguments.stateful {
-        return stateful::run(&arguments, &copy);
-    }
     if let Some(count) = arguments.saves {
         return saves::run(&arguments, &copy, &work, count);
     }

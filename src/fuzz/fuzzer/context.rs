@@ -2,8 +2,8 @@
 //! contract. Its methods run transactions (`execute.rs`), deploy worlds, and pick inputs.
 
 use super::{
-    cost::Cost, credit::Credit, dictionary::dictionary, guidance::Guidance, invariants::Invariants, keys::KnownKeys,
-    leads::Leads, mutations::Mutations, patience::Patience, sampling::Sampling, setups::Setups, successes::Successes,
+    cost::Cost, credit::Credit, dictionary::dictionary, examples::Examples, frontier::Frontier, guidance::Guidance,
+    invariants::Invariants, keys::KnownKeys, leads::Leads, sampling::Sampling, setups::Setups, successes::Successes,
 };
 use crate::{
     corpus::{LocalCorpus, Shared, State},
@@ -11,16 +11,17 @@ use crate::{
     evm::{Executor, spread},
     fuzz::session::{Session, call_records::CallRecords},
     harness::{Harness, HarnessKind},
-    input::{Generator, InstanceId, Setup, Transaction},
+    input::{Generator, Setup, Transaction},
     oracle::OracleSet,
+    repair::Guards,
     search::{PackedSlots, Search},
-    tuning::{SearchParameters, overrides::search_rng},
+    tuning::{
+        SearchParameters,
+        overrides::{self, search_rng},
+    },
     world::{INITIAL_BALANCE, World},
 };
-use alloy_primitives::{
-    Address, B256, U256,
-    map::{HashMap, HashSet},
-};
+use alloy_primitives::{Address, U256, map::HashSet};
 use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 use std::sync::Arc;
@@ -43,12 +44,10 @@ pub(super) struct Context {
     /// States right after a setup, each with other arguments.
     pub(super) roots: Vec<Arc<State>>,
     pub(super) corpus: LocalCorpus,
-    /// The position up to which the shared corpus has been polled.
-    cursor: u64,
-    /// The number of shared-corpus evictions already applied locally.
-    evictions: u64,
     pub(super) successes: Successes,
-    pub(super) mutations: Mutations,
+    pub(super) examples: Examples,
+    pub(super) frontier: Frontier,
+    pub(super) guards: Guards,
     pub(super) search: Search,
     pub(super) guidance: Guidance,
     /// Transactions since new code was last reached.
@@ -60,29 +59,18 @@ pub(super) struct Context {
     /// The maximum number of calls that lead to a kept state.
     pub(super) max_depth: usize,
     pub(super) setups: Setups,
-    /// The instance that represents each contract created at run time, keyed by address and code hash.
-    pub(super) created_kinds: HashMap<(Address, B256), Option<InstanceId>>,
     pub(super) keys: KnownKeys,
     pub(super) cost: Cost,
     pub(super) credit: Credit,
     pub(super) sampling: Sampling,
-    /// Whether calls get the full gas limit for now, as a stored sequence does.
-    pub(super) is_uncapped: bool,
-    pub(super) patience: Patience,
-    /// Whether any unit test has yet to be run.
-    pub(super) has_unrun_tests: bool,
     /// Whether a fuzz test has not had its first inputs. Until then, slow unit tests wait and other fuzz tests have a gas cap.
     pub(super) has_untried_tests: bool,
-    /// Whether a recorded test has yet to be repeated.
-    pub(super) has_recorded_tests: bool,
     /// The stages and techniques that a benchmark switched off.
     pub(super) without: Vec<String>,
     pub(super) invariants: Invariants,
     /// The call outcomes since the last slice.
     pub(super) records: CallRecords,
     pub(super) leads: Leads,
-    /// Whether the contract is assigned to other machines of the fleet.
-    pub(super) is_assigned_elsewhere: bool,
     /// The setup or call that is being run, reported if it panics.
     pub(super) in_flight: InFlight,
 }
@@ -106,15 +94,11 @@ impl Context {
         let tuning = if is_test { Arc::new(session.tuning.of_tests()) } else { session.tuning.clone() };
         let max_depth = harness.calls.rules().max_calls.map_or(tuning.max_depth, |calls| calls.min(tuning.max_depth));
         Self {
-            has_unrun_tests: true,
-            has_recorded_tests: false,
             has_untried_tests: harness.calls.rules().properties.iter().any(|it| it.kind.is_drawn()),
             cost: Cost::of(harness.kind()),
             credit: Credit::default(),
             sampling: Sampling::default(),
-            is_uncapped: false,
-            patience: Patience::default(),
-            without: Vec::new(),
+            without: overrides::without(),
             tuning,
             oracles: session.oracles(),
             // Fuzzers of one session, and sessions of one campaign, draw different numbers.
@@ -123,9 +107,9 @@ impl Context {
             roots: Vec::new(),
             corpus: LocalCorpus::new(session.tuning.clone()),
             successes: Successes::default(),
-            mutations: Mutations::default(),
-            cursor: 0,
-            evictions: 0,
+            examples: Examples::default(),
+            frontier: Frontier::default(),
+            guards: Guards::default(),
             search: Search::new(
                 session.techniques.search(),
                 packed(harness),
@@ -138,12 +122,10 @@ impl Context {
             selectors: selectors(harness),
             max_depth,
             setups: Setups::default(),
-            created_kinds: HashMap::default(),
             keys: KnownKeys::default(),
             invariants: Invariants::default(),
             records: CallRecords::default(),
             leads: Leads::default(),
-            is_assigned_elsewhere: false,
             in_flight: InFlight::Nothing,
             session,
             index,
@@ -162,13 +144,13 @@ impl Context {
     pub(super) fn recover(&mut self, executor: &mut Executor) {
         *executor = self.session.harness.executor();
         executor.set_instruments(self.oracles.instruments());
-        (self.is_uncapped, self.sampling.takes_all) = (false, false);
+        (self.cost.is_uncapped, self.sampling.takes_all) = (false, false);
     }
 
-    /// Adds the entries and states that other fuzzers of the session shared since the last poll.
-    pub(super) fn poll_shared(&mut self) {
-        let (poll, cursor) = self.session.shared.poll(self.index, self.cursor);
-        self.cursor = cursor;
+    /// Adds the entries and states that other fuzzers of the session shared since `cursor`, and advances that.
+    pub(super) fn poll_shared(&mut self, cursor: &mut u64) {
+        let (poll, next) = self.session.shared.poll(self.index, *cursor);
+        *cursor = next;
         for shared in poll {
             match shared {
                 Shared::Entry(entry) if !self.can_vary(&entry.transaction) => {}
@@ -178,6 +160,7 @@ impl Context {
                 }
                 Shared::State(state) => {
                     let rng = &mut self.rng;
+                    self.examples.add(&state, rng);
                     self.corpus.keep_state(state, |count| rng.random_range(0..count));
                 }
             }
@@ -190,10 +173,12 @@ impl Context {
 
     /// Drops entries and states that the session has evicted.
     pub(super) fn follow_evictions(&mut self) {
-        if self.evictions != self.session.shared.evictions() {
-            self.evictions = self.session.shared.evictions();
+        if self.corpus.evictions != self.session.shared.evictions() {
+            self.corpus.evictions = self.session.shared.evictions();
             let kept = self.session.shared.kept();
             self.corpus.retain(&kept);
+            self.examples.retain(&kept);
+            self.frontier.retain(&kept);
             self.search.retain(&kept, &self.session.meter);
             self.guidance.picked = None;
             self.leads.clear();

@@ -1,5 +1,6 @@
 //! [`Cost`] counts a fuzzer's work in gas, and caps the gas of functions that would otherwise take most of its time.
 
+use super::patience::Patience;
 use crate::{
     evm::{Observation, Outcome, Status},
     harness::HarnessKind,
@@ -26,7 +27,12 @@ pub(super) struct Cost {
     pub(super) total: u64,
     /// The gas of the most expensive step of the first setup.
     pub(super) largest_step: u64,
+    /// Whether calls get the full gas limit for now, as a stored sequence does.
+    pub(super) is_uncapped: bool,
+    pub(super) patience: Patience,
     heavy: u64,
+    /// The gas of the last call.
+    last: u64,
     is_of_tests: bool,
     /// The functions that had a heavy call.
     heavy_functions: HashSet<CallId>,
@@ -56,9 +62,15 @@ impl Cost {
         2 * self.largest.get(&call).copied().unwrap_or_default() + PROBE_SLACK
     }
 
+    /// Charges a traced run, which mostly repeats the last call and takes several times as long.
+    pub(super) fn count_trace(&mut self) {
+        self.total += 3 * self.last;
+    }
+
     pub(super) fn count(&mut self, call: CallId, outcome: &Outcome, observation: &Observation) {
         let gas = gas_of(outcome, observation);
         self.total += gas;
+        self.last = gas;
         if matches!(outcome.status, Status::Success | Status::Revert) {
             let largest = self.largest.entry(call).or_default();
             *largest = outcome.gas.max(*largest);

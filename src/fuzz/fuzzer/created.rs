@@ -70,6 +70,6 @@ impl Context {
             return None;
         }
         let kind = || harness.kind_at(snapshot, at);
-        *self.created_kinds.entry((at, snapshot.code_hash(at))).or_insert_with(kind)
+        *self.setups.created_kinds.entry((at, snapshot.code_hash(at))).or_insert_with(kind)
     }
 }

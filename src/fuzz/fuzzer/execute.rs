@@ -16,10 +16,15 @@ use crate::{
 };
 use std::sync::Arc;
 
+/// The number of calls that a whole test counts as, since no stage can edit its calls. Heuristic.
+const TEST_LENGTH: usize = 16;
+
 /// The result of a transaction.
 #[derive(Default)]
 pub(super) struct Executed {
     pub(crate) succeeded: bool,
+    /// Whether it ran to its end, so that the executor's observation describes it.
+    pub(crate) is_observed: bool,
     /// Whether the transaction hit a gas cap, so that the oracles skipped it.
     pub(crate) is_capped: bool,
     /// The resulting state, if a state-changing call succeeded and either the state was requested or the path is new.
@@ -48,7 +53,7 @@ impl Context {
         let session = self.session.clone();
         let harness = &session.harness;
         let has_hashes = harness.calls.property(transaction.call).is_none() && self.keys.wants_hashes(transaction.call);
-        executor.keep_preimages(has_hashes);
+        executor.keep_preimages(harness.calls.property(transaction.call).is_none());
         let outcome = self.run_and_judge(executor, state, &transaction);
         executor.keep_preimages(false);
         if outcome.status == Status::Refused && outcome.gas > 0 {
@@ -73,13 +78,15 @@ impl Context {
             self.add_entry(&facts, comes_nearer);
         }
         let (succeeded, keys) = (facts.succeeded(), self.keys.record_call(&facts, has_hashes, is_entry));
+        let is_observed = outcome.status != Status::Refused;
         let ran = Uncommitted { transaction, outcome, new_path: novelty.new_path, keys };
-        Executed { succeeded, is_capped: false, next: self.next_state(executor, state, ran, keep) }
+        Executed { succeeded, is_observed, is_capped: false, next: self.next_state(executor, state, ran, keep) }
     }
 
     /// Shows a transaction to each feedback, and to the session.
     fn show(&mut self, facts: &Facts<'_>) {
-        let feedbacks: [&mut dyn Feedback; _] = [&mut self.generator, &mut self.guidance, &mut self.leads];
+        let feedbacks: [&mut dyn Feedback; _] =
+            [&mut self.generator, &mut self.guidance, &mut self.leads, &mut self.frontier];
         for feedback in feedbacks {
             feedback.observe(facts);
         }
@@ -103,8 +110,13 @@ impl Context {
         session.count();
         let outcome = executor.run(&root.snapshot, &session.harness.call(Action::Call(&test), root.snapshot.moment()));
         let succeeded = outcome.status == Status::Success;
-        let after = || Arc::new(State::after(&root, test, Keys::default(), executor.commit(), &session.meter));
-        Executed { succeeded, is_capped: false, next: succeeded.then(after) }
+        let after = || {
+            Arc::new(State {
+                length: TEST_LENGTH,
+                ..State::after(&root, test, Keys::default(), executor.commit(), &session.meter)
+            })
+        };
+        Executed { succeeded, next: succeeded.then(after), ..Executed::default() }
     }
 }
 

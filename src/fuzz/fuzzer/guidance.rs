@@ -29,8 +29,6 @@ pub(super) struct Guidance {
     /// The advance, less the blocks that those runs visited.
     pub(super) visits_left: i64,
     pub(super) calls: TargetCalls,
-    /// The transactions that spliced those calls.
-    pub(super) spliced: u64,
     /// The version of the targets for which the objectives' distances were computed.
     pub(super) version: Option<u64>,
     /// The number of corpus removals already applied to the schedule.
@@ -51,7 +49,7 @@ impl Guidance {
             looks: 0,
             visits_left: if guiding.iter().any(is_own) { ADVANCE } else { -ADVANCE / 4 },
             calls: TargetCalls::of(guiding),
-            spliced: 0,
+
             version: None,
             departures: 0,
         }

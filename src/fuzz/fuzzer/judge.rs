@@ -68,10 +68,12 @@ impl Context {
         let (violations, missing) = reads::with_last_miss(|| self.oracles.judge_without(skipped, executor, outcome));
         missing.into_iter().for_each(|missing| self.records.record_missing(transaction.call, missing));
         for violation in violations {
-            // Other oracles would mistake a test's cheatcodes, or force-sent ether, for an attacker's actions.
+            // Other oracles would mistake a test's cheatcodes, force-sent ether or a gas limit for an exploit.
             let mut calls = state.ancestors().filter_map(|state| Some(&state.from.as_ref()?.1)).chain([transaction]);
             let is_test = |it: &Transaction| session.harness.is_test_call(it.call);
-            if !is_stated(violation.oracle) && calls.any(|it| is_test(it) || session.harness.forces_ether(it)) {
+            if !is_stated(violation.oracle)
+                && calls.any(|call| is_test(call) || session.harness.forces_ether(call) || call.gas_limit().is_some())
+            {
                 continue;
             }
             if !session.harness.calls.allows(transaction) {
@@ -83,6 +85,9 @@ impl Context {
                 self.invariants.record_violation(transaction.call, violation);
             }
             let runs = self.triage(violation, state, transaction, executor.observation().path);
+            if is_stated(violation.oracle) {
+                self.frontier.keep_open(session, violation, executor.observation());
+            }
             self.cost.total += runs * outcome.gas.min(TRIAL_GAS);
             if revisiting.is_some_and(|oracle| SAMPLED[oracle] == violation.oracle) {
                 self.sampling.count_revisit(runs);

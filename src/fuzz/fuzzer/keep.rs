@@ -10,6 +10,7 @@ use crate::{
     corpus::{Entry, Keys, PathInfo, Shared, State},
     evm::{Executor, Outcome, SlotWrite, Status},
     input::Transaction,
+    repair::Step,
     search::KeepState,
 };
 use alloy_primitives::U256;
@@ -82,7 +83,8 @@ impl Context {
         if !is_asked && unchecked.is_none() {
             return None;
         }
-        let wants_words = is_asked && matches!(keep, KeepState::IfNewPath | KeepState::Yes);
+        let wants_words =
+            is_asked && state.depth < self.tuning.random_depth && matches!(keep, KeepState::IfNewPath | KeepState::Yes);
         let (next, is_new) = self.commit(executor, state, ran, wants_words);
         if let Some(changes) = unchecked {
             // The invariants run after this step, because the search still needs the observation.
@@ -122,7 +124,13 @@ impl Context {
             self.oracles.record_made(&transaction, calls);
             keys = keys.with_returned(keys::returned(&transaction, calls, &outcome));
         }
-        let next = Arc::new(State::after(state, transaction, keys, snapshot, &self.session.meter));
+        let step =
+            Step::new(transaction.clone(), state.last_step.clone(), executor, &outcome, [&state.snapshot, &snapshot]);
+        let meter = &self.session.meter;
+        let next = Arc::new(State::after(state, transaction, keys, snapshot, meter).with_step(step, meter));
+        for variable in self.examples.add(&next, &mut self.rng) {
+            self.frontier.wake(variable);
+        }
         // A test's author chooses its senders, so no attacker acts there.
         if is_new && new_path && !calls.has_handlers() {
             self.leads.withdrawals.follow(&next);

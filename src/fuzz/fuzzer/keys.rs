@@ -12,7 +12,7 @@ use std::collections::VecDeque;
 
 /// The most lookups that are kept. Heuristic.
 const MAX_CALLS: usize = 64;
-/// How many calls of a function record hash preimages after it reaches new code. Unlimited once a call yields keys.
+/// How many calls of a function have their keys derived after it reaches new code. Unlimited once a call yields keys.
 /// Heuristic.
 const TRIAL_CALLS: u32 = 256;
 
@@ -45,7 +45,7 @@ pub(super) fn returned(transaction: &Transaction, calls: &CallTable, outcome: &O
 }
 
 impl KnownKeys {
-    /// Whether the next call of a function should record hash preimages.
+    /// Whether keys should be derived from the hashes of a function's next call.
     pub(super) fn wants_hashes(&self, call: CallId) -> bool {
         self.trials.get(&call).copied().flatten().is_none_or(|calls| calls < TRIAL_CALLS)
     }

@@ -1,4 +1,4 @@
-//! [`Leads`] are the transactions and states that the `answer`, `pay-in` and `withdraw` stages follow up.
+//! [`Leads`] are the transactions and states that the `attack` and `sweep` stages follow up.
 
 use super::{
     callback_candidate::CallbackCandidate,
@@ -9,12 +9,17 @@ use super::{
 };
 use crate::{
     corpus::State,
-    evm::{Failure, FailureKind, Unpaid},
+    evm::{BlockVisit, Failure, FailureKind, Unpaid},
+    harness::HarnessKind,
     input::{CallTable, Transaction},
     world::is_actor,
 };
 use alloy_primitives::Address;
+use revm::bytecode::opcode;
 use std::sync::Arc;
+
+/// The most tests that wait for a sweep, and the most calls that wait for a gas limit. Heuristic.
+const MAX_WAITING: usize = 256;
 
 #[derive(Default)]
 pub(super) struct Leads {
@@ -24,6 +29,10 @@ pub(super) struct Leads {
     pub(super) unpaid: Rerun<UnpaidCall>,
     /// The ether deposits and withdrawals seen so far.
     pub(super) withdrawals: Withdrawals,
+    /// Calls that ran new code and passed gas on or read it, each with the state before it.
+    pub(super) gas_readers: Vec<(Arc<State>, Transaction)>,
+    /// The states after the calls of each test that was repeated.
+    tests: Vec<Vec<Arc<State>>>,
 }
 
 impl Feedback for Leads {
@@ -33,6 +42,7 @@ impl Feedback for Leads {
         self.record_codeless(facts);
         self.record_unpaid(observation.unpaid, state, transaction, calls, max_depth, novelty.new_path);
         if facts.succeeded() {
+            self.record_gas_reader(facts);
             let balances = || [state.snapshot.balance(transaction.sender), executor.balance_after(transaction.sender)];
             self.withdrawals.record(transaction, observation, novelty.new_path, calls, balances);
         }
@@ -45,6 +55,52 @@ impl Leads {
         self.callback_candidates.take();
         self.unpaid.take();
         self.withdrawals.take();
+        self.gas_readers.clear();
+        self.tests.clear();
+    }
+
+    /// Whether there is a lead for an attack.
+    pub(super) fn is_waiting(&self) -> bool {
+        self.callback_candidates.is_waiting()
+            || self.unpaid.is_waiting()
+            || self.withdrawals.is_waiting()
+            || !self.gas_readers.is_empty()
+    }
+
+    pub(super) fn add_test(&mut self, mut states: Vec<Arc<State>>) {
+        // A view or a revert leaves the state as it is.
+        states.dedup_by(|next, state| Arc::ptr_eq(next, state));
+        states.retain(|state| state.own_step().is_some());
+        if self.tests.len() < MAX_WAITING {
+            self.tests.insert(self.tests.partition_point(|known| known.len() < states.len()), states);
+        }
+    }
+
+    /// A long test often has the calls of shorter ones. Empty if none is left.
+    pub(super) fn take_longest_test(&mut self) -> Vec<Arc<State>> {
+        self.tests.pop().unwrap_or_default()
+    }
+
+    fn record_gas_reader(&mut self, facts: &Facts<'_>) {
+        let (harness, call) = (&facts.session.harness, facts.transaction);
+        // A test's configuration sets its gas.
+        let is_free = harness.kind() == HarnessKind::Contract
+            && call.reaction.is_none()
+            && harness.calls.can_change_state(call.call);
+        let reads_gas = |visit: &BlockVisit| {
+            let program = harness.programs.get(visit.program);
+            program
+                .instructions_of(program.block(visit.block))
+                .iter()
+                .any(|instruction| instruction.opcode == opcode::GAS)
+        };
+        if facts.novelty.covers_more
+            && is_free
+            && self.gas_readers.len() < MAX_WAITING
+            && facts.observation().blocks.iter().any(reads_gas)
+        {
+            self.gas_readers.push((facts.state.clone(), call.clone()));
+        }
     }
 
     /// Records a transaction that calls an EOA or checks its code.

@@ -2,6 +2,7 @@
 
 mod budget;
 mod callback_candidate;
+mod chain;
 mod context;
 mod cost;
 mod created;
@@ -9,10 +10,12 @@ mod credit;
 mod delay;
 mod deployments;
 mod dictionary;
+mod examples;
 mod execute;
 mod failed_deployment;
 mod feedback;
 mod fingerprint;
+mod frontier;
 mod guidance;
 mod histories;
 mod invariants;
@@ -40,6 +43,7 @@ mod stages;
 mod steer;
 mod successes;
 mod target_calls;
+mod target_distance;
 mod unpaid;
 mod withdrawals;
 

@@ -4,7 +4,7 @@
 use super::{
     budget::TransactionBudget,
     context::{Context, InFlight},
-    stages::Stages,
+    stages::{FROM_RECORDING, Stages, UNIT_TESTS},
 };
 use crate::{
     budget::catch,
@@ -19,6 +19,10 @@ use std::sync::Arc;
 pub struct Fuzzer {
     stages: Stages,
     cx: Context,
+    /// The position up to which the shared corpus has been polled.
+    cursor: u64,
+    /// Whether the contract is assigned to other machines of the fleet.
+    is_assigned_elsewhere: bool,
 }
 
 impl std::fmt::Debug for Fuzzer {
@@ -34,13 +38,15 @@ impl Fuzzer {
     /// The fuzzer `index` of a session.
     pub fn new(session: Arc<Session>, index: usize) -> Self {
         let cx = Context::new(session, index);
-        Self { stages: Stages::new(&cx), cx }
+        Self { stages: Stages::new(&cx), cx, cursor: 0, is_assigned_elsewhere: false }
     }
 
     /// Fuzzes until `soft` transactions are spent or `stop` holds. The step that has begun by then is finished, with at most
     /// `hard` transactions in all. Returns the number of transactions spent.
     pub fn run(&mut self, executor: &mut Executor, soft: u64, hard: u64, stop: &dyn Fn() -> bool) -> u64 {
-        self.cx.poll_shared();
+        self.cx.poll_shared(&mut self.cursor);
+        self.is_assigned_elsewhere =
+            self.cx.session.exchange.as_ref().is_some_and(|handle| handle.is_assigned_elsewhere());
         self.cx.receive();
         executor.set_instruments(self.cx.oracles.instruments());
         let hard = hard.max(soft);
@@ -86,7 +92,7 @@ impl Fuzzer {
         self.cx.migrate_to(session);
     }
 
-    /// Switches off a stage, or `inversion`, `mapping-writers` or `repayment`, for an ablation.
+    /// Switches off a stage, or `inversion`, `mapping-writers` or `repayment`, for an ablation. Other names are ignored.
     #[doc(hidden)]
     #[must_use]
     pub fn without(mut self, stage: &str) -> Self {
@@ -107,7 +113,7 @@ impl Fuzzer {
 
     /// Whether a recorded test has yet to be repeated.
     pub(crate) fn has_recorded_tests(&self) -> bool {
-        self.cx.has_recorded_tests
+        self.stages.has_unrun(FROM_RECORDING)
     }
 
     /// How urgent its next step is.
@@ -119,9 +125,8 @@ impl Fuzzer {
     pub(crate) fn rounds(&self) -> u64 {
         let SearchParameters { idle_after, most_rounds, elsewhere_rounds, .. } = *self.cx.tuning;
         let rounds = 1 + self.cx.stale / idle_after.max(1);
-        let rounds =
-            if self.cx.is_assigned_elsewhere { rounds.saturating_mul(elsewhere_rounds.max(1)) } else { rounds };
-        let has_verdicts = !self.cx.has_unrun_tests && !self.cx.has_untried_tests;
+        let rounds = if self.is_assigned_elsewhere { rounds.saturating_mul(elsewhere_rounds.max(1)) } else { rounds };
+        let has_verdicts = !self.stages.has_unrun(UNIT_TESTS) && !self.cx.has_untried_tests;
         rounds.min(most_rounds.max(1)) * if has_verdicts { self.cx.session.tests_per_product() } else { 1 }
     }
 

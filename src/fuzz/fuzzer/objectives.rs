@@ -1,6 +1,6 @@
 //! Finds the objectives that a transaction just missed, and queues them for the search.
 
-use super::{context::Context, steer::distance_to_target};
+use super::{context::Context, target_distance::distance_to_target};
 use crate::{
     corpus::{Entry, Objective},
     evm::{Edge, Executor, Outcome},

@@ -10,7 +10,7 @@ const FIRST_INPUTS: u32 = 4;
 const MAX_WAITS: u32 = 16;
 
 /// The number of waits that each function has used.
-#[derive(Default)]
+#[derive(Debug, Default)]
 pub(super) struct Patience(HashMap<CallId, u32>);
 
 impl Patience {

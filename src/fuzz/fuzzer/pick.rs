@@ -1,10 +1,10 @@
 //! Picks the corpus entry to mutate, the state to start from, and the calls to try.
 
-use super::{budget::TransactionBudget, context::Context};
+use super::{budget::TransactionBudget, context::Context, examples::Example};
 use crate::{
     corpus::{Entry, State},
     evm::Executor,
-    input::{Deed, Transaction},
+    input::{Deed, InstanceId, Transaction},
 };
 use rand::{RngExt, seq::IndexedRandom};
 use std::sync::Arc;
@@ -27,7 +27,8 @@ impl Context {
         if transaction.calls_back() && self.rng.random_range(0..CALL_BACK_INTERVAL) > 0 {
             transaction.reaction = None;
         }
-        if let Some(reaction) = &mut transaction.reaction
+        if transaction.gas_limit().is_none()
+            && let Some(reaction) = &mut transaction.reaction
             && matches!(reaction.deed, Deed::BurnGas | Deed::Bomb)
             && self.rng.random_range(0..ALL_GAS_INTERVAL) > 0
         {
@@ -59,6 +60,18 @@ impl Context {
             }
         }
         self.generator.state_changing_transaction(&mut self.rng)
+    }
+
+    /// An example, mostly of the main instance. The lines of one edit tend to depend on each other's writes, so functions
+    /// that run targets come first.
+    pub(super) fn any_example(&mut self) -> Option<Example> {
+        let rng = &mut self.rng;
+        let preferred = match self.guidance.calls.function(rng).filter(|_| rng.random()) {
+            Some(function) => self.examples.of(function, rng),
+            None if rng.random_ratio(2, 3) => self.examples.any(|function| function.target == InstanceId::MAIN, rng),
+            None => None,
+        };
+        preferred.or_else(|| self.examples.any(|_| true, rng))
     }
 
     /// The next entry to mutate. The schedule chooses it while guidance is on.

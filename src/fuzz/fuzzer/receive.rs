@@ -21,7 +21,7 @@ impl Context {
     pub(super) fn receive(&mut self) {
         let session = self.session.clone();
         let Some(handle) = &session.exchange else { return };
-        self.is_assigned_elsewhere = handle.is_assigned_elsewhere();
+
         let records = handle.poll();
         if records.is_empty() {
             return;

@@ -5,6 +5,7 @@ use super::{budget::TransactionBudget, context::Context};
 use crate::{
     corpus::State,
     evm::{Executor, Snapshot, Status},
+    finding::is_possible_step,
     fuzz::session::recording::{RecordedCall, move_addresses},
     harness::Action,
     input::{Setup, SetupStep, Transaction},
@@ -42,6 +43,8 @@ impl Context {
 #[derive(Clone)]
 pub(super) struct Repetition {
     pub(super) state: Arc<State>,
+    /// The state after each call that `follow` has made.
+    pub(super) states: Vec<Arc<State>>,
     /// Whether every call that succeeded in the test also succeeded in the replay.
     pub(super) is_faithful: bool,
     /// Maps a created contract's address in the test to its address in the replay, where they differ.
@@ -50,7 +53,7 @@ pub(super) struct Repetition {
 
 impl Repetition {
     pub(super) fn new(state: Arc<State>) -> Self {
-        Self { state, is_faithful: true, moved: BTreeMap::new() }
+        Self { state, states: Vec::new(), is_faithful: true, moved: BTreeMap::new() }
     }
 
     /// Makes the calls of the named test. Breaks if the budget is spent, or the world does not allow a call.
@@ -84,6 +87,7 @@ impl Repetition {
             self.is_faithful &= next.is_some() || !recorded.succeeded;
             if let Some(next) = next {
                 self.record_created(&recorded.creates, &next.snapshot);
+                self.states.push(next.clone());
                 self.state = next;
             }
         }
@@ -125,12 +129,12 @@ impl Repetition {
                 break;
             }
             let mut variant = call.clone();
-            let field = cx.mutations.mutate(&cx.generator, &mut cx.rng, &mut variant);
+            let field = cx.successes.mutations.mutate(&cx.generator, &mut cx.rng, &mut variant);
             let succeeded = cx.execute(executor, &self.state, variant, KeepState::IfNewPath, budget).succeeded;
             field
                 .filter(|_| executed.succeeded)
                 .into_iter()
-                .for_each(|it| cx.mutations.count(call.call, it, succeeded));
+                .for_each(|it| cx.successes.mutations.count(call.call, it, succeeded));
         }
         executed.succeeded.then(|| executed.next.unwrap_or_else(|| self.state.clone()))
     }
@@ -159,9 +163,12 @@ impl Repetition {
             snapshot = (outcome.status == Status::Success).then_some(after)?;
         }
         cx.know_created(&snapshot);
+        let is_impossible = state.is_impossible
+            || matches!(&step, SetupStep::Call(call) if !is_possible_step(&harness, &cx.oracles.products, call, &state.snapshot));
         let added = state.last_calls(state.depth).into_iter().cloned().map(SetupStep::Call).chain(mark).chain([step]);
         let setup = Setup::new(state.setup.steps().iter().cloned().chain(added).collect())?;
-        Some(Arc::new(State::root_beside(&cx.roots[0], snapshot, setup, &cx.session.meter)))
+        let root = State::root_beside(&cx.roots[0], snapshot, setup, &cx.session.meter);
+        Some(Arc::new(State { last_step: state.last_step.clone(), length: state.length + 1, is_impossible, ..root }))
     }
 
     /// Pairs the contracts that a call created in the test with those that it created here, by the length of their code.

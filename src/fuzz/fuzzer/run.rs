@@ -21,18 +21,18 @@ impl Context {
         let call = harness.call(Action::Call(transaction), state.moment());
         // A unit test or an invariant has only one possible input.
         let has_other_inputs = harness.calls.property(transaction.call).is_none_or(PropertyKind::is_drawn);
-        let may_cap = !self.is_uncapped && call.scripted.is_none() && has_other_inputs;
+        let may_cap = !self.cost.is_uncapped && call.scripted.is_none() && has_other_inputs;
         let cap = self.cost.cap(transaction.call).or(self.has_untried_tests.then(|| self.cost.heavy_above()));
         let cap = cap.filter(|_| may_cap);
         let run = || match cap {
             Some(cap) => executor.run_with_gas(state, &call, cap),
             None => executor.run(state, &call),
         };
-        let is_generated = has_other_inputs && !self.is_uncapped && state.chain().is_some();
-        let policy = if is_generated { self.patience.next(transaction.call) } else { OnMiss::Wait };
+        let is_generated = has_other_inputs && !self.cost.is_uncapped && state.chain().is_some();
+        let policy = if is_generated { self.cost.patience.next(transaction.call) } else { OnMiss::Wait };
         let (ran, has_waited) = reads::with_policy(policy, || reads::all_ran(run));
         if has_waited {
-            self.patience.count_wait(transaction.call);
+            self.cost.patience.count_wait(transaction.call);
         }
         let outcome = ran.map_err(|missing| self.records.record_missing(transaction.call, missing)).ok()?;
         self.cost.count(transaction.call, &outcome, executor.observation());

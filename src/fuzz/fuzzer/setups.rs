@@ -1,6 +1,7 @@
 //! [`Setups`] counts a fuzzer's work on deployments, and keeps the states that later setups resume from.
 
-use crate::harness::Checkpoints;
+use crate::{harness::Checkpoints, input::InstanceId};
+use alloy_primitives::{Address, B256, map::HashMap};
 
 #[derive(Default)]
 pub(super) struct Setups {
@@ -10,4 +11,6 @@ pub(super) struct Setups {
     pub(super) first: Checkpoints,
     /// Steps of setups that were run.
     pub(super) steps: usize,
+    /// The instance that represents each contract created at run time, keyed by address and code hash.
+    pub(super) created_kinds: HashMap<(Address, B256), Option<InstanceId>>,
 }

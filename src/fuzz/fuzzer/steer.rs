@@ -1,16 +1,14 @@
 //! Steering a fuzzer to its targets: while targets are open, entries are picked by the [`Schedule`](crate::fuzz::schedule::Schedule),
 //! and objectives from which no target can be reached are searched for later.
 
-use super::{budget::TransactionBudget, context::Context};
+use super::{budget::TransactionBudget, context::Context, target_distance::distance_to_target};
 use crate::{
-    code::{BlockId, ProgramId},
-    corpus::{Entry, LookaheadResult, MemoryCharge, Objective},
-    evm::{Edge, Executor},
+    corpus::{Entry, LookaheadResult, MemoryCharge},
+    evm::Executor,
     fuzz::{schedule::Configuration, session::Session},
     harness::{Action, HarnessKind},
     input::InstanceId,
-    lookahead::{Ahead, Lookahead, SplitPoint},
-    search::TargetDistance,
+    lookahead::{Ahead, SplitPoint},
 };
 use rand::RngExt;
 use std::sync::{Arc, PoisonError};
@@ -118,42 +116,4 @@ impl Context {
 fn charge(session: &Session, ahead: &Ahead) -> MemoryCharge {
     let bytes = size_of::<Ahead>() + ahead.split_points.capacity() * size_of::<SplitPoint>();
     session.meter.charge(bytes as u64)
-}
-
-/// The distance from an objective to the closest open target.
-pub(super) fn distance_to_target(session: &Session, objective: Objective) -> TargetDistance {
-    if !session.techniques.orders_objectives() || !session.targets.guide() || !session.is_steering() {
-        return TargetDistance::Unguided;
-    }
-    let Some((program, block)) = behind(session, objective) else { return TargetDistance::Blocks(u32::MAX) };
-    if session.targets.is_open_at((program, block)) {
-        return TargetDistance::Zero;
-    }
-    let is_own = session.harness.programs.get(program).contract == session.harness.contract;
-    // The graph of a dependency without targets gives no distances.
-    let distance = |lookahead: &mut Lookahead| match !session.is_large_test(program)
-        && (is_own || lookahead.has_targets_in(program))
-    {
-        true => lookahead.blocks_to_target(program, block),
-        false => Some(u32::MAX),
-    };
-    match session.look_ahead(distance) {
-        Some(blocks) => TargetDistance::Blocks(blocks),
-        None if is_own => TargetDistance::Unreachable,
-        // The code that called this contract may still reach a target.
-        None => TargetDistance::Blocks(u32::MAX),
-    }
-}
-
-/// The block that an edge enters.
-fn behind(session: &Session, objective: Objective) -> Option<(ProgramId, BlockId)> {
-    let (Objective::Edge(Edge { program: id, pc, taken })
-    | Objective::EdgeInContext { edge: Edge { program: id, pc, taken }, .. }) = objective
-    else {
-        return None;
-    };
-    let program = session.harness.programs.get(id);
-    let block = program.block_of(pc)?;
-    let entered = if taken { program.jumps_to(program.block(block)) } else { program.block_behind(block) };
-    Some((id, entered?))
 }

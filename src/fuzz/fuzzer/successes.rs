@@ -1,5 +1,6 @@
 //! [`Successes`] keeps each function's successful calls, or its furthest revert if no call succeeded.
 
+use super::mutations::Mutations;
 use crate::{corpus::Entry, input::CallId};
 use alloy_primitives::map::HashSet;
 use rand::{Rng, RngExt, seq::IndexedRandom};
@@ -20,6 +21,7 @@ pub(super) struct Successes {
     furthest: BTreeMap<CallId, (usize, Weak<Entry>)>,
     /// The sets of edges of all entries that succeeded.
     edges: HashSet<u64>,
+    pub(super) mutations: Mutations,
 }
 
 impl Successes {
@@ -69,11 +71,6 @@ impl Successes {
     /// An entry that wrote to storage. Each function is as likely as any other, however seldom it succeeds.
     pub(super) fn any_writer(&self, rng: &mut impl Rng) -> Option<Arc<Entry>> {
         self.example_of(*self.writers.choose(rng)?, rng)
-    }
-
-    /// The number of functions that have written to storage.
-    pub(super) fn writer_count(&self) -> usize {
-        self.writers.len()
     }
 
     /// The revert that got furthest in a function that has not succeeded.

@@ -1,12 +1,10 @@
 //! An [`ExchangeHandle`] is a session's access to the [`Exchange`], which syncs corpus and findings between machines.
 
 use crate::{
-    corpus::{
-        Entry,
-        exchange::{Exchange, GoalPart, Record, Topic},
-    },
+    corpus::exchange::{Exchange, GoalPart, Record, Topic},
     finding::Finding,
     harness::{Harness, Key},
+    input::Sequence,
     project::Level,
 };
 use std::{
@@ -73,16 +71,18 @@ impl ExchangeHandle {
     }
 
     /// Shares an entry.
-    pub(super) fn publish_entry(&self, harness: &Harness, entry: &Entry) {
-        let sequence = entry.state.sequence_with(&entry.transaction);
-        if let Some(record) = Record::of_entry(&self.key, &harness.calls, &sequence) {
+    pub(super) fn publish_entry(&self, harness: &Harness, sequence: &Sequence) {
+        if let Some(record) = Record::of_entry(&self.key, &harness.calls, sequence) {
             self.exchange.publish(record);
         }
     }
 
     /// Shares a finding, once as it was found and once when it is shrunk. A finding of another machine is not sent back.
     pub(super) fn publish_finding(&self, finding: &Finding) {
-        if finding.level == Level::Off || !self.record_finding(&finding.id, finding.shrunk) {
+        if finding.level == Level::Off
+            || finding.sequence.has_gas_limit()
+            || !self.record_finding(&finding.id, finding.shrunk)
+        {
             return;
         }
         if let Some(record) = Record::of_finding(&self.key, finding) {

@@ -320,7 +320,7 @@ mod tests {
         let (findings, violation) = (Findings::default(), layout_change((SourceId(0), Span::new(0, 1))));
         let claimed = [0, 0, 0, 1, 1, 0, 2].map(|function| {
             let entrance =
-                Entrance { call: CallId::main(FunctionId(function)), is_by_deployer: false, history: [false; 4] };
+                Entrance { call: CallId::main(FunctionId(function)), is_by_deployer: false, history: [false; 5] };
             let is_claimed = findings.claim(violation, || true, 0, |_| Some(entrance), || 0);
             findings.defer(violation, 10);
             is_claimed

@@ -81,11 +81,18 @@ impl Session {
     }
 
     pub(super) fn archive_entry(&self, entry: &Entry) {
-        if let Some(exchange) = self.exchange.as_ref().filter(|_| entry.covers_more) {
-            exchange.publish_entry(&self.harness, entry);
+        if !entry.covers_more {
+            return;
         }
-        if let Some(part) = self.part.as_ref().filter(|_| entry.covers_more) {
-            let sequence = entry.state.sequence_with(&entry.transaction);
+        let sequence = entry.state.sequence_with(&entry.transaction);
+        // The next run finds the limit again, from the same call without it.
+        if sequence.has_gas_limit() {
+            return;
+        }
+        if let Some(exchange) = &self.exchange {
+            exchange.publish_entry(&self.harness, &sequence);
+        }
+        if let Some(part) = &self.part {
             part.archive.keep(&part.key, &self.harness.calls, &sequence);
         }
     }

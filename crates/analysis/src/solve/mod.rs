@@ -3,6 +3,7 @@
 //! the earlier ones. With one parameter and one difference this is HARVEY's secant method (§IV-B), which the other
 //! solvers generalise. The module is pure arithmetic: it runs nothing, and knows neither transactions nor states.
 
+mod climb;
 mod curve;
 mod difference;
 mod integer;
@@ -12,6 +13,7 @@ mod modular;
 mod propagate;
 mod repair;
 mod secant;
+mod walk;
 mod work_budget;
 
 pub use curve::curve;
@@ -22,7 +24,9 @@ pub use modular::{Comparison, Condition, Sum, System};
 pub use secant::secant;
 pub use work_budget::WorkBudget;
 
+pub use climb::climb;
 pub use difference::{signed, unsigned, word};
 pub use linear::centered;
 pub use modular::{inverse, mask};
-pub use propagate::{MAX_INPUTS, propagate};
+pub use propagate::propagate;
+pub use walk::MAX_INPUTS;

@@ -31,7 +31,7 @@ use revm::{
     bytecode::opcode,
     context::{
         BlockEnv, CfgEnv, Evm, FrameStack, JournalTr, TxEnv,
-        result::{EVMError, ExecutionResult, InvalidTransaction},
+        result::{EVMError, ExecutionResult, HaltReason, InvalidTransaction, OutOfGasError},
     },
     handler::{EthPrecompiles, Handler, MainnetHandler, instructions::EthInstructions},
     interpreter::Instruction,
@@ -233,6 +233,9 @@ impl Executor {
     /// then with real signatures.
     #[doc(hidden)]
     pub fn run_with_gas(&mut self, state: &Snapshot, call: &Call, gas: u64) -> Outcome {
+        if let Some(limit) = call.scripted.as_ref().and_then(|scripted| scripted.gas_limit()) {
+            return self.run_with_chosen_limit(state, &Call { scripted: None, ..call.clone() }, limit.min(gas));
+        }
         self.runs += 1;
         if let Some(tape) = &mut self.tape {
             tape.push((state.clone(), call.clone()));
@@ -245,6 +248,21 @@ impl Executor {
         let outcome = self.transact(state, call, signed.into(), gas);
         self.evm.shadow = shadow;
         outcome
+    }
+
+    /// A sender can make any call run out of gas, and the code may answer that with a failing assertion. Such a call
+    /// changes nothing, so it is recorded as plainly out of gas.
+    fn run_with_chosen_limit(&mut self, state: &Snapshot, call: &Call, limit: u64) -> Outcome {
+        let outcome = self.run_with_gas(state, call, limit);
+        if self.succeeded || outcome.gas <= limit / 4 * 3 {
+            return outcome;
+        }
+        let hooks = &mut self.evm.inner.ctx.chain;
+        hooks.recorder.begin();
+        if let Some(checker) = &mut hooks.checker {
+            checker.begin();
+        }
+        Outcome::failed(Status::Halt(HaltReason::OutOfGas(OutOfGasError::Basic)), Bytes::new(), outcome.gas)
     }
 
     fn transact(&mut self, state: &Snapshot, call: &Call, data: Bytes, call_gas: u64) -> Outcome {

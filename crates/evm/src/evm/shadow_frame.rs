@@ -11,6 +11,7 @@ pub(crate) type Words = BTreeMap<usize, NodeId>;
 pub struct Message {
     pub data: Words,
     pub value: Option<NodeId>,
+    pub sender: Option<NodeId>,
 }
 
 #[derive(Debug, Clone, Default)]

@@ -63,7 +63,7 @@ pub use ignore::{
 pub use line_values::LineValues;
 pub use model::{Discovery, Finding, TextRange};
 pub use pattern::{Pattern, patterns};
-pub use realism::can_send;
+pub use realism::{can_send, is_possible_step};
 #[doc(hidden)]
 pub use regression::{FileChange, GeneratedTest, Pin, TestFiles, host_of, host_path};
 pub use regression::{

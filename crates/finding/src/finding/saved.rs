@@ -22,6 +22,8 @@ use std::time::Duration;
 
 /// Format 1 has no `format`, `addresses`, `source` or `assumptions`, and no recording as its suite.
 const FORMAT: u64 = 2;
+/// Adds `gas_limit` to a call. Only a finding with such a call has this format.
+const FORMAT_WITH_GAS_LIMIT: u64 = 3;
 
 /// A reason why a saved finding cannot be used.
 #[derive(Debug, thiserror::Error)]
@@ -90,7 +92,7 @@ impl Finding {
             step["result"] = json!(story_step.result);
         }
         let mut finding = json!({
-            "format": FORMAT,
+            "format": if self.sequence.has_gas_limit() { FORMAT_WITH_GAS_LIMIT } else { FORMAT },
             "id": self.id,
             "oracle": self.violation.oracle,
             "swc": self.swc(),

@@ -15,6 +15,7 @@ mod items;
 mod large;
 mod nested;
 mod passes;
+mod repaired;
 mod repeats;
 mod rounds;
 mod setup;
@@ -22,7 +23,7 @@ mod test_steps;
 mod together;
 
 use super::loops::Loop;
-use crate::{harness::Harness, input::Sequence};
+use crate::{harness::Harness, input::Sequence, repair::SequenceRepair};
 use attempt::{Attempt, MAX_TRIES};
 use passes::Step;
 pub(super) use repeats::merged_repeats;
@@ -47,12 +48,20 @@ pub struct Shrinker {
     answers: Vec<bool>,
     /// Candidates tried so far, in all steps.
     tries: usize,
+    repair: SequenceRepair,
 }
 
 impl Shrinker {
     /// A shrinker that has tried nothing yet.
     pub fn of(sequence: Sequence) -> Self {
-        Self { before: sequence.clone(), best: sequence, step: Step::FIRST, answers: Vec::new(), tries: 0 }
+        Self {
+            before: sequence.clone(),
+            best: sequence,
+            step: Step::FIRST,
+            answers: Vec::new(),
+            tries: 0,
+            repair: SequenceRepair::default(),
+        }
     }
 
     /// The smallest failing sequence so far.
@@ -80,6 +89,7 @@ impl Shrinker {
                 answers: &mut self.answers,
                 asked: 0,
                 tries: &mut self.tries,
+                repair: &mut self.repair,
                 interrupted: false,
             };
             self.step.make(&mut attempt);

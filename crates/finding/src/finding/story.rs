@@ -409,7 +409,7 @@ pub(super) fn step_ending(harness: &Harness, step: &harness::Step<'_>) -> String
 /// Formats a call with its callback.
 pub(super) fn call(harness: &Harness, call: &Transaction, name: &dyn Fn(Address) -> Option<String>) -> String {
     let call_text = plain_call(harness, call, name);
-    let Some(reaction) = &call.reaction else { return call_text };
+    let Some(reaction) = call.callback() else { return call_text };
     let reentrant_sender = sender(name, reaction.account);
     // The attacker's contract may be the transaction's target, in which case the calldata is irrelevant.
     let call_text = if call.at == Some(reaction.account) { format!("a call of {reentrant_sender}") } else { call_text };
@@ -485,7 +485,7 @@ pub(super) fn wait(call: &Transaction) -> String {
     let BlockWords { prevrandao, base_fee, coinbase } = call.env.block;
     let words = [
         prevrandao.map(|word| format!("prevrandao {}", short(&word.to_string()))),
-        base_fee.map(|fee| format!("base fee {}", amount(U256::from(fee)))),
+        base_fee.map(|fee| format!("base fee {} (also the gas price)", amount(U256::from(fee)))),
         coinbase.map(|address| format!("coinbase {address}")),
     ];
     let words: Vec<String> = words.into_iter().flatten().collect();

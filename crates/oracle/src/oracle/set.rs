@@ -265,7 +265,8 @@ impl OracleSet {
         });
         let weight = weight.filter(|it| {
             let calls = it.attack.as_ref().unwrap_or(&sequence.transactions);
-            !has_consent(calls) && (is_stated(violation.oracle) || !calls.iter().any(|it| harness.forces_ether(it)))
+            let is_forced = calls.iter().any(|call| harness.forces_ether(call) || call.gas_limit().is_some());
+            !has_consent(calls) && (is_stated(violation.oracle) || !is_forced)
         });
         // An experiment that could not run proves nothing. A failed assertion needs no proof.
         let weight =

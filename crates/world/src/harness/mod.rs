@@ -583,7 +583,8 @@ fn block_reads(programs: &Programs, ids: &BTreeSet<ProgramId>) -> BlockReads {
     let reads = |opcode| reads(programs, ids, opcode);
     BlockReads {
         prevrandao: reads(opcode::DIFFICULTY),
-        base_fee: reads(opcode::BASEFEE),
+        // A transaction pays the base fee as its gas price.
+        base_fee: reads(opcode::BASEFEE) || reads(opcode::GASPRICE),
         coinbase: reads(opcode::COINBASE),
         timestamp: reads(opcode::TIMESTAMP),
         number: reads(opcode::NUMBER) || reads(opcode::BLOCKHASH),

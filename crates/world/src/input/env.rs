@@ -32,7 +32,7 @@ pub struct BlockWords {
 pub struct BlockReads {
     /// Whether it reads `block.prevrandao`.
     pub prevrandao: bool,
-    /// Whether it reads `block.basefee`.
+    /// Whether it reads `block.basefee` or `tx.gasprice`.
     pub base_fee: bool,
     /// Whether it reads `block.coinbase`.
     pub coinbase: bool,

@@ -29,6 +29,9 @@ const ETHER: u128 = 1_000_000_000_000_000_000;
 /// The longest time that passes in one step, in seconds: ten years. Heuristic.
 pub const MAX_SECONDS: u64 = 10 * 365 * 86_400;
 
+/// The last date that a call waits for, however far away: the last that fits 32 bits, in which many contracts store time.
+#[doc(hidden)]
+pub const LAST_DATE: u64 = u32::MAX as u64;
 /// The number of blocks in [`MAX_SECONDS`].
 const MAX_BLOCKS: u64 = MAX_SECONDS / EnvStep::BLOCK_TIME;
 
@@ -315,10 +318,21 @@ impl Generator {
         allowed && transaction.set_word(function, field, word)
     }
 
+    /// Makes a call wait from `now` until `date`. Returns `false` and changes nothing if it cannot.
+    #[doc(hidden)]
+    pub fn wait_until(&self, transaction: &mut Transaction, now: u64, date: u64) -> bool {
+        if !(now..=LAST_DATE).contains(&date) || self.calls.property(transaction.call).is_some() {
+            return false;
+        }
+        transaction.env =
+            EnvStep { block: transaction.env.block, ..EnvStep::of_seconds(date - now) }.with_seconds(date - now);
+        true
+    }
+
     /// Whether the value and the delay of a call are within the world's limits.
     pub fn allows(&self, transaction: &Transaction) -> bool {
         let Transaction { value, env, .. } = transaction;
-        *value <= self.max_value && env.seconds <= MAX_SECONDS && env.blocks <= MAX_BLOCKS
+        *value <= self.max_value && env.seconds <= LAST_DATE && env.blocks <= LAST_DATE / EnvStep::BLOCK_TIME
     }
 
     /// The special values of this world.
@@ -376,7 +390,8 @@ impl Generator {
     }
 
     /// A random delay in seconds: usually up to weeks, rarely years, or a code constant that may be a duration.
-    fn seconds<R: Rng + ?Sized>(&self, rng: &mut R) -> u64 {
+    #[doc(hidden)]
+    pub fn seconds<R: Rng + ?Sized>(&self, rng: &mut R) -> u64 {
         match rng.random_range(0..10u32) {
             0..4 => *TIMES.choose(rng).unwrap_or(&1) + rng.random_range(0..2u64),
             4..7 => {

@@ -26,7 +26,9 @@ impl Transaction {
         if let Some(at) = self.at {
             json["address"] = json!(at.to_string());
         }
-        if let Some(reaction) = &self.reaction {
+        if let Some(gas) = self.gas_limit() {
+            json["gas_limit"] = json!(gas);
+        } else if let Some(reaction) = &self.reaction {
             json["reaction"] = reaction.to_json(calls);
         }
         json
@@ -50,7 +52,14 @@ impl Transaction {
         let at = optional(json, "address", address)?;
         let reaction = object(json)?.get("reaction").map(|reaction| Reaction::from_json(reaction, calls));
         let reaction = reaction.transpose()?.map(Box::new);
-        Ok(Self { call, arguments, sender: address(json, "sender")?, value: value(json)?, env, at, reaction })
+        let parsed = Self { call, arguments, sender: address(json, "sender")?, value: value(json)?, env, at, reaction };
+        match optional(json, "gas_limit", count)? {
+            None => Ok(parsed),
+            Some(_) if parsed.reaction.is_some() => {
+                Err(InputError::invalid("gas_limit", "expected no `reaction` beside it"))
+            }
+            Some(gas) => Ok(parsed.with_gas_limit(gas)),
+        }
     }
 }
 

@@ -16,6 +16,7 @@ pub mod encode;
 pub mod env;
 mod error;
 mod fixtures;
+mod gas_limit;
 pub mod generate;
 mod identity;
 mod inner_call;

@@ -128,10 +128,9 @@ pub fn display_call(transaction: &Transaction, calls: &CallTable, names: Names<'
             displayed(argument, &parameter.ty, Form { calls: Some(calls), ..Form::brief(names) })
         })
         .collect();
-    let options = match transaction.value {
-        U256::ZERO => String::new(),
-        value => format!("{{value: {}}}", short(&amount(value))),
-    };
+    let value = (!transaction.value.is_zero()).then(|| format!("value: {}", short(&amount(transaction.value))));
+    let options = Vec::from_iter(value.into_iter().chain(transaction.gas_limit().map(|gas| format!("gas: {gas}"))));
+    let options = if options.is_empty() { String::new() } else { format!("{{{}}}", options.join(", ")) };
     format!("{}{options}({})", function.name, arguments.join(", "))
 }
 

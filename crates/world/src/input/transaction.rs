@@ -27,7 +27,7 @@ pub struct Transaction {
     pub env: EnvStep,
     /// The target address, for an instance that a run creates. `None` means the instance's own address.
     pub at: Option<Address>,
-    /// The attacker's callback during the transaction.
+    /// The attacker's callback during the transaction, or its [gas limit](Self::gas_limit).
     pub reaction: Option<Box<Reaction>>,
 }
 

@@ -54,6 +54,9 @@ pub fn code() -> AccountCode {
 
 /// The code and storage that make an account run a callback.
 pub fn script(reaction: &Reaction, transaction: &Transaction, calls: &CallTable) -> Scripted {
+    if let Some(gas) = transaction.gas_limit() {
+        return Scripted::of_gas_limit(gas);
+    }
     let Reaction { account, deed, answer } = reaction;
     let made: Vec<&Transaction> = match deed {
         Deed::Refuse => return coded(*account, &REFUSING),

@@ -1,7 +1,7 @@
 //! Reruns a transaction that pays an EOA, calls it or checks its code, with an attacker's contract at that address. The
 //! contract accepts the call with the expected return value, fails, or re-enters.
 
-use super::{repay::repay, stage::Stage};
+use super::repay::repay;
 use crate::{
     attack::callbacks::OpenCall,
     corpus::State,
@@ -30,22 +30,13 @@ const MAX_FOLLOWED: usize = 8;
 /// The most return values tried for one call. Heuristic: a return value is validated for its type, and then compared.
 const MAX_ANSWERS: usize = 4;
 
-pub(super) struct Answer;
-
-impl Stage for Answer {
-    fn is_due(&mut self, cx: &mut Context) -> bool {
-        cx.leads.callback_candidates.is_waiting()
-    }
-
-    fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
-        if let Some(call) = cx.leads.callback_candidates.take() {
-            answer(cx, executor, call, budget);
-        }
-    }
-}
-
 /// Reruns the transaction with a callee that accepts, with callees that fail, and with callees that re-enter.
-fn answer(cx: &mut Context, executor: &mut Executor, candidate: CallbackCandidate, budget: &mut TransactionBudget<'_>) {
+pub(super) fn answer(
+    cx: &mut Context,
+    executor: &mut Executor,
+    candidate: CallbackCandidate,
+    budget: &mut TransactionBudget<'_>,
+) {
     let CallbackCandidate { state, mut transaction, actor: asked, wants_code, times } = candidate;
     // The deployer is trusted, so a user takes its place.
     let actor = if is_deployer(asked) { users().next().unwrap_or(asked) } else { asked };

@@ -1,6 +1,5 @@
 //! One call of any function, from a kept state.
 
-use super::stage::Stage;
 use crate::{
     evm::Executor,
     fuzz::fuzzer::{budget::TransactionBudget, context::Context},
@@ -10,28 +9,20 @@ use crate::{
 };
 use rand::RngExt;
 
-pub(super) struct CallFromState;
-
-impl Stage for CallFromState {
-    fn weight(&self, cx: &Context) -> u32 {
-        cx.tuning.call_from_state_weight
-    }
-
-    fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
-        let state = cx.pick_state();
-        if let Some(mut transaction) = cx.generator.any_transaction(&mut cx.rng) {
-            cx.reuse_arguments(&state, &mut transaction);
-            let harness = &cx.session.harness;
-            harness.calls.draw_fixtures(&mut cx.rng, &mut transaction);
-            if harness.reads_origin()
-                && !harness.has_fixed_setup()
-                && !harness.calls.is_created(transaction.call.target)
-                && cx.rng.random_ratio(1, 8)
-            {
-                transaction = through_contract(transaction);
-            }
-            cx.execute(executor, &state, transaction, KeepState::IfNewPath, budget);
+pub(super) fn call_from_state(cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
+    let state = cx.pick_state();
+    if let Some(mut transaction) = cx.generator.any_transaction(&mut cx.rng) {
+        cx.reuse_arguments(&state, &mut transaction);
+        let harness = &cx.session.harness;
+        harness.calls.draw_fixtures(&mut cx.rng, &mut transaction);
+        if harness.reads_origin()
+            && !harness.has_fixed_setup()
+            && !harness.calls.is_created(transaction.call.target)
+            && cx.rng.random_ratio(1, 8)
+        {
+            transaction = through_contract(transaction);
         }
+        cx.execute(executor, &state, transaction, KeepState::IfNewPath, budget);
     }
 }
 

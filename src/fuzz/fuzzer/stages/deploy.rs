@@ -1,6 +1,6 @@
 //! Deploys the world: first until a setup works, then now and then with other arguments.
 
-use super::stage::Stage;
+use super::{constructor::solve_constructor, stage::Stage};
 use crate::{
     corpus::State,
     evm::Executor,
@@ -16,13 +16,19 @@ pub(super) struct Deploy {
 
 impl Stage for Deploy {
     fn is_due(&mut self, cx: &mut Context) -> bool {
-        cx.roots.is_empty() || !self.has_tried_plan
+        cx.roots.is_empty()
+            || !self.has_tried_plan
+            || cx.rng.random_range(0..cx.tuning.redeploy_interval) == 0 && cx.has_choice()
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
         let harness = cx.session.harness.clone();
         if cx.roots.is_empty() {
             cx.first_deployments(executor, budget);
+        } else if self.has_tried_plan {
+            // A constructor may revert for these arguments.
+            let _ = cx.deploy(executor, cx.roots[0].setup.steps().len() == 1);
+            return;
         } else if *cx.roots[0].setup != harness.setup
             && let (_, Some(snapshot)) = cx.set_up(executor, &harness.setup)
         {
@@ -32,19 +38,6 @@ impl Stage for Deploy {
             cx.roots.truncate(cx.tuning.roots);
         }
         self.has_tried_plan = true;
-    }
-}
-
-pub(super) struct Redeploy;
-
-impl Stage for Redeploy {
-    fn is_due(&mut self, cx: &mut Context) -> bool {
-        cx.rng.random_range(0..cx.tuning.redeploy_interval) == 0 && cx.has_choice()
-    }
-
-    fn run(&mut self, cx: &mut Context, executor: &mut Executor, _: &mut TransactionBudget<'_>) {
-        // A constructor may revert for these arguments.
-        let alone = cx.roots[0].setup.steps().len() == 1;
-        let _ = cx.deploy(executor, alone);
+        solve_constructor(cx, executor, budget);
     }
 }

@@ -138,9 +138,9 @@ fn run_next(
     }
     let rejected = cx.records.rejected(test);
     // The test's author chose the fixture values, so they run without a gas cap.
-    cx.is_uncapped = row < rows && !cx.has_untried_tests;
+    cx.cost.is_uncapped = row < rows && !cx.has_untried_tests;
     let executed = cx.execute(executor, &root, transaction.clone(), KeepState::IfNewPath, budget);
-    cx.is_uncapped = false;
+    cx.cost.is_uncapped = false;
     let is_symbolic = calls.is_symbolic_test(test);
     let is_rejected = if cx.records.rejected(test) > rejected {
         let is_stuck = inputs.rejected % INVERSION_INTERVAL == INVERSION_INTERVAL - 1;

@@ -5,8 +5,9 @@ use crate::{
     evm::{Edge, Executor},
     fuzz::fuzzer::{budget::TransactionBudget, context::Context},
     harness::Action,
-    input::{Field, InstanceId, SetupStep, Transaction},
-    search::{KeepState, Trace},
+    input::{InstanceId, SetupStep, Transaction},
+    repair::{Goal, Trace},
+    search::KeepState,
 };
 use std::sync::Arc;
 
@@ -52,14 +53,9 @@ pub(super) fn invert(
         snapshot = executor.commit();
     }
     let work = WORK << (attempt / 2).min(3);
-    let Some(words) = trace.solve(&executor.observation().branches, edge, &mut cx.rng, work) else {
+    if !trace.solve(edge.map_or(Goal::Assumption, Goal::Edge), &mut calls, &cx.generator, &mut cx.rng, work) {
         return false;
-    };
-    for (at, field, word) in words {
-        let word = if *field == Field::Value { word.min(cx.generator.max_value) } else { word };
-        cx.generator.set_word(&mut calls[at], field, word);
     }
-
     let transactions = calls.split_off(setup.len());
     if redeploys {
         let solved = state.setup.with_words_of(&calls);

@@ -1,25 +1,21 @@
 //! The [`Stages`] of the fuzzing loop, in one table. Each step goes to the first stage that is due, or else to one drawn by weight.
 //! In a test contract, tests that have not run yet go before the table.
 
-mod aim;
 mod answer;
+mod attack;
 mod backlog;
 mod call_from_state;
+mod constructor;
 mod counters;
-mod crossover;
 mod deploy;
-mod exercise;
-mod falsify;
-mod finish;
 mod first_runs;
+mod indirect;
 mod invert;
-mod live_values;
+mod low_gas;
 mod mutate_last;
-mod mutate_sequence;
 mod pay_in;
 mod prerequisites;
-mod proofs;
-mod recombine;
+mod reach;
 mod recorded;
 mod rehearsed;
 mod repay;
@@ -29,7 +25,7 @@ mod seed;
 mod sign;
 mod splice;
 mod stage;
-mod unblock;
+mod sweep;
 mod uninitialized;
 mod unit_tests;
 mod walk;
@@ -45,6 +41,8 @@ use rand::RngExt;
 use stage::Stage;
 
 const DEPLOY: &str = "deploy";
+pub(super) const FROM_RECORDING: &str = "from-recording";
+pub(super) const UNIT_TESTS: &str = "unit-tests";
 
 /// The stages of one fuzzer, each with the name that switches it off.
 pub(super) struct Stages(Vec<(&'static str, Box<dyn Stage>)>);
@@ -53,39 +51,26 @@ impl Stages {
     pub(super) fn new(cx: &Context) -> Self {
         let calls = &cx.session.harness.calls;
         let mut stages = Self(vec![
-            ("from-recording", Box::new(recorded::FromRecording::default())),
+            (FROM_RECORDING, Box::new(recorded::FromRecording::default())),
             ("replay", Box::new(replay::Replay::default())),
             (DEPLOY, Box::new(deploy::Deploy::default())),
-            ("unit-tests", Box::new(unit_tests::UnitTests::of(&cx.session))),
+            (UNIT_TESTS, Box::new(unit_tests::UnitTests::of(&cx.session))),
             ("first-runs", Box::new(first_runs::FirstRuns::of(calls))),
-            ("rehearsed", Box::new(rehearsed::Rehearsed::default())),
+            ("seed", Box::new(seed::Seed::default())),
             ("uninitialized", Box::new(uninitialized::Uninitialized::default())),
             ("sign", Box::new(sign::Sign::of(cx))),
-            ("splice", Box::new(splice::Splice::default())),
-            ("redeploy", Box::new(deploy::Redeploy)),
-            ("answer", Box::new(answer::Answer)),
-            ("pay-in", Box::new(pay_in::PayIn)),
-            ("withdraw", Box::new(withdraw::Withdraw::AtOnce)),
-            ("finish", Box::new(finish::Finish)),
+            ("attack", Box::new(attack::Attack)),
             ("backlog", Box::new(backlog::Backlog)),
             ("counters", Box::new(counters::Counters::of(cx))),
-            ("proofs", Box::new(proofs::Proofs)),
-            ("aim", Box::new(aim::Aim::default())),
             ("prerequisites", Box::new(prerequisites::Prerequisites::default())),
             ("search", Box::new(search::JustMissed::new(cx.session.tuning.clone()))),
-            ("withdraw", Box::new(withdraw::Withdraw::NowAndThen)),
-            ("falsify", Box::new(falsify::Falsify)),
-            ("from-tests", Box::new(seed::FromTests::default())),
-            ("unblock", Box::new(unblock::Unblock::of(cx))),
-            ("recombine", Box::new(recombine::Recombine)),
-            ("exercise", Box::new(exercise::Exercise::default())),
-            ("crossover", Box::new(crossover::Crossover)),
-            ("live-values", Box::new(live_values::LiveValues)),
+            ("sweep", Box::new(sweep::Sweep::default())),
+            ("reach", Box::new(reach::Reach::default())),
+            ("splice", Box::new(splice::Splice::of(cx))),
             ("mutate-last", Box::new(mutate_last::MutateLast)),
-            ("mutate-sequence", Box::new(mutate_sequence::MutateSequence)),
-            ("call-from-state", Box::new(call_from_state::CallFromState)),
             ("walk", Box::new(walk::Walk)),
         ]);
+        stages.0.retain(|(name, _)| cx.uses(name));
         stages.join(&cx.session);
         stages
     }
@@ -95,11 +80,19 @@ impl Stages {
         self.0.retain(|(own, _)| *own != name);
     }
 
+    /// Whether the stage of this name holds tests that have not run yet.
+    pub(super) fn has_unrun(&self, name: &str) -> bool {
+        self.0.iter().any(|(own, stage)| *own == name && stage.has_unrun_tests())
+    }
+
     /// Chooses a stage, and runs it.
     pub(super) fn step(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
         let due = self.for_tests(cx).or_else(|| self.0.iter_mut().position(|(_, stage)| stage.is_due(cx)));
-        let at = due.unwrap_or_else(|| self.draw(cx));
-        self.0[at].1.run(cx, executor, budget);
+        match due.or_else(|| self.draw(cx)) {
+            Some(at) => self.0[at].1.run(cx, executor, budget),
+            // Only a walk needs no corpus, so it runs even if it is switched off.
+            None => walk::Walk.run(cx, executor, budget),
+        }
     }
 
     /// The priority of the most urgent stage. Code of an earlier build has none.
@@ -110,22 +103,22 @@ impl Stages {
 
     /// The index of the stage with the most urgent of the tests that have not run, or of the deployment that they need.
     fn for_tests(&mut self, cx: &mut Context) -> Option<usize> {
-        let has_tests = (cx.has_unrun_tests || cx.has_untried_tests) && cx.session.harness.kind() == HarnessKind::Test;
+        let has_tests =
+            cx.session.harness.kind() == HarnessKind::Test && (cx.has_untried_tests || self.has_unrun(UNIT_TESTS));
         let priority = has_tests.then(|| self.priority(cx)).filter(|priority| *priority <= Priority::OtherTests)?;
         self.0
             .iter_mut()
             .position(|(name, stage)| *name == DEPLOY && stage.is_due(cx) || stage.priority(cx) == priority)
     }
 
-    /// The index of a stage, drawn by weight. The last stage if all weights are zero.
-    fn draw(&self, cx: &mut Context) -> usize {
+    /// The index of a stage, drawn by weight. `None` if all weights are zero.
+    fn draw(&self, cx: &mut Context) -> Option<usize> {
         let total: u32 = self.0.iter().map(|(_, stage)| stage.weight(cx)).sum();
         let (drawn, mut sum) = (cx.rng.random_range(0..total.max(1)), 0);
-        let at = self.0.iter().position(|(_, stage)| {
+        self.0.iter().position(|(_, stage)| {
             sum += stage.weight(cx);
             drawn < sum
-        });
-        at.unwrap_or(self.0.len() - 1)
+        })
     }
 
     /// Passes a step's transaction count to all stages.

@@ -1,9 +1,9 @@
 //! Mutates the last transaction of an entry, from the state before it.
 
-use super::{mutate_sequence::mutate_sequence_of, stage::Stage};
+use super::stage::Stage;
 use crate::{
     evm::Executor,
-    fuzz::fuzzer::{budget::TransactionBudget, context::Context},
+    fuzz::fuzzer::{budget::TransactionBudget, chain::Chain, context::Context},
     harness::HarnessKind,
     search::KeepState,
 };
@@ -25,18 +25,20 @@ impl Stage for MutateLast {
             let Some(entry) = entry.clone().filter(|_| !budget.is_spent()) else { return };
             if cx.session.harness.calls.property(entry.transaction.call).is_some_and(|kind| !kind.is_drawn()) {
                 // This property has no arguments to mutate: its result depends on the earlier calls.
-                mutate_sequence_of(cx, executor, &entry, budget);
+                let mut chain = Chain::new(cx, executor, budget, entry.state.clone());
+                chain.edit();
+                chain.end_with(&entry.transaction);
                 continue;
             }
             let mut transaction = cx.again(entry.transaction.clone());
             // In a test, a revert is the goal, so mutations are not biased towards success.
             let is_plain = cx.session.harness.kind() == HarnessKind::Contract;
             if is_plain && cx.successes.includes(&entry) && cx.rng.random_ratio(3, 4) {
-                let field = cx.mutations.mutate(&cx.generator, &mut cx.rng, &mut transaction);
+                let field = cx.successes.mutations.mutate(&cx.generator, &mut cx.rng, &mut transaction);
                 let executed = cx.execute(executor, &entry.state, transaction, KeepState::IfNewPath, budget);
                 field
                     .into_iter()
-                    .for_each(|field| cx.mutations.count(entry.transaction.call, field, executed.succeeded));
+                    .for_each(|field| cx.successes.mutations.count(entry.transaction.call, field, executed.succeeded));
                 continue;
             }
             for _ in 0..=cx.rng.random_range(0..4_u32) / 3 {

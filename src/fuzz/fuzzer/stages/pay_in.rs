@@ -1,7 +1,6 @@
 //! Reruns a call in which a contract lacked ether, after a deposit by another account. An insolvent contract then pays
 //! one user with the ether of another.
 
-use super::stage::Stage;
 use crate::{
     corpus::State,
     evm::{Executor, Unpaid},
@@ -17,22 +16,8 @@ const MAX_PAYMENTS: usize = 6;
 /// The most further deposits taken from other sequences. Heuristic.
 const MAX_ELSEWHERE: usize = 4;
 
-pub(super) struct PayIn;
-
-impl Stage for PayIn {
-    fn is_due(&mut self, cx: &mut Context) -> bool {
-        cx.leads.unpaid.is_waiting()
-    }
-
-    fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
-        if let Some(call) = cx.leads.unpaid.take() {
-            pay_in(cx, executor, call, budget);
-        }
-    }
-}
-
 /// Reruns the call after each candidate deposit, until it succeeds.
-fn pay_in(cx: &mut Context, executor: &mut Executor, call: UnpaidCall, budget: &mut TransactionBudget<'_>) {
+pub(super) fn pay_in(cx: &mut Context, executor: &mut Executor, call: UnpaidCall, budget: &mut TransactionBudget<'_>) {
     let UnpaidCall { state, transaction, unpaid } = call;
     let wanted = state.snapshot.balance(unpaid.payer).saturating_add(unpaid.missing);
     for payment in payments(cx, &state, &transaction, unpaid) {

@@ -15,6 +15,7 @@ pub(super) struct FromRecording {
     /// The number of seeds run so far.
     done: usize,
     had_turn: bool,
+    has_unrun_tests: bool,
     /// The state after the current seed's fixture, and after each of its steps. Seeds often share a prefix.
     states: Vec<Arc<State>>,
 }
@@ -25,9 +26,13 @@ impl Stage for FromRecording {
         let session = &cx.session;
         let Some(recorded) = session.harness.recorded() else { return false };
         let may_run = !cx.roots.is_empty() && (!self.had_turn || session.shared.replays.is_done());
-        cx.has_recorded_tests = !session.replays_only && self.done < session.harness.recorded_seeds().len();
-        self.had_turn = recorded.is_broken || may_run && cx.has_recorded_tests;
+        self.has_unrun_tests = !session.replays_only && self.done < session.harness.recorded_seeds().len();
+        self.had_turn = recorded.is_broken || may_run && self.has_unrun_tests;
         self.had_turn
+    }
+
+    fn has_unrun_tests(&self) -> bool {
+        self.has_unrun_tests
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
@@ -35,9 +40,9 @@ impl Stage for FromRecording {
         let seeds = harness.recorded_seeds();
         // No fixture runs to its end, so there is no world to fuzz.
         let Some(seed) = seeds.get(self.done) else { return cx.session.finish() };
-        cx.is_uncapped = true;
+        cx.cost.is_uncapped = true;
         let flow = self.repeat(cx, executor, seed, budget);
-        cx.is_uncapped = false;
+        cx.cost.is_uncapped = false;
         if flow.is_continue() {
             self.done += 1;
             let next = seeds.get(self.done).filter(|next| next.setup == seed.setup);
@@ -87,6 +92,7 @@ impl FromRecording {
             self.states.push(repetition.state.clone());
         }
         if !seed.is_broken {
+            cx.leads.add_test(self.states.clone());
             cx.keep_state(&repetition.state);
             cx.call_beyond(executor, &repetition.state, budget);
         }

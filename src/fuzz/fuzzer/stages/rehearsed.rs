@@ -1,6 +1,5 @@
 //! Seeds a fuzzer with the sequences that succeeded when its world was planned.
 
-use super::stage::Stage;
 use crate::{
     corpus::State,
     evm::Executor,
@@ -18,12 +17,12 @@ pub(super) struct Rehearsed {
     last: Option<Arc<State>>,
 }
 
-impl Stage for Rehearsed {
-    fn is_due(&mut self, cx: &mut Context) -> bool {
+impl Rehearsed {
+    pub(super) fn has_next(&self, cx: &Context) -> bool {
         self.done < cx.session.harness.world.seeds.len()
     }
 
-    fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
+    pub(super) fn run_next(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
         let harness = cx.session.harness.clone();
         let seed = &harness.world.seeds[self.done];
         self.done += 1;

@@ -8,11 +8,12 @@ use crate::{
     finding::Loop,
     fork::reads,
     fuzz::{
-        fuzzer::{budget::TransactionBudget, context::Context},
+        fuzzer::{budget::TransactionBudget, chain::Chain, context::Context},
         session::priority::Priority,
     },
     harness::HarnessKind,
     input::{PropertyKind, Sequence, Setup},
+    repair::Path,
     search::KeepState,
 };
 use std::sync::Arc;
@@ -45,7 +46,7 @@ impl Stage for Replay {
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
         let Some(sequence) = self.next.take() else { return cx.session.finish() };
         let _phase = tracing::trace_span!(target: "phase", "replay").entered();
-        cx.is_uncapped = true;
+        cx.cost.is_uncapped = true;
         match catch(|| reads::all_ran(|| replay(cx, executor, sequence.clone(), budget))) {
             Ok(Ok(())) => {}
             Ok(Err(_)) => cx.session.keep_unconfirmed(),
@@ -54,7 +55,7 @@ impl Stage for Replay {
                 interrupted.resume();
             }
         }
-        cx.is_uncapped = false;
+        cx.cost.is_uncapped = false;
         if cx.session.shared.replays.is_done() {
             cx.session.prune_unconfirmed(!cx.roots.is_empty());
         }
@@ -105,8 +106,15 @@ fn replay(cx: &mut Context, executor: &mut Executor, sequence: Sequence, budget:
             return rerun.put_back(sequence);
         }
         rerun.count();
-        if let Some(next) = cx.execute(executor, &state, transaction.clone(), KeepState::Yes, budget).next {
+        let executed = cx.execute(executor, &state, transaction.clone(), KeepState::Yes, budget);
+        // Every call but the last one succeeded before the edit.
+        let is_broken = !executed.succeeded && at + 1 < sequence.transactions.len();
+        if let Some(next) = executed.next {
             state = next;
+        } else if is_broken && !session.replays_only {
+            let mut chain = Chain::new(cx, executor, budget, state);
+            let _ = chain.call(transaction.clone(), &Path::default(), &[]);
+            state = chain.state;
         }
         rerun.record(prefix, &state);
     }

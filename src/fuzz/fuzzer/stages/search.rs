@@ -1,4 +1,5 @@
-//! The search stage: one attempt at an objective that was just missed.
+//! The search stage: one attempt at an objective that was just missed. Once most reachable code has run, it tries
+//! to prove the rest unreachable.
 
 use super::{invert::invert, stage::Stage};
 use crate::{
@@ -6,6 +7,7 @@ use crate::{
     evm::{Executor, Observation, Preimage, Snapshot},
     fork::reads::{self, OnMiss},
     fuzz::fuzzer::{budget::TransactionBudget, context::Context, cost::gas_of, share::SearchShare},
+    fuzz::schedule::Configuration,
     harness::Action,
     input::{Setup, Transaction},
     search::{self, KeepState, Reached, Runner, RunnerParts},
@@ -28,6 +30,10 @@ impl JustMissed {
 
 impl Stage for JustMissed {
     fn is_due(&mut self, cx: &mut Context) -> bool {
+        cx.sync_targets();
+        if are_proofs_due(cx) {
+            return true;
+        }
         let queue = &cx.search.queue;
         let has_edge_in_context =
             || (cx.stale >= cx.tuning.stale_after && self.share.is_left()) || queue.is_near_target();
@@ -36,6 +42,9 @@ impl Stage for JustMissed {
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
         let session = cx.session.clone();
+        if are_proofs_due(cx) {
+            return session.prove_unreachable(&|| budget.is_stopped());
+        }
         let (goals, programs) = (session.goals_here(), &session.harness.programs);
         let falls_here = |goal: Objective| goals == GoalPart::ALL || goals.has(goal.number(programs));
         let picked = cx.search.queue.pick(&session.coverage, cx.clock, falls_here, &mut cx.rng);
@@ -68,6 +77,12 @@ impl Stage for JustMissed {
     fn count(&mut self, transactions: u64) {
         self.share.count(transactions);
     }
+}
+
+fn are_proofs_due(Context { session, .. }: &Context) -> bool {
+    session.techniques.lookahead != Configuration::A
+        && session.shared.unreachable().is_none()
+        && session.are_proofs_due()
 }
 
 /// Runs the transactions of the search on a fuzzer.

@@ -1,6 +1,7 @@
-//! Repeats one of the project's tests, and fuzzes onward from the states along it.
+//! Runs sequences that are known to work, and fuzzes onward from the states along them: first those of the planner, and
+//! then the project's tests.
 
-use super::stage::Stage;
+use super::{rehearsed::Rehearsed, stage::Stage};
 use crate::{
     evm::{Executor, Instruments},
     fuzz::{
@@ -13,18 +14,22 @@ use crate::{
 use std::collections::BTreeMap;
 
 #[derive(Default)]
-pub(super) struct FromTests {
+pub(super) struct Seed {
+    rehearsed: Rehearsed,
     seeds: Seeds,
     /// The result of replaying each test contract's `setUp()` in this world.
     set_up: BTreeMap<Key, Repetition>,
 }
 
-impl Stage for FromTests {
-    fn is_due(&mut self, _: &mut Context) -> bool {
-        self.seeds.is_due()
+impl Stage for Seed {
+    fn is_due(&mut self, cx: &mut Context) -> bool {
+        self.rehearsed.has_next(cx) || self.seeds.is_due()
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
+        if self.rehearsed.has_next(cx) {
+            return self.rehearsed.run_next(cx, executor, budget);
+        }
         let (harness, root) = (cx.session.harness.clone(), cx.roots[0].clone());
         budget.spend();
         cx.session.count();
@@ -46,6 +51,7 @@ impl Stage for FromTests {
         if repetition.follow(cx, executor, (&name, &seed.calls), seed.is_unit_test, budget).is_break() {
             return;
         }
+        cx.leads.add_test(repetition.states);
         let mut state = repetition.state;
         // The test's calls depend on state that is not replayed, such as the test contract's own storage.
         if let Some(test) = seed.test.filter(|_| !repetition.is_faithful && !budget.is_spent())

@@ -25,6 +25,11 @@ pub(super) trait Stage: Send + Sync {
         Priority::Search
     }
 
+    /// Whether it holds tests that have not run yet.
+    fn has_unrun_tests(&self) -> bool {
+        false
+    }
+
     /// Takes a step. Any transaction may be interrupted.
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>);
 

@@ -42,8 +42,11 @@ impl UnitTests {
 
 impl Stage for UnitTests {
     fn is_due(&mut self, cx: &mut Context) -> bool {
-        cx.has_unrun_tests = !self.unrun.is_empty();
-        cx.has_unrun_tests || !self.slow.is_empty() && !cx.has_untried_tests
+        self.has_unrun_tests() || !self.slow.is_empty() && !cx.has_untried_tests
+    }
+
+    fn has_unrun_tests(&self) -> bool {
+        !self.unrun.is_empty()
     }
 
     fn priority(&self, _: &Context) -> Priority {

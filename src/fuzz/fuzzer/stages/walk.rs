@@ -1,7 +1,7 @@
 //! A random walk: several state-changing calls in a row, then any call. A call that commits to a known hash is followed
 //! by the call that looks it up.
 
-use super::stage::Stage;
+use super::{call_from_state::call_from_state, stage::Stage};
 use crate::{
     corpus::State,
     evm::Executor,
@@ -14,11 +14,22 @@ use rand::RngExt;
 pub(super) struct Walk;
 
 impl Stage for Walk {
+    /// A session with no function to call ends here.
+    fn is_due(&mut self, cx: &mut Context) -> bool {
+        cx.session.harness.calls.calls().is_empty()
+    }
+
     fn weight(&self, cx: &Context) -> u32 {
-        cx.tuning.walk_weight
+        cx.tuning.walk_weight + cx.tuning.call_from_state_weight
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
+        if self.is_due(cx) {
+            return finish(cx);
+        }
+        if cx.rng.random_range(0..self.weight(cx).max(1)) < cx.tuning.call_from_state_weight {
+            return call_from_state(cx, executor, budget);
+        }
         let mut state = cx.pick_state();
         let mut looked_for = None;
         for _ in 0..cx.rng.random_range(1..=cx.tuning.max_walk) {
@@ -58,4 +69,13 @@ fn last_transaction(cx: &mut Context) -> Option<Transaction> {
     let at = cx.rng.random_range(0..cx.search.demanding.len());
     let function = *cx.search.demanding.keys().nth(at)?;
     Some(cx.generator.transaction(&mut cx.rng, function))
+}
+
+fn finish(cx: &Context) {
+    if cx.session.harness.calls.rules().properties.is_empty() {
+        cx.session.give_up("it has no function that can be called; only its constructor was run".to_owned());
+    } else {
+        // Its properties have run, and no call can change their results.
+        cx.session.finish();
+    }
 }

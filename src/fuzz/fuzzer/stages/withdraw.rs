@@ -1,7 +1,6 @@
 //! Makes the last sender withdraw the values that its call stored, through functions that have paid users before. A
 //! contract that credits more than it received then overpays, or runs out of ether.
 
-use super::stage::Stage;
 use crate::{
     corpus::State,
     evm::Executor,
@@ -25,31 +24,13 @@ const MAX_AMOUNTS: usize = 3;
 /// The maximum number of consecutive withdrawals. Heuristic.
 const MAX_IN_TURN: usize = 3;
 
-pub(super) enum Withdraw {
-    /// From a state on a new path.
-    AtOnce,
-    /// From any kept state.
-    NowAndThen,
-}
-
-impl Stage for Withdraw {
-    fn is_due(&mut self, cx: &mut Context) -> bool {
-        match self {
-            Self::AtOnce => cx.leads.withdrawals.is_waiting(),
-            Self::NowAndThen => {
-                !cx.leads.withdrawals.is_empty() && cx.rng.random_range(0..cx.tuning.withdraw_interval) == 0
-            }
-        }
-    }
-
-    fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
-        let state = cx.leads.withdrawals.take().unwrap_or_else(|| cx.pick_state());
-        withdraw(cx, executor, &state, budget);
-    }
-}
-
 /// Withdraws the values stored by the call that led to `state`, if a user sent it.
-fn withdraw(cx: &mut Context, executor: &mut Executor, state: &Arc<State>, budget: &mut TransactionBudget<'_>) {
+pub(super) fn withdraw(
+    cx: &mut Context,
+    executor: &mut Executor,
+    state: &Arc<State>,
+    budget: &mut TransactionBudget<'_>,
+) {
     let Some((before, made)) = &state.from else { return };
     if !users().any(|user| user == made.sender) || state.depth >= cx.max_depth {
         return;

@@ -14,7 +14,7 @@ pub(crate) struct Entrance {
     pub(super) call: CallId,
     pub(super) is_by_deployer: bool,
     /// Signs that the earlier steps need no assumption.
-    pub(super) history: [bool; 4],
+    pub(super) history: [bool; 5],
 }
 
 impl Entrance {
@@ -26,6 +26,7 @@ impl Entrance {
     pub(crate) fn after(harness: &Harness, state: &State, last: &Transaction) -> Self {
         let earlier = state.last_calls(state.depth);
         let history = [
+            !state.is_impossible,
             *state.setup == harness.setup,
             state.setup.steps().len() == harness.setup.steps().len(),
             earlier.iter().all(|it| !is_deployer(it.sender)),

@@ -11,7 +11,7 @@ mod roles;
 mod test_steps;
 mod variation;
 
-pub use test_steps::can_send;
+pub use test_steps::{can_send, is_possible_step};
 
 use super::{explain::because, model::Finding};
 use crate::{

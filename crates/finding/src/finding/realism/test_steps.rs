@@ -18,6 +18,11 @@ pub fn can_send(harness: &Harness, account: Address, state: &Snapshot) -> bool {
     !account.is_zero() && !harness.is_called(account) && harness.kind_at(state, account).is_none()
 }
 
+/// Whether a failing assertion may need this step of a test.
+pub fn is_possible_step(harness: &Harness, products: &Products, call: &Transaction, before: &Snapshot) -> bool {
+    Chain { harness, products, allows_mocks: true }.allows(call, before)
+}
+
 /// The sequence repeats an impossible step, or runs a whole test that has one. The control leaves those out.
 pub(super) fn impossible(case: &Case, oracles: &mut OracleSet) -> Option<Suspicion> {
     let Finding { harness, sequence, violation, .. } = &case.finding;

@@ -29,7 +29,7 @@ impl Effects {
         let is_succeeding_call = replay.outcome.status == Status::Success && !replay.is_deployment;
         let has_output = slots.is_empty() && is_succeeding_call && !replay.outcome.output.is_empty();
         // A fix may reject only the callback, whose revert the attacker hides.
-        let has_callback = replay.transaction.as_ref().is_some_and(|it| it.reaction.is_some());
+        let has_callback = replay.transaction.as_ref().is_some_and(|call| call.callback().is_some());
         if slots.is_empty() || has_callback {
             let writes = replay.writes.iter().map(|it| SlotAccess { address: it.address, slot: it.slot });
             slots.extend(writes.filter(|it| !is_actor(it.address) && (has_callback || is_changed(it))));

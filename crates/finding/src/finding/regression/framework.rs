@@ -16,7 +16,7 @@ const FILES: [&str; 5] =
     ["src/Test.sol", "src/Vm.sol", "src/StdAssertions.sol", "src/StdCheats.sol", "src/StdError.sol"];
 
 /// The cheatcodes that generated tests call.
-pub(super) const CHEATCODES: [&str; 34] = [
+pub(super) const CHEATCODES: [&str; 35] = [
     "accesses(address account) external returns (bytes32[] memory reads, bytes32[] memory writes)",
     "chainId(uint256 id) external",
     "clearMockedCalls() external",
@@ -50,6 +50,7 @@ pub(super) const CHEATCODES: [&str; 34] = [
     "stopBroadcast() external",
     "stopPrank() external",
     "store(address account, bytes32 slot, bytes32 value) external",
+    "txGasPrice(uint256 price) external",
     "warp(uint256 timestamp) external",
 ];
 

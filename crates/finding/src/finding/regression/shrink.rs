@@ -104,7 +104,7 @@ impl Shrinker<'_> {
 
     /// Whether an account gets the attacker's code.
     fn reacts(&self, account: Address) -> bool {
-        let mut reactions = self.script.own().iter().filter_map(|step| transaction(step)?.reaction.as_ref());
+        let mut reactions = self.script.own().iter().filter_map(|step| transaction(step)?.callback());
         reactions.any(|it| it.account == account)
     }
 

@@ -84,7 +84,7 @@ impl Attempt<'_> {
                 let addresses = words.filter(|(field, _)| is_address(call, calls, field));
                 all.extend(addresses.map(|(_, word)| Address::from_word(word.into())));
             }
-            let reaction = transaction.reaction.as_ref().filter(|_| part == Part::Whole);
+            let reaction = transaction.callback().filter(|_| part == Part::Whole);
             all.extend(reaction.map(|reaction| reaction.account));
         }
         all

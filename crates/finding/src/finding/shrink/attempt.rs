@@ -9,6 +9,7 @@ use crate::{
         BlockWords, CallId, Deed, EnvStep, Field, FunctionKind, Position, Reaction, Sequence, Shape, Transaction, Type,
         Value, ValuePart, set_word, words,
     },
+    repair::SequenceRepair,
     world::World,
 };
 use alloy_primitives::{Address, U256};
@@ -35,6 +36,7 @@ pub(super) struct Attempt<'a> {
     /// The number of candidates so far in this attempt.
     pub(super) asked: usize,
     pub(super) tries: &'a mut usize,
+    pub(super) repair: &'a mut SequenceRepair,
     pub(super) interrupted: bool,
 }
 
@@ -218,7 +220,8 @@ impl Attempt<'_> {
             let Some(reaction) = self.best.transactions[index].reaction.clone() else { continue };
             let mut candidate = self.best.clone();
             candidate.transactions[index].reaction = None;
-            if self.keep(candidate.clone()) {
+            // The least gas that works here would not work under forge, or after the smallest edit.
+            if self.keep(candidate.clone()) || self.best.transactions[index].gas_limit().is_some() {
                 continue;
             }
             self.simplify_answer(index);

@@ -13,10 +13,11 @@ enum Pass {
     Call(fn(&mut Attempt<'_>, usize)),
 }
 
-const PASSES: [Pass; 19] = [
+const PASSES: [Pass; 20] = [
     Pass::Setup(|it| it.drop_unused_instances()),
     Pass::Sequence(|it| it.drop_test_steps()),
     Pass::Length,
+    Pass::Call(|attempt, call| attempt.shrink_with_repair(call)),
     Pass::Sequence(|it| it.drop_reactions()),
     Pass::Sequence(|it| it.rename_accounts()),
     Pass::Sequence(|it| it.rename_created()),

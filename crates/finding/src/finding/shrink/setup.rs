@@ -1,7 +1,7 @@
 //! The passes that remove the steps of a setup and lower their arguments.
 
 use super::attempt::{Attempt, Toward};
-use crate::input::{Field, Sequence, Setup, SetupStep, Type, set_word, words};
+use crate::input::{Field, Sequence, Setup, SetupStep, Type, Value, set_word, words};
 use alloy_primitives::{Address, U256};
 use std::collections::BTreeSet;
 
@@ -58,6 +58,7 @@ impl Attempt<'_> {
         self.drop_steps(1);
         for nth in 0..self.best.setup.deployments().count() {
             self.simplify_deployment(nth);
+            self.shift_arguments(nth);
         }
         for at in 0..self.best.setup.steps().len() {
             self.simplify_setup_call(at);
@@ -93,6 +94,22 @@ impl Attempt<'_> {
                 |best, word| best.setup.call_mut(at).is_some_and(|call| call.set_word(function, &field, word)),
             );
         }
+    }
+
+    /// Lowers a constructor's numbers by the least of them, for a failure that depends on their differences.
+    fn shift_arguments(&mut self, nth: usize) {
+        let mut candidate = self.best.clone();
+        let arguments =
+            candidate.setup.deployments_mut().nth(nth).into_iter().flat_map(|deployment| &mut deployment.arguments);
+        let numbers = Vec::from_iter(arguments.filter_map(|argument| match argument {
+            Value::Uint(number, _) if !number.is_zero() => Some(number),
+            _ => None,
+        }));
+        let least = numbers.iter().map(|number| **number).min().unwrap_or_default();
+        for number in numbers {
+            *number -= least;
+        }
+        self.keep(candidate);
     }
 
     /// Simplifies one deployment of the setup.

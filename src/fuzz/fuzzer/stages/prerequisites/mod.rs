@@ -118,9 +118,9 @@ impl Search {
             if budget.is_over() {
                 return;
             }
-            cx.is_uncapped = true;
+            cx.cost.is_uncapped = true;
             state = cx.execute(executor, &state, call.clone(), KeepState::Yes, budget).next.unwrap_or(state);
-            cx.is_uncapped = false;
+            cx.cost.is_uncapped = false;
         }
         self.unshown.clear();
     }

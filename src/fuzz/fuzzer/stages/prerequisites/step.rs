@@ -94,9 +94,9 @@ impl Runner<'_, '_> {
             return None;
         }
         let (before, hash) = path.last().map_or((self.root, PrefixHash::default()), |it| (&it.after, it.hash));
-        self.cx.is_uncapped = true;
+        self.cx.cost.is_uncapped = true;
         let outcome = self.cx.peek_in_detail(self.executor, before, &call, self.budget);
-        self.cx.is_uncapped = false;
+        self.cx.cost.is_uncapped = false;
         let outcome = outcome?;
         self.cost += 1 + outcome.gas / GAS_PER_RUN;
         let (after, seen) = (self.executor.commit(), self.executor.observation());

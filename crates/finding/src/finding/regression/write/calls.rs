@@ -12,6 +12,7 @@ use crate::{
         regression::{
             inheriting,
             model::{Check, Ending, Statement, Step, code_of, simple, uses},
+            print::wrap::grouped,
             replay::{CreatedContract, ReplayedStep},
             script::{mentions, transaction},
             source_types::abi_entry,
@@ -171,7 +172,9 @@ impl Writer<'_> {
 
     fn form(&self, call: &Transaction, replayed: &ReplayedStep, role: Role<'_>) -> Form {
         let (callee, check) = (self.callee(call), if let Role::Checked(check) = role { Some(check) } else { None });
-        let (address, options) = (self.address(callee), options(call.value, check.and_then(|it| it.gas)));
+        let limit = call.gas_limit().map(|gas| grouped(&gas.to_string()));
+        let gas = limit.as_deref().or(check.and_then(|check| check.gas));
+        let (address, options) = (self.address(callee), options(call.value, gas));
         let result = match check.map(|it| &it.ending) {
             Some(Ending::Succeeds(ty) | Ending::IfSucceeds(ty)) => ty.as_deref(),
             _ => replayed.created.filter(|_| check.is_none()).map(|_| "address"),
@@ -293,7 +296,7 @@ impl Writer<'_> {
 
     /// Turns an account into the attacker's contract, if the call has a callback.
     fn attacker(&self, call: &Transaction, role: Role<'_>, step: &mut Step) {
-        let Some(reaction) = &call.reaction else { return };
+        let Some(reaction) = call.callback() else { return };
         let (contract, callbacks) = match &reaction.deed {
             Deed::Refuse => ("Rejecter", Vec::new()),
             Deed::BurnGas => ("GasBurner", Vec::new()),

@@ -8,6 +8,7 @@ use crate::{
         print::wrap::grouped,
     },
 };
+use revm::bytecode::opcode;
 
 const UNITS: [(u64, &str); 3] = [(86_400, "days"), (3_600, "hours"), (60, "minutes")];
 
@@ -60,6 +61,10 @@ impl Writer<'_> {
             });
         }
         statements.extend(block_fields(now, then));
+        let mut code = self.harness.code().iter().map(|id| self.harness.programs.get(*id));
+        if then.base_fee != now.base_fee && code.any(|program| program.has_opcode(opcode::GASPRICE)) {
+            statements.push(simple!("vm.txGasPrice({})", number(then.base_fee)));
+        }
         statements
     }
 

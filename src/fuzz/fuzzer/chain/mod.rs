@@ -1,0 +1,11 @@
+//! A [`Chain`] builds a sequence from known steps, and repairs each one for the state that it meets. `enable.rs` puts the
+//! calls that a blocked call needs before it, `edit.rs` changes a sequence in the middle, and `vary.rs` draws ordinary
+//! variants of a call. The oracles and feedbacks see every run.
+
+mod edit;
+mod enable;
+mod model;
+mod vary;
+
+pub(super) use enable::Demand;
+pub(super) use model::{Chain, MAX_SOLVED};
