@@ -2,6 +2,7 @@
 
 use crate::support::assert_fuzzed;
 use crate::support::files::texts;
+use crate::support::given;
 use crate::support::redact::redact;
 use expect_test::{Expect, expect};
 use serde_json::Value;
@@ -29,6 +30,13 @@ fn counter() -> tempfile::TempDir {
     folder
 }
 
+/// The counter, with its two calls in the folder `corpus`.
+fn given_counter() -> tempfile::TempDir {
+    let folder = counter();
+    given::store(&folder.path().join("corpus"), folder.path(), "Counter", "add(5); check()");
+    folder
+}
+
 const BRIEFLY: [&str; 6] = ["--executions", "20000", "--workers", "1", "--seed", "1"];
 
 fn with<'a>(first: &[&'a str]) -> Vec<&'a str> {
@@ -43,8 +51,8 @@ fn check_text(folder: &tempfile::TempDir, output: &Output, expected: &Expect) {
 
 #[test]
 fn the_text_report_has_findings_calls_and_contracts() {
-    let folder = counter();
-    let output = bellwether(folder.path(), &with(&["fuzz", "."]));
+    let folder = given_counter();
+    let output = bellwether(folder.path(), &with(&["fuzz", ".", "--corpus=corpus"]));
     assert_eq!(output.status.code(), Some(1));
     check_text(
         &folder,
@@ -70,8 +78,8 @@ fn the_text_report_has_findings_calls_and_contracts() {
 
 #[test]
 fn the_json_report_has_its_fields() {
-    let folder = counter();
-    let output = bellwether(folder.path(), &with(&["fuzz", ".", "--format", "json"]));
+    let folder = given_counter();
+    let output = bellwether(folder.path(), &with(&["fuzz", ".", "--corpus=corpus", "--format", "json"]));
     assert_eq!(output.status.code(), Some(1));
     let result = json(&output);
     assert_eq!((&result["seed"], &result["workers"], &result["executions"]), (&1.into(), &1.into(), &20_000.into()));
@@ -96,8 +104,8 @@ fn the_json_report_has_its_fields() {
 
 #[test]
 fn a_saved_finding_is_replayed_until_it_is_fixed() {
-    let folder = counter();
-    bellwether(folder.path(), &with(&["fuzz", ".", "--quiet", "--findings", "found"]));
+    let folder = given_counter();
+    bellwether(folder.path(), &with(&["fuzz", ".", "--corpus=corpus", "--quiet", "--findings", "found"]));
     let saved = std::fs::read_dir(folder.path().join("found")).unwrap().next().unwrap().unwrap().path();
     let saved = saved.to_str().unwrap();
 
@@ -140,8 +148,8 @@ fn a_saved_finding_is_replayed_until_it_is_fixed() {
 
 #[test]
 fn a_saved_finding_becomes_a_regression_test() {
-    let folder = counter();
-    bellwether(folder.path(), &with(&["fuzz", ".", "--quiet", "--findings", "found"]));
+    let folder = given_counter();
+    bellwether(folder.path(), &with(&["fuzz", ".", "--corpus=corpus", "--quiet", "--findings", "found"]));
     let saved = std::fs::read_dir(folder.path().join("found")).unwrap().next().unwrap().unwrap().path();
     let written = bellwether(folder.path(), &["test", saved.to_str().unwrap()]);
     assert_eq!(written.status.code(), Some(0), "{written:?}");
@@ -555,4 +563,15 @@ fn until_quiet_sets_the_length_of_the_plateau() {
     assert!(few < 40_000, "{few}");
     let more = transactions("--until-quiet=200000");
     assert!(more > 20_000 && more < 400_000, "{more}");
+}
+
+#[test]
+fn the_search_goes_on_with_stages_switched_off() {
+    let folder = counter();
+    for stages in ["walk", "walk,mutate-last,splice", "crossover,live-values"] {
+        let mut command = crate::support::executable();
+        command.args(["fuzz", "--executions=500", "--workers=1", "--seed=1", "--format=json"]);
+        command.env("BELLWETHER_WITHOUT_STAGES", stages).current_dir(folder.path());
+        assert_fuzzed(&json(&command.output().unwrap()));
+    }
 }

@@ -2,6 +2,7 @@
 //! and does not fail the run. An unused suppression is reported.
 
 use crate::support::assert_fuzzed;
+use crate::support::given;
 use crate::support::redact::redact;
 use expect_test::{Expect, expect};
 use serde_json::{Value, json};
@@ -84,7 +85,8 @@ fn a_comment_before_a_declaration_covers_all_of_it() {
 #[test]
 fn the_text_report_lists_suppressions_with_reasons() {
     let folder = counter("", " // bellwether-ignore assertion: five is meant", "");
-    let output = fuzz(&folder, &[]);
+    given::store(&folder.path().join("corpus"), folder.path(), "Counter", "check(5)");
+    let output = fuzz(&folder, &["--corpus=corpus"]);
     let expected: Expect = expect![[r#"
         ignored[assertion]: ./Counter.sol:5: five is meant
 

@@ -1,6 +1,6 @@
 //! What the text report says, and what a generated test looks like.
 
-use crate::client::project::Project;
+use crate::{client::project::Project, support::given};
 use expect_test::expect;
 use std::fs;
 
@@ -49,7 +49,13 @@ fn a_generated_test_sets_struct_fields_by_name_and_breaks_with_a_rename() {
         struct Ticket { address guest; uint96 price; uint16 row; uint16 seat; uint8 kind; uint serial; }
         function sell(Ticket calldata ticket) external pure { assert(ticket.row != 7); } }";
     let project = project(source);
-    let report = fuzz(&project);
+    given::store(
+        &project.path("corpus"),
+        &project.root(),
+        "A",
+        &format!("sell(({}, 0, 7, 0, 0, 0))", alloy_primitives::Address::ZERO),
+    );
+    let report = run(&project, "fuzz --workers=1 --seed=1 --executions=300 --findings=found --corpus=corpus");
     assert!(report.contains("row: 7") && !report.contains("seat"), "{report}");
     run(&project, "test found");
     expect![[r#"

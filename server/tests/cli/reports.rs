@@ -1,6 +1,6 @@
 //! SARIF, JUnit, lcov and HTML reports of real runs, also checked by third-party readers.
 
-use crate::support::{debian, forge, links, npm, pypi, redact::redact, search_path::on_path};
+use crate::support::{debian, forge, given, links, npm, pypi, redact::redact, search_path::on_path};
 use expect_test::expect;
 use serde_json::Value;
 use std::{
@@ -75,6 +75,13 @@ fn written(folder: &Path, options: &[&str], file: &str) -> String {
     std::fs::read_to_string(folder.join(file)).unwrap()
 }
 
+/// The project of `FILES`, with the calls that break its assertion in the folder `corpus`.
+fn given_project() -> tempfile::TempDir {
+    let folder = project(&FILES);
+    given::store(&folder.path().join("corpus"), folder.path(), "Counter", "add(5); check()");
+    folder
+}
+
 /// Text with `…` for times.
 fn timeless(text: &str, attribute: &str) -> String {
     let mut parts = text.split(attribute);
@@ -86,8 +93,8 @@ fn timeless(text: &str, attribute: &str) -> String {
 
 #[test]
 fn junit_has_a_suite_for_each_contract_and_skips_what_was_not_fuzzed() {
-    let folder = project(&FILES);
-    let text = written(folder.path(), &["--format", "junit", "--out", "junit.xml"], "junit.xml");
+    let folder = given_project();
+    let text = written(folder.path(), &["--corpus=corpus", "--format", "junit", "--out", "junit.xml"], "junit.xml");
     expect![[r#"
         <?xml version="1.0" encoding="UTF-8"?>
         <testsuites name="bellwether" tests="4" skipped="1" failures="1" errors="1" time="…">
@@ -135,8 +142,8 @@ fn reports_name_the_library_and_not_its_wrapper() {
 #[ignore = "needs Python and junitparser"]
 fn junitparser_reads_the_report() {
     let python = pypi::python("junitparser==5.0.3", "junitparser");
-    let folder = project(&FILES);
-    written(folder.path(), &["--format", "junit", "--out", "junit.xml"], "junit.xml");
+    let folder = given_project();
+    written(folder.path(), &["--corpus=corpus", "--format", "junit", "--out", "junit.xml"], "junit.xml");
     let script = "\
 from junitparser import JUnitXml
 report = JUnitXml.fromfile('junit.xml')
@@ -227,8 +234,8 @@ fn lcov_lists_covered_and_uncovered_code() {
 
 #[test]
 fn sarif_has_the_calls_as_a_code_flow_and_what_was_not_fuzzed_as_notifications() {
-    let folder = project(&FILES);
-    let text = written(folder.path(), &["--format", "sarif", "--out", "run.sarif"], "run.sarif");
+    let folder = given_project();
+    let text = written(folder.path(), &["--corpus=corpus", "--format", "sarif", "--out", "run.sarif"], "run.sarif");
     let log: Value = serde_json::from_str(&text).unwrap();
     let run = &log["runs"][0];
     let mut result = run["results"][0].clone();
@@ -611,8 +618,8 @@ fn download_sarif_multitool() -> std::path::PathBuf {
 #[test]
 #[ignore = "needs the SARIF Multitool"]
 fn sarif_multitool_accepts_the_report() {
-    let folder = project(&FILES);
-    written(folder.path(), &["--format", "sarif", "--out", "run.sarif"], "run.sarif");
+    let folder = given_project();
+    written(folder.path(), &["--corpus=corpus", "--format", "sarif", "--out", "run.sarif"], "run.sarif");
     let output = Command::new(on_path("sarif-multitool").unwrap_or_else(download_sarif_multitool))
         .args([
             "validate",

@@ -2,7 +2,7 @@
 //! with the user's cache, so that no test fetches one again.
 
 use super::{position::Encoding, uri};
-use crate::support::{compilers::compiler, redact, tools};
+use crate::support::{compilers::compiler, given, redact, tools};
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 
@@ -33,6 +33,18 @@ impl Project {
         }
         share_compilers(&project.cache());
         project
+    }
+
+    /// Has the server run these calls of a contract before it searches.
+    pub(crate) fn given(self, contract: &str, calls: &str) -> Self {
+        let corpus = bellwether::compile::project_folder(&self.cache(), &self.root()).join("archive");
+        given::store(&corpus, &self.root(), contract, calls);
+        self
+    }
+
+    /// The fixture `vault`, given the calls that break its assertion.
+    pub(crate) fn broken_vault() -> Self {
+        Self::fixture("vault").given("Vault", "deposit{value: 1}(); requestWithdrawal(1); skim()")
     }
 
     /// Copies a folder into the one of this name.

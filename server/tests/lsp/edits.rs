@@ -22,7 +22,7 @@ fn wait_until_shown(client: &mut Client, path: &Path, shown: &[(u64, &str)]) {
 
 #[test]
 fn unsaved_edits_move_a_finding_and_an_edit_of_its_line_makes_it_stale() {
-    let project = Project::fixture("vault");
+    let project = Project::broken_vault();
     let vault = project.path("src/Vault.sol");
     let mut client = Client::open_folder(&project.root(), project.options());
     let text = client.open(&vault);

@@ -23,7 +23,7 @@ fn check_forge(_: &Project, _: usize, _: usize) {}
 
 #[test]
 fn a_finding_is_shown_tested_and_cleared_by_its_fix() {
-    let project = Project::fixture("vault");
+    let project = Project::broken_vault();
     let vault = project.path("src/Vault.sol");
     let mut client = Client::open_folder(&project.root(), project.options());
     let text = client.open(&vault);
@@ -186,7 +186,7 @@ fn a_test_file_that_cannot_be_read_is_never_written_over() {
 
 #[test]
 fn a_hover_does_not_repeat_its_diagnostic() {
-    let project = Project::fixture("vault");
+    let project = Project::broken_vault();
     let vault = project.path("src/Vault.sol");
     let mut options = project.options();
     options["diagnosticsInHover"] = json!(true);

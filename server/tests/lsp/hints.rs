@@ -37,7 +37,7 @@ fn rendered_hints(client: &mut Client, file: &Path, source: &str) -> String {
 }
 
 fn check(inlay_values: bool, expected: Expect) {
-    let project = Project::files(&[("src/Counter.sol", SOURCE), ("foundry.toml", "")]);
+    let project = Project::files(&[("src/Counter.sol", SOURCE), ("foundry.toml", "")]).given("Counter", "add(5)");
     let file = project.path("src/Counter.sol");
     let mut options = project.options();
     options["inlayValues"] = json!(inlay_values);

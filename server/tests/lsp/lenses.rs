@@ -65,7 +65,7 @@ fn gate() -> Project {
 
 #[test]
 fn lenses_show_findings_coverage_and_unfuzzed_contracts() {
-    let project = gate();
+    let project = gate().given("Gate", "leave(12)");
     let gate = project.path("src/Gate.sol");
     let mut client = Client::start_with_proofs().initialized(&project.root(), project.options());
     client.open(&gate);

@@ -17,7 +17,7 @@ contract Counter {
 
 #[test]
 fn a_finding_is_replayed_for_its_trace_and_copied_as_json() {
-    let project = Project::files(&[("src/Counter.sol", SOURCE), ("foundry.toml", "")]);
+    let project = Project::files(&[("src/Counter.sol", SOURCE), ("foundry.toml", "")]).given("Counter", "add(5)");
     let file = project.path("src/Counter.sol");
     let mut options = project.options();
     options["findingCommands"] = json!(true);

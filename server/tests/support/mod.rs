@@ -12,6 +12,7 @@ pub mod debian;
 pub mod files;
 #[path = "../../../tests/support/forge.rs"]
 pub mod forge;
+pub mod given;
 #[path = "../../../tests/support/links.rs"]
 pub mod links;
 #[cfg(unix)]
