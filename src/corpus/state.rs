@@ -28,7 +28,7 @@ pub struct State {
     pub(crate) last_step: Option<Arc<Step>>,
     /// Like `depth`, but with the calls of a test that are in the setup.
     pub(crate) length: usize,
-    /// Whether the setup has a step of a test that no transaction can make, so that no finding may need this state.
+    /// Whether it follows a step that no finding may need, such as one of a test that no transaction can make.
     pub(crate) is_impossible: bool,
     /// The memory charge of the difference from the state before.
     pub(crate) charge: MemoryCharge,

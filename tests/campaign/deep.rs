@@ -202,3 +202,45 @@ fn hopeless_checks_leave_time_for_the_others() {
         function fill() external {{ for (uint i; i < 30; i++) items.push(i); assert(items.length < 1e9); }} }}");
     assert_eq!(failing_lines(&source), [4]);
 }
+
+#[test]
+fn the_arrays_of_a_batch_grow_together() {
+    let finding = broken(
+        "contract A { mapping(uint => bool) listed;
+            function list(uint id) external { require(id > 400); listed[id] = true; }
+            function split(uint[] calldata ids, uint[] calldata shares) external view {
+                require(ids.length == shares.length); uint total; uint last;
+                for (uint i; i < ids.length; i++) { require(ids[i] > last && listed[ids[i]]); last = ids[i]; total += shares[i]; }
+                require(total == 10000); assert(ids.length < 3); } }",
+    );
+    assert_eq!(functions(&finding), "list list list split");
+}
+
+#[test]
+fn users_pool_their_balances_for_a_larger_amount() {
+    let finding = broken(
+        "contract A { mapping(address => uint) minted; mapping(address => uint) balances;
+            function mint(uint amount) external { minted[msg.sender] += amount; require(minted[msg.sender] <= 7e20); balances[msg.sender] += amount; }
+            function transfer(address to, uint amount) external { balances[msg.sender] -= amount; balances[to] += amount; }
+            function burn(uint amount) external { balances[msg.sender] -= amount; assert(amount < 1e21); } }",
+    );
+    assert!(functions(&finding).contains("mint mint transfer"), "{:?}", calls(&finding));
+}
+
+/// An account as the registry would pass every guard, and its findings are rejected.
+#[test]
+fn guards_are_passed_with_the_real_dependency() {
+    let finding = broken(
+        "contract Registry { mapping(address => bool) public isMember; function admit(address who) external { isMember[who] = true; } }
+        contract A { address owner = msg.sender; Registry registry; mapping(address => bool) hasVoted; uint votes;
+            constructor(Registry first) { registry = first; }
+            function setRegistry(Registry next) external { require(msg.sender == owner); registry = next; }
+            function vote() external { require(registry.isMember(msg.sender) && !hasVoted[msg.sender]);
+                hasVoted[msg.sender] = true; assert(++votes < 3); } }",
+    );
+    assert!(
+        functions(&finding).ends_with("vote vote vote") && !functions(&finding).contains("setRegistry"),
+        "{:?}",
+        calls(&finding)
+    );
+}

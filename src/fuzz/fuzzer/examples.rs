@@ -7,7 +7,10 @@ use crate::{
     input::CallId,
     repair::{Place, Step, Variable},
 };
-use alloy_primitives::map::{HashMap, HashSet};
+use alloy_primitives::{
+    Address,
+    map::{HashMap, HashSet},
+};
 use rand::{
     Rng, RngExt,
     seq::{IndexedRandom, IteratorRandom},
@@ -41,8 +44,8 @@ pub(super) struct Examples {
     writers: HashMap<Variable, Vec<CallId>>,
     /// The variables that some step has not only written, but changed.
     changed: HashSet<Variable>,
-    /// The variables from which a function computes one that it writes, once an example has been traced.
-    pub(super) sources: HashMap<(CallId, Variable), Vec<Place>>,
+    /// The storage from which a function computes a variable for a sender, once an example has been traced.
+    pub(super) sources: HashMap<(CallId, Address, Variable), Vec<Place>>,
 }
 
 impl Example {

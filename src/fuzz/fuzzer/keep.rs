@@ -9,11 +9,12 @@ use super::{
 use crate::{
     corpus::{Entry, Keys, PathInfo, Shared, State},
     evm::{Executor, Outcome, SlotWrite, Status},
-    input::Transaction,
+    input::{Origin, Transaction, Type},
     repair::Step,
     search::KeepState,
+    world::is_deployer,
 };
-use alloy_primitives::U256;
+use alloy_primitives::{Address, U256};
 use rand::RngExt;
 use std::sync::Arc;
 
@@ -127,9 +128,14 @@ impl Context {
         let step =
             Step::new(transaction.clone(), state.last_step.clone(), executor, &outcome, [&state.snapshot, &snapshot]);
         let meter = &self.session.meter;
-        let next = Arc::new(State::after(state, transaction, keys, snapshot, meter).with_step(step, meter));
-        for variable in self.examples.add(&next, &mut self.rng) {
-            self.frontier.wake(variable);
+        let is_miswired = self.passes_account_for_contract(&transaction);
+        let mut next = State::after(state, transaction, keys, snapshot, meter).with_step(step, meter);
+        next.is_impossible |= is_miswired;
+        let next = Arc::new(next);
+        if !is_miswired {
+            for variable in self.examples.add(&next, &mut self.rng) {
+                self.frontier.wake(variable);
+            }
         }
         // A test's author chooses its senders, so no attacker acts there.
         if is_new && new_path && !calls.has_handlers() {
@@ -140,6 +146,24 @@ impl Context {
             self.search.queue.reactivate(&next, &new_words);
         }
         (next, is_new)
+    }
+
+    /// Whether the deployer passes an account where the world has a real contract. The account would pass every guard of
+    /// that contract, and triage rejects what follows from that.
+    fn passes_account_for_contract(&self, call: &Transaction) -> bool {
+        let calls = &self.session.harness.calls;
+        let is_real =
+            |address: &Address| calls.at(*address).is_some_and(|id| calls.instance(id).origin != Origin::StandIn);
+        let mut arguments = calls.function(call.call).inputs.iter().zip(&call.arguments);
+        is_deployer(call.sender)
+            && arguments.any(|(input, argument)| {
+                let (Type::Contract { name, .. }, Some(account)) = (&input.ty, argument.as_address()) else {
+                    return false;
+                };
+                self.generator.senders.contains(&account)
+                    && calls.at(account).is_none()
+                    && calls.fitting().get(name).into_iter().flatten().any(is_real)
+            })
     }
 
     /// Adds words that the contract stored to the dictionary.

@@ -21,6 +21,8 @@ use revm::bytecode::opcode;
 
 /// The maximum number of symbolic inputs per call. Heuristic.
 const CALL_INPUTS: usize = 18;
+/// The number of first conditions among which the limits of an argument are sought. Heuristic.
+const MAX_LIMITS: usize = 32;
 /// The bits of the largest `msg.value` that an account can pay.
 const VALUE_BITS: usize = 80;
 /// The bits of the longest delay that is solved for, in seconds and in blocks: less than the ten years of one step.
@@ -201,11 +203,31 @@ impl Trace {
         })
     }
 
-    /// The other variables from which the last call computed the word that it left in a place.
+    /// The other storage from which the last call computed the word that it left in a place, or which limited that word.
     pub fn sources(&self, written: &Place, observation: &Observation) -> Vec<Place> {
-        let slots = self.shadow.formula.dependencies(self.shadow.stored(written.slot).as_slice()).slots;
-        let places = slots.into_iter().map(|slot| Place::of(slot, &observation.preimages));
-        places.filter(|place| place.variable != written.variable).collect()
+        let dependencies = self.shadow.formula.dependencies(self.shadow.stored(written.slot).as_slice());
+        let places = dependencies.slots.into_iter().map(|slot| Place::of(slot, &observation.preimages));
+        let mut sources = Vec::from_iter(places.filter(|place| place.variable != written.variable));
+        if sources.is_empty() {
+            sources = self.limits(&self.fields(dependencies.inputs), observation);
+            sources.retain(|place| place.slot != written.slot);
+        }
+        sources
+    }
+
+    /// The storage that the last call compared with these arguments, such as the balance that limits an amount.
+    pub fn limits(&self, fields: &[Field], observation: &Observation) -> Vec<Place> {
+        let formula = &self.shadow.formula;
+        let is_given = |input: &usize| {
+            let field = &self.inputs[*input].1;
+            matches!(field, Field::Argument { .. }) && fields.contains(field)
+        };
+        let checks =
+            formula.conditions[self.first_condition..].iter().filter(|condition| !condition.is_pin).take(MAX_LIMITS);
+        let compared = checks
+            .map(|check| formula.dependencies(&[check.node]))
+            .filter(|compared| compared.inputs.iter().any(is_given));
+        compared.flat_map(|compared| compared.slots).map(|slot| Place::of(slot, &observation.preimages)).collect()
     }
 
     /// The number of verdicts in the last call.

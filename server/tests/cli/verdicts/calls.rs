@@ -13,7 +13,7 @@ fn fuzz(settings: &str, source: &str, test: &str) -> Value {
         project.write("test/A.t.sol", &format!("pragma solidity ^0.8.20; import '../src/A.sol'; {test}"));
     }
     let mut command = crate::support::executable();
-    command.args(["fuzz", "--workers=1", "--seed=1", "--format=json", "--executions=6000"]);
+    command.args(["fuzz", "--workers=1", "--seed=1", "--format=json", "--executions=12000"]);
     let report: Value = serde_json::from_slice(&command.current_dir(project.root()).output().unwrap().stdout).unwrap();
     named(&report["contracts"], "A").clone()
 }

@@ -89,12 +89,20 @@ impl Chain<'_, '_> {
         let Some(writer) = self.writer_of(demand.place) else { return false };
         // A writer that copies or computes the word has no new effect until its sources have changed.
         let sources = self.sources(&writer, demand.place);
-        let (mut call, pinned) = self.aimed(&writer, demand);
-        if let Some(place) = self.writable(&sources).filter(|_| depth > 0 && self.cx.rng.random_ratio(2, 3)) {
-            self.change(Demand { place, reader: &call, ..demand }, depth - 1);
+        let (mut call, mut pinned) = self.aimed(&writer, demand);
+        if depth > 0 && self.cx.rng.random_ratio(1, 3) {
+            pinned.extend(self.grow_batch(&mut call).unwrap_or_default());
         }
-        if self.cx.rng.random_ratio(1, 3) {
+        let source = self.writable(&sources).filter(|_| depth > 0 && self.cx.rng.random_ratio(2, 3));
+        let has_new_source =
+            source.is_some_and(|place| self.change(Demand { place, reader: &call, ..demand }, depth - 1));
+        if self.cx.rng.random_ratio(1 + u32::from(has_new_source), 3) {
             self.vary_amount(&mut call, Some(demand.distance));
+        }
+        // Repair would lower an amount to what the sender has. With the amount pinned, the sender gets more first.
+        if depth > 0 && self.cx.rng.random_ratio(1, 4) {
+            let fields = call.words(&self.cx.generator.calls).into_iter().map(|(field, _)| field);
+            pinned.extend(fields.filter(|field| matches!(field, Field::Argument { .. })));
         }
         let succeeded =
             self.achieve(call, &writer.step.path, &pinned, depth) || depth > 0 && self.repeat_with_causes(&writer);
@@ -148,7 +156,7 @@ impl Chain<'_, '_> {
 
     /// The variables from which a writer computes a place's.
     pub(crate) fn sources(&mut self, writer: &Example, place: &Place) -> Vec<Place> {
-        let key = (writer.step.call.call, place.variable);
+        let key = (writer.step.call.call, writer.step.call.sender, place.variable);
         if !self.cx.examples.sources.contains_key(&key)
             && let Some(written) = writer.step.write_to(place.variable)
             && let Some(trace) = self.trace(&writer.before, &writer.step.call)
@@ -160,9 +168,17 @@ impl Chain<'_, '_> {
 
     /// A writer's call with the keys of the demanded place, and the fields that have to keep those.
     fn aimed(&mut self, writer: &Example, Demand { place, reader, .. }: Demand<'_>) -> (Transaction, Vec<Field>) {
-        let keys = writer.step.write_to(place.variable).map_or(&[][..], |written| &written.keys);
-        let outer =
-            std::mem::replace(&mut self.renaming, Renaming::of(keys.iter().copied().zip(place.keys.iter().copied())));
+        // A transfer writes two entries of one mapping.
+        let entries = writer.step.writes.iter().filter(|written| written.variable == place.variable);
+        let written = entries.choose(&mut self.cx.rng).or_else(|| writer.step.write_to(place.variable));
+        let keys = written.map_or(&[][..], |written| &written.keys);
+        let moves = keys.iter().copied().zip(place.keys.iter().copied());
+        // Accounts swap, so that a transfer does not go to its own sender.
+        let senders = &self.cx.generator.senders;
+        let moves_back = moves.clone().map(|(old, new)| (new, old)).filter(|(new, _)| {
+            senders.iter().any(|sender| *new == U256::from_be_slice(sender.as_slice())) && !keys.contains(new)
+        });
+        let outer = std::mem::replace(&mut self.renaming, Renaming::of(moves.chain(moves_back)));
         let mut call = self.call_of(&writer.step);
         self.renaming = outer;
         let (generator, guards, function) = (&self.cx.generator, &self.cx.guards, call.call);

@@ -2,6 +2,7 @@
 //! calls that a blocked call needs before it, `edit.rs` changes a sequence in the middle, and `vary.rs` draws ordinary
 //! variants of a call. The oracles and feedbacks see every run.
 
+mod batch;
 mod edit;
 mod enable;
 mod model;

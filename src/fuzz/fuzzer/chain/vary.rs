@@ -22,7 +22,7 @@ impl Chain<'_, '_> {
             0..3 => self.vary_amount(call, None),
             3 | 4 => self.vary_account(call),
             5 | 6 if reads.timestamp || reads.number => self.vary_delay(call),
-            _ => false,
+            _ => self.cx.rng.random() && self.grow_batch(call).is_some(),
         };
         if !is_varied {
             self.cx.successes.mutations.mutate(&self.cx.generator, &mut self.cx.rng, call);

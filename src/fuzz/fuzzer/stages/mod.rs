@@ -41,16 +41,28 @@ use rand::RngExt;
 use stage::Stage;
 
 const DEPLOY: &str = "deploy";
+const REACH: &str = "reach";
 pub(super) const FROM_RECORDING: &str = "from-recording";
 pub(super) const UNIT_TESTS: &str = "unit-tests";
 
-/// The stages of one fuzzer, each with the name that switches it off.
-pub(super) struct Stages(Vec<(&'static str, Box<dyn Stage>)>);
+/// The drawn stages get at least one in this many transactions, at the cost of `reach`. The shares of the stages that
+/// fall due can add up to all. Heuristic.
+const DRAWN_SHARE: u64 = 6;
+/// The transactions after which the drawn stages get their share. Heuristic.
+const MAX_WAIT: u64 = 256;
+
+/// The stages of one fuzzer.
+pub(super) struct Stages {
+    /// Each with the name that switches it off.
+    table: Vec<(&'static str, Box<dyn Stage>)>,
+    /// The transactions of which the drawn stages have not had their share.
+    waited: u64,
+}
 
 impl Stages {
     pub(super) fn new(cx: &Context) -> Self {
         let calls = &cx.session.harness.calls;
-        let mut stages = Self(vec![
+        let table: Vec<(_, Box<dyn Stage>)> = vec![
             (FROM_RECORDING, Box::new(recorded::FromRecording::default())),
             ("replay", Box::new(replay::Replay::default())),
             (DEPLOY, Box::new(deploy::Deploy::default())),
@@ -65,39 +77,47 @@ impl Stages {
             ("prerequisites", Box::new(prerequisites::Prerequisites::default())),
             ("search", Box::new(search::JustMissed::new(cx.session.tuning.clone()))),
             ("sweep", Box::new(sweep::Sweep::default())),
-            ("reach", Box::new(reach::Reach::default())),
+            (REACH, Box::new(reach::Reach::default())),
             ("splice", Box::new(splice::Splice::of(cx))),
             ("mutate-last", Box::new(mutate_last::MutateLast)),
             ("walk", Box::new(walk::Walk)),
-        ]);
-        stages.0.retain(|(name, _)| cx.uses(name));
+        ];
+        let mut stages = Self { table, waited: 0 };
+        stages.table.retain(|(name, _)| cx.uses(name));
         stages.join(&cx.session);
         stages
     }
 
     /// Switches off the stages of this name.
     pub(super) fn remove(&mut self, name: &str) {
-        self.0.retain(|(own, _)| *own != name);
+        self.table.retain(|(own, _)| *own != name);
     }
 
     /// Whether the stage of this name holds tests that have not run yet.
     pub(super) fn has_unrun(&self, name: &str) -> bool {
-        self.0.iter().any(|(own, stage)| *own == name && stage.has_unrun_tests())
+        self.table.iter().any(|(own, stage)| *own == name && stage.has_unrun_tests())
     }
 
     /// Chooses a stage, and runs it.
     pub(super) fn step(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
-        let due = self.for_tests(cx).or_else(|| self.0.iter_mut().position(|(_, stage)| stage.is_due(cx)));
+        let due = self.for_tests(cx).or_else(|| self.table.iter_mut().position(|(_, stage)| stage.is_due(cx)));
+        let due = due.filter(|at| self.table[*at].0 != REACH || self.waited < MAX_WAIT);
+        let left = budget.left();
         match due.or_else(|| self.draw(cx)) {
-            Some(at) => self.0[at].1.run(cx, executor, budget),
+            Some(at) => self.table[at].1.run(cx, executor, budget),
             // Only a walk needs no corpus, so it runs even if it is switched off.
             None => walk::Walk.run(cx, executor, budget),
         }
+        let spent = left - budget.left();
+        self.waited = match due {
+            Some(_) => (self.waited + spent).min(2 * MAX_WAIT),
+            None => self.waited.saturating_sub((DRAWN_SHARE - 1) * spent),
+        };
     }
 
     /// The priority of the most urgent stage. Code of an earlier build has none.
     pub(super) fn priority(&self, cx: &Context) -> Priority {
-        let priorities = self.0.iter().map(|(_, stage)| stage.priority(cx));
+        let priorities = self.table.iter().map(|(_, stage)| stage.priority(cx));
         priorities.min().filter(|_| !cx.session.is_outdated && !cx.session.replays_only).unwrap_or(Priority::Search)
     }
 
@@ -106,16 +126,16 @@ impl Stages {
         let has_tests =
             cx.session.harness.kind() == HarnessKind::Test && (cx.has_untried_tests || self.has_unrun(UNIT_TESTS));
         let priority = has_tests.then(|| self.priority(cx)).filter(|priority| *priority <= Priority::OtherTests)?;
-        self.0
+        self.table
             .iter_mut()
             .position(|(name, stage)| *name == DEPLOY && stage.is_due(cx) || stage.priority(cx) == priority)
     }
 
     /// The index of a stage, drawn by weight. `None` if all weights are zero.
     fn draw(&self, cx: &mut Context) -> Option<usize> {
-        let total: u32 = self.0.iter().map(|(_, stage)| stage.weight(cx)).sum();
+        let total: u32 = self.table.iter().map(|(_, stage)| stage.weight(cx)).sum();
         let (drawn, mut sum) = (cx.rng.random_range(0..total.max(1)), 0);
-        self.0.iter().position(|(_, stage)| {
+        self.table.iter().position(|(_, stage)| {
             sum += stage.weight(cx);
             drawn < sum
         })
@@ -123,11 +143,11 @@ impl Stages {
 
     /// Passes a step's transaction count to all stages.
     pub(super) fn count(&mut self, transactions: u64) {
-        self.0.iter_mut().for_each(|(_, stage)| stage.count(transactions));
+        self.table.iter_mut().for_each(|(_, stage)| stage.count(transactions));
     }
 
     /// Passes the current session to all stages.
     pub(super) fn join(&mut self, session: &Session) {
-        self.0.iter_mut().for_each(|(_, stage)| stage.join(session));
+        self.table.iter_mut().for_each(|(_, stage)| stage.join(session));
     }
 }

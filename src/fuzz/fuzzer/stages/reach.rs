@@ -13,7 +13,7 @@ use crate::{
     },
     fuzz::session::priority::Priority,
     harness::HarnessKind,
-    input::Transaction,
+    input::{Field, Transaction},
     repair::{Goal, Path, Place, Renaming, Variable},
 };
 use rand::RngExt;
@@ -62,7 +62,7 @@ impl Stage for Reach {
         if let Some((aim, miss)) = cx.frontier.pick(&cx.session, &cx.examples, &mut cx.rng) {
             let (part, gains) = (miss.part, gains(cx, aim));
             let chain = Chain::new(cx, executor, budget, miss.state.clone());
-            let mut approach = Approach { chain, aim, miss, penalty: 1 };
+            let mut approach = Approach { chain, aim, miss, penalty: 1, compares_arguments: false };
             let (has_tried, penalty) = (approach.run().is_some(), approach.penalty);
             cost = (left - budget.left()).max(if has_tried { 1 } else { LEAST });
             if self::gains(cx, aim) == gains && (has_tried || !budget.is_spent()) {
@@ -90,12 +90,20 @@ struct Approach<'a, 'b> {
     miss: Miss,
     /// The factor on the cost of a failure, for a miss that promises little.
     penalty: u64,
+    /// Whether the condition is computed from the arguments or the ether of the call that tests it.
+    compares_arguments: bool,
 }
 
 impl Approach<'_, '_> {
     /// `None` if no known call changes the condition.
     fn run(&mut self) -> Option<()> {
         let places = self.places()?;
+        if self.chain.cx.rng.random_ratio(1, 3)
+            && let Some(ids) = self.chain.grow_batch(&mut self.miss.call)
+        {
+            self.chain.achieve(self.miss.call.clone(), &self.miss.path, &ids, DEPTH);
+            return Some(());
+        }
         let place = self.chain.writable(&places)?;
         self.aim_at_flag(place);
         match self.chain.cx.rng.random_range(0..16_u32) {
@@ -149,11 +157,19 @@ impl Approach<'_, '_> {
         let (cx, observation) = (&mut *self.chain.cx, self.chain.executor.observation());
         let last_reads =
             || observation.reads.iter().rev().take(8).map(|read| Place::of(*read, &observation.preimages)).collect();
+        let mut operands = comparison.iter().flat_map(|comparison| &comparison.operands);
+        self.compares_arguments = operands.any(|field| matches!(field, Field::Argument { .. } | Field::Value));
+        let has_array = self.miss.call.arguments.iter().any(|argument| argument.as_array().is_some());
         let places = match comparison {
             // Only arguments are compared, but earlier calls may limit those.
             Some(comparison) if comparison.places.is_empty() => {
-                self.penalty = 16;
-                last_reads()
+                let limits = trace.limits(&comparison.operands, observation);
+                if limits.is_empty() {
+                    self.penalty = 16;
+                    last_reads()
+                } else {
+                    limits
+                }
             }
             Some(comparison) => {
                 // Another miss has got past this part of the condition.
@@ -165,7 +181,13 @@ impl Approach<'_, '_> {
                 }
                 comparison.places
             }
-            // A count that a loop makes depends on storage only through the loop's branches. But mostly this is a check that the compiler has added.
+            // A trace takes the length of an array for a constant.
+            None if has_array => {
+                self.penalty = 16;
+                last_reads()
+            }
+            // A count that a loop makes depends on storage only through the loop's branches. But mostly this is a check
+            // that the compiler has added.
             None => {
                 self.penalty = 1_024;
                 last_reads()
@@ -279,7 +301,14 @@ impl Approach<'_, '_> {
             call.env = Default::default();
         }
         let before = self.miss.distance;
-        self.measure(call);
+        self.measure(call.clone());
+        // The new state may allow a larger amount.
+        if self.compares_arguments
+            && self.is_open()
+            && let Some(solved) = self.chain.solve_with_earlier(0, &call, self.aim.goal())
+        {
+            self.measure(solved);
+        }
         self.miss.distance < before - (before >> 4_usize) && self.is_open()
     }
 

@@ -17,6 +17,8 @@ use rand::{RngExt, seq::IndexedRandom};
 const DEPTH: u32 = 3;
 /// The attempts for each blocked function after which they become rarer. Heuristic.
 const PATIENCE: usize = 32;
+/// The least transactions of one attempt, so that a function which reverts at once gets its share too. Heuristic.
+const TURN: u64 = 8;
 
 pub(super) struct Splice {
     /// The main instance's functions that have not succeeded. Dependencies have their own sessions.
@@ -48,7 +50,10 @@ impl Stage for Splice {
         if let Some(&function) = self.blocked.choose(&mut cx.rng)
             && cx.rng.random_ratio(1, 3 << (self.failures / (PATIENCE * self.blocked.len())).min(3))
         {
-            unblock(&mut Chain::new(cx, executor, budget, start), function);
+            let end = budget.left().saturating_sub(TURN);
+            while budget.left() > end && !budget.is_spent() && !cx.successes.has(function) {
+                unblock(&mut Chain::new(cx, executor, budget, start.clone()), function);
+            }
             self.failures = if cx.successes.has(function) { 0 } else { self.failures + 1 };
         } else if cx.rng.random() && !cx.examples.is_empty() {
             let mut chain = Chain::new(cx, executor, budget, start);
