@@ -24,7 +24,21 @@ pub(crate) fn needs_callback(lab: &mut Lab<'_>, violation: &Violation) -> bool {
 /// The sequential orders of the call at `open` and its callback: callback last, and callback first.
 pub(crate) fn orders(harness: &Harness, scenario: &Scenario, open: usize) -> Vec<Intervention> {
     let both = |[outer, inner]: [Transaction; 2]| [vec![outer.clone(), inner.clone()], vec![inner, outer]];
-    pairs(harness, &scenario.calls[open]).into_iter().flat_map(both).map(|calls| Replace(open, calls)).collect()
+    let call = &scenario.calls[open];
+    pairs(harness, call).into_iter().flat_map(both).chain(one_by_one(call)).map(|calls| Replace(open, calls)).collect()
+}
+
+/// A call, and then each call of its callback, if that makes several. A pair moves only the first one, so a later call
+/// that needs it would fail for that reason alone.
+fn one_by_one(open: &Transaction) -> Option<Vec<Transaction>> {
+    let sender = open.reaction.as_ref().filter(|_| open.callback_calls().count() > 1)?.account;
+    let inner = open.callback_calls().map(|call| Transaction {
+        sender,
+        env: EnvStep::default(),
+        reaction: None,
+        ..call.clone()
+    });
+    Some(std::iter::once(Transaction { reaction: None, ..open.clone() }).chain(inner).collect())
 }
 
 /// Whether the last call fails unless the callee calls back, as a flash loan does.
