@@ -1,17 +1,7 @@
-//! Triage of a given call sequence, without any search.
+//! Given call sequences: their triage, and campaigns that start from them.
 
-use super::{campaign::assert_compiles, sandbox::Sandbox, told};
-use bellwether::{
-    code::Programs,
-    compile::Build,
-    evm::Status,
-    finding::{self, Discovery, Finding},
-    harness::Harness,
-    input::{Sequence, Transaction},
-    oracle::{self, OracleSet},
-    project::Config,
-    world::{ACTORS, World},
-};
+use super::{campaign::assert_compiles, running::until_quiet, sandbox::Sandbox, sequences, told};
+use bellwether::{compile::Build, evm::Status, finding::Finding, fuzz::Options, input::Transaction, project::Config};
 use expect_test::Expect;
 use std::sync::Arc;
 
@@ -28,19 +18,9 @@ pub fn findings_after(
     edit: impl Fn(Transaction) -> Transaction,
 ) -> Vec<Arc<Finding>> {
     assert_compiles(build);
-    let id = build.find_contract("", contract).unwrap_or_else(|| panic!("no {contract}: {:#?}", build.diagnostics));
-    let harness = Arc::new(Harness::new(build.clone(), Arc::new(Programs::of(build)), id).unwrap());
-    let account = |name: &str| {
-        let instance = if name == "this" {
-            Some(harness.calls.main())
-        } else {
-            harness.calls.named(name).map(|id| harness.calls.instance(id))
-        };
-        ACTORS.iter().find(|actor| actor.name == name).map(|actor| actor.address).or(instance.map(|it| it.address))
-    };
-    let parse = |call: &str| Transaction::from_text(call.trim(), &harness.calls, World::owner(), &account).unwrap();
-    let sequence =
-        Sequence { setup: harness.setup.clone(), transactions: calls.split(';').map(parse).map(edit).collect() };
+    let harness = Arc::new(sequences::harness(build, contract));
+    let mut sequence = sequences::parse(&harness, calls);
+    sequence.transactions = sequence.transactions.into_iter().map(edit).collect();
     let mut last_call_ran = false;
     harness.run(&mut harness.executor(), &sequence, |step| {
         last_call_ran = step.left == 0 && step.outcome.status != Status::Refused;
@@ -49,21 +29,7 @@ pub fn findings_after(
         }
     });
     assert!(last_call_ran, "{contract}: the last call did not run: {calls}");
-    let config = Config::default();
-    let mut oracles = OracleSet::of(&harness, oracle::enabled(&config));
-    let violations = finding::last_violations(&harness, &mut harness.executor(), &mut oracles, &sequence);
-    let described = violations.into_iter().filter_map(|violation| {
-        finding::describe(
-            &harness,
-            &mut oracles,
-            sequence.clone(),
-            violation,
-            config.level(violation.oracle),
-            Discovery::default(),
-        )
-        .ok()
-    });
-    finding::distinct(&described.map(Arc::new).collect::<Vec<_>>()).into_iter().cloned().collect()
+    sequences::triage(&harness, &Config::default(), &sequence)
 }
 
 /// Runs `calls` on the last contract in `source` and compares the findings with `expected`.
@@ -85,4 +51,15 @@ pub fn explained(build: &Arc<Build>, contract: &str, calls: &str) -> String {
         .iter()
         .map(|it| format!("{}[{}] {}\n", it.level, it.violation.oracle, it.because))
         .collect()
+}
+
+/// Options for a campaign that runs these calls of each contract, and then idles without any search.
+pub fn replay_options(sandbox: &mut Sandbox, entries: &[(&str, &str)]) -> Options {
+    Options { replays_only: true, ..search_options(sandbox, entries) }
+}
+
+/// Options for a campaign that runs these calls of each contract, and then searches until coverage plateaus.
+pub fn search_options(sandbox: &mut Sandbox, entries: &[(&str, &str)]) -> Options {
+    let corpus = sandbox.cache().join("corpus");
+    Options { archive: Some(Arc::new(sequences::store(&corpus, &sandbox.build(), entries))), ..until_quiet(1) }
 }

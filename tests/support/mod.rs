@@ -21,6 +21,7 @@ pub mod running;
 pub mod sandbox;
 pub mod search;
 pub mod search_path;
+pub mod sequences;
 pub mod shared_solc;
 pub mod solidity_tests;
 pub mod token;

@@ -1,25 +1,33 @@
 //! Gives the executable a sequence through its corpus, which runs before the search. A test of wording then does not
 //! depend on which calls the search finds.
 
-use super::compilers::compiler;
-use bellwether::{
-    code::Programs,
-    corpus::store::CorpusStore,
-    harness::Harness,
-    input::{Sequence, Transaction},
-    project::Project,
-    world::World,
-};
+use super::{compilers::compiler, sequences};
+use bellwether::{compile::Build, project::Project};
 use std::{path::Path, sync::Arc};
 
-/// Stores the owner's calls, such as `add(5); check()`, for a contract of the project at `root`.
+/// Stores calls, such as `add(5); alice: check()`, for a contract of the project at `root`.
 pub fn store(corpus: &Path, root: &Path, contract: &str, calls: &str) {
-    let build = Arc::new(compiler(root, false).build(&Project::load(root).unwrap()));
-    let id = build.find_contract("", contract).unwrap_or_else(|| panic!("no {contract}: {:#?}", build.diagnostics));
-    let harness = Harness::new(build.clone(), Arc::new(Programs::of(&build)), id).unwrap();
-    let parse = |call: &str| Transaction::from_text(call.trim(), &harness.calls, World::owner(), &|_| None).unwrap();
-    let sequence = Sequence { setup: harness.setup.clone(), transactions: calls.split(';').map(parse).collect() };
-    let store = CorpusStore::in_folder(corpus, ".", Box::new(|warning| panic!("{warning}"))).unwrap();
-    store.keep(&harness.key(), &harness.calls, &sequence);
+    store_all(corpus, root, &[(contract, calls)]);
+}
+
+/// Like `store`, for several contracts or sequences.
+pub fn store_all(corpus: &Path, root: &Path, entries: &[(&str, &str)]) {
+    sequences::store(corpus, &build(root), entries);
+}
+
+/// Stores the calls as a saved finding of this oracle. A sampled oracle need not judge a corpus entry, but a finding is
+/// always replayed.
+pub fn store_finding(corpus: &Path, root: &Path, contract: &str, calls: &str, oracle: &str) {
+    let build = build(root);
+    let harness = Arc::new(sequences::harness(&build, contract));
+    let config = Project::load(root).unwrap().config;
+    let findings = sequences::triage(&harness, &config, &sequences::parse(&harness, calls));
+    let finding = findings.iter().find(|finding| finding.violation.oracle == oracle);
+    let store = sequences::store(corpus, &build, &[]);
+    store.keep_finding(&harness.key(), finding.unwrap_or_else(|| panic!("{oracle} does not report {calls}")));
     store.flush();
+}
+
+fn build(root: &Path) -> Arc<Build> {
+    Arc::new(compiler(root, false).build(&Project::load(root).unwrap()))
 }

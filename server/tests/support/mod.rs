@@ -30,6 +30,8 @@ pub mod redact;
 pub mod search;
 #[path = "../../../tests/support/search_path.rs"]
 pub mod search_path;
+#[path = "../../../tests/support/sequences.rs"]
+pub mod sequences;
 #[path = "../../../tests/support/shared_solc.rs"]
 pub mod shared_solc;
 #[path = "../../../tests/support/tools.rs"]
