@@ -1,13 +1,19 @@
 //! A finding names the cause that its witness shows, and no other.
 
-use crate::client::project::Project;
-use serde_json::json;
+use crate::{client::project::Project, support::given};
 
-fn fuzz(files: &[(&str, &str)]) -> String {
+/// The report on the project's tests and on these call sequences of `A`.
+fn fuzz(files: &[(&str, &str)], sequences: &[&str]) -> String {
     let project = Project::files(&[&[("foundry.toml", "")], files].concat());
+    let entries = Vec::from_iter(sequences.iter().map(|calls| ("A", *calls)));
+    given::store_all(&project.path("corpus"), &project.root(), &entries);
+    report(&project)
+}
+
+fn report(project: &Project) -> String {
     let mut command = crate::support::executable();
     command
-        .args(["fuzz", "--workers=1", "--seed=1", "--executions=4000", "--corpus=corpus"])
+        .args(["fuzz", "--workers=1", "--seed=1", "--executions=200", "--corpus=corpus"])
         .current_dir(project.root());
     String::from_utf8(command.output().unwrap().stdout).unwrap()
 }
@@ -29,7 +35,7 @@ fn fuzz_heir(comment: &str, members: &str) -> String {
     let source = format!(
         "pragma solidity ^0.8.24; import '../lib/kit/Upgradeable.sol';\n{comment}\ncontract A is Upgradeable {{\n{members} }}"
     );
-    fuzz(&[("lib/kit/Upgradeable.sol", UPGRADEABLE), ("src/A.sol", &source)])
+    fuzz(&[("lib/kit/Upgradeable.sol", UPGRADEABLE), ("src/A.sol", &source)], &["alice: upgrade(alice, 0x)"])
 }
 
 #[test]
@@ -52,12 +58,8 @@ fn a_repeated_claim_names_the_variable_that_is_not_reset() {
         contract A { address owner = msg.sender; mapping(address => uint) awarded; mapping(address => uint) owed;
             function award(address to) external payable { require(msg.sender == owner); owed[to] = awarded[to] = msg.value; }
             function claim() external { require(awarded[msg.sender] < 2 ** 200); payable(msg.sender).transfer(owed[msg.sender]); } }";
-    let [owner, alice, bob] = [0, 1, 2].map(|index| bellwether::world::World::senders()[index]);
-    let award = |to| json!({ "function": "award(address)", "args": [to], "sender": owner, "value": "1000" });
-    let claim = json!({ "function": "claim()", "args": [], "sender": alice, "value": "0" });
-    let deploy = json!({ "function": "constructor()", "args": [], "sender": owner, "value": "0" });
-    let entry = json!({ "sequence": [deploy, award(bob), award(alice), claim, claim] }).to_string();
-    let text = fuzz(&[("src/A.sol", source), (&format!("corpus/1/A-fe4f84f167ec/corpus/{:032}.json", 0), &entry)]);
+    let calls = "award{value: 1000}(bob); award{value: 1000}(alice); alice: claim(); alice: claim()";
+    let text = fuzz(&[("src/A.sol", source)], &[calls]);
     assert!(text.contains("The call pays `owed[") && text.contains("and does not reset it"), "{text}");
 }
 
@@ -69,8 +71,12 @@ fn a_stake_that_equals_the_reward_is_not_named_as_the_claim() {
             receive() external payable {}
             function stake(uint n) external { staked[msg.sender] += n; require(token.transferFrom(msg.sender, address(this), n)); }
             function claim() external { payable(msg.sender).transfer(staked[msg.sender]); } }";
-    // Both oracles see this bug, and the seed decides which is first.
-    let text = fuzz(&[("src/A.sol", source), ("bellwether.toml", "oracles.ether-theft = 'off'")]);
+    // Both oracles see this bug.
+    let settings = ("bellwether.toml", "oracles.ether-theft = 'off'");
+    let project = Project::files(&[("foundry.toml", ""), ("src/A.sol", source), settings]);
+    let calls = "alice: stake(1); receive{value: 2}(); alice: claim(); alice: claim()";
+    given::store_finding(&project.path("corpus"), &project.root(), "A", calls, "profit");
+    let text = report(&project);
     assert!(text.contains("a claim can be repeated") && !text.contains("does not reset"), "{text}");
 }
 
@@ -83,7 +89,7 @@ fn a_likely_cause_is_named_only_if_one_function_stands_out() {
             "pragma solidity ^0.8.24; import '../src/A.sol'; contract ATest {{ A a = new A();
             function test_both() public {{ a.up(); a.down(); revert('wrong'); }} {more} }}"
         );
-        fuzz(&[("src/A.sol", source), ("test/A.t.sol", &test)])
+        fuzz(&[("src/A.sol", source), ("test/A.t.sol", &test)], &[])
     };
     let text = tests("");
     assert!(text.contains("runs in 1 failing test") && !text.contains("likely cause"), "{text}");
@@ -97,6 +103,7 @@ fn the_worst_finding_comes_first() {
         contract A { uint n = 1; function set(uint m) external { n = m; }
             function share() external view returns (uint) { return 100 / n; }
             function check(uint m) external pure { assert(m != 77); } }";
-    let text = fuzz(&[("src/A.sol", source)]);
+    // The shorter sequence runs first, so the warning is found before the error.
+    let text = fuzz(&[("src/A.sol", source)], &["set(0); share()", "set(2); set(3); check(77)"]);
     assert!(text.starts_with("error[assertion]") && text.contains("\nwarning[compiler-check]"), "{text}");
 }

@@ -1,5 +1,6 @@
 //! With `--baseline` or `--new-since`, only new findings fail the run.
 
+use crate::support::given;
 use serde_json::Value;
 use std::{
     path::Path,
@@ -47,9 +48,14 @@ fn edit(folder: &TempDir, name: &str, old: &str, new: &str) {
     std::fs::write(file, text.replace(old, new)).unwrap();
 }
 
+/// Runs on a new corpus with the calls that break each version of the two assertions.
 fn fuzz(folder: &Path, more: &[&str]) -> Output {
-    let arguments = ["fuzz", ".", "--executions", "4000", "--workers", "1", "--seed", "1"];
-    crate::support::executable().args(arguments).args(more).current_dir(folder).output().unwrap()
+    let corpus = tempfile::tempdir().unwrap();
+    let calls = [("Counter", "check(5)"), ("Counter", "check(6)"), ("Other", "check(7)"), ("Other", "check(8)")];
+    given::store_all(corpus.path(), folder, &calls);
+    let mut command = crate::support::executable();
+    command.args(["fuzz", ".", "--executions", "200", "--workers", "1", "--seed", "1", "--corpus"]).arg(corpus.path());
+    command.args(more).current_dir(folder).output().unwrap()
 }
 
 /// The exit code, and each finding's file with its `known` reason or `new`.

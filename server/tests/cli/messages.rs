@@ -1,6 +1,7 @@
 //! What the text report says, and what a generated test looks like.
 
 use crate::{client::project::Project, support::given};
+use alloy_primitives::{Address, hex, keccak256};
 use expect_test::expect;
 use std::fs;
 
@@ -16,8 +17,12 @@ fn run(project: &Project, arguments: &str) -> String {
     String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
 }
 
-fn fuzz(project: &Project) -> String {
-    run(project, "fuzz --workers=1 --seed=1 --executions=3000 --findings=found")
+/// The report on the project's tests, the given calls of each contract, and a short search.
+fn fuzz(project: &Project, entries: &[(&str, &str)]) -> String {
+    let corpus = tempfile::tempdir_in(project.root()).unwrap();
+    given::store_all(corpus.path(), &project.root(), entries);
+    let corpus = corpus.path().file_name().unwrap().display();
+    run(project, &format!("fuzz --workers=1 --seed=1 --executions=3000 --findings=found --corpus={corpus}"))
 }
 
 #[test]
@@ -28,18 +33,23 @@ fn a_function_that_never_succeeds_is_reported_whatever_its_name() {
                 function {name}() external {{ require(open); count = 0; }} }}"
         )
     };
-    let report = fuzz(&project(&["initialize", "initiateExit", "requestExit"].map(contract).concat()));
+    // The report needs 100 reverted calls of each function. They revert in every state, so any search will do.
+    let project = project(&["initialize", "initiateExit", "requestExit"].map(contract).concat());
+    let report = fuzz(&project, &[]);
     assert_eq!((report.matches("never succeeded").count(), report.contains(['✓', '○'])), (3, false), "{report}");
 }
 
 #[test]
 fn code_that_never_ran_gets_no_check_mark() {
     // That code returns 1 for every call.
-    let report = fuzz(&project(
-        "contract Plain { uint count; function poke() external { count++; } } contract Twin is Plain {}
+    let report = fuzz(
+        &project(
+            "contract Plain { uint count; function poke() external { count++; } } contract Twin is Plain {}
         contract Replaced { uint count; function poke() external { count += 2; }
             constructor() { if (msg.sender != address(0)) assembly { mstore(0, 0x60015f5260205ff3) return(24, 8) } } }",
-    ));
+        ),
+        &[("Plain", "poke()"), ("Twin", "poke()"), ("Replaced", "poke()")],
+    );
     assert_eq!((report.matches("its address has other code").count(), report.matches('○').count()), (1, 2), "{report}");
 }
 
@@ -49,13 +59,7 @@ fn a_generated_test_sets_struct_fields_by_name_and_breaks_with_a_rename() {
         struct Ticket { address guest; uint96 price; uint16 row; uint16 seat; uint8 kind; uint serial; }
         function sell(Ticket calldata ticket) external pure { assert(ticket.row != 7); } }";
     let project = project(source);
-    given::store(
-        &project.path("corpus"),
-        &project.root(),
-        "A",
-        &format!("sell(({}, 0, 7, 0, 0, 0))", alloy_primitives::Address::ZERO),
-    );
-    let report = run(&project, "fuzz --workers=1 --seed=1 --executions=300 --findings=found --corpus=corpus");
+    let report = fuzz(&project, &[("A", &format!("sell(({}, 0, 7, 0, 0, 0))", Address::ZERO))]);
     assert!(report.contains("row: 7") && !report.contains("seat"), "{report}");
     run(&project, "test found");
     expect![[r#"
@@ -85,16 +89,16 @@ fn a_generated_test_sets_struct_fields_by_name_and_breaks_with_a_rename() {
         }
     "#]]
     .assert_eq(&fs::read_to_string(project.path("test/A.bellwether.t.sol")).unwrap());
-    let report = fuzz(&project);
+    let report = fuzz(&project, &[]);
     assert!(report.contains("tests: 0 passed, 1 failed"), "{report}");
     project.write("src/A.sol", &format!("{PRAGMA}{}", source.replace("sell", "issue")));
-    let report = fuzz(&project);
+    let report = fuzz(&project, &[]);
     assert!(report.contains("Member \"sell\" not found"), "{report}");
 }
 
 #[test]
 fn nested_calls_and_namespaced_variables_have_names() {
-    let report = fuzz(&project(
+    let project = project(
         "contract A {
             /// @custom:storage-location erc7201:example.main
             struct Main { uint size; }
@@ -104,7 +108,9 @@ fn nested_calls_and_namespaced_variables_have_names() {
             function run(bytes calldata data) external { (bool ok,) = address(this).call(data); require(ok); }
             function grow(uint8 by) external { require(msg.sender == address(this)); main().size += by; }
             function check() external view { assert(main().size == 0); } }",
-    ));
+    );
+    let grow = format!("0x{}{:064x}", hex::encode(&keccak256("grow(uint8)")[..4]), 1);
+    let report = fuzz(&project, &[("A", &format!("run({grow}); check()"))]);
     assert!(report.contains("run(grow(1))") && report.contains("size: 0 → 1"), "{report}");
 }
 
@@ -124,7 +130,7 @@ fn failing_tests_are_grouped_by_their_cause() {
             String::from_iter(failing)
         ),
     );
-    let report = fuzz(&project);
+    let report = fuzz(&project, &[]);
     assert_eq!(report.matches("test fails").count(), 1, "{report}");
     assert!(report.contains("likely cause of 3 failing tests: `A.add`") && !report.contains(['✓', '○']), "{report}");
 }
@@ -144,7 +150,7 @@ fn code_that_the_set_up_of_passing_tests_runs_is_no_likely_cause() {
             function test_own() public {{ A b = new A(1); b.add(2); require(b.total() == 3); }} }}"
         ),
     );
-    let report = fuzz(&project);
+    let report = fuzz(&project, &[]);
     assert!(report.contains("likely cause of 1 failing test: `A.add`"), "{report}");
 }
 
@@ -155,10 +161,11 @@ fn an_attack_that_runs_out_of_budget_is_inconclusive() {
             "function f{at}(uint, uint) external {{ if (address(this).balance > 0) assembly {{ mstore(0xffffffff, 1) }} }}"
         )
     };
-    let report = fuzz(&project(&format!(
+    let project = project(&format!(
         "contract A {{ mapping(address => uint) saved; function put() external payable {{ saved[msg.sender] += msg.value; }} {} }}",
         String::from_iter((0..100).map(burner))
-    )));
+    ));
+    let report = fuzz(&project, &[("A", "alice: put{value: 1e18}()")]);
     assert!(report.contains("on `put` ran out of budget") && !report.contains(['✓', '○']), "{report}");
 }
 
@@ -181,10 +188,11 @@ fn tested(body: &str) -> Project {
 
 #[test]
 fn a_failing_test_shows_its_log_and_both_errors() {
-    let report = fuzz(&tested(
+    let project = tested(
         "(bool ok,) = 0x000000000000000000636F6e736F6c652e6c6f67.staticcall(abi.encodeWithSignature(\"log(string,uint256)\", \"heat\", 3));
         require(ok); vm.expectRevert(abi.encodeWithSelector(A.TooHot.selector, 950)); a.fire(1000);",
-    ));
+    );
+    let report = fuzz(&project, &[]);
     assert!(report.contains("console.log: \"heat 3\""), "{report}");
     assert!(report.contains("It expects revert TooHot(950), but the call ends with revert TooHot(900)."), "{report}");
 }
@@ -193,7 +201,7 @@ fn a_failing_test_shows_its_log_and_both_errors() {
 fn the_users_test_file_is_edited_only_on_request() {
     let project = tested("a.fire(1);");
     let own = || fs::read_to_string(project.path("test/A.t.sol")).unwrap();
-    let (before, _) = (own(), fuzz(&project));
+    let (before, _) = (own(), fuzz(&project, &[("A in ATest", "fire(77)")]));
     let said = run(&project, "test found");
     assert!(said.contains("AInATest.bellwether.t.sol") && said.contains("--in-place") && own() == before, "{said}");
     fs::remove_file(project.path("test/AInATest.bellwether.t.sol")).unwrap();

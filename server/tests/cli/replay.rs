@@ -22,11 +22,11 @@ impl Saved {
         let source = "// SPDX-License-Identifier: MIT\npragma solidity ^0.8.20;\ncontract Counter {\n    uint256 n;\n    \
                       function add(uint256 by) external { require(by < 9); n += by; }\n    \
                       function check() external view { assert(n != 5); }\n}\n";
-        Self::of(&[("Counter.sol", source), ("bellwether.toml", "")], Some("add(5); check()"))
+        Self::of(&[("Counter.sol", source), ("bellwether.toml", "")], &[("Counter", "add(5); check()")])
     }
 
-    /// Fuzzes these files in `p`, starting with the given calls of `Counter`, and saves the findings.
-    fn of(files: &[(&str, &str)], calls: Option<&str>) -> Self {
+    /// Fuzzes these files in `p`, starting with the given calls of each contract, and saves the findings.
+    fn of(files: &[(&str, &str)], entries: &[(&str, &str)]) -> Self {
         let folder = tempfile::tempdir().unwrap();
         for (name, text) in files {
             let path = folder.path().join("p").join(name);
@@ -34,10 +34,8 @@ impl Saved {
             std::fs::write(path, text).unwrap();
         }
         std::fs::create_dir_all(folder.path().join("elsewhere")).unwrap();
-        if let Some(calls) = calls {
-            given::store(&folder.path().join("corpus/p"), &folder.path().join("p"), "Counter", calls);
-        }
-        let limits = ["--executions", "20000", "--workers", "1", "--seed", "1", "--quiet", "--findings", "found"];
+        given::store_all(&folder.path().join("corpus/p"), &folder.path().join("p"), entries);
+        let limits = ["--executions", "200", "--workers", "1", "--seed", "1", "--quiet", "--findings", "found"];
         bellwether(folder.path(), &[&["fuzz", "p", "--corpus=corpus"][..], &limits].concat());
         let finding = std::fs::read_dir(folder.path().join("found")).unwrap().next().unwrap().unwrap().path();
         Self { folder, finding }
@@ -145,7 +143,10 @@ fn each_finding_of_a_folder_gets_a_test() {
     };
     let (first, second) =
         (counter("First", "assert(n != 5);"), counter("Second", "uint256 twice = 2 * n; assert(twice < 7);"));
-    let saved = Saved::of(&[("First.sol", &first), ("Second.sol", &second), ("bellwether.toml", "")], None);
+    let saved = Saved::of(
+        &[("First.sol", &first), ("Second.sol", &second), ("bellwether.toml", "")],
+        &[("First", "add(5); check()"), ("Second", "add(4); check()")],
+    );
     std::fs::write(saved.path("found/README.md"), "nobody reads this").unwrap();
     let test = |more: &[&str]| {
         let output = bellwether(&saved.path(""), &[&["test", "found"], more].concat());
@@ -213,7 +214,7 @@ fn a_property_that_does_not_hold_is_replayed() {
     let source = "// SPDX-License-Identifier: MIT\npragma solidity ^0.8.20;\ncontract Counter {\n    uint256 n;\n    \
                   function add(uint256 by) external { require(by < 9); n += by; }\n    \
                   function echidna_small() external view returns (bool) { return n < 5; }\n}\n";
-    let saved = Saved::of(&[("Counter.sol", source), ("bellwether.toml", "")], Some("add(5)"));
+    let saved = Saved::of(&[("Counter.sol", source), ("bellwether.toml", "")], &[("Counter", "add(5)")]);
     let still = "still fails: Counter.sol:6: property can be broken: add(5), echidna_small()\n";
     assert_eq!(saved.run("", "replay", &[]), (Some(0), still.to_owned()));
 }
@@ -229,7 +230,10 @@ fn a_finding_in_the_world_of_a_setup_is_replayed_there() {
                 contract CounterTest {\n    Counter counter;\n    \
                 function setUp() public { counter = new Counter(7); }\n    \
                 function test_counts() public { counter.add(1); }\n}\n";
-    let saved = Saved::of(&[("src/Counter.sol", source), ("test/Counter.t.sol", test), ("foundry.toml", "")], None);
+    let saved = Saved::of(
+        &[("src/Counter.sol", source), ("test/Counter.t.sol", test), ("foundry.toml", "")],
+        &[("Counter in CounterTest", "add(5); check()")],
+    );
     let still = "still fails: src/Counter.sol:7: assertion can fail: CounterTest.setUp(), add(5), check()\n";
     assert_eq!(saved.run("", "replay", &[]), (Some(0), still.to_owned()));
 
