@@ -2,6 +2,7 @@
 //! not sent back, and malformed records are harmless.
 
 use crate::support::{
+    given,
     running::{Running, until_quiet},
     sandbox::Sandbox,
 };
@@ -42,9 +43,12 @@ struct Machine {
 impl Machine {
     /// Fuzzes until coverage plateaus, or for `executions` transactions.
     fn new(seed: u64, executions: Option<u64>) -> Self {
+        Self::with(Options { executions, ..until_quiet(seed) })
+    }
+
+    fn with(options: Options) -> Self {
         let mailbox = Arc::new(Mailbox::new(Duration::ZERO));
-        let options = Options { executions, exchange: Some(mailbox.clone()), ..until_quiet(seed) };
-        Self { running: Running::start_with(options), mailbox }
+        Self { running: Running::start_with(Options { exchange: Some(mailbox.clone()), ..options }), mailbox }
     }
 
     /// Delivers these records to its mailbox.
@@ -100,9 +104,15 @@ fn a_finding_transfers_within_a_few_transactions() {
 
 #[test]
 fn records_contain_no_source_code() {
-    let (_, sent) = FIRST_ON_STAGES.clone();
+    // A search would pass the constant as an argument.
+    let mut sandbox = Sandbox::single(STAGES);
+    let calls = r#"first(0xbeef4cd9); second(2e18); third{value: 8}(0xdecafbad, "word"); check()"#;
+    let machine = Machine::with(given::replay_options(&mut sandbox, &[("Stages", calls)]));
+    assert_eq!(machine.run(&mut sandbox).len(), 1);
+    let sent = machine.sent();
+    assert!(sent.iter().any(|record| record.kind == Kind::Finding) && sent.iter().any(|it| it.kind == Kind::Entry));
     for Record { text, .. } in &sent {
-        for of_the_source in ["require", "assert(", "stage !=", "key ^", "message", "because", "result"] {
+        for of_the_source in ["require", "assert(", "stage !=", "key ^", "beef1234", "message", "because", "result"] {
             assert!(!text.contains(of_the_source), "{of_the_source} in {text}");
         }
         assert!(text.contains("\"file\": \"A.sol\"") && text.contains("\"contract\": \"Stages\""), "{text}");

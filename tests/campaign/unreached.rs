@@ -2,21 +2,26 @@
 
 use crate::support::{
     campaign::{assert_compiles, start},
+    given,
     sandbox::Sandbox,
 };
+use alloy_primitives::B256;
 use bellwether::{
     fuzz::{Campaign, Event, Options},
     project::Config,
 };
 use expect_test::{Expect, expect};
-use regex::Regex;
 
 /// Enough transactions for unreachability proofs: twice the tuning's `late_proofs`.
 const TRANSACTIONS: u64 = 40_000;
 
-/// Fuzzes the files of a sandbox, with this number of transactions for all of its contracts.
-fn campaign(sandbox: &mut Sandbox, executions: u64) -> Campaign {
-    let options = Options { workers: 1, seed: 1, executions: Some(executions), ..Options::default() };
+/// Options for a search of this number of transactions.
+fn search(executions: u64) -> Options {
+    Options { workers: 1, seed: 1, executions: Some(executions), ..Options::default() }
+}
+
+/// Runs a campaign on the files of a sandbox until it idles.
+fn campaign(sandbox: &mut Sandbox, options: Options) -> Campaign {
     let (campaign, events) = start(options);
     let build = sandbox.build();
     assert_compiles(&build);
@@ -25,10 +30,15 @@ fn campaign(sandbox: &mut Sandbox, executions: u64) -> Campaign {
     campaign
 }
 
-/// Compares each unreached line and its explanation.
-fn check(mut sandbox: Sandbox, file: &str, expected: &Expect) {
-    let campaign = campaign(&mut sandbox, TRANSACTIONS);
-    let path = sandbox.root().join(file);
+/// Compares each unreached line of `A.sol` and its explanation, after only these call sequences of `A`.
+fn check(mut sandbox: Sandbox, sequences: &[&str], expected: &Expect) {
+    let options = given::replay_options(&mut sandbox, &Vec::from_iter(sequences.iter().map(|calls| ("A", *calls))));
+    check_with(sandbox, options, expected);
+}
+
+fn check_with(mut sandbox: Sandbox, options: Options, expected: &Expect) {
+    let campaign = campaign(&mut sandbox, options);
+    let path = sandbox.root().join("A.sol");
     let text = std::fs::read_to_string(&path).unwrap();
     let survey = campaign.survey();
     let mut told = String::new();
@@ -38,10 +48,6 @@ fn check(mut sandbox: Sandbox, file: &str, expected: &Expect) {
         }
     }
     campaign.stop();
-    // The seed chooses the closest call, and with it the time and any hash.
-    let told = Regex::new(r"(closest call is `\w+)\([^`]+\)`").unwrap().replace_all(&told, "$1(…)`");
-    let told = Regex::new(r"(`keccak256[^`]*` was )\S+( and `[^`]*` was )[^.]+").unwrap().replace_all(&told, "$1…$2…");
-    let told = Regex::new(r"(`block.timestamp` was )\d+").unwrap().replace_all(&told, "$1…");
     expected.assert_eq(&told);
 }
 
@@ -54,7 +60,7 @@ fn a_blocking_condition_is_shown_with_the_closest_call() {
             constructor() { cap = 100; }
             function deposit(uint256 amount) external {
                 require(amount <= cap && total + amount < 150, "full");
-                total = amount > 0 ? 149 : 0;
+                total += amount;
                 if (total > 200) {
                     total = 0;
                 }
@@ -75,16 +81,16 @@ fn a_blocking_condition_is_shown_with_the_closest_call() {
     );
     check(
         sandbox,
-        "A.sol",
+        &["deposit(80); deposit(69)", &format!("key({}, 7)", B256::ZERO)],
         &expect![[r#"
             11: total = 0;
-                Not reached yet, in 40,000 transactions. `total > 200` in line 10 was never true. The closest call is `deposit(…)`, where `total` was 149.
+                Not reached yet, in 3 transactions. `total > 200` in line 10 was never true. The closest call is `deposit(69)`, where `total` was 149.
             14: total = 7;
-                Not reached yet, in 40,000 transactions. `total < 1000` in line 13 was never false. The closest call is `deposit(…)`, where `total` was 149.
+                Not reached yet, in 3 transactions. `total < 1000` in line 13 was never false. The closest call is `deposit(69)`, where `total` was 149.
             18: total = 1;
-                Not reached yet, in 40,000 transactions. `keccak256(abi.encode(preimage)) == bytes32(uint256(n))` in line 17 was never true. The closest call is `key(…)`, where `keccak256(abi.encode(preimage))` was … and `bytes32(uint256(n))` was ….
+                Not reached yet, in 3 transactions. `keccak256(abi.encode(preimage)) == bytes32(uint256(n))` in line 17 was never true. The closest call is `key(0x0000…0000, 7)`, where `keccak256(abi.encode(preimage))` was 0x290d…e563 and `bytes32(uint256(n))` was 7.
             23: total = 3;
-                Not reached yet, in 40,000 transactions. `i < total && total > 5` in line 22 was never true.
+                Not reached yet, in 3 transactions. `i < total && total > 5` in line 22 was never true.
         "#]],
     );
 }
@@ -130,16 +136,18 @@ contract A is Base {
 }
 "#,
     );
+    // A function counts as always reverting after 100 calls. The call with ether reverts in another place.
+    let calls = ["settle(7); ".repeat(100), "read(1); ".repeat(100), "read{value: 1}(1); ask()".to_owned()].concat();
     check(
         sandbox,
-        "A.sol",
+        &[&calls],
         &expect![[r#"
             7: stored = scale(amount);
-                Not reached yet, in 40,000 transactions. `block.timestamp < 2 ** 200` in line 5 of Base.sol was never false. The closest call is `settle(…)`, where `block.timestamp` was … and `2 ** 200` was 0x1000…0000. Every call of `settle` reverted, the first one after line 5 of Base.sol with revert Early.
+                Not reached yet, in 202 transactions. `block.timestamp < 2 ** 200` in line 5 of Base.sol was never false. The closest call is `settle(7)`, where `block.timestamp` was 1700000000 and `2 ** 200` was 0x1000…0000. Every call of `settle` reverted after line 5 of Base.sol, the first one with revert Early.
             11: stored += amount;
-                Not reached yet, in 40,000 transactions. `Feed(address(this)).price()` in line 10 failed each time. Every call of `read` reverted, the first one at line 10 with revert "none".
+                Not reached yet, in 202 transactions. `Feed(address(this)).price()` in line 10 failed each time. Every call of `read` reverted, the first one at line 10 with revert "none".
             15: stored = price;
-                Not reached yet, in 40,000 transactions. `Feed(address(this)).price()` in line 14 never succeeded.
+                Not reached yet, in 202 transactions. `Feed(address(this)).price()` in line 14 never succeeded.
         "#]],
     );
 }
@@ -158,9 +166,9 @@ fn provably_unreachable_code_is_labelled() {
             }
         }",
     );
-    check(
+    check_with(
         sandbox,
-        "A.sol",
+        search(TRANSACTIONS),
         &expect![[r#"
         8: stored = steps;
             Cannot be reached: proved within this world. `mode == 2` in line 7 is never true.
@@ -171,7 +179,7 @@ fn provably_unreachable_code_is_labelled() {
 #[test]
 fn nothing_is_explained_before_the_first_transaction() {
     let mut sandbox = Sandbox::single("contract A { function f(uint256 x) external { if (x == 7)\n revert(); } }");
-    let campaign = campaign(&mut sandbox, 0);
+    let campaign = campaign(&mut sandbox, search(0));
     assert_eq!(campaign.survey().why_not_reached(&sandbox.root().join("A.sol"), 4), None);
     campaign.stop();
 }
@@ -184,6 +192,6 @@ fn an_overflow_check_that_via_ir_inlines_is_no_branch() {
         contract A { string constant LOW = 'low'; uint256 total;
             function add(uint128 n) external { require(n > 9, LOW); total += n; } }",
     );
-    let branches = campaign(&mut sandbox, 2_000).progress()[0].branches;
+    let branches = campaign(&mut sandbox, search(2_000)).progress()[0].branches;
     assert_eq!((branches.covered, branches.known), (2, 2));
 }

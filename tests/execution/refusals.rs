@@ -20,8 +20,14 @@ library Check {
 
 /// The reported reason why a contract with this constructor cannot be deployed.
 fn why(constructor: &str) -> String {
+    why_with("", constructor)
+}
+
+/// Like `why`, with these settings.
+fn why_with(settings: &str, constructor: &str) -> String {
     let mut sandbox = Sandbox::single(&format!("{TOKEN}contract C {{ {constructor} function f() external {{}} }}"));
-    let ended = fuzz_with_errors(&sandbox.build(), &Config::default(), 1, 100, &[]);
+    sandbox.write("bellwether.toml", settings);
+    let ended = fuzz_with_errors(&sandbox.build(), &sandbox.project().config, 1, 100, &[]);
     assert_eq!(ended.errors.len(), 1, "{:#?}", ended.errors);
     let told = ended.errors[0].strip_prefix("C: ").unwrap_or_else(|| panic!("{:#?}", ended.errors));
     // How many are tried depends on the gas that they take.
@@ -60,16 +66,10 @@ fn a_parameter_that_needs_code_gets_a_contract() {
 
 #[test]
 fn a_parameter_that_has_to_be_a_contract_is_named() {
-    let any_account = regex::Regex::new(r"NotAContract\(.+\)").unwrap();
     for (constructor, told) in [
         (
             "constructor(address token_) { require(token_.code.length > 0, \"token is not a contract\"); NEVER }",
             "token_ must be a contract: revert \"token is not a contract\"",
-        ),
-        // A library's error, from one check of two parameters.
-        (
-            "constructor(address a, uint256 n, address b) { Check.contractAt(a); Check.contractAt(b); NEVER }",
-            "a and b must be contracts: revert NotAContract(…)",
         ),
         (
             "struct Feeds { uint256 fee; address[2] sides; } constructor(Feeds memory feeds) {
@@ -77,9 +77,18 @@ fn a_parameter_that_has_to_be_a_contract_is_named() {
             "feeds.sides[1] must be a contract: revert \"feed\"",
         ),
     ] {
-        let reason = why(&constructor.replace("NEVER", NEVER));
-        assert_eq!(any_account.replace(&reason, "NotAContract(…)"), told, "{constructor}");
+        assert_eq!(why(&constructor.replace("NEVER", NEVER)), told, "{constructor}");
     }
+}
+
+#[test]
+fn a_librarys_check_of_two_parameters_names_both_and_the_rejected_account() {
+    let constructor =
+        format!("constructor(address a, uint256 n, address b) {{ Check.contractAt(a); Check.contractAt(b); {NEVER} }}");
+    assert_eq!(
+        why_with("world.C.constructor = { a = 'bob', b = 'alice' }", &constructor),
+        "a and b must be contracts: revert NotAContract(bob)"
+    );
 }
 
 #[test]
