@@ -1,6 +1,11 @@
 //! Several campaigns in one pool share threads and memory fairly, and do not affect each other.
 
-use crate::support::{campaign::Events, running::until_quiet, sandbox::Sandbox};
+use crate::support::{
+    campaign::{Events, run},
+    given,
+    running::until_quiet,
+    sandbox::Sandbox,
+};
 use bellwether::{
     compile::Build,
     fuzz::{Campaign, Event, Focus, Options, Pool},
@@ -189,19 +194,28 @@ fn campaigns_share_one_memory_limit() {
 
 #[test]
 fn a_finding_that_is_confirmed_again_does_not_delay_idling() {
-    let build = Sandbox::single(
+    const PLATEAU: u64 = 3_000;
+    /// The most transactions between two checks for a plateau.
+    const SLICE: u64 = 64;
+    let mut sandbox = Sandbox::single(
         "interface IFeed { function price() external view returns (uint); }
         contract MockFeed is IFeed { uint public price = 100; function setPrice(uint8 next) external { price = next; } }
-        contract A { IFeed feed; uint total; constructor(IFeed it) { feed = it; }
-            function add() external { total += 1; }
-            function share() external view returns (uint) { return 1e18 / (total * feed.price()); } }",
-    )
-    .build();
-    let executions = crate::support::campaign::median(|seed| {
-        let options = Options { contracts: vec!["A".to_owned()], quiet_after: 3_000, ..until_quiet(seed) };
-        let ended = crate::support::campaign::run(&build, &Default::default(), options).checked();
-        assert_eq!(ended.findings.len(), 1);
-        ended.progress[0].executions
-    });
-    assert!(executions < 2 * 3_000, "{executions} transactions are two plateaus");
+        contract A { IFeed feed; constructor(IFeed it) { feed = it; }
+            function share() external view returns (uint) { return 1e18 / feed.price(); } }",
+    );
+    // With only this feed, the given calls cover all code that the search can reach.
+    sandbox.write("bellwether.toml", "world.A.constructor = { it = 'mockFeed' }");
+    let calls = [("A", "share{value: 1}()"), ("A", "share(); mockFeed.setPrice(0); share()")];
+    let options = Options {
+        contracts: vec!["A".to_owned()],
+        quiet_after: PLATEAU,
+        executions: Some(2 * PLATEAU),
+        ..given::search_options(&mut sandbox, &calls)
+    };
+    let ended = run(&sandbox.build(), &sandbox.project().config, options).checked();
+    let [finding] = &ended.findings[..] else { panic!("{} findings", ended.findings.len()) };
+    assert!(finding.is_provisional(), "only a provisional finding is confirmed again");
+    let (found, idled) = (finding.discovery.executions, ended.progress[0].executions);
+    assert_eq!(found, 4, "the last given call");
+    assert!((PLATEAU + 1..=PLATEAU + SLICE).contains(&(idled - found)), "{idled}");
 }
