@@ -3,7 +3,7 @@
 use crate::{
     exploits::reported,
     given,
-    support::{exploits::signed, sandbox::Sandbox, told},
+    support::{exploits::signed, sandbox::Sandbox, sequences, told},
 };
 use alloy_primitives::U256;
 use bellwether::input::{Deed, Reaction, Transaction};
@@ -153,6 +153,35 @@ fn a_loan_that_is_repaid_by_minting_a_test_token_is_no_gain() {
     let with_faucet =
         source.replace("function lend", "function refill() external { coin.mint(address(this), 5); } function lend");
     assert!(repaid_by(&with_faucet, "alice: refill(); alice: lend(5)").contains("[reentrancy]"));
+}
+
+#[test]
+fn withdrawals_that_a_callback_requests_and_collects_are_no_gain() {
+    let vault = |withdraw: &str| {
+        let build = Sandbox::single(&format!(
+            "contract A {{ mapping(address => uint) shares; mapping(address => uint) queued;
+            function deposit() external payable {{ shares[msg.sender] += msg.value; }}
+            function request(uint n) external {{ shares[msg.sender] -= n; queued[msg.sender] += n; }}
+            function withdraw() external {{ uint n = queued[msg.sender]; require(n > 0); {withdraw} }}
+            function pay(uint n) private {{ (bool ok,) = msg.sender.call{{value: n}}(''); require(ok); }} }}"
+        ))
+        .build();
+        // If only the first request leaves the callback, the withdrawal after it reverts, and the rest never runs.
+        let callback = "request(100); withdraw(); request(100); withdraw()";
+        let callback = sequences::parse(&sequences::harness(&build, "A"), callback).transactions;
+        let calls = "bob: deposit{value: 900}(); alice: deposit{value: 300}(); alice: request(100); alice: withdraw()";
+        let found = given::findings_after(&build, "A", calls, |call| {
+            if call.call != callback[1].call {
+                return call;
+            }
+            let reaction = Some(Box::new(Reaction::new(call.sender, Deed::Answer)));
+            Transaction { reaction, ..call }.with_callback_calls(callback.iter().cloned())
+        });
+        told::text(&found)
+    };
+    assert_eq!(vault("queued[msg.sender] = 0; pay(n);"), "");
+    let found = vault("pay(n); queued[msg.sender] = 0;");
+    assert!(found.starts_with("error[reentrancy]"), "{found}");
 }
 
 #[test]
