@@ -142,3 +142,70 @@ impl Replayed {
 fn writes(nodes: &[CallNode]) -> impl Iterator<Item = (Address, U256)> {
     nodes.iter().flat_map(|node| node.storage.iter().filter(|it| it.stored.is_some()).map(|it| (node.target, it.slot)))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{
+        code::Programs,
+        compile::{Build, Bytecode, Contract, ContractId, ContractKind, LineIndex, Source, SourceId, Span},
+    };
+    use alloy_json_abi::JsonAbi;
+
+    /// A contract whose setup has one configured call. That credits its ether to the entry in slot 2^256 - 1.
+    fn harness() -> Harness {
+        let bytecode = |code: &[u8]| Bytecode { code: code.to_vec().into(), links: Vec::new(), map: Vec::new() };
+        let source = Source {
+            path: "/A.sol".into(),
+            name: "A.sol".to_owned(),
+            text: "".into(),
+            lines: LineIndex::new(""),
+            imports: Vec::new(),
+            ast: Arc::default(),
+            foreign: false,
+            is_test: false,
+        };
+        let contract = Contract {
+            name: "A".to_owned(),
+            source: SourceId(0),
+            span: Span { start: 0, end: 0 },
+            kind: ContractKind::Contract,
+            abi: JsonAbi::parse(["function deposit() payable"]).unwrap(),
+            creation: bytecode(&hex!("65 346000195500 6000 52 6006 601a f3")),
+            // `sstore(not(0), callvalue())`
+            runtime: bytecode(&hex!("346000195500")),
+            immutables: Vec::new(),
+            storage: None,
+            solc: "0.8.30".parse().unwrap(),
+            evm_version: Default::default(),
+            settings: "".into(),
+        };
+        let build = Build { sources: vec![Arc::new(source)], contracts: vec![Arc::new(contract)], ..Build::default() };
+        let programs = Arc::new(Programs::of(&build));
+        let mut harness = Harness::new(Arc::new(build), programs, ContractId(0)).unwrap();
+        (harness.setup, harness.configured_calls) = (with_deposit(&harness, 5), 1);
+        harness
+    }
+
+    /// The planned setup, followed by a deposit.
+    fn with_deposit(harness: &Harness, wei: u64) -> Setup {
+        let call = Transaction::with_nothing(harness.calls.state_changing()[0], harness.senders()[1], &harness.calls);
+        let step = SetupStep::Call(Transaction { value: U256::from(wei), ..call });
+        Setup::new([harness.setup.steps(), &[step]].concat()).unwrap()
+    }
+
+    #[test]
+    fn the_planned_setup_runs_once() {
+        let (harness, mut cache) = (harness(), SetupDeposits::default());
+        let amounts = |cache: &SetupDeposits, setup: &Setup| {
+            Vec::from_iter(cache.of(&harness, setup).iter().map(|deposit| deposit.amount.to::<u64>()))
+        };
+        assert_eq!(amounts(&cache, &harness.setup), [5]);
+
+        // Another run of the setup would restore the amount.
+        let (_, replayed) = Arc::get_mut(&mut cache.0).unwrap().get_mut().expect("the first run is cached");
+        replayed.deposits[0].amount = U256::from(6);
+        assert_eq!(amounts(&cache.clone(), &harness.setup), [6]);
+        assert_eq!(amounts(&cache, &with_deposit(&harness, 7)), [6, 7]);
+    }
+}

@@ -180,6 +180,22 @@ fn builds_share_the_graph_of_equal_code_at_equal_cost() {
 }
 
 #[test]
+fn interned_words_are_kept_between_paths_until_there_are_too_many() {
+    let mut deployed = Deployed::assembled("0 calldataload @a jumpi stop a: stop");
+    deployed.call(&words(&[1]));
+    let mut lookahead = Lookahead::new(deployed.programs.clone(), [deployed.block("a")]);
+    let first = lookahead.analyze(deployed.executor.observation());
+    let mut unused = (1_u64 << 32..).map(U256::from);
+    for (count, is_kept) in [(MAX_WORDS, true), (MAX_WORDS + 1, false)] {
+        for value in unused.by_ref().take(count - lookahead.words.len()) {
+            lookahead.words.known(value);
+        }
+        assert_eq!(lookahead.analyze(deployed.executor.observation()), first);
+        assert_eq!(lookahead.words.len() >= count, is_kept, "{count} words");
+    }
+}
+
+#[test]
 fn a_shared_function_returns_only_to_its_caller_in_both_graphs() {
     let deployed = Deployed::assembled(
         "callvalue @other jumpi near: @target @shared 0xffffffff and jump target: stop
