@@ -3,7 +3,7 @@
 use crate::support::{
     campaign::{Ended, fuzz_build, fuzz_contracts},
     forge::{forge_fmt, forge_test},
-    recordings,
+    given, recordings,
     running::Running,
     sandbox::Sandbox,
 };
@@ -360,11 +360,19 @@ fn regression_tests_fail_under_forge_until_the_fix() {
     assert_eq!(green.passed, names, "{}", green.output);
 }
 
+/// An idle campaign that has run only the theft in the world of `VaultTest`.
+fn with_theft(sandbox: &mut Sandbox) -> Running {
+    let theft = ("Vault in VaultTest", "collect{value: 1}(); alice: empty(alice)");
+    let running = Running::start_with(given::replay_options(sandbox, &[theft]));
+    running.rebase(sandbox, 1);
+    running.wait_until_idle(1);
+    running
+}
+
 #[test]
 fn a_finding_follows_edits_of_its_contract_and_test() {
     let mut sandbox = sandbox();
-    let running = Running::until_plateau(2_000, 1, &mut sandbox);
-    // With enough fuzzing, the assertion also fails in the inferred world.
+    let running = with_theft(&mut sandbox);
     let is_theft_there =
         |finding: &&Arc<Finding>| finding.harness.suite().is_some() && finding.violation.oracle == "ether-theft";
     let lines = || {
@@ -406,7 +414,7 @@ fn a_finding_follows_edits_of_its_contract_and_test() {
 #[test]
 fn a_world_stays_until_its_test_is_recompiled() {
     let mut sandbox = sandbox();
-    let running = Running::until_plateau(2_000, 1, &mut sandbox);
+    let running = with_theft(&mut sandbox);
     let is_there = |finding: &&Arc<Finding>| finding.harness.suite().is_some();
     let thefts = || {
         let findings = running.campaign.findings();
