@@ -22,22 +22,43 @@ use std::{
     sync::Arc,
 };
 
-/// Transactions of one session: enough to pass through every part of the loop, and all fixtures within a minute.
+/// Transactions of one session: enough to pass through every part of the loop.
 const TRANSACTIONS: u64 = 3_000;
 const SEEDS: std::ops::RangeInclusive<u64> = 1..=1;
+/// The default tests run one in this many sessions. Heuristic.
+const SAMPLE: u8 = 8;
 
 #[test]
-fn the_search_matches_the_golden_file() {
+fn a_sample_of_the_sessions_matches_the_golden_file() {
+    check(&is_in_sample);
+}
+
+#[test]
+#[ignore = "needs more than a minute"]
+fn the_other_sessions_match_the_golden_file() {
+    check(&|session| !is_in_sample(session));
+}
+
+/// Goes by a hash of the name, so that a new fixture moves no other session into or out of the sample.
+fn is_in_sample(session: &str) -> bool {
+    keccak256(session)[0].is_multiple_of(SAMPLE)
+}
+
+/// Compares the sessions whose names are wanted. An update runs all of them.
+fn check(is_wanted: &dyn Fn(&str) -> bool) {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden.txt");
-    let now: String = projects().iter().map(|root| sessions(root)).collect();
-    if std::env::var_os("BELLWETHER_UPDATE").is_some() {
+    let is_update = std::env::var_os("BELLWETHER_UPDATE").is_some();
+    let is_wanted = |session: &str| is_update || is_wanted(session);
+    let now: String = projects().iter().map(|root| sessions(root, &is_wanted)).collect();
+    assert!(!now.is_empty(), "no session ran");
+    if is_update {
         std::fs::write(&path, &now).unwrap();
     }
     let before = std::fs::read_to_string(&path).unwrap();
     let moved: Vec<String> = {
         let (now, before) = (by_session(&now), by_session(&before));
         let moved = now.keys().chain(before.keys()).collect::<BTreeSet<_>>().into_iter();
-        let moved = moved.filter(|session| now.get(*session) != before.get(*session));
+        let moved = moved.filter(|session| is_wanted(session) && now.get(*session) != before.get(*session));
         moved
             .map(|session| format!("{session}\n  was {:?}\n  is  {:?}", before.get(session), now.get(session)))
             .collect()
@@ -50,8 +71,8 @@ fn by_session(text: &str) -> BTreeMap<&str, &str> {
     text.lines().filter_map(|line| line.split_once(": ")).collect()
 }
 
-/// A line for each contract of a project and each seed.
-fn sessions(root: &Path) -> String {
+/// A line for each wanted session of a project: one for each contract and seed.
+fn sessions(root: &Path, is_wanted: &dyn Fn(&str) -> bool) -> String {
     let project = Project::load(root).unwrap();
     let build = build(&project);
     let programs = Arc::new(Programs::of(&build));
@@ -61,9 +82,12 @@ fn sessions(root: &Path) -> String {
         if !contract.is_deployable() {
             continue;
         }
-        let harness = Arc::new(Harness::new(build.clone(), programs.clone(), id).unwrap());
         for seed in SEEDS {
-            writeln!(lines, "{name} {} {seed}: {}", contract.name, session(&harness, seed)).unwrap();
+            let title = format!("{name} {} {seed}", contract.name);
+            if is_wanted(&title) {
+                let harness = Arc::new(Harness::new(build.clone(), programs.clone(), id).unwrap());
+                writeln!(lines, "{title}: {}", session(&harness, seed)).unwrap();
+            }
         }
     }
     lines
