@@ -118,14 +118,15 @@ fn tests_run_the_edited_body_without_being_recompiled() {
 }
 
 #[test]
-fn a_save_reuses_the_draft_compile() {
+fn a_drafted_test_joins_a_build_after_its_save() {
     let mut editor = Editor::open(PROJECT);
     editor.complete();
     let (file, project) = ("test/Deploys.t.sol", editor.sandbox.project());
     let path = project.root.join(file);
     let typed = std::fs::read_to_string(&path).unwrap().replacen("== 7", "== 8", 1);
     editor.compiler.draft(&project, &[(path, Arc::from(typed))].into());
-    let drafted = editor.save(file, "== 7", "== 8");
+    editor.save(file, "== 7", "== 8");
+    let drafted = editor.complete();
     assert_eq!((later(&drafted), editor.failing_lines(&drafted)), (vec![], vec![6]));
     assert_eq!(later(&editor.save(file, "== 8", "== 9")), [file]);
 }

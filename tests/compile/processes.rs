@@ -8,7 +8,7 @@ use crate::support::{
     sandbox::Sandbox,
 };
 use bellwether::{
-    compile::{Build, Compiler, Severity, Timeouts, Toolchain},
+    compile::{Build, Compiler, IncrementalCompiler, Severity, Timeouts, Toolchain},
     project::Project,
 };
 use std::{
@@ -286,4 +286,82 @@ fn an_untrusted_projects_own_compiler_is_not_run() {
     let mut compiler = Compiler::sharing(&scripted.toolchain, &mock_cache(&scripted.sandbox), &root, &root, false);
     let build = compiler.build(&project);
     assert_eq!((errors(&build), build.contracts.len(), sprung.exists()), (vec![], 1, false));
+}
+
+/// Waits for `release` if the input has this word.
+fn waits_for_release(word: &str) -> String {
+    format!(
+        "cat > input.$$\nif grep -q {word} input.$$; then echo $$ >> waiting; until [ -e release ]; do sleep 0.05; done; fi\n\
+         exec < input.$$"
+    )
+}
+
+/// A Foundry project with a scripted solc that waits for `release` before it compiles a test.
+fn with_slow_tests(workers: usize) -> (Sandbox, IncrementalCompiler) {
+    let Scripted { sandbox, compiler, .. } = Scripted::new(&waits_for_release("test_slow"), Timeouts::default());
+    sandbox.write("foundry.toml", "");
+    sandbox.write("bellwether.toml", &format!("solc = \"tools/solc\"\nworkers = {workers}\n"));
+    sandbox.write("src/B.sol", "contract B {}");
+    (sandbox, IncrementalCompiler::new(compiler, |_| ()).unwrap())
+}
+
+/// The number of compilers that have begun to wait for `release`.
+fn waiting_compilers(sandbox: &Sandbox) -> usize {
+    std::fs::read_to_string(sandbox.root().join("waiting")).unwrap_or_default().lines().count()
+}
+
+fn release_and_finish(sandbox: &Sandbox, compiler: &mut IncrementalCompiler) -> Build {
+    sandbox.write("release", "");
+    poll("the tests", || Some(compiler.build(&sandbox.project(), &|| false)).filter(|build| build.later.is_empty()))
+}
+
+#[test]
+fn a_save_does_not_wait_for_the_draft_of_a_test_and_does_not_repeat_it() {
+    let (sandbox, mut compiler) = with_slow_tests(1);
+    sandbox.write("test/B.t.sol", "contract BTest {}");
+    poll_until("the first test", || compiler.build(&sandbox.project(), &|| false).later.is_empty());
+
+    let (project, typed) = (sandbox.project(), "contract BTest { function test_slow() public {} }");
+    compiler.draft(&project, &[(project.root.join("test/B.t.sol"), typed.into())].into());
+    poll_until("the draft", || waiting_compilers(&sandbox) == 1);
+    sandbox.write("test/B.t.sol", typed);
+    let build = compiler.build(&project, &|| false);
+    assert_eq!(Vec::from_iter(&build.later), ["test/B.t.sol"]);
+    assert!(build.find_contract("src/B.sol", "B").is_some());
+
+    assert!(release_and_finish(&sandbox, &mut compiler).find_contract("test/B.t.sol", "BTest").is_some());
+    assert_eq!(waiting_compilers(&sandbox), 1);
+}
+
+#[test]
+fn tests_compile_side_by_side_within_the_workers() {
+    let (sandbox, mut compiler) = with_slow_tests(2);
+    for number in 0..18 {
+        sandbox.write(
+            &format!("test/T{number}.t.sol"),
+            &format!("contract T{number} {{ function test_slow() public {{}} }}"),
+        );
+    }
+    assert_eq!(compiler.build(&sandbox.project(), &|| false).later.len(), 18);
+    poll_until("two compilers", || waiting_compilers(&sandbox) == 2);
+    compiler.build(&sandbox.project(), &|| false);
+    assert_eq!(waiting_compilers(&sandbox), 2, "the third job waits for a worker");
+    assert_eq!(release_and_finish(&sandbox, &mut compiler).contracts.len(), 19);
+    assert_eq!(waiting_compilers(&sandbox), 3, "no file is compiled twice");
+}
+
+#[test]
+fn two_compilers_give_the_same_build_side_by_side() {
+    let build = |workers: usize| {
+        let build = Sandbox::new(&format!(
+            "//- bellwether.toml\nworkers = {workers}\n//- New.sol\npragma solidity ^0.8.20;\ncontract New {{}}\n\
+             //- Old.sol\npragma solidity ^0.4.24;\ncontract Old {{}}\n//- Bad.sol\npragma solidity ^0.4.24;\ncontract Bad is None {{}}"
+        ))
+        .build();
+        let contracts = Vec::from_iter(build.contracts.iter().map(|it| (it.name.clone(), it.runtime.code.clone())));
+        (contracts, build.failed.clone())
+    };
+    let (contracts, failed) = build(2);
+    assert_eq!((contracts.len(), Vec::from_iter(&failed)), (2, vec![&"Bad.sol".to_owned()]));
+    assert_eq!((contracts, failed), build(1));
 }

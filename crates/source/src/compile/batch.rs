@@ -48,7 +48,7 @@ const TESTS_AT_ONCE_VIA_IR: usize = 1;
 const MAX_ATTEMPTS: usize = 512;
 
 /// Compile errors, by the cache key of the failing file.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct Failures {
     known: HashMap<String, Arc<[Message]>>,
     used: RefCell<BTreeSet<String>>,
@@ -68,6 +68,7 @@ impl Failures {
 
     pub(super) fn merge(&mut self, other: Self) {
         self.known.extend(other.known);
+        self.used.get_mut().extend(other.used.into_inner());
     }
 
     /// Forgets the errors that the last build did not look up.

@@ -109,7 +109,9 @@ impl Cache {
     /// Adds the in-memory entries of `other`, a clone of this cache.
     pub(super) fn merge(&mut self, other: Self) {
         self.files.extend(other.files);
+        self.used.extend(other.used);
         self.tidy &= other.tidy;
+        self.has_warned |= other.has_warned;
     }
 
     /// The keys that were asked for since the last call.

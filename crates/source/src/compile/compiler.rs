@@ -3,7 +3,7 @@
 use super::{
     artifacts::Artifacts,
     assemble::{Assembler, CompiledProject},
-    batch::{Batch, Failures},
+    batch::{Batch, BatchOutcome, Failures},
     build::Build,
     cache::{self, Cache, project_folder},
     closures::FileId,
@@ -15,6 +15,7 @@ use super::{
     left_out::Reasons,
     message::Message,
     progress::{Listener, StageReporter},
+    side_by_side::{most_compilers, run_all},
     solc::{Solc, Timeouts},
     standard_json::CodeGeneration,
     toolchain::{CompilerLookup, ProjectToolchain, Toolchain},
@@ -39,6 +40,14 @@ fn build_id(project: &Project, trusted: bool, keys: &BTreeSet<String>) -> String
 
 /// The folder of the cache that compilers from npm are kept in.
 pub(super) const PACKAGES: &str = "solc";
+
+/// The files that are tried with one compiler and its settings.
+struct Group {
+    solc: Arc<Solc>,
+    profile: ProfileId,
+    how: CodeGeneration,
+    units: Vec<PendingFile>,
+}
 
 /// Compiles one project repeatedly, and reuses what did not change.
 #[derive(Debug)]
@@ -337,16 +346,11 @@ impl Compiler {
                 }
             }
         }
+        let groups = batches.into_iter().map(|((_, profile, how), (solc, units))| Group { solc, profile, how, units });
+        let groups = Vec::from_iter(groups);
+        let outcomes = self.run_batches(&groups, project, graph, incremental);
         let mut again = Vec::new();
-        for ((_, profile, how), (solc, units)) in batches {
-            let files = units.iter().map(|unit| unit.id).collect();
-            let batch = Batch::new(project, graph, &solc, profile, how, &mut self.cache, &mut self.failures);
-            let batch = batch.with_progress(&self.stages).reusing(self.artifacts.as_deref());
-            let mut outcome = match incremental {
-                Some(it) if it.only_cached => batch.incremental(it.inlining, it.is_cancelled).look_up(files),
-                Some(it) => batch.incremental(it.inlining, it.is_cancelled).accepting_exact(it.is_last).run(files),
-                None => batch.run(files),
-            };
+        for (Group { solc, profile, how, units }, mut outcome) in groups.into_iter().zip(outcomes) {
             if how == CodeGeneration::Fast {
                 let too_deep =
                     outcome.failed.iter().filter(|(_, errors)| errors.iter().any(Message::is_stack_too_deep));
@@ -374,6 +378,47 @@ impl Compiler {
             }
         }
         again
+    }
+
+    /// Runs a batch for each group. Batches are independent, so they run side by side.
+    fn run_batches(
+        &mut self,
+        groups: &[Group],
+        project: &Project,
+        graph: &Graph,
+        incremental: Option<Incremental<'_>>,
+    ) -> Vec<BatchOutcome> {
+        let Self { cache, failures, stages, artifacts, .. } = self;
+        let (stages, artifacts) = (&*stages, artifacts.as_deref());
+        let inlining = incremental.map(|incremental| incremental.inlining);
+        let only_cached = incremental.is_some_and(|incremental| incremental.only_cached);
+        let is_last = incremental.is_some_and(|incremental| incremental.is_last);
+        let run = |group: &Group, cache: &mut Cache, failures: &mut Failures, is_cancelled: &dyn Fn() -> bool| {
+            let files = group.units.iter().map(|unit| unit.id).collect();
+            let batch = Batch::new(project, graph, &group.solc, group.profile, group.how, cache, failures);
+            let batch = batch.with_progress(stages).reusing(artifacts);
+            match inlining {
+                Some(inlining) if only_cached => batch.incremental(inlining, is_cancelled).look_up(files),
+                Some(inlining) => batch.incremental(inlining, is_cancelled).accepting_exact(is_last).run(files),
+                None => batch.run(files),
+            }
+        };
+        let is_cancelled = || incremental.is_some_and(|incremental| (incremental.is_cancelled)());
+        let threads = most_compilers(project).min(groups.len());
+        if only_cached || threads <= 1 {
+            return groups.iter().map(|group| run(group, cache, failures, &is_cancelled)).collect();
+        }
+        let jobs = groups.iter().map(|group| (group, cache.clone(), failures.clone())).collect();
+        let finished = run_all(jobs, threads, &is_cancelled, |(group, mut cache, mut failures), is_cancelled| {
+            (run(group, &mut cache, &mut failures, is_cancelled), cache, failures)
+        });
+        let mut outcomes = Vec::new();
+        for (outcome, new_cache, new_failures) in finished {
+            cache.merge(new_cache);
+            failures.merge(new_failures);
+            outcomes.push(outcome);
+        }
+        outcomes
     }
 
     /// The next compiler to try for a file. If the preferred release is unavailable, a compatible installed one is

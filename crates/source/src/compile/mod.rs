@@ -45,6 +45,7 @@ mod published;
 mod releases;
 mod search_path;
 mod shifted_maps;
+mod side_by_side;
 mod solc;
 mod solc_input;
 mod standard_json;

@@ -53,8 +53,8 @@ const BYTES_PER_SECOND: usize = 4 << 10;
 
 /// The timeout multiplier for background compilers. Heuristic: one via-IR test can take minutes.
 const BACKGROUND_PATIENCE: u32 = 5;
-/// The idle timeout multiplier for the most recently built project's compilers. It gives an hour by default.
-const WARM_PATIENCE: u32 = 60;
+/// The idle timeout multiplier for the most recently built project's compilers. It gives ten minutes by default.
+const WARM_PATIENCE: u32 = 10;
 
 /// The diagnostic code for a compiler that did not respond.
 pub const NO_ANSWER: &str = "no-answer";

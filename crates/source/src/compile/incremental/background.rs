@@ -1,4 +1,4 @@
-//! The [`Background`] thread compiles deferred files with its own solc processes. Its results are cache entries, which
+//! A [`Background`] thread compiles one job after another, with its own solc process. Its results are cache entries, which
 //! the next build picks up.
 
 use crate::{
@@ -18,15 +18,18 @@ use std::{
     collections::{BTreeMap, BTreeSet},
     panic::{AssertUnwindSafe, catch_unwind},
     sync::{
-        Arc,
+        Arc, Mutex, PoisonError,
         atomic::{AtomicBool, Ordering},
         mpsc::{Receiver, RecvTimeoutError, Sender, channel},
     },
-    time::Duration,
+    time::{Duration, Instant},
 };
 
 /// How long an idle background compiler is kept. Heuristic: an edited test is likely to be saved again soon.
-pub(super) const IDLE: Duration = Duration::from_secs(60);
+const IDLE: Duration = Duration::from_secs(60);
+
+/// Says that an announced job has finished.
+pub(super) type Notify = Arc<dyn Fn() + Send + Sync>;
 
 /// Files that are compiled in one run of solc.
 pub(super) struct Job {
@@ -42,6 +45,13 @@ pub(super) struct Job {
     pub(super) artifacts: Option<Arc<Artifacts>>,
 }
 
+impl Job {
+    /// The names of its files, by cache key.
+    pub(super) fn names_by_key(&self) -> BTreeMap<String, String> {
+        self.files.iter().map(|(id, key)| (key.clone(), self.graph.closures.name(*id).to_owned())).collect()
+    }
+}
+
 /// The results of a job.
 pub(super) struct Finished {
     pub(super) cache: Cache,
@@ -53,11 +63,22 @@ pub(super) struct Finished {
 /// A job that was handed to the thread. Dropping it cancels the job.
 #[derive(Debug)]
 pub(super) struct Running {
-    cancelled: Arc<AtomicBool>,
+    flags: Arc<Flags>,
     result: Receiver<Finished>,
 }
 
+#[derive(Debug, Default)]
+struct Flags {
+    is_cancelled: AtomicBool,
+    is_announced: AtomicBool,
+}
+
 impl Running {
+    /// Makes the thread call its [`Notify`] after this job, unless that has finished already.
+    pub(super) fn announce(&self) {
+        self.flags.is_announced.store(true, Ordering::SeqCst);
+    }
+
     pub(super) fn finished(&self) -> Option<Finished> {
         self.result.try_recv().ok()
     }
@@ -75,37 +96,54 @@ impl Running {
 
 impl Drop for Running {
     fn drop(&mut self) {
-        self.cancelled.store(true, Ordering::SeqCst);
+        self.flags.is_cancelled.store(true, Ordering::SeqCst);
     }
 }
 
-type Order = (Job, Arc<AtomicBool>, Sender<Finished>);
+type Order = (Job, Arc<Flags>, Sender<Finished>);
 
 /// The handle of the thread, which ends when this is dropped.
 #[derive(Debug)]
-pub(super) struct Background(Sender<Order>);
+pub(super) struct Background {
+    orders: Sender<Order>,
+    /// When the last job ended that was not cancelled.
+    last_answer: Arc<Mutex<Option<Instant>>>,
+}
 
 impl Background {
-    /// Starts the thread. It calls `notify` after each job that was not cancelled.
-    pub(super) fn start(notify: impl Fn() + Send + 'static) -> std::io::Result<Self> {
-        let (orders, received) = channel();
-        std::thread::Builder::new().name("background".to_owned()).spawn(move || work(&received, &notify))?;
-        Ok(Self(orders))
+    pub(super) fn start(notify: Notify) -> std::io::Result<Self> {
+        let ((orders, received), last_answer) = (channel(), Arc::<Mutex<Option<Instant>>>::default());
+        let answered = last_answer.clone();
+        let on_answer = move |flags: &Flags| {
+            *answered.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
+            if flags.is_announced.load(Ordering::SeqCst) {
+                notify();
+            }
+        };
+        std::thread::Builder::new().name("background".to_owned()).spawn(move || work(&received, &on_answer))?;
+        Ok(Self { orders, last_answer })
     }
 
-    pub(super) fn run(&self, job: Job) -> Running {
-        let (cancelled, (done, result)) = (Arc::<AtomicBool>::default(), channel());
+    /// Whether its compiler is still loaded from an earlier job.
+    pub(super) fn is_warm(&self) -> bool {
+        self.last_answer.lock().unwrap_or_else(PoisonError::into_inner).is_some_and(|at| at.elapsed() < IDLE)
+    }
+
+    /// Starts a job. With `is_announced`, the thread calls its [`Notify`] afterwards.
+    pub(super) fn run(&self, job: Job, is_announced: bool) -> Running {
+        let flags = Arc::new(Flags { is_announced: is_announced.into(), ..Flags::default() });
+        let (done, result) = channel();
         // The thread lives as long as this sender.
-        let _ = self.0.send((job, cancelled.clone(), done));
-        Running { cancelled, result }
+        let _ = self.orders.send((job, flags.clone(), done));
+        Running { flags, result }
     }
 }
 
-fn work(orders: &Receiver<Order>, notify: &dyn Fn()) {
+fn work(orders: &Receiver<Order>, on_answer: &dyn Fn(&Flags)) {
     // The original compiler, and this thread's own instance of it.
     let mut kept: Option<(Arc<Solc>, Solc)> = None;
     loop {
-        let (mut job, cancelled, done) = match orders.recv_timeout(if kept.is_some() { IDLE } else { Duration::MAX }) {
+        let (mut job, flags, done) = match orders.recv_timeout(if kept.is_some() { IDLE } else { Duration::MAX }) {
             Ok(order) => order,
             Err(RecvTimeoutError::Disconnected) => return,
             Err(RecvTimeoutError::Timeout) => {
@@ -115,7 +153,7 @@ fn work(orders: &Receiver<Order>, notify: &dyn Fn()) {
         };
         kept.take_if(|(original, _)| !Arc::ptr_eq(original, &job.solc));
         let (_, solc) = kept.get_or_insert_with(|| (job.solc.clone(), job.solc.in_another_process()));
-        let (mut failures, is_cancelled) = (Failures::default(), || cancelled.load(Ordering::SeqCst));
+        let (mut failures, is_cancelled) = (Failures::default(), || flags.is_cancelled.load(Ordering::SeqCst));
         let compile = || {
             let _span = tracing::debug_span!("background").entered();
             let batch = Batch::new(&job.project, &job.graph, solc, job.profile, job.how, &mut job.cache, &mut failures);
@@ -127,7 +165,7 @@ fn work(orders: &Receiver<Order>, notify: &dyn Fn()) {
             .unwrap_or_else(|_| Some("internal error while compiling in the background; see the log".to_owned()));
         let unanswered = unanswered.map(|why| (job.files.into_values().collect(), why));
         if done.send(Finished { cache: job.cache, failures, unanswered }).is_ok() {
-            notify();
+            on_answer(&flags);
         }
     }
 }

@@ -1,5 +1,6 @@
 //! The [`Backlog`] of a build: the files that it left to the background, and which of them are compiled next.
 
+use super::jobs::Jobs;
 use crate::compile::{compilation::Uncached, graph::Graph, wrappers::wrapped_file};
 use std::{collections::BTreeSet, path::Path, sync::Arc};
 
@@ -29,20 +30,27 @@ impl Backlog {
     }
 
     /// The files of the next job: the `open` test, then production files, then tests that are named after a `changed` file, then
-    /// the other tests.
-    pub(super) fn next(&self, graph: &Graph, changed: &BTreeSet<String>, open: Option<&Path>) -> Vec<&Uncached> {
+    /// the other tests. Files that one of the `jobs` compiles are left out.
+    pub(super) fn next(
+        &self,
+        graph: &Graph,
+        changed: &BTreeSet<String>,
+        open: Option<&Path>,
+        jobs: &Jobs,
+    ) -> Vec<&Uncached> {
+        let is_free = |file: &&Uncached| !jobs.has(&file.key);
         let is_open = |file: &&Uncached| Some(&*graph.file(file.id).path) == open;
         let is_named = |file: &&Uncached| {
             let name = stem(graph.closures.name(file.id));
             changed.iter().any(|changed| name.starts_with(stem(changed)))
         };
-        let (tests, urgent) = (|| self.tests.iter(), self.urgent());
+        let (tests, urgent) = (|| self.tests.iter().filter(is_free), self.urgent());
         let lists: [(Vec<&Uncached>, [usize; 2]); 5] = [
             (tests().filter(is_open).collect(), [1, 1]),
-            (self.production.iter().collect(), [FILES_AT_ONCE, FILES_AT_ONCE_VIA_IR]),
+            (self.production.iter().filter(is_free).collect(), [FILES_AT_ONCE, FILES_AT_ONCE_VIA_IR]),
             (tests().filter(is_named).collect(), [TESTS_AT_ONCE, 1]),
             (tests().collect(), [TESTS_AT_ONCE, 1]),
-            (self.via_ir.iter().collect(), [usize::MAX; 2]),
+            (self.via_ir.iter().filter(is_free).collect(), [usize::MAX; 2]),
         ];
         let Some((chosen, most)) = lists.into_iter().find(|(files, _)| !files.is_empty()) else { return Vec::new() };
         let first = chosen[0];
@@ -51,7 +59,7 @@ impl Backlog {
         };
         let chosen = chosen.into_iter().filter(fits).take(most[usize::from(first.is_via_ir)]);
         let imported = graph.closures.union(chosen.map(|file| file.id));
-        urgent.into_iter().filter(|file| imported.contains(file.id)).filter(fits).collect()
+        urgent.into_iter().filter(|file| imported.contains(file.id)).filter(fits).filter(is_free).collect()
     }
 
     /// The status text, such as `test/Vault.t.sol and 3 other files`. `current` is the file being compiled.

@@ -1,11 +1,14 @@
 //! A [`Draft`] compiles unsaved text ahead of time. Its results are cache entries, so a save of the same text needs no solc.
 
-use super::background::{Background, Finished, IDLE, Job, Running};
+use super::{
+    background::{Background, Finished, Job, Notify, Running},
+    jobs::{Jobs, Started},
+};
 use crate::compile::{deep_json, graph::Graph, header::Header, solc::waiting};
 use std::{
     collections::{BTreeMap, BTreeSet},
     path::PathBuf,
-    sync::{Arc, Mutex, PoisonError},
+    sync::Arc,
     time::{Duration, Instant},
 };
 
@@ -20,16 +23,16 @@ pub type Unsaved = BTreeMap<PathBuf, Arc<str>>;
 pub(super) struct Draft {
     thread: Background,
     running: Option<Drafting>,
-    /// When the last job ended. A cold process is slower than the warm one that compiles saves.
-    last_answer: Arc<Mutex<Option<Instant>>>,
 }
 
 /// A job whose results were not taken yet.
 #[derive(Debug)]
 struct Drafting {
     job: Running,
-    /// The cache keys of its files.
-    keys: BTreeSet<String>,
+    /// The names of its files, by cache key.
+    files: BTreeMap<String, String>,
+    /// Whether those are tests, for which no save waits.
+    is_of_tests: bool,
     /// The digests of those files and their imports, by name.
     sources: BTreeMap<String, String>,
     /// From then on, waiting for it is no slower than compiling its files again.
@@ -37,37 +40,34 @@ struct Drafting {
 }
 
 impl Draft {
-    pub(super) fn start() -> std::io::Result<Self> {
-        let last_answer = Arc::new(Mutex::new(None));
-        let answer = last_answer.clone();
-        let thread =
-            Background::start(move || *answer.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now()))?;
-        Ok(Self { thread, running: None, last_answer })
+    pub(super) fn start(notify: Notify) -> std::io::Result<Self> {
+        Ok(Self { thread: Background::start(notify)?, running: None })
     }
 
-    /// Runs a job in place of the previous one, unless that compiles the same. A save blocks only on production files.
-    pub(super) fn run(&mut self, job: Job, has_production_files: bool) {
-        let (graph, keys) = (&job.graph, BTreeSet::from_iter(job.files.values().cloned()));
-        if self.running.as_ref().is_some_and(|running| running.keys == keys) {
+    /// Runs a job in place of the previous one, unless that compiles the same. It has either tests or production files.
+    pub(super) fn run(&mut self, job: Job, is_of_tests: bool) {
+        let (graph, files) = (&job.graph, job.names_by_key());
+        if self.running.as_ref().is_some_and(|running| running.files == files) {
             return;
         }
-        let last_answer = *self.last_answer.lock().unwrap_or_else(PoisonError::into_inner);
-        // Cancelling a job ends its process.
-        let is_warm = self.running.is_none() && last_answer.is_some_and(|at| at.elapsed() < IDLE);
-        let is_behind = !is_warm && has_production_files && !job.solc.is_native();
+        // A cold process is slower than the warm one that compiles saves. Cancelling a job ends its process.
+        let is_warm = self.running.is_none() && self.thread.is_warm();
+        let is_behind = !is_warm && !job.solc.is_native();
         let is_ahead_at = Instant::now() + if is_behind { COLD_START } else { Duration::ZERO };
         let imported = graph.closures.union(job.files.keys().copied());
         let sources =
             graph.closures.names(&imported).map(|it| (it.to_owned(), graph.files[it].digest.clone())).collect();
-        self.running = Some(Drafting { job: self.thread.run(job), keys, sources, is_ahead_at });
+        self.running = Some(Drafting { job: self.thread.run(job, false), files, is_of_tests, sources, is_ahead_at });
     }
 
-    /// Takes the last job's results for a build of `graph`. Waits for a job whose texts are all saved now, and cancels one
-    /// whose files were `changed` otherwise. Any other job goes on.
+    /// Takes the last job's results for a build of `graph`. If its texts are all saved now, this waits for production files,
+    /// and leaves tests to finish among the `background` jobs. A job whose files were `changed` otherwise is cancelled. Any
+    /// other job goes on.
     pub(super) fn take(
         &mut self,
         graph: &Graph,
         changed: &BTreeSet<String>,
+        background: &mut Jobs,
         gives_up: &dyn Fn() -> bool,
     ) -> Option<Finished> {
         let sources = &self.running.as_ref()?.sources;
@@ -76,12 +76,17 @@ impl Draft {
         if !unsaved.is_empty() && unsaved.is_disjoint(changed) {
             return self.finished();
         }
-        let Drafting { job, is_ahead_at, .. } = self.running.take()?;
-        if unsaved.is_empty() && is_ahead_at <= Instant::now() {
-            waiting(|| job.wait(gives_up))
-        } else {
-            job.finished()
+        let Drafting { job, files, is_of_tests, is_ahead_at, .. } = self.running.take()?;
+        let finished = job.finished();
+        if finished.is_some() || !unsaved.is_empty() {
+            return finished;
         }
+        if is_of_tests {
+            let thread = std::mem::replace(&mut self.thread, background.spare_thread()?);
+            background.adopt(Started { thread, running: job, files });
+            return None;
+        }
+        if is_ahead_at <= Instant::now() { waiting(|| job.wait(gives_up)) } else { None }
     }
 
     /// The results of the last job, if it has finished.

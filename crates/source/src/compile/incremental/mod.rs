@@ -2,7 +2,7 @@
 //!
 //! - A file is recompiled only if it inlines a changed body, or uses a changed declaration (`inlining.rs`).
 //! - Tests are linked to the new code of the contracts that they deploy (`link.rs`).
-//! - Tests that do need solc are compiled in the background, and join a later build.
+//! - Tests that do need solc are compiled in the background (`jobs.rs`), and join a later build.
 //! - So are the production files of a large project that were never compiled, except the open file and its imports (`first.rs`).
 //! - Unsaved text is compiled ahead of its save (`draft.rs`).
 //! - A via-IR project first gets a fast build without via-IR, where that compiles. Its own build follows in the background.
@@ -11,6 +11,7 @@ mod background;
 mod backlog;
 mod draft;
 mod first;
+mod jobs;
 
 use super::{
     batch::Batch,
@@ -22,14 +23,16 @@ use super::{
     inlining::Inlining,
     linked::link_tests,
     names::Names,
+    side_by_side::most_compilers,
     standard_json::CodeGeneration,
     stub::Stub,
 };
 use crate::project::{Project, read_text};
-use background::{Background, Finished, Job, Running};
+use background::{Finished, Job, Notify};
 use backlog::Backlog;
 use draft::Draft;
 pub use draft::{Unsaved, is_complete};
+use jobs::Jobs;
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap},
     path::PathBuf,
@@ -56,9 +59,7 @@ pub enum CompilerEvent {
 pub struct IncrementalCompiler {
     compiler: Compiler,
     listener: Arc<dyn Fn(CompilerEvent) + Send + Sync>,
-    background: Background,
-    /// The running background job, with its file names by cache key.
-    running: Option<(Running, BTreeMap<String, String>)>,
+    background: Jobs,
     status: Option<String>,
     draft: Draft,
     /// Unsaved contents that override the files on disk.
@@ -101,13 +102,13 @@ impl IncrementalCompiler {
     pub fn new(compiler: Compiler, listener: impl Fn(CompilerEvent) + Send + Sync + 'static) -> std::io::Result<Self> {
         let listener = Arc::new(listener);
         let ready = listener.clone();
+        let notify: Notify = Arc::new(move || ready(CompilerEvent::Ready));
         Ok(Self {
             compiler,
             listener,
-            background: Background::start(move || ready(CompilerEvent::Ready))?,
-            running: None,
+            background: Jobs::start(notify.clone())?,
             status: None,
-            draft: Draft::start()?,
+            draft: Draft::start(notify)?,
             unsaved: Unsaved::new(),
             names: HashMap::new(),
             changed: BTreeSet::new(),
@@ -145,7 +146,7 @@ impl IncrementalCompiler {
         self.unsaved = unsaved;
     }
 
-    /// Starts compiling the files that a save of these texts would block on, and any unsaved tests.
+    /// Starts compiling the files that a save of these texts would block on, or else any unsaved tests.
     #[doc(hidden)]
     pub fn draft(&mut self, project: &Project, unsaved: &Unsaved) {
         let finished = self.draft.finished();
@@ -164,12 +165,14 @@ impl IncrementalCompiler {
         units.retain(|unit| is_awaited(unit.id) || unsaved.contains_key(&graph.file(unit.id).path));
         let look_up = Incremental { inlining: &inlining, is_cancelled: &|| false, only_cached: true, is_last: false };
         self.compiler.compile(&mut compilation, units, Some(look_up));
-        let Some(first) = compilation.uncached.first() else { return };
-        let fits =
-            |it: &&Uncached| Arc::ptr_eq(&it.solc, &first.solc) && (it.profile, it.how) == (first.profile, first.how);
+        let is_test = |file: &Uncached| tests.contains(&file.id);
+        let Some(first) = compilation.uncached.iter().min_by_key(|file| is_test(file)) else { return };
+        let fits = |file: &&Uncached| {
+            Arc::ptr_eq(&file.solc, &first.solc)
+                && (file.profile, file.how, is_test(file)) == (first.profile, first.how, is_test(first))
+        };
         let job = self.job(project, &graph, inlining, &Vec::from_iter(compilation.uncached.iter().filter(fits)));
-        let has_production_files = job.files.keys().any(|id| !tests.contains(id));
-        self.draft.run(job, has_production_files);
+        self.draft.run(job, is_test(first));
     }
 
     /// Compiles the production contracts and adds the up-to-date tests. [`Build::later`] lists the other tests, and the
@@ -186,8 +189,10 @@ impl IncrementalCompiler {
         let is_cancelled = || started.elapsed() > CANCEL_AFTER && was_saved() && is_edited();
         self.collect();
         let (names, changed) = self.read_names(&graph);
-        let drafted = self.draft.take(&graph, &changed, &is_cancelled);
+        let drafted = self.draft.take(&graph, &changed, &mut self.background, &is_cancelled);
         self.keep(drafted);
+        // A draft may have finished just before it became a background job.
+        self.collect();
         loop {
             let (build, unlinkable) = self.attempt(project, &graph, names.clone(), &is_cancelled);
             if unlinkable.iter().all(|file| self.unlinkable.contains(file)) {
@@ -206,14 +211,14 @@ impl IncrementalCompiler {
         }
     }
 
-    /// Collects the results of the background job, if it has finished.
+    /// Collects the results of the background jobs that have finished.
     fn collect(&mut self) {
-        let Some(finished) = self.running.as_ref().and_then(|(running, _)| running.finished()) else { return };
-        self.running = None;
-        self.compiler.cache.merge(finished.cache);
-        self.compiler.failures.merge(finished.failures);
-        if let Some((keys, why)) = finished.unanswered {
-            self.unanswered.extend(keys.into_iter().map(|key| (key, why.clone())));
+        for finished in self.background.finished() {
+            self.compiler.cache.merge(finished.cache);
+            self.compiler.failures.merge(finished.failures);
+            if let Some((keys, why)) = finished.unanswered {
+                self.unanswered.extend(keys.into_iter().map(|key| (key, why.clone())));
+            }
         }
     }
 
@@ -272,9 +277,9 @@ impl IncrementalCompiler {
         });
         let measuring = tests.iter().filter(|id| inlining.measures_gas(graph, **id)).map(|id| &graph.file(*id).path);
         self.mark_provisional(&build, &fast, &measuring.collect());
-        // Keep the background job while a file has errors: its output is probably needed after the fix.
-        if !(build.has_errors() && backlog.urgent().is_empty() && self.running.is_some()) {
-            self.schedule(project, graph, inlining, &backlog);
+        // Keep the background jobs while a file has errors: their output is probably needed after the fix.
+        if !(build.has_errors() && backlog.urgent().is_empty() && self.background.count() > 0) {
+            self.schedule(project, graph, &inlining, &backlog);
         }
         (build, unlinkable)
     }
@@ -379,16 +384,15 @@ impl IncrementalCompiler {
         }
     }
 
-    /// Cancels the job in the background if it is outdated, and starts the next one if none is running.
-    fn schedule(&mut self, project: &Project, graph: &Arc<Graph>, inlining: Arc<Inlining>, backlog: &Backlog) {
-        self.running.take_if(|(_, files)| !backlog.urgent().iter().any(|file| files.contains_key(&file.key)));
-        let next = backlog.next(graph, &self.changed, self.open.as_deref());
-        if !next.is_empty() && self.running.is_none() {
-            let job = self.job(project, graph, inlining, &next);
-            let names = next.iter().map(|file| (file.key.clone(), graph.closures.name(file.id).to_owned()));
-            self.running = Some((self.background.run(job), names.collect()));
+    /// Cancels the background jobs that are outdated, and starts the next ones while workers are left.
+    fn schedule(&mut self, project: &Project, graph: &Arc<Graph>, inlining: &Arc<Inlining>, backlog: &Backlog) {
+        self.background.retain(&Vec::from_iter(backlog.urgent().into_iter().map(|file| file.key.as_str())));
+        while self.background.count() < most_compilers(project) {
+            let next = backlog.next(graph, &self.changed, self.open.as_deref(), &self.background);
+            if next.is_empty() || !self.background.run(self.job(project, graph, inlining.clone(), &next)) {
+                break;
+            }
         }
-        let current = self.running.as_ref().and_then(|(_, files)| files.values().min());
-        self.status = current.map(|name| backlog.describe(name));
+        self.status = self.background.first_file().map(|name| backlog.describe(name));
     }
 }
