@@ -1,9 +1,10 @@
 //! What lowers the level of a finding, each beside the near miss that keeps its level.
 
 use crate::{
-    given::{explained, findings, verdict},
-    support::{sandbox::Sandbox, told},
+    given::{explained, findings, findings_after, verdict},
+    support::{sandbox::Sandbox, sequences, told},
 };
+use bellwether::input::{Deed, Reaction, Transaction};
 
 /// Asserts that the calls on contract `A` give one finding, which begins and ends like this.
 #[track_caller]
@@ -161,6 +162,14 @@ fn a_proxy_whose_initializer_needs_a_contract_is_information() {
     );
     let text = told::findings(&mut sandbox);
     assert!(text.contains("information[delegatecall]") && !text.contains("error["), "{text}");
+
+    let build = sandbox.build();
+    let bob = sequences::parse(&sequences::harness(&build, "A"), "bob: fallback(0x)").transactions[0].sender;
+    let as_contract = |call| Transaction { reaction: Some(Box::new(Reaction::new(bob, Deed::Answer))), ..call };
+    for calls in ["alice: bind(bob, 0x); alice: fallback(0x)", "alice: bind(bob, 0x); carol: fallback(0x)"] {
+        let text = told::text(&findings_after(&build, "A", calls, as_contract));
+        assert!(text.starts_with("information[delegatecall]"), "{calls}: {text}");
+    }
 }
 
 #[test]

@@ -72,13 +72,15 @@ pub(crate) fn needs_privileged_signature(lab: &Lab<'_>) -> bool {
 /// The attacker's first state-changing call, if that is an initializer: once another account has made the call, it has
 /// no effect and the attacker no longer chooses the recipient or callee.
 pub(crate) fn initializer(lab: &mut Lab<'_>, attack: &Scenario, violation: &Violation) -> Option<Transaction> {
-    let (sender, rival) = (attack.calls.last()?.sender, bystanders(&attack.calls).next()?);
+    let sender = attack.calls.last()?.sender;
     // An attacker's contract keeps its script in its own storage.
     let is_void = |it: &Record| it.before.changes(&it.after).iter().all(|change| is_actor(change.0));
     let Sighting { run, failure } = lab.sighting(attack, violation)?;
     let first = run.records.iter().position(|it| it.transaction.sender == sender && !is_void(it))?;
     let (table, call) = (&lab.harness.calls, &attack.calls[first]);
     let chosen = failure.kind.decisive();
+    // If the attacker chooses the rival too, the rival's call changes nothing.
+    let rival = bystanders(&attack.calls).min_by_key(|it| Some(*it) == chosen)?;
     let mut earlier = sent_by(table, call, rival);
     if let Some(code) = chosen.filter(|it| call.names(*it, table)) {
         earlier.put_in_place(code, rival, table);
