@@ -70,15 +70,16 @@ fn prediction_solves_a_cubic() {
 
 #[test]
 fn prediction_flips_the_bits_that_differ() {
-    for source in [
-        "contract A { function f(uint256 key) external pure { assert(key ^ 0x5eed_5eed_5eed_5eed != 0xbeef_0004_beef_0004); } }",
+    check(
+        &["prediction"],
         "contract A { function f(int128 key, bytes4 tag) external pure {
             if ((uint256(uint128(key)) << 32) ^ 0x5eed_0000_5eed_0000_5eed == 0xbeef_0003_beef_0000_5eed) {
                 assert(tag ^ 0x5eed5eed != 0xbeef0004);
             } } }",
-    ] {
-        check(&["prediction"], source);
-    }
+    );
+    // Other techniques solve this one too, on some seeds.
+    let plain = "contract A { function f(uint256 key) external pure { assert(key ^ 0x5eed_5eed_5eed_5eed != 0xbeef_0004_beef_0004); } }";
+    assert!(most_seeds_find(&Sandbox::single(plain).build(), &[]));
 }
 
 #[test]

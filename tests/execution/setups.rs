@@ -167,8 +167,11 @@ fn check(findings: &[Arc<Finding>], expected: Expect) {
 
 #[test]
 fn contracts_are_fuzzed_in_the_state_of_set_up() {
-    let ended = fuzz(&mut sandbox());
     let found = recorded(&mut sandbox());
+    let mut sandbox = sandbox();
+    let (build, config) = (sandbox.build(), sandbox.project().config);
+    let mut searches = [1, 4, 16].into_iter().map(|factor| fuzz_build(&build, &config, 1, factor * EXECUTIONS));
+    let ended = searches.find(|ended| ended.findings.len() >= found.len()).expect("a search finds both");
     assert!(ended.findings.iter().map(|finding| &finding.id).eq(found.iter().map(|finding| &finding.id)));
     check(
         &found,

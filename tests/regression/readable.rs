@@ -1,7 +1,7 @@
 //! What makes a test readable in real projects: getters in place of slots, variables in place of addresses, and assertions that work.
 
 use crate::{
-    support::{campaign::fuzz_contracts, forge::forge_test},
+    support::{forge::forge_test, sequences},
     workplace::{FOUNDRY, SOLC, Workplace, address, deployed, step, write},
 };
 use bellwether::finding::{Finding, regression_path};
@@ -22,13 +22,6 @@ fn fix(place: &Workplace, bug: &str, fix: &str) {
 fn assert_has(place: &Workplace, finding: &Finding, parts: &[&str]) {
     let text = std::fs::read_to_string(regression_path(finding, &place.project)).unwrap();
     assert!(parts.iter().all(|part| text.contains(part)) && !text.contains("vm.load("), "{text}");
-}
-
-fn found(place: &Workplace, oracle: &str) -> Vec<Finding> {
-    let all = fuzz_contracts(&place.build, &place.project.config, 1, 3_000, &[]).findings;
-    let found = Vec::from_iter(all.iter().filter(|it| it.violation.oracle == oracle).map(|it| Finding::clone(it)));
-    assert!(!found.is_empty(), "{:?}", Vec::from_iter(all.iter().map(|it| &it.message)));
-    found
 }
 
 #[test]
@@ -70,7 +63,13 @@ fn a_sum_that_wraps_back_must_revert() {
             function give(address to, uint256 n) external { unchecked { held[msg.sender] -= n; held[to] += n; } } }",
         &[],
     );
-    place.check(&found(&place, "overflow"), &[SOLC], &[], |_| fix(&place, "unchecked", ""));
+    let harness = place.harness("", "A");
+    let triage = |calls| sequences::triage(&harness, &place.project.config, &sequences::parse(&harness, calls));
+    let difference = triage("alice: give(owner, 1)").remove(0);
+    let mut both = triage("alice: give(alice, 5192296858534827628530496329220096)").into_iter();
+    let sum = both.find(|finding| finding.violation != difference.violation).expect("the sum wraps too");
+    let findings = [difference, sum].map(|finding| Finding::clone(&finding));
+    place.check(&findings, &[SOLC], &[], |_| fix(&place, "unchecked", ""));
 }
 
 #[test]

@@ -206,10 +206,12 @@ fn a_division_by_zero_does_not_hide_an_exploit_that_passes_it() {
         function split(uint n) external { parts = n; }
         function award(address to) external payable { require(msg.sender == owner); owed[to] = msg.value / parts; }
         function claim() external { payable(msg.sender).transfer(owed[msg.sender]); } }";
-    let found = alarms(source, "", "5000");
-    for title in ["division by zero", "a claim can be repeated"] {
-        assert!(found.iter().any(|it| it.starts_with(title)), "{found:?}");
-    }
+    // Either of two oracles may report the exploit first.
+    let has_both = |found: &Vec<String>| {
+        found.iter().any(|it| it.starts_with("division by zero")) && found.iter().any(|it| it.ends_with("claim()"))
+    };
+    let found = search_until(|executions| alarms(source, "", &executions.to_string()), has_both);
+    assert!(has_both(&found), "{found:?}");
 }
 
 #[test]

@@ -172,10 +172,10 @@ fn the_written_world_calls_the_factory() {
 #[test]
 fn the_written_world_has_the_answers_that_the_fuzzer_needed_to_deploy() {
     let written = corrected_world(
-        "interface IGate { function isShut() external view returns (bool); }
-        contract Sale is Gated { constructor(IGate gate) { require(!gate.isShut()); } function pay() internal override {} }",
+        "interface IGate { function version() external view returns (uint256); }
+        contract Sale is Gated { constructor(IGate gate) { require(gate.version() == 47); } function pay() internal override {} }",
     );
-    assert!(written.contains("abi.encode(false)"), "{written}");
+    assert!(written.contains("vm.mockCall(") && written.contains("47"), "{written}");
 }
 
 #[test]
