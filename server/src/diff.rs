@@ -182,6 +182,7 @@ fn compare(
     let campaign = campaign.context("cannot start the fuzzing threads")?;
     // Start all tasks together, so that the result is deterministic for a seed.
     campaign.set_paused(true);
+    campaign.only_compare();
     let is_counted = arguments.executions.is_some() || arguments.until_quiet.is_some();
     let seconds = arguments.seconds.or((!is_counted).then_some(60)).filter(|seconds| *seconds > 0);
     let mut deadline = Deadline::new(seconds.map(Duration::from_secs), interrupted);

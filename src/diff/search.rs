@@ -41,8 +41,6 @@ const MAX_ATTEMPTS: u32 = 8;
 const SHORT_SETUP: usize = 6;
 /// The budget of one turn, in transactions and gas.
 const TURN: (u64, u64) = (256, 40_000_000);
-/// Turns are this many times longer while an edit has no change yet and the search makes progress.
-const EAGER: u64 = 4;
 
 /// How near a sequence came to the other outcome of a condition.
 struct Approach {
@@ -142,10 +140,7 @@ impl DiffSearch {
         }
         let (diff, harness) = (self.diff.clone(), self.harness.clone());
         let lockstep = &mut Lockstep::new(&diff.builds, &harness);
-        let is_eager = self.stale_turns <= EAGER && harness.kind() != HarnessKind::Test && diff.has_unchanged_edit();
-        let scale = if is_eager { EAGER } else { 1 };
-        let is_over =
-            |lockstep: &Lockstep<'_>| lockstep.runs() >= TURN.0 * scale || lockstep.gas >= TURN.1 * scale || stop();
+        let is_over = |lockstep: &Lockstep<'_>| lockstep.runs() >= TURN.0 || lockstep.gas >= TURN.1 || stop();
         if let Some(mut next) = self.shrinking.pop_front() {
             let is_done = catch(|| self.shrink(lockstep, &mut next, &is_over));
             if is_done != Ok(true) {

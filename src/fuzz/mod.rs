@@ -6,10 +6,9 @@
 //! stage by weight. `execute.rs` is the one place from which a transaction is kept. While targets of the user or of a
 //! change are open, entries are picked by the schedule of the lookahead paper (`schedule.rs`, `steer.rs`).
 //!
-//! All campaigns of a server share one [`Pool`]: its `dispatcher` hands out slices, by rank first (`pool/fair_queue.rs`: of eight slices
-//! five go to contracts of the open file, two to those that import the file that changed last, one to the rest), within a rank
-//! to the campaign that had the fewest transactions. `campaign/rebase.rs` moves sessions to a new build: findings are replayed; where a
-//! contract runs the same code, its session continues; where it does not, its corpus is replayed, adapted to the new interface.
+//! All campaigns of a server share one [`Pool`], which charges each slice by its cost (`work.rs`) and gives each kind of work its
+//! share (`pool/lanes.rs`). `campaign/rebase` moves sessions to a new build: findings are replayed; where a contract runs the same
+//! code, its session continues; where it does not, its corpus is replayed, adapted to the new interface.
 
 mod campaign;
 mod coverage;
@@ -24,6 +23,7 @@ mod target;
 mod techniques;
 #[doc(hidden)]
 pub mod verdict;
+mod work;
 
 pub use crate::compat::fuzz::*;
 
@@ -41,13 +41,17 @@ pub use fuzzer::Fuzzer;
 pub(crate) use fuzzer::dictionary_of;
 pub use options::{Lines, Options};
 pub use pool::Pool;
-pub use pool::fair_queue::Focus;
+#[doc(hidden)]
+pub use pool::Usage;
+pub use pool::focus::Focus;
 pub(crate) use pool::yield_to_others;
 pub use progress::{Progress, TargetReport};
 pub use schedule::Configuration;
 pub use session::Session;
 pub(crate) use session::callers::Callers;
 pub use session::remarks::Remark;
+#[doc(hidden)]
+pub use session::shrinks::shrunk;
 pub(crate) use session::verdicts::TestVerdict;
 pub use target::{Target, TargetState, Targets};
 pub use techniques::Techniques;

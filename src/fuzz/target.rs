@@ -211,6 +211,23 @@ impl Targets {
         self.open.load(Ordering::Relaxed)
     }
 
+    /// The number of targets that a run has entered, apart from failures.
+    pub(super) fn reached(&self) -> usize {
+        let states = self.lock();
+        let passing = self.list.iter().zip(states.iter()).filter(|(target, _)| !target.fails);
+        passing.filter(|(_, state)| matches!(state, TargetState::Reached { .. })).count()
+    }
+
+    /// Whether any target has a block in a program that `is_wanted`.
+    pub(super) fn are_in(&self, is_wanted: impl Fn(ProgramId) -> bool) -> bool {
+        self.list.iter().flat_map(|target| &target.blocks).any(|(program, _)| is_wanted(*program))
+    }
+
+    /// Whether they are those of the user or of a change, and not of a first build.
+    pub(super) fn are_named(&self) -> bool {
+        self.named
+    }
+
     /// Whether the schedule is used: the targets guide the fuzzers, and at least one of them is open.
     pub(super) fn guide(&self) -> bool {
         self.has_open_named() || self.of_annotations.as_ref().is_some_and(|it| it.guide())
@@ -325,6 +342,20 @@ fn failing(program: &Program) -> BTreeSet<BlockId> {
 /// The blocks that run when an assertion fails. Checks of the compiler are left out: they are everywhere, and most cannot fail.
 pub(super) fn asserting(program: &Program) -> BTreeSet<BlockId> {
     ending(program, Program::is_failing_assertion)
+}
+
+/// The failing blocks of the assertions that have code in one of the `changed` blocks.
+pub(super) fn edited_assertions(program: &Program, changed: &[BlockId]) -> Vec<BlockId> {
+    if changed.is_empty() {
+        return Vec::new();
+    }
+    let instructions = changed.iter().flat_map(|block| program.instructions_of(program.block(*block)));
+    let ranges = BTreeSet::from_iter(instructions.filter_map(|instruction| program.range(instruction.pc)));
+    let is_edited = |failing: &BlockId| {
+        let Some((source, assertion)) = program.range(program.block(*failing).last) else { return false };
+        ranges.iter().any(|(of, span)| *of == source && assertion.contains(*span))
+    };
+    asserting(program).into_iter().filter(is_edited).collect()
 }
 
 /// The blocks that fail in this way, or with INVALID, which compilers before 0.8 use for all failures. If several blocks share

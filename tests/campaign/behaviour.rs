@@ -53,6 +53,7 @@ fn diff_for(executions: u64, others: &str, source: &str, edits: &[(&str, &str)])
     let options = Options { workers: 1, seed: 1, executions: Some(executions), ..Options::default() };
     let (campaign, events) = start(options);
     campaign.set_paused(true);
+    campaign.only_compare();
     campaign.rebase(&after, &sandbox.project().config, 1);
     campaign.compare(before, &after, || ());
     campaign.set_paused(false);

@@ -17,6 +17,7 @@ mod inputs;
 mod lookahead;
 mod pool;
 mod rebase;
+mod scheduling;
 mod seeds;
 mod session;
 mod shrinking;

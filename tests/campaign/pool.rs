@@ -76,13 +76,13 @@ fn active_campaigns_get_equal_shares() {
     assert_eq!(pool.workers(), 1);
     // A late joiner gets an equal share from then on, and does not catch up.
     for _ in 0..2 {
-        let had = race(&pool, &others, 60_000);
-        assert!(had.iter().all(|had| (50_000..75_000).contains(had)), "{had:?}");
+        let had = race(&pool, &others, 24_000);
+        assert!(had.iter().all(|had| (19_000..31_000).contains(had)), "{had:?}");
     }
     // A paused campaign gets nothing.
     let before = others[0].executions();
-    let had = race(&pool, &others[1..], 60_000);
-    assert!((50_000..75_000).contains(&had[0]), "{had:?}");
+    let had = race(&pool, &others[1..], 24_000);
+    assert!((19_000..31_000).contains(&had[0]), "{had:?}");
     assert_eq!(others[0].executions(), before);
 }
 

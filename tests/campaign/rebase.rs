@@ -80,7 +80,7 @@ fn adding_and_removing_contracts_does_not_affect_others() {
     std::fs::remove_file(sandbox.root().join("A.sol")).unwrap();
     running.take_events();
     running.rebase(&mut sandbox, 3);
-    assert_eq!(kinds(&running.take_events()), ["found 3", "found 3", "fixed 3", "quiet 3"]);
+    assert_eq!(kinds(&running.take_events()), ["fixed 3", "found 3", "found 3", "quiet 3"]);
     assert_eq!((running.numbers("Counter"), running.numbers("Third")), (before, third));
     running.campaign.stop();
 }

@@ -443,6 +443,9 @@ impl FuzzedProject {
         if !self.is_rebasing && measured.counts.all() > 0 && measured.counts.pending == 0 {
             self.timeline.answered(Answer::Tests, |_| true);
         }
+        if !self.is_rebasing && campaign.usage().has_edit() && !campaign.is_searching_edit() {
+            self.timeline.answered(Answer::Search, |_| true);
+        }
         self.results_mut().set_measured(measured);
         if !self.is_rebasing && (!self.is_active() || self.settles_at <= now) {
             self.results_mut().settle();
@@ -456,7 +459,7 @@ impl FuzzedProject {
         let Some(campaign) = &self.campaign else { return };
         let version = Some(campaign.targets_version());
         if self.targets_version != version {
-            self.targets = TargetLines::of(&campaign.reaching());
+            self.targets = TargetLines::of(&campaign.reaching_edits());
             self.targets_version = version;
         }
     }

@@ -63,9 +63,9 @@ fn an_edit_that_breaks_tests_loses_its_check_mark() {
     save(&mut client, &TILL.replace("+= amount", "+= amount + 1"));
     wait_for_tests(&mut client, 1, 2);
     expect![[r#"
-        2: ✗ breaks 2 tests · 100 % of branches · … transactions
-        4: ✗ breaks 2 tests · 100 % of branches
-        5: ✓ 1 test · 100 % of branches"#]]
+        2: ✗ breaks 2 tests · fuzzed 100 % of branches · … transactions
+        4: ✗ breaks 2 tests · fuzzed 100 % of branches
+        5: ✓ 1 test · fuzzed 100 % of branches"#]]
     .assert_eq(&lenses(&mut client, &till).join("\n"));
     let gutter = client.request("bellwether/coverage", json!({}))[0].clone();
     assert_eq!((&gutter["failing"], &gutter["reached"]), (&json!([2, 3]), &json!([4])), "{gutter}");

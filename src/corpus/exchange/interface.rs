@@ -30,6 +30,11 @@ pub trait Exchange: Debug + Send + Sync {
     /// Publishes a record, unless it was sent or received before.
     fn publish(&self, record: Record);
 
+    /// Whether records are published at all. If not, a campaign need not make them.
+    fn is_publishing(&self) -> bool {
+        true
+    }
+
     /// A batch of a contract's received records from position `since`, and the next position. Positions start at 0.
     fn poll(&self, topic: &Topic, since: u64) -> (Vec<Arc<Record>>, u64);
 

@@ -230,6 +230,10 @@ impl Exchange for Mailbox {
         }
     }
 
+    fn is_publishing(&self) -> bool {
+        !self.lock().is_receive_only
+    }
+
     fn publish(&self, record: Record) {
         let mut state = self.lock();
         if !state.is_receive_only && state.know(&record.id) {

@@ -9,9 +9,6 @@ use crate::{
 };
 use std::sync::{Arc, PoisonError};
 
-/// Worlds whose first turn runs on the calling thread. Heuristic.
-const FIRST_TURNS: usize = 4;
-
 impl Campaign {
     /// Compares the behaviour of `build` with `baseline`, until the next rebase or call. Finds nothing unless the campaign was last
     /// rebased to `build`. `on_change` is called on any thread for each new or shrunk change, and must not block.
@@ -31,15 +28,16 @@ impl Campaign {
         let earlier = earlier.as_ref().map(|(diff, _)| &**diff);
         let differs = affected.map(|session| Differ::new(session, diff.clone(), earlier, Arc::downgrade(&wanted)));
         let mut differs = Vec::from_iter(differs);
-        // Most edits show on the first sequences, which need not wait for every fuzzer's turn.
+        // Most edits show on the first sequences of a test's world.
         differs
             .sort_by_key(|differ| (differ.session.harness.suite().is_none(), differ.session.harness.has_fixed_setup()));
-        let stop = || self.queue.generation() != generation || !diff.has_unchanged_edit();
-        for differ in differs.iter_mut().take(if self.queue.is_paused() { 0 } else { FIRST_TURNS }).filter(|_| !stop())
-        {
-            differ.run(&stop);
-        }
         self.queue.add(generation, differs.into_iter().map(|differ| Task::diff(differ, generation)).collect());
+    }
+
+    /// Gives the comparison most of the work, for a campaign whose findings are not reported.
+    #[doc(hidden)]
+    pub fn only_compare(&self) {
+        self.queue.only_compare();
     }
 
     /// Ends the comparison.

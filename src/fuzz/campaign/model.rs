@@ -16,7 +16,7 @@ use crate::{
         coverage::{outlines::Outlines, survey::Survey},
         event::EventSink,
         options::Options,
-        pool::{Pool, fair_queue::Focus, queue::Queue, task},
+        pool::{Pool, Usage, focus::Focus, queue::Queue, task},
         progress::{Progress, TargetReport},
         session::{
             Session,
@@ -63,6 +63,7 @@ pub struct Campaign {
     pub(super) pool: Pool,
     /// Whether this campaign created the pool.
     owns_pool: bool,
+    pub(super) reports_improvements: bool,
 }
 
 impl std::fmt::Debug for Campaign {
@@ -109,9 +110,18 @@ impl Campaign {
             history: Mutex::default(),
             pool: pool.clone(),
             owns_pool: false,
+            reports_improvements: false,
         };
         campaign.pool.ask_for_workers(campaign.queue.id(), workers)?;
         Ok(campaign)
+    }
+
+    /// Makes a slow shrink send [`Event::Found`](crate::fuzz::Event::Found) again for each shorter sequence.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn reporting_improvements(mut self) -> Self {
+        self.reports_improvements = true;
+        self
     }
 
     /// The current options.
@@ -127,19 +137,7 @@ impl Campaign {
     /// If the system cannot start a thread.
     pub fn set_workers(&self, workers: usize) -> std::io::Result<()> {
         self.options.lock().unwrap_or_else(PoisonError::into_inner).workers = workers;
-        self.pool.ask_for_workers(self.queue.id(), workers)?;
-        // Threads beyond the number of fuzzers would be idle.
-        let sessions = self.sessions();
-        let fuzzers = workers.max(1).div_ceil(sessions.len().max(1));
-        let mut tasks = Vec::new();
-        let busy = |session: &&Arc<Session>| !session.is_quiet() && session.generation == self.queue.generation();
-        for session in sessions.values().filter(busy) {
-            tasks.extend(task::missing_fuzzers(session, fuzzers));
-        }
-        if !tasks.is_empty() {
-            self.queue.fill(self.queue.generation(), tasks);
-        }
-        Ok(())
+        self.pool.ask_for_workers(self.queue.id(), workers)
     }
 
     /// Wakes idle sessions that have received sequences from other machines. Active sessions poll for them anyway.
@@ -147,7 +145,7 @@ impl Campaign {
         let generation = self.queue.generation();
         let wakes =
             |session: &&Arc<Session>| session.generation == generation && session.is_quiet() && session.has_received();
-        let tasks = self.sessions().values().filter(wakes).flat_map(|session| task::fuzzers(session, 1)).collect();
+        let tasks = self.sessions().values().filter(wakes).map(task::fuzzer).collect();
         self.queue.add(generation, tasks);
         if self.sessions().values().any(|session| session.has_received()) {
             self.queue.resume();
@@ -159,6 +157,19 @@ impl Campaign {
     #[doc(hidden)]
     pub fn taper_after(&self, full_speed: Option<Duration>) {
         self.queue.taper_after(full_speed);
+    }
+
+    /// Whether the fuzzers are running, and an edit has not had its share of the search yet.
+    #[doc(hidden)]
+    pub fn is_searching_edit(&self) -> bool {
+        let sessions = Vec::from_iter(self.sessions().values().cloned());
+        !self.queue.is_paused() && sessions.iter().any(|session| session.is_searching_edit())
+    }
+
+    /// How the work was divided since the code last changed.
+    #[doc(hidden)]
+    pub fn usage(&self) -> Usage {
+        self.queue.usage()
     }
 
     /// Sets the RNG seed. Takes effect at the next rebase, which may be to the current build.
@@ -205,7 +216,7 @@ impl Campaign {
         self.rebasing.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Gives most slices to the contracts that the user works on, from the next slice on, for all builds. It does not wait for
+    /// Gives most of the search to the contracts that the user works on, from the next slice on, for all builds. It does not wait for
     /// a rebase.
     pub fn focus(&self, focus: Focus) {
         self.queue.focus(focus);
@@ -329,6 +340,16 @@ impl Campaign {
     /// The targets of each contract with their states, for the contracts of [`Campaign::progress`].
     pub fn reaching(&self) -> Vec<TargetReport> {
         Worlds::of(&self.sessions()).iter().map(Worlds::targets).collect()
+    }
+
+    /// Like [`Campaign::reaching`], but only for the edited contracts, if there are any.
+    #[doc(hidden)]
+    pub fn reaching_edits(&self) -> Vec<TargetReport> {
+        let sessions = self.sessions();
+        let all = Worlds::of(&sessions);
+        let is_edited = |worlds: &Worlds<'_>| worlds.first().targets.are_named();
+        let has_edits = all.iter().any(is_edited);
+        all.iter().filter(|worlds| !has_edits || is_edited(worlds)).map(Worlds::targets).collect()
     }
 
     /// The confirmed findings of the current build, one per location and oracle, sorted by file and line.

@@ -2,8 +2,9 @@
 //! contract. Its methods run transactions (`execute.rs`), deploy worlds, and pick inputs.
 
 use super::{
-    cost::Cost, credit::Credit, dictionary::dictionary, examples::Examples, frontier::Frontier, guidance::Guidance,
-    invariants::Invariants, keys::KnownKeys, leads::Leads, sampling::Sampling, setups::Setups, successes::Successes,
+    cost::Cost, credit::Credit, dictionary::dictionary, examples::Examples, experiments::Experiments,
+    frontier::Frontier, guidance::Guidance, invariants::Invariants, keys::KnownKeys, leads::Leads, sampling::Sampling,
+    setups::Setups, successes::Successes,
 };
 use crate::{
     corpus::{LocalCorpus, Shared, State},
@@ -63,6 +64,7 @@ pub(super) struct Context {
     pub(super) cost: Cost,
     pub(super) credit: Credit,
     pub(super) sampling: Sampling,
+    pub(super) experiments: Experiments,
     /// Whether a fuzz test has not had its first inputs. Until then, slow unit tests wait and other fuzz tests have a gas cap.
     pub(super) has_untried_tests: bool,
     /// The stages and techniques that a benchmark switched off.
@@ -93,7 +95,10 @@ impl Context {
         let is_test = harness.kind() != HarnessKind::Contract && harness.has_fixed_setup();
         let tuning = if is_test { Arc::new(session.tuning.of_tests()) } else { session.tuning.clone() };
         let max_depth = harness.calls.rules().max_calls.map_or(tuning.max_depth, |calls| calls.min(tuning.max_depth));
+        let mut experiments = Experiments::default();
+        experiments.join(&session);
         Self {
+            experiments,
             has_untried_tests: harness.calls.rules().properties.iter().any(|it| it.kind.is_drawn()),
             cost: Cost::of(harness.kind()),
             credit: Credit::default(),
@@ -137,6 +142,7 @@ impl Context {
         self.oracles = session.oracles().in_place_of(&mut self.oracles);
         self.generator.calls = session.harness.calls.clone();
         self.search.set_packed(packed(&session.harness));
+        self.experiments.join(&session);
         self.session = session;
     }
 

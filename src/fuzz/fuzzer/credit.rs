@@ -1,9 +1,10 @@
 //! [`Credit`] attributes calls to the fuzzer, excluding calls copied from a test.
 
 use crate::{
+    code::Stage,
     corpus::PrefixHash,
     evm::{Executor, Outcome, Status},
-    fuzz::session::{Session, tallies::Tallies},
+    fuzz::session::{Session, tallies::Tallies, visits::Visits},
     harness::Harness,
     input::{CallId, Setup, Transaction},
 };
@@ -22,6 +23,7 @@ pub(super) struct Credit {
     last_copy: Option<u64>,
     /// The results of annotations that the session has not received yet.
     tallies: Tallies,
+    visits: Visits,
 }
 
 impl Credit {
@@ -43,11 +45,12 @@ impl Credit {
         }
     }
 
-    /// Hands the tallies to the session, whose lock is thus taken once in a slice.
+    /// Hands the tallies and visits to the session, whose locks are thus taken once in a slice.
     pub(super) fn flush(&mut self, session: &Session) {
         session.shared.tallies().merge(&self.tallies);
         // Merging the variables again changes nothing, and they cache the layouts' answers.
         self.tallies.checks.clear();
+        session.shared.visits().merge_from(&mut self.visits);
     }
 
     /// Credits the executor's last call, which was this transaction or else a step of a setup.
@@ -58,13 +61,15 @@ impl Credit {
         transaction: Option<&Transaction>,
         outcome: &Outcome,
     ) {
+        let harness = &session.harness;
+        self.visits.add(harness.programs.id(harness.contract, Stage::Runtime), executor.observation());
         if !executor.checks().is_empty() {
             self.tallies.add(executor.checks(), outcome.status == Status::Success);
         }
-        if transaction.is_none() && !session.harness.programs.annotations().all.is_empty() {
+        if transaction.is_none() && !harness.programs.annotations().all.is_empty() {
             self.tallies.variables.add_setup(executor);
         }
-        let is_test = transaction.is_some_and(|it| session.harness.calls.property(it.call).is_some());
+        let is_test = transaction.is_some_and(|it| harness.calls.property(it.call).is_some());
         let is_own_success = outcome.status == Status::Success && !is_test;
         // The same edges may be kept in one call and rolled back in another.
         let kept = (executor.kept_blocks().len() as u64) << 32 | (executor.returned().len() as u64) << 1;

@@ -9,6 +9,7 @@ use crate::{
         context::{Context, InFlight},
         failed_deployment::{FailedDeployment, FailedDeployments},
     },
+    fuzz::{session::rejections::account_of, work::Meter},
     harness::{HarnessKind, Step},
     input::{Deployment, Generator, Instance, InstanceId, Sequence, Setup, SetupStep},
     world::{World, replace_codeless},
@@ -253,7 +254,9 @@ impl Context {
             for violation in judged {
                 let sequence = || Sequence { setup: setup.clone(), transactions: Vec::new() };
                 let confirm = || session.confirm_if_claimed(&mut self.oracles, &sequence(), None, violation);
-                session.claim(violation, None, || path, confirm);
+                let meter = Meter::start();
+                let is_new = session.claim(violation, None, true, || path, confirm);
+                self.experiments.charge(&session, account_of(violation.oracle), meter.read(0), is_new);
             }
         });
         executor.keep_preimages(false);

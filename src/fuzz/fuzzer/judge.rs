@@ -2,6 +2,7 @@
 
 use super::{
     context::{Context, InFlight},
+    experiments::Room,
     fingerprint::fingerprint,
     sampling::SampleGroup,
 };
@@ -10,13 +11,22 @@ use crate::{
     evm::{Executor, Outcome, Status},
     finding::finding_id,
     fork::reads,
-    fuzz::session::Session,
-    input::Transaction,
+    fuzz::{
+        session::{
+            Session, expression,
+            rejections::{Rejected, Subject, account_of},
+        },
+        work::Meter,
+    },
+    input::{CallId, Transaction},
     oracle::{SAMPLED, Violation, checks_conformance, fails_tests, is_stated},
     witness::Checked,
 };
 use alloy_primitives::Bytes;
-use std::sync::Arc;
+use std::{
+    hash::{DefaultHasher, Hash, Hasher},
+    sync::Arc,
+};
 
 /// The maximum gas charged for one run of an oracle's experiment. Heuristic.
 const TRIAL_GAS: u64 = 200_000;
@@ -59,8 +69,10 @@ impl Context {
         if is_sampled && outcome.status == Status::Success {
             Arc::make_mut(&mut self.oracles.roles).learn(&session.harness.calls, transaction, executor, outcome);
         }
-        let mut skipped = group.map_or(SAMPLED.map(|_| true), |group| self.sampling.skipped(group, self.clock));
-        let revisiting = group.and_then(|group| self.sampling.revisit(group, skipped, state, self.clock));
+        let mut skipped =
+            group.map_or(SAMPLED.map(|_| true), |group| self.sampling.skipped(group, self.clock, &self.experiments));
+        let revisiting =
+            group.and_then(|group| self.sampling.revisit(group, skipped, state, self.clock, &self.experiments));
         if let Some(oracle) = revisiting {
             skipped[oracle] = false;
         }
@@ -84,7 +96,7 @@ impl Context {
                 self.records.record_violation(transaction.call, violation, executor.observation(), id);
                 self.invariants.record_violation(transaction.call, violation);
             }
-            let runs = self.triage(violation, state, transaction, executor.observation().path);
+            let runs = self.triage(violation, group, (state, transaction), executor);
             if is_stated(violation.oracle) {
                 self.frontier.keep_open(session, violation, executor.observation());
             }
@@ -97,25 +109,78 @@ impl Context {
         }
     }
 
-    /// Tries to confirm a violation, or records why it could not be judged. Returns the number of runs that this took.
-    fn triage(&mut self, violation: Violation, state: &Arc<State>, transaction: &Transaction, path: u64) -> u64 {
-        let session = &self.session;
-        let fingerprint = || fingerprint(state, transaction, path, &session.harness.calls);
-        let before = self.oracles.runs();
-        // Discard the result of an earlier violation.
-        self.oracles.take_triage();
-        let confirm = || session.confirm_call(&mut self.oracles, state, transaction, violation);
-        match reads::with_last_miss(|| session.claim(violation, Some((state, transaction)), fingerprint, confirm)) {
-            (true, _) => session.refresh(),
-            (false, Some(missing)) => self.records.record_missing(transaction.call, missing),
-            (false, None) => match self.oracles.take_triage() {
-                Checked::Skipped(skip) => self.records.record_unjudged(transaction.call, violation.oracle, skip),
-                Checked::Held(()) if checks_conformance(violation.oracle) => {
-                    self.records.record_held_standard(transaction.call)
-                }
-                _ => {}
-            },
+    /// Tries to confirm a violation of the executor's last call, or records why it could not be judged. Returns the number of
+    /// runs that this took.
+    fn triage(
+        &mut self,
+        violation: Violation,
+        group: Option<SampleGroup>,
+        (state, transaction): (&Arc<State>, &Transaction),
+        executor: &Executor,
+    ) -> u64 {
+        let (session, call, account) = (&self.session.clone(), transaction.call, account_of(violation.oracle));
+        // The user's own checks are always triaged.
+        let is_limited = !is_stated(violation.oracle) && !self.sampling.takes_all;
+        let subject = || subject(session, &violation, call, group);
+        if is_limited
+            && self.experiments.has_rejections()
+            && let Some(result) = self.experiments.standing_rejection(&subject()).cloned()
+        {
+            self.record_rejected(call, violation.oracle, result);
+            return 0;
         }
-        self.oracles.runs() - before
+        if is_limited && self.experiments.is_closed() && !SAMPLED.contains(&violation.oracle) {
+            self.experiments.postpone(violation, state, transaction);
+            return 0;
+        }
+
+        let (meter, runs_before) = (Meter::start(), self.oracles.runs());
+        let may_retry = !is_limited || self.experiments.room(account) == Room::ForAll;
+        let fingerprint = || fingerprint(state, transaction, executor.observation().path, &session.harness.calls);
+        let mut has_run = false;
+        let confirm = || {
+            has_run = true;
+            // Discard what an earlier violation has left.
+            (_, _) = (self.oracles.take_triage(), self.oracles.take_entered());
+            session.confirm_call(&mut self.oracles, state, transaction, violation)
+        };
+        let last = Some((&**state, transaction));
+        let (is_new, missing) =
+            reads::with_last_miss(|| session.claim(violation, last, may_retry, fingerprint, confirm));
+        if !has_run {
+            return 0;
+        }
+        let runs = self.oracles.runs() - runs_before;
+        self.experiments.charge(session, account, meter.read(0), is_new);
+        let result = self.oracles.take_triage();
+        if is_new {
+            session.refresh();
+        } else if let Some(missing) = missing {
+            self.records.record_missing(call, missing);
+        } else if !result.is_violated() {
+            let mut code = self.oracles.take_entered();
+            code.add(&executor.observation().blocks);
+            session.shared.rejections().add(subject(), session.generation, result.clone(), &code);
+            self.record_rejected(call, violation.oracle, result);
+        }
+        runs
     }
+
+    /// Records what an experiment without a finding says about a function.
+    fn record_rejected(&mut self, call: CallId, oracle: &'static str, result: Rejected) {
+        match result {
+            Checked::Skipped(skip) => self.records.record_unjudged(call, oracle, skip),
+            Checked::Held(()) if checks_conformance(oracle) => self.records.record_held_standard(call),
+            _ => {}
+        }
+    }
+}
+
+/// The experiment that a violation leads to. A sampled oracle has one for each kind of call.
+fn subject(session: &Session, violation: &Violation, call: CallId, group: Option<SampleGroup>) -> Subject {
+    let mut hasher = DefaultHasher::new();
+    expression(&session.harness, violation).hash(&mut hasher);
+    violation.cause.describe().hash(&mut hasher);
+    group.filter(|_| SAMPLED.contains(&violation.oracle)).map(SampleGroup::detail).hash(&mut hasher);
+    Subject { oracle: violation.oracle, call, detail: hasher.finish() }
 }

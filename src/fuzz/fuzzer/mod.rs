@@ -12,6 +12,7 @@ mod deployments;
 mod dictionary;
 mod examples;
 mod execute;
+mod experiments;
 mod failed_deployment;
 mod feedback;
 mod fingerprint;

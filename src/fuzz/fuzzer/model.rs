@@ -9,7 +9,10 @@ use super::{
 use crate::{
     budget::catch,
     evm::Executor,
-    fuzz::session::{Session, priority::Priority},
+    fuzz::{
+        session::{Session, priority::Priority},
+        work::Meter,
+    },
     input::Sequence,
     tuning::SearchParameters,
 };
@@ -47,13 +50,14 @@ impl Fuzzer {
         self.cx.poll_shared(&mut self.cursor);
         self.is_assigned_elsewhere =
             self.cx.session.exchange.as_ref().is_some_and(|handle| handle.is_assigned_elsewhere());
+        self.cx.experiments.begin_slice(&self.cx.session);
         self.cx.receive();
         executor.set_instruments(self.cx.oracles.instruments());
         let hard = hard.max(soft);
         let mut budget = TransactionBudget::new(hard, stop);
         while hard - budget.left() < soft && !budget.is_spent() && !self.cx.session.is_over() {
             self.cx.follow_evictions();
-            let before = budget.left();
+            let (before, meter) = (budget.left(), Meter::start());
             let stepped = catch(|| {
                 self.stages.step(&mut self.cx, executor, &mut budget);
                 self.cx.check_properties(executor, &mut budget);
@@ -61,6 +65,7 @@ impl Fuzzer {
             let spent = before - budget.left();
             self.stages.count(spent);
             self.cx.clock += spent;
+            self.cx.experiments.all_work += meter.read(spent);
             if stepped.is_err() {
                 if let InFlight::Call(_, call) = &self.cx.in_flight {
                     self.cx.records.record_interrupted(call.call);
@@ -109,6 +114,11 @@ impl Fuzzer {
     /// The gas spent so far, including triage and deployments.
     pub(crate) fn gas(&self) -> u64 {
         self.cx.cost.total
+    }
+
+    /// All work so far, and the part of it that went to experiments.
+    pub(crate) fn work(&self) -> (u64, u64) {
+        (self.cx.experiments.all_work, self.cx.experiments.spent())
     }
 
     /// Whether a recorded test has yet to be repeated.

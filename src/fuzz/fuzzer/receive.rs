@@ -58,7 +58,7 @@ impl Context {
         for violation in last_violations(harness, &mut harness.executor(), &mut self.oracles, sequence) {
             if SAMPLED.contains(&violation.oracle) || sequence.transactions.len() > self.max_depth + 1 {
                 let confirm = || self.session.confirm(&mut self.oracles, sequence, violation);
-                self.session.claim(violation, None, || 0, confirm);
+                self.session.claim(violation, None, true, || 0, confirm);
             }
         }
     }

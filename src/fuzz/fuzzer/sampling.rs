@@ -1,8 +1,12 @@
 //! [`Sampling`] chooses the transactions that sampled oracles see. Those oracles could experiment on almost any call, so each gets a
 //! fixed share of the runs, split between functions and their paths. A short run would then leave most functions unjudged, so the
 //! first call with each kind of effect may overdraw that share. If even that is spent, a call that moves assets waits in a backlog.
+//! [`Experiments`] bounds the cost of it all.
 
-use super::histories::Histories;
+use super::{
+    experiments::{Experiments, Room},
+    histories::Histories,
+};
 use crate::{
     attack::effects::{is_user, panics, sends_ether},
     corpus::State,
@@ -58,6 +62,11 @@ struct Kind {
 pub(super) struct SampleGroup(Kind, u64);
 
 impl SampleGroup {
+    /// Tells the kinds of one function's calls apart, on any build.
+    pub(super) fn detail(self) -> u64 {
+        2 * self.0.effect as u64 + u64::from(self.0.is_by_user)
+    }
+
     /// The group of the executor's last call. `None` if the call failed without a panic.
     pub(super) fn of(call: &Transaction, executor: &Executor, outcome: &Outcome) -> Option<Self> {
         let seen = executor.observation();
@@ -102,7 +111,7 @@ fn allowed(clock: u64) -> u64 {
 
 impl Sampling {
     /// Which oracles skip a call of this group, after `clock` transactions.
-    pub(super) fn skipped(&self, group: SampleGroup, clock: u64) -> PerOracle<bool> {
+    pub(super) fn skipped(&self, group: SampleGroup, clock: u64, experiments: &Experiments) -> PerOracle<bool> {
         let allowed = allowed(clock);
         let [spent, due] = [self.spent.get(&group), self.due.get(&group.0)].map(|it| it.copied().unwrap_or_default());
         let has_effect = matches!(group.0.effect, Effect::Storage | Effect::Assets);
@@ -111,7 +120,9 @@ impl Sampling {
             let is_first = if has_effect { clock >= due[at] } else { due[at] == 0 };
             let is_affordable = self.total[at] < 2 * allowed && spent[at] * self.groups[at] <= share;
             let limit = if group.0.effect == Effect::Assets && due[at] == 0 { RESERVE } else { OVERDRAFT };
-            let is_taken = self.takes_all || is_affordable || is_first && self.total[at] < clock / limit;
+            let has_room = || experiments.room(at) >= if due[at] == 0 { Room::ForNew } else { Room::ForAll };
+            let is_taken =
+                self.takes_all || (is_affordable || is_first && self.total[at] < clock / limit) && has_room();
             !is_taken || group.0.effect == Effect::Panic && !samples_panics(SAMPLED[at])
         })
     }
@@ -123,9 +134,13 @@ impl Sampling {
         skipped: PerOracle<bool>,
         state: &State,
         clock: u64,
+        experiments: &Experiments,
     ) -> Option<usize> {
         let kind = Some(group.0).filter(|it| it.effect == Effect::Assets)?;
-        let oracle = SAMPLED.iter().position(|it| checks_conformance(it)).filter(|at| skipped[*at])?;
+        let oracle = SAMPLED
+            .iter()
+            .position(|it| checks_conformance(it))
+            .filter(|at| skipped[*at] && experiments.room(*at) != Room::None)?;
         (self.due.get(&kind)?[oracle] > 0 && self.histories.admit(state, kind.call, allowed(clock))).then_some(oracle)
     }
 
@@ -153,16 +168,17 @@ impl Sampling {
     }
 
     /// Whether an oracle can afford a call of its backlog.
-    pub(super) fn has_due(&self, clock: u64) -> bool {
-        self.ready_oracle(clock).is_some()
+    pub(super) fn has_due(&self, clock: u64, experiments: &Experiments) -> bool {
+        self.ready_oracle(clock, experiments).is_some()
     }
 
-    pub(super) fn take_due(&mut self, clock: u64) -> Option<(Arc<State>, Transaction)> {
-        self.backlog[self.ready_oracle(clock)?].pop_front().map(|(_, state, call)| (state, call))
+    pub(super) fn take_due(&mut self, clock: u64, experiments: &Experiments) -> Option<(Arc<State>, Transaction)> {
+        self.backlog[self.ready_oracle(clock, experiments)?].pop_front().map(|(_, state, call)| (state, call))
     }
 
-    fn ready_oracle(&self, clock: u64) -> Option<usize> {
-        (0..SAMPLED.len()).find(|at| !self.backlog[*at].is_empty() && self.total[*at] < clock / RESERVE)
+    fn ready_oracle(&self, clock: u64, experiments: &Experiments) -> Option<usize> {
+        let is_affordable = |at: usize| self.total[at] < clock / RESERVE && experiments.room(at) != Room::None;
+        (0..SAMPLED.len()).find(|at| !self.backlog[*at].is_empty() && is_affordable(*at))
     }
 
     pub(super) fn count(&mut self, group: SampleGroup, oracle: usize, runs: u64, clock: u64) {
@@ -188,11 +204,11 @@ mod tests {
         let [spender, other] = [0, 1].map(|id| {
             SampleGroup(Kind { call: CallId::main(FunctionId(id)), is_by_user: true, effect: Effect::Assets }, 0)
         });
-        let mut sampling = Sampling::default();
+        let (mut sampling, room) = (Sampling::default(), &Experiments::default());
         sampling.count(spender, 0, 700, 1_000);
-        assert_eq!([spender, other].map(|it| sampling.skipped(it, 4_000)[0]), [true, false]);
-        assert!(sampling.skipped(other, 1_000)[0], "the overdraft is limited too");
+        assert_eq!([spender, other].map(|it| sampling.skipped(it, 4_000, room)[0]), [true, false]);
+        assert!(sampling.skipped(other, 1_000, room)[0], "the overdraft is limited too");
         sampling.count(other, 0, 100, 4_000);
-        assert!(sampling.skipped(other, 5_000)[0]);
+        assert!(sampling.skipped(other, 5_000, room)[0]);
     }
 }

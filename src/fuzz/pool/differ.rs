@@ -56,7 +56,7 @@ impl Differ {
         self.search.stale_turns * if self.session.harness.kind() == HarnessKind::Test { 16 } else { 1 }
     }
 
-    /// The rounds until its next turn.
+    /// The rounds until its next turn, which grow while it finds nothing new.
     pub(super) fn rounds(&self) -> u64 {
         let rounds = 1 + self.staleness() / BACK_OFF;
         if self.search.has_backlog() { 1 } else { rounds.min(self.session.tuning.most_rounds.max(1)) }

@@ -1,16 +1,15 @@
-//! The [`Dispatcher`] decides which campaign of a pool gets the next slice. [Rank](super::fair_queue) decides first, so
-//! the open file has priority in any project. Within a rank, the campaign that has run the fewest transactions wins.
-//! Tests and the corpus of a new build take [`Precedence`] over that order. The dispatcher also divides the memory among sessions.
+//! The [`Dispatcher`] hands out the slices of a pool. The [`Scheduler`] picks a lane. In that lane, the campaign with the most
+//! urgent task goes next, or else the one that has done the least work there. The dispatcher also divides the memory among
+//! sessions.
 
 use super::{
-    fair_queue::{Rank, Round, Turn},
     foreground::{Foreground, ThreadPriority},
+    lanes::{Grant, Lane, PerLane, Phase, Scheduler},
     membership::{MemberId, Membership},
-    precedence::Precedence,
-    task::{SLICE, Spent, Task},
+    task::{Spent, Task, Work},
     waiting::Waiting,
 };
-use crate::fuzz::session::{Session, priority::Priority};
+use crate::fuzz::{session::Session, work::cpu_time};
 use std::{
     collections::{BTreeMap, BTreeSet},
     panic::{AssertUnwindSafe, catch_unwind},
@@ -29,11 +28,12 @@ pub(crate) struct Dispatcher {
 pub(crate) struct State {
     members: BTreeMap<MemberId, Member>,
     next: u64,
-    round: Round,
-    precedence: Precedence,
-    /// The transaction count of the campaign that ran last, per rank. A campaign that wakes up starts from this count,
-    /// so that idle time earns no priority.
-    floor: [u64; Rank::ALL.len()],
+    scheduler: Scheduler,
+    /// The work of the campaign that ran last in each lane. A campaign that wakes up starts from there, so that idle time
+    /// earns no priority.
+    floor: PerLane<u64>,
+    /// The fuzzers that run in each lane, with the twins that they will bring back.
+    fuzzers: PerLane<usize>,
     /// The number of threads, without the retired ones.
     pub(super) threads: usize,
     foreground: Foreground,
@@ -43,8 +43,8 @@ pub(crate) struct State {
 struct Member {
     membership: Arc<Membership>,
     waiting: Waiting,
-    /// The transactions charged to the campaign, per rank.
-    spent: [u64; Rank::ALL.len()],
+    /// The work charged to the campaign in each lane.
+    spent: PerLane<u64>,
     /// The requested number of threads.
     workers: usize,
     /// The requested memory, in bytes.
@@ -56,10 +56,24 @@ struct Member {
 pub(crate) struct Slice {
     pub(super) membership: Arc<Membership>,
     pub(crate) task: Task,
+    pub(super) ticket: Ticket,
+}
+
+/// The terms of a slice, which are settled when it ends.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Ticket {
+    pub(super) grant: Grant,
     /// The maximum number of fuzzing transactions.
     pub(super) most: u64,
-    /// The rank at which the slice was scheduled.
-    pub(crate) rank: Rank,
+    is_of_fuzzer: bool,
+    /// Whether the worker is to bring back a second fuzzer of the session, for a thread that would have none.
+    pub(super) wants_twin: bool,
+}
+
+impl Ticket {
+    fn fuzzers(self) -> usize {
+        usize::from(self.is_of_fuzzer) + usize::from(self.wants_twin)
+    }
 }
 
 impl Dispatcher {
@@ -124,7 +138,10 @@ impl Dispatcher {
             }
             let shortest_rest = state.end_rests();
             if let Some(slice) = state.pop(true) {
-                state.foreground.update(priority, Instant::now());
+                // On a busy machine, the search of an edit takes longer than the foreground time.
+                if !state.is_searching_edit() {
+                    state.foreground.update(priority, Instant::now());
+                }
                 return Some(slice);
             }
             rest(&|id, generation| {
@@ -142,21 +159,15 @@ impl Dispatcher {
         self.lock().pop(false)
     }
 
-    /// Ends a slice and takes its tasks back. `spent` is passed once for a slice: its rank, its maximum number of transactions,
-    /// and its cost. Tasks of an older build are returned: they have to be migrated first, and the slice lasts until then.
-    fn take_back(&self, membership: &Membership, tasks: Vec<Task>, spent: Option<(Rank, u64, Spent)>) -> Vec<Task> {
+    /// Ends a slice and takes its tasks back. `spent` is passed once for a slice. Tasks of an older build are returned: they have
+    /// to be migrated first, and the slice lasts until then.
+    fn take_back(&self, membership: &Membership, tasks: Vec<Task>, spent: Option<(Ticket, Spent)>) -> Vec<Task> {
         let mut state = self.lock();
-        let threads = state.threads;
-        let Some(member) = state.members.get_mut(&membership.id) else { return Vec::new() };
-        if let Some((rank, most, spent)) = spent {
-            // A full slice was charged when it was taken.
-            let had = &mut member.spent[rank as usize];
-            *had = (*had + spent.all).saturating_sub(SLICE);
-            member.waiting.refund(most - spent.transactions, spent.gas);
-            if let Some(pace) = &mut member.waiting.pace {
-                pace.count(spent.took, spent.has_discovered, threads, Instant::now());
-            }
-            state.precedence.count(spent.priority, spent.blocks);
+        if let Some((ticket, spent)) = spent {
+            state.settle(membership.id, ticket, &spent);
+        }
+        if !state.members.contains_key(&membership.id) {
+            return Vec::new();
         }
         let mut behind = Vec::new();
         for task in tasks {
@@ -184,12 +195,7 @@ impl Dispatcher {
     }
 
     /// Requeues tasks. Tasks of an older build are migrated first, repeatedly if further builds arrive meanwhile.
-    pub(super) fn give_back(
-        &self,
-        membership: &Membership,
-        mut tasks: Vec<Task>,
-        mut spent: Option<(Rank, u64, Spent)>,
-    ) {
+    pub(super) fn give_back(&self, membership: &Membership, mut tasks: Vec<Task>, mut spent: Option<(Ticket, Spent)>) {
         loop {
             // A task of an older build is migrated even if it is done: it may hold findings that came too late for the next
             // build.
@@ -235,13 +241,6 @@ impl Dispatcher {
 }
 
 impl Member {
-    /// The highest priority among the runnable tasks of a rank, and the first turn that has it.
-    fn most_urgent(&self, rank: Rank, is_free: bool) -> Option<(Priority, Turn)> {
-        let runnable = self.waiting.tasks.iter(rank).filter(|(_, task)| is_free || !task.needs_thread);
-        let most_urgent = runnable.map(|(turn, task)| (task.priority, *turn)).min();
-        most_urgent.filter(|_| !self.waiting.paused && !self.waiting.is_spent())
-    }
-
     /// All waiting tasks; each has to be given back.
     fn take_tasks(&mut self) -> (Arc<Membership>, Vec<Task>) {
         (self.membership.clone(), self.waiting.take_tasks())
@@ -260,6 +259,7 @@ impl State {
 
     /// Retires the lowered threads for a new build. Returns the number of threads that the caller starts.
     pub(super) fn bring_to_foreground(&mut self) -> usize {
+        self.scheduler.forgive();
         self.threads -= self.foreground.begin(Instant::now());
         self.add_missing()
     }
@@ -286,43 +286,71 @@ impl State {
 
     /// Adds a waiting task.
     pub(crate) fn push(&mut self, id: MemberId, task: Task) {
-        let Some(member) = self.members.get_mut(&id) else { return };
-        let rank = member.waiting.rank(&task);
-        if member.waiting.next(rank, true).is_none() {
-            let spent = &mut member.spent[rank as usize];
-            *spent = (*spent).max(self.floor[rank as usize]);
+        if let Some(waiting) = self.waiting(id) {
+            waiting.push(task);
         }
-        member.waiting.push(rank, task);
     }
 
-    /// The most urgent task, if it goes ahead of the fair queue.
-    fn pop_urgent(&mut self, is_free: bool) -> Option<Slice> {
-        let members = || self.members.values();
-        let urgent = members().flat_map(|member| Rank::ALL.map(|rank| (member, rank))).filter_map(|(member, rank)| {
-            let (priority, turn) = member.most_urgent(rank, is_free)?;
-            Some((priority, rank, member.spent[rank as usize], member.membership.id, turn))
-        });
-        let (priority, rank, _, id, turn) = urgent.min()?;
-        let open_file_waits = members().any(|member| member.waiting.next(Rank::OpenFile, is_free).is_some());
-        let member = self.members.get_mut(&id).filter(|_| self.precedence.admits(priority, open_file_waits))?;
-        let (task, most) = member.waiting.take_at(rank, turn)?;
-        member.spent[rank as usize] += SLICE;
-        Some(Slice { membership: member.membership.clone(), task, most, rank })
+    fn waits(&self, lane: Lane, is_free: bool) -> bool {
+        self.members.values().any(|member| member.waiting.next(lane, is_free).is_some())
     }
 
+    fn is_searching_edit(&self) -> bool {
+        self.fuzzers[Lane::Edit as usize] > 0 || self.waits(Lane::Edit, true)
+    }
+
+    fn phase(&self) -> Phase {
+        if self.members.values().all(|member| member.waiting.only_compares) {
+            Phase::Comparing
+        } else if self.is_searching_edit() {
+            Phase::AfterEdit
+        } else {
+            Phase::Later
+        }
+    }
+
+    /// The next slice. `is_free` is false if the thread has a suspended slice.
     fn pop(&mut self, is_free: bool) -> Option<Slice> {
-        if let Some(slice) = self.pop_urgent(is_free) {
-            return Some(slice);
+        let grant = self.scheduler.next(self.phase(), Lane::ALL.map(|lane| self.waits(lane, is_free)))?;
+        let (lane, floor) = (grant.lane, self.floor[grant.lane as usize]);
+        let turns = self.members.values_mut().filter_map(|member| Some((member.waiting.next(lane, is_free)?, member)));
+        let (turn, member) =
+            turns.min_by_key(|(turn, member)| (turn.urgency, member.spent[lane as usize].max(floor)))?;
+        let (task, most) = member.waiting.take(lane, turn)?;
+        let (membership, spent) = (member.membership.clone(), &mut member.spent[lane as usize]);
+        *spent = floor.max(*spent);
+        self.floor[lane as usize] = *spent;
+
+        let is_of_fuzzer = matches!(task.work, Work::Fuzz(_));
+        let wants_twin = is_free && task.may_have_twin() && self.lacks_fuzzer(lane);
+        let ticket = Ticket { grant, most, is_of_fuzzer, wants_twin };
+        self.fuzzers[lane as usize] += ticket.fuzzers();
+        Some(Slice { membership, task, ticket })
+    }
+
+    /// Whether a thread would find no fuzzer, once one more runs in this lane. The search of an edit needs fuzzers of its own.
+    fn lacks_fuzzer(&self, lane: Lane) -> bool {
+        let lanes = if lane == Lane::Edit { &[Lane::Edit][..] } else { &Lane::ALL };
+        let running: usize = lanes.iter().map(|lane| self.fuzzers[*lane as usize]).sum();
+        let has_fuzzer = |lane: &Lane| self.members.values().any(|member| member.waiting.has_fuzzer(*lane));
+        running + 1 < self.threads && !lanes.iter().any(has_fuzzer)
+    }
+
+    /// Charges a slice that has ended.
+    fn settle(&mut self, id: MemberId, ticket: Ticket, spent: &Spent) {
+        let lane = ticket.grant.lane;
+        self.fuzzers[lane as usize] -= ticket.fuzzers();
+        self.scheduler.charge(ticket.grant, spent.charge);
+        let Some(Member { waiting, spent: charged, .. }) = self.members.get_mut(&id) else { return };
+        charged[lane as usize] += spent.charge;
+        waiting.usage.add(lane, spent);
+        waiting.refund(ticket.most - spent.transactions, spent.gas);
+        waiting.advance_new_findings();
+        if let Some(pace) = &mut waiting.pace {
+            // Time in which the thread did not run is not counted.
+            let took = spent.took.min(cpu_time(spent.work.max(spent.charge)));
+            pace.count(took, spent.has_discovered, self.threads, Instant::now());
         }
-        let members = &mut self.members;
-        let turns = |rank| members.values().filter_map(move |member| member.waiting.next(rank, is_free));
-        let rank = self.round.next(|rank| turns(rank).map(|turn| turn.rounds).min())?;
-        let waiting = members.iter_mut().filter(|(_, member)| member.waiting.next(rank, is_free).is_some());
-        let (_, member) = waiting.min_by_key(|(id, member)| (member.spent[rank as usize], **id))?;
-        let (task, most) = member.waiting.take(rank, is_free)?;
-        self.floor[rank as usize] = member.spent[rank as usize];
-        member.spent[rank as usize] += SLICE;
-        Some(Slice { membership: member.membership.clone(), task, most, rank })
     }
 
     /// Sets the memory bound of every session, and returns the sessions that are over it.

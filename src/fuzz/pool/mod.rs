@@ -3,16 +3,19 @@
 pub(super) mod differ;
 mod dispatcher;
 mod effort;
-pub(super) mod fair_queue;
+mod fair_queue;
+pub(super) mod focus;
 mod foreground;
+mod lanes;
 mod membership;
 mod model;
 mod pace;
-mod precedence;
 pub(super) mod queue;
 pub(super) mod task;
+mod usage;
 mod waiting;
 mod worker;
 
 pub use model::Pool;
+pub use usage::Usage;
 pub(crate) use worker::yield_to_others;

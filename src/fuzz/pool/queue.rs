@@ -3,10 +3,11 @@
 
 use super::{
     dispatcher::Dispatcher,
-    fair_queue::{Focus, Ranks},
+    focus::{Focus, Ranks},
     membership::{MemberId, Membership},
     pace::Pace,
     task::Task,
+    usage::Usage,
     waiting::Waiting,
 };
 use crate::fuzz::{event::EventSink, session::Session};
@@ -52,7 +53,8 @@ impl Queue {
         self.change(|waiting| {
             self.membership.generation.store(generation, Ordering::SeqCst);
             waiting.rebasing = true;
-            waiting.parked.extend(waiting.tasks.drain());
+            let tasks = waiting.drain();
+            waiting.parked.extend(tasks);
         });
     }
 
@@ -130,22 +132,28 @@ impl Queue {
     }
 
     pub(crate) fn focus(&self, focus: Focus) {
-        let mut ranks = Ranks::by(focus);
         self.change(|waiting| {
-            waiting.tasks.rank_again(|task| ranks.of(task.session()));
-            waiting.focus = ranks;
-            waiting.focus_number += 1;
+            waiting.focus = Ranks::by(focus);
+            waiting.rank_again();
         });
     }
 
     /// Recomputes the ranks of waiting tasks after the set of production contracts changed.
     pub(crate) fn rank_again(&self) {
-        self.change(|waiting| {
-            let mut ranks = std::mem::take(&mut waiting.focus);
-            waiting.tasks.rank_again(|task| ranks.of(task.session()));
-            waiting.focus = ranks;
-            waiting.focus_number += 1;
-        });
+        self.change(Waiting::rank_again);
+    }
+
+    /// Gives the behaviour diff most of the work.
+    pub(crate) fn only_compare(&self) {
+        self.change(|waiting| waiting.only_compares = true);
+    }
+
+    pub(crate) fn usage(&self) -> Usage {
+        self.change(|waiting| waiting.usage)
+    }
+
+    pub(crate) fn reset_usage(&self) {
+        self.change(|waiting| waiting.usage = Usage::default());
     }
 
     pub(crate) fn is_paused(&self) -> bool {

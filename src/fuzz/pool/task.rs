@@ -1,13 +1,14 @@
 //! A [`Task`] is a unit of work for the workers of a pool: a fuzzer, or the shrinking of a session's findings. Between slices
 //! it waits in the [`Queue`](super::queue::Queue) of its campaign. It moves to the next build if its session does.
 
-use super::{differ::Differ, fair_queue::Rank};
+use super::{differ::Differ, fair_queue::Urgency, focus::Rank, lanes::Lane};
 use crate::{
-    budget,
+    budget::QUICK_BLOCKS,
     evm::Executor,
     fuzz::{
         fuzzer::Fuzzer,
         session::{Session, priority::Priority, sessions::Sessions, shrinks::Shrinks},
+        work::{Meter, SECOND},
     },
 };
 use std::{cell::Cell, collections::HashMap, sync::Arc, time::Duration};
@@ -15,12 +16,16 @@ use std::{cell::Cell, collections::HashMap, sync::Arc, time::Duration};
 /// Transactions in one slice. They are counted, not timed, so that one worker is deterministic; and few, so that a contract
 /// whose calls take milliseconds does not keep the others waiting. Heuristic.
 pub(super) const SLICE: u64 = 64;
-/// Gas in one slice, so that expensive contracts and tests get no more time than others. Heuristic.
+/// Gas in one slice, so that a contract with expensive calls does not keep the others waiting. Heuristic.
 const SLICE_GAS: u64 = 8_000_000;
-/// Basic blocks in one slice. This count also covers precompiles and the replays that confirm a finding. Heuristic.
-const SLICE_BLOCKS: u64 = 1 << 19;
-/// The maximum number of turns that a task waits after an expensive slice. Heuristic.
-const MAX_OVERDRAFT: u64 = 128;
+/// The least work that a slice is charged, since a task may return without running code. Heuristic.
+const LEAST_WORK: u64 = SECOND / 4_000;
+/// The most work that a slice is charged. A longer one has yielded to other tasks meanwhile. Heuristic.
+const MOST_WORK: u64 = 2 * SECOND;
+/// Production code gets this many times the work of a mock. Heuristic.
+const SUPPORT_ROUNDS: u64 = 16;
+/// The most by which the share of a behaviour diff is divided once it finds nothing new. Heuristic.
+const MAX_DIFF_BACK_OFF: u64 = 16;
 /// Transactions by which a slice may run over to finish the step that has begun. Heuristic.
 pub(super) const OVERTIME: u64 = 512;
 
@@ -40,8 +45,8 @@ pub(crate) struct Task {
     pub(crate) rank: Cell<Option<(u64, Rank)>>,
     /// The priority of its next slice.
     pub(super) priority: Priority,
-    /// The cost of the last slice, in ordinary slices. The task waits that many turns.
-    overdraft: u64,
+    /// The work that its last slice was charged.
+    pub(super) last_work: u64,
     /// Whether the last slice was too long to run nested in another slice, so that the task needs a free thread.
     pub(super) needs_thread: bool,
 }
@@ -51,15 +56,14 @@ pub(crate) struct Task {
 pub(crate) struct Spent {
     /// Fuzzing transactions.
     pub(crate) transactions: u64,
-    /// All transactions.
-    pub(crate) all: u64,
     /// Gas for shrinking.
     pub(super) gas: u64,
-    /// The basic blocks that ran.
-    pub(super) blocks: u64,
-    /// The priority with which the slice began.
-    pub(super) priority: Priority,
-    /// The time that it took. Zero for a nested slice, whose time counts for the slice below.
+    /// All its work, and the part of that which went to the oracles' experiments.
+    pub(super) work: u64,
+    pub(super) experiments: u64,
+    /// The work that its lane is charged.
+    pub(super) charge: u64,
+    /// The time that it took, with any time in which other threads or slices ran instead.
     pub(super) took: Duration,
     /// Whether its session had new coverage or a new finding.
     pub(super) has_discovered: bool,
@@ -67,10 +71,17 @@ pub(crate) struct Spent {
     pub(super) done: bool,
 }
 
+impl Spent {
+    /// The cost of a slice that did not return.
+    pub(super) fn lost(transactions: u64) -> Self {
+        Self { transactions, work: QUICK_BLOCKS, charge: QUICK_BLOCKS, ..Self::default() }
+    }
+}
+
 impl Task {
     fn new(work: Work, index: usize, generation: u64) -> Self {
         let priority = if let Work::Fuzz(fuzzer) = &work { fuzzer.priority() } else { Priority::Search };
-        Self { work, priority, index, generation, rank: Cell::new(None), overdraft: 0, needs_thread: false }
+        Self { work, priority, index, generation, rank: Cell::new(None), last_work: 0, needs_thread: false }
     }
 
     pub(super) fn fuzz(fuzzer: Fuzzer, index: usize, generation: u64) -> Self {
@@ -106,46 +117,82 @@ impl Task {
         self.priority == Priority::Search && self.fuzzes()
     }
 
-    /// The rounds until its next turn. They grow with the time since the last new coverage.
-    pub(super) fn rounds(&self) -> u64 {
+    /// Whether more fuzzers of its session would be of use.
+    pub(super) fn may_have_twin(&self) -> bool {
+        matches!(self.work, Work::Fuzz(_)) && self.priority >= Priority::Corpus && self.priority != Priority::OtherTests
+    }
+
+    /// The lane of its next slice, and its urgency there.
+    pub(super) fn place(&self, rank: Rank) -> (Lane, Urgency) {
+        let unranked = (self.priority, Rank::Rest);
+        match (&self.work, self.priority) {
+            (Work::Shrink(_), _) if self.has_new_finding() => (Lane::First, (Priority::Shrinking, rank)),
+            (Work::Shrink(_), _) => (Lane::Findings, unranked),
+            (Work::Diff(_), _) => (Lane::Diff, unranked),
+            (_, Priority::UnitTests | Priority::FuzzTests) => (Lane::First, (self.priority, rank)),
+            (_, Priority::Corpus | Priority::Search) if self.session().is_due_for_edit() => {
+                let is_near = self.priority == Priority::Corpus && self.session().has_own_edit();
+                (Lane::Edit, (if is_near { Priority::Corpus } else { Priority::Search }, Rank::Rest))
+            }
+            (_, Priority::Corpus) => (Lane::First, (self.priority, rank)),
+            (_, Priority::Search) if rank == Rank::OpenFile => (Lane::OpenFile, unranked),
+            (_, Priority::Search) if rank == Rank::Changed => (Lane::Changed, unranked),
+            (_, Priority::Search) => (Lane::Rest, unranked),
+            _ => (Lane::Tests, (self.priority, rank)),
+        }
+    }
+
+    /// Whether it is to shrink a finding that the user waits for.
+    pub(super) fn has_new_finding(&self) -> bool {
+        matches!(self.work, Work::Shrink(_)) && self.session().shrinks.has_urgent()
+    }
+
+    /// How many times its last slice's work the other tasks of its lane do before its next one. This grows with the time since
+    /// the last new coverage.
+    pub(super) fn rounds(&self, lane: Lane, rank: Rank) -> u64 {
         match &self.work {
+            Work::Fuzz(_) if lane == Lane::Edit => self.session().rounds_for_edit(),
             // Recorded tests are few, and the contracts with expensive fixtures need them most.
-            Work::Fuzz(fuzzer) if fuzzer.has_recorded_tests() => 1,
-            Work::Fuzz(_) if self.priority < Priority::Search => self.overdraft.clamp(1, MAX_OVERDRAFT),
-            Work::Fuzz(fuzzer) => fuzzer.rounds() * self.overdraft.clamp(1, MAX_OVERDRAFT),
+            Work::Fuzz(fuzzer) if fuzzer.has_recorded_tests() || self.priority < Priority::Search => 1,
+            Work::Fuzz(fuzzer) if rank == Rank::Support => SUPPORT_ROUNDS * fuzzer.rounds(),
+            Work::Fuzz(fuzzer) => fuzzer.rounds(),
             Work::Shrink(_) => 1,
             Work::Diff(differ) => differ.rounds(),
         }
     }
 
-    /// Runs one slice, with at most `most` fuzzing transactions.
-    pub(crate) fn run(&mut self, executor: &mut Executor, most: u64, stop: &dyn Fn() -> bool) -> Spent {
-        let (priority, blocks) = (self.priority, budget::used());
+    /// Runs one slice in a lane, with at most `most` fuzzing transactions.
+    pub(super) fn run(&mut self, executor: &mut Executor, lane: Lane, most: u64, stop: &dyn Fn() -> bool) -> Spent {
+        let (meter, mut back_off) = (Meter::start(), 1);
         let spent = match &mut self.work {
             Work::Fuzz(fuzzer) => {
-                let slice = (SLICE_GAS / (fuzzer.gas() / fuzzer.transactions().max(1)).max(1)).clamp(1, SLICE);
-                let slice = match priority {
+                let slice = match self.priority {
                     // One step runs a batch of tests. The next step may be less urgent than the tests of another contract.
                     Priority::UnitTests | Priority::FuzzTests | Priority::OtherTests => 1,
                     _ if fuzzer.has_recorded_tests() => SLICE,
-                    _ => slice,
+                    _ => (SLICE_GAS / (fuzzer.gas() / fuzzer.transactions().max(1)).max(1)).clamp(1, SLICE),
                 };
-                let gas = fuzzer.gas();
+                let (work, experiments) = fuzzer.work();
                 let transactions = fuzzer.run(executor, slice.min(most), most, stop);
                 self.priority = fuzzer.priority();
-                self.overdraft = ((fuzzer.gas() - gas) / SLICE_GAS).max((budget::used() - blocks) / SLICE_BLOCKS);
-                Spent { transactions, all: transactions, ..Spent::default() }
+                let (work, experiments) = (fuzzer.work().0 - work, fuzzer.work().1 - experiments);
+                Spent { transactions, work, experiments, ..Spent::default() }
             }
             Work::Diff(differ) => {
-                let (all, gas) = differ.run(stop);
-                Spent { transactions: all.min(most), all, gas, ..Spent::default() }
+                let (runs, gas) = differ.run(stop);
+                back_off = differ.rounds().min(MAX_DIFF_BACK_OFF);
+                Spent { transactions: runs.min(most), gas, work: meter.read(runs), ..Spent::default() }
             }
             Work::Shrink(shrinks) => {
                 let slice = shrinks.run(executor, stop);
-                Spent { all: slice.transactions, gas: slice.gas, done: slice.done, ..Spent::default() }
+                Spent { gas: slice.gas, done: slice.done, work: meter.read(slice.transactions), ..Spent::default() }
             }
         };
-        Spent { blocks: budget::used() - blocks, priority, ..spent }
+        self.last_work = spent.work.clamp(LEAST_WORK, MOST_WORK);
+        if let Some(edit) = self.session().edit.as_ref().filter(|_| lane == Lane::Edit) {
+            edit.charge(self.last_work, spent.transactions);
+        }
+        Spent { charge: back_off * self.last_work, ..spent }
     }
 
     /// Drops entries and states that its session has evicted.
@@ -178,16 +225,10 @@ impl Task {
     }
 }
 
-/// Tasks for this many additional fuzzers of a session.
-pub(crate) fn fuzzers(session: &Arc<Session>, count: usize) -> Vec<Task> {
-    let first = session.shared.add_fuzzers(count);
-    let task = |index| Task::fuzz(Fuzzer::new(session.clone(), index), index, session.generation);
-    (first..first + count).map(task).collect()
-}
-
-/// The additional fuzzer tasks that bring a session up to `count` fuzzers.
-pub(crate) fn missing_fuzzers(session: &Arc<Session>, count: usize) -> Vec<Task> {
-    fuzzers(session, count.saturating_sub(session.shared.fuzzers()))
+/// The task of an additional fuzzer of a session.
+pub(crate) fn fuzzer(session: &Arc<Session>) -> Task {
+    let index = session.shared.add_fuzzer();
+    Task::fuzz(Fuzzer::new(session.clone(), index), index, session.generation)
 }
 
 /// The task that shrinks a session's findings, if there are any to shrink and there is no such task yet.

@@ -2,10 +2,14 @@
 
 use super::{
     effort::Effort,
-    fair_queue::{FairQueue, Rank, Ranks, Turn},
+    fair_queue::{FairQueue, Turn},
+    focus::{Rank, Ranks},
+    lanes::{Lane, PerLane},
     pace::Pace,
     task::{OVERTIME, SLICE, Task, Work},
+    usage::Usage,
 };
+use crate::fuzz::work::TYPICAL_SLICE;
 
 /// Gas that shrinking may take after the budget is spent or the campaign is ended: a few hundred thousand transactions.
 /// Findings that are not shrunk by then keep their sequence. Heuristic.
@@ -14,15 +18,15 @@ const LAST_GAS: u64 = 10_000_000_000;
 /// The waiting tasks of a campaign, under the lock of the dispatcher.
 #[derive(Default)]
 pub(crate) struct Waiting {
-    pub(crate) tasks: FairQueue<Task>,
+    lanes: PerLane<FairQueue<Task>>,
     /// Tasks of an older build, while the campaign is rebased to a new one.
     pub(super) parked: Vec<Task>,
     pub(crate) rebasing: bool,
     /// Whether more tasks are expected for this build.
     pub(super) expects_more: bool,
     /// The ranks under the current focus. `focus_number` counts changes of the focus.
-    pub(crate) focus: Ranks,
-    pub(super) focus_number: u64,
+    pub(super) focus: Ranks,
+    focus_number: u64,
     pub(super) running: usize,
     budget: Option<u64>,
     /// Whether fuzzing was ended, whatever is left of the budget.
@@ -34,6 +38,9 @@ pub(crate) struct Waiting {
     effort: Effort,
     /// `None` if the search always runs at full speed.
     pub(super) pace: Option<Pace>,
+    /// Whether the user waits for the behaviour diff alone.
+    pub(super) only_compares: bool,
+    pub(super) usage: Usage,
 }
 
 impl Waiting {
@@ -42,21 +49,48 @@ impl Waiting {
     }
 
     /// The rank of a task. It is computed once for each focus, since that looks up imports, and not after each slice.
-    pub(crate) fn rank(&mut self, task: &Task) -> Rank {
+    fn rank(&mut self, task: &Task) -> Rank {
         let known = task.rank.get().filter(|(number, _)| *number == self.focus_number);
         let rank = known.map_or_else(|| self.focus.of(task.session()), |(_, rank)| rank);
         task.rank.set(Some((self.focus_number, rank)));
         rank
     }
 
-    pub(crate) fn push(&mut self, rank: Rank, task: Task) {
-        let mut rounds = task.rounds();
-        if task.searches() && matches!(&task.work, Work::Fuzz(fuzzer) if !fuzzer.has_recorded_tests()) {
+    pub(super) fn push(&mut self, task: Task) {
+        let rank = self.rank(&task);
+        let (lane, urgency) = task.place(rank);
+        let mut rounds = task.rounds(lane, rank);
+        let is_plain_search = matches!(lane, Lane::OpenFile | Lane::Changed | Lane::Rest);
+        if is_plain_search && matches!(&task.work, Work::Fuzz(fuzzer) if !fuzzer.has_recorded_tests()) {
             let weighed = self.effort.rounds(task.session(), rounds);
             // A contract of the open file is never held back, but may be the measure of the others.
-            rounds = if rank == Rank::OpenFile { rounds } else { weighed };
+            rounds = if lane == Lane::OpenFile { rounds } else { weighed };
         }
-        self.tasks.push(rank, rounds, task);
+        // A first slice deploys a world, so those of remote worlds would hold up the search of an edit.
+        let work = if lane == Lane::Edit && task.last_work == 0 { TYPICAL_SLICE } else { task.last_work };
+        self.lanes[lane as usize].push(urgency, rounds * work, task);
+    }
+
+    /// Queues all tasks again without a delay, after the focus or the set of production contracts has changed.
+    pub(super) fn rank_again(&mut self) {
+        self.focus_number += 1;
+        for mut task in self.drain() {
+            task.last_work = 0;
+            self.push(task);
+        }
+    }
+
+    /// Moves the tasks that have got a new finding to shrink to the first lane.
+    pub(super) fn advance_new_findings(&mut self) {
+        for mut task in self.lanes[Lane::Findings as usize].extract(Task::has_new_finding) {
+            task.last_work = 0;
+            self.push(task);
+        }
+    }
+
+    /// Removes all tasks.
+    pub(super) fn drain(&mut self) -> Vec<Task> {
+        self.lanes.iter_mut().flat_map(|lane| lane.extract(|_| true)).collect()
     }
 
     /// Returns to full effort, for a new build.
@@ -78,29 +112,35 @@ impl Waiting {
         self.ended || self.budget == Some(0)
     }
 
-    /// The queue position of this rank's next runnable task. `is_free` is false if the thread has a suspended slice.
-    pub(crate) fn next(&self, rank: Rank, is_free: bool) -> Option<Turn> {
-        let is_resting = self.pace.as_ref().is_some_and(Pace::is_resting);
-        self.left(rank, |task| (is_free || !task.needs_thread) && !(is_resting && task.searches()))
-            .filter(|_| !self.paused)
+    /// The turn of a lane's next task that may run now. `is_free` is false if the thread has a suspended slice.
+    pub(super) fn next(&self, lane: Lane, is_free: bool) -> Option<Turn> {
+        self.next_that(lane, |task| is_free || !task.needs_thread)
     }
 
-    fn left(&self, rank: Rank, fits: impl Fn(&Task) -> bool) -> Option<Turn> {
-        let is_exhausted = self.pace.as_ref().is_some_and(Pace::is_exhausted);
+    /// Whether a fuzzer waits in a lane, and may run now.
+    pub(super) fn has_fuzzer(&self, lane: Lane) -> bool {
+        self.next_that(lane, |task| matches!(task.work, Work::Fuzz(_))).is_some()
+    }
+
+    fn next_that(&self, lane: Lane, fits: impl Fn(&Task) -> bool) -> Option<Turn> {
+        if self.paused {
+            return None;
+        }
+        let is_resting = self.pace.as_ref().is_some_and(Pace::is_resting);
+        self.left(lane, |task| fits(task) && !(is_resting && task.searches()))
+    }
+
+    fn left(&self, lane: Lane, fits: impl Fn(&Task) -> bool) -> Option<Turn> {
+        let (tasks, is_exhausted) = (&self.lanes[lane as usize], self.pace.as_ref().is_some_and(Pace::is_exhausted));
         match self.is_spent() {
-            false => self.tasks.first(rank, |task| fits(task) && !(is_exhausted && task.searches())),
-            true => self.tasks.first(rank, |task| fits(task) && !task.fuzzes()).filter(|_| self.last_gas > 0),
+            false => tasks.first(|task| fits(task) && !(is_exhausted && task.searches())),
+            true => tasks.first(|task| fits(task) && !task.fuzzes()).filter(|_| self.last_gas > 0),
         }
     }
 
-    /// Takes the next task of a rank, with its limit of fuzzing transactions.
-    pub(crate) fn take(&mut self, rank: Rank, is_free: bool) -> Option<(Task, u64)> {
-        self.take_at(rank, self.next(rank, is_free)?)
-    }
-
-    /// Like `take`, for the task at a position of the queue.
-    pub(super) fn take_at(&mut self, rank: Rank, turn: Turn) -> Option<(Task, u64)> {
-        let task = self.tasks.take(rank, turn)?;
+    /// Takes the task whose turn it is, with its limit of fuzzing transactions.
+    pub(super) fn take(&mut self, lane: Lane, turn: Turn) -> Option<(Task, u64)> {
+        let task = self.lanes[lane as usize].take(turn)?;
         let most = self.budget.map_or(SLICE + OVERTIME, |left| left.min(SLICE + OVERTIME));
         let most = if task.fuzzes() { most } else { 0 };
         if let Some(left) = &mut self.budget {
@@ -112,7 +152,7 @@ impl Waiting {
 
     /// Takes out all tasks and counts them as running.
     pub(super) fn take_tasks(&mut self) -> Vec<Task> {
-        let tasks: Vec<Task> = self.tasks.drain().collect();
+        let tasks = self.drain();
         self.running += tasks.len();
         tasks
     }
@@ -129,7 +169,7 @@ impl Waiting {
 
     /// Whether the campaign has just run out of work. True once each time that it goes idle.
     pub(super) fn becomes_idle(&mut self) -> bool {
-        let done = self.running == 0 && !Rank::ALL.into_iter().any(|rank| self.left(rank, |_| true).is_some());
+        let done = self.running == 0 && Lane::ALL.into_iter().all(|lane| self.left(lane, |_| true).is_none());
         let becomes_idle = done && !self.quiet && !self.rebasing && !self.expects_more;
         self.quiet |= becomes_idle;
         becomes_idle

@@ -25,7 +25,7 @@ use std::{
     panic::{AssertUnwindSafe, catch_unwind},
     sync::Arc,
     thread::JoinHandle,
-    time::{Duration, Instant},
+    time::Instant,
 };
 
 /// The maximum number of executors cached per thread. Each project needs an executor, plus another for contracts whose
@@ -134,7 +134,7 @@ struct Suspended {
 
 /// Runs a slice and gives its task back.
 fn run_slice(dispatcher: &Arc<Dispatcher>, executors: &mut Executors, slice: Slice, below: Option<&Suspended>) {
-    let Slice { membership, mut task, most, rank } = slice;
+    let Slice { membership, mut task, ticket } = slice;
     let (session, generation, fuzzes) = (task.session().clone(), task.generation, task.fuzzes());
     let (member, outer) = (membership.clone(), below.map(|below| below.stop.clone()));
     let stop: Stop = Arc::new(move || member.halts(generation, fuzzes) || outer.as_ref().is_some_and(|stop| stop()));
@@ -152,25 +152,26 @@ fn run_slice(dispatcher: &Arc<Dispatcher>, executors: &mut Executors, slice: Sli
     let (started, last_discovery) = (Instant::now(), session.shared.last_discovery());
     let ran = catch_unwind(AssertUnwindSafe(|| {
         let executor = executors.of(membership.id, generation, &session.harness);
-        let ended = budget.run(|| (task.run(executor, most, &*stop), is_exhausted()));
-        let (spent, was_interrupted) = ended.unwrap_or((Spent::default(), true));
+        let ended = budget.run(|| (task.run(executor, ticket.grant.lane, ticket.most, &*stop), is_exhausted()));
+        let (spent, was_interrupted) = ended.unwrap_or((Spent::lost(0), true));
         if was_interrupted {
             *executor = session.harness.executor();
         }
         task.needs_thread = was_interrupted;
-        spent
+        let has_twin = ticket.wants_twin && !stop() && !task.is_done(membership.until_quiet);
+        (spent, has_twin.then(|| task::fuzzer(&session)))
     }));
-    let (task, spent) = match ran {
-        Ok(spent) => (Some(task).filter(|_| !spent.done), spent),
+    let (task, twin, spent) = match ran {
+        Ok((spent, twin)) => (Some(task).filter(|_| !spent.done), twin, spent),
         Err(panic) => {
             *executors = Executors::default();
-            (replace(&membership, task, panic.as_ref()), Spent { transactions: most, all: most, ..Spent::default() })
+            (replace(&membership, task, panic.as_ref()), None, Spent::lost(ticket.most))
         }
     };
-    let took = if below.is_none() { started.elapsed() } else { Duration::ZERO };
-    let spent = Spent { took, has_discovered: session.shared.last_discovery() != last_discovery, ..spent };
-    let back = task.into_iter().chain(task::shrink(&session)).collect();
-    dispatcher.give_back(&membership, back, Some((rank, most, spent)));
+    let has_discovered = session.shared.last_discovery() != last_discovery;
+    let spent = Spent { took: started.elapsed(), has_discovered, ..spent };
+    let back = task.into_iter().chain(twin).chain(task::shrink(&session)).collect();
+    dispatcher.give_back(&membership, back, Some((ticket, spent)));
 }
 
 /// Reports a panic with the data to reproduce it, and returns a replacement task: a fuzzer with a new seed, or a

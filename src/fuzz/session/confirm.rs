@@ -1,6 +1,6 @@
 //! Confirms violations. A violation becomes a finding only if a replay from a clean world reproduces it.
 
-mod replay;
+pub(super) mod replay;
 pub(crate) mod retry;
 
 use super::{findings::Entrance, model::Session, sessions::is_product};
@@ -9,7 +9,7 @@ use crate::{
     budget::catch,
     compile::{Build, ContractId, SourceRange},
     corpus::State,
-    finding::{self, Discovery, Finding, Shrinker, Unproven},
+    finding::{self, Discovery, Finding, Unproven},
     fuzz::event::Event,
     input::{Sequence, Transaction},
     oracle::{self, OracleSet, Violation},
@@ -150,16 +150,20 @@ impl Session {
     }
 
     /// Claims a violation, and runs `confirm` if that succeeds: for the first fuzzer that sees it, and never for an
-    /// oracle that was disabled meanwhile. `fingerprint` identifies how it was reached. An interruption releases the
-    /// claim. Returns the result of `confirm`, or false.
+    /// oracle that was disabled meanwhile. `fingerprint` identifies how it was reached. Without `may_retry`, a deferred
+    /// violation is claimed only for a new entrance. An interruption releases the claim. Returns the result of `confirm`, or false.
     pub(crate) fn claim(
         &self,
         violation: Violation,
         last: Option<(&State, &Transaction)>,
+        may_retry: bool,
         fingerprint: impl FnOnce() -> u64,
         confirm: impl FnOnce() -> bool,
     ) -> bool {
-        let runs = FREE_TRIAL_RUNS + self.executions() / EXECUTIONS_PER_TRIAL_RUN;
+        if self.awaits_replay(&violation) {
+            return false;
+        }
+        let runs = if may_retry { FREE_TRIAL_RUNS + self.executions() / EXECUTIONS_PER_TRIAL_RUN } else { 0 };
         self.findings.claim(
             violation,
             || self.level(&violation) != Level::Off,
@@ -251,6 +255,11 @@ impl Session {
 
     /// Reports a finding. Returns false if a duplicate of at least the same severity is already known.
     pub(crate) fn publish(&self, finding: Arc<Finding>) -> bool {
+        self.publish_as(finding, true)
+    }
+
+    /// Like `publish`. The finding `is_new` unless an earlier build or run had it.
+    fn publish_as(&self, finding: Arc<Finding>, is_new: bool) -> bool {
         if !self.findings.insert(finding.clone()) {
             return false;
         }
@@ -258,7 +267,7 @@ impl Session {
             self.archive_finding(&finding);
         }
         if !finding.shrunk {
-            self.shrinks.push(finding.violation, Shrinker::of(finding.sequence.clone()));
+            self.shrinks.push(finding.clone(), is_new);
         }
         if finding.level != Level::Off {
             self.emit(Event::Found { generation: self.generation, finding });
@@ -273,6 +282,13 @@ impl Session {
         }
         let other = self.describe(oracles, sequence.clone(), original.violation, original.discovery).ok()?;
         (other.most <= original.most && other.rank() <= original.rank()).then_some(other)
+    }
+
+    /// Reports a finding again with a shorter sequence, while its shrinking goes on.
+    pub(super) fn improve(&self, shorter: Finding) {
+        if let Some(finding) = self.findings.replace(shorter, || self.config()).filter(|it| it.level != Level::Off) {
+            self.emit(Event::Found { generation: self.generation, finding });
+        }
     }
 
     /// Reports a finding again, under the same id, with its shrunk sequence. Does nothing if it was taken over by the next

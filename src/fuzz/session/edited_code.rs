@@ -54,6 +54,11 @@ impl EditedCode {
         tests.filter(|test| signatures.contains(&now.calls.function(*test).signature)).collect()
     }
 
+    /// Whether a range of the earlier build lies in an edited function.
+    pub(crate) fn contains(&self, (source, span): SourceRange) -> bool {
+        self.functions.iter().any(|(of, function)| *of == source && function.contains(span))
+    }
+
     fn meets(&mut self, entered: &BlockSet) -> bool {
         entered.programs().any(|id| self.blocks_in(id).iter().copied().any(entered.of(id)))
     }

@@ -72,7 +72,9 @@ impl ExchangeHandle {
 
     /// Shares an entry.
     pub(super) fn publish_entry(&self, harness: &Harness, sequence: &Sequence) {
-        if let Some(record) = Record::of_entry(&self.key, &harness.calls, sequence) {
+        if self.exchange.is_publishing()
+            && let Some(record) = Record::of_entry(&self.key, &harness.calls, sequence)
+        {
             self.exchange.publish(record);
         }
     }

@@ -103,6 +103,8 @@ struct Inconclusive {
     earlier: Vec<(Arc<Earlier>, Skip)>,
     unreproduced: BTreeSet<Violation>,
     refused: BTreeMap<Violation, Arc<Finding>>,
+    /// The findings of the last build that the running rebase has yet to replay.
+    awaited: Vec<Arc<Finding>>,
 }
 
 impl Findings {
@@ -265,6 +267,15 @@ impl Findings {
     /// The earlier findings whose replay was inconclusive, and why.
     pub(crate) fn undecided(&self) -> Vec<(Arc<Earlier>, Skip)> {
         self.inconclusive().earlier.clone()
+    }
+
+    pub(super) fn set_awaited(&self, awaited: Vec<Arc<Finding>>) {
+        self.inconclusive().awaited = awaited;
+    }
+
+    /// Whether the running rebase has yet to replay a finding that `matches`.
+    pub(super) fn awaits(&self, matches: impl Fn(&Finding) -> bool) -> bool {
+        self.inconclusive().awaited.iter().any(|finding| matches(finding))
     }
 
     pub(super) fn add_unreproduced(&self, violation: Violation) {

@@ -3,8 +3,8 @@
 //! one, which shares everything but the findings.
 
 use super::{
-    call_records::CallRecords, exchange_handle::ExchangeHandle, findings::Findings, fuzz_runs, priority::Relevance,
-    shared::SessionShared, shrink_queue::ShrinkQueue, store_handle::StoreHandle,
+    call_records::CallRecords, edit::Edit, exchange_handle::ExchangeHandle, findings::Findings, fuzz_runs,
+    priority::Relevance, shared::SessionShared, shrink_queue::ShrinkQueue, store_handle::StoreHandle,
 };
 use crate::{
     code::{CodeChange, Stage},
@@ -74,6 +74,10 @@ pub struct Session {
     pub(super) lookahead: Mutex<Option<(u64, Lookahead)>>,
     pub(super) is_steering: AtomicBool,
     pub(crate) relevance: Relevance,
+    /// The edit that its targets come from.
+    pub(crate) edit: Option<Arc<Edit>>,
+    /// Whether a finding is reported again while its shrinking goes on.
+    pub(crate) reports_improvements: bool,
     listener: EventSink,
     /// The handle to the corpus store.
     pub(crate) part: Option<StoreHandle>,
@@ -118,6 +122,8 @@ impl Session {
             lookahead: Mutex::default(),
             is_steering: AtomicBool::new(false),
             relevance: Relevance::default(),
+            edit: None,
+            reports_improvements: false,
             listener,
             part: None,
             exchange: None,
@@ -161,6 +167,8 @@ impl Session {
             lookahead: Mutex::default(),
             is_steering: AtomicBool::new(self.is_steering()),
             relevance: self.relevance.clone(),
+            edit: self.edit.clone(),
+            reports_improvements: self.reports_improvements,
             listener: self.listener.clone(),
         }
     }
@@ -210,7 +218,7 @@ impl Session {
             failed.is_some_and(|(length, violation)| {
                 let prefix =
                     Sequence { setup: sequence.setup.clone(), transactions: sequence.transactions[..length].to_vec() };
-                self.claim(violation, None, || 0, || self.confirm(&mut oracles, &prefix, violation))
+                self.claim(violation, None, true, || 0, || self.confirm(&mut oracles, &prefix, violation))
             })
         })
     }
@@ -346,6 +354,12 @@ impl Session {
         (self.shared.is_quiet(self.quiet_after) || is_sooner()) && !self.has_runs_due()
     }
 
+    /// Whether half of the plateau has passed. Work that was put off has to start now, or the session idles without it.
+    pub(crate) fn is_nearly_quiet(&self) -> bool {
+        let (fruitless, half) = (self.executions().saturating_sub(self.shared.last_discovery()), self.quiet_after / 2);
+        fruitless > half || fruitless > half / QUIET_SHARE && (self.is_minor() || self.has_reached_everything())
+    }
+
     /// Whether the fuzzer is still working toward the required runs of a fuzz test.
     pub(super) fn has_runs_due(&self) -> bool {
         self.given_up().is_none() && fuzz_runs::are_due(&self.harness, &self.call_records(), self.executions())
@@ -456,10 +470,15 @@ impl Session {
         self.has_other_world.store(true, Ordering::Relaxed);
     }
 
+    /// Whether the contract is also fuzzed in a world of the project's own.
+    pub(crate) fn has_other_world(&self) -> bool {
+        self.has_other_world.load(Ordering::Relaxed)
+    }
+
     /// Reports once for each build that the contract cannot be deployed, if so.
     pub(crate) fn report_undeployable(&self) {
         if let Some(why) = self.undeployable().filter(|_| self.has_anything_to_run())
-            && !self.has_other_world.load(Ordering::Relaxed)
+            && !self.has_other_world()
             && !self.has_reported_undeployable.swap(true, Ordering::Relaxed)
         {
             let (generation, harness, why) = (self.generation, self.harness.clone(), why.to_owned());

@@ -1,5 +1,5 @@
 //! A [`Priority`] orders the work on a new build by how likely it is to show a failure soon. Earlier findings have none: the
-//! rebase replays them before any other work.
+//! rebase replays them.
 
 use crate::{harness::Harness, input::CallId};
 use std::collections::BTreeSet;
@@ -11,11 +11,13 @@ pub(crate) enum Priority {
     UnitTests,
     /// The first inputs of fuzz tests that may run edited code.
     FuzzTests,
+    /// The shrinking of a new error or warning.
+    Shrinking,
     /// The start of a corpus that may reach edited code.
     Corpus,
     /// The other unit tests.
     OtherTests,
-    /// The runs that fuzz tests need in order to pass, slow unit tests, and the first search for a new assertion's failure.
+    /// The runs that fuzz tests need in order to pass, and slow unit tests.
     FuzzRuns,
     /// Everything else.
     #[default]

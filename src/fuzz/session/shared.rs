@@ -3,8 +3,8 @@
 //! all builds share it.
 
 use super::{
-    bookkeeping::Bookkeeping, call_records::CallRecords, reach_index::ReachIndex, successes::Successes,
-    tallies::Tallies,
+    bookkeeping::Bookkeeping, call_records::CallRecords, reach_index::ReachIndex, rejections::Rejections,
+    successes::Successes, tallies::Tallies, visits::Visits,
 };
 use crate::{
     code::{BlockId, ProgramId},
@@ -59,6 +59,8 @@ pub(crate) struct SessionShared {
     pub(crate) succeeded_functions: Mutex<BTreeSet<(ProgramId, [u8; 4])>>,
     successes: Mutex<Successes>,
     tallies: Mutex<Tallies>,
+    visits: Mutex<Visits>,
+    rejections: Mutex<Rejections>,
     bookkeeping: Mutex<Bookkeeping>,
     /// Whether everything has run, and there is no input to vary.
     finished: AtomicBool,
@@ -89,6 +91,8 @@ impl SessionShared {
             succeeded_functions: Mutex::default(),
             successes: Mutex::default(),
             tallies: Mutex::default(),
+            visits: Mutex::default(),
+            rejections: Mutex::default(),
             bookkeeping: Mutex::default(),
             finished: AtomicBool::new(false),
             unreachable: OnceLock::new(),
@@ -111,14 +115,24 @@ impl SessionShared {
         self.tallies.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// How often each block of the contract ran.
+    pub(crate) fn visits(&self) -> MutexGuard<'_, Visits> {
+        self.visits.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The experiments that showed no bug.
+    pub(crate) fn rejections(&self) -> MutexGuard<'_, Rejections> {
+        self.rejections.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     /// Samples of how each function changes the contract's sums and assets.
     pub(super) fn bookkeeping(&self) -> MutexGuard<'_, Bookkeeping> {
         self.bookkeeping.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Adds to the fuzzer count, and returns the previous count.
-    pub(crate) fn add_fuzzers(&self, count: usize) -> usize {
-        self.fuzzers.fetch_add(count, Ordering::Relaxed)
+    /// Counts a new fuzzer, and returns its index.
+    pub(crate) fn add_fuzzer(&self) -> usize {
+        self.fuzzers.fetch_add(1, Ordering::Relaxed)
     }
 
     /// The total number of fuzzers ever created.

@@ -4,7 +4,7 @@
 use super::findings::Earlier;
 use crate::{
     finding::{Finding, Shrinker},
-    oracle::Violation,
+    fuzz::work::SECOND,
 };
 use std::{
     collections::VecDeque,
@@ -13,8 +13,10 @@ use std::{
 
 /// The gas after which a job takes turns with the others. Heuristic.
 const EXPENSIVE: u64 = 200_000_000;
+/// The work that a new error or warning gets ahead of the search. Heuristic.
+const HEAD_START: u64 = SECOND / 4;
 
-/// Findings to be shrunk, oldest first.
+/// Findings to be shrunk: the urgent ones first, and otherwise the oldest.
 #[derive(Debug, Default)]
 pub(crate) struct ShrinkQueue(Mutex<Jobs>);
 
@@ -28,10 +30,28 @@ struct Jobs {
 
 #[derive(Debug)]
 pub(crate) struct Job {
-    pub(crate) violation: Violation,
+    /// The finding as it was first reported.
+    pub(super) first: Arc<Finding>,
     pub(super) shrinker: Shrinker,
     pub(crate) condition: Condition,
     pub(crate) gas: u64,
+    /// The gas at which its best sequence was last reported.
+    pub(super) reported_at: u64,
+    /// The work that it still gets ahead of the search.
+    pub(super) head_start: u64,
+}
+
+impl Job {
+    /// Whether the user waits for it.
+    fn is_urgent(&self) -> bool {
+        self.head_start > 0
+    }
+}
+
+impl Jobs {
+    fn urgent(&self) -> usize {
+        self.waiting.iter().take_while(|job| job.is_urgent()).count()
+    }
 }
 
 /// The condition under which the shrinker keeps a candidate.
@@ -49,9 +69,19 @@ impl ShrinkQueue {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Adds a finding at the end.
-    pub(crate) fn push(&self, violation: Violation, shrinker: Shrinker) {
-        self.lock().waiting.push_back(Job { violation, shrinker, condition: Condition::Shown, gas: 0 });
+    /// Adds a finding. It `is_new` unless an earlier build or run had it.
+    pub(crate) fn push(&self, first: Arc<Finding>, is_new: bool) {
+        let shrinker = Shrinker::of(first.sequence.clone());
+        let head_start = if is_new && first.is_serious() { HEAD_START } else { 0 };
+        let job = Job { first, shrinker, condition: Condition::Shown, gas: 0, reported_at: 0, head_start };
+        let mut jobs = self.lock();
+        let position = if job.is_urgent() { jobs.urgent() } else { jobs.waiting.len() };
+        jobs.waiting.insert(position, job);
+    }
+
+    /// Whether the next finding is a new error or warning that has not had much work yet.
+    pub(crate) fn has_urgent(&self) -> bool {
+        self.lock().urgent() > 0
     }
 
     /// Claims the queue for a new task: true if it is not empty and no task works on it.
@@ -75,10 +105,17 @@ impl ShrinkQueue {
         std::mem::take(&mut self.lock().waiting)
     }
 
-    /// Requeues an unfinished job: at the back if it has been expensive, or else at the front.
+    /// Requeues an unfinished job: at the back if it has been expensive, or else behind only more urgent ones.
     pub(crate) fn put_back(&self, job: Job) {
-        let waiting = &mut self.lock().waiting;
-        if job.gas < EXPENSIVE { waiting.push_front(job) } else { waiting.push_back(job) }
+        let mut jobs = self.lock();
+        let position = if job.is_urgent() {
+            0
+        } else if job.gas < EXPENSIVE {
+            jobs.urgent()
+        } else {
+            jobs.waiting.len()
+        };
+        jobs.waiting.insert(position, job);
     }
 
     /// Adds a finding of an earlier build that is still to be replayed.

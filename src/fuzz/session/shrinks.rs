@@ -1,7 +1,7 @@
 //! [`Shrinks`] is the task that shrinks the reported findings of one session. Shrinking is scheduled like fuzzing: a worker
 //! takes it from the queue for a slice, and stops at its next transaction when a build arrives or the campaign is paused. Its
 //! transactions do not count as those of the loop. A session has at most one such task, which shrinks one finding after the
-//! other, so that a fuzzer beside it gets every other slice however many findings there are.
+//! other, and can report the improvements of a slow one on the way.
 
 use super::{
     model::Session,
@@ -11,9 +11,11 @@ use crate::{
     budget::{self, Interrupted, catch},
     evm::Executor,
     finding::{self, Finding, Shrinker},
+    fuzz::work::Meter,
     harness::Checkpoints,
     input::Sequence,
     oracle::OracleSet,
+    project::Config,
 };
 use std::{ops::ControlFlow, sync::Arc};
 
@@ -26,6 +28,18 @@ const CLAIMS: u64 = 4;
 /// Gas that shrinking one finding may take, as much as about 200,000 plain transfers. Heuristic, far above what the
 /// fixtures need.
 const FINDING_GAS: u64 = 4_000_000_000;
+/// The least gas between two reports of a finding's shorter sequence, each of which needs triage. Heuristic.
+const REPORT_GAS: u64 = 20_000_000;
+
+/// Shrinks a finding on the calling thread, for a regression test that cannot wait for the campaign.
+pub fn shrunk(finding: &Finding, config: &Config) -> Arc<Finding> {
+    let (finding, no_events) = (Arc::new(finding.clone()), Arc::new(|_| ()));
+    let session = Arc::new(Session::new(finding.harness.clone(), config.clone(), finding.discovery.seed, 0, no_events));
+    session.publish(finding.clone());
+    let (mut shrinks, mut executor) = (Shrinks::new(session.clone()), finding.harness.executor());
+    while !shrinks.run(&mut executor, &|| false).done {}
+    session.findings.get(&finding.violation).unwrap_or(finding)
+}
 
 /// The task that shrinks the findings of a session.
 pub(crate) struct Shrinks {
@@ -82,11 +96,22 @@ impl Shrinks {
                 slice.transactions += SLICE;
                 continue;
             };
+            let (meter, before) = (Meter::start(), slice.transactions);
             let has_ended = self.shrink(executor, &mut job, &mut slice, stop);
+            job.head_start = job.head_start.saturating_sub(meter.read(slice.transactions - before));
             match has_ended.then(|| catch(|| self.finish(&job))) {
                 Some(Ok(None)) => {}
                 Some(Ok(Some(again))) => self.session.shrinks.put_back(again),
-                Some(Err(Interrupted)) | None => self.session.shrinks.put_back(job),
+                Some(Err(Interrupted)) => self.session.shrinks.put_back(job),
+                None => {
+                    if self.session.reports_improvements && job.gas >= job.reported_at + REPORT_GAS && !stop() {
+                        job.reported_at = job.gas;
+                        if let Some(shorter) = self.best_of(&job) {
+                            self.session.improve(shorter);
+                        }
+                    }
+                    self.session.shrinks.put_back(job);
+                }
             }
             budget::check();
         }
@@ -96,18 +121,24 @@ impl Shrinks {
     /// Reports each finding that is being shrunk with its shortest sequence so far. No task of the session may be running.
     pub(crate) fn report_best(&mut self) {
         for job in self.session.shrinks.drain() {
-            let reported = self.session.findings.get(&job.violation).filter(|it| it.sequence != *job.shrinker.best());
-            let shorter = reported
-                .and_then(|it| catch(|| self.session.claimed(&mut self.oracles, &it, job.shrinker.best())).ok());
-            shorter.flatten().into_iter().for_each(|shorter| self.session.replace_by_shorter(shorter));
+            if let Some(shorter) = self.best_of(&job) {
+                self.session.replace_by_shorter(shorter);
+            }
             self.session.shrinks.put_back(job);
         }
+    }
+
+    /// The finding with a job's shortest sequence so far, if that is not reported yet and triage accepts it.
+    fn best_of(&mut self, job: &Job) -> Option<Finding> {
+        let best = job.shrinker.best();
+        let reported = self.session.findings.get(&job.first.violation).filter(|reported| reported.sequence != *best)?;
+        catch(|| self.session.claimed(&mut self.oracles, &reported, best)).ok()?
     }
 
     /// Reports a finding's shrunk sequence. If triage rejects it, returns a job that shrinks the original again and
     /// triages each candidate.
     fn finish(&mut self, job: &Job) -> Option<Job> {
-        let original = self.session.findings.get(&job.violation)?;
+        let original = self.session.findings.get(&job.first.violation)?;
         let shorter = self.session.claimed(&mut self.oracles, &original, job.shrinker.best());
         if shorter.is_none() && self.session.confirm_referral(&mut self.oracles, job.shrinker.best()) {
             // The smaller amounts need no privilege, and that finding replaces this one.
@@ -115,18 +146,20 @@ impl Shrinks {
         }
         if shorter.is_none() && job.condition == Condition::Shown {
             let shrinker = Shrinker::of(original.sequence.clone());
-            return Some(Job { violation: job.violation, shrinker, condition: Condition::Claimed, gas: 0 });
+            let first = job.first.clone();
+            return Some(Job { first, shrinker, condition: Condition::Claimed, gas: 0, reported_at: 0, ..*job });
         }
         let shrunk = Finding { shrunk: true, ..shorter.unwrap_or_else(|| Finding::clone(&original)) };
         self.session.replace_by_shorter(shrunk.clone());
         // Shrinking may have fitted the calls to invented arguments.
-        self.session.retry(&[&shrunk, &original]);
+        self.session.retry(&[&shrunk, &job.first]);
         None
     }
 
     /// Continues to shrink one finding; true once that is finished.
     fn shrink(&mut self, executor: &mut Executor, job: &mut Job, slice: &mut Slice, stop: &dyn Fn() -> bool) -> bool {
-        let Job { violation, shrinker, condition, gas } = job;
+        let Job { first, shrinker, condition, gas, .. } = job;
+        let violation = &first.violation;
         let (session, oracles) = (&self.session, &mut self.oracles);
         let harness = &session.harness;
         let before = slice.gas;
@@ -135,7 +168,7 @@ impl Shrinks {
             if slice.is_over() || stop() {
                 return None;
             }
-            let shown = (candidate, &*violation);
+            let shown = (candidate, violation);
             let shows = finding::shows_while(harness, executor, oracles, &mut checkpoints, shown, |gas| {
                 slice.count(gas, stop)
             })?;

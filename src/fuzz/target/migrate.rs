@@ -1,4 +1,4 @@
-//! Migrates targets to a build with unchanged code: their blocks stay, and only their lines move.
+//! Migrates targets to a build in which either the code or the text is unchanged.
 
 use super::{Target, Targets};
 use crate::{code::Lines, compile::SourceId, harness::Harness};
@@ -33,6 +33,16 @@ impl Targets {
             of_annotations: self.of_annotations.as_ref().map(|it| Box::new(it.migrate_to(before, harness))),
             proved: AtomicBool::new(self.proved.load(Ordering::Relaxed)),
         }
+    }
+
+    /// The targets on the same lines of other code. Those in a file whose text has changed are left out.
+    pub(in crate::fuzz) fn on_same_lines(&self, before: &Harness, harness: &Harness) -> Self {
+        let places = self.list.iter().filter_map(|target| {
+            let (was, line) = (before.build.source(target.source), target.line as usize);
+            let source = harness.build.source_at(&was.path).filter(|id| harness.build.source(*id).text == was.text)?;
+            Some((source, line..=line))
+        });
+        Self::of_places(harness, &Vec::from_iter(places))
     }
 
     /// The targets at their lines in the new build.

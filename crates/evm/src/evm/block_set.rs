@@ -31,9 +31,23 @@ impl BlockSet {
         self.0.keys().copied()
     }
 
+    pub fn iter(&self) -> impl Iterator<Item = (ProgramId, BlockId)> {
+        self.0.iter().flat_map(|(program, blocks)| blocks.ones().map(|block| (*program, BlockId(block as u32))))
+    }
+
     /// Returns a membership test for the blocks of `program`.
     pub fn of(&self, program: ProgramId) -> impl Fn(BlockId) -> bool {
         let blocks = self.0.get(&program);
         move |block| blocks.is_some_and(|blocks| blocks.contains(block.0 as usize))
+    }
+}
+
+impl FromIterator<(ProgramId, BlockId)> for BlockSet {
+    fn from_iter<Blocks: IntoIterator<Item = (ProgramId, BlockId)>>(blocks: Blocks) -> Self {
+        let mut set = Self::default();
+        for (program, block) in blocks {
+            set.0.entry(program).or_default().grow_and_insert(block.0 as usize);
+        }
+        set
     }
 }

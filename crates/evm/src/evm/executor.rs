@@ -4,6 +4,7 @@ mod effects;
 mod settings;
 
 use super::{
+    block_set::BlockSet,
     cheatcodes,
     checker::Checker,
     ecdsa,
@@ -88,6 +89,8 @@ type Error = EVMError<Infallible, InvalidTransaction>;
 pub struct Executor {
     evm: Observed,
     tape: Option<Vec<(Snapshot, Call)>>,
+    /// The blocks that all calls have entered, if they are recorded.
+    entered: Option<BlockSet>,
     /// The number of calls run.
     runs: u64,
     /// The last call.
@@ -167,6 +170,7 @@ impl Executor {
         Self {
             evm,
             tape: None,
+            entered: None,
             runs: 0,
             call: None,
             after: OnceCell::new(),
@@ -186,6 +190,18 @@ impl Executor {
     /// The calls kept since [`Executor::start_tape`].
     pub fn take_tape(&mut self) -> Vec<(Snapshot, Call)> {
         self.tape.take().unwrap_or_default()
+    }
+
+    /// Records the blocks that calls enter from now on.
+    #[doc(hidden)]
+    pub fn record_entered(&mut self) {
+        self.entered = Some(BlockSet::default());
+    }
+
+    /// The blocks that were entered since [`Executor::record_entered`].
+    #[doc(hidden)]
+    pub fn take_entered(&mut self) -> BlockSet {
+        self.entered.take().unwrap_or_default()
     }
 
     /// Runs `call` on `state` without modifying it. A scripted account keeps its code in the resulting state.
@@ -271,6 +287,10 @@ impl Executor {
         // A run that the budget halted has no outcome.
         budget::check();
         let outcome = outcome.unwrap_or_else(|missing| self.discard(state, &missing));
+        if let Some(mut entered) = self.entered.take() {
+            entered.add(&self.observation().blocks);
+            self.entered = Some(entered);
+        }
         let ctx = &mut self.evm.inner.ctx;
         self.abandoned_fork = None;
         if let Some(before) = ctx.chain.replaced.take_if(|_| !self.succeeded) {

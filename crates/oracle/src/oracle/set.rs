@@ -13,7 +13,7 @@ use crate::{
     attack::{LastCall, NOT_CHECKED, Roles},
     code::Programs,
     compile::Build,
-    evm::{Executor, Instruments, Outcome},
+    evm::{BlockSet, Executor, Instruments, Outcome},
     fork::reads,
     harness::{Harness, HarnessKind},
     input::{CallId, CallTable, MadeCalls, Sequence, Transaction},
@@ -63,6 +63,8 @@ pub struct OracleSet {
     /// The result of the latest triage, until it is taken.
     last_triage: Checked<(), ()>,
     referral: Option<(Violation, Vec<Transaction>)>,
+    /// The code that experiments ran since it was last taken.
+    entered: BlockSet,
     /// Whether sampled oracles search for attacks.
     #[doc(hidden)]
     pub may_search: bool,
@@ -101,6 +103,7 @@ impl OracleSet {
             roles: Arc::default(),
             last_triage: Checked::NotApplicable,
             referral: None,
+            entered: BlockSet::default(),
             may_search: true,
             products: Arc::new(Config::default().products()),
             scripts: BTreeMap::new(),
@@ -222,6 +225,12 @@ impl OracleSet {
         std::mem::replace(&mut self.last_triage, Checked::NotApplicable)
     }
 
+    /// The code that experiments ran since the last call.
+    #[doc(hidden)]
+    pub fn take_entered(&mut self) -> BlockSet {
+        std::mem::take(&mut self.entered)
+    }
+
     /// Another violation that the latest triage came across, with the transactions that show it after the same setup.
     #[doc(hidden)]
     pub fn take_referral(&mut self) -> Option<(Violation, Vec<Transaction>)> {
@@ -252,6 +261,7 @@ impl OracleSet {
         }
         let mut executor = harness.executor();
         executor.set_instruments(&self.instruments);
+        executor.record_entered();
         let (made, may_search, products) = (self.made.clone(), self.may_search, self.products.clone());
         let (roles, proofs) = (self.roles.clone(), self.places.proofs.clone());
         let mut judge =
@@ -284,8 +294,9 @@ impl OracleSet {
         let (runs, witness) = (trial.runner.runs().saturating_sub(trial.free_runs), std::mem::take(&mut trial.witness));
         let missing = missing.map(|why| Skip::new(NOT_CHECKED, format!("did not run: {why}"), ""));
         let unproven = missing.or_else(|| trial.gap(false)).map_or_else(|| trial.judgement.clone(), Checked::Skipped);
-        let referral = trial.referral.take();
+        let (referral, entered) = (trial.referral.take(), trial.runner.executor.take_entered());
         drop(trial);
+        self.entered.merge(&entered);
         self.referral = referral;
         self.trial_runs += runs;
         self.runs += runs;

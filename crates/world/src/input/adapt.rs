@@ -79,6 +79,14 @@ impl Adaptation {
         Some(Transaction { call, arguments, value, sender: self.follow(*sender), env: *env, at: *at, reaction })
     }
 
+    /// The function's id in the new table; `None` if it or its instance is gone.
+    #[doc(hidden)]
+    pub fn call(&self, call: CallId) -> Option<CallId> {
+        let (target, interfaces) = self.instance(call.target)?;
+        let function = interfaces.functions.get(usize::from(call.function.0))?.as_ref()?.to;
+        Some(CallId { target, function })
+    }
+
     fn reaction(&self, reaction: &Reaction) -> Option<Reaction> {
         let deed = match &reaction.deed {
             Deed::Call(call) => Deed::Call(Box::new(self.transaction(call)?)),

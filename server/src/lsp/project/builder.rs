@@ -43,7 +43,7 @@ const STALE_REBASE_GRACE: Duration = Duration::from_secs(1);
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 const POLL_RATIO: u32 = 50;
 
-/// The time that the fuzzers get to answer a save before its worlds are planned afresh. Heuristic.
+/// The least time that the fuzzers get to answer a save before its worlds are planned afresh. Heuristic.
 const REPLAN_DELAY: Duration = Duration::from_secs(2);
 
 /// How long the search runs at full speed after a build. Heuristic.
@@ -227,10 +227,13 @@ impl BuildLoop {
         }
     }
 
-    /// Plans the worlds that were carried over afresh, if that is due. Requests a rebase if one turns out differently.
+    /// Plans the worlds that were carried over afresh, once that is due and the edit has been searched. Requests a
+    /// rebase if one turns out differently.
     fn replan(&mut self) {
         let Some((_, campaign)) = &self.campaign else { return };
-        let Some(due) = self.replans_at.take_if(|due| *due <= Instant::now()) else { return };
+        let Some(due) = self.replans_at.take_if(|due| *due <= Instant::now() && !campaign.is_searching_edit()) else {
+            return;
+        };
         let is_needed = self.is_needed.clone();
         match guarded(|| campaign.replan(Arc::new(move || is_needed.load(Ordering::SeqCst)))) {
             Ok(true) => {
@@ -494,7 +497,7 @@ impl BuildLoop {
         };
         match Campaign::start_in(&self.pool, options, Arc::new(notice)) {
             Ok(campaign) => {
-                let campaign = Arc::new(campaign);
+                let campaign = Arc::new(campaign.reporting_improvements());
                 campaign.set_paused(paused || run == Run::Manual);
                 self.campaign = Some((seed, campaign.clone()));
                 self.last = None;

@@ -93,7 +93,7 @@ impl FuzzedProject {
     fn succeeded(&mut self, success: Success, generation: u64, now: Instant) {
         let Success { compiled, campaign, rebases, in_background } = success;
         self.in_background = in_background;
-        self.timeline.built(&compiled.build, rebases);
+        self.timeline.built(&compiled.build, campaign.as_ref(), rebases);
         let results = Arc::make_mut(&mut self.results);
         log_notes(self.extent.path().display(), results.compiled.as_deref(), &compiled);
         if campaign.is_none() {

@@ -4,13 +4,14 @@
 use bellwether::{
     compile::{Compiler, Timeouts, Toolchain, cache_folder},
     finding::{Finding, GeneratedTest, RegressionError, TestFiles, Verified, VerifyError},
+    fuzz::shrunk,
     input::Sequence,
     project::Project,
 };
 use std::{
     collections::HashMap,
     path::PathBuf,
-    sync::{Mutex, PoisonError},
+    sync::{Arc, Mutex, PoisonError},
 };
 
 /// Verifies the generated tests of one build.
@@ -19,6 +20,8 @@ pub(crate) struct TestVerifier {
     /// The folder that trust applies to.
     workspace: PathBuf,
     trusted: bool,
+    /// The findings that were shrunk for a test before the campaign had shrunk them.
+    shrunk: Mutex<HashMap<String, Arc<Finding>>>,
     /// The last drafts for each finding, with what they were made from. Clients ask for actions on every cursor move.
     drafts: Mutex<HashMap<String, Drafted>>,
     /// The last drafts and verdict for each finding. A client without `codeAction/resolve` asks on every cursor move.
@@ -30,7 +33,16 @@ type Verdict = Result<(GeneratedTest, Verified), VerifyError>;
 
 impl TestVerifier {
     pub(crate) fn new(workspace: PathBuf, trusted: bool) -> Self {
-        Self { workspace, trusted, drafts: Mutex::default(), verdicts: Mutex::default() }
+        Self { workspace, trusted, shrunk: Mutex::default(), drafts: Mutex::default(), verdicts: Mutex::default() }
+    }
+
+    /// The finding with its shrunk sequence.
+    pub(crate) fn shrunk(&self, finding: &Finding, project: &Project) -> Arc<Finding> {
+        if finding.shrunk {
+            return Arc::new(finding.clone());
+        }
+        let mut known = self.shrunk.lock().unwrap_or_else(PoisonError::into_inner);
+        known.entry(finding.id.clone()).or_insert_with(|| shrunk(finding, &project.config)).clone()
     }
 
     /// See [`TestFiles::drafts`].

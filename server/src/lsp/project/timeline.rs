@@ -1,10 +1,11 @@
 //! A [`Timeline`] logs where the time went between a save and each of its answers: the build, the first new finding,
-//! and the last test.
+//! the last test, and the end of the edit's search. A second line has the share that each kind of work has had since the build.
 
 use crate::lsp::client::phases::{Clock, FIRST_OF_WORKERS, PHASES, Times};
-use bellwether::{compile::Build, finding::Finding};
+use bellwether::{compile::Build, finding::Finding, fuzz::Campaign};
 use std::{
     collections::{BTreeMap, BTreeSet},
+    sync::{Arc, Weak},
     time::{Duration, Instant},
 };
 
@@ -12,6 +13,7 @@ use std::{
 #[derive(Debug)]
 pub(super) struct Timeline {
     clock: Clock,
+    campaign: Weak<Campaign>,
     /// The save that waits for the builder, the one that is being compiled, and the one that is fuzzed.
     queued: Option<Save>,
     compiling: Option<Save>,
@@ -25,6 +27,8 @@ pub(super) enum Answer {
     Finding,
     /// No test is pending.
     Tests,
+    /// The edit has had its share of the search.
+    Search,
 }
 
 #[derive(Debug)]
@@ -41,7 +45,7 @@ struct Save {
 
 impl Timeline {
     pub(super) fn new(clock: Clock) -> Self {
-        Self { clock, queued: None, compiling: None, fuzzed: None }
+        Self { clock, campaign: Weak::new(), queued: None, compiling: None, fuzzed: None }
     }
 
     /// Saves that share a build are timed from the first.
@@ -62,7 +66,8 @@ impl Timeline {
     }
 
     /// A build that changes nothing leaves the earlier save to be answered.
-    pub(super) fn built(&mut self, build: &Build, rebases: bool) {
+    pub(super) fn built(&mut self, build: &Build, campaign: Option<&Arc<Campaign>>, rebases: bool) {
+        self.campaign = campaign.map(Arc::downgrade).unwrap_or_default();
         if let Some(save) = &mut self.compiling {
             // The workers have been on the last build.
             save.before[FIRST_OF_WORKERS..].copy_from_slice(&self.clock.read()[FIRST_OF_WORKERS..]);
@@ -88,11 +93,22 @@ impl Timeline {
     /// Logs the first answer of its kind. The wait for the files that it `needs` counts as solc's time.
     pub(super) fn answered(&mut self, answer: Answer, needs: impl Fn(&str) -> bool) {
         if let Some(save) = &mut self.fuzzed
-            && (answer != Answer::Tests || save.later.is_empty())
+            && (answer < Answer::Tests || save.later.is_empty())
             && save.answers.insert(answer)
         {
             let wait = save.waits.iter().filter(|(file, _)| needs(file)).map(|(_, wait)| *wait).max();
             save.log(answer, &self.clock, wait.unwrap_or_default());
+            if answer != Answer::Build {
+                self.log_shares();
+            }
+        }
+    }
+
+    fn log_shares(&self) {
+        let shares = self.campaign.upgrade().map(|campaign| campaign.usage().shares()).unwrap_or_default();
+        if !shares.is_empty() {
+            let fields = Vec::from_iter(shares.into_iter().map(|(name, percent)| format!("{name}={percent}%")));
+            tracing::info!("timeline shares {}", fields.join(" "));
         }
     }
 }
@@ -109,6 +125,7 @@ impl Save {
             Answer::Build => "build",
             Answer::Finding => "finding",
             Answer::Tests => "tests",
+            Answer::Search => "search",
         };
         tracing::info!("timeline until={until} {}", fields.join(" "));
     }

@@ -7,7 +7,7 @@ use super::{
     annotation_actions, behaviour_actions,
     ignore::{WrittenIgnore, ignore},
     mutant_actions,
-    regression_test::{WrittenTest, checked_test, draft_test},
+    regression_test::{WrittenTest, checked_test, preview_test},
     suggestions, world_actions,
 };
 use crate::lsp::{
@@ -92,11 +92,7 @@ fn generate_test(view: &View, finding: &Finding, diagnostics: &Option<Vec<Diagno
     let title = "Generate regression test".to_owned();
     // If the client supports it, the test is compiled and run after the action was chosen.
     let is_lazy = capabilities.resolve_edits || capabilities.actions_are_commands();
-    let written = if is_lazy {
-        draft_test(view, &finding.id).map(|(written, _)| written)
-    } else {
-        checked_test(view, &finding.id)
-    };
+    let written = if is_lazy { preview_test(view, &finding.id) } else { checked_test(view, &finding.id) };
     let (written, disabled) = match written {
         Ok(_) if capabilities.actions_are_commands() => {
             let arguments = Some(vec![Value::String(finding.id.clone())]);

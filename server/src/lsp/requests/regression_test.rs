@@ -2,7 +2,7 @@
 //! client writes the file.
 
 use super::{file_edits, test_check::TestCheck};
-use crate::lsp::{client::command::SHOW_TEST, view::View};
+use crate::lsp::{client::command::SHOW_TEST, project::build::Compiled, view::View};
 use bellwether::{
     finding::{
         FileChange, Finding, GeneratedTest, RegressionError, RegressionTest, TestChange, TestFiles, Verified,
@@ -12,10 +12,14 @@ use bellwether::{
 };
 use ropey::Rope;
 use serde_json::json;
-use std::path::{Path, PathBuf};
+use std::{
+    path::{Path, PathBuf},
+    sync::Arc,
+};
 use tower_lsp_server::ls_types::{CodeAction, Command, Range, ShowDocumentParams, Uri, WorkspaceEdit};
 
 const NO_URI: &str = "the test file has no URI";
+const NOT_COMPILED: &str = "the project is not compiled";
 
 /// The edit that writes a test, and the test's location.
 pub(crate) struct WrittenTest {
@@ -85,10 +89,26 @@ pub(super) fn verified(
     written(view, &GeneratedTest { name: test.name, changes: vec![FileChange { path: test.path, before, after }] })
 }
 
-/// The edit that writes the test of finding `id`, and its check, which is still to run.
+/// The edit that writes the test of finding `id` from its shrunk sequence, and its check, which is still to run.
 pub(super) fn draft_test(view: &View, id: &str) -> Result<(WrittenTest, TestCheck), String> {
     let (results, finding, project) = super::finding::find(view, id)?;
-    let compiled = results.compiled.clone().ok_or("the project is not compiled")?;
+    let compiled = results.compiled.clone().ok_or(NOT_COMPILED)?;
+    let finding = compiled.verifier.shrunk(finding, project);
+    draft(view, compiled, &finding, project)
+}
+
+/// Like `draft_test`, but from the sequence so far. It shows quickly whether a test can be written, and where.
+pub(super) fn preview_test(view: &View, id: &str) -> Result<WrittenTest, String> {
+    let (results, finding, project) = super::finding::find(view, id)?;
+    Ok(draft(view, results.compiled.clone().ok_or(NOT_COMPILED)?, finding, project)?.0)
+}
+
+fn draft(
+    view: &View,
+    compiled: Arc<Compiled>,
+    finding: &Finding,
+    project: &Project,
+) -> Result<(WrittenTest, TestCheck), String> {
     let (path, files) = files(view, finding, project)?;
     let drafts = compiled.verifier.drafts(&files, finding, project).map_err(|error| error.to_string())?;
     if drafts[0].changes.is_empty() {

@@ -9,7 +9,7 @@ use crate::{
         coverage::variables::annotation_targets,
         options::Options,
         session::{Session, findings::Earlier, priority::Relevance},
-        target::Targets,
+        target::{Targets, edited_assertions},
     },
     harness::Harness,
     input::{Adaptation, Sequence},
@@ -46,7 +46,8 @@ impl Rebase<'_> {
                 (session, None, findings)
             }
             Lineage::Seeded(corpus, findings) => {
-                let session = self.seeded(self.loading(harness, corpus));
+                let session = self.loading(harness, corpus);
+                let session = self.seeded(session);
                 // Only the session that produced these findings reports them as fixed.
                 self.record_other_world(&session);
                 session.replay_earlier(&Earlier::all(&findings, true));
@@ -56,7 +57,7 @@ impl Rebase<'_> {
         };
         let session = self.seeded(session);
         self.record_other_world(&session);
-        self.report_fixed(session.replay_earlier(&findings));
+        self.replay_or_postpone(&session, findings, before.is_none());
         if let Some(before) = before {
             let is_new = |suite: &Arc<Harness>| !before.suites.iter().any(|known| known.runs_the_same(suite));
             if self.options.until_quiet && session.is_quiet() && session.suites.iter().any(is_new) {
@@ -78,9 +79,20 @@ impl Rebase<'_> {
         let unaffected_tests = self.edited_code(&before.harness).unaffected_tests(before, &harness);
         let relevance = Relevance { unaffected_tests, is_corpus_unaffected: near_edit.is_empty() };
         let replays = ReplayQueue::of(near_edit).followed_by(before.corpus_for(&harness));
-        let targets = targets(&self.options, before, &harness, &change);
-        let session = self.fresh(harness).with_earlier(before, &change).with_replays(replays).with_part_of(before);
+        let is_edited = harness.code().iter().any(|id| !change.changed_in(*id).is_empty());
+        // A test that is compiled again, or the via-IR build, replaces a session in the middle of its search.
+        let goes_on = !is_edited && before.is_due_for_edit();
+        let targets = if goes_on {
+            before.targets.on_same_lines(&before.harness, &harness)
+        } else {
+            targets(&self.options, before, &harness, &change)
+        };
+        let mut session = self.fresh(harness).with_earlier(before, &change).with_replays(replays).with_part_of(before);
         *session.shared.reach() = reach;
+        *session.shared.rejections() = before.shared.rejections().rebased(&session.harness, &change, &adaptation);
+        if !targets.is_empty() {
+            session.edit = if is_edited { Some(self.edit()) } else { before.edit.clone().filter(|_| goes_on) };
+        }
         let targets = self.with_annotations(targets, &session.harness);
         session.with_targets(targets).with_relevance(relevance)
     }
@@ -103,9 +115,9 @@ impl Rebase<'_> {
     }
 
     /// A session on a contract that is new in this process: it starts from the corpus store and this corpus.
-    fn loading(&self, harness: Arc<Harness>, corpus: Vec<Sequence>) -> Session {
+    fn loading(&mut self, harness: Arc<Harness>, corpus: Vec<Sequence>) -> Session {
         let session = self.fresh(harness).with_archive(self.options.archive.as_ref());
-        let session = session.with_exchange(self.options.exchange.as_ref());
+        let mut session = session.with_exchange(self.options.exchange.as_ref());
         let mut kept = session.load_corpus();
         kept.sequences.extend(corpus);
         kept.sequences.splice(..0, session.replay_kept(&kept.findings));
@@ -114,6 +126,7 @@ impl Rebase<'_> {
         }
         let targets = self.options.targets_of(&session.harness);
         let is_beside_targets = !self.options.targets.is_empty() && targets.is_empty();
+        session.edit = (targets.are_named() && !targets.is_empty()).then(|| self.edit());
         let relevance = if is_beside_targets { Relevance::none(&session.harness) } else { Relevance::default() };
         let targets = self.with_annotations(targets, &session.harness);
         session.with_corpus(kept.sequences).with_targets(targets).with_relevance(relevance)
@@ -130,14 +143,16 @@ impl Rebase<'_> {
 
     fn fresh(&self, harness: Arc<Harness>) -> Session {
         let listener = self.campaign.listener.clone();
-        let session = Session::new(harness, self.config.clone(), self.options.seed, self.generation, listener);
+        let mut session = Session::new(harness, self.config.clone(), self.options.seed, self.generation, listener);
+        session.reports_improvements = self.campaign.reports_improvements;
         let session = session.with_techniques(self.options.techniques).with_quiet_after(self.options.quiet_after);
         session.with_replays_only(self.options.replays_only)
     }
 }
 
-/// The targets after a change: changed blocks, and blocks of targets that were open before and still exist. If there are none,
-/// as after a change of settings, the targets of a first build. Targets that the user named replace all of these.
+/// The targets after a change: changed blocks, the failures of the assertions among them, and blocks of targets that
+/// were open before and still exist. If there are none, as after a change of settings, the targets of a first build.
+/// Targets that the user named replace all of these.
 fn targets(options: &Options, before: &Session, harness: &Harness, change: &CodeChange) -> Targets {
     if !options.targets.is_empty() {
         return options.targets_of(harness);
@@ -145,7 +160,11 @@ fn targets(options: &Options, before: &Session, harness: &Harness, change: &Code
     let waiting = before.targets.open_named_blocks();
     let waiting: BTreeSet<_> = waiting.into_iter().collect();
     let code = harness.code();
-    let changed = code.iter().flat_map(|id| change.changed_in(*id).iter().map(|block| (*id, *block)));
+    let changed = code.iter().flat_map(|id| {
+        let changed = change.changed_in(*id);
+        let failures = edited_assertions(harness.programs.get(*id), changed);
+        changed.iter().copied().chain(failures).map(|block| (*id, block))
+    });
     let still = code.iter().flat_map(|id| {
         let blocks = harness.programs.get(*id).block_ids();
         blocks.map(move |block| (*id, block))

@@ -5,11 +5,12 @@
 //!
 //! Sessions that the last change ended are kept as retired sessions: if the next change undoes it, they continue.
 //!
-//! The findings of the old build are replayed and reported first; no fuzzer runs before that. Only a slow replay is left to
-//! the workers, who then go by [`Priority`](crate::fuzz::session::priority::Priority).
+//! The findings that the edit may affect are replayed and reported before any fuzzer runs, and the others right after the
+//! fuzzers have started (`postponed.rs`). Only a slow replay is left to the workers.
 
 mod carry;
 mod lineage;
+mod postponed;
 mod turn;
 mod worlds;
 
@@ -26,7 +27,7 @@ use crate::{
         event::Event,
         pool::task,
         session::{
-            link_worlds,
+            Session, link_worlds, retry_in_real_worlds,
             sessions::{Sessions, rank_support},
         },
     },
@@ -82,6 +83,8 @@ impl Campaign {
             made: BTreeSet::new(),
             suites: Vec::new(),
             edits: Vec::new(),
+            edit: None,
+            postponed: Vec::new(),
         };
         let ids = turn.options.contracts_of(build);
         // With a transaction budget, all contracts start together, so that the budget is spent deterministically.
@@ -108,7 +111,7 @@ impl Rebase<'_> {
     /// Opens a session for each contract as soon as its world is planned: the open file first, then tests, then
     /// production contracts.
     fn first_build(&mut self, mut ids: Vec<ContractId>) {
-        let (queue, products, count) = (&self.campaign.queue, self.build.products(self.config), ids.len());
+        let (queue, products) = (&self.campaign.queue, self.build.products(self.config));
         let looked = queue.looked();
         ids.sort_by_cached_key(|id| {
             let (file, name) = self.build.qualified_name(*id);
@@ -136,7 +139,7 @@ impl Rebase<'_> {
                 self.settle_orphans(&sessions);
             }
             queue.expect_more(!is_last);
-            self.start(&sessions, &new, count);
+            self.start(&sessions, &new);
         };
         let last = planning.in_parts(&ids, |planned| add(planned, false));
         add(last, true);
@@ -144,7 +147,7 @@ impl Rebase<'_> {
 
     /// Moves the sessions to the planned worlds.
     fn later_build(&mut self, planned: Vec<Planned>, recordings: Recordings) {
-        let (campaign, count) = (self.campaign, planned.len());
+        let campaign = self.campaign;
         campaign.queue.begin(self.generation);
         // Records the tests that pass on the old build.
         campaign.tests();
@@ -171,7 +174,7 @@ impl Rebase<'_> {
             *campaign.retired.lock().unwrap_or_else(PoisonError::into_inner) = std::mem::take(&mut self.ended);
         }
         campaign.queue.expect_more(false);
-        self.start(&sessions, &sessions, count);
+        self.start(&sessions, &sessions);
         self.report_fixed((&layouts - &campaign.layout_findings()).into_iter().collect());
     }
 
@@ -204,23 +207,36 @@ impl Rebase<'_> {
         }
     }
 
-    /// Starts the fuzzers of the `new` sessions, which `sessions` already includes. `count` is the expected total.
-    fn start(&self, sessions: &Sessions, new: &Sessions, count: usize) {
-        let campaign = self.campaign;
+    /// Starts a fuzzer for each of the `new` sessions, which `sessions` already includes. The pool adds more for idle threads.
+    fn start(&mut self, sessions: &Sessions, new: &Sessions) {
+        let (campaign, queue) = (self.campaign, &self.campaign.queue);
         rank_support(sessions, self.config);
-        link_worlds(sessions);
+        let (linked, has_postponed) = (link_worlds(sessions), !self.postponed.is_empty());
+        if has_postponed {
+            queue.expect_more(true);
+        } else {
+            retry_in_real_worlds(&linked);
+        }
         campaign.share_memory(sessions, self.config);
         campaign.sessions().clone_from(sessions);
-        let fuzzers = self.options.workers.max(1).div_ceil(count.max(sessions.len()).max(1));
-        let waiting = campaign.queue.unpark();
-        let busy = new.values().filter(|session| !session.is_quiet());
-        let missing = busy.flat_map(|session| {
+        let lacks_fuzzer = |session: &&Arc<Session>| {
             let is_back = self.back.iter().any(|back| Arc::ptr_eq(back, session));
-            if is_back { task::fuzzers(session, fuzzers) } else { task::missing_fuzzers(session, fuzzers) }
-        });
-        let mut tasks = task::interleaved(waiting.into_iter().chain(missing).collect(), sessions);
+            !session.is_quiet() && (is_back || session.shared.fuzzers() == 0)
+        };
+        let mut tasks = queue.unpark();
+        tasks.extend(new.values().filter(lacks_fuzzer).map(task::fuzzer));
+        let mut tasks = task::interleaved(tasks, sessions);
         tasks.extend(new.values().filter_map(task::shrink));
+        if self.edit.is_some() || !self.back.is_empty() {
+            queue.reset_usage();
+        }
         campaign.pool.bring_to_foreground();
-        campaign.queue.fill(self.generation, tasks);
+        queue.fill(self.generation, tasks);
+        if has_postponed {
+            self.replay_postponed();
+            retry_in_real_worlds(&linked);
+            queue.expect_more(false);
+            queue.fill(self.generation, sessions.values().filter_map(task::shrink).collect());
+        }
     }
 }

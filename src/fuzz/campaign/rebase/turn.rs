@@ -7,7 +7,7 @@ use crate::{
         campaign::{model::Campaign, orphans::Orphans, planning::Planning},
         event::Event,
         options::Options,
-        session::{Session, edited_code::EditedCode, sessions::Sessions},
+        session::{Session, edit::Edit, edited_code::EditedCode, findings::Earlier, sessions::Sessions},
     },
     harness::Harness,
     project::Config,
@@ -42,9 +42,23 @@ pub(super) struct Rebase<'a> {
     pub(super) suites: Vec<Arc<Harness>>,
     /// The edited code of each earlier build.
     pub(super) edits: Vec<EditedCode>,
+    /// The search that the sessions with changed code share, once there is such a session.
+    pub(super) edit: Option<Arc<Edit>>,
+    pub(super) postponed: Vec<Postponed>,
+}
+
+/// The earlier findings that a session has yet to replay in this rebase.
+pub(super) struct Postponed {
+    pub(super) session: Arc<Session>,
+    pub(super) findings: Vec<Arc<Earlier>>,
 }
 
 impl Rebase<'_> {
+    /// The edit of this build.
+    pub(super) fn edit(&mut self) -> Arc<Edit> {
+        self.edit.get_or_insert_default().clone()
+    }
+
     /// The change from a build that a session was on to the new build.
     pub(super) fn change(&mut self, before: &Harness) -> Arc<CodeChange> {
         let known = self.changes.iter().find(|(programs, _)| Arc::ptr_eq(programs, &before.programs));

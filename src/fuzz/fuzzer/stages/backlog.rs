@@ -1,4 +1,4 @@
-//! Shows the sampled oracles a call that they could not afford when it ran. A rare payout may not come again.
+//! Shows the oracles a call that they could not afford when it ran. A rare payout may not come again.
 
 use super::stage::Stage;
 use crate::{
@@ -10,11 +10,12 @@ pub(super) struct Backlog;
 
 impl Stage for Backlog {
     fn is_due(&mut self, cx: &mut Context) -> bool {
-        cx.sampling.has_due(cx.clock)
+        cx.experiments.has_due() || cx.sampling.has_due(cx.clock, &cx.experiments)
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
-        let Some((state, call)) = cx.sampling.take_due(cx.clock) else { return };
+        let due = cx.experiments.take_due().or_else(|| cx.sampling.take_due(cx.clock, &cx.experiments));
+        let Some((state, call)) = due else { return };
         budget.spend();
         cx.run_and_judge(executor, &state, &call);
     }

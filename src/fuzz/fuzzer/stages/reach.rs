@@ -11,8 +11,6 @@ use crate::{
         context::Context,
         frontier::{Aim, Miss},
     },
-    fuzz::session::priority::Priority,
-    harness::HarnessKind,
     input::{Field, Transaction},
     repair::{Goal, Path, Place, Renaming, Variable},
 };
@@ -23,8 +21,6 @@ const START: u64 = 256;
 /// The stage's share of all transactions in percent, while a check is open and otherwise. Heuristics.
 const CHECK_SHARE: i64 = 60;
 const BRANCH_SHARE: i64 = 40;
-/// While an edit has open targets, this many first transactions are urgent. Heuristic.
-const OPENING: u64 = 9_000;
 /// The nesting of writers that enable each other. Heuristic.
 const DEPTH: u32 = 2;
 /// What an aim is charged if no known call changes its condition, in transactions. Heuristic.
@@ -49,11 +45,6 @@ impl Stage for Reach {
             && self.credit > 0
             && cx.clock >= START
             && !cx.examples.is_empty()
-    }
-
-    fn priority(&self, cx: &Context) -> Priority {
-        let is_edited = cx.session.harness.kind() == HarnessKind::Contract && cx.session.targets.has_open_named();
-        if is_edited && self.has_check && cx.clock < OPENING { Priority::FuzzRuns } else { Priority::Search }
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {

@@ -53,6 +53,19 @@ impl Session {
         }
     }
 
+    /// Sets the findings that the rebase is about to replay. Fuzzers leave their violations alone until then, so that a shrunk
+    /// sequence is not replaced by a long one.
+    pub(crate) fn await_replay_of(&self, earlier: &[Arc<Earlier>]) {
+        self.findings.set_awaited(earlier.iter().filter_map(|old| old.finding.clone()).collect());
+    }
+
+    pub(super) fn awaits_replay(&self, violation: &Violation) -> bool {
+        self.findings.awaits(|old| {
+            old.violation.oracle == violation.oracle
+                && expression(&old.harness, &old.violation) == expression(&self.harness, violation)
+        })
+    }
+
     /// The findings for the next build to replay: `confirmed`, and those that no replay has decided.
     pub(crate) fn with_undecided(&self, confirmed: &[Arc<Finding>]) -> Vec<Arc<Earlier>> {
         let undecided = self.findings.undecided().into_iter().map(|(old, _)| old);
@@ -67,7 +80,7 @@ impl Session {
         // Two old findings may have merged.
         let is_news = |now: &Finding| self.findings.get(&now.violation).is_none_or(|known| now.rank() < known.rank());
         if let Some(now) = result.violation().filter(is_news) {
-            self.publish(Arc::new(Finding { shrunk: old.saved.shrunk, ..now }));
+            self.publish_as(Arc::new(Finding { shrunk: old.saved.shrunk, ..now }), false);
         }
         decided
     }
@@ -108,13 +121,17 @@ impl Session {
 
     /// The violations of a finding's oracle, those with the same expression and cause first.
     fn candidates(&self, old: &Finding, violations: &[Violation]) -> Vec<Violation> {
-        let text = |harness: &Harness, violation: &Violation| {
-            let source = harness.build.source(violation.place.source);
-            (source.name.clone(), violation.place.span.text(&source.text).to_owned())
-        };
-        let was = text(&old.harness, &old.violation);
+        let was = expression(&old.harness, &old.violation);
         let mut all = Vec::from_iter(violations.iter().copied().filter(|it| it.oracle == old.violation.oracle));
-        all.sort_by_key(|it| (text(&self.harness, it) != was, it.cause.describe() != old.violation.cause.describe()));
+        all.sort_by_key(|it| {
+            (expression(&self.harness, it) != was, it.cause.describe() != old.violation.cause.describe())
+        });
         all
     }
+}
+
+/// The file and the text of a violation's location, which identify it across builds.
+pub(in crate::fuzz) fn expression<'a>(harness: &'a Harness, violation: &Violation) -> (&'a str, &'a str) {
+    let source = harness.build.source(violation.place.source);
+    (&source.name, violation.place.span.text(&source.text))
 }

@@ -20,8 +20,9 @@ const MAX_DEPLOYERS: usize = 6;
 /// The most transactions spent on shrinking calls that were shrunk in another world. Heuristic.
 const MAX_SHRINK_RUNS: usize = 2_000;
 
-/// Gives each session in an inferred world those of its contract in real worlds, and tries its findings in the new ones.
-pub(crate) fn link_worlds(sessions: &Sessions) {
+/// Gives each session in an inferred world those of its contract in real worlds. Returns the sessions that have got a new one.
+pub(crate) fn link_worlds(sessions: &Sessions) -> Vec<Arc<Session>> {
+    let mut linked = Vec::new();
     for (key, session) in sessions.iter().filter(|(_, it)| !it.harness.has_fixed_setup()) {
         let same = sessions.range(key..).take_while(|(other, _)| (&other.file, &other.name) == (&key.file, &key.name));
         // A violation's location belongs to one build.
@@ -32,9 +33,17 @@ pub(crate) fn link_worlds(sessions: &Sessions) {
         *session.real_worlds.lock().unwrap_or_else(PoisonError::into_inner) =
             real.iter().copied().map(Arc::downgrade).collect();
         if real.iter().any(|it| it.executions() == 0) {
-            // A slow replay is left to the fuzzers of the real world.
-            let _ = within(QUICK_BLOCKS, || session.findings().iter().for_each(|it| session.retry(&[it])));
+            linked.push(session.clone());
         }
+    }
+    linked
+}
+
+/// Tries the findings of these sessions in their real worlds.
+pub(crate) fn retry_in_real_worlds(sessions: &[Arc<Session>]) {
+    for session in sessions {
+        // A slow replay is left to the fuzzers of the real world.
+        let _ = within(QUICK_BLOCKS, || session.findings().iter().for_each(|finding| session.retry(&[finding])));
     }
 }
 
