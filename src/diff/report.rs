@@ -79,6 +79,7 @@ pub struct EditReport {
     pub is_conclusive: bool,
     /// The result, of which `summary` and `is_conclusive` are views.
     pub(crate) verdict: Verdict,
+    is_only_new: bool,
 }
 
 impl EditReport {
@@ -86,6 +87,12 @@ impl EditReport {
     #[doc(hidden)]
     pub fn explanation(&self) -> String {
         self.remedy().map_or_else(|| self.summary.clone(), |remedy| format!("{}; {remedy}", self.summary))
+    }
+
+    /// Whether the code is new, so that the baseline has nothing to compare it with.
+    #[doc(hidden)]
+    pub fn is_only_new(&self) -> bool {
+        self.is_only_new
     }
 
     pub(crate) fn remedy(&self) -> Option<&'static str> {
@@ -105,7 +112,7 @@ impl EditReport {
             Checked::Skipped(skip) => format!("inconclusive after {}: {}", counted(sequences, "sequence"), skip.reason),
         };
         let is_conclusive = verdict.is_held() || verdict.is_violated();
-        Self { edit, changes, sequences, unreached, summary, is_conclusive, verdict }
+        Self { edit, changes, sequences, unreached, summary, is_conclusive, verdict, is_only_new: false }
     }
 }
 
@@ -150,12 +157,6 @@ impl Diff {
 
     fn found(&self) -> MutexGuard<'_, Found> {
         self.found.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    /// Whether some edit has no change yet.
-    pub(crate) fn has_unchanged_edit(&self) -> bool {
-        let changes = &self.found().changes;
-        (0..self.builds.edits.len()).any(|edit| changes.values().all(|change| !change.edits.contains(&edit)))
     }
 
     /// Whether a group needs an example, or its current example is less realistic than `transactions`.
@@ -216,7 +217,11 @@ impl Diff {
         let changes: Vec<_> = changes.iter().filter(|change| change.edits.contains(&id)).cloned().collect();
         let shown = changes.iter().find(|change| change.function == edit.function).or(changes.first());
         let verdict = shown.cloned().map_or_else(|| compared.verdict(), Checked::Violated);
-        EditReport::new(edit, verdict, changes, compared.sequences(), compared.unreached())
+        let is_only_new = changes.is_empty() && compared.is_only_new();
+        EditReport {
+            is_only_new,
+            ..EditReport::new(edit, verdict, changes, compared.sequences(), compared.unreached())
+        }
     }
 
     /// Adds the files that do not compile in the baseline. Their edits are unknown, so each counts as one.

@@ -37,6 +37,13 @@ impl Compared<'_> {
         }
     }
 
+    /// Whether nothing was compared only because the code is new.
+    pub(super) fn is_only_new(&self) -> bool {
+        self.sequences() == 0
+            && !self.tally.lack_state.contains_key(&self.id)
+            && (self.has_no_counterpart() || self.edit().before.is_none() && self.obstacle().is_none())
+    }
+
     pub(super) fn sequences(&self) -> u64 {
         self.tally.calls.get(&self.id).copied().unwrap_or(0)
     }
@@ -75,9 +82,13 @@ impl Compared<'_> {
         baseline.refused.iter().find(|(id, _)| has_code_of(build.contract(**id), &file)).map(|(_, why)| why)
     }
 
+    fn obstacle(&self) -> Option<&Skip> {
+        self.refusal().filter(|_| !self.has_code()).or(self.tally.obstacles.get(&self.id))
+    }
+
     fn why_not_compared(&self) -> Skip {
         let skip = |reason, remedy| Skip::new("not compared", reason, remedy);
-        match self.refusal().filter(|_| !self.has_code()).or(self.tally.obstacles.get(&self.id)) {
+        match self.obstacle() {
             Some(why) => why.clone(),
             None if self.edit().before.is_none() => skip(NEW, REACH),
             None if !self.has_code() && !self.edit().is_global() => {

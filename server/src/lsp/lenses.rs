@@ -34,7 +34,7 @@ pub(super) fn of_file<'a>(results: &'a Results, path: &'a Path) -> Vec<Lens<'a>>
     let earlier = results.earlier_measurements().map(|it| verdicts(results, it, path));
     let verdicts = earlier.fold(verdicts(results, measured, path), settling::keep_earlier);
     let edits = results.behaviour.iter().flat_map(|it| &it.1.edits).filter(|it| it.edit.source.path == path);
-    let edits = edits.map(|it| {
+    let edits = edits.filter(|it| !it.is_only_new()).map(|it| {
         Lens::above(&it.edit.source, it.edit.head, it.summary.replace('`', ""), words::of_edit(&it.explanation()))
     });
     let scores = super::mutants::scores(results, path).into_iter();
@@ -103,9 +103,12 @@ impl<'a> File<'a> {
         };
         let its = Found::of(self.findings.iter().filter(is_its).copied());
         let verdict = contract.verdict(its.serious, tests);
+        let is_inconclusive = verdict.skip().is_some();
+        let is_searching =
+            contract.functions.iter().any(|function| contract.is_searching_assertion(function.definition));
+        let verdict = words::unless_searching(verdict, is_searching);
         let counts: TestCounts = own_tests.iter().map(|test| state(test)).collect();
         let subject = if harness.build.is_wrapper(harness.contract) { span } else { harness.compiled().span };
-        let is_inconclusive = verdict.skip().is_some();
         let lens =
             |title| Lens { span, is_inconclusive, ..Lens::above(source, subject, title, words::explanation(&verdict)) };
         let broken = contract.functions.iter().find_map(|function| self.broken_test(contract, function));
@@ -150,9 +153,10 @@ impl<'a> File<'a> {
             let (contract, function) =
                 best_covered(span, source, surveys).filter(|_| !source.is_test || here.first.is_some())?;
             let verdict = contract.function_verdict(function, here.serious, &self.measured.tests);
-            let title = words::of_function(function, &verdict, here.minor);
-            let finding = here.first.or_else(|| self.broken_test(contract, function));
             let is_inconclusive = verdict.skip().is_some();
+            let verdict = words::unless_searching(verdict, contract.is_searching_assertion(function.definition));
+            let title = words::of_function(function, &verdict, here.minor, &contract.evaluations(function.definition));
+            let finding = here.first.or_else(|| self.broken_test(contract, function));
             Some(Lens { finding, is_inconclusive, ..Lens::above(source, span, title, words::explanation(&verdict)) })
         };
         functions.into_iter().filter_map(lens).collect()
@@ -163,18 +167,21 @@ impl<'a> File<'a> {
         let mut lenses = BTreeMap::new();
         for contract in self.measured.survey.contracts.iter().filter(|it| it.executions > 0) {
             let build = &contract.harness.build;
-            for annotation in contract.annotations().into_iter().filter(|it| build.source(it.range.0).path == self.path)
+            for mut annotation in
+                contract.annotations().into_iter().filter(|it| build.source(it.range.0).path == self.path)
             {
                 let (source, span) = (build.source(annotation.range.0), annotation.range.1);
                 let found = Found::of(
                     self.findings.iter().filter(|it| it.path == self.path && span.contains(it.span)).copied(),
                 );
+                let is_inconclusive = found.serious == 0 && annotation.verdict.skip().is_some();
+                annotation.verdict =
+                    words::unless_searching(annotation.verdict, contract.is_searching(annotation.range));
                 let (title, explanation) = words::of_annotation(&annotation, found.serious);
                 // The lens becomes stale once the annotated function or contract is edited.
                 let code =
                     source.ast.function_at(annotation.subject).or_else(|| source.ast.contract_at(annotation.subject));
                 let subject = code.map_or(span, |it| Span::new(span.start.min(it.span.start), it.span.end));
-                let is_inconclusive = found.serious == 0 && annotation.verdict.skip().is_some();
                 lenses.insert(
                     span,
                     Lens {

@@ -39,7 +39,8 @@ fn annotations_get_squiggles_lenses_and_completion() {
 
     client.status_with(|status| status["state"] == "quiet", "the end of fuzzing");
     let titles = format!("{:?}", lenses(&mut client, &path));
-    for title in ["✗ broken", "invalid", "✓ held in ", " on changed state", "✗ 1 finding · 100 % of branches"] {
+    for title in ["✗ broken", "invalid", "✓ held in ", " on changed state", "✗ 1 finding · fuzzed 100 % of branches"]
+    {
         assert!(titles.contains(title), "{title} in {titles}");
     }
 

@@ -119,3 +119,16 @@ fn a_base_that_does_not_compile_is_named_in_a_lens() {
     assert!(is_shown);
     client.shut_down_while_fuzzing();
 }
+
+#[test]
+fn a_new_function_gets_no_lens_of_the_diff() {
+    let project = Project::files(&[("Fees.sol", SOURCE), ("bellwether.toml", "")]);
+    ["init", "add .", "commit -m first"].into_iter().for_each(|words| git(&project, words));
+    let added = "    function waive() external { fee = 0; }\n    function setFee";
+    project.write("Fees.sol", &SOURCE.replace(GUARD, "").replace("    function setFee", added));
+    let (mut client, file) = (open(&project), project.path("Fees.sol"));
+    client.diagnostics_with(&file, "the changed behaviour", |shown| shown.iter().any(|it| it["code"] == "behaviour"));
+    let lenses = crate::lenses::lenses(&mut client, &file).join("\n");
+    assert!(lenses.contains("behaviour changed") && !lenses.contains("not compared"), "{lenses}");
+    client.shut_down_while_fuzzing();
+}

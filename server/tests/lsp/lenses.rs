@@ -43,7 +43,7 @@ contract Steady {
 }
 "#;
 
-/// The lenses of a file as `line: title`, with lines from 1 and transaction counts redacted.
+/// The lenses of a file as `line: title`, with lines from 1 and counts of transactions and evaluations redacted.
 pub(crate) fn lenses(client: &mut Client, path: &Path) -> Vec<String> {
     let lenses = client.request("textDocument/codeLens", json!({ "textDocument": { "uri": uri(path) } }));
     let told = |lens: &Value| {
@@ -51,6 +51,13 @@ pub(crate) fn lenses(client: &mut Client, path: &Path) -> Vec<String> {
         let title = match title.strip_suffix(" transactions").and_then(|title| title.rsplit_once("· ")) {
             Some((before, _)) => format!("{before}· … transactions"),
             None => title.to_owned(),
+        };
+        let title = match title
+            .split_once(" evaluated ")
+            .and_then(|(before, rest)| Some((before, rest.split_once(" time")?.1)))
+        {
+            Some((before, after)) => format!("{before} evaluated … times{}", after.trim_start_matches('s')),
+            None => title,
         };
         format!("{}: {title}", lens["range"]["start"]["line"].as_u64().unwrap() + 1)
     };
@@ -72,14 +79,14 @@ fn lenses_show_findings_coverage_and_unfuzzed_contracts() {
     client.diagnostics_with(&gate, "the finding", |shown| shown.len() == 2);
     client.status("quiet");
     expect![[r#"
-        3: ✗ 1 finding · 87 % of branches · … transactions
-        7: no findings · 100 % of branches
-        11: every call reverted · 50 % of branches
-        15: ✗ 1 finding · 100 % of branches
+        3: ✗ 1 finding · fuzzed 87 % of branches · … transactions
+        7: no findings · fuzzed 100 % of branches
+        11: every call reverted · fuzzed 50 % of branches
+        15: ✗ 1 finding · fuzzed 100 % of branches
         20: not fuzzed: its constructor always fails
-        28: ✓ 1 assertion · 75 % of branches · … transactions
+        28: ✓ 1 assertion · fuzzed 75 % of branches · … transactions
         28: proved: no assertion here can fail within this world
-        31: ✓ 1 assertion · 75 % of branches"#]]
+        31: ✓ 1 assertion · assert evaluated … times · fuzzed 75 % of branches"#]]
     .assert_eq(&lenses(&mut client, &gate).join("\n"));
     client.shut_down_while_fuzzing();
 }
@@ -124,14 +131,15 @@ fn after_a_save_each_lens_keeps_its_line_and_text_until_the_new_verdict() {
     client.save(&gate, &edited);
     client.next_build();
     let of_add = |client: &mut Client| lenses(client, &gate).into_iter().find(|it| it.starts_with("31: "));
-    let (old, new) = ("31: stale: 1 assertion · 75 % of branches", "31: ✓ 1 assertion");
+    let (old, new) =
+        ("31: stale: 1 assertion · assert evaluated … times · fuzzed 75 % of branches", "31: ✓ 1 assertion");
     client.status("paused");
     assert!(of_add(&mut client).is_some_and(|it| it == old || it.starts_with(new)));
     client.request("workspace/executeCommand", json!({ "command": "bellwether.resume" }));
     crate::client::poll::poll_until("the new verdict", || {
         let lens = of_add(&mut client).expect("the lens stays");
-        assert!(lens == old || lens.starts_with(new), "{lens}");
-        lens != old
+        assert!(lens == old || lens.starts_with(new) || lens.starts_with("31: searching"), "{lens}");
+        lens.starts_with(new)
     });
     client.shut_down_while_fuzzing();
 }

@@ -5,7 +5,7 @@
 use super::{assertions, never_succeeded::NeverSucceeded, outlines::Outlines, variables::Unchanged};
 use crate::{
     code::{BlockId, ProgramId, ProgramOutline, Programs, Stage},
-    compile::{Build, ContractId, Source, SourceRange},
+    compile::{Build, ContractId, Source, SourceId, SourceRange},
     corpus::{ReachedBy, Share},
     fuzz::{
         session::{
@@ -79,8 +79,11 @@ pub struct ContractSurvey {
     pub(crate) unjudged: BTreeMap<SourceRange, Skip>,
     /// Why some oracles did not run on the contract, if so.
     pub(crate) skipped_oracles: Option<Skip>,
-    /// The `assert`s that were evaluated in a successful call of the fuzzer, and have no finding.
-    pub(crate) held_assertions: BTreeSet<SourceRange>,
+    /// The `assert`s that were evaluated in a successful call of the fuzzer, and have no finding. Each has the number of
+    /// transactions that evaluated it, or zero if that is not known.
+    pub(crate) held_assertions: BTreeMap<SourceRange, u64>,
+    /// The edited lines that have not had their share of the search.
+    pub(crate) searched_lines: BTreeSet<(SourceId, u32)>,
     /// The functions on which a token standard held. Empty if the contract violates one.
     pub(crate) held_standard: BTreeSet<SourceRange>,
     /// The state that each annotation names and no call has changed.
@@ -201,21 +204,25 @@ impl Survey {
             outline: outlines.of(&harness.build, &harness.programs, id),
             blocks: vec![BlockState::Open; harness.programs.get(id).blocks.len()],
         });
-        for (state, block) in program.blocks.iter_mut().zip((0..).map(BlockId)) {
+        let (blocks, reached) = (program.blocks.iter_mut().zip((0..).map(BlockId)), session.coverage.alone());
+        for (state, block) in blocks.filter(|(state, _)| **state != BlockState::Reached) {
             // A proof of unreachability holds in all sessions.
-            *state = match session.state_of((id, block)) {
-                BlockState::Open => *state,
-                _ if *state == BlockState::Reached => *state,
-                known => known,
-            };
+            match session.state_by(&reached, (id, block)) {
+                BlockState::Open => {}
+                known => *state = known,
+            }
         }
     }
 }
 
 impl Session {
     /// The coverage state of a block.
-    pub(super) fn state_of(&self, (program, block): At) -> BlockState {
-        if self.coverage.alone().has_block(self.harness.contract, program, block) {
+    pub(super) fn state_of(&self, at: At) -> BlockState {
+        self.state_by(&self.coverage.alone(), at)
+    }
+
+    fn state_by(&self, reached: &ReachedBy<'_>, (program, block): At) -> BlockState {
+        if reached.has_block(self.harness.contract, program, block) {
             BlockState::Reached
         } else if self.shared.unreachable().is_some_and(|blocks| blocks.contains(&(program, block))) {
             BlockState::Unreachable
@@ -347,8 +354,9 @@ impl Worlds<'_> {
             let (covered, known) = harness.programs.get(id).covered_outcomes(&harness.build, branches, has_edge);
             Share { covered, known }
         };
-        let (checks_assertions, mut held_assertions) = (self.first().config().looks_for("assertion"), BTreeSet::new());
+        let (checks_assertions, mut held_assertions) = (self.first().config().looks_for("assertion"), BTreeMap::new());
         let (mut functions, mut passed, mut set_up) = (BTreeMap::new(), BTreeSet::new(), BTreeSet::new());
+        let [_, runtime] = own_programs(harness);
         // For a function in both programs, the runtime code wins.
         for id in own_programs(harness) {
             let ProgramSurvey { outline, blocks, .. } = &programs[&id];
@@ -361,12 +369,11 @@ impl Worlds<'_> {
                 };
                 let is_passed = is_in(&successes.own);
                 if is_passed && checks_assertions {
-                    held_assertions.extend(assertions::held(
-                        harness,
-                        (id, function),
-                        &successes.own.blocks,
-                        violations,
-                    ));
+                    for assertion in assertions::held(harness, (id, function), &successes.own.blocks, violations) {
+                        let count =
+                            if id == runtime { assertions::evaluations(self, (id, function), assertion) } else { 0 };
+                        held_assertions.insert(assertion, count);
+                    }
                 }
                 passed.extend(is_passed.then_some(function.definition));
                 set_up.extend(is_in(&successes.in_set_up).then_some(function.definition));
@@ -379,7 +386,6 @@ impl Worlds<'_> {
                 functions.insert(function.definition, survey);
             }
         }
-        let [_, runtime] = own_programs(harness);
         let is_entered = programs[&runtime].blocks.contains(&BlockState::Reached);
         let (never_succeeded, mut untried) = self.unsucceeded(successes);
         if !is_entered && self.executions() >= MANY_CALLS {
@@ -401,6 +407,7 @@ impl Worlds<'_> {
             unjudged: self.sessions().iter().flat_map(|it| it.unjudged()).collect(),
             skipped_oracles: self.sessions().iter().find_map(|it| it.skipped_oracles()),
             held_assertions,
+            searched_lines: assertions::searched_lines(self),
             held_standard: self.held_standard(),
             unchanged: outlines.variables(harness).unchanged(harness, &tallies.variables, &successes.in_set_up),
             tallies: tallies.clone(),

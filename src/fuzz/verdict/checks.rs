@@ -5,9 +5,35 @@ use super::{
     model::Checks,
     test_list::{Test, Tests},
 };
-use crate::{code::Stage, compile::SourceRange, fuzz::coverage::survey::ContractSurvey};
+use crate::{
+    code::Stage,
+    compile::{NodeKind, SourceRange},
+    fuzz::coverage::survey::ContractSurvey,
+};
 
 impl ContractSurvey {
+    /// Whether some line of this code is edited, and has not had its share of the search.
+    #[doc(hidden)]
+    pub fn is_searching(&self, (source, span): SourceRange) -> bool {
+        let lines = &self.harness.build.source(source).lines;
+        self.searched_lines.range((source, lines.line(span.start))..=(source, lines.line(span.end))).next().is_some()
+    }
+
+    /// Whether an `assert` in a function is new or edited, and has not had its share of the search.
+    #[doc(hidden)]
+    pub fn is_searching_assertion(&self, function @ (source, span): SourceRange) -> bool {
+        let nodes = self.harness.build.source(source).ast.nodes.iter();
+        let mut assertions = nodes.filter(|node| node.kind == NodeKind::Assert && span.contains(node.span));
+        self.is_searching(function) && assertions.any(|node| self.is_searching((source, node.span)))
+    }
+
+    /// How often each `assert` of a function was evaluated, among those that held. Zero if that is not known.
+    #[doc(hidden)]
+    pub fn evaluations(&self, (source, span): SourceRange) -> Vec<u64> {
+        let inside = self.held_assertions.iter().filter(|((of, inner), _)| *of == source && span.contains(*inner));
+        inside.map(|(_, count)| *count).collect()
+    }
+
     /// A test checks a contract if it runs its bytecode or a function in its body. A shared base is not enough.
     pub(super) fn checks(&self, tests: &Tests, annotations: &[AnnotationVerdict]) -> Checks {
         let (build, programs, id) = (&self.harness.build, &self.harness.programs, self.harness.contract);
@@ -47,7 +73,7 @@ impl ContractSurvey {
         let held = annotations.iter().filter(|it| it.verdict.is_held()).map(|it| (it.range.0, it.subject));
         Checks {
             annotations: held.filter(|it| is_inside(*it) || is_on_contract(*it) && is_entry()).count(),
-            assertions: self.held_assertions.iter().filter(|it| is_inside(**it)).count(),
+            assertions: self.held_assertions.keys().filter(|it| is_inside(**it)).count(),
             token_standard: self.held_standard.contains(&function),
             ..of_tests(tests.on(build).iter().filter(|test| test.checked.functions.contains(&function)))
         }

@@ -65,9 +65,31 @@ pub(super) fn never_succeeded(functions: &[NeverSucceeded]) -> Option<String> {
     Some(format!("{first}{more}: {}", NeverSucceeded::REMEDY).replace('`', ""))
 }
 
-/// The title for a function. `minor` counts its findings below warning level.
-pub(super) fn of_function(function: &FunctionSurvey, verdict: &Verdict, minor: usize) -> String {
-    joined(verdict, minor, [covered(function.branches).filter(|_| function.branches.covered > 0)])
+/// Withholds a verdict without a failure while a new or edited check has not had its share of the search.
+pub(super) fn unless_searching(verdict: Verdict, is_searching: bool) -> Verdict {
+    match verdict {
+        Verdict::Held(_) | Verdict::NotApplicable if is_searching => {
+            Verdict::skipped("searching", "a check is new or edited, and the fuzzer is still trying to break it", "")
+        }
+        verdict => verdict,
+    }
+}
+
+/// The title for a function. `minor` counts its findings below warning level, and `evaluations` those of each assertion.
+pub(super) fn of_function(function: &FunctionSurvey, verdict: &Verdict, minor: usize, evaluations: &[u64]) -> String {
+    let evaluated = evaluated(evaluations).filter(|_| verdict.is_held());
+    joined(verdict, minor, [evaluated, covered(function.branches).filter(|_| function.branches.covered > 0)])
+}
+
+/// How often a function's assertions were evaluated. `None` unless that is known for all.
+fn evaluated(evaluations: &[u64]) -> Option<String> {
+    let least = evaluations.iter().copied().min().filter(|least| *least > 0)?;
+    let times = counted(rounded(least), "time");
+    Some(if evaluations.len() == 1 {
+        format!("assert evaluated {times}")
+    } else {
+        format!("each assert evaluated at least {times}")
+    })
 }
 
 /// The title and explanation for a test.
@@ -136,9 +158,11 @@ fn joined<const N: usize>(verdict: &Verdict, minor: usize, details: [Option<Stri
     format!("{mark}{}", Vec::from_iter([words, minor].into_iter().chain(details).flatten()).join(" · "))
 }
 
-/// Branch coverage, rounded down: `97 % of branches`. `None` if there are no branches.
+/// Branch coverage, rounded down: `fuzzed 97 % of branches`. The verb sets it apart from the coverage of the tests.
+/// `None` if there are no branches.
 fn covered(share: Share) -> Option<String> {
-    (share.known > 0).then(|| format!("{} % of branches", u64::from(share.covered) * 100 / u64::from(share.known)))
+    (share.known > 0)
+        .then(|| format!("fuzzed {} % of branches", u64::from(share.covered) * 100 / u64::from(share.known)))
 }
 
 /// Truncates numbers of 1,000 or more to two significant digits, so that titles seldom change.
@@ -154,13 +178,20 @@ mod tests {
     #[test]
     fn percentage_is_rounded_down() {
         for (covered, known, words) in [
-            (199, 200, Some("99 % of branches")),
-            (200, 200, Some("100 % of branches")),
-            (0, 7, Some("0 % of branches")),
+            (199, 200, Some("fuzzed 99 % of branches")),
+            (200, 200, Some("fuzzed 100 % of branches")),
+            (0, 7, Some("fuzzed 0 % of branches")),
             (0, 0, None),
         ] {
             assert_eq!(super::covered(Share { covered, known }).as_deref(), words);
         }
+    }
+
+    #[test]
+    fn the_least_evaluated_assertion_is_named() {
+        assert_eq!(evaluated(&[41_022]).as_deref(), Some("assert evaluated 41,000 times"));
+        assert_eq!(evaluated(&[41_022, 7]).as_deref(), Some("each assert evaluated at least 7 times"));
+        assert_eq!([evaluated(&[]), evaluated(&[5, 0])], [None, None]);
     }
 
     #[test]
