@@ -27,8 +27,12 @@ use goal::Goal;
 use std::{collections::VecDeque, sync::Arc};
 use step::{Path, Runner};
 
-/// The transactions that other stages get first. After them, this stage takes at most every second one. Heuristic.
+/// The transactions that other stages get first. Heuristic.
 const START: u64 = 1_500;
+/// After those, the stage takes at most one transaction in this many. It gets fewer where the project's tests or recordings
+/// show how its functions succeed. Heuristics.
+const SHARE: u64 = 2;
+const SHARE_BESIDE_TESTS: u64 = 16;
 /// The most transactions of the stage in one session. Heuristic.
 const MAX_RUNS: u64 = 20_000;
 
@@ -41,8 +45,10 @@ pub(super) struct Prerequisites {
 
 impl Stage for Prerequisites {
     fn is_due(&mut self, cx: &mut Context) -> bool {
+        let has_tests = cx.session.harness.has_fixed_setup() || cx.session.has_other_world();
+        let share = if has_tests { SHARE_BESIDE_TESTS } else { SHARE };
         // Other workers would repeat the same search.
-        !self.is_done && cx.index == 0 && cx.clock >= START + 2 * self.spent
+        !self.is_done && cx.index == 0 && cx.clock >= START + share * self.spent
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
