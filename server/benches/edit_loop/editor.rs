@@ -2,13 +2,14 @@
 
 use crate::{
     Arguments,
+    assertions::Assertion,
     client::{Client, is_shrunk, uri},
     copy::ProjectCopy,
     edits::Edit,
     log::Times,
     mutants::Mutant,
     plants::Plant,
-    process::Memory,
+    process::{Memory, own_time},
 };
 use serde_json::{Value, json};
 use std::{
@@ -26,6 +27,8 @@ const WARM_UP: Duration = Duration::from_secs(20);
 const COLD_START: Duration = Duration::from_secs(6);
 /// The time after which the server takes typing for paused.
 const TYPING_PAUSE: Duration = Duration::from_millis(400);
+/// Between two readings of the server's CPU time.
+const POLL: Duration = Duration::from_millis(100);
 /// Between two edits. The status is sent once a second.
 const PAUSE: Duration = Duration::from_millis(1_200);
 
@@ -66,7 +69,10 @@ pub(crate) struct Editor<'a> {
 
 impl<'a> Editor<'a> {
     pub(crate) fn open(copy: &'a ProjectCopy, arguments: &Arguments) -> Self {
-        let options = json!({ "workers": 1, "seed": arguments.seed, "diff.enabled": !arguments.without_diff });
+        let mut options = json!({ "workers": 1, "seed": arguments.seed, "diff.enabled": !arguments.without_diff });
+        if arguments.trust {
+            options["trusted"] = json!(true);
+        }
         // Solc's time is part of the measurement, so its outputs must not come from the tests' store.
         let command = std::process::Command::new(&arguments.executable);
         let client = Client::start_command(command).initialized(&copy.root, options);
@@ -153,6 +159,35 @@ impl<'a> Editor<'a> {
         let saved = save(client, &path, &text);
         client.next_build();
         let shown = client.diagnostics_within(&path, LIMIT / 3, |all| all.iter().any(is_it).then(|| saved.elapsed()));
+        save(client, &path, &original);
+        client.next_build();
+        self.wait_for_compilers();
+        shown
+    }
+
+    /// Saves an assertion, then the original text. Returns the server's CPU time from the build to the squiggle, without its
+    /// compilers. `None` if that exceeds `limit`, or the server goes idle first.
+    pub(crate) fn try_assertion(&mut self, assertion: &Assertion, limit: Duration) -> Option<Duration> {
+        let (client, path) = (&mut self.client, self.copy.root.join(&assertion.file));
+        let original = client.open(&path);
+        let is_it = |shown: &Value| {
+            shown["code"] == "assertion"
+                && shown["range"]["start"]["line"] == assertion.line - 1
+                && shown["severity"].as_u64() <= Some(2)
+        };
+        client.skip_builds();
+        save(client, &path, &assertion.insert_into(&original));
+        client.next_build();
+        let (at_build, earlier_statuses) = (own_time(client.id()), client.statuses.len());
+        let shown = loop {
+            let is_shown = client.diagnostics_within(&path, POLL, |all| all.iter().any(is_it).then_some(())).is_some();
+            let spent = own_time(client.id()) - at_build;
+            let is_idle = client.statuses[earlier_statuses..].last().is_some_and(|status| status["state"] == "quiet");
+            if is_shown || is_idle || spent > limit {
+                break (is_shown && spent <= limit).then_some(spent);
+            }
+        };
+        client.skip_builds();
         save(client, &path, &original);
         client.next_build();
         self.wait_for_compilers();

@@ -1,6 +1,7 @@
 //! Save, squiggle, fix and regression test on any project, with the real server over stdio and the real forge:
 //! `cargo bench --bench edit_loop -- FOLDER`. `BENCHMARKS.md` has the method. The folder itself is not changed.
 
+mod assertions;
 mod behaviour;
 #[path = "../../tests/client/mod.rs"]
 mod client;
@@ -65,6 +66,12 @@ struct Arguments {
     /// With `--saves`: start no further edit once the run would take longer than this.
     #[arg(long, requires = "saves")]
     seconds: Option<f64>,
+    /// Save the assertions of this list, one at a time, and count the CPU time until each is underlined.
+    #[arg(long, value_name = "LIST")]
+    assertions: Option<PathBuf>,
+    /// Trust the project.
+    #[arg(long)]
+    trust: bool,
     /// The build that is measured.
     #[arg(long, default_value = env!("CARGO_BIN_EXE_bellwether"))]
     executable: PathBuf,
@@ -102,6 +109,9 @@ fn main() {
     let copy = ProjectCopy::new(&folder, work.join("project"));
     if let Some(count) = arguments.saves {
         return saves::run(&arguments, &copy, &work, count);
+    }
+    if let Some(list) = &arguments.assertions {
+        return assertions::run(&arguments, &copy, &work, list);
     }
     if let Some(seconds) = arguments.idle {
         return table::print_idle(Editor::open(&copy, &arguments).until_idle(Duration::from_secs(seconds)));
