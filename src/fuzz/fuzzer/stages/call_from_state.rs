@@ -1,17 +1,27 @@
-//! One call of any function, from a kept state.
+//! One call, from a kept state.
 
 use crate::{
     evm::Executor,
     fuzz::fuzzer::{budget::TransactionBudget, context::Context},
-    input::{Deed, EnvStep, Reaction, Transaction},
+    input::{CallId, Deed, EnvStep, Reaction, Transaction},
     search::KeepState,
     world::users,
 };
 use rand::RngExt;
 
-pub(super) fn call_from_state(cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
+/// Calls this function, or else any.
+pub(super) fn call_from_state(
+    cx: &mut Context,
+    executor: &mut Executor,
+    function: Option<CallId>,
+    budget: &mut TransactionBudget<'_>,
+) {
     let state = cx.pick_state();
-    if let Some(mut transaction) = cx.generator.any_transaction(&mut cx.rng) {
+    let transaction = match function {
+        Some(function) => Some(cx.generator.transaction(&mut cx.rng, function)),
+        None => cx.generator.any_transaction(&mut cx.rng),
+    };
+    if let Some(mut transaction) = transaction {
         cx.reuse_arguments(&state, &mut transaction);
         let harness = &cx.session.harness;
         harness.calls.draw_fixtures(&mut cx.rng, &mut transaction);

@@ -41,12 +41,11 @@ use rand::RngExt;
 use stage::Stage;
 
 const DEPLOY: &str = "deploy";
-const REACH: &str = "reach";
 pub(super) const FROM_RECORDING: &str = "from-recording";
 pub(super) const UNIT_TESTS: &str = "unit-tests";
 
-/// The drawn stages get at least one in this many transactions, at the cost of `reach`. The shares of the stages that
-/// fall due can add up to all. Heuristic.
+/// The drawn stages get at least one in this many transactions, at the cost of those that can wait. The shares of the
+/// stages that fall due can add up to all. Heuristic.
 const DRAWN_SHARE: u64 = 6;
 /// The transactions after which the drawn stages get their share. Heuristic.
 const MAX_WAIT: u64 = 256;
@@ -77,10 +76,10 @@ impl Stages {
             ("prerequisites", Box::new(prerequisites::Prerequisites::default())),
             ("search", Box::new(search::JustMissed::new(cx.session.tuning.clone()))),
             ("sweep", Box::new(sweep::Sweep::default())),
-            (REACH, Box::new(reach::Reach::default())),
+            ("reach", Box::new(reach::Reach::default())),
             ("splice", Box::new(splice::Splice::of(cx))),
             ("mutate-last", Box::new(mutate_last::MutateLast)),
-            ("walk", Box::new(walk::Walk)),
+            ("walk", Box::new(walk::Walk::of(calls))),
         ];
         let mut stages = Self { table, waited: 0 };
         stages.table.retain(|(name, _)| cx.uses(name));
@@ -101,12 +100,12 @@ impl Stages {
     /// Chooses a stage, and runs it.
     pub(super) fn step(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
         let due = self.for_tests(cx).or_else(|| self.table.iter_mut().position(|(_, stage)| stage.is_due(cx)));
-        let due = due.filter(|at| self.table[*at].0 != REACH || self.waited < MAX_WAIT);
+        let due = due.filter(|at| !self.table[*at].1.can_wait() || self.waited < MAX_WAIT);
         let left = budget.left();
         match due.or_else(|| self.draw(cx)) {
             Some(at) => self.table[at].1.run(cx, executor, budget),
             // Only a walk needs no corpus, so it runs even if it is switched off.
-            None => walk::Walk.run(cx, executor, budget),
+            None => walk::Walk::default().run(cx, executor, budget),
         }
         let spent = left - budget.left();
         self.waited = match due {

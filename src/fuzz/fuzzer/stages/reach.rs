@@ -47,6 +47,10 @@ impl Stage for Reach {
             && !cx.examples.is_empty()
     }
 
+    fn can_wait(&self) -> bool {
+        true
+    }
+
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
         let left = budget.left();
         let mut cost = LEAST;

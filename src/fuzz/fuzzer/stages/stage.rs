@@ -15,6 +15,11 @@ pub(super) trait Stage: Send + Sync {
         false
     }
 
+    /// Whether it lets the drawn stages go first, although it is due, once they have fallen behind their share.
+    fn can_wait(&self) -> bool {
+        false
+    }
+
     /// The stage's weight in the random choice that is made when no stage is due.
     fn weight(&self, _: &Context) -> u32 {
         0

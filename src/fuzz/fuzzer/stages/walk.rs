@@ -1,22 +1,46 @@
 //! A random walk: several state-changing calls in a row, then any call. A call that commits to a known hash is followed
-//! by the call that looks it up.
+//! by the call that looks it up. A function that chance has left out is called early on, so that a short run tries them all.
 
 use super::{call_from_state::call_from_state, stage::Stage};
 use crate::{
     corpus::State,
     evm::Executor,
     fuzz::fuzzer::{budget::TransactionBudget, context::Context},
-    input::Transaction,
+    input::{CallId, CallTable, Transaction},
     search::KeepState,
 };
 use rand::RngExt;
 
-pub(super) struct Walk;
+/// The transactions after which each function that has had no call gets one. Heuristic.
+const ROLL_CALL: u64 = 400;
+
+#[derive(Default)]
+pub(super) struct Walk {
+    /// The main instance's functions that may have had no call yet. Tests have stages of their own.
+    uncalled: Vec<CallId>,
+}
+
+impl Walk {
+    pub(super) fn of(calls: &CallTable) -> Self {
+        let functions = calls.of_main(calls.calls()).iter().filter(|call| calls.property(**call).is_none());
+        Self { uncalled: functions.copied().collect() }
+    }
+
+    /// Whether a function is overdue for its first call.
+    fn has_overdue(&mut self, cx: &Context) -> bool {
+        if self.uncalled.is_empty() || cx.clock < ROLL_CALL {
+            return false;
+        }
+        let records = cx.session.call_records();
+        self.uncalled.retain(|call| !records.0.contains_key(call) && !cx.records.0.contains_key(call));
+        !self.uncalled.is_empty()
+    }
+}
 
 impl Stage for Walk {
     /// A session with no function to call ends here.
     fn is_due(&mut self, cx: &mut Context) -> bool {
-        cx.session.harness.calls.calls().is_empty()
+        cx.session.harness.calls.calls().is_empty() || self.has_overdue(cx)
     }
 
     fn weight(&self, cx: &Context) -> u32 {
@@ -24,11 +48,16 @@ impl Stage for Walk {
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
-        if self.is_due(cx) {
+        if cx.session.harness.calls.calls().is_empty() {
             return finish(cx);
         }
+        if self.has_overdue(cx)
+            && let Some(function) = self.uncalled.pop()
+        {
+            return call_from_state(cx, executor, Some(function), budget);
+        }
         if cx.rng.random_range(0..self.weight(cx).max(1)) < cx.tuning.call_from_state_weight {
-            return call_from_state(cx, executor, budget);
+            return call_from_state(cx, executor, None, budget);
         }
         let mut state = cx.pick_state();
         let mut looked_for = None;
