@@ -80,6 +80,23 @@ fn an_edited_condition_makes_its_line_and_its_failure_the_only_targets() {
 }
 
 #[test]
+fn a_world_that_is_compiled_after_the_save_searches_the_edit() {
+    let mut sandbox = Sandbox::new(&format!("//- foundry.toml\n//- src/Jar.sol\n{HEAD}{JAR}"));
+    let running = Running::until_plateau(1_000, 1, &mut sandbox);
+    sandbox.write("src/Jar.sol", &format!("{HEAD}{}", JAR.replace("!= 2", "!= 3")));
+    running.rebase(&mut sandbox, 2);
+    running.wait_until_idle(2);
+    assert_eq!(searching(&running.campaign), [false, false]);
+
+    running.campaign.set_paused(true);
+    let test = "import '../src/Jar.sol';
+        contract JarTest { Jar jar; function setUp() public { jar = new Jar(); } function test_fill() public { jar.fill(1); } }";
+    sandbox.write("test/Jar.t.sol", &format!("{HEAD}{test}"));
+    running.rebase(&mut sandbox, 3);
+    assert_eq!(searching(&running.campaign), [false, true]);
+}
+
+#[test]
 fn a_second_worker_joins_the_only_contract_that_is_left() {
     let mut sandbox = Sandbox::new(&format!(
         "//- foundry.toml\n//- test/Done.t.sol\n{HEAD}contract DoneTest {{ function test_done() public {{}} }}\n\

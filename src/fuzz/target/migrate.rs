@@ -35,14 +35,21 @@ impl Targets {
         }
     }
 
-    /// The targets on the same lines of other code. Those in a file whose text has changed are left out.
-    pub(in crate::fuzz) fn on_same_lines(&self, before: &Harness, harness: &Harness) -> Self {
-        let places = self.list.iter().filter_map(|target| {
-            let (was, line) = (before.build.source(target.source), target.line as usize);
-            let source = harness.build.source_at(&was.path).filter(|id| harness.build.source(*id).text == was.text)?;
-            Some((source, line..=line))
-        });
-        Self::of_places(harness, &Vec::from_iter(places))
+    /// The targets on the same lines of other code. Each earlier set comes with its harness. Targets in a file whose text has
+    /// changed are left out.
+    pub(in crate::fuzz) fn on_same_lines<'a>(
+        earlier: impl IntoIterator<Item = (&'a Self, &'a Harness)>,
+        harness: &Harness,
+    ) -> Self {
+        let mut lines = BTreeSet::new();
+        for (targets, before) in earlier {
+            for target in &targets.list {
+                let was = before.build.source(target.source);
+                let source = harness.build.source_at(&was.path).filter(|id| harness.build.source(*id).text == was.text);
+                lines.extend(source.map(|source| (source, target.line as usize)));
+            }
+        }
+        Self::of_places(harness, &Vec::from_iter(lines.into_iter().map(|(source, line)| (source, line..=line))))
     }
 
     /// The targets at their lines in the new build.

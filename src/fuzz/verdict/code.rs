@@ -169,7 +169,9 @@ impl Blame<'_> {
             let label = format!("runs in {}", counted(run.len() as u64, "failing test"));
             Some(Verdict::skipped(label, names(&run), FIX_TESTS))
         } else if !pending.is_empty() {
-            let label = format!("waiting for {}", counted(pending.len() as u64, "test"));
+            let is_searching = self.functions.iter().any(|function| self.contract.is_searching_assertion(*function));
+            let prefix = if is_searching { "searching · " } else { "" };
+            let label = format!("{prefix}waiting for {}", counted(pending.len() as u64, "test"));
             Some(Verdict::skipped(label, format!("{} last passed before the edit", names(&pending)), ""))
         } else if let Some((_, why)) = self.contract.fork_gaps.iter().find(|it| self.functions.contains(it.0)) {
             Some(Verdict::skipped("not fully run", why, ""))

@@ -83,7 +83,7 @@ impl Rebase<'_> {
         // A test that is compiled again, or the via-IR build, replaces a session in the middle of its search.
         let goes_on = !is_edited && before.is_due_for_edit();
         let targets = if goes_on {
-            before.targets.on_same_lines(&before.harness, &harness)
+            Targets::on_same_lines([(&*before.targets, &*before.harness)], &harness)
         } else {
             targets(&self.options, before, &harness, &change)
         };
@@ -124,12 +124,21 @@ impl Rebase<'_> {
         if kept.sequences.is_empty() {
             session.prune_unconfirmed(true);
         }
-        let targets = self.options.targets_of(&session.harness);
+        let targets = self.edited_in(&session.harness).unwrap_or_else(|| self.options.targets_of(&session.harness));
         let is_beside_targets = !self.options.targets.is_empty() && targets.is_empty();
         session.edit = (targets.are_named() && !targets.is_empty()).then(|| self.edit());
         let relevance = if is_beside_targets { Relevance::none(&session.harness) } else { Relevance::default() };
         let targets = self.with_annotations(targets, &session.harness);
         session.with_corpus(kept.sequences).with_targets(targets).with_relevance(relevance)
+    }
+
+    /// The lines of a new world that were last edited in other worlds. A test may be compiled long after the save.
+    fn edited_in(&self, harness: &Harness) -> Option<Targets> {
+        if self.edited.is_empty() || !self.options.targets.is_empty() {
+            return None;
+        }
+        let earlier = self.edited.iter().map(|session| (&*session.targets, &*session.harness));
+        Some(Targets::on_same_lines(earlier, harness)).filter(|targets| !targets.is_empty())
     }
 
     /// Adds the targets of the contract's annotations, unless the user has named targets.

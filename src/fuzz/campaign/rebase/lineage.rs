@@ -39,6 +39,13 @@ pub(super) enum Lineage {
     Seeded(Vec<Sequence>, Vec<Arc<Finding>>),
 }
 
+impl Lineage {
+    /// Whether the world has had no session.
+    pub(super) fn is_new(&self) -> bool {
+        matches!(self, Self::New | Self::Seeded(..))
+    }
+}
+
 impl Rebase<'_> {
     /// These contracts, each with its lineage. Sessions left in `old` are of contracts that were removed or do not
     /// compile.

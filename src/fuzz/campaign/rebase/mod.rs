@@ -84,6 +84,7 @@ impl Campaign {
             suites: Vec::new(),
             edits: Vec::new(),
             edit: None,
+            edited: Vec::new(),
             postponed: Vec::new(),
         };
         let ids = turn.options.contracts_of(build);
@@ -187,7 +188,9 @@ impl Rebase<'_> {
     }
 
     /// Opens a session for each of these contracts.
-    fn open(&mut self, contracts: Vec<Contract>, sessions: &mut Sessions) {
+    fn open(&mut self, mut contracts: Vec<Contract>, sessions: &mut Sessions) {
+        // A new world takes its targets from the others.
+        contracts.sort_by_key(|contract| contract.lineage.is_new());
         if let Some(exchange) = &self.options.exchange {
             exchange.subscribe(&contracts.iter().map(|contract| Topic::of(&contract.key)).collect::<Vec<_>>());
         }
@@ -201,7 +204,11 @@ impl Rebase<'_> {
                     what,
                 });
             }
+            let is_new = lineage.is_new();
             let session = self.session(harness, lineage);
+            if !is_new && session.edit.is_some() && session.has_own_edit() {
+                self.edited.push(session.clone());
+            }
             self.campaign.compare_layout(&session, self.config);
             sessions.insert(key, session);
         }

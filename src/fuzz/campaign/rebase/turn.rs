@@ -44,6 +44,8 @@ pub(super) struct Rebase<'a> {
     pub(super) edits: Vec<EditedCode>,
     /// The search that the sessions with changed code share, once there is such a session.
     pub(super) edit: Option<Arc<Edit>>,
+    /// The sessions opened so far whose targets are an edit of their own contract, in this build or an earlier one.
+    pub(super) edited: Vec<Arc<Session>>,
     pub(super) postponed: Vec<Postponed>,
 }
 
