@@ -348,16 +348,20 @@ impl Session {
     /// Whether coverage has plateaued, or the contract cannot be deployed. At full branch coverage, a tenth of the
     /// usual transactions is enough.
     pub fn is_quiet(&self) -> bool {
-        let is_sooner = || {
-            self.shared.is_quiet(self.quiet_after / QUIET_SHARE) && (self.is_minor() || self.has_reached_everything())
-        };
-        (self.shared.is_quiet(self.quiet_after) || is_sooner()) && !self.has_runs_due()
+        self.has_plateau(|length| self.shared.is_quiet(length)) && !self.has_runs_due()
     }
 
     /// Whether half of the plateau has passed. Work that was put off has to start now, or the session idles without it.
     pub(crate) fn is_nearly_quiet(&self) -> bool {
-        let (fruitless, half) = (self.executions().saturating_sub(self.shared.last_discovery()), self.quiet_after / 2);
-        fruitless > half || fruitless > half / QUIET_SHARE && (self.is_minor() || self.has_reached_everything())
+        let fruitless = self.executions().saturating_sub(self.shared.last_discovery());
+        self.has_plateau(|length| fruitless > length / 2)
+    }
+
+    /// Whether the session's plateau, whose length is given in transactions, `has_passed`. Coverage is slow to count, so the
+    /// short plateau is tried before its condition.
+    fn has_plateau(&self, has_passed: impl Fn(u64) -> bool) -> bool {
+        has_passed(self.quiet_after)
+            || has_passed(self.quiet_after / QUIET_SHARE) && (self.is_minor() || self.has_reached_everything())
     }
 
     /// Whether the fuzzer is still working toward the required runs of a fuzz test.
