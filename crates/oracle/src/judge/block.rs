@@ -79,6 +79,10 @@ pub(crate) struct BlockRead {
 /// The draw that the last step makes from the block value that it reads at `place`, and whether it uses that value as
 /// entropy. A number or timestamp is shifted only there, since the same step may also check a deadline.
 pub(crate) fn draw_at(lab: &mut Lab<'_>, mover: Mover, place: Place) -> Option<(Draw, bool)> {
+    // A test's `setUp()` is many calls in one step, which would all be shifted. The inferred world runs each on its own.
+    if lab.last.is_none() && lab.harness.observed_in().is_some() {
+        return None;
+    }
     lab.replay_last_step()?;
     let mut reads = last_reads(lab, mover);
     let read = *reads.iter().find(|it| it.range == (place.source, place.span))?;

@@ -53,10 +53,6 @@ impl BlockPayment {
     }
 
     fn triage_draw(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
-        // A test's `setUp()` is many calls in one, which would all be shifted. The inferred world runs each on its own.
-        if trial.sequence.transactions.is_empty() && trial.harness.observed_in().is_some() {
-            return None;
-        }
         let (draw, is_entropy) = block::draw_at(trial, self.mover, violation.place)?;
         match draw {
             Draw::StoresNumber if is_entropy => {}
