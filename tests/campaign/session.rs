@@ -44,6 +44,14 @@ fn the_same_seed_gives_the_same_findings_and_coverage() {
 }
 
 #[test]
+fn a_short_run_calls_every_function() {
+    let checks = String::from_iter((0..40).map(|at| format!("function f{at}() external pure {{ assert(false); }}\n")));
+    let source = format!("{}\n{checks} }}", COUNTER.trim_end_matches('}'));
+    let findings = fuzz_build(&Sandbox::single(&source).build(), &Config::default(), 1, 900).findings;
+    assert_eq!(findings.iter().filter(|finding| finding.sequence.transactions.len() == 1).count(), 40);
+}
+
+#[test]
 fn executions_are_counted_exactly() {
     let mut sandbox = Sandbox::single("contract A { uint public x; function set(uint y) external { x = y; } }");
     let build = sandbox.build();
