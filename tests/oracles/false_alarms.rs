@@ -308,3 +308,26 @@ fn a_setting_that_its_holders_wallet_approves_is_not_open() {
     assert!(found("").contains("anyone can overwrite a setting"));
     assert_eq!(found("(, bytes memory it) = holder.staticcall(abi.encode(n)); require(it.length == 32);"), "");
 }
+
+#[test]
+fn an_id_that_equals_the_owners_address_is_not_the_owner() {
+    let source = "pragma solidity ^0.8.0; contract A { address warden = msg.sender; mapping(uint => address) driver;
+        function park(uint bay) external { require(driver[bay] == address(0)); driver[bay] = msg.sender; }
+        function leave(uint bay) external { require(msg.sender == driver[bay] || msg.sender == warden); delete driver[bay]; } }";
+    for bay in [0xf00d, 0xf0_0d00] {
+        assert_eq!(reported(source, &format!("alice: park({bay}); alice: leave({bay})")), "");
+    }
+}
+
+#[test]
+fn a_conversion_that_is_only_tested_for_zero_picks_the_low_bits() {
+    let paths = |is_refused: &str| {
+        let source = format!(
+            "pragma solidity ^0.8.0; contract A {{ mapping(uint64 => uint) children;
+                function add(uint64 parent) external {{ if ({is_refused}) revert(); ++children[parent]; }} }}"
+        );
+        reported(&source, "alice: add(256)")
+    };
+    assert_eq!(["uint8(parent) > 0", "0 < uint8(parent)"].map(paths), ["", ""]);
+    assert!(paths("uint8(parent) > 9").starts_with("warning[overflow]"));
+}

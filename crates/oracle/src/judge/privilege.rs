@@ -215,10 +215,16 @@ pub(crate) fn origin_check(lab: &mut Lab<'_>, last: &Run) -> Judgement {
 fn has_power(lab: &mut Lab<'_>, run: &Run) -> bool {
     let (last, sender) = (run.last(), run.last().transaction.sender);
     let is_argument = |word| last.transaction.words(&lab.harness.calls).iter().any(|it| it.1 == word);
+    // An id may equal the owner's address by chance.
+    let has_owner_as_id = run
+        .records
+        .iter()
+        .any(|record| record.transaction.without_number(World::owner(), &lab.harness.calls).is_some());
     let sets = last.before.changes(&last.after).into_iter().any(|(_, slot, old, new)| {
         let is_parameter = slot.bit_len() <= 16 && is_argument(new) && new.abs_diff(old) > U256::ONE;
         is_parameter
             || sender != World::owner()
+                && !has_owner_as_id
                 && new < old
                 && account_storage::is_keyed_by(World::owner(), slot, &run.preimages)
     });

@@ -183,7 +183,7 @@ impl Reader {
             Syntax::Unchecked => context.unchecked = true,
             Syntax::Binary { operator, .. } => {
                 context.mixes |= matches!(operator, "&" | "|" | "^" | "%" | "<<" | ">>") || is_hash(node);
-                context.equals = matches!(operator, "==" | "!=");
+                context.equals = matches!(operator, "==" | "!=") || tests_for_zero(node);
                 if let Some(kind) = kind(operator)
                     && !is_negation(node)
                     && !flips_accumulator(node, &context)
@@ -395,6 +395,18 @@ fn at_least_zero(node: Tree<'_>) -> Option<Tree<'_>> {
         "<=" if is_zero(left) => Some(right),
         _ => None,
     }
+}
+
+/// Whether it compares an unsigned conversion with zero, which is a test for equality: `uint8(x) > 0`.
+fn tests_for_zero(node: Tree<'_>) -> bool {
+    let [left, right] = sides(node);
+    let tested = match node.operator() {
+        ">" | "<=" if is_zero(right) => left,
+        "<" | ">=" if is_zero(left) => right,
+        _ => return false,
+    };
+    tested.as_call().is_some_and(|call| call.kind == CallKind::Conversion)
+        && integer(tested).is_some_and(|ty| !ty.signed)
 }
 
 fn is_zero(node: Tree<'_>) -> bool {

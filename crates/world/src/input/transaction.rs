@@ -238,6 +238,20 @@ impl Transaction {
             || self.call_back().is_some_and(|call| call.names(account, calls))
     }
 
+    /// This call with other values for the integers that contain an account's bytes; `None` if it has none. The fuzzer's
+    /// accounts have small addresses, so an id or an amount can equal one by chance.
+    #[doc(hidden)]
+    pub fn without_number(&self, account: Address, calls: &CallTable) -> Option<Self> {
+        let (function, mut changed) = (calls.function(self.call), self.clone());
+        changed.replace_words(calls, |field, word| {
+            let is_integer = matches!(field.leaf(function), Some(Type::Uint(_) | Type::Int(_)));
+            let has_account =
+                word.to_be_bytes::<32>().windows(Address::len_bytes()).any(|part| part == account.as_slice());
+            (is_integer && has_account).then_some(word >> 1)
+        });
+        (changed != *self).then_some(changed)
+    }
+
     /// The word of a field, if the field exists. An unset block field reads as zero.
     #[must_use]
     pub fn word(&self, field: &Field) -> Option<U256> {

@@ -174,13 +174,12 @@ fn a_test_contract_does_not_keep_the_role_of_the_factory() {
 
 #[test]
 fn an_account_is_a_trusted_contract_only_if_an_attacker_can_make_it_one() {
-    // `x` is narrow because of a known false alarm: a number that equals the owner's address is taken for that account.
     let with = |guard: &str| {
         let source = format!(
             "contract D {{ function ping(C c) external {{ c.report(1); }} }}
             contract C {{ address boss = msg.sender; D d; uint n; constructor(D it) {{ d = it; }}
                 function point(D it) external {{ {guard} d = it; }}
-                function report(uint8 x) external {{ require(msg.sender == address(d)); n = x; assert(n == 1); }} }}"
+                function report(uint x) external {{ require(msg.sender == address(d)); n = x; assert(n == 1); }} }}"
         );
         verdicts(&project(&source, None)).iter().any(|it| it.contains("assertion"))
     };

@@ -119,11 +119,20 @@ fn passes_sender_check(harness: &Harness, step: &Executed) -> bool {
     if step.call.call.function == FunctionId::CONSTRUCTOR {
         return false;
     }
-    let (mut executor, sender) = (harness.executor(), U256::from_be_slice(step.call.sender.as_slice()));
+    let (mut executor, sender) = (harness.executor(), step.call.sender);
     executor.set_detailed(true);
-    harness.world.act(&mut executor, &harness.calls, Action::Call(&step.call), &step.before);
-    executor.observation().branches.iter().any(|it| [it.left, it.right] == [sender; 2])
-        && (!step.call.names(step.call.sender, &harness.calls) || step.is_restricted(harness))
+    let mut compares_sender = |call: &Transaction| {
+        harness.world.act(&mut executor, &harness.calls, Action::Call(call), &step.before);
+        let word = U256::from_be_slice(sender.as_slice());
+        executor.observation().branches.iter().any(|branch| [branch.left, branch.right] == [word; 2])
+    };
+    if !compares_sender(&step.call) {
+        return false;
+    }
+    let unnumbered = step.call.without_number(sender, &harness.calls);
+    !step.call.names(sender, &harness.calls)
+        || step.is_restricted(harness)
+        || unnumbered.is_some_and(|call| !call.names(sender, &harness.calls) && compares_sender(&call))
 }
 
 /// A stand-in sends a call, which no attacker can do.
