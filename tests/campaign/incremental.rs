@@ -303,6 +303,19 @@ fn a_linked_test_that_measures_gas_is_recompiled_to_confirm_its_failure() {
 }
 
 #[test]
+fn a_test_that_only_inherits_an_unused_gas_meter_stays_linked() {
+    let mut editor = Editor::open(
+        "//- foundry.toml\n//- src/A.sol\ncontract A { function f() external pure returns (uint) { return 111; } }
+        //- test/A.t.sol
+        import '../src/A.sol'; contract Base { modifier metered() { uint before = gasleft(); _; } }
+        contract ATest is Base { function test_code() public { require(address(new A()).code.length == 1); } }",
+    );
+    editor.complete();
+    let linked = editor.save("src/A.sol", "111", "222");
+    assert!(linked.later.is_empty() && editor.findings(&linked)[0].is_serious());
+}
+
+#[test]
 fn a_file_that_needs_via_ir_gets_it_at_once() {
     let mut editor = Editor::open(
         "//- foundry.toml\n[profile.default]\nvia_ir = true\n//- src/A.sol

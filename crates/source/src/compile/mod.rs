@@ -19,6 +19,7 @@ mod details;
 mod evict;
 mod fetch;
 mod file;
+mod gas_reads;
 mod graph;
 mod hardhat_cache;
 mod header;

@@ -19,6 +19,7 @@ use super::{
     closures::FileId,
     compilation::{Compilation, Incremental, PendingFile, Uncached, and_others},
     compiler::Compiler,
+    gas_reads::reads_gas,
     graph::Graph,
     inlining::Inlining,
     linked::link_tests,
@@ -289,6 +290,7 @@ impl IncrementalCompiler {
     fn mark_provisional(&mut self, build: &Build, fast: &BTreeSet<&PathBuf>, measuring: &BTreeSet<&PathBuf>) {
         let mut sources = BTreeSet::from_iter(measuring.difference(fast).filter_map(|path| build.source_at(path)));
         sources.retain(|id| build.contracts_in(*id).any(|it| Stub::all_in(&it.creation.code).next().is_some()));
+        sources.retain(|id| build.contracts_in(*id).any(|contract| reads_gas(build, contract)));
         self.linked = sources.iter().map(|id| build.source(*id).name.clone()).collect();
         sources.extend(fast.iter().filter_map(|path| build.source_at(path)));
         build.set_provisional(sources);
