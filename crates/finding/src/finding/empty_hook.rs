@@ -2,7 +2,6 @@
 //! unauthorised call gets through an inherited function that never looks at its sender, and that calls one empty hook, that hook is
 //! the place to fix. The optimizer leaves no trace of it, so it is found in the sources.
 
-use super::bases::bases;
 use crate::{
     compile::{Build, Node, NodeKind, SourceId, Span},
     evm::{Call, Snapshot, Status},
@@ -20,7 +19,9 @@ use std::collections::BTreeMap;
 pub(super) fn empty_hook(harness: &Harness, call: &Transaction, before: &Snapshot) -> Option<(Place, Culprit)> {
     let build = &harness.build;
     let (source, span) = harness.definition(call.call).filter(|(source, _)| build.source(*source).foreign)?;
-    let (inherited, own): (Vec<_>, Vec<_>) = (bases(build, build.contract(harness.contract_of(call.call.target)?)))
+    let (inherited, own): (Vec<_>, Vec<_>) = build
+        .semantics()
+        .bases_of(build.contract(harness.contract_of(call.call.target)?))
         .into_iter()
         .partition(|(source, _)| build.source(*source).foreign);
     let calls = build.source(source).ast.nodes.iter().filter(|it| it.kind == NodeKind::Call && span.contains(it.span));

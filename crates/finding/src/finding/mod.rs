@@ -3,7 +3,6 @@
 //! sequence found, which a shrunk one later replaces.
 
 mod annotation;
-mod bases;
 mod call_site;
 mod compared;
 mod confirm;

@@ -116,39 +116,25 @@ impl Executed {
 /// Whether creation code ran a state variable's initializer, and the constructor of a base of the variable's contract.
 /// Via-IR runs that constructor first, and the legacy pipeline last.
 fn initializes_after_base(build: &Build, ranges: &BTreeSet<(SourceId, Span)>) -> bool {
-    let (mut constructed, mut bases) = (BTreeSet::new(), Vec::new());
-    for id in BTreeSet::from_iter(ranges.iter().map(|(source, _)| *source)) {
+    let (semantics, mut constructed, mut bases) = (build.semantics(), BTreeSet::new(), BTreeSet::new());
+    for &(id, span) in ranges {
         let source = build.source(id);
-        let spans = || ranges.iter().filter(|(of, _)| *of == id).map(|(_, span)| *span);
-        let contract_at = |span| source.ast.contract_at(span).map(|it| it.name.as_str());
-        for span in spans() {
-            match source.ast.smallest(span, |it| matches!(it.kind, NodeKind::Function | NodeKind::Modifier)) {
-                Some(it) if it.span.text(&source.text).starts_with("constructor") => {
-                    constructed.extend(contract_at(span));
-                }
-                Some(_) => {}
-                None if is_initializer(span.text(&source.text)) => {
-                    bases.extend(contract_at(span).into_iter().flat_map(|name| bases_of(build, name)));
-                }
-                None => {}
+        let Some(contract) = source.ast.contract_at(span).map(|node| node.name.as_str()) else { continue };
+        match source.ast.smallest(span, |node| matches!(node.kind, NodeKind::Function | NodeKind::Modifier)) {
+            Some(function) if function.span.text(&source.text).starts_with("constructor") => {
+                constructed.insert((id, contract));
             }
+            None if is_initializer(span.text(&source.text)) => {
+                let inherited = semantics.linearization(id, contract).into_iter().skip(1);
+                bases.extend(inherited.map(|(source, base)| (source, base.name.as_str())));
+            }
+            _ => {}
         }
     }
-    let mut seen = BTreeSet::new();
-    while let Some(base) = bases.pop() {
-        if seen.insert(base) {
-            bases.extend(bases_of(build, base));
-        }
-    }
-    !seen.is_disjoint(&constructed)
+    !bases.is_disjoint(&constructed)
 }
 
 /// Whether a range outside of functions is a variable with a value, and not a whole contract.
 fn is_initializer(text: &str) -> bool {
     tokens(text).iter().any(|token| token.text == "=" && token.depth == 0)
-}
-
-fn bases_of<'a>(build: &'a Build, name: &'a str) -> impl Iterator<Item = &'a str> {
-    let contracts = build.sources.iter().flat_map(|source| &source.ast.declarations.contracts);
-    contracts.filter(move |it| it.name == name).flat_map(|it| it.bases.iter().map(String::as_str))
 }

@@ -136,8 +136,7 @@ fn is_own(build: &Build, id: ContractId) -> bool {
 /// Whether a derived contract may override a function. The derived contract is judged instead.
 fn is_template(build: &Build, id: ContractId) -> bool {
     let contract = build.contract(id);
-    let mut declared = build.sources.iter().filter(|it| !it.is_test).flat_map(|it| &it.ast.declarations.contracts);
-    declared.any(|it| it.bases.contains(&contract.name))
+    build.semantics().heirs_of(contract).any(|(source, _)| !build.source(source).is_test)
         && Definition::at(&build.source(contract.source).text, contract.span).words().any(|it| it == "virtual")
 }
 

@@ -4,7 +4,7 @@
 use super::build::Diagnostic;
 use crate::{
     spec::{AnnotationId, Operand},
-    syntax::Ast,
+    syntax::{Ast, file_semantics::FileSemantics, tree::Tree},
 };
 use alloy_primitives::B256;
 use semver::Version;
@@ -22,6 +22,8 @@ pub(super) struct CompiledFile {
     pub(super) ids: BTreeMap<u32, String>,
     /// The syntax tree.
     pub(super) ast: Arc<Ast>,
+    #[serde(default)]
+    pub(super) semantics: Arc<FileSemantics>,
     /// The compiler's output for each contract, if code was asked for.
     pub(super) contracts: BTreeMap<String, Value>,
     /// The linked contracts embedded in its bytecode.
@@ -57,6 +59,7 @@ impl Default for CompiledFile {
         Self {
             ids: BTreeMap::new(),
             ast: Arc::default(),
+            semantics: Arc::default(),
             contracts: BTreeMap::new(),
             warnings: Vec::new(),
             embeddings: Vec::new(),
@@ -71,13 +74,14 @@ impl CompiledFile {
     /// Takes a source's part out of the compiler's output.
     pub(super) fn read(output: &mut Value, name: &str, ids: BTreeMap<u32, String>, warnings: Vec<Diagnostic>) -> Self {
         let ast = output.get("sources").and_then(|sources| sources.get(name)?.get("ast"));
+        let semantics = Arc::new(ast.map(Tree::new).map(FileSemantics::read).unwrap_or_default());
         let ast = Arc::new(ast.map(Ast::read).unwrap_or_default());
         let contracts = output.get_mut("contracts").and_then(|contracts| contracts.get_mut(name)).map(Value::take);
         let contracts = match contracts {
             Some(Value::Object(contracts)) => contracts.into_iter().collect(),
             _ => BTreeMap::new(),
         };
-        Self { ids, ast, contracts, warnings, ..Self::default() }
+        Self { ids, ast, semantics, contracts, warnings, ..Self::default() }
     }
 
     /// The names of the sources whose libraries its code is linked to.

@@ -266,6 +266,7 @@ impl Compiler {
             format!("{}: {what}", and_others(first, files.len()))
         };
         let keys = compiled.values().map(|output| output.key.clone()).chain(later.iter().cloned()).collect();
+        let semantics = compiled.values().map(|output| output.file.semantics.clone()).collect();
         let parts = CompiledProject {
             id: build_id(project, self.trusted, &keys),
             diagnostics,
@@ -278,7 +279,7 @@ impl Compiler {
         };
         let (build, annotations) = self.assembler.assemble(project, graph, parts);
         let tools = project.with_forks(project.tool_settings(self.trusted), self.trusted, &self.cache_folder);
-        build.with(tools, annotations, self.on_demand(project, graph))
+        build.with(tools, annotations, semantics, self.on_demand(project, graph))
     }
 
     /// Compiles on demand with a compiler of its own, so that a build keeps no process alive.

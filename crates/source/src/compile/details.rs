@@ -9,7 +9,10 @@ use super::{
     annotations::Annotations,
     build::{Build, Contract, ContractId, SourceId, SourceRange},
 };
-use crate::project::{Project, ToolSettings};
+use crate::{
+    project::{Project, ToolSettings},
+    syntax::file_semantics::FileSemantics,
+};
 use derived::Derived;
 pub(super) use on_demand::OnDemand;
 use std::{
@@ -25,6 +28,8 @@ const MAX_USED_ARTIFACTS: usize = 1024;
 struct BuildDetails {
     tools: Arc<ToolSettings>,
     annotations: Arc<Annotations>,
+    /// One for each source.
+    semantics: Vec<Arc<FileSemantics>>,
     on_demand: OnDemand,
     /// The artifacts that cheatcodes asked for, by the contract that was being run.
     used_artifacts: Mutex<BTreeMap<ContractId, BTreeSet<String>>>,
@@ -57,6 +62,10 @@ impl Build {
     #[doc(hidden)]
     pub fn annotations(&self) -> Arc<Annotations> {
         self.details().map(|it| it.annotations.clone()).unwrap_or_default()
+    }
+
+    pub(super) fn file_semantics(&self, source: SourceId) -> Option<&FileSemantics> {
+        self.details()?.semantics.get(source.0 as usize).map(Arc::as_ref)
     }
 
     /// The annotations that are not checked because of an error, each with the message.
@@ -138,11 +147,18 @@ impl Build {
         all.and_then(|all| all.get(&user).cloned()).unwrap_or_default()
     }
 
-    pub(super) fn with(self, tools: ToolSettings, annotations: Annotations, on_demand: OnDemand) -> Self {
+    pub(super) fn with(
+        self,
+        tools: ToolSettings,
+        annotations: Annotations,
+        semantics: Vec<Arc<FileSemantics>>,
+        on_demand: OnDemand,
+    ) -> Self {
         if let Some(first) = self.sources.first() {
             first.lines.attach(BuildDetails {
                 tools: tools.into(),
                 annotations: annotations.into(),
+                semantics,
                 on_demand,
                 used_artifacts: Mutex::default(),
                 provisional: OnceLock::new(),

@@ -45,6 +45,7 @@ mod progress;
 mod published;
 mod releases;
 mod search_path;
+mod semantics;
 mod shifted_maps;
 mod side_by_side;
 mod solc;
@@ -84,6 +85,7 @@ pub use incremental::{Unsaved, is_complete};
 pub use needed::{NeededCompiler, WantedCompiler};
 pub use progress::{CompileStage, Listener};
 pub use search_path::{command, programs_in};
+pub use semantics::{DeclaredContract, Semantics};
 pub use solc::{Files, NO_ANSWER, SolcError, Timeouts};
 #[doc(hidden)]
 pub use solc_input::{SolcInput, solc_inputs};

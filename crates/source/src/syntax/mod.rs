@@ -8,6 +8,7 @@ mod comparison;
 mod decisions;
 mod declarations;
 mod definition;
+pub(crate) mod file_semantics;
 mod operations;
 mod outline;
 mod placements;

@@ -15,6 +15,7 @@ pub(crate) struct Trees<'a>(&'a [Value]);
 /// The kind of a node, with its parts.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Syntax<'a> {
+    Import(Import<'a>),
     Contract(Contract<'a>),
     Function(Function<'a>),
     Modifier(Function<'a>),
@@ -72,6 +73,7 @@ impl<'a> Tree<'a> {
     pub(crate) fn syntax(self) -> Syntax<'a> {
         let (child, list, text) = (|key| self.child(key), |key| self.list(key), |key| self.text(key));
         match text("nodeType") {
+            "ImportDirective" => Syntax::Import(Import(self)),
             "ContractDefinition" => Syntax::Contract(Contract(self)),
             "FunctionDefinition" => Syntax::Function(Function(self)),
             "ModifierDefinition" => Syntax::Modifier(Function(self)),
@@ -320,6 +322,19 @@ impl<'a> Tree<'a> {
         self.text("nodeType") == "ExpressionStatement"
     }
 
+    /// Whether it is a statement that reverts whenever it runs: a `revert`, a `throw` or `require(false)`.
+    pub(crate) fn is_revert(self) -> bool {
+        let call = self.child("expression").as_call().filter(|_| self.is_expression_statement());
+        let Some(call) = call else { return matches!(self.text("nodeType"), "RevertStatement" | "Throw") };
+        match call.callee.syntax() {
+            Syntax::Identifier("revert") => true,
+            Syntax::Identifier("require") => {
+                call.arguments.get(0).as_literal().is_some_and(|condition| condition.value() == "false")
+            }
+            _ => false,
+        }
+    }
+
     /// The body of a function, a modifier or a loop.
     pub(crate) fn body(self) -> Self {
         self.child("body")
@@ -383,6 +398,35 @@ impl<'a> Trees<'a> {
     }
 }
 
+/// An `import`.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Import<'a>(Tree<'a>);
+
+impl<'a> Import<'a> {
+    /// The name of the imported source.
+    pub(crate) fn file(self) -> &'a str {
+        self.0.text("absolutePath")
+    }
+
+    /// `Name` in `import "A.sol" as Name`.
+    pub(crate) fn file_alias(self) -> Option<&'a str> {
+        Some(self.0.text("unitAlias")).filter(|alias| !alias.is_empty())
+    }
+
+    /// Whether it lists the names that it imports.
+    pub(crate) fn has_symbols(self) -> bool {
+        self.0.list("symbolAliases").count() > 0
+    }
+
+    /// The listed names, each as in the imported file and as in this one. Before 0.6, solc does not give them.
+    pub(crate) fn symbols(self) -> impl Iterator<Item = (&'a str, &'a str)> {
+        self.0.list("symbolAliases").iter().filter(|symbol| symbol.child("foreign").exists()).map(|symbol| {
+            let original = symbol.child("foreign").name();
+            (original, symbol.field("local").as_str().unwrap_or(original))
+        })
+    }
+}
+
 /// The kind of a contract definition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub enum ContractKind {
@@ -412,7 +456,12 @@ impl<'a> Contract<'a> {
 
     /// The names of the direct bases, without the qualifier of `Module.Base`.
     pub(crate) fn bases(self) -> impl Iterator<Item = &'a str> {
-        self.0.list("baseContracts").iter().filter_map(|base| base.child("baseName").name().rsplit('.').next())
+        self.base_names().filter_map(|base| base.name().rsplit('.').next())
+    }
+
+    /// The nodes that name the direct bases.
+    pub(crate) fn base_names(self) -> impl Iterator<Item = Tree<'a>> {
+        self.0.list("baseContracts").iter().map(|base| base.child("baseName"))
     }
 
     /// The ids of the contract and all its bases, the most derived first.

@@ -163,24 +163,9 @@ pub struct Lineage<'a> {
 
 impl<'a> Lineage<'a> {
     pub fn of(build: &'a Build, source: SourceId, name: &str) -> Self {
-        let mut lineage = Self { contracts: Vec::new(), sources: closure(build, source) };
-        lineage.add(build, source, name, &mut BTreeSet::new());
-        lineage
-    }
-
-    fn add(&mut self, build: &'a Build, from: SourceId, name: &str, seen: &mut BTreeSet<(SourceId, String)>) {
-        let in_source = |id: &SourceId| {
-            let declarations = &build.source(*id).ast.declarations;
-            Some((*id, declarations.contracts.iter().find(|contract| contract.name == name)?))
-        };
-        let near = std::iter::once(&from).chain(&build.source(from).imports).chain(&self.sources);
-        let Some((source, contract)) = near.filter_map(in_source).next() else { return };
-        if seen.insert((source, name.to_owned())) {
-            for base in &contract.bases {
-                self.add(build, source, base, seen);
-            }
-            self.contracts.push((source, contract));
-        }
+        let mut contracts = build.semantics().linearization(source, name);
+        contracts.reverse();
+        Self { contracts, sources: closure(build, source) }
     }
 
     fn variables(&self) -> impl Iterator<Item = (SourceId, &'a VariableDeclaration)> {

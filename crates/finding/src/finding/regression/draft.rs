@@ -19,7 +19,6 @@ use super::{
 use crate::{
     compile::{Build, Contract, NodeKind, Source, SourceId},
     evm::CHEATCODE_ADDRESS,
-    finding::bases::bases,
     harness::Harness,
     input::{SetupStep, print::on_one_line},
     project::{Layout, Project, SolcChoice},
@@ -159,7 +158,7 @@ impl Frame<'_> {
         let (build, parent) = (&harness.build, inheriting::parent(harness));
         let contracts = harness.calls.instances().iter().map(|it| it.contract.clone());
         let mut taken = BTreeSet::from_iter(self.framework.names().cloned().chain(contracts));
-        let bases = parent.map(|it| bases(build, it)).unwrap_or_default();
+        let bases = parent.map(|parent| build.semantics().bases_of(parent)).unwrap_or_default();
         for (source, base) in
             bases.iter().filter(|(source, _)| !build.source(*source).foreign || !self.framework.has_vm())
         {

@@ -3,7 +3,6 @@
 
 use crate::{
     compile::{Build, Contract},
-    finding::bases::bases,
     project::{Project, read_text},
     syntax::tokens::{pragmas, tokens},
 };
@@ -85,7 +84,7 @@ impl Framework {
 
     /// What a test contract of the project inherits from its dependencies.
     pub(super) fn of_contract(build: &Build, contract: &Contract) -> Self {
-        let (mut framework, bases) = (Self::default(), bases(build, contract));
+        let (mut framework, bases) = (Self::default(), build.semantics().bases_of(contract));
         let inherited = Vec::from_iter(bases.iter().map(|(source, _)| *source).filter(|id| build.source(*id).foreign));
         let has_vm = inherited.iter().any(|id| build.source(*id).text.contains(" vm = Vm("));
         for id in build.imported_by(contract.source) {

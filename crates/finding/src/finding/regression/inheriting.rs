@@ -4,7 +4,7 @@
 use crate::{
     compile::{Build, Contract, ContractId, SourceId},
     evm::{Call, CallTarget, DEFAULT_SENDER, Snapshot, Status, TEST_ADDRESS},
-    finding::{bases::bases, confirm::shows, model::Finding},
+    finding::{confirm::shows, model::Finding},
     harness::{Harness, HarnessKind},
     input::{CallId, Sequence, SetupStep},
     oracle::{self, OracleSet},
@@ -61,7 +61,7 @@ pub(super) fn is_public(harness: &Harness, call: CallId) -> bool {
 
 /// Whether the project's files with the parent and its bases use `msg.sender`, which an external call of a test would change.
 pub(super) fn reads_sender(harness: &Harness) -> bool {
-    let bases = parent(harness).map(|it| bases(&harness.build, it)).unwrap_or_default();
+    let bases = parent(harness).map(|parent| harness.build.semantics().bases_of(parent)).unwrap_or_default();
     bases.iter().map(|(id, _)| harness.build.source(*id)).any(|it| !it.foreign && it.text.contains("msg.sender"))
 }
 
@@ -74,7 +74,7 @@ pub(super) fn variables(
 ) -> BTreeMap<Address, String> {
     let mut names = BTreeMap::from([TEST_ADDRESS, state.test_address()].map(|it| (it, "address(this)".to_owned())));
     let Some(layout) = &parent.storage else { return names };
-    let bases = bases(build, parent);
+    let bases = build.semantics().bases_of(parent);
     for variable in &layout.storage {
         let (Some(ty), Ok(slot)) = (layout.types.get(&variable.storage_type), variable.slot.parse::<U256>()) else {
             continue;

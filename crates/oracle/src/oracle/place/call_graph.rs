@@ -37,21 +37,18 @@ impl CallGraph {
             .filter(|it| !matches!(it.opcode, opcode::JUMPDEST | opcode::PUSH0..=opcode::PUSH32));
         let compiled: BTreeSet<SourceRange> = code.filter_map(|it| program.range(it.pc)).collect();
         let sources = build.imported_by(contract.source);
-        let bases = bases(build, &sources, &contract.name);
+        let bases = build.semantics().bases_of(contract);
         let mut by_name: BTreeMap<String, Vec<Function>> = BTreeMap::new();
         for source in sources {
             let ast = &build.source(source).ast;
-            let has_code = |Span { start, end }| {
-                compiled.range((source, Span::new(start, start))..(source, Span::new(end, end))).next().is_some()
-            };
             let is_library =
                 |name: &str| ast.contract_kinds.iter().any(|it| it.0 == name && it.1 == ContractKind::Library);
             let contracts: Vec<&Node> = ast.nodes.iter().filter(|node| node.kind == NodeKind::Contract).collect();
             for node in ast.nodes.iter().filter(|node| matches!(node.kind, NodeKind::Function | NodeKind::Modifier)) {
                 let owner = contracts.iter().find(|contract| contract.span.contains(node.span));
-                let rank = owner.and_then(|owner| bases.iter().position(|base| *base == owner.name));
-                // A base that is imported under an alias is recognised by its instructions in the source map.
-                if rank.is_some() || owner.is_none_or(|owner| is_library(&owner.name) || has_code(owner.span)) {
+                let rank = owner
+                    .and_then(|owner| bases.iter().position(|(of, base)| *of == source && base.name == owner.name));
+                if rank.is_some() || owner.is_none_or(|owner| is_library(&owner.name)) {
                     let (range, contract) = ((source, node.span), owner.map(|owner| owner.span));
                     let function =
                         Function { range, selector: node.selector, declaration: node.declaration, contract, rank };
@@ -119,19 +116,4 @@ impl CallGraph {
         };
         !Definition::at(&file.text, node.span).is("external") && sources.into_iter().any(is_value)
     }
-}
-
-/// The names of a contract and its bases, each before its own bases.
-fn bases<'a>(build: &'a Build, sources: &BTreeSet<SourceId>, contract: &'a str) -> Vec<&'a str> {
-    let (mut names, mut next) = (vec![contract], 0);
-    while let Some(name) = names.get(next).copied() {
-        let declared = sources.iter().flat_map(|source| &build.source(*source).ast.declarations.contracts);
-        for base in declared.filter(|it| it.name == name).flat_map(|it| it.bases.iter().rev()) {
-            if !names.contains(&base.as_str()) {
-                names.push(base);
-            }
-        }
-        next += 1;
-    }
-    names
 }

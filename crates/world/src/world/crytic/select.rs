@@ -155,7 +155,6 @@ fn stands_alone(build: &Build, id: ContractId) -> bool {
     let source = build.source(contract.source);
     let is_part = HARNESS_PARTS.is_part_of(&contract.name);
     let is_forge_file = source.name.ends_with(".t.sol") && is_suite(build, id);
-    let mut declared = build.sources.iter().flat_map(|source| &source.ast.declarations.contracts);
     (source.is_test || !source.foreign)
         && contract.abi.constructor.as_ref().is_none_or(|constructor| constructor.inputs.is_empty())
         && !relies_on_set_up(contract)
@@ -163,7 +162,7 @@ fn stands_alone(build: &Build, id: ContractId) -> bool {
             || !is_part
                 && !is_forge_file
                 && contract.abi.function("IS_TEST").is_none()
-                && !declared.any(|it| it.bases.contains(&contract.name)))
+                && build.semantics().heirs_of(contract).next().is_none())
 }
 
 fn asserts(build: &Build, id: ContractId) -> bool {

@@ -31,8 +31,7 @@ pub fn only_sets_up(build: &Build, id: ContractId) -> bool {
 /// Whether a contract exists only to build a world: it has a `setUp()`, no tests and no derived contracts.
 #[doc(hidden)]
 pub fn is_dedicated_world(build: &Build, id: ContractId) -> bool {
-    let mut contracts = build.sources.iter().flat_map(|source| &source.ast.declarations.contracts);
-    has_no_tests_but(build, id, "setUp") && !contracts.any(|it| it.bases.contains(&build.contract(id).name))
+    has_no_tests_but(build, id, "setUp") && build.semantics().heirs_of(build.contract(id)).next().is_none()
 }
 
 /// Whether a contract is a deploy script: it has a `run()` and uses cheatcodes.
