@@ -2,7 +2,7 @@
 
 use super::{target::Targets, techniques::Techniques};
 use crate::{
-    compile::{Build, ContractId},
+    compile::{Build, ContractId, Source},
     corpus::{exchange::Exchange, store::CorpusStore},
     harness::{Harness, HarnessKind},
     tuning::overrides,
@@ -86,7 +86,7 @@ impl Options {
     }
 
     /// The contracts of a build to fuzz: the project's deployable contracts that these options select. A contract in a
-    /// test file must have tests or properties, or be selected by name.
+    /// test file must have tests or properties, stand in for an abstract contract, or be selected by name.
     pub fn contracts_of(&self, build: &Build) -> Vec<ContractId> {
         build.contract_ids().filter(|id| self.wants(build, *id)).collect()
     }
@@ -94,7 +94,9 @@ impl Options {
     fn wants(&self, build: &Build, id: ContractId) -> bool {
         let contract = build.contract(id);
         let states_something = || {
-            self.contracts.iter().any(|it| !it.ends_with(":*")) || HarnessKind::of(build, id) != HarnessKind::Contract
+            self.contracts.iter().any(|it| !it.ends_with(":*"))
+                || HarnessKind::of(build, id) != HarnessKind::Contract
+                || build.is_test_heir(id)
         };
         let source = build.source(if build.is_wrapper(id) { build.shown_at(id).0 } else { contract.source });
         if !contract.is_deployable()
@@ -104,12 +106,22 @@ impl Options {
         {
             return false;
         }
+        let is_base_selected = |base: ContractId| {
+            let base = build.contract(base);
+            self.selects(build.source(base.source), &base.name)
+        };
         self.contracts.is_empty()
-            || self.contracts.iter().any(|wanted| match wanted.rsplit_once(':') {
-                Some((file, name)) => {
-                    (name == "*" || contract.name == name) && (source.name == file || source.path.ends_with(file))
-                }
-                None => contract.name == *wanted,
-            })
+            || self.selects(source, &contract.name)
+            || build.stood_in_for(id).into_iter().any(is_base_selected)
+    }
+
+    /// Whether one of `contracts` names a contract of this source.
+    fn selects(&self, source: &Source, contract: &str) -> bool {
+        self.contracts.iter().any(|wanted| match wanted.rsplit_once(':') {
+            Some((file, name)) => {
+                (name == "*" || contract == name) && (source.name == file || source.path.ends_with(file))
+            }
+            None => contract == wanted,
+        })
     }
 }

@@ -44,7 +44,7 @@ use crate::{
     finding::{Finding, ignore_mistakes, patterns},
     fuzz::{
         Callers, Campaign, Event, NeverSucceeded, TestVerdict,
-        verdict::{PARTLY_FUZZED, Skip, Verdict, is_blame, summary},
+        verdict::{Skip, SkipKind, Verdict, summary},
     },
     harness::HarnessKind,
     mutate::{Results, WrittenTests},
@@ -103,6 +103,8 @@ pub struct Report {
     functions: BTreeMap<[String; 3], Vec<functions::ReportedFunction>>,
     /// The names of the functions that were not checked, each with the reason.
     unchecked_functions: BTreeMap<[String; 3], Vec<(String, String)>>,
+    /// The ids of the findings that a contract fails with, whichever contract they are reported for.
+    failures: BTreeMap<[String; 3], BTreeSet<String>>,
     /// The mocks and handlers in test files. Their gaps are shown, but not counted.
     test_helpers: BTreeSet<[String; 3]>,
     /// The gaps that do not follow from the contracts and the errors.
@@ -181,6 +183,7 @@ impl Report {
             annotations: BTreeMap::new(),
             functions: BTreeMap::new(),
             unchecked_functions: BTreeMap::new(),
+            failures: BTreeMap::new(),
             test_helpers: BTreeSet::new(),
             skipped: Gaps::default(),
             causes: Vec::new(),
@@ -253,6 +256,8 @@ impl Report {
             self.annotations.insert(key.clone(), annotations::ReportedAnnotation::all(&survey));
             self.functions.insert(key.clone(), functions::ReportedFunction::all(&survey, &tests, &findings));
             self.unchecked_functions.insert(key.clone(), survey.unchecked_functions());
+            let failures = findings.iter().filter(|finding| survey.fails_with(finding));
+            self.failures.insert(key.clone(), failures.map(|finding| finding.id.clone()).collect());
             self.never_succeeded.insert(key, survey.never_succeeded);
         }
         for of_contract in tests.list.chunk_by(|one, next| one.contract == next.contract) {
@@ -339,9 +344,10 @@ impl Report {
         self.annotations.get(&contract.key()).map_or(&[], Vec::as_slice)
     }
 
-    /// Whether a test of a contract fails with a finding, which may have been made through another contract.
+    /// Whether a contract or one of its tests fails with a finding, which may have been made through another contract.
     fn fails_with(&self, contract: &ContractResult, found: &Finding) -> bool {
-        self.tests(contract).iter().any(|test| test.failure().is_some_and(|it| it.finding == found.id))
+        self.failures.get(&contract.key()).is_some_and(|ids| ids.contains(&found.id))
+            || self.tests(contract).iter().any(|test| test.failure().is_some_and(|it| it.finding == found.id))
     }
 
     /// A contract's state-changing functions whose every call reverted.
@@ -387,8 +393,8 @@ impl Report {
 
     /// Why a contract was only partly fuzzed or checked, with the remedy.
     fn partly_fuzzed(&self, contract: &ContractResult) -> Option<String> {
-        let skip = self.doubt(contract).filter(|it| !is_blame(it))?;
-        Some(if skip.label == PARTLY_FUZZED { skip.to_string() } else { format!("{}: {skip}", skip.label) })
+        let skip = self.doubt(contract).filter(|skip| skip.kind != SkipKind::FailingTest)?;
+        Some(if skip.kind == SkipKind::PartlyFuzzed { skip.to_string() } else { format!("{}: {skip}", skip.label) })
     }
 
     /// The number of transactions of all contracts.

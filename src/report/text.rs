@@ -8,7 +8,7 @@ use super::{
     reach::Reach,
     verdicts::TestCounts,
 };
-use crate::{finding::Discovery, fuzz::TargetState, project::Level, syntax::LineIndex};
+use crate::{finding::Discovery, fuzz::TargetState, project::Level, syntax::LineIndex, witness::SkipKind};
 use std::fmt::Write;
 
 /// Whether the text uses ANSI colours.
@@ -162,7 +162,7 @@ fn contract(text: &mut String, paint: Paint, report: &Report, contract: &Contrac
     }
     let _ = writeln!(text, "{}", parts.join(" · "));
     // The annotations are listed anyway.
-    if let Some(doubt) = report.doubt(contract).filter(|it| !it.label.starts_with("annotation ")) {
+    if let Some(doubt) = report.doubt(contract).filter(|skip| skip.kind != SkipKind::Annotation) {
         let _ = writeln!(text, "  {}: {doubt}", doubt.label);
     }
     text.push_str(&ReportedAnnotation::to_text(report.annotations(contract)));

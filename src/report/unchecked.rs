@@ -6,8 +6,8 @@ use super::{
     path::path,
 };
 use crate::{
-    fuzz::{Campaign, verdict::is_blame},
-    witness::Skip,
+    fuzz::Campaign,
+    witness::{Skip, SkipKind},
 };
 
 impl Report {
@@ -77,7 +77,7 @@ impl Report {
                 gaps.add(Unchecked::Annotation, subject, format!("{}: {skip}", skip.label));
             }
         }
-        let doubt = || self.doubt(contract).filter(|it| !is_blame(it)).map(ToString::to_string);
+        let doubt = || self.doubt(contract).filter(|skip| skip.kind != SkipKind::FailingTest).map(ToString::to_string);
         if let Some(reason) = contract.told_not_fuzzed().or_else(doubt).filter(|_| gaps.0.is_empty()) {
             gaps.add(Unchecked::Contract, contract.place(), reason);
         }

@@ -13,6 +13,7 @@ mod golden;
 mod guards;
 mod hints;
 mod incremental;
+mod inheritance;
 mod inputs;
 mod lookahead;
 mod pool;

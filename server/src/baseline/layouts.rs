@@ -53,7 +53,7 @@ impl LayoutBaseline {
 
     /// Why the last call of `of` did not return the revision's build, although there should be one.
     pub(crate) fn gap(&self) -> Option<Skip> {
-        let pending = || Skip::new(LayoutChecks::PENDING, format!("{} is compiling", self.name()), "");
+        let pending = || Skip::pending(format!("{} is compiling", self.name()), "");
         let unread = self.error.as_ref().map(|error| Skip::new(LayoutChecks::NOT_COMPARED, error, ""));
         unread.or_else(|| self.was_early.then(pending))
     }

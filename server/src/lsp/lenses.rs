@@ -99,6 +99,7 @@ impl<'a> File<'a> {
             finding.harness.build.qualified_name(finding.harness.contract) == name
                 || finding.path == harness.build.source(harness.compiled().source).path
                     && harness.compiled().span.contains(finding.span)
+                || contract.fails_with(finding)
                 || own_tests.iter().any(|test| test.finding() == Some(&finding.id))
         };
         let its = Found::of(self.findings.iter().filter(is_its).copied());

@@ -11,7 +11,7 @@ use crate::{
     harness::{Harness, HarnessKind},
     oracle::{LAYOUT_CHANGE, is_layout_change},
     project::{Config, Level},
-    witness::{Checked, Skip},
+    witness::{Checked, Skip, SkipKind},
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -42,8 +42,7 @@ impl Campaign {
         let (sessions, mut skipped) = (self.sessions().clone(), Vec::new());
         for compared in self.lock_baseline().results.values() {
             let Some(harness) = sessions.get(&compared.session).map(|it| &it.harness) else { continue };
-            let skips =
-                compared.outcomes.iter().flat_map(|it| &it.skips).filter(|skip| skip.label != LayoutChecks::PENDING);
+            let skips = compared.outcomes.iter().flat_map(|it| &it.skips).filter(|skip| skip.kind != SkipKind::Pending);
             skipped.extend(skips.map(|skip| located(&harness.build, harness.contract, skip.clone())));
         }
         skipped

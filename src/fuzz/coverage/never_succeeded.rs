@@ -1,5 +1,5 @@
 //! State-changing functions that reverted on every fuzzed call. The code after the revert is untested, so the contract
-//! gets no check mark.
+//! gets no check mark. A function that is disabled on purpose has no such code.
 
 use crate::{
     code::Stage,
@@ -36,6 +36,7 @@ impl Worlds<'_> {
     pub(super) fn unsucceeded(&self, successes: &Successes) -> (Vec<NeverSucceeded>, Vec<String>) {
         let harness = &self.first().harness;
         let program = harness.programs.id(harness.contract, Stage::Runtime);
+        let semantics = harness.build.semantics();
         let is_open = |function: &&Function| {
             let call = CallId::main(function.id);
             // A function that `setUp()` calls is part of the world, as an initializer is.
@@ -47,6 +48,7 @@ impl Worlds<'_> {
                 && harness.calls.property(call).is_none()
                 && (harness.kind() == HarnessKind::Contract || harness.calls.calls().contains(&call))
                 && !function.selector.is_some_and(has_returned)
+                && !harness.definition(call).is_some_and(|definition| semantics.is_disabled(definition))
         };
         let (mut never, mut untried) = (Vec::new(), Vec::new());
         let functions = harness.interface().functions.iter().filter(|_| harness.kind() != HarnessKind::Test);

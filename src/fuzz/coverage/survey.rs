@@ -11,6 +11,7 @@ use crate::{
         session::{
             Session,
             call_records::{CallRecord, MANY_CALLS},
+            findings::ends_in_own_contract,
             successes::{Ran, Successes},
             tallies::Tallies,
             worlds::Worlds,
@@ -18,7 +19,7 @@ use crate::{
         target::{At, asserting},
     },
     harness::Harness,
-    oracle::Violation,
+    oracle::{Place, Violation},
     spec::AnnotationId,
     witness::Skip,
 };
@@ -90,6 +91,8 @@ pub struct ContractSurvey {
     pub(crate) unchanged: BTreeMap<AnnotationId, Unchanged>,
     /// The functions that needed missing fork state, each with the reason.
     pub(crate) fork_gaps: BTreeMap<SourceRange, String>,
+    /// The oracle and location of each error or warning that a call of the contract causes in one of its worlds.
+    pub(crate) failures: Vec<(&'static str, Place)>,
     /// The checks of annotations in all sessions.
     pub(crate) tallies: Arc<Tallies>,
     /// The session with the highest coverage, for further queries while it exists.
@@ -331,6 +334,13 @@ impl Worlds<'_> {
         self.sessions().iter().flat_map(|it| it.held_standard()).collect()
     }
 
+    fn failures(&self) -> Vec<(&'static str, Place)> {
+        let findings =
+            self.sessions().iter().filter(|session| !session.is_outdated).flat_map(|session| session.findings());
+        let own = findings.filter(|finding| finding.is_serious() && ends_in_own_contract(finding));
+        own.map(|finding| (finding.violation.oracle, finding.violation.place)).collect()
+    }
+
     /// Coverage counts from every session, as it does for lines, so that lenses, gutter and hovers agree.
     fn survey(
         &self,
@@ -410,6 +420,7 @@ impl Worlds<'_> {
             searched_lines: assertions::searched_lines(self),
             held_standard: self.held_standard(),
             unchanged: outlines.variables(harness).unchanged(harness, &tallies.variables, &successes.in_set_up),
+            failures: self.failures(),
             tallies: tallies.clone(),
             assertions_hold: self.assertions_hold(),
             functions: functions.into_values().collect(),

@@ -1,7 +1,9 @@
 //! Confirms violations. A violation becomes a finding only if a replay from a clean world reproduces it.
 
+pub(crate) mod relatives;
 pub(super) mod replay;
 pub(crate) mod retry;
+mod test_heir;
 
 use super::{findings::Entrance, model::Session, sessions::is_product};
 use crate::{
@@ -80,6 +82,9 @@ impl Session {
     /// how it is called.
     fn triage_support(&self, finding: Finding, products: &Products) -> Finding {
         let build = &self.harness.build;
+        if finding.level < Level::Information && test_heir::needs_mock(&finding) {
+            return finding.shown_by_support(&build.source(self.harness.compiled().source).name);
+        }
         let place = finding.violation.place;
         let names = place.names(build);
         let is_in_helper = !oracle::is_harness(&self.harness) && products.support(names.file, names.contract).is_some();

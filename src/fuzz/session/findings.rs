@@ -297,6 +297,12 @@ impl Findings {
     }
 }
 
+/// Whether a finding's last call goes to the contract that was fuzzed, and not to another one of its world.
+pub(crate) fn ends_in_own_contract(finding: &Finding) -> bool {
+    let (harness, last) = (&finding.harness, finding.sequence.transactions.last());
+    last.is_some_and(|call| harness.contract_of(call.call.target) == Some(harness.contract))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

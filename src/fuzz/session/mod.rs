@@ -33,5 +33,8 @@ pub(super) mod visits;
 pub(super) mod worlds;
 
 pub(super) use confirm::replay::expression;
-pub(crate) use confirm::retry::{link_worlds, retry_in_real_worlds};
+pub(crate) use confirm::{
+    relatives::link_relatives,
+    retry::{link_worlds, retry_in_real_worlds},
+};
 pub use model::Session;

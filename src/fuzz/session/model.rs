@@ -8,6 +8,7 @@ use super::{
 };
 use crate::{
     code::{CodeChange, Stage},
+    compile::SourceId,
     corpus::{Coverage, InheritedCorpus, MemoryAccount, ReplayQueue, Share, Shared, exchange::GoalPart},
     evm::Observation,
     finding::Finding,
@@ -24,9 +25,12 @@ use crate::{
     project::{Config, Level},
     tuning::{SearchParameters, Tuning},
 };
-use std::sync::{
-    Arc, Mutex, MutexGuard, OnceLock, PoisonError, RwLock,
-    atomic::{AtomicBool, AtomicU64, Ordering},
+use std::{
+    collections::BTreeMap,
+    sync::{
+        Arc, Mutex, MutexGuard, OnceLock, PoisonError, RwLock, Weak,
+        atomic::{AtomicBool, AtomicU64, Ordering},
+    },
 };
 
 /// At full branch coverage, and for mocks and stateless tests, the plateau threshold is divided by this. Heuristic.
@@ -67,7 +71,9 @@ pub struct Session {
     /// Whether the contract is fuzzed in the world of a test contract as well.
     has_other_world: AtomicBool,
     /// For an inferred world, the sessions of its contract in the project's own worlds.
-    pub(super) real_worlds: Mutex<Vec<std::sync::Weak<Session>>>,
+    pub(super) real_worlds: Mutex<Vec<Weak<Session>>>,
+    /// For each file that defines its contract or a base, the inferred worlds of the contracts that are made of that file.
+    pub(super) relatives: Mutex<BTreeMap<SourceId, Vec<Weak<Session>>>>,
     support: AtomicBool,
     pub(super) tests_per_product: AtomicU64,
     /// The lookahead analysis, with the version of its targets; dropped when the targets no longer guide the fuzzers.
@@ -117,6 +123,7 @@ impl Session {
             has_reported_undeployable: AtomicBool::new(false),
             has_other_world: AtomicBool::new(false),
             real_worlds: Mutex::default(),
+            relatives: Mutex::default(),
             support: AtomicBool::new(false),
             tests_per_product: AtomicU64::new(1),
             lookahead: Mutex::default(),
@@ -162,6 +169,7 @@ impl Session {
             has_reported_undeployable: AtomicBool::new(false),
             has_other_world: AtomicBool::new(false),
             real_worlds: Mutex::default(),
+            relatives: Mutex::default(),
             support: AtomicBool::new(false),
             tests_per_product: AtomicU64::new(1),
             lookahead: Mutex::default(),

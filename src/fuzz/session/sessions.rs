@@ -24,8 +24,22 @@ pub(crate) fn is_product(build: &Build, products: &Products, id: ContractId) -> 
 }
 
 impl Session {
-    /// The oracles that are off because a name or folder marks the contract as support code.
+    /// The oracles that are off for the contract, if that leaves production code unchecked.
     pub(crate) fn skipped_oracles(&self) -> Option<Skip> {
+        self.oracles_off_for_wrapper().or_else(|| self.oracles_off_for_mock())
+    }
+
+    fn oracles_off_for_wrapper(&self) -> Option<Skip> {
+        let build = &self.harness.build;
+        let base = &build.contract(build.only_wrapped_by(self.harness.contract)?).name;
+        let reason = format!(
+            "`{base}` is abstract and runs only in a generated wrapper, so no oracle looked for theft, reentrancy or other attacks"
+        );
+        Some(Skip::new("not fully checked", reason, "inherit it in a contract, or in a mock in a test file"))
+    }
+
+    /// The oracles that are off because a name or folder marks the contract as support code.
+    fn oracles_off_for_mock(&self) -> Option<Skip> {
         let config = self.is_support().then(|| self.config())?;
         let (file, name) = self.harness.build.qualified_name(self.harness.contract);
         let marker = config.products().support(file, name).unwrap_or(name);
@@ -44,7 +58,10 @@ pub(crate) fn rank_support(sessions: &Sessions, config: &Config) {
     let Some(newest) = sessions.values().max_by_key(|it| it.generation) else { return };
     let products = newest.harness.build.products(config);
     let is_support = |key: &Key, session: &Session| {
-        session.harness.kind() == HarnessKind::Contract && products.support(&key.file, &key.name).is_some()
+        let harness = &session.harness;
+        harness.kind() == HarnessKind::Contract
+            && products.support(&key.file, &key.name).is_some()
+            && !harness.build.is_test_heir(harness.contract)
     };
     let has_product = sessions.iter().any(|(key, session)| session.has_anything_to_run() && !is_support(key, session));
     let of_kind = |kind| sessions.iter().filter(move |(_, session)| session.harness.kind() == kind);

@@ -153,6 +153,7 @@ impl Shrinks {
         self.session.replace_by_shorter(shrunk.clone());
         // Shrinking may have fitted the calls to invented arguments.
         self.session.retry(&[&shrunk, &job.first]);
+        self.session.try_on_relatives(&shrunk);
         None
     }
 

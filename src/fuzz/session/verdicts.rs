@@ -15,7 +15,7 @@ use crate::{
         print::{counted, listed},
     },
     oracle::fails_tests,
-    witness::{Checked, Skip},
+    witness::{Checked, Skip, SkipKind},
     world::{
         crytic::{config_of, property_kind},
         foundry::symbolic_tests,
@@ -26,12 +26,6 @@ use std::{
     sync::Arc,
 };
 
-/// The label of a test that only needs more time.
-const PENDING: &str = "pending";
-/// The label of a test that cannot run to its end.
-const NOT_RUN: &str = "not run";
-/// The label of a test that its author disabled.
-const DISABLED: &str = "skipped";
 const TOO_SHORT: &str = "the run ended before its turn; allow more `--executions` or `--seconds`";
 const INTERRUPTED: &str = "a call was still running when the run ended; bound its loops, or allow more `--seconds`";
 /// An interrupted fuzz test with fewer finished runs is reported as too slow. Heuristic.
@@ -80,12 +74,12 @@ impl TestVerdict {
 
     /// Whether the test only needs more time.
     pub fn is_queued(&self) -> bool {
-        self.status.skip().is_some_and(|skip| skip.label == PENDING)
+        self.status.skip().is_some_and(|skip| skip.kind == SkipKind::Pending)
     }
 
     /// Whether the test's author disabled it.
     pub fn is_disabled(&self) -> bool {
-        self.status.skip().is_some_and(|skip| skip.label == DISABLED)
+        self.status.skip().is_some_and(|skip| skip.kind == SkipKind::Disabled)
     }
 
     /// Why an enabled test has neither passed nor failed.
@@ -123,15 +117,21 @@ impl TestVerdict {
         };
         let tests = Interface::new(&build.contract(contract).abi, &|_| None).functions.into_iter().filter(is_test);
         let status = match build.awaited_by_setup(contract, why).is_empty() {
-            true => not_run(why.to_owned()),
-            false => Checked::skipped(PENDING, why, ""),
+            true => Checked::Skipped(not_run(why)),
+            false => Checked::Skipped(Skip::pending(why, "")),
         };
         tests.map(|test| Self { signature: test.signature, status: status.clone(), runs: 0 }).collect()
     }
 }
 
-fn not_run(why: String) -> TestStatus {
-    Checked::skipped(if why.ends_with(TOO_SHORT) { PENDING } else { NOT_RUN }, why, "")
+/// A test that cannot run to its end.
+fn not_run(why: impl Into<String>) -> Skip {
+    Skip::new("not run", why, "")
+}
+
+/// A test that its author disabled.
+fn disabled(why: &str) -> Skip {
+    Skip::new("skipped", why, "").of_kind(SkipKind::Disabled)
 }
 
 /// A session's results so far.
@@ -162,8 +162,8 @@ pub(in crate::fuzz) fn verdicts(session: &Session, reported: &[Arc<Finding>]) ->
         let record = results.records.0.get(&test).unwrap_or(&unseen);
         let is_own = test == CallId::main(test.function);
         let status = match rules.omitted.get(&test.function).filter(|_| is_own) {
-            Some(Omission::Skipped(why)) => Checked::skipped(DISABLED, why, ""),
-            Some(Omission::Invalid(why)) => not_run(why.clone()),
+            Some(Omission::Skipped(why)) => Checked::Skipped(disabled(why)),
+            Some(Omission::Invalid(why)) => Checked::Skipped(not_run(why)),
             None => results.status(test, record),
         };
         let owner = if is_own { String::new() } else { format!("{}.", calls.instance(test.target).name) };
@@ -240,73 +240,71 @@ impl Results<'_> {
     fn status(&self, test: CallId, record: &CallRecord) -> TestStatus {
         if let Some(finding) = self.failure(test) {
             if let Some(skip) = finding.pending() {
-                return Checked::skipped(PENDING, skip.reason, skip.remedy);
+                return Checked::Skipped(skip);
             }
             if let Some(why) = finding.witness.undecided {
-                return not_run(why.to_owned());
+                return Checked::Skipped(not_run(why));
             }
             let location = |it: &Finding| (it.violation.oracle, it.violation.place);
             let reported = self.reported.iter().find(|it| location(it) == location(finding)).unwrap_or(finding);
             return Checked::Violated(TestFailure { finding: reported.id.clone(), message: finding.message.clone() });
         }
         if record.succeeded == 0 && record.reverted.as_ref().is_some_and(|outcome| outcome.is_skipped()) {
-            return Checked::skipped(DISABLED, "it calls `vm.skip`", "");
+            return Checked::Skipped(disabled("it calls `vm.skip`"));
         }
-        if let Some(why) = self.obstacle(test, record) {
-            return not_run(why);
+        if let Some(skip) = self.obstacle(test, record) {
+            return Checked::Skipped(skip);
         }
         let required = fuzz_runs::required(&self.session.harness, test);
         if record.calls - record.given_up >= required {
             return Checked::Held(());
         }
-        let (label, remedy) = match self.session.has_runs_due() {
-            true => (PENDING, "allow more `--executions` or `--seconds`"),
-            false => (NOT_RUN, "use `bound` on inputs that are rejected or need much gas"),
-        };
-        Checked::skipped(
-            label,
-            format!("fewer than {} have finished (`fuzz.runs`); {remedy}", counted(required, "run")),
-            "",
-        )
+        let too_few = format!("fewer than {} have finished (`fuzz.runs`)", counted(required, "run"));
+        Checked::Skipped(match self.session.has_runs_due() {
+            true => Skip::pending(format!("{too_few}; allow more `--executions` or `--seconds`"), ""),
+            false => not_run(format!("{too_few}; use `bound` on inputs that are rejected or need much gas")),
+        })
     }
 
     /// Why a test without a finding has not passed.
-    fn obstacle(&self, test: CallId, record: &CallRecord) -> Option<String> {
+    fn obstacle(&self, test: CallId, record: &CallRecord) -> Option<Skip> {
         let (session, calls) = (self.session, &self.session.harness.calls);
         let kind = calls.property(test);
-        let reverted = record
-            .furthest
-            .as_ref()
-            .filter(|_| record.succeeded == 0 && !kind.is_some_and(PropertyKind::is_of_failure));
         if let Some(why) = record.unsupported.clone().or_else(|| record.fork_gap()) {
-            Some(why)
-        } else if record.interrupted && record.calls < SLOW_RUNS.min(fuzz_runs::required(&session.harness, test)).max(1)
-        {
-            Some(INTERRUPTED.to_owned())
-        } else if record.calls == 0 && calls.is_created(test.target) {
-            Some("no call created its contract".to_owned())
-        } else if record.calls < calls.rows(test).map_or(1, <[_]>::len) as u64 {
-            Some(session.given_up().unwrap_or_else(|| TOO_SHORT.to_owned()))
-        } else if record.given_up == record.calls {
-            Some(
-                "`vm.assume` rejected every input; use `bound`, or allow more `--executions` or `--seconds`".to_owned(),
-            )
-        } else if !record.violations.is_empty() {
-            Some("it failed, but a replay did not confirm the failure".to_owned())
-        } else if let Some((_, outcome)) = reverted.filter(|_| calls.is_symbolic_test(test)) {
-            let description = session.describe_outcome(outcome);
-            Some(format!(
-                "every input reverted, the furthest with {description}; allow more `--executions` or `--seconds`"
-            ))
-        } else if let Some((_, outcome)) = reverted {
-            Some(format!("every call ended with {}", session.describe_outcome(outcome)))
-        } else {
-            kind.filter(|kind| kind.holds_in_all_states()).and_then(|_| self.unexercised())
+            return Some(not_run(why));
         }
+        if record.interrupted && record.calls < SLOW_RUNS.min(fuzz_runs::required(&session.harness, test)).max(1) {
+            return Some(not_run(INTERRUPTED));
+        }
+        if record.calls == 0 && calls.is_created(test.target) {
+            return Some(not_run("no call created its contract"));
+        }
+        if record.calls < calls.rows(test).map_or(1, <[_]>::len) as u64 {
+            return Some(session.given_up().map_or_else(|| Skip::pending(TOO_SHORT, ""), not_run));
+        }
+        if record.given_up == record.calls {
+            return Some(not_run(
+                "`vm.assume` rejected every input; use `bound`, or allow more `--executions` or `--seconds`",
+            ));
+        }
+        if !record.violations.is_empty() {
+            return Some(not_run("it failed, but a replay did not confirm the failure"));
+        }
+        let must_succeed = !kind.is_some_and(PropertyKind::is_of_failure);
+        if let Some((_, outcome)) = record.furthest.as_ref().filter(|_| record.succeeded == 0 && must_succeed) {
+            let ending = session.describe_outcome(outcome);
+            return Some(not_run(match calls.is_symbolic_test(test) {
+                true => format!(
+                    "every input reverted, the furthest with {ending}; allow more `--executions` or `--seconds`"
+                ),
+                false => format!("every call ended with {ending}"),
+            }));
+        }
+        kind.filter(|kind| kind.holds_in_all_states()).and_then(|_| self.unexercised())
     }
 
     /// Why the invariants were not exercised, if so.
-    fn unexercised(&self) -> Option<String> {
+    fn unexercised(&self) -> Option<Skip> {
         let calls = &self.session.harness.calls;
         let has_targets = !calls.state_changing().is_empty();
         let targets = if has_targets || !calls.rules().fail_on_revert { calls.state_changing() } else { calls.calls() };
@@ -315,17 +313,19 @@ impl Results<'_> {
         if let Some(why) =
             records().filter(|record| record.succeeded == 0).find_map(|record| record.unsupported.as_ref())
         {
-            return Some(format!("a handler cannot run: {why}"));
+            return Some(not_run(format!("a handler cannot run: {why}")));
         }
         if let Some(why) = records().find_map(CallRecord::fork_gap) {
-            return Some(format!("a handler lacks state: {why}"));
+            return Some(not_run(format!("a handler lacks state: {why}")));
         }
-        let why = match records().map(|record| record.succeeded).max() {
-            None if targets.is_empty() => "there is no function to call; add a handler or a target contract",
-            None => TOO_SHORT,
-            Some(0) => "every call reverted",
-            Some(_) => return None,
-        };
-        Some(format!("only the initial state was checked: {why}"))
+        let reason = |why: &str| format!("only the initial state was checked: {why}");
+        match records().map(|record| record.succeeded).max() {
+            None if targets.is_empty() => {
+                Some(not_run(reason("there is no function to call; add a handler or a target contract")))
+            }
+            None => Some(Skip::pending(reason(TOO_SHORT), "")),
+            Some(0) => Some(not_run(reason("every call reverted"))),
+            Some(_) => None,
+        }
     }
 }

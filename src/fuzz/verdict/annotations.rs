@@ -14,6 +14,7 @@ use crate::{
     },
     input::print::listed,
     spec::{Expression, Kind},
+    witness::{Skip, SkipKind},
 };
 
 const WAIT: &str = "let the fuzzer run longer, or add a test that gets there";
@@ -113,7 +114,12 @@ impl ContractSurvey {
             let Verdict::Skipped(skip) = it.verdict.clone() else { return None };
             let source = self.harness.build.source(it.range.0);
             let reason = format!("{}:{}: {}", source.name, source.lines.line(it.range.1.start), skip.reason);
-            Some(Verdict::skipped(format!("annotation {}", skip.label), reason, skip.remedy))
+            Some(Verdict::Skipped(Skip {
+                label: format!("annotation {}", skip.label),
+                reason,
+                kind: SkipKind::Annotation,
+                ..skip
+            }))
         })
     }
 }

@@ -6,6 +6,7 @@ use super::{
 };
 use crate::{
     compile::SourceRange,
+    finding::Finding,
     fuzz::{
         coverage::{
             never_succeeded::NeverSucceeded,
@@ -14,18 +15,21 @@ use crate::{
         session::{call_records::MANY_CALLS, verdicts::TestVerdict},
     },
     input::print::{counted, listed},
-    witness::Skip,
+    oracle::Violation,
+    witness::{Skip, SkipKind},
 };
-use std::{cell::LazyCell, collections::BTreeSet};
+use std::{cell::LazyCell, collections::BTreeSet, sync::Arc};
 
-/// The label of a contract with functions or tests that have not run to their end.
-pub(crate) const PARTLY_FUZZED: &str = "partly fuzzed";
 const WAIT: &str = "let the fuzzer run longer";
-const FIX_TESTS: &str = "fix the code or the tests";
 
-/// Whether code is inconclusive because a test fails, and not because a check is missing.
-pub(crate) fn is_blame(skip: &Skip) -> bool {
-    skip.remedy == FIX_TESTS
+/// The verdict on a contract with functions or tests that have not run to their end.
+fn partly_fuzzed(reason: impl Into<String>, remedy: &'static str) -> Verdict {
+    Verdict::Skipped(Skip::new("partly fuzzed", reason, remedy).of_kind(SkipKind::PartlyFuzzed))
+}
+
+/// The verdict on code that is inconclusive because a test fails, and not because a check is missing.
+fn blamed(label: String, reason: String) -> Verdict {
+    Verdict::Skipped(Skip::new(label, reason, "fix the code or the tests").of_kind(SkipKind::FailingTest))
 }
 
 impl ContractSurvey {
@@ -43,6 +47,23 @@ impl ContractSurvey {
             .or_else(|| self.unchecked_annotation(&annotations, |_| true))
             .or_else(|| self.skipped_oracles.clone().map(Verdict::Skipped))
             .unwrap_or_else(|| self.checks(tests, &annotations).verdict())
+    }
+
+    /// Whether a call of the contract fails in the way of a finding, which may be reported for another contract with that code.
+    #[doc(hidden)]
+    pub fn fails_with(&self, finding: &Finding) -> bool {
+        let (build, Violation { oracle, place, .. }) = (&self.harness.build, finding.violation);
+        if !Arc::ptr_eq(&finding.harness.build, build) {
+            return false;
+        }
+        // A wrapper shows the verdict on an abstract contract, whose attacks run on a test's mock.
+        let is_of_wrapped_code = || {
+            let mut functions = self.functions.iter().map(|function| function.definition);
+            build.is_wrapper(self.harness.contract)
+                && build.is_test_heir(finding.harness.contract)
+                && functions.any(|(source, span)| source == place.source && span.contains(place.span))
+        };
+        self.failures.contains(&(oracle, place)) || is_of_wrapped_code()
     }
 
     /// The verdict on one of the contract's functions.
@@ -87,6 +108,9 @@ impl ContractSurvey {
     fn why_not_passed(&self, function: &FunctionSurvey) -> Verdict {
         let remedy = NeverSucceeded::REMEDY;
         match (function.state, &function.always_reverted) {
+            _ if self.harness.build.semantics().is_disabled(function.definition) => {
+                Verdict::Skipped(Skip::new("disabled", "it reverts on every path", "").of_kind(SkipKind::Disabled))
+            }
             (BlockState::Unreachable, _) => {
                 Verdict::skipped("cannot be reached (proved)", "no call of the contract leads here", "")
             }
@@ -112,21 +136,21 @@ impl ContractSurvey {
         Some(match &self.given_up {
             Some(why) if self.executions == 0 || self.succeeded == 0 => Verdict::skipped("not fuzzed", why, ""),
             _ if self.executions == 0 => Verdict::skipped("not fuzzed yet", "it waits for its turn", WAIT),
-            _ if !not_run.is_empty() => Verdict::skipped(PARTLY_FUZZED, not_run.join(". "), ""),
-            _ if fork_gap.is_some() => Verdict::skipped(PARTLY_FUZZED, fork_gap?, ""),
-            _ if !never.is_empty() => Verdict::skipped(PARTLY_FUZZED, never, NeverSucceeded::REMEDY),
+            _ if !not_run.is_empty() => partly_fuzzed(not_run.join(". "), ""),
+            _ if fork_gap.is_some() => partly_fuzzed(fork_gap?, ""),
+            _ if !never.is_empty() => partly_fuzzed(never, NeverSucceeded::REMEDY),
             _ if !self.untried.is_empty() => {
-                Verdict::skipped(PARTLY_FUZZED, format!("no call of {} has succeeded yet", listed(&self.untried)), WAIT)
+                partly_fuzzed(format!("no call of {} has succeeded yet", listed(&self.untried)), WAIT)
             }
             _ if self.succeeded == 0 && self.executions >= MANY_CALLS => {
-                Verdict::skipped(PARTLY_FUZZED, "every call reverted", NeverSucceeded::REMEDY)
+                partly_fuzzed("every call reverted", NeverSucceeded::REMEDY)
             }
             None if !self.is_entered && self.executions >= MANY_CALLS => Verdict::skipped(
                 "not fuzzed",
                 "its address has other code, so no call ran its own",
                 "deploy it in a test's `setUp()`",
             ),
-            Some(why) => Verdict::skipped(PARTLY_FUZZED, why, ""),
+            Some(why) => partly_fuzzed(why, ""),
             None => return None,
         })
     }
@@ -164,10 +188,10 @@ impl Blame<'_> {
                 likely.iter().flat_map(|test| &test.suspects.likely & &self.functions).collect();
             let suspects = Vec::from_iter(suspects.iter().map(|it| function_name(&self.contract.harness.build, *it)));
             let label = format!("likely cause of {}", counted(likely.len() as u64, "failing test"));
-            Some(Verdict::skipped(label, format!("{}, in {}", listed(&suspects), names(&likely)), FIX_TESTS))
+            Some(blamed(label, format!("{}, in {}", listed(&suspects), names(&likely))))
         } else if !run.is_empty() {
             let label = format!("runs in {}", counted(run.len() as u64, "failing test"));
-            Some(Verdict::skipped(label, names(&run), FIX_TESTS))
+            Some(blamed(label, names(&run)))
         } else if !pending.is_empty() {
             let is_searching = self.functions.iter().any(|function| self.contract.is_searching_assertion(*function));
             let prefix = if is_searching { "searching · " } else { "" };

@@ -13,10 +13,9 @@ mod model;
 mod test_list;
 
 pub use super::session::verdicts::{TestFailure, TestStatus, TestVerdict};
-pub use crate::witness::{Checked, Skip};
+pub use crate::witness::{Checked, Skip, SkipKind};
 pub use annotations::AnnotationVerdict;
 pub(super) use blame::judge_tests;
-pub(crate) use code::{PARTLY_FUZZED, is_blame};
 pub(super) use history::History;
 pub use model::{Checks, Verdict, summary};
 pub use test_list::{Cause, Test, Tests};

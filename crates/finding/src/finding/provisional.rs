@@ -26,7 +26,7 @@ impl Finding {
             "it fails on a provisional build of {}, and the final build may differ",
             self.witness.awaited_files.first()?
         );
-        Some(Skip::new("pending", reason, "let the compilation finish"))
+        Some(Skip::pending(reason, "let the compilation finish"))
     }
 }
 

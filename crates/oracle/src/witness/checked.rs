@@ -24,12 +24,43 @@ pub struct Skip {
     pub reason: String,
     /// The suggested fix; empty if `reason` already includes it.
     pub remedy: &'static str,
+    /// What code may decide by. The other fields are only shown.
+    pub kind: SkipKind,
+}
+
+/// The kinds of [`Skip`] that are treated differently.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum SkipKind {
+    /// The check only needs more time, or a build that is on its way.
+    Pending,
+    /// The author switched it off.
+    Disabled,
+    /// The code runs in a failing test.
+    FailingTest,
+    /// Part of a contract has not run to its end.
+    PartlyFuzzed,
+    /// An annotation of the code is inconclusive.
+    Annotation,
+    /// Any other.
+    Other,
 }
 
 impl Skip {
     /// A reason with its label and remedy.
     pub fn new(label: impl Into<String>, reason: impl Into<String>, remedy: &'static str) -> Self {
-        Self { label: label.into(), reason: reason.into(), remedy }
+        Self { label: label.into(), reason: reason.into(), remedy, kind: SkipKind::Other }
+    }
+
+    /// Sets its kind.
+    #[must_use]
+    pub fn of_kind(self, kind: SkipKind) -> Self {
+        Self { kind, ..self }
+    }
+
+    /// A check that only needs more time.
+    pub fn pending(reason: impl Into<String>, remedy: &'static str) -> Self {
+        Self::new("pending", reason, remedy).of_kind(SkipKind::Pending)
     }
 }
 

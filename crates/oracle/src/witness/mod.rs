@@ -18,7 +18,7 @@ mod violation;
 
 pub use self::{annotation::BrokenAnnotation, assumption::Assumption, counterfactual::Counterfactual, model::Witness};
 pub use self::{
-    checked::{Checked, Skip},
+    checked::{Checked, Skip, SkipKind},
     evidence::{Compared, Evidence, Expected, Getter, Replay, StoredRead, StoredWord},
     operands::ComparedWord,
     sentinel::SENTINEL_SLOT,

@@ -52,6 +52,7 @@ mod solc;
 mod solc_input;
 mod standard_json;
 mod stub;
+mod test_heirs;
 mod toolchain;
 mod unescape;
 mod usage;

@@ -27,7 +27,7 @@ use crate::{
         event::Event,
         pool::task,
         session::{
-            Session, link_worlds, retry_in_real_worlds,
+            Session, link_relatives, link_worlds, retry_in_real_worlds,
             sessions::{Sessions, rank_support},
         },
     },
@@ -218,6 +218,7 @@ impl Rebase<'_> {
     fn start(&mut self, sessions: &Sessions, new: &Sessions) {
         let (campaign, queue) = (self.campaign, &self.campaign.queue);
         rank_support(sessions, self.config);
+        link_relatives(sessions);
         let (linked, has_postponed) = (link_worlds(sessions), !self.postponed.is_empty());
         if has_postponed {
             queue.expect_more(true);

@@ -63,7 +63,7 @@ impl Session {
     }
 
     /// Makes another world's calls after this world's setup. Returns whether that gives a new finding.
-    fn adopt(&self, invented: &Finding) -> bool {
+    pub(super) fn adopt(&self, invented: &Finding) -> bool {
         let (harness, violation, from) = (&self.harness, invented.violation, &invented.harness.calls);
         let adaptation = Adaptation::between(from, &harness.calls);
         let calls =

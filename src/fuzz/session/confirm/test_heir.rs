@@ -1,0 +1,60 @@
+//! An abstract contract that is fuzzed through a test's mock is not blamed for what the mock adds.
+
+use crate::{
+    compile::{NodeKind, SourceId, SourceRange},
+    finding::Finding,
+    harness::HarnessKind,
+};
+use std::collections::BTreeSet;
+
+/// Whether the finding's contract stands in for an abstract one, and the finding may depend on the mock: it lies there, calls
+/// one of the mock's functions, or ends with a call that runs one, such as an empty hook.
+pub(super) fn needs_mock(finding: &Finding) -> bool {
+    let (harness, build) = (&finding.harness, &finding.harness.build);
+    if !build.is_test_heir(harness.contract) || harness.kind() != HarnessKind::Contract {
+        return false;
+    }
+    let added = added_functions(finding);
+    let is_added =
+        |(source, span): SourceRange| added.iter().any(|((of, whole), _)| *of == source && whole.contains(span));
+    // The optimizer leaves no code of an empty hook, so its call counts.
+    let calls_added = |(source, function): SourceRange| {
+        let nodes = build.source(source).ast.nodes.iter().filter(|node| function.contains(node.span));
+        let mut calls = nodes.filter(|node| matches!(node.kind, NodeKind::Call | NodeKind::Invocation));
+        calls.any(|call| added.iter().any(|(_, name)| *name == call.name))
+    };
+    let place = finding.violation.place;
+    is_added((place.source, place.span))
+        || finding.sequence.transactions.iter().filter_map(|call| harness.definition(call.call)).any(is_added)
+        || last_functions(finding).into_iter().any(|function| is_added(function) || calls_added(function))
+}
+
+/// The functions and modifiers that the contract defines in test files, with their names.
+fn added_functions(finding: &Finding) -> Vec<(SourceRange, &str)> {
+    let build = &finding.harness.build;
+    let mut added = Vec::new();
+    for (source, base) in build.semantics().bases_of(finding.harness.compiled()) {
+        let (ast, is_test) = (&build.source(source).ast, build.source(source).is_test);
+        let functions =
+            ast.nodes.iter().filter(|node| is_test && matches!(node.kind, NodeKind::Function | NodeKind::Modifier));
+        let of_base =
+            functions.filter(|node| ast.contract_at(node.span).is_some_and(|contract| contract.name == base.name));
+        added.extend(of_base.map(|node| ((source, node.span), node.name.as_str())));
+    }
+    added
+}
+
+/// The functions and modifiers that the finding's last step runs.
+fn last_functions(finding: &Finding) -> BTreeSet<SourceRange> {
+    let (harness, mut ranges) = (&finding.harness, BTreeSet::new());
+    harness.run(&mut harness.executor(), &finding.sequence, |step| {
+        for visit in step.executor.observation().blocks.iter().filter(|_| step.left == 0) {
+            let program = harness.programs.get(visit.program);
+            let instructions = program.instructions_of(program.block(visit.block));
+            ranges.extend(instructions.iter().filter_map(|instruction| program.range(instruction.pc)));
+        }
+    });
+    let function_at =
+        |(source, span): (SourceId, _)| Some((source, harness.build.source(source).ast.function_at(span)?.span));
+    ranges.into_iter().filter_map(function_at).collect()
+}
