@@ -126,6 +126,35 @@ fn a_second_worker_joins_the_only_contract_that_is_left() {
     campaign.stop();
 }
 
+#[test]
+fn one_bug_of_many_worlds_is_replayed_once_before_the_workers_go_on() {
+    let latch = "contract Latch { function open() external pure { assert(false); } function ping() external pure {} }";
+    let user = |name: &str| {
+        format!(
+            "contract {name} {{ Latch latch; constructor(Latch it) {{ latch = it; }} function f() external view {{ latch.ping(); }} }}"
+        )
+    };
+    let source = |number: u8| {
+        format!("{HEAD}{latch}\n{}\n{}\ncontract Other {{ uint8 public n = {number}; }}", user("Left"), user("Right"))
+    };
+    let mut sandbox = Sandbox::new(&format!("//- A.sol\n{}", source(1)));
+    let running = Running::until_plateau(500, 1, &mut sandbox);
+    let shown = running.findings();
+
+    running.campaign.set_paused(true);
+    sandbox.write("A.sol", &source(2));
+    running.rebase(&mut sandbox, 2);
+    let replays = || running.take_events().into_iter().filter(|event| matches!(event, Event::Found { .. })).count();
+    assert_eq!((replays(), running.findings(), running.campaign.unreplayed()), (1, shown, Vec::new()));
+
+    running.campaign.set_paused(false);
+    let mut later = 0;
+    poll_until("the other worlds' replays", || {
+        later += replays();
+        later == 2
+    });
+}
+
 const BANK: &str = "contract Bank {
     mapping(address => uint256) balances;
     function deposit() external payable { balances[msg.sender] += msg.value; }

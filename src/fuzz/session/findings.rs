@@ -273,7 +273,11 @@ impl Findings {
         self.inconclusive().awaited = awaited;
     }
 
-    /// Whether the running rebase has yet to replay a finding that `matches`.
+    pub(super) fn stop_awaiting(&self, finding: &Arc<Finding>) {
+        self.inconclusive().awaited.retain(|awaited| !Arc::ptr_eq(awaited, finding));
+    }
+
+    /// Whether a finding that `matches` has yet to be replayed.
     pub(super) fn awaits(&self, matches: impl Fn(&Finding) -> bool) -> bool {
         self.inconclusive().awaited.iter().any(|finding| matches(finding))
     }

@@ -1,5 +1,5 @@
 //! The [`ShrinkQueue`] holds the findings of a session that were reported and are still to be shrunk, and those of an earlier build
-//! that were too slow to be replayed during the rebase.
+//! whose replay the rebase has left for later.
 
 use super::findings::Earlier;
 use crate::{

@@ -31,9 +31,12 @@ impl Rebase<'_> {
                 before.iter().for_each(|before| session.take_files_of(before));
                 // The restored session's findings apply again, even if the build in between fixed them.
                 self.record_other_world(&session);
-                session.replay(&restored.findings_to_replay());
-                let findings = before.iter().flat_map(|it| it.with_undecided(&it.findings())).collect::<Vec<_>>();
-                self.report_fixed(session.replay_earlier(&findings));
+                let mut findings = restored.with_undecided(&restored.findings());
+                let is_restored = |old: &Arc<Earlier>| findings.iter().any(|known| known.saved.id == old.saved.id);
+                let in_between = before.iter().flat_map(|before| before.with_undecided(&before.findings()));
+                let in_between = Vec::from_iter(in_between.filter(|old| !is_restored(old)));
+                findings.extend(in_between);
+                self.replay_or_postpone(&session, findings, true);
                 session.report_undeployable();
                 self.ended.extend(before.map(|before| (before.harness.key(), before)));
                 self.back.push(session.clone());

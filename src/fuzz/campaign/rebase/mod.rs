@@ -6,7 +6,7 @@
 //! Sessions that the last change ended are kept as retired sessions: if the next change undoes it, they continue.
 //!
 //! The findings that the edit may affect are replayed and reported before any fuzzer runs, and the others right after the
-//! fuzzers have started (`postponed.rs`). Only a slow replay is left to the workers.
+//! fuzzers have started (`postponed.rs`). Slow replays and duplicates are left to the workers.
 
 mod carry;
 mod lineage;
@@ -23,6 +23,7 @@ use super::{
 use crate::{
     compile::{Build, ContractId},
     corpus::exchange::Topic,
+    finding::distinct,
     fuzz::{
         event::Event,
         pool::task,
@@ -66,6 +67,8 @@ impl Campaign {
         self.plans.retain(build);
         let mut orphans = self.orphans().clone();
         orphans.begin(build, config, options.archive.as_deref());
+        let of_retired = Vec::from_iter(retired.values().flat_map(|session| session.findings()));
+        let shown = self.findings().into_iter().chain(distinct(&of_retired).into_iter().cloned()).collect();
         let mut turn = Rebase {
             campaign: self,
             options,
@@ -85,6 +88,7 @@ impl Campaign {
             edits: Vec::new(),
             edit: None,
             edited: Vec::new(),
+            shown,
             postponed: Vec::new(),
         };
         let ids = turn.options.contracts_of(build);
@@ -241,7 +245,7 @@ impl Rebase<'_> {
         campaign.pool.bring_to_foreground();
         queue.fill(self.generation, tasks);
         if has_postponed {
-            self.replay_postponed();
+            self.replay_postponed(sessions);
             retry_in_real_worlds(&linked);
             queue.expect_more(false);
             queue.fill(self.generation, sessions.values().filter_map(task::shrink).collect());

@@ -3,6 +3,7 @@
 use crate::{
     code::{CodeChange, Programs},
     compile::{Build, ContractId},
+    finding::Finding,
     fuzz::{
         campaign::{model::Campaign, orphans::Orphans, planning::Planning},
         event::Event,
@@ -46,6 +47,8 @@ pub(super) struct Rebase<'a> {
     pub(super) edit: Option<Arc<Edit>>,
     /// The sessions opened so far whose targets are an edit of their own contract, in this build or an earlier one.
     pub(super) edited: Vec<Arc<Session>>,
+    /// The findings of earlier builds that were shown, and not left out as duplicates.
+    pub(super) shown: Vec<Arc<Finding>>,
     pub(super) postponed: Vec<Postponed>,
 }
 

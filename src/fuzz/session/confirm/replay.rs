@@ -33,27 +33,35 @@ impl Session {
         let mut oracles = OracleSet::of(&self.harness, oracle::all()).under(&self.config());
         let mut gone = Vec::new();
         for old in earlier {
-            let result = within(QUICK_BLOCKS, || self.replay_one(&mut oracles, old));
-            let is_slow = matches!(result, Err(Interrupted));
-            let pending = |_| Checked::skipped(NOT_REPLAYED, "its replay has not finished", "allow more time");
-            gone.extend(self.carry_over(old, result.unwrap_or_else(pending)));
-            if is_slow {
-                self.shrinks.push_recheck(old.clone());
+            match within(QUICK_BLOCKS, || self.replay_one(&mut oracles, old)) {
+                Ok(result) => gone.extend(self.carry_over(old, result)),
+                Err(Interrupted) => gone.extend(self.replay_later(old)),
             }
         }
         self.release_obsolete(gone)
     }
 
-    /// Replays a finding that was too slow for [`replay_earlier`](Self::replay_earlier), and reports the result.
+    /// Leaves a finding undecided until the session's shrinking task has replayed it. Returns its id if its code is deleted.
+    pub(crate) fn replay_later(&self, old: &Arc<Earlier>) -> Option<String> {
+        let deleted =
+            self.carry_over(old, Checked::skipped(NOT_REPLAYED, "its replay has not finished", "allow more time"));
+        self.shrinks.push_recheck(old.clone());
+        deleted
+    }
+
+    /// Replays a finding that was [left for later](Self::replay_later), and reports the result.
     pub(crate) fn recheck(&self, old: &Arc<Earlier>) {
         let mut oracles = OracleSet::of(&self.harness, oracle::all()).under(&self.config());
         let gone = self.carry_over(old, self.replay_one(&mut oracles, old));
+        if let Some(finding) = &old.finding {
+            self.findings.stop_awaiting(finding);
+        }
         for id in self.release_obsolete(Vec::from_iter(gone)) {
             self.emit(Event::Fixed { generation: self.generation, id });
         }
     }
 
-    /// Sets the findings that the rebase is about to replay. Fuzzers leave their violations alone until then, so that a shrunk
+    /// Sets the findings that are about to be replayed. Fuzzers leave their violations alone until then, so that a shrunk
     /// sequence is not replaced by a long one.
     pub(crate) fn await_replay_of(&self, earlier: &[Arc<Earlier>]) {
         self.findings.set_awaited(earlier.iter().filter_map(|old| old.finding.clone()).collect());
