@@ -244,3 +244,12 @@ fn guards_are_passed_with_the_real_dependency() {
         calls(&finding)
     );
 }
+
+#[test]
+fn each_part_of_a_condition_on_arguments_alone_is_solved() {
+    let finding = broken(
+        "contract A { function check(uint64 x, uint64 y, uint64 z) external pure {
+            assert(x % 1000003 != 4711 || y % 1000033 != x % 9973 || (y ^ z) >> 8 != 0xabcdef); } }",
+    );
+    assert_eq!(finding.sequence.transactions.len(), 1);
+}

@@ -107,7 +107,7 @@ impl Aim {
         }
     }
 
-    fn is_check(self, session: &Session) -> bool {
+    pub(super) fn is_check(self, session: &Session) -> bool {
         let Self::Edge(edge) = self else { return true };
         behind(session, Objective::Edge(edge)).is_some_and(|block| fails_check(&session.harness, block))
     }

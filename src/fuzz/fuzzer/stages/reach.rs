@@ -44,7 +44,7 @@ impl Stage for Reach {
             && techniques.demand_driven
             && self.credit > 0
             && cx.clock >= START
-            && !cx.examples.is_empty()
+            && (!cx.examples.is_empty() || cx.session.harness.calls.state_changing().is_empty())
     }
 
     fn can_wait(&self) -> bool {
@@ -90,7 +90,7 @@ struct Approach<'a, 'b> {
 }
 
 impl Approach<'_, '_> {
-    /// `None` if no known call changes the condition.
+    /// `None` if neither a known call nor an argument changes the condition.
     fn run(&mut self) -> Option<()> {
         let places = self.places()?;
         if self.chain.cx.rng.random_ratio(1, 3)
@@ -99,7 +99,7 @@ impl Approach<'_, '_> {
             self.chain.achieve(self.miss.call.clone(), &self.miss.path, &ids, DEPTH);
             return Some(());
         }
-        let place = self.chain.writable(&places)?;
+        let Some(place) = self.chain.writable(&places) else { return self.solve_arguments() };
         self.aim_at_flag(place);
         match self.chain.cx.rng.random_range(0..16_u32) {
             0..4 => self.append_writers(&places),
@@ -114,6 +114,16 @@ impl Approach<'_, '_> {
             13 => self.prune(),
             _ => self.solve(),
         }
+        Some(())
+    }
+
+    /// Solves a check that no storage decides. The search stage keeps one miss for a branch, which may stop at another part of
+    /// the condition.
+    fn solve_arguments(&mut self) -> Option<()> {
+        if !self.compares_arguments || !self.aim.is_check(&self.chain.cx.session) {
+            return None;
+        }
+        self.solve();
         Some(())
     }
 
