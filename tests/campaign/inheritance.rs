@@ -129,6 +129,12 @@ fn attacks_on_an_abstract_contract_without_an_heir_are_listed_as_not_checked() {
 }
 
 #[test]
+fn an_abstract_contract_that_only_answers_needs_no_heir() {
+    let receiver = "abstract contract Receiver { function received() external virtual returns (uint8) { return 7; } }";
+    assert_eq!(verdict(&fuzz(&[("src/Receiver.sol", receiver)], 200), "ReceiverWrapper"), "no-findings");
+}
+
+#[test]
 fn only_a_function_that_reverts_on_every_path_is_disabled() {
     let is_checked = |body: &str| {
         let board = format!(

@@ -82,8 +82,12 @@ impl Session {
     /// how it is called.
     fn triage_support(&self, finding: Finding, products: &Products) -> Finding {
         let build = &self.harness.build;
-        if finding.level < Level::Information && test_heir::needs_mock(&finding) {
-            return finding.shown_by_support(&build.source(self.harness.compiled().source).name);
+        let (file, name) = build.qualified_name(self.harness.contract);
+        if finding.level < Level::Information
+            && let Some(support) = products.support(file, name)
+            && test_heir::needs_mock(&finding)
+        {
+            return finding.shown_by_support(support);
         }
         let place = finding.violation.place;
         let names = place.names(build);

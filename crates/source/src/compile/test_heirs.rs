@@ -2,7 +2,7 @@
 //! through a *test heir*: a mock in a test file that inherits it.
 
 use super::build::{Build, ContractId};
-use crate::syntax::ContractKind;
+use crate::syntax::{ContractKind, NodeKind};
 use alloy_json_abi::StateMutability;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -69,14 +69,21 @@ impl Build {
         heirs
     }
 
-    /// Whether it is an abstract contract of the project with an external function that may change state.
+    /// Whether it is an abstract contract of the project with an external function that may change state, and with code
+    /// that writes or calls.
     fn needs_heir(&self, id: ContractId) -> bool {
         let contract = self.contract(id);
         let mut mutabilities = contract.abi.functions().map(|function| function.state_mutability);
+        let acts = |base: ContractId| {
+            let base = self.contract(base);
+            let mut nodes = self.source(base.source).ast.nodes.iter().filter(|node| base.span.contains(node.span));
+            nodes.any(|node| matches!(node.kind, NodeKind::Write | NodeKind::Call))
+        };
         contract.kind == ContractKind::Abstract
             && !self.source(contract.source).foreign
             && mutabilities
                 .any(|mutability| matches!(mutability, StateMutability::NonPayable | StateMutability::Payable))
+            && self.lineage(id).into_iter().any(acts)
     }
 
     /// Whether a contract has a `setUp()`, or inherits a test framework.
