@@ -2,6 +2,10 @@
 
 use std::process::ExitCode;
 
+/// Returns freed memory to the system. glibc keeps it in the arena of each thread that has read a compiler's output.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 fn main() -> ExitCode {
     bellwether_server::run()
 }
