@@ -44,8 +44,8 @@ use turn::Rebase;
 
 impl Campaign {
     /// Moves every session to a new build. Findings are replayed before this returns; those that still fail and those that are
-    /// fixed have been reported by then. Contracts whose sources failed to compile keep their last session; sessions whose code
-    /// did not change continue.
+    /// fixed have been reported by then. Only slow replays, and duplicates of a finding that still fails, come later. Contracts
+    /// whose sources failed to compile keep their last session; sessions whose code did not change continue.
     pub fn rebase(&self, build: &Arc<Build>, config: &Config, generation: u64) {
         self.rebase_until(build, config, generation, Arc::new(|| false));
     }
