@@ -21,6 +21,7 @@ contract Jar {
 
     function take(uint256 n) external { require(n <= beans); beans -= n; }
     function audit(uint256 n) external pure { assert(n != 77); }
+    function count(uint256 n) external pure { assert(n != 88); }
 }
 
 contract Proofs {
@@ -31,7 +32,7 @@ contract Proofs {
     function prove_overflows(uint256 a, uint256 b) external pure { assert(a + b >= a); } //= passed
     function prove_runsOutOfGas(uint256 at) external pure { assembly { mstore(shl(64, at), 1) } } //= passed
     function check_cheatcodeRejects(uint256 key) external pure { assert(vm.addr(key) != address(0)); } //= passed
-    function check_caught(uint256 n) external view { try jar.audit(n) {} catch { revert(); } } //= passed
+    function check_caught(uint256 n) external view { try jar.count(n) {} catch { revert(); } } //= passed
     function check_asserts(uint256 n) public pure { require(n > 1000); assert(n != 4242); } //= failed
     function check_callsAnother() external pure { check_asserts(2000); } //= passed
     function proveCallee(uint256 n) external view { jar.audit(n); } //= failed
