@@ -44,6 +44,9 @@ impl LayoutChecks {
     /// The label of a skipped comparison.
     #[doc(hidden)]
     pub const NOT_COMPARED: &str = base::NOT_COMPARED;
+    /// The label of a comparison whose base is still compiling.
+    #[doc(hidden)]
+    pub const PENDING: &str = "pending";
 
     /// Pairs the contract versions in a build, using also the scripts and OpenZeppelin Upgrades manifests under its
     /// root.
