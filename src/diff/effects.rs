@@ -129,7 +129,7 @@ impl Comparison<'_> {
             let stored = slots.flat_map(|slot| {
                 let preimages = &[&old.preimages[..], &new.preimages].concat();
                 let [before, after] = self.sides.map(|side| side.after.slot(address, slot));
-                let slots = Slots { layout, preimages, name };
+                let slots = Slots::new(layout, preimages, name);
                 let pairs = slots
                     .values(slot, before)
                     .into_iter()
@@ -149,7 +149,7 @@ impl Comparison<'_> {
         };
         let sides = [(old, moved.old.storage.as_deref()), (new, layout)];
         let changed = sides.map(|(side, layout)| {
-            changed(side, address, slots.clone(), &Slots { layout, preimages: &side.preimages, name }, &moved.layouts)
+            changed(side, address, slots.clone(), &Slots::new(layout, &side.preimages, name), &moved.layouts)
         });
         let [Some(old), Some(new)] = changed else { return Vec::new() };
         let names: BTreeSet<&String> = old.keys().chain(new.keys()).collect();

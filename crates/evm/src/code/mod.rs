@@ -43,12 +43,11 @@ pub use forwarding::forwards_calls;
 pub use instruction::{Instruction, disassemble};
 pub use layout::Declarers;
 pub use layout::Field as StorageField;
-pub use layout::Lineage;
-pub use layout::named_layout;
 pub use layout::{
     Change as LayoutChange, ChangeKind, Clash, Derivation, DerivationStep, GetterArgument, Layout, Leaf, Part,
     Type as StorageType,
 };
+pub use layout::{Lineage, PathStep, StoredValue, named_layout};
 pub use lines::{Line, Lines};
 pub use numbering::Numbering;
 pub use outline::{FunctionOutline, ProgramOutline};

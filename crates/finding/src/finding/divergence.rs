@@ -51,7 +51,7 @@ pub(super) fn variable(
 ) -> (String, String, String) {
     let (name, id) = (|address| name(harness, address), harness.calls.at(account));
     let layout = id.and_then(|id| harness.calls.instance(id).layout.as_deref());
-    let named = Slots { layout, preimages, name: &name }.describe(slot, words[0], words[1]);
+    let named = Slots::new(layout, preimages, &name).describe(slot, words[0], words[1]);
     let (variable, first, second) = named.into_iter().next().unwrap_or_default();
     let owner = match id {
         Some(InstanceId::MAIN) => String::new(),

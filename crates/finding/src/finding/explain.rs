@@ -48,7 +48,8 @@ fn describe_culprit(harness: &Harness, culprit: &Culprit) -> Option<String> {
         Culprit::EmptyHook { hook, caller } => Some(format!("`{hook}` is empty, so anyone can call `{caller}`.")),
         Culprit::UnresetSlot { account, slot, preimages } => {
             let layout = harness.calls.instance(harness.calls.at(*account)?).layout.as_deref();
-            let slots = Slots { layout, preimages, name: &|address| story::name(harness, address) };
+            let name = |address| story::name(harness, address);
+            let slots = Slots::new(layout, preimages, &name);
             let [(variable, _)] = &slots.values(*slot, U256::ZERO)[..] else { return None };
             Some(format!("The call pays `{variable}`, and does not reset it."))
         }
@@ -135,8 +136,7 @@ fn out_of_order(harness: &Harness, found: &OutOfOrder) -> String {
             let id = harness.calls.at(*account);
             let layout = id.and_then(|id| harness.calls.instance(id).layout.as_deref());
             let name = |address: Address| story::name(harness, address);
-            let described =
-                Slots { layout, preimages, name: &name }.describe(*slot, *in_turn, *left).into_iter().next();
+            let described = Slots::new(layout, preimages, &name).describe(*slot, *in_turn, *left).into_iter().next();
             let (variable, in_turn, left) = described.unwrap_or_else(|| {
                 let [in_turn, left] = [in_turn, left].map(|word| short(&number(*word)));
                 (format!("slot {slot:#x}"), in_turn, left)

@@ -87,7 +87,7 @@ fn written(
         let place = write.at.and_then(|(program, pc)| harness.programs.get(program).range(pc));
         let Some(VisibleStorage { kind: Some(_), layout }) = created.storage(harness, write.address) else { continue };
         let Some((source, span)) = place.filter(|_| was != write.value) else { continue };
-        let changes = Slots { layout, preimages, name: &names }.describe(write.slot, was, write.value);
+        let changes = Slots::new(layout, preimages, &names).describe(write.slot, was, write.value);
         let line = harness.build.source(source).lines.line(span.start);
         found.push(Written { branches: write.branches, source, line, changes });
     }

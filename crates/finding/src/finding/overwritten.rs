@@ -39,7 +39,7 @@ pub(super) fn because(harness: &Harness, overwriting: &Overwriting) -> String {
     let is_named = |change: &(String, String, String)| {
         change.0.strip_prefix(variable).is_some_and(|rest| rest.is_empty() || rest.starts_with(['[', '.']))
     };
-    let change = Slots { layout, preimages, name: &name }.describe(write.slot, *before, *after);
+    let change = Slots::new(layout, preimages, &name).describe(write.slot, *before, *after);
     let change = change.into_iter().find(|change| is_named(change) && !is_constant);
     let (variable, before, after) = change.unwrap_or_else(|| {
         let [before, after] = [before, after].map(|word| value(part, *word, &name));

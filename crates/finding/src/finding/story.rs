@@ -265,7 +265,7 @@ fn changes(
         if failed && kind.is_none() {
             continue;
         }
-        let named = Slots { layout, preimages, name }.describe(slot, before, after);
+        let named = Slots::new(layout, preimages, name).describe(slot, before, after);
         changes.extend(named.into_iter().map(|(name, before, after)| {
             (Some(SlotAccess { address, slot }), Change { name: format!("{}{name}", owner(address)), before, after })
         }));

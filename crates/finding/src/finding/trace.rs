@@ -301,6 +301,6 @@ impl TraceFormatter<'_> {
             true => String::new(),
             false => format!("{}: ", sender(self.names, node.target)),
         };
-        Some((owner, Slots { layout, preimages: self.preimages, name: self.names }))
+        Some((owner, Slots::new(layout, self.preimages, self.names)))
     }
 }

@@ -2,14 +2,13 @@
 //! is located by its [`Derivation`]: a root slot and the hashing steps from it.
 
 use super::{
-    model::{Field, Layout, slot_and_byte},
+    model::{Field, Layout},
     types::Type,
+    values::{PathStep, StoredValue},
 };
 use crate::compile::SourceRange;
-use alloy_primitives::{U256, U512};
+use alloy_primitives::U256;
 
-/// The deepest nesting of structs, arrays and mappings followed. Heuristic.
-const MAX_DEPTH: usize = 16;
 /// The most hashes in a derivation. Heuristic: a mapping in a struct in a double mapping needs three.
 pub(crate) const MAX_STEPS: usize = 4;
 
@@ -48,17 +47,6 @@ pub struct Part {
     pub declaration: Option<SourceRange>,
 }
 
-/// The state of the search for a part.
-struct Step<'a> {
-    /// The first byte of the current value.
-    begin: U512,
-    /// The target slot, relative to the same base as `begin`.
-    slot: U256,
-    /// The remaining hashing steps.
-    steps: &'a [Option<DerivationStep>],
-    depth: usize,
-}
-
 impl Layout {
     /// The values in a slot. A slot in a mapping or a dynamic array needs its `derivation`.
     pub fn parts_in(&self, slot: U256, derivation: Option<&Derivation>) -> Vec<Part> {
@@ -74,25 +62,25 @@ impl Layout {
     /// Like `parts_in`, for the given variables.
     #[doc(hidden)]
     pub fn parts_among<'a>(
-        &self,
+        &'a self,
         fields: impl Iterator<Item = &'a Field>,
         slot: U256,
         derivation: Option<&Derivation>,
     ) -> Vec<Part> {
         let (slot, steps) = derivation.map_or((slot, &[][..]), |derivation| (derivation.root, &derivation.steps[..]));
-        let mut found = Vec::new();
-        for field in fields.filter(|field| !field.is_gap() && covers(field.begin, field.end, slot)) {
-            let part = Part {
-                name: field.name.clone(),
-                label: field.name.clone(),
-                ty: field.ty.clone(),
-                members: Vec::new(),
-                mask: U256::ZERO,
-                declaration: field.declaration,
+        let mut values = self.values_in(fields.filter(|field| !field.is_gap()), slot);
+        for DerivationStep { has_key, distance } in steps.iter().map_while(|step| *step) {
+            let behind = |parent: StoredValue<'a>| match (parent.ty, has_key) {
+                (Type::Mapping(..), true) | (Type::Array(..), false) => {
+                    self.values_behind(&parent, &[], U256::from(distance))
+                }
+                // The data of a long string counts as the string.
+                (Type::Bytes(_), false) => vec![parent],
+                _ => Vec::new(),
             };
-            self.walk(part, Step { begin: field.begin, slot, steps, depth: 0 }, &mut found);
+            values = values.into_iter().flat_map(behind).collect();
         }
-        found
+        values.iter().filter(|value| !matches!(value.ty, Type::Mapping(..))).map(Part::of).collect()
     }
 
     /// Like `parts_in`, for a namespace: each part is marked as a member of `structure`.
@@ -124,95 +112,22 @@ impl Layout {
             (!of(self, own)?.is_same(&of(other, met)?)).then_some((own, met))
         })
     }
-
-    fn walk(&self, part: Part, at: Step<'_>, found: &mut Vec<Part>) {
-        if at.depth > MAX_DEPTH {
-            return;
-        }
-        let (first, byte) = slot_and_byte(at.begin);
-        let next = at.steps.split_first().and_then(|(step, rest)| Some(((*step)?, rest)));
-        let depth = at.depth + 1;
-        match part.ty.clone() {
-            Type::Struct(name) => {
-                for Field { name: label, ty, begin, end, .. } in self.members(&name) {
-                    let (begin, end) = (at.begin + *begin, at.begin + *end);
-                    if covers(begin, end, at.slot) {
-                        let mut member = part.named(&format!(".{label}"), label, ty);
-                        member.members.push((name.clone(), label.clone()));
-                        self.walk(member, Step { begin, depth, ..at }, found);
-                    }
-                }
-            }
-            Type::Array(item, Some(_)) => {
-                let from = at.slot.saturating_sub(first);
-                self.walk_items(&part, &item, from, Step { depth, ..at }, found);
-            }
-            Type::Mapping(_, value) => {
-                if let Some((DerivationStep { has_key: true, distance }, rest)) = next.filter(|_| first == at.slot) {
-                    let value = part.named("[…]", &part.label, &value);
-                    let slot = U256::from(distance);
-                    self.walk(value, Step { begin: U512::ZERO, slot, steps: rest, depth }, found);
-                }
-            }
-            Type::Array(..) | Type::Bytes(_) if first != at.slot => {}
-            Type::Array(item, None) => match next {
-                None => found.push(Part { mask: U256::MAX, ..part }),
-                Some((DerivationStep { has_key: false, distance }, rest)) => {
-                    let slot = U256::from(distance);
-                    self.walk_items(&part, &item, slot, Step { begin: U512::ZERO, slot, steps: rest, depth }, found);
-                }
-                Some(_) => {}
-            },
-            Type::Bytes(_) if next.is_none_or(|(step, _)| !step.has_key) => {
-                found.push(Part { mask: U256::MAX, ..part });
-            }
-            ty => {
-                let bytes = ty.packed_bytes().filter(|_| first == at.slot && next.is_none());
-                if let Some(bytes) = bytes {
-                    let ones = if bytes == 32 { U256::MAX } else { (U256::from(1) << (8 * bytes)) - U256::from(1) };
-                    found.push(Part { mask: ones << (8 * byte), ..part });
-                }
-            }
-        }
-    }
-
-    /// Visits the array elements in the slot at offset `from`.
-    fn walk_items(&self, list: &Part, item: &Type, from: U256, at: Step<'_>, found: &mut Vec<Part>) {
-        let of_item = || list.named("[…]", &list.label, item);
-        let (start, _) = slot_and_byte(at.begin);
-        if let Some(bytes) = item.packed_bytes() {
-            let slot_start = U512::from(start.wrapping_add(from)) << 5;
-            for index in 0..32 / bytes {
-                let begin = slot_start + U512::from(index * bytes);
-                self.walk(of_item(), Step { begin, ..at }, found);
-            }
-        } else if let Some(slots) = self.slots_of(item, 0).filter(|slots| !slots.is_zero()) {
-            let first = start.wrapping_add(from - from % slots);
-            self.walk(of_item(), Step { begin: U512::from(first) << 5, ..at }, found);
-        }
-    }
-
-    /// The size in slots of an unpacked type.
-    fn slots_of(&self, ty: &Type, depth: usize) -> Option<U256> {
-        let slot = U512::from(32);
-        match ty {
-            _ if depth > MAX_DEPTH => None,
-            Type::Struct(name) => {
-                let end = self.members(name).last()?.end;
-                Some(end.div_ceil(slot).to::<U256>())
-            }
-            Type::Array(item, Some(length)) => match item.packed_bytes() {
-                Some(bytes) => Some(length.div_ceil(U256::from(32 / bytes))),
-                None => self.slots_of(item, depth + 1)?.checked_mul(*length),
-            },
-            _ => Some(U256::from(1)),
-        }
-    }
 }
 
 impl Part {
-    fn named(&self, end: &str, label: &str, ty: &Type) -> Self {
-        Self { name: format!("{}{end}", self.name), label: label.to_owned(), ty: ty.clone(), ..self.clone() }
+    fn of(value: &StoredValue<'_>) -> Self {
+        let members = Vec::from_iter(value.path.iter().filter_map(|step| match step {
+            PathStep::Member { structure, member } => Some(((*structure).to_owned(), member.name.clone())),
+            PathStep::Index(_) | PathStep::Key { .. } => None,
+        }));
+        Self {
+            name: value.name(|_| "…".to_owned()),
+            label: members.last().map_or(&value.variable.name, |(_, member)| member).clone(),
+            ty: value.ty.clone(),
+            members,
+            mask: value.mask(),
+            declaration: value.variable.declaration,
+        }
     }
 
     /// Whether two parts appear to be the same: the same struct member, or equal in name, type and mask.
@@ -223,15 +138,10 @@ impl Part {
     }
 }
 
-/// Whether the byte range `begin..end` overlaps `slot`.
-fn covers(begin: U512, end: U512, slot: U256) -> bool {
-    let start = U512::from(slot) << 5;
-    begin < start + U512::from(32) && start < end
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use alloy_primitives::U512;
     use std::collections::BTreeMap;
 
     fn word(name: &str) -> Type {

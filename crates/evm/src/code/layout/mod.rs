@@ -9,7 +9,9 @@ mod locate;
 mod model;
 mod namespaces;
 mod read;
+mod solc_format;
 mod types;
+mod values;
 
 pub use compare::{Change, ChangeKind};
 pub use deployed::Declarers;
@@ -21,3 +23,4 @@ pub use model::Layout;
 pub use namespaces::named_layout;
 pub use read::Lineage;
 pub use types::Type;
+pub use values::{PathStep, StoredValue};

@@ -1,4 +1,4 @@
-//! The compiler's storage layout leaves out ERC-7201 namespaces. This module adds their variables to it, so that reports name them.
+//! An instance has its layout in solc's format, which leaves out ERC-7201 namespaces. This module adds their variables to it.
 
 use super::{
     model::{Field, Layout, slot_and_byte},
@@ -89,18 +89,7 @@ impl Types<'_> {
     }
 
     fn bytes(&self, ty: &Type) -> U512 {
-        let slot = U512::from(32);
-        match ty {
-            Type::Struct(name) => {
-                let end =
-                    self.layout.structs.get(name).and_then(|members| members.last()).map_or(slot, |last| last.end);
-                end.div_ceil(slot) * slot
-            }
-            Type::Array(base, Some(length)) => {
-                let (size, length) = (self.bytes(base), U512::from::<U256>(*length));
-                if size > slot { size.saturating_mul(length) } else { length.div_ceil(slot / size) * slot }
-            }
-            _ => U512::from(ty.packed_bytes().unwrap_or(32)),
-        }
+        let slots = || U512::from(self.layout.slots_of(ty).unwrap_or(U256::ONE));
+        ty.packed_bytes().map_or_else(|| slots() << 5, U512::from)
     }
 }

@@ -1,5 +1,6 @@
-//! Names and decodes changed slots by solc's storage layout, in the format of forge's state diffs.
+//! Names and decodes changed slots in the format of forge's state diffs.
 
+use crate::code::{Layout, PathStep, StorageField, StorageType, StoredValue};
 use crate::evm::{
     cheatcode_state::Mappings,
     cheatcodes::{
@@ -12,8 +13,6 @@ use crate::evm::{
 };
 use alloy_dyn_abi::DynSolType;
 use alloy_primitives::{Address, B256, U256, hex, keccak256};
-use foundry_compilers::artifacts::{Storage, StorageLayout, StorageType};
-use serde::Deserialize;
 use std::collections::BTreeMap;
 
 /// The most slots listed or decoded per variable.
@@ -39,109 +38,116 @@ pub(super) struct Label {
 /// The changed storage of one contract.
 pub(super) struct Labels<'a> {
     pub(super) account: Address,
-    pub(super) layout: &'a StorageLayout,
+    pub(super) layout: &'a Layout,
     pub(super) mappings: Option<&'a Mappings>,
     pub(super) changes: &'a BTreeMap<U256, [U256; 2]>,
 }
 
-impl Labels<'_> {
+impl<'a> Labels<'a> {
     pub(super) fn of(&self, slot: U256) -> Option<Label> {
-        self.layout.storage.iter().find_map(|variable| self.within(variable, "", U256::ZERO, slot))
+        let values = self.values_in(slot);
+        match values.first() {
+            Some(first) => self.label(&values, first.variable, 0, slot),
+            None => self.data_label(slot),
+        }
     }
 
-    /// Looks for a slot in a variable, or in a field of the struct at `base`.
-    fn within(&self, variable: &Storage, prefix: &str, base: U256, slot: U256) -> Option<Label> {
-        let kind = self.layout.types.get(&variable.storage_type)?;
-        let start = base.wrapping_add(variable.slot.parse().ok()?);
+    /// Forge names the first slot of a mapping's value, and none in a dynamic array.
+    fn values_in(&self, slot: U256) -> Vec<StoredValue<'a>> {
+        let declared = self.layout.values_in(self.layout.fields.iter(), slot);
+        let hashed = self.mappings.and_then(|mappings| mappings.key_and_parent(self.account, slot));
+        let Some([key, parent]) = hashed.filter(|_| declared.is_empty()) else { return declared };
+        let behind = |mapping| self.layout.values_behind(mapping, &key.to_be_bytes::<32>(), U256::ZERO);
+        self.values_in(parent).iter().flat_map(behind).collect()
+    }
+
+    /// The label of `field`, which the first `depth` steps of each value lead to.
+    fn label(&self, values: &[StoredValue<'_>], field: &StorageField, depth: usize, slot: U256) -> Option<Label> {
+        let (value, steps) = (values.first()?, &values.first()?.path[depth..]);
         let mut label = Label {
-            name: format!("{prefix}{}", variable.label),
-            declared: kind.label.clone(),
-            held: kind.label.clone(),
-            offset: variable.offset as usize,
+            name: field.name.clone(),
+            declared: field.type_name.clone(),
+            held: field.type_name.clone(),
+            offset: usize::from(field.begin.byte(0) % 32),
             ..Label::default()
         };
-        match kind.encoding.as_str() {
-            "mapping" => return self.entry(label, kind, start, slot),
-            "bytes" => return self.bytes(label, start, slot),
-            _ => {}
-        }
-        let mut index = slot.checked_sub(start).filter(|index| *index < slot_count(kind))?;
-        if let Some(members) = kind.other.get("members") {
-            let members = Vec::<Storage>::deserialize(members).ok()?;
-            if slot_count(kind) > U256::ONE {
-                return members.iter().find_map(|member| self.within(member, &format!("{}.", label.name), start, slot));
+        if let StorageType::Struct(_) = field.ty {
+            let mut members = values.chunk_by(|one, other| one.path[depth] == other.path[depth]).filter_map(|values| {
+                let PathStep::Member { member, .. } = values[0].path[depth] else { return None };
+                self.label(values, member, depth + 1, slot)
+            });
+            if self.layout.slots_of(&field.ty)? > U256::ONE {
+                return members
+                    .next()
+                    .map(|member| Label { name: format!("{}.{}", field.name, member.name), ..member });
             }
-            label.members = members.iter().filter_map(|member| self.within(member, "", start, slot)).collect();
-            return Some(label);
+            return Some(Label { members: members.collect(), ..label });
         }
-        let mut item = kind;
-        while let Some(inner) = item.other.get("base").filter(|_| item.encoding == "inplace") {
-            item = self.layout.types.get(inner.as_str()?)?;
-            label.name += &format!("[{}]", index / slot_count(item));
-            index %= slot_count(item);
+        for (position, step) in steps.iter().enumerate() {
+            match (step, &field.ty) {
+                (PathStep::Key { ty, key }, StorageType::Mapping(..)) => {
+                    let key = display(ty, U256::from_be_slice(key)).unwrap_or_else(|| hex::encode_prefixed(key));
+                    label.name += &format!("[{key}]");
+                    label.held = label.held.split_once(" => ")?.1.strip_suffix(')')?.to_owned();
+                    label.keys.push(key);
+                }
+                // Forge counts the slots of a packed array.
+                (PathStep::Index(index), StorageType::Array(..)) => {
+                    let per_slot = if position + 1 == steps.len() { 32 / value.bytes() } else { 1 };
+                    label.name += &format!("[{}]", index / U256::from(per_slot));
+                }
+                _ => return Some(label),
+            }
         }
-        Some(Label { decoded: self.decode(item, slot, label.offset), ..label })
+        label.decoded = match value.ty {
+            StorageType::Mapping(..) if steps.is_empty() => return None,
+            StorageType::Bytes(name) if steps.is_empty() => Some(self.decode_bytes(name == "string", slot)?),
+            _ => self.decode(value, slot),
+        };
+        Some(label)
     }
 
-    fn entry(&self, mut label: Label, mapping: &StorageType, start: U256, slot: U256) -> Option<Label> {
-        let (mut keys, mut at) = (Vec::new(), slot);
-        while at != start || keys.is_empty() {
-            let [key, parent] = self.mappings?.key_and_parent(self.account, at)?;
-            keys.push(key);
-            at = parent;
-        }
-        let mut kind = mapping;
-        for key in keys.into_iter().rev() {
-            let key =
-                display(self.layout.types.get(kind.key.as_ref()?)?, key).unwrap_or_else(|| B256::from(key).to_string());
-            label.name += &format!("[{key}]");
-            label.keys.push(key);
-            kind = self.layout.types.get(kind.value.as_ref()?)?;
-        }
-        Some(Label { held: kind.label.clone(), decoded: self.decode(kind, slot, 0), ..label })
+    /// The label of a slot with the data of a long `bytes` or `string` whose own slot has changed too.
+    fn data_label(&self, slot: U256) -> Option<Label> {
+        self.changes.iter().find_map(|(start, [_, head])| {
+            let values = self.layout.values_in(self.layout.fields.iter(), *start);
+            let value = values.first().filter(|value| matches!(value.ty, StorageType::Bytes(_)))?;
+            let index = data_slots(*start, *head).position(|data| data == slot)?;
+            let label = self.label(&values, value.variable, 0, *start)?;
+            Some(Label { name: format!("{}[{index}]", label.name), held: "bytes32".into(), decoded: None, ..label })
+        })
     }
 
-    fn bytes(&self, label: Label, start: U256, slot: U256) -> Option<Label> {
-        let heads = self.changes.get(&start)?;
-        if slot != start {
-            let index = data_slots(start, heads[1]).position(|data| data == slot)?;
-            return Some(Label { name: format!("{}[{index}]", label.name), held: "bytes32".into(), ..label });
-        }
-        let decoded = [0, 1].map(|side| {
+    fn decode_bytes(&self, is_text: bool, slot: U256) -> Option<[String; 2]> {
+        let heads = self.changes.get(&slot)?;
+        Some([0, 1].map(|side| {
             let head = heads[side];
-            let data = data_slots(start, head).map_while(|slot| self.changes.get(&slot)).map(|words| words[side]);
+            let data = data_slots(slot, head).map_while(|slot| self.changes.get(&slot)).map(|words| words[side]);
             let (words, length): (Vec<_>, usize) =
                 if head.bit(0) { (data.collect(), head.saturating_to()) } else { (vec![head], head.byte(0).into()) };
             let bytes: Vec<u8> = words.iter().flat_map(U256::to_be_bytes::<32>).take(length / 2).collect();
-            if label.held == "string" { String::from_utf8_lossy(&bytes).into() } else { hex::encode_prefixed(bytes) }
-        });
-        Some(Label { decoded: Some(decoded), ..label })
+            if is_text { String::from_utf8_lossy(&bytes).into() } else { hex::encode_prefixed(bytes) }
+        }))
     }
 
-    fn decode(&self, kind: &StorageType, slot: U256, offset: usize) -> Option<[String; 2]> {
-        let unused = 8 * 32_usize.checked_sub(kind.number_of_bytes.parse().ok()?)?;
+    fn decode(&self, value: &StoredValue<'_>, slot: U256) -> Option<[String; 2]> {
+        let unused = 8 * (32 - value.bytes());
         let [old, new] = self.changes.get(&slot)?.map(|word| {
-            let left = (word >> (8 * offset)) << unused;
-            let word = match &kind.label {
-                name if name.starts_with("bytes") => left,
-                name if name.starts_with("int") => left.arithmetic_shr(unused),
-                _ => left >> unused,
+            let word = match (value.ty, value.read(word)) {
+                (StorageType::Value(name, _), own) if name.starts_with("bytes") => own << unused,
+                (StorageType::Value(name, _), own) if name.starts_with("int") => (own << unused).arithmetic_shr(unused),
+                (_, own) => own,
             };
-            display(kind, word)
+            display(value.ty, word)
         });
         Some([old?, new?])
     }
 }
 
 /// An ABI word of an elementary type, as text.
-fn display(kind: &StorageType, word: U256) -> Option<String> {
-    let kind =
-        DynSolType::parse(&kind.label).ok().filter(|_| kind.encoding == "inplace" && !kind.label.ends_with(']'))?;
-    kind.abi_decode(&word.to_be_bytes::<32>()).ok().as_ref().map(text::display)
-}
-
-fn slot_count(kind: &StorageType) -> U256 {
-    kind.number_of_bytes.parse::<U256>().unwrap_or_default().div_ceil(U256::from(32)).max(U256::ONE)
+fn display(ty: &StorageType, word: U256) -> Option<String> {
+    let StorageType::Value(name, _) = ty else { return None };
+    DynSolType::parse(name).ok()?.abi_decode(&word.to_be_bytes::<32>()).ok().as_ref().map(text::display)
 }
 
 fn consecutive(first: U256, count: usize) -> impl Iterator<Item = U256> {
@@ -160,14 +166,18 @@ pub(super) fn slots_of(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> An
     let layout = contracts::deployed_at(call, account).and_then(|(_, contract)| contract.storage.clone());
     let layout =
         layout.ok_or_else(|| CheatError::Unsupported(format!("{account} has no known storage layout").into()))?;
-    let variable = layout.storage.iter().find(|variable| variable.label.eq_ignore_ascii_case(&name));
-    let found = variable.and_then(|it| it.slot.parse::<U256>().ok().zip(layout.types.get(&it.storage_type)));
-    let (slot, kind) =
-        found.ok_or_else(|| CheatError::new(format!("variable '{name}' not found in storage layout")))?;
-    let slots: Vec<_> = match kind.encoding.as_str() {
-        "inplace" => consecutive(slot, slot_count(kind).saturating_to()).collect(),
-        "bytes" => std::iter::once(slot).chain(data_slots(slot, journal::load(call.machine, account, slot))).collect(),
-        _ => return Err(CheatError::new("cannot get storage slots for variables with mapping or dynamic array types")),
+    let layout = Layout::of_solc(&layout);
+    let variable = layout.fields.iter().find(|variable| variable.name.eq_ignore_ascii_case(&name));
+    let variable = variable.ok_or_else(|| CheatError::new(format!("variable '{name}' not found in storage layout")))?;
+    let slot: U256 = (variable.begin >> 5_usize).saturating_to();
+    let slots: Vec<_> = match &variable.ty {
+        StorageType::Bytes(_) => {
+            std::iter::once(slot).chain(data_slots(slot, journal::load(call.machine, account, slot))).collect()
+        }
+        StorageType::Mapping(..) | StorageType::Array(_, None) => {
+            return Err(CheatError::new("cannot get storage slots for variables with mapping or dynamic array types"));
+        }
+        ty => consecutive(slot, layout.slots_of(ty).unwrap_or(U256::ONE).saturating_to()).collect(),
     };
     Ok(returns::list(slots.into_iter()))
 }

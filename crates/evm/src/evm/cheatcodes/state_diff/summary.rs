@@ -4,6 +4,7 @@ use super::{
     accesses::recorded,
     labels::{Label, Labels},
 };
+use crate::code::Layout;
 use crate::evm::cheatcodes::{
     arguments::Arguments,
     cheatcode::{Answer, CheatCall},
@@ -50,6 +51,7 @@ fn changes(call: &CheatCall<'_>) -> Result<BTreeMap<Address, Changes>, CheatErro
         let Some((file, contract)) = created.or_else(|| contracts::deployed_at(call, account)) else { continue };
         changes.contract = Some(format!("{file}:{}", contract.name));
         if let Some(layout) = &contract.storage {
+            let layout = &Layout::of_solc(layout);
             let labels = Labels { account, layout, mappings: state.mappings.as_deref(), changes: &changes.slots };
             changes.slot_labels = changes.slots.keys().filter_map(|slot| Some((*slot, labels.of(*slot)?))).collect();
         }
