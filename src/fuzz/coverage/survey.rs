@@ -19,7 +19,7 @@ use crate::{
         target::{At, asserting},
     },
     harness::Harness,
-    oracle::{Place, Violation},
+    oracle::{Place, Violation, enabled, traits},
     spec::AnnotationId,
     witness::Skip,
 };
@@ -326,9 +326,9 @@ impl Worlds<'_> {
     }
 
     fn held_standard(&self) -> BTreeSet<SourceRange> {
-        const ORACLE: &str = "token-standard";
+        let is_checked = enabled(&self.first().config()).any(|oracle| oracle.traits().checks_conformance);
         let mut findings = self.sessions().iter().flat_map(|it| it.findings());
-        if !self.first().config().looks_for(ORACLE) || findings.any(|it| it.violation.oracle == ORACLE) {
+        if !is_checked || findings.any(|finding| traits(finding.violation.oracle).checks_conformance) {
             return BTreeSet::new();
         }
         self.sessions().iter().flat_map(|it| it.held_standard()).collect()

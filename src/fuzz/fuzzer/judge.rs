@@ -19,7 +19,7 @@ use crate::{
         work::Meter,
     },
     input::{CallId, Transaction},
-    oracle::{SAMPLED, Violation, checks_conformance, fails_tests, is_stated},
+    oracle::{SAMPLED, Violation, is_stated, sample_index, traits},
     witness::Checked,
 };
 use alloy_primitives::Bytes;
@@ -70,7 +70,7 @@ impl Context {
             Arc::make_mut(&mut self.oracles.roles).learn(&session.harness.calls, transaction, executor, outcome);
         }
         let mut skipped =
-            group.map_or(SAMPLED.map(|_| true), |group| self.sampling.skipped(group, self.clock, &self.experiments));
+            group.map_or([true; SAMPLED], |group| self.sampling.skipped(group, self.clock, &self.experiments));
         let revisiting =
             group.and_then(|group| self.sampling.revisit(group, skipped, state, self.clock, &self.experiments));
         if let Some(oracle) = revisiting {
@@ -91,7 +91,7 @@ impl Context {
             if !session.harness.calls.allows(transaction) {
                 continue;
             }
-            if fails_tests(violation.oracle) {
+            if traits(violation.oracle).fails_tests() {
                 let id = || finding_id(&session.harness, &violation);
                 self.records.record_violation(transaction.call, violation, executor.observation(), id);
                 self.invariants.record_violation(transaction.call, violation);
@@ -101,9 +101,9 @@ impl Context {
                 self.frontier.keep_open(session, violation, executor.observation());
             }
             self.cost.total += runs * outcome.gas.min(TRIAL_GAS);
-            if revisiting.is_some_and(|oracle| SAMPLED[oracle] == violation.oracle) {
+            if revisiting.is_some() && revisiting == sample_index(violation.oracle) {
                 self.sampling.count_revisit(runs);
-            } else if let Some((group, oracle)) = group.zip(SAMPLED.iter().position(|id| *id == violation.oracle)) {
+            } else if let Some((group, oracle)) = group.zip(sample_index(violation.oracle)) {
                 self.sampling.count(group, oracle, runs, self.clock);
             }
         }
@@ -129,7 +129,7 @@ impl Context {
             self.record_rejected(call, violation.oracle, result);
             return 0;
         }
-        if is_limited && self.experiments.is_closed() && !SAMPLED.contains(&violation.oracle) {
+        if is_limited && self.experiments.is_closed() && !traits(violation.oracle).is_sampled {
             self.experiments.postpone(violation, state, transaction);
             return 0;
         }
@@ -170,7 +170,7 @@ impl Context {
     fn record_rejected(&mut self, call: CallId, oracle: &'static str, result: Rejected) {
         match result {
             Checked::Skipped(skip) => self.records.record_unjudged(call, oracle, skip),
-            Checked::Held(()) if checks_conformance(oracle) => self.records.record_held_standard(call),
+            Checked::Held(()) if traits(oracle).checks_conformance => self.records.record_held_standard(call),
             _ => {}
         }
     }
@@ -181,6 +181,6 @@ fn subject(session: &Session, violation: &Violation, call: CallId, group: Option
     let mut hasher = DefaultHasher::new();
     expression(&session.harness, violation).hash(&mut hasher);
     violation.cause.describe().hash(&mut hasher);
-    group.filter(|_| SAMPLED.contains(&violation.oracle)).map(SampleGroup::detail).hash(&mut hasher);
+    group.filter(|_| traits(violation.oracle).is_sampled).map(SampleGroup::detail).hash(&mut hasher);
     Subject { oracle: violation.oracle, call, detail: hasher.finish() }
 }

@@ -8,7 +8,7 @@ use crate::{
     fuzz::session::Session,
     harness::Harness,
     input::{Generator, Sequence, SetupStep, Transaction},
-    oracle::SAMPLED,
+    oracle::traits,
 };
 
 /// A received setup may have `SETUP_TIMES` times the steps of the planned one, plus `SETUP_MORE`. Heuristic.
@@ -56,7 +56,7 @@ impl Context {
     fn confirm_sampled(&mut self, sequence: &Sequence) {
         let harness = &self.session.harness;
         for violation in last_violations(harness, &mut harness.executor(), &mut self.oracles, sequence) {
-            if SAMPLED.contains(&violation.oracle) || sequence.transactions.len() > self.max_depth + 1 {
+            if traits(violation.oracle).is_sampled || sequence.transactions.len() > self.max_depth + 1 {
                 let confirm = || self.session.confirm(&mut self.oracles, sequence, violation);
                 self.session.claim(violation, None, true, || 0, confirm);
             }

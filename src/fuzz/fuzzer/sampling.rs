@@ -13,7 +13,7 @@ use crate::{
     evm::{Executor, Outcome, Status},
     experiment::Transfer,
     input::{CallId, Transaction},
-    oracle::{SAMPLED, checks_conformance, samples_panics},
+    oracle::{SAMPLED, sampled},
 };
 use alloy_primitives::map::HashMap;
 use std::{collections::VecDeque, sync::Arc};
@@ -38,7 +38,7 @@ const PATH_GROUPS: u64 = 8;
 /// Divides the share of calls that have no effect. Heuristic.
 const IDLE_DIVISOR: u64 = 4;
 
-type PerOracle<T> = [T; SAMPLED.len()];
+type PerOracle<T> = [T; SAMPLED];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 enum Effect {
@@ -123,7 +123,9 @@ impl Sampling {
             let has_room = || experiments.room(at) >= if due[at] == 0 { Room::ForNew } else { Room::ForAll };
             let is_taken =
                 self.takes_all || (is_affordable || is_first && self.total[at] < clock / limit) && has_room();
-            !is_taken || group.0.effect == Effect::Panic && !samples_panics(SAMPLED[at])
+            !is_taken
+                || group.0.effect == Effect::Panic
+                    && !sampled().nth(at).is_some_and(|oracle| oracle.traits().samples_panics)
         })
     }
 
@@ -137,9 +139,8 @@ impl Sampling {
         experiments: &Experiments,
     ) -> Option<usize> {
         let kind = Some(group.0).filter(|it| it.effect == Effect::Assets)?;
-        let oracle = SAMPLED
-            .iter()
-            .position(|it| checks_conformance(it))
+        let oracle = sampled()
+            .position(|oracle| oracle.traits().checks_conformance)
             .filter(|at| skipped[*at] && experiments.room(*at) != Room::None)?;
         (self.due.get(&kind)?[oracle] > 0 && self.histories.admit(state, kind.call, allowed(clock))).then_some(oracle)
     }
@@ -158,7 +159,7 @@ impl Sampling {
     ) {
         let Some(SampleGroup(kind, _)) = group.filter(|it| it.0.effect == Effect::Assets) else { return };
         let due = self.due.get(&kind).copied().unwrap_or_default();
-        for oracle in (0..SAMPLED.len()).filter(|at| skipped[*at] && due[*at] == 0) {
+        for oracle in (0..SAMPLED).filter(|at| skipped[*at] && due[*at] == 0) {
             let times = &mut self.postponed.entry(kind).or_default()[oracle];
             if *times < MAX_POSTPONED {
                 *times += 1;
@@ -178,7 +179,7 @@ impl Sampling {
 
     fn ready_oracle(&self, clock: u64, experiments: &Experiments) -> Option<usize> {
         let is_affordable = |at: usize| self.total[at] < clock / RESERVE && experiments.room(at) != Room::None;
-        (0..SAMPLED.len()).find(|at| !self.backlog[*at].is_empty() && is_affordable(*at))
+        (0..SAMPLED).find(|at| !self.backlog[*at].is_empty() && is_affordable(*at))
     }
 
     pub(super) fn count(&mut self, group: SampleGroup, oracle: usize, runs: u64, clock: u64) {

@@ -96,7 +96,7 @@ impl Session {
             && !self.harness.is_in_assertion_mode()
             && (is_in_helper || place.is_all_of_its_function(build) || place.is_in_function_of_interface(build));
         // A mock may expose internal functions, which need not keep the annotations of its base.
-        let may_be_of_mock = finding.violation.oracle == oracle::ANNOTATION
+        let may_be_of_mock = oracle::traits(finding.violation.oracle).user_check == Some(oracle::UserCheck::Annotation)
             && !oracle::is_harness(&self.harness)
             && products.support(names.file, names.contract).is_none();
         let is_stated = oracle::is_stated(finding.violation.oracle) && !is_of_mock && !may_be_of_mock;
@@ -119,7 +119,7 @@ impl Session {
     /// loses ether. Production code has then only forwarded the funds of a test's router.
     fn paid_by_support(&self, finding: &Finding, products: &Products) -> Option<String> {
         let (harness, sequence) = (&self.harness, &finding.sequence);
-        let last = sequence.transactions.last().filter(|_| finding.violation.oracle == "ether-theft")?;
+        let last = sequence.transactions.last().filter(|_| oracle::traits(finding.violation.oracle).takes_funds)?;
         let (file, name) = harness.build.qualified_name(harness.contract_of(last.call.target)?);
         let support = products.support(file, name)?;
         let mut losers = Vec::new();

@@ -9,7 +9,7 @@ pub(crate) use entrance::Entrance;
 
 use crate::{
     finding::Finding,
-    oracle::{SAMPLED, Violation, is_layout_change},
+    oracle::{Violation, is_layout_change, traits},
     project::{Config, Level},
     witness::Skip,
 };
@@ -121,7 +121,7 @@ impl Findings {
         fingerprint: impl FnOnce() -> u64,
     ) -> bool {
         let mut claims = self.lock();
-        let all = claims.keys().filter(|it| !SAMPLED.contains(&it.oracle)).count() as u64;
+        let all = claims.keys().filter(|violation| !traits(violation.oracle).is_sampled).count() as u64;
         match claims.entry(violation) {
             Entry::Vacant(vacant) if counts() => {
                 vacant.insert(Claim::Open);
@@ -130,7 +130,7 @@ impl Findings {
             Entry::Vacant(_) => false,
             Entry::Occupied(mut known) => match known.get_mut() {
                 // The fuzzer's sampling already rate-limits these oracles.
-                Claim::Deferred(_) if SAMPLED.contains(&violation.oracle) => counts(),
+                Claim::Deferred(_) if traits(violation.oracle).is_sampled => counts(),
                 Claim::Deferred(deferred) => {
                     deferred.times += 1;
                     let is_new_fingerprint = deferred.runs < runs / all && deferred.is_new(fingerprint());

@@ -6,17 +6,17 @@ use crate::{
     evm::BlockSet,
     harness::Harness,
     input::{Adaptation, CallId},
-    oracle::SAMPLED,
+    oracle::{SAMPLED, sample_index},
     witness::Checked,
 };
 use alloy_primitives::map::HashMap;
 
 /// One value for each sampled oracle, and a last one for all other oracles together.
-pub(crate) type PerAccount<T> = [T; SAMPLED.len() + 1];
+pub(crate) type PerAccount<T> = [T; SAMPLED + 1];
 
 /// The index of an oracle in a [`PerAccount`].
 pub(crate) fn account_of(oracle: &str) -> usize {
-    SAMPLED.iter().position(|id| *id == oracle).unwrap_or(SAMPLED.len())
+    sample_index(oracle).unwrap_or(SAMPLED)
 }
 
 /// Identifies an experiment across builds.

@@ -5,7 +5,7 @@ use crate::{
     code::Layout,
     compile::{Build, ContractId},
     harness::{HarnessKind, Key},
-    oracle::{LAYOUT_CHANGE, SAMPLED},
+    oracle::{LAYOUT_CHANGE, sampled},
     project::{Config, Products},
     witness::Skip,
 };
@@ -43,7 +43,8 @@ impl Session {
         let config = self.is_support().then(|| self.config())?;
         let (file, name) = self.harness.build.qualified_name(self.harness.contract);
         let marker = config.products().support(file, name).unwrap_or(name);
-        let off = Vec::from_iter(SAMPLED.into_iter().filter(|it| config.looks_for(it))).join("`, `");
+        let off =
+            Vec::from_iter(sampled().map(|oracle| oracle.meta().id).filter(|id| config.looks_for(id))).join("`, `");
         let mut reason = format!("`{marker}` suggests a test, a mock or an example, so `{off}` did not run");
         if config.looks_for(LAYOUT_CHANGE) && Layout::is_upgradeable(&self.harness.build, self.harness.contract) {
             reason += ", and its layout was compared with no other contract or deployment";

@@ -14,7 +14,7 @@ use crate::{
         CallId, Function, Interface, Omission, PropertyKind, Sequence,
         print::{counted, listed},
     },
-    oracle::fails_tests,
+    oracle::traits,
     witness::{Checked, Skip, SkipKind},
     world::{
         crytic::{config_of, property_kind},
@@ -149,7 +149,7 @@ pub(in crate::fuzz) fn verdicts(session: &Session, reported: &[Arc<Finding>]) ->
     let Some(rules) = calls.test_rules() else { return Vec::new() };
     let records = session.call_records().clone();
     let mut findings = session.findings();
-    findings.retain(|finding| fails_tests(finding.violation.oracle));
+    findings.retain(|finding| traits(finding.violation.oracle).fails_tests());
     let results = Results { session, records, findings, reported };
     let properties = calls.rules().properties.iter().filter(|it| it.kind != PropertyKind::AfterInvariant);
     let mut tests: BTreeSet<CallId> = properties.map(|property| property.call).collect();

@@ -25,7 +25,7 @@ use crate::{
     experiment::Law,
     harness::{Checkpoints, Harness},
     input::{Sequence, SetupStep},
-    oracle::{Cause, OracleSet, Violation, function_place, is_attack, is_unauthorised},
+    oracle::{Cause, OracleSet, Violation, function_place, is_attack, traits},
     project::Level,
     witness::Witness,
     world::PROXY_SLOTS,
@@ -239,7 +239,7 @@ fn describe_as_it_is(
     let is_last_at_fault = witness.blame.as_ref().is_none_or(|it| it.fault + 1 == sequence.transactions.len());
     let attack = sequence.transactions.last().filter(|_| is_attack(violation.oracle) && is_last_at_fault);
     let unchecked =
-        attack.zip(passed.last()).filter(|_| witness.culprit.is_none() && is_unauthorised(violation.oracle));
+        attack.zip(passed.last()).filter(|_| witness.culprit.is_none() && traits(violation.oracle).is_unauthorised);
     let (hook, culprit) = unchecked.and_then(|(call, (before, ..))| empty_hook(harness, call, before)).unzip();
     // The fix of a hook makes the call revert.
     let law = witness.law.or(hook.map(|_| Law::Reverts));

@@ -5,7 +5,7 @@ use crate::{
     compile::SourceRange,
     experiment::Law,
     harness::{HarnessKind, WorldSource},
-    oracle::{Cause, PlaceKind, SAMPLED, is_layout_change},
+    oracle::{Cause, PlaceKind, is_layout_change, sample_index, traits},
     project::Level,
 };
 use std::{cmp::Reverse, collections::BTreeMap, sync::Arc};
@@ -22,7 +22,7 @@ pub fn distinct<'a>(findings: impl IntoIterator<Item = &'a Arc<Finding>>) -> Vec
         // One line of a dependency is one finding, whichever contracts call it.
         let (place, oracle) = (finding.own_place(), finding.violation.oracle);
         // Two kinds of attack on one function need two fixes.
-        let attack = SAMPLED.contains(&oracle).then_some(finding.violation.cause);
+        let attack = traits(oracle).is_sampled.then_some(finding.violation.cause);
         let place = (&finding.harness.build.source(place.source).name, place.span, oracle, attack);
         places.entry(place).or_default().push(finding);
     }
@@ -83,18 +83,15 @@ fn covers(finding: &Finding, minor: &Finding) -> bool {
 /// exploit calls.
 fn explains(cause: &Finding, exploit: &Finding) -> bool {
     let (harness, place) = (&exploit.harness, cause.place());
-    let order = |it: &Finding| SAMPLED.iter().position(|id| *id == it.violation.oracle);
+    let order = |finding: &Finding| sample_index(finding.violation.oracle);
     let is_there =
         |(source, span): SourceRange| harness.build.source(source).name == cause.file && span.contains(place.span);
     let ends_alike = || {
         let last = |it: &Finding| it.sequence.transactions.last().map(|call| call.call);
         cause.harness.key() == harness.key() && last(cause) == last(exploit)
     };
-    // A revert cannot be the cause of an attack whose calls all succeed.
-    let only_reverts = matches!(cause.violation.oracle, "compiler-check" | "checked-arithmetic");
-    // A token-standard violation is independent of other bugs in the function.
-    exploit.violation.oracle != "token-standard"
-        && (!only_reverts || exploit.witness.law == Some(Law::Succeeds))
+    !traits(exploit.violation.oracle).checks_conformance
+        && (!traits(cause.violation.oracle).only_reverts || exploit.witness.law == Some(Law::Succeeds))
         && order(cause) < order(exploit)
         && cause.level <= exploit.level
         && (cause.source().is_real() || !exploit.source().is_real())

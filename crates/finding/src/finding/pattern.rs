@@ -3,7 +3,11 @@
 //! its locations. The grouping is textual; each copy is confirmed by its own finding.
 
 use super::model::Finding;
-use crate::{compile::NodeKind, oracle::Cause, project::Level};
+use crate::{
+    compile::NodeKind,
+    oracle::{Cause, traits},
+    project::Level,
+};
 use std::{collections::BTreeMap, sync::Arc};
 
 /// A finding and its copies in other contracts.
@@ -45,19 +49,17 @@ pub fn patterns<'a>(findings: impl IntoIterator<Item = &'a Arc<Finding>>) -> Vec
         let place = finding.violation.place.names(&finding.harness.build);
         // A line with its own comment may need different triage from its copies. An attack is reported at a function
         // header, which does not identify the bug.
-        let attack = if crate::oracle::SAMPLED.contains(&oracle) {
-            finding.what.clone() + &attacked_code(finding)
-        } else {
-            String::new()
-        };
+        let attack =
+            if traits(oracle).is_sampled { finding.what.clone() + &attacked_code(finding) } else { String::new() };
         let text = format!("{}{}{attack}", place.expression, comment(finding)).split_whitespace().collect::<String>();
         // Equal text outside functions does not indicate a copy, and neither do two tests with the same name.
-        let function =
-            if is_in_function(finding) && !(crate::oracle::is_stated(oracle) && place.expression == place.function) {
-                place.function.to_owned()
-            } else {
-                finding.id.clone()
-            };
+        let function = if is_in_function(finding)
+            && !(traits(oracle).user_check.is_some() && place.expression == place.function)
+        {
+            place.function.to_owned()
+        } else {
+            finding.id.clone()
+        };
         let key = (finding.level, oracle, cause, function, text);
         let number = seen.entry((key.clone(), place.file.to_owned(), place.contract.to_owned())).or_default();
         let (level, oracle, cause, function, text) = key;

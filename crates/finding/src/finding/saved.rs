@@ -195,7 +195,7 @@ impl Saved {
 
     /// Whether the finding compares the storage layouts of two builds, so that replaying its calls cannot reproduce it.
     pub fn is_of_layouts(&self) -> bool {
-        self.oracle == oracle::LAYOUT_CHANGE
+        oracle::traits(self.oracle).is_static
     }
 
     /// The contract in a build, even if its file was moved.

@@ -1,16 +1,18 @@
 //! Findings of generated wrappers. A wrapper ignores the preconditions and access control that real callers add, so none is an error.
 
 use super::model::Finding;
-use crate::{compile::wrapped_file, harness::Harness, oracle::Violation, project::Level};
-
-/// The oracles whose findings do not depend on who may call a function.
-const ORACLES: [&str; 6] =
-    ["annotation", "assertion", "compiler-check", "checked-arithmetic", "overflow", "uninitialized-storage"];
+use crate::{
+    compile::wrapped_file,
+    harness::Harness,
+    oracle::{Violation, traits},
+    project::Level,
+};
 
 /// Whether a violation says nothing about the project, because a wrapper causes it or contains it.
 pub(super) fn is_caused_by_wrapper(harness: &Harness, violation: &Violation) -> bool {
     let file = &harness.build.source(violation.place.source).name;
-    wrapped_file(file) != file || (harness.build.is_wrapper(harness.contract) && !ORACLES.contains(&violation.oracle))
+    wrapped_file(file) != file
+        || (harness.build.is_wrapper(harness.contract) && !traits(violation.oracle).holds_for_any_caller)
 }
 
 impl Finding {
@@ -19,10 +21,10 @@ impl Finding {
         if !self.harness.build.is_wrapper(self.harness.contract) {
             return self;
         }
-        let most = self.most.max(match self.violation.oracle {
+        let most = self.most.max(match traits(self.violation.oracle).user_check {
             _ if self.has_real_caller() => Level::Hint,
-            "annotation" | "assertion" => Level::Warning,
-            _ => Level::Information,
+            Some(_) => Level::Warning,
+            None => Level::Information,
         });
         let because =
             format!("{} It was called through a generated wrapper; real callers may exclude this input.", self.because);

@@ -5,6 +5,7 @@ use super::{
     execution::Execution,
     interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
+    traits::Traits,
     violations::Violations,
     weight::Weight,
 };
@@ -31,8 +32,14 @@ impl Oracle for AccessControl {
         &META
     }
 
-    fn is_unauthorised(&self) -> bool {
-        true
+    fn traits(&self) -> Traits {
+        Traits {
+            is_unauthorised: true,
+            is_sampled: true,
+            takes_control: true,
+            expectation: Some("keepsAccessControl"),
+            ..Traits::default()
+        }
     }
 
     fn needs(&self) -> Needs {

@@ -4,6 +4,7 @@ use super::{
     execution::Execution,
     interface::{Needs, Oracle, Trial},
     meta::{OracleMeta, oracle_meta},
+    traits::{Traits, UserCheck},
     violations::Violations,
     weight::Weight,
 };
@@ -19,14 +20,21 @@ use crate::{
 
 const META: OracleMeta = oracle_meta!("annotation", "An annotation does not hold");
 
-pub const ANNOTATION: &str = META.id;
-
 #[derive(Debug)]
 pub(super) struct AnnotationHolds;
 
 impl Oracle for AnnotationHolds {
     fn meta(&self) -> &'static OracleMeta {
         &META
+    }
+
+    fn traits(&self) -> Traits {
+        Traits {
+            user_check: Some(UserCheck::Annotation),
+            holds_for_any_caller: true,
+            expectation: Some("keepsAnnotation"),
+            ..Traits::default()
+        }
     }
 
     fn needs(&self) -> Needs {

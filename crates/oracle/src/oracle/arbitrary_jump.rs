@@ -6,6 +6,7 @@ use super::{
     execution::Execution,
     interface::{Needs, Oracle, Trial},
     meta::{OracleMeta, oracle_meta},
+    traits::Traits,
     violations::Violations,
     weight::Weight,
 };
@@ -32,8 +33,12 @@ impl Oracle for ArbitraryJump {
         &META
     }
 
-    fn is_unauthorised(&self) -> bool {
-        true
+    fn traits(&self) -> Traits {
+        Traits {
+            is_unauthorised: true,
+            fix: Some("Do not let the caller choose the value of a function pointer."),
+            ..Traits::default()
+        }
     }
 
     fn needs(&self) -> Needs {

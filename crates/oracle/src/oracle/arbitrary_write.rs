@@ -7,6 +7,7 @@ use super::{
     interface::{Needs, Oracle, Trial, WriteGoal},
     meta::{OracleMeta, oracle_meta},
     place::Sought,
+    traits::Traits,
     violations::Violations,
     weight::Weight,
 };
@@ -57,8 +58,8 @@ impl Oracle for ArbitraryWrite {
         &META
     }
 
-    fn is_unauthorised(&self) -> bool {
-        true
+    fn traits(&self) -> Traits {
+        Traits { is_unauthorised: true, fix: Some("Check the index or slot before the write."), ..Traits::default() }
     }
 
     fn needs(&self) -> Needs {

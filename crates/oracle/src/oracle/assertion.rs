@@ -8,6 +8,7 @@ use super::{
     interface::{Needs, Oracle, Trial},
     meta::{OracleMeta, oracle_meta},
     property::{called_property, fails, is_assertion},
+    traits::{Traits, UserCheck},
     violations::Violations,
     weight::Weight,
 };
@@ -29,6 +30,15 @@ pub(super) struct Assertion;
 impl Oracle for Assertion {
     fn meta(&self) -> &'static OracleMeta {
         &META
+    }
+
+    fn traits(&self) -> Traits {
+        Traits {
+            user_check: Some(UserCheck::Assertion),
+            holds_for_any_caller: true,
+            expectation: Some("doesNotPanic"),
+            ..Traits::default()
+        }
     }
 
     fn needs(&self) -> Needs {

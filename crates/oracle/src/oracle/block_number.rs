@@ -7,6 +7,7 @@ use super::{
     execution::Execution,
     interface::{Needs, Oracle, Trial},
     meta::{OracleMeta, oracle_meta},
+    traits::Traits,
     violations::Violations,
     weight::Weight,
 };
@@ -30,6 +31,13 @@ pub(super) struct BlockNumber;
 impl Oracle for BlockNumber {
     fn meta(&self) -> &'static OracleMeta {
         &META
+    }
+
+    fn traits(&self) -> Traits {
+        Traits {
+            fix: Some("Do not decide a payout by block values. Use a commit-reveal scheme or a source of randomness."),
+            ..Traits::default()
+        }
     }
 
     fn needs(&self) -> Needs {

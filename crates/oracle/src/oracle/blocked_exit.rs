@@ -7,6 +7,7 @@ use super::{
     execution::Execution,
     interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
+    traits::Traits,
     violations::Violations,
     weight::Weight,
 };
@@ -21,17 +22,16 @@ use alloy_primitives::map::HashSet;
 
 const META: OracleMeta = oracle_meta!("blocked-exit", "Blocked withdrawal");
 
-/// Whether a sampled oracle also needs calls that panic. Only `blocked-exit` does: a panic may be a blocked withdrawal.
-pub fn samples_panics(oracle: &str) -> bool {
-    oracle == META.id
-}
-
 #[derive(Debug)]
 pub(super) struct BlockedExit;
 
 impl Oracle for BlockedExit {
     fn meta(&self) -> &'static OracleMeta {
         &META
+    }
+
+    fn traits(&self) -> Traits {
+        Traits { is_sampled: true, samples_panics: true, ..Traits::default() }
     }
 
     fn needs(&self) -> Needs {

@@ -6,6 +6,7 @@ use super::{
     execution::Execution,
     interface::{Needs, Oracle, Trial},
     meta::{OracleMeta, oracle_meta},
+    traits::Traits,
     violations::Violations,
     weight::Weight,
 };
@@ -19,6 +20,15 @@ pub(super) struct CheckedArithmetic;
 impl Oracle for CheckedArithmetic {
     fn meta(&self) -> &'static OracleMeta {
         &META
+    }
+
+    fn traits(&self) -> Traits {
+        Traits {
+            holds_for_any_caller: true,
+            only_reverts: true,
+            fix: Some("Check the operands first, or use a wider type."),
+            ..Traits::default()
+        }
     }
 
     fn needs(&self) -> Needs {

@@ -9,6 +9,7 @@ use super::{
     execution::Execution,
     interface::{Needs, Oracle, Trial},
     meta::{OracleMeta, oracle_meta},
+    traits::Traits,
     violations::Violations,
     weight::Weight,
 };
@@ -26,6 +27,16 @@ pub(super) struct CompilerCheck;
 impl Oracle for CompilerCheck {
     fn meta(&self) -> &'static OracleMeta {
         &META
+    }
+
+    fn traits(&self) -> Traits {
+        Traits {
+            holds_for_any_caller: true,
+            only_reverts: true,
+            expectation: Some("doesNotPanic"),
+            fix: Some("Check the divisor, index or length before it is used."),
+            ..Traits::default()
+        }
     }
 
     fn needs(&self) -> Needs {

@@ -6,6 +6,7 @@ use super::{
     execution::Execution,
     interface::{Needs, Oracle, Trial},
     meta::{OracleMeta, oracle_meta},
+    traits::Traits,
     violations::Violations,
     weight::Weight,
 };
@@ -28,8 +29,13 @@ impl Oracle for Delegatecall {
         &META
     }
 
-    fn is_unauthorised(&self) -> bool {
-        true
+    fn traits(&self) -> Traits {
+        Traits {
+            is_unauthorised: true,
+            chooses_code: true,
+            fix: Some("Delegate only to fixed or approved addresses."),
+            ..Traits::default()
+        }
     }
 
     fn needs(&self) -> Needs {

@@ -6,6 +6,7 @@ use super::{
     execution::Execution,
     interface::{Needs, Oracle, Trial},
     meta::{OracleMeta, oracle_meta},
+    traits::Traits,
     violations::Violations,
     weight::Weight,
 };
@@ -44,8 +45,8 @@ impl Oracle for EtherTheft {
         &META
     }
 
-    fn is_unauthorised(&self) -> bool {
-        true
+    fn traits(&self) -> Traits {
+        Traits { is_unauthorised: true, takes_funds: true, ..Traits::default() }
     }
 
     fn needs(&self) -> Needs {

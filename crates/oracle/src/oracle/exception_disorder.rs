@@ -6,6 +6,7 @@ use super::{
     execution::Execution,
     interface::{Needs, Oracle, Trial},
     meta::{OracleMeta, oracle_meta},
+    traits::Traits,
     violations::Violations,
     weight::Weight,
 };
@@ -25,6 +26,10 @@ pub(super) struct ExceptionDisorder;
 impl Oracle for ExceptionDisorder {
     fn meta(&self) -> &'static OracleMeta {
         &META
+    }
+
+    fn traits(&self) -> Traits {
+        Traits { fix: Some("Revert when the inner call fails."), ..Traits::default() }
     }
 
     fn needs(&self) -> Needs {

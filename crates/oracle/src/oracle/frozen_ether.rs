@@ -5,6 +5,7 @@ use super::{
     execution::Execution,
     interface::{Needs, Oracle, Trial},
     meta::{OracleMeta, oracle_meta},
+    traits::Traits,
     violations::Violations,
     weight::Weight,
 };
@@ -24,15 +25,16 @@ use std::sync::Arc;
 
 const META: OracleMeta = oracle_meta!("frozen-ether", "Locked ether");
 
-/// The oracle's id.
-pub const FROZEN_ETHER: &str = META.id;
-
 #[derive(Debug)]
 pub(super) struct FrozenEther;
 
 impl Oracle for FrozenEther {
     fn meta(&self) -> &'static OracleMeta {
         &META
+    }
+
+    fn traits(&self) -> Traits {
+        Traits { never_pays: true, fix: Some("Add a way to withdraw ether, or remove `payable`."), ..Traits::default() }
     }
 
     fn needs(&self) -> Needs {

@@ -1,6 +1,6 @@
 //! The `Oracle` trait and its inputs, independent of any particular oracle.
 
-use super::{execution::Execution, meta::OracleMeta, violations::Violations, weight::Weight};
+use super::{execution::Execution, meta::OracleMeta, traits::Traits, violations::Violations, weight::Weight};
 use crate::{
     code::{ProgramId, Programs},
     compile::Build,
@@ -17,6 +17,12 @@ pub use crate::attack::Lab as Trial;
 pub trait Oracle: Send + Sync + std::fmt::Debug {
     /// The oracle's id, title and default level.
     fn meta(&self) -> &'static OracleMeta;
+
+    /// The kind of the oracle's findings.
+    #[doc(hidden)]
+    fn traits(&self) -> Traits {
+        Traits::default()
+    }
 
     /// The facts that the oracle reads. Only facts that an enabled oracle requests are recorded.
     fn needs(&self) -> Needs;
@@ -39,13 +45,13 @@ pub trait Oracle: Send + Sync + std::fmt::Debug {
     /// Whether the oracle reports actions that their sender may not take. A signature counts as authorisation.
     #[doc(hidden)]
     fn is_unauthorised(&self) -> bool {
-        false
+        self.traits().is_unauthorised
     }
 
     /// Whether the last call of the oracle's findings is the attacker's.
     #[doc(hidden)]
     fn is_attack(&self) -> bool {
-        self.is_unauthorised()
+        self.is_unauthorised() || self.traits().ends_in_attack
     }
 
     /// Judges the transaction that just ran.

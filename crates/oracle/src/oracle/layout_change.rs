@@ -7,6 +7,7 @@ use super::{
     interface::{Needs, Oracle, Trial},
     layout_collision::LAYOUT_COLLISION,
     meta::{OracleMeta, oracle_meta},
+    traits::Traits,
     violations::Violations,
     weight::Weight,
 };
@@ -44,6 +45,15 @@ pub fn is_layout_change(violation: &Violation) -> bool {
 impl Oracle for LayoutChange {
     fn meta(&self) -> &'static OracleMeta {
         &META
+    }
+
+    fn traits(&self) -> Traits {
+        Traits {
+            is_static: true,
+            expectation: Some("keepsLayout"),
+            fix: Some("Keep the order and types of existing variables, and add new ones at the end."),
+            ..Traits::default()
+        }
     }
 
     fn needs(&self) -> Needs {

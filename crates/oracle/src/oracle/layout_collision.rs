@@ -6,6 +6,7 @@ use super::{
     execution::Execution,
     interface::{Needs, Oracle, Trial},
     meta::{OracleMeta, oracle_meta},
+    traits::Traits,
     violations::Violations,
     weight::Weight,
 };
@@ -33,6 +34,13 @@ pub(super) struct LayoutCollision;
 impl Oracle for LayoutCollision {
     fn meta(&self) -> &'static OracleMeta {
         &META
+    }
+
+    fn traits(&self) -> Traits {
+        Traits {
+            fix: Some("Keep the proxy's variables in ERC-1967 slots or in a namespace of their own."),
+            ..Traits::default()
+        }
     }
 
     fn needs(&self) -> Needs {

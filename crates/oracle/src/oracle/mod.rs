@@ -39,23 +39,21 @@ mod slot_collision;
 mod stated;
 mod timestamp;
 mod token_standard;
+mod traits;
 mod unchecked_call;
 mod uninitialized_storage;
 mod violations;
 mod weight;
 
 pub use self::{
-    annotation::ANNOTATION,
-    blocked_exit::samples_panics,
     entry::{contract_place, function_place},
     ether_theft::TOKENS_TAKEN,
-    frozen_ether::FROZEN_ETHER,
     intent::is_harness,
     layout_change::{LAYOUT_CHANGE, is_layout_change, layout_change, proxy_overlap},
     layout_collision::LAYOUT_COLLISION,
     place::{Located, MergedCode, TracedFrames},
-    set::{SAMPLED, fails_tests, is_stated},
-    token_standard::checks_conformance,
+    set::SAMPLED,
+    traits::{Traits, UserCheck},
 };
 pub use self::{
     execution::Execution,
@@ -126,9 +124,24 @@ pub fn find(id: &str) -> Option<&'static dyn Oracle> {
     all().find(|oracle| oracle.meta().id == id)
 }
 
-/// Whether the oracle of this name reports unauthorised actions.
-pub fn is_unauthorised(id: &str) -> bool {
-    find(id).is_some_and(Oracle::is_unauthorised)
+/// The traits of the oracle of this name.
+pub fn traits(id: &str) -> Traits {
+    find(id).map(Oracle::traits).unwrap_or_default()
+}
+
+/// Whether the oracle of this name judges the user's own checks: assertions, tests or annotations.
+pub fn is_stated(id: &str) -> bool {
+    traits(id).user_check.is_some()
+}
+
+/// The sampled oracles, in order.
+pub fn sampled() -> impl Iterator<Item = &'static dyn Oracle> {
+    all().filter(|oracle| oracle.traits().is_sampled)
+}
+
+/// The position of an oracle among the [`sampled`] ones.
+pub fn sample_index(id: &str) -> Option<usize> {
+    sampled().position(|oracle| oracle.meta().id == id)
 }
 
 /// Whether the last call of this oracle's findings is the attacker's.
@@ -157,6 +170,11 @@ impl OracleMeta {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn each_sampled_oracle_has_an_index() {
+        assert_eq!(sampled().count(), SAMPLED);
+    }
     use crate::{code::Programs, compile::Build, project::Level};
     use std::sync::Arc;
 

@@ -12,6 +12,7 @@ use super::{
     interface::{Needs, Oracle, Trial},
     meta::{OracleMeta, oracle_meta},
     place::{Located, MergedCode, Path},
+    traits::Traits,
     violations::Violations,
     weight::Weight,
 };
@@ -51,6 +52,14 @@ pub(super) struct Overflow;
 impl Oracle for Overflow {
     fn meta(&self) -> &'static OracleMeta {
         &META
+    }
+
+    fn traits(&self) -> Traits {
+        Traits {
+            holds_for_any_caller: true,
+            fix: Some("Use checked arithmetic, or check the range before the operation or conversion."),
+            ..Traits::default()
+        }
     }
 
     fn needs(&self) -> Needs {

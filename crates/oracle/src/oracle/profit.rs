@@ -5,6 +5,7 @@ use super::{
     execution::Execution,
     interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
+    traits::Traits,
     violations::Violations,
     weight::Weight,
 };
@@ -37,8 +38,8 @@ impl Oracle for Profit {
         &META
     }
 
-    fn is_attack(&self) -> bool {
-        true
+    fn traits(&self) -> Traits {
+        Traits { ends_in_attack: true, is_sampled: true, ..Traits::default() }
     }
 
     fn needs(&self) -> Needs {

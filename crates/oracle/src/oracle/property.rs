@@ -7,6 +7,7 @@ use super::{
     interface::{Needs, Oracle, Trial},
     meta::{OracleMeta, oracle_meta},
     stated,
+    traits::{Traits, UserCheck},
     violations::Violations,
     weight::Weight,
 };
@@ -24,15 +25,16 @@ use revm::context::result::HaltReason;
 
 const META: OracleMeta = oracle_meta!("property", "A property does not hold");
 
-/// The oracle's id. Outside of test contracts, no other oracle judges the call of a property.
-pub(super) const PROPERTY: &str = META.id;
-
 #[derive(Debug)]
 pub(super) struct PropertyHolds;
 
 impl Oracle for PropertyHolds {
     fn meta(&self) -> &'static OracleMeta {
         &META
+    }
+
+    fn traits(&self) -> Traits {
+        Traits { user_check: Some(UserCheck::Test), expectation: Some("holds"), ..Traits::default() }
     }
 
     fn needs(&self) -> Needs {

@@ -7,6 +7,7 @@ use super::{
     execution::Execution,
     interface::{Needs, Oracle, Trial},
     meta::{OracleMeta, oracle_meta},
+    traits::Traits,
     violations::Violations,
     weight::Weight,
 };
@@ -56,6 +57,10 @@ fn gains(execution: &Execution<'_>, paid: Address) -> bool {
 impl Oracle for Reentrancy {
     fn meta(&self) -> &'static OracleMeta {
         &META
+    }
+
+    fn traits(&self) -> Traits {
+        Traits { fix: Some("Update state before the external call, or add a reentrancy guard."), ..Traits::default() }
     }
 
     fn needs(&self) -> Needs {

@@ -6,6 +6,7 @@ use super::{
     execution::Execution,
     interface::{Needs, Oracle, Trial},
     meta::{OracleMeta, oracle_meta},
+    traits::Traits,
     violations::Violations,
     weight::Weight,
 };
@@ -24,6 +25,10 @@ pub(super) struct Requirement;
 impl Oracle for Requirement {
     fn meta(&self) -> &'static OracleMeta {
         &META
+    }
+
+    fn traits(&self) -> Traits {
+        Traits { depends_on_callee: true, ..Traits::default() }
     }
 
     fn needs(&self) -> Needs {

@@ -6,6 +6,7 @@ use super::{
     execution::Execution,
     interface::{Needs, Oracle, Trial},
     meta::{OracleMeta, oracle_meta},
+    traits::Traits,
     violations::Violations,
     weight::Weight,
 };
@@ -26,8 +27,12 @@ impl Oracle for SelfDestruct {
         &META
     }
 
-    fn is_unauthorised(&self) -> bool {
-        true
+    fn traits(&self) -> Traits {
+        Traits {
+            is_unauthorised: true,
+            fix: Some("Restrict the function, or remove `selfdestruct`."),
+            ..Traits::default()
+        }
     }
 
     fn needs(&self) -> Needs {

@@ -2,11 +2,11 @@
 //! locations.
 
 use super::{
-    annotation::ANNOTATION,
     execution::Execution,
     interface::{Oracle, Trial, WriteGoal},
     place::Places,
-    property::{PROPERTY, called_property},
+    property::called_property,
+    traits::{Traits, UserCheck},
     violations::Violations,
 };
 use crate::{
@@ -23,21 +23,8 @@ use crate::{
 };
 use std::{collections::BTreeMap, sync::Arc};
 
-/// The oracles for user-written checks.
-const STATED: [&str; 3] = ["assertion", PROPERTY, ANNOTATION];
-
-/// The oracles that build attacks around ordinary calls. A fuzzer shows them only a sample of its transactions.
-pub const SAMPLED: [&str; 5] = ["access-control", "token-standard", "blocked-exit", "profit", "signature-replay"];
-
-/// Whether an oracle judges user-written checks: assertions, properties or annotations.
-pub fn is_stated(oracle: &str) -> bool {
-    STATED.contains(&oracle)
-}
-
-/// Whether a finding of this oracle also fails the test under forge.
-pub fn fails_tests(oracle: &str) -> bool {
-    is_stated(oracle) && oracle != ANNOTATION
-}
+/// The number of sampled oracles.
+pub const SAMPLED: usize = 5;
 
 /// The enabled oracles.
 #[derive(Debug)]
@@ -46,7 +33,7 @@ pub struct OracleSet {
     programs: Arc<Programs>,
     /// The contract with its world, where it is known.
     harness: Option<Arc<Harness>>,
-    /// Each oracle, whether it judges every transaction, and its index in [`SAMPLED`].
+    /// Each oracle, whether it judges every transaction, and its index among the sampled oracles.
     oracles: Vec<(&'static dyn Oracle, bool, Option<usize>)>,
     /// The combined instrumentation of all oracles in the set.
     instruments: Instruments,
@@ -87,7 +74,7 @@ impl OracleSet {
                 let sites = programs.arithmetic(&build);
                 instruments.arithmetic = (!sites.is_empty()).then(|| sites.clone());
             }
-            (oracle, needs.every_transaction, SAMPLED.iter().position(|id| *id == oracle.meta().id))
+            (oracle, needs.every_transaction, super::sample_index(oracle.meta().id))
         });
         let oracles = oracles.collect();
         Self {
@@ -115,8 +102,8 @@ impl OracleSet {
     pub fn of(harness: &Arc<Harness>, oracles: impl Iterator<Item = &'static dyn Oracle>) -> Self {
         let is_test = harness.calls.has_handlers();
         let is_product = harness.kind() == HarnessKind::Contract && !harness.build.is_wrapper(harness.contract);
-        let is_judge = |id: &str| (!is_test || is_stated(id)) && (is_product || !SAMPLED.contains(&id));
-        let oracles = oracles.filter(|oracle| is_judge(oracle.meta().id) && oracle.applies_to(&harness.calls));
+        let is_judge = |traits: Traits| (!is_test || traits.user_check.is_some()) && (is_product || !traits.is_sampled);
+        let oracles = oracles.filter(|oracle| is_judge(oracle.traits()) && oracle.applies_to(&harness.calls));
         let mut set = Self::new(harness.build.clone(), harness.programs.clone(), oracles);
         for (oracle, every_transaction, _) in &mut set.oracles {
             *every_transaction |= oracle.judges_all(&harness.calls);
@@ -130,7 +117,7 @@ impl OracleSet {
         Self { products: Arc::new(self.build.products(config)), ..self }
     }
 
-    /// Whether the set contains one of the [`SAMPLED`] oracles.
+    /// Whether the set contains a sampled oracle.
     #[doc(hidden)]
     pub fn samples(&self) -> bool {
         self.oracles.iter().any(|(.., sampled)| sampled.is_some())
@@ -147,11 +134,11 @@ impl OracleSet {
         self.judge_without(Default::default(), executor, outcome)
     }
 
-    /// Like `judge`, but skips some of the [`SAMPLED`] oracles.
+    /// Like `judge`, but skips some of the sampled oracles.
     #[doc(hidden)]
     pub fn judge_without(
         &mut self,
-        skipped: [bool; SAMPLED.len()],
+        skipped: [bool; SAMPLED],
         executor: &Executor,
         outcome: &Outcome,
     ) -> Vec<Violation> {
@@ -161,7 +148,7 @@ impl OracleSet {
     /// Like `judge_without`, but pairs each violation with the index of its trace event.
     fn judge_failures(
         &mut self,
-        skipped: [bool; SAMPLED.len()],
+        skipped: [bool; SAMPLED],
         executor: &Executor,
         outcome: &Outcome,
     ) -> Vec<(usize, Violation)> {
@@ -182,7 +169,7 @@ impl OracleSet {
         // The oracles that read a placeholder for missing state of a fork.
         let mut voided_oracles = Vec::new();
         for (oracle, ..) in self.oracles.iter().filter(is_asked) {
-            if oracle.meta().id != PROPERTY && is_property && !is_test {
+            if is_property && !is_test && oracle.traits().user_check != Some(UserCheck::Test) {
                 continue;
             }
             violations.ask(oracle.meta().id);
@@ -265,7 +252,7 @@ impl OracleSet {
         let (made, may_search, products) = (self.made.clone(), self.may_search, self.products.clone());
         let (roles, proofs) = (self.roles.clone(), self.places.proofs.clone());
         let mut judge =
-            |executor: &Executor, outcome: &Outcome| self.judge_failures(SAMPLED.map(|_| true), executor, outcome);
+            |executor: &Executor, outcome: &Outcome| self.judge_failures([true; SAMPLED], executor, outcome);
         let mut trial = Trial::new(harness, executor, (sequence, last), (&roles, &made), &products, &mut judge);
         trial.may_search = may_search;
         trial.proofs = proofs;
@@ -276,11 +263,11 @@ impl OracleSet {
         let weight = weight.filter(|it| {
             let calls = it.attack.as_ref().unwrap_or(&sequence.transactions);
             let is_forced = calls.iter().any(|call| harness.forces_ether(call) || call.gas_limit().is_some());
-            !has_consent(calls) && (is_stated(violation.oracle) || !is_forced)
+            !has_consent(calls) && (oracle.traits().user_check.is_some() || !is_forced)
         });
         // An experiment that could not run proves nothing. A failed assertion needs no proof.
-        let weight =
-            weight.filter(|_| is_stated(violation.oracle) || missing.is_none() && !trial.runner.is_exhausted());
+        let weight = weight
+            .filter(|_| oracle.traits().user_check.is_some() || missing.is_none() && !trial.runner.is_exhausted());
         if let Some(weight) = weight.as_ref().filter(|it| {
             it.most.max(trial.witness.most()) < Level::Information
                 && trial.witness.blame.is_none()

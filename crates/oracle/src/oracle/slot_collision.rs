@@ -12,6 +12,7 @@ use super::{
     interface::{Needs, Oracle, Trial},
     meta::{OracleMeta, oracle_meta},
     place::Sought,
+    traits::Traits,
     violations::Violations,
     weight::Weight,
 };
@@ -42,6 +43,10 @@ pub(super) struct SlotCollision;
 impl Oracle for SlotCollision {
     fn meta(&self) -> &'static OracleMeta {
         &META
+    }
+
+    fn traits(&self) -> Traits {
+        Traits { fix: Some("Give each variable a slot of its own, as ERC-7201 does."), ..Traits::default() }
     }
 
     fn needs(&self) -> Needs {

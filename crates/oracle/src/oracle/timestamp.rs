@@ -6,6 +6,7 @@ use super::{
     execution::Execution,
     interface::{Needs, Oracle, Trial},
     meta::{OracleMeta, oracle_meta},
+    traits::Traits,
     violations::Violations,
     weight::Weight,
 };
@@ -29,6 +30,10 @@ pub(super) struct Timestamp;
 impl Oracle for Timestamp {
     fn meta(&self) -> &'static OracleMeta {
         &META
+    }
+
+    fn traits(&self) -> Traits {
+        Traits { fix: Some("Do not decide a payout by small differences in `block.timestamp`."), ..Traits::default() }
     }
 
     fn needs(&self) -> Needs {

@@ -5,6 +5,7 @@ use super::{
     execution::Execution,
     interface::{Needs, Oracle, Trial},
     meta::{OracleMeta, oracle_meta},
+    traits::Traits,
     violations::Violations,
     weight::Weight,
 };
@@ -31,11 +32,6 @@ use alloy_primitives::{Address, U256};
 
 const META: OracleMeta = oracle_meta!("token-standard", "Token standard violation");
 
-/// Whether a sampled oracle checks a call in the given state, whereas the others build attacks around it.
-pub fn checks_conformance(oracle: &str) -> bool {
-    oracle == META.id
-}
-
 type Rules = (&'static Standard, &'static FunctionRules);
 
 #[derive(Debug)]
@@ -44,6 +40,10 @@ pub(super) struct TokenStandard;
 impl Oracle for TokenStandard {
     fn meta(&self) -> &'static OracleMeta {
         &META
+    }
+
+    fn traits(&self) -> Traits {
+        Traits { is_sampled: true, checks_conformance: true, expectation: Some("followsStandard"), ..Traits::default() }
     }
 
     fn needs(&self) -> Needs {

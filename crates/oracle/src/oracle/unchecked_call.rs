@@ -6,6 +6,7 @@ use super::{
     execution::Execution,
     interface::{Needs, Oracle, Trial},
     meta::{OracleMeta, oracle_meta},
+    traits::Traits,
     violations::Violations,
     weight::Weight,
 };
@@ -25,6 +26,14 @@ pub(super) struct UncheckedCall;
 impl Oracle for UncheckedCall {
     fn meta(&self) -> &'static OracleMeta {
         &META
+    }
+
+    fn traits(&self) -> Traits {
+        Traits {
+            needs_only_failing_callee: true,
+            fix: Some("Check the result of the call, and revert if it failed."),
+            ..Traits::default()
+        }
     }
 
     fn needs(&self) -> Needs {

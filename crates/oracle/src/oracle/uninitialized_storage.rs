@@ -4,6 +4,7 @@ use super::{
     execution::Execution,
     interface::{Needs, Oracle, Trial},
     meta::{OracleMeta, oracle_meta},
+    traits::Traits,
     violations::Violations,
     weight::Weight,
 };
@@ -22,6 +23,14 @@ pub(super) struct UninitializedStorage;
 impl Oracle for UninitializedStorage {
     fn meta(&self) -> &'static OracleMeta {
         &META
+    }
+
+    fn traits(&self) -> Traits {
+        Traits {
+            holds_for_any_caller: true,
+            fix: Some("Declare the variable in `memory`, or point it at a storage variable."),
+            ..Traits::default()
+        }
     }
 
     fn needs(&self) -> Needs {

@@ -8,7 +8,7 @@ use crate::{
     harness::{Action, Harness},
     input::{CallId, InstanceId, Origin, Sequence, Setup, SetupStep, Transaction},
     names::is_called_initializer,
-    oracle::{OracleSet, is_unauthorised},
+    oracle::{OracleSet, traits},
     witness::Assumption,
 };
 
@@ -61,7 +61,7 @@ pub(super) fn is_upgradeable(harness: &Harness, id: InstanceId) -> bool {
 /// Whether the attack, aimed at the code behind an instance, destroys it or runs the attacker's code on it.
 pub(super) fn is_destroyed(finding: &Finding, id: InstanceId) -> bool {
     let (harness, mut is_destroyed) = (&finding.harness, false);
-    if !is_unauthorised(finding.violation.oracle) {
+    if !traits(finding.violation.oracle).is_unauthorised {
         return false;
     }
     let (mut executor, sequence) = (harness.executor(), on_implementation(finding, id));

@@ -12,7 +12,7 @@ use crate::{
     harness::Harness,
     input::{CallId, FunctionId, FunctionKind, Origin, Setup, SetupStep},
     names::is_called_initializer,
-    oracle::{OracleSet, SAMPLED, is_unauthorised},
+    oracle::{OracleSet, traits},
     witness::Assumption,
 };
 
@@ -23,7 +23,7 @@ pub(super) fn left_out(case: &Case, oracles: &mut OracleSet) -> Option<Suspicion
     if harness.has_fixed_setup() || sequence.setup == *planned {
         return None;
     }
-    let is_attack = is_unauthorised(violation.oracle) || SAMPLED.contains(&violation.oracle);
+    let is_attack = traits(violation.oracle).is_unauthorised || traits(violation.oracle).is_sampled;
     let (mut restored, mut assumptions) = (sequence.setup.steps().to_vec(), Vec::new());
     for (at, initializer) in planned_initializers(harness, planned) {
         let address = harness.calls.instance(initializer.target).address;
@@ -81,20 +81,20 @@ fn before(finding: &Finding, initializer: CallId, oracles: &mut OracleSet) -> Op
         return harness.recorded().filter(|_| !harness.is_scripted()).map(|_| Assumption::OpenInitializer(name));
     }
     let is_proxy = instance.interface.functions.iter().any(|it| it.kind == FunctionKind::Fallback);
-    if is_proxy && violation.oracle == "delegatecall" && !has_factory && !is_of_test {
+    if is_proxy && traits(violation.oracle).chooses_code && !has_factory && !is_of_test {
         return Some(Assumption::OpenInitializer(name));
     }
     // A factory that uses `new` leaves no implementation behind.
     let is_copied =
         has_factory && harness.contract_of(target).is_some_and(|it| !creators(harness, &products, it).is_empty());
     if !is_copied && is_destroyed(finding, target) {
-        let is_proved = violation.oracle != "delegatecall" && !is_of_test;
+        let is_proved = !traits(violation.oracle).chooses_code && !is_of_test;
         return (!is_proved && (has_factory || is_of_test)).then_some(Assumption::OpenInitializer(name));
     }
     let is_behind_proxy = matches!(instance.origin, Origin::Proxy(_))
         && (is_called_initializer(&name)
             || planned_initializers(harness, &sequence.setup).iter().any(|it| it.1 == initializer));
-    let is_takeover = violation.oracle == "access-control";
+    let is_takeover = traits(violation.oracle).takes_control;
     if !(is_behind_proxy || has_factory || is_of_test) {
         let is_doubtful = is_takeover || is_upgradeable(harness, target) && is_called_initializer(&name);
         return is_doubtful.then_some(Assumption::OpenInitializer(name));

@@ -9,7 +9,7 @@ use crate::{
     harness::{Action, Harness, WorldSource},
     input::{Function, FunctionId, Origin, Sequence, Transaction, Type},
     names::is_called_initializer,
-    oracle::{OracleSet, is_stated},
+    oracle::{OracleSet, is_stated, traits},
     project::Products,
     witness::Assumption,
     world::{is_deployer, replace_codeless},
@@ -20,8 +20,7 @@ use alloy_primitives::{Address, U256};
 /// instance.
 pub(super) fn trusted_contract(case: &Case, _: &mut OracleSet) -> Option<Suspicion> {
     let Finding { harness, sequence, violation, .. } = &case.finding;
-    // The account only fails there, as any contract may.
-    if violation.oracle == "unchecked-call" {
+    if traits(violation.oracle).needs_only_failing_callee {
         return None;
     }
     let (table, planned, senders) = (&harness.calls, harness.planned_setup(&sequence.setup), harness.senders());

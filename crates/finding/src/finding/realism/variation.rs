@@ -7,7 +7,7 @@ use super::{
 use crate::{
     finding::model::Finding,
     input::{FunctionKind, Sequence},
-    oracle::{ANNOTATION, OracleSet, is_harness},
+    oracle::{OracleSet, UserCheck, is_harness, traits},
     witness::Assumption,
     world::World,
 };
@@ -16,7 +16,7 @@ use crate::{
 /// none of the planner's values.
 pub(super) fn inferred_callee(case: &Case, _: &mut OracleSet) -> Option<Suspicion> {
     let Finding { harness, violation, .. } = &case.finding;
-    if violation.oracle != "requirement" || harness.has_fixed_setup() {
+    if !traits(violation.oracle).depends_on_callee || harness.has_fixed_setup() {
         return None;
     }
     let last = case.steps().last()?;
@@ -52,7 +52,7 @@ pub(super) fn plausible(finding: &Finding, mut shows: impl FnMut(&Sequence) -> b
     }
     if sequence.setup != *planned && !shows(&Sequence { setup: planned.clone(), ..sequence.clone() }) {
         let fails_at_once = sequence.transactions.is_empty()
-            || violation.oracle == ANNOTATION
+            || traits(violation.oracle).user_check == Some(UserCheck::Annotation)
                 && shows(&Sequence { setup: sequence.setup.clone(), transactions: Vec::new() });
         needed.push(if fails_at_once { Assumption::FailingSetup } else { Assumption::OtherSetup });
     }

@@ -21,7 +21,7 @@ use crate::{
     finding::model::Finding,
     harness::Harness,
     input::{Sequence, SetupStep},
-    oracle::{Cause, Evidence, Expected, Grounds, TOKENS_TAKEN, is_attack, is_stated},
+    oracle::{Cause, Evidence, Expected, Grounds, TOKENS_TAKEN, is_attack, is_stated, traits},
     project::Project,
     world::users,
 };
@@ -334,30 +334,33 @@ pub(super) fn calls(finding: &Finding) -> (&Harness, Sequence) {
 /// `test_`, the function of the last call, and what it is expected to do.
 fn name(finding: &Finding, (harness, sequence): (&Harness, &Sequence), sign: Sign) -> String {
     let function = sequence.last_call().map_or("constructor", |call| &harness.calls.function(call.call).name);
-    let expectation = match (finding.violation.oracle, &finding.witness.law, sign.evidence()) {
-        ("annotation", ..) => "keepsAnnotation",
-        ("property", ..) => "holds",
-        ("assertion" | "compiler-check", ..) => "doesNotPanic",
-        ("token-standard", ..) => "followsStandard",
-        (oracle, Some(Law::Reverts), _) if is_attack(oracle) => "revertsForAttacker",
-        (_, Some(Law::Reverts), _) | (.., Some(Evidence::Unnoticed(_) | Evidence::Broken(Expected::Revert))) => {
-            "reverts"
-        }
-        (_, Some(Law::Succeeds | Law::SurvivesGift(_)), _) | (.., Some(Evidence::Refused)) => "succeeds",
-        (.., Some(Evidence::Reverts(_) | Evidence::RevertsInside(_) | Evidence::Burns | Evidence::Logs)) => {
-            "doesNotPanic"
-        }
-        (.., evidence) if matches!(evidence, Some(Evidence::Moved { .. })) || matches!(sign, Sign::Random(_)) => {
-            "ignoresBlock"
-        }
-        ("layout-change", ..) => "keepsLayout",
-        _ if finding.violation.cause == Cause::Other(TOKENS_TAKEN) => "noTokenTheft",
-        ("access-control", ..) => "keepsAccessControl",
-        (oracle, ..) => &format!("no{}", oracle.to_upper_camel_case()),
-    };
+    let expectation = expectation(finding, sign);
     let function = function
         .strip_prefix("test")
         .or_else(|| function.strip_prefix("exposed"))
         .map_or(function, |it| it.trim_start_matches('_'));
     format!("test_{function}_{expectation}")
+}
+
+fn expectation(finding: &Finding, sign: Sign) -> String {
+    let (oracle, traits) = (finding.violation.oracle, traits(finding.violation.oracle));
+    let has_own_rule = traits.user_check.is_some() || traits.checks_conformance || traits.only_reverts;
+    if let Some(expectation) = traits.expectation.filter(|_| has_own_rule) {
+        return expectation.to_owned();
+    }
+    let observed = match (&finding.witness.law, sign.evidence()) {
+        (Some(Law::Reverts), _) if is_attack(oracle) => Some("revertsForAttacker"),
+        (Some(Law::Reverts), _) | (_, Some(Evidence::Unnoticed(_) | Evidence::Broken(Expected::Revert))) => {
+            Some("reverts")
+        }
+        (Some(Law::Succeeds | Law::SurvivesGift(_)), _) | (_, Some(Evidence::Refused)) => Some("succeeds"),
+        (_, Some(Evidence::Reverts(_) | Evidence::RevertsInside(_) | Evidence::Burns | Evidence::Logs)) => {
+            Some("doesNotPanic")
+        }
+        (_, Some(Evidence::Moved { .. })) => Some("ignoresBlock"),
+        _ if matches!(sign, Sign::Random(_)) => Some("ignoresBlock"),
+        _ if finding.violation.cause == Cause::Other(TOKENS_TAKEN) => Some("noTokenTheft"),
+        _ => traits.expectation,
+    };
+    observed.map_or_else(|| format!("no{}", oracle.to_upper_camel_case()), str::to_owned)
 }

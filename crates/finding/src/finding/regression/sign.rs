@@ -6,7 +6,7 @@ use crate::{
     compile::OperationKind,
     evm::{CallKind, CallNode, FailureKind},
     finding::model::Finding,
-    oracle::{Arrival, Cause, Difference, Evidence, Expected, FROZEN_ETHER, Grounds, OutOfOrder, Overwriting, Replay},
+    oracle::{Arrival, Cause, Difference, Evidence, Expected, Grounds, OutOfOrder, Overwriting, Replay, traits},
     witness::RandomWord,
 };
 use alloy_primitives::{Address, U256, U512};
@@ -96,7 +96,7 @@ impl Sign {
                 let failed = inner().filter(is_watched).rfind(|it| !it.success && it.output.starts_with(output));
                 Some(failed.map_or(Self::Repeats, |it| Self::HidesPanic(it.selector().unwrap_or_default(), code)))
             }
-            _ if finding.violation.oracle == FROZEN_ETHER => Some(Self::NeverPays),
+            _ if traits(finding.violation.oracle).never_pays => Some(Self::NeverPays),
             _ => finding.witness.random_word.map(Self::Random).or_else(|| {
                 // A fix rejects the callback, or changes what it gains.
                 replay.transaction.as_ref()?.reaction.as_ref().map(|_| Self::Repeats)
