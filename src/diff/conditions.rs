@@ -3,10 +3,10 @@
 
 use super::edits::{Edit, EditId};
 use crate::{
-    code::{Program, ProgramId, Programs, Stage, without_comments},
+    code::{Program, ProgramId, Programs, Stage},
     compile::{Build, ContractId, NodeKind, Source, SourceRange, Span},
     evm::{Branch, Observation, Operator},
-    syntax::{Decider, tokens::tokens},
+    syntax::{Decider, Syntax, tokens::without_comments},
 };
 use revm::bytecode::opcode;
 use std::{
@@ -73,7 +73,7 @@ impl Conditions {
                 let program = programs.get(id);
                 ranges.extend(program.instructions.iter().filter_map(|it| program.range(it.pc)));
                 for candidate @ Candidate { pc, range, operator, is_value } in candidates(program) {
-                    let is_value = is_value && comparison(range.1.text(&build.source(range.0).text)).is_none();
+                    let is_value = is_value && comparison(build, range).is_none();
                     let add = || this.add(build, candidate, side == 0, edits);
                     let Some(condition) = *known.entry((range, operator.is_none(), is_value)).or_insert_with(add)
                     else {
@@ -135,13 +135,15 @@ impl Conditions {
         let (range, is_branch) = (candidate.range, candidate.operator.is_none());
         let (source, span) = (build.source(range.0), range.1);
         // A comparison with a neighbour's location is treated like assembly.
-        let compared = || comparison(span.text(&source.text)).or(candidate.is_value.then_some(Origin::Assembly));
+        let compared = || comparison(build, range).or(candidate.is_value.then_some(Origin::Assembly));
         let (origin, written) = if is_branch { branch_at(source, span) } else { (compared()?, span) };
         let lines = source.lines.line(span.start.min(written.start))..=source.lines.line(written.end);
         let changed = edits.iter().enumerate().filter(|(_, edit)| !edit.function.is_empty()).find_map(|(id, edit)| {
             let ((of, whole), changed) =
                 if in_baseline { (edit.before?, &edit.removed) } else { (edit.place, &edit.lines) };
-            (of == range.0 && whole.contains(span)).then_some(())?;
+            if of != range.0 || !whole.contains(span) {
+                return None;
+            }
             Some((id, *changed.iter().find(|line| lines.contains(line))?))
         });
         let function = source.ast.function_at(span);
@@ -219,40 +221,15 @@ fn branch_at(source: &Source, span: Span) -> (Origin, Span) {
     }
 }
 
-/// `None` unless the code is an expression whose outermost operation is a comparison.
-fn comparison(code: &str) -> Option<Origin> {
-    let (tokens, mut depth, mut operators) = (tokens(code), 0_usize, String::new());
-    for token in &tokens {
-        match token.text {
-            "(" | "[" | "{" => depth += 1,
-            ")" | "]" | "}" => depth = depth.checked_sub(1)?,
-            _ if depth > 0 => {}
-            "?" | ";" | "return" | "if" | "for" | "while" => return None,
-            "<" | ">" | "=" | "!" | "&" | "|" => operators += token.text,
-            _ => operators.push(' '),
-        }
-    }
-    let has = |wanted: &[&str]| operators.split(' ').any(|it| wanted.contains(&it.trim_end_matches('!')));
-    if has(&["<", ">", "<=", ">=", "==", "!="]) {
-        return (!has(&["&&", "||", "="])).then_some(Origin::Solidity);
-    }
-    let is_builtin = matches!(tokens.first()?.text, "lt" | "gt" | "slt" | "sgt" | "eq" | "iszero");
-    (is_builtin && tokens.get(1)?.text == "(").then_some(Origin::Assembly)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_comparison_is_recognised_by_its_outermost_operator() {
-        for code in ["a > b", "(a) <= (b)", "f(a && b) != c[d]", "a >> 1 == b & 3", "a /* = */ < h('?')"] {
-            assert_eq!(comparison(code), Some(Origin::Solidity), "{code}");
-        }
-        for code in ["", "a >> b", "x = a > b", "a > b && c", "!(a > b)", "a[i]", "a > b ? c : d", "return a > b", ")"]
-        {
-            assert_eq!(comparison(code), None, "{code}");
-        }
-        assert_eq!(comparison("lt(a, b)"), Some(Origin::Assembly));
-    }
+/// `None` unless the code at a range is a comparison.
+fn comparison(build: &Build, (source, span): SourceRange) -> Option<Origin> {
+    let node = build.semantics().around((source, span));
+    let instruction = match node.syntax() {
+        _ if node.span() == Some(span) && node.is_comparison() => return Some(Origin::Solidity),
+        Syntax::YulCall { name, .. } if node.span() == Some(span) => name,
+        // Before 0.6, the AST has only the whole block.
+        Syntax::Assembly(_) => span.text(&build.source(source).text).split('(').next()?,
+        _ => return None,
+    };
+    matches!(instruction, "lt" | "gt" | "slt" | "sgt" | "eq" | "iszero").then_some(Origin::Assembly)
 }

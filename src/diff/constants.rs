@@ -1,67 +1,71 @@
 //! Finds the lines that use a constant or immutable whose value an edit changes. They count as changed, though their text is not.
 
-use super::edits::{Edit, declarations, scopes};
+use super::edits::Edit;
 use crate::{
-    compile::{Build, Source, SourceId, Span},
-    syntax::tokens::tokens,
+    compile::{Build, Semantics, SourceId, SourceRange},
+    syntax::{Tree, tokens::without_comments},
 };
 use std::collections::BTreeSet;
 
-/// The lines in functions that name a changed value, or a constant that is computed from one. `dependents` marks the files that
+/// The lines in functions that use a changed value, or a constant that is computed from one. `dependents` marks the files that
 /// import the edit.
 pub(super) fn uses(edit: &Edit, before: &Build, build: &Build, dependents: &[bool]) -> BTreeSet<(SourceId, u32)> {
-    let mut names = changed(edit, before);
-    if names.is_empty() {
+    let semantics = build.semantics();
+    let mut changed = changed(edit, &before.semantics(), build);
+    if changed.is_empty() {
         return BTreeSet::new();
     }
-    let sources = (0..).map(SourceId).zip(&build.sources).filter(|(id, it)| dependents[id.0 as usize] && !it.is_test);
-    let all = sources.clone().flat_map(|(_, it)| scopes(it).flat_map(move |(name, span)| constants(it, name, span)));
-    let mut all = Vec::from_iter(all);
-    while let Some(at) = all.iter().position(|it| it.value.iter().any(|word| names.contains(word))) {
-        names.insert(all.swap_remove(at).name);
+    let sources =
+        (0..).map(SourceId).zip(&build.sources).filter(|(id, source)| dependents[id.0 as usize] && !source.is_test);
+    let scopes =
+        sources.flat_map(|(id, _)| std::iter::once(semantics.tree(id)).chain(semantics.tree(id).definitions()));
+    let definitions = Vec::from_iter(scopes.flat_map(Tree::definitions));
+
+    let mut others = Vec::from_iter(definitions.iter().copied().filter(|definition| is_fixed(*definition)));
+    let uses_any =
+        |code, values: &[Tree<'_>]| semantics.references(code).iter().any(|used| values.contains(&used.definition));
+    while let Some(dependent) = others.iter().position(|constant| uses_any(*constant, &changed)) {
+        changed.push(others.swap_remove(dependent));
     }
+
     let mut lines = BTreeSet::new();
-    for (id, source) in sources {
-        let named = tokens(&source.text).into_iter().filter(|it| names.contains(it.text));
-        let spans = named.map(|it| Span::new(it.start as u32, it.end() as u32));
-        let is_in_body =
-            |span: &Span| source.ast.function_at(*span).is_some_and(|it| it.span.text(&source.text).ends_with('}'));
-        lines.extend(spans.filter(is_in_body).map(|span| (id, source.lines.line(span.start))));
+    for function in definitions.into_iter().filter(|definition| definition.body().exists()) {
+        let uses = semantics.references(function).into_iter().filter(|used| changed.contains(&used.definition));
+        lines.extend(uses.map(|used| (function.source(), build.source(function.source()).lines.line(used.span.start))));
     }
     lines
 }
 
-/// A constant or immutable.
-struct Constant {
-    name: String,
-    /// The tokens of its initializer.
-    value: Vec<String>,
-}
-
-/// The names that have another initializer, or that a changed line of a constructor mentions and has to assign.
-fn changed(edit: &Edit, before: &Build) -> BTreeSet<String> {
-    let Edit { source, contract, .. } = edit;
-    let scope = scopes(source).find(|(name, _)| name == contract).filter(|_| edit.is_global());
-    let (Some((_, scope)), Some((old, old_scope))) = (scope, edit.before) else { return BTreeSet::new() };
-    let mut own = constants(source, contract, scope);
-    if edit.function.is_empty() {
-        let old = constants(before.source(old), contract, old_scope);
-        own.retain(|it| old.iter().any(|old| old.name == it.name && old.value != it.value));
-    } else {
-        let lines = edit.lines.iter().filter_map(|line| source.code_on(*line));
-        let words = BTreeSet::from_iter(lines.flat_map(|it| tokens(it.text(&source.text))).map(|it| it.text));
-        own.retain(|it| it.value.is_empty() && words.contains(it.name.as_str()));
+/// The constants and immutables that have another initializer, or that a changed line of a constructor assigns.
+fn changed<'a>(edit: &Edit, before: &Semantics<'_>, build: &'a Build) -> Vec<Tree<'a>> {
+    let Some(old_place) = edit.before.filter(|_| edit.is_global()) else { return Vec::new() };
+    let semantics = build.semantics();
+    let code = scope(&semantics, edit.place);
+    if !edit.function.is_empty() {
+        let on_changed_lines = semantics
+            .references(code)
+            .into_iter()
+            .filter(|used| edit.lines.contains(&edit.source.lines.line(used.span.start)));
+        let is_assigned_here = |variable: &Tree<'_>| is_fixed(*variable) && !initializer(*variable).exists();
+        return on_changed_lines.map(|used| used.definition).filter(is_assigned_here).collect();
     }
-    own.into_iter().map(|it| it.name).collect()
+    let value = |semantics: &Semantics<'_>, constant: Tree<'_>| without_comments(semantics.text(initializer(constant)));
+    let has_changed = |constant: &Tree<'_>| {
+        let old = scope(before, old_place).definitions().find(|old| old.name() == constant.name());
+        old.is_some_and(|old| value(before, old) != value(&semantics, *constant))
+    };
+    code.definitions().filter(|definition| is_fixed(*definition)).filter(has_changed).collect()
 }
 
-fn constants(source: &Source, contract: &str, scope: Span) -> Vec<Constant> {
-    let code = declarations(source, contract, scope);
-    let words = Vec::from_iter(tokens(&code).into_iter().map(|it| it.text.to_owned()));
-    let constants = words.split(|it| it == ";").filter_map(|words| {
-        let keyword = words.iter().position(|it| it == "constant" || it == "immutable")?;
-        let mut parts = words[keyword..].splitn(2, |it| it == "=");
-        Some(Constant { name: parts.next()?.last()?.clone(), value: parts.next().unwrap_or_default().to_vec() })
-    });
-    constants.collect()
+/// The function, contract or file that an edit covers.
+fn scope<'a>(semantics: &Semantics<'a>, range: SourceRange) -> Tree<'a> {
+    Some(semantics.at(range)).filter(|node| node.exists()).unwrap_or_else(|| semantics.tree(range.0))
+}
+
+fn is_fixed(definition: Tree<'_>) -> bool {
+    definition.as_variable().is_some_and(|variable| !variable.has_slot())
+}
+
+fn initializer(definition: Tree<'_>) -> Tree<'_> {
+    definition.as_variable().map_or(Tree::EMPTY, |variable| variable.value())
 }

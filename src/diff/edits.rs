@@ -1,8 +1,9 @@
 //! [`Edits`] are the functions whose source differs between two builds. Comments, spacing and order do not count.
 
 use crate::{
-    code::{Program, without_comments},
+    code::Program,
     compile::{Build, Contract, Node, NodeKind, Source, SourceId, SourceRange, Span, wrapped_file},
+    syntax::tokens::without_comments,
 };
 use imara_diff::{Algorithm, Diff, InternedInput};
 use std::{
@@ -215,13 +216,13 @@ fn current_name<'a>(name: &'a str, old: &'a Source, new: &'a Source) -> &'a str 
 }
 
 /// The contracts of a file, followed by the file scope with an empty name.
-pub(super) fn scopes(source: &Source) -> impl Iterator<Item = (&str, Span)> {
+fn scopes(source: &Source) -> impl Iterator<Item = (&str, Span)> {
     let contracts = source.ast.nodes.iter().filter(|node| node.kind == NodeKind::Contract);
     contracts.map(|node| (node.name.as_str(), node.span)).chain([("", Span::new(0, source.text.len() as u32))])
 }
 
 /// The code of a scope without its functions and contracts.
-pub(super) fn declarations(source: &Source, name: &str, scope: Span) -> String {
+fn declarations(source: &Source, name: &str, scope: Span) -> String {
     let contracts = scopes(source).filter(|(inner, _)| name.is_empty() && !inner.is_empty()).map(|(_, span)| span);
     let inner = functions(source).filter(|(of, _)| *of == name).map(|(_, node)| node.span).chain(contracts);
     let (mut text, mut at) = (String::new(), scope.start);

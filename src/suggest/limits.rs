@@ -4,7 +4,7 @@ use super::terms::{Origin, Sort, Term, is_number};
 use crate::{
     compile::{Build, ContractId},
     experiment::StateNames,
-    syntax::{Definition, tokens::tokens},
+    syntax::{Syntax, Tree},
 };
 use alloy_primitives::U256;
 use std::collections::BTreeSet;
@@ -19,26 +19,25 @@ pub(super) struct Limit {
 /// Pairs each variable with the values that are compared in a function which mentions it. Adds the constants among them to
 /// `terms`.
 pub(super) fn limits(build: &Build, id: ContractId, names: &StateNames, terms: &mut Vec<Term>) -> BTreeSet<Limit> {
-    let mut limits = BTreeSet::new();
-    for (source, span) in &names.bases {
-        let source = build.source(*source);
-        for decision in source.ast.decisions.iter().filter(|it| span.contains(it.span)) {
-            let Some(function) = source.ast.function_at(decision.span) else { continue };
-            for text in compared(decision.condition.text(&source.text)) {
-                if terms.iter().all(|it| it.text != text) {
+    let (semantics, mut limits) = (build.semantics(), BTreeSet::new());
+    for &(source, base) in &names.bases {
+        for decision in build.source(source).ast.decisions.iter().filter(|decision| base.contains(decision.span)) {
+            let condition = semantics.at((source, decision.condition));
+            // A private variable is read through its getter.
+            let used = semantics.references(condition.enclosing_function());
+            let used = BTreeSet::from_iter(used.iter().map(|reference| reference.definition.name().trim_matches('_')));
+            for text in condition.descendants().filter_map(bound) {
+                if terms.iter().all(|term| term.text != text) {
                     let origin = constant(build, id, names, text);
                     terms.extend(origin.map(|origin| Term { sort: Sort::Limit, text: text.to_owned(), origin }));
                 }
-                let is_it = |it: &Term| it.text == text && matches!(it.sort, Sort::Number | Sort::Limit);
-                let Some(most) = terms.iter().position(is_it) else { continue };
-                // A private variable is read through its getter.
-                let words = BTreeSet::from_iter(
-                    Definition::at(&source.text, function.span).words().map(|it| it.trim_matches('_')),
-                );
-                let numbers = terms.iter().enumerate().filter(|(at, it)| {
-                    *at != most && it.sort == Sort::Number && words.contains(it.text.trim_matches('_'))
-                });
-                limits.extend(numbers.map(|(number, _)| Limit { number, most }));
+                let is_bound = |term: &Term| term.text == text && matches!(term.sort, Sort::Number | Sort::Limit);
+                let Some(most) = terms.iter().position(is_bound) else { continue };
+                for (number, term) in terms.iter().enumerate() {
+                    if number != most && term.sort == Sort::Number && used.contains(term.text.trim_matches('_')) {
+                        limits.insert(Limit { number, most });
+                    }
+                }
             }
         }
     }
@@ -47,27 +46,31 @@ pub(super) fn limits(build: &Build, id: ContractId, names: &StateNames, terms: &
 
 /// The variables and members that a statement subtracts from or resets.
 pub(super) fn lowered<'a>(build: &'a Build, names: &StateNames) -> BTreeSet<&'a str> {
-    let code = names.bases.iter().flat_map(|(source, span)| tokens(span.text(&build.source(*source).text)));
-    let words = Vec::from_iter(code.filter(|it| it.depth > 1).map(|it| it.text));
-    let lowered = (0..words.len()).filter_map(|at| match words[at..] {
-        [name, "-", "=" | "-", ..] | ["-", "-", name, ..] | ["delete", name, ..] | [name, "=", "0", ";", ..] => {
-            Some(name)
-        }
-        [name, "=", _, "-", ..] | [name, "=", _, ".", "sub", ..] => Some(name),
-        _ => None,
-    });
-    lowered.collect()
+    let semantics = build.semantics();
+    let code = names.bases.iter().flat_map(|base| semantics.at(*base).descendants());
+    let targets = code.filter(|node| lowers(*node)).flat_map(Tree::written);
+    targets.filter_map(|target| target.access_path().map(Tree::last_name).find(|name| !name.is_empty())).collect()
 }
 
-/// The single-token right operands of a condition's inequalities.
-fn compared(condition: &str) -> Vec<&str> {
-    let words = Vec::from_iter(tokens(condition).into_iter().map(|token| token.text));
-    let comparisons = words.split(|word| matches!(*word, "&" | "|" | "," | ")"));
-    let limits = comparisons.filter_map(|words| match words {
-        [.., "<" | ">", "=", limit] | [.., "<" | ">", limit] => Some(*limit),
-        _ => None,
-    });
-    limits.collect()
+fn lowers(operation: Tree<'_>) -> bool {
+    match operation.syntax() {
+        Syntax::Unary { operator: "--" | "delete", .. } | Syntax::Assignment { operator: "-=", .. } => true,
+        Syntax::Assignment { operator: "=", right, .. } => match right.bare().syntax() {
+            Syntax::Literal(literal) => literal.value() == "0",
+            Syntax::Call(call) => call.callee.last_name() == "sub",
+            _ => right.bare().operator() == "-",
+        },
+        _ => false,
+    }
+}
+
+/// The right operand of an inequality, if it is a name or a number.
+fn bound(node: Tree<'_>) -> Option<&str> {
+    let Syntax::Binary { operator: "<" | "<=" | ">" | ">=", right, .. } = node.syntax() else { return None };
+    match right.syntax() {
+        Syntax::Identifier(name) => Some(name),
+        _ => right.as_literal()?.number(),
+    }
 }
 
 /// The value of a literal, of a public constant or immutable, or of one of the contract's own constants that is a literal.
@@ -78,21 +81,18 @@ fn constant(build: &Build, id: ContractId, names: &StateNames, text: &str) -> Op
         return (is_it && names.getter(build, getter) == text).then(|| Origin::View(getter.selector().into()));
     }
     let declared = || {
-        let words = Vec::from_iter(Definition::at(&build.source(contract.source).text, contract.span).words());
-        words.split(|it| matches!(*it, ";" | "{" | "}")).find_map(|declaration| match declaration {
-            [ty, head @ .., name, "=", value]
-                if *name == text && ty.starts_with("uint") && head.contains(&"constant") =>
-            {
-                literal(value)
-            }
-            _ => None,
-        })
+        let member = build.semantics().definition_of(contract).definitions().find(|member| member.name() == text)?;
+        let variable =
+            member.as_variable().filter(|variable| variable.is_constant() && member.ty().starts_with("uint"))?;
+        literal(variable.value().as_literal()?.number()?)
     };
     literal(text).or_else(declared).map(Origin::Constant)
 }
 
 fn literal(text: &str) -> Option<U256> {
-    text.starts_with(|it: char| it.is_ascii_digit()).then_some(())?;
+    if !text.starts_with(|first: char| first.is_ascii_digit()) {
+        return None;
+    }
     let (digits, zeros) = text.split_once('e').filter(|_| !text.starts_with("0x")).unwrap_or((text, "0"));
     digits.parse::<U256>().ok()?.checked_mul(U256::from(10).checked_pow(zeros.parse().ok()?)?)
 }
@@ -100,13 +100,6 @@ fn literal(text: &str) -> Option<U256> {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_check_and_its_negation_give_one_limit() {
-        assert_eq!(compared("fee <= MAX && f(a) < 100"), ["MAX", "100"]);
-        assert_eq!(compared("fee > MAX || a >= 100"), ["MAX", "100"]);
-        assert_eq!(compared("fee <= MAX + 1 || a == b"), [""; 0]);
-    }
 
     #[test]
     fn literals_have_their_values() {

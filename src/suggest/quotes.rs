@@ -10,7 +10,6 @@ use crate::{
     compile::{Build, ContractId, SourceRange},
     evm::{Call, CallTarget, Snapshot},
     experiment::StateNames,
-    syntax::Definition,
 };
 use alloy_json_abi::{
     Function, Param,
@@ -50,8 +49,13 @@ pub(super) fn quotes(build: &Build, id: ContractId, names: &StateNames) -> Vec<Q
                 && is_unique(&build.contract(owner).abi, view)
         }));
         // If the function calls its preview, the quote would restate it.
-        let words = BTreeSet::from_iter(Definition::at(&build.source(source).text, node.span).words());
-        views.iter().all(|it| !words.contains(&*it.name) || !is_number(&it.inputs[0])).then_some(())?;
+        let semantics = build.semantics();
+        let used = semantics.references(semantics.at((source, node.span)));
+        let is_called = |view: &Function| used.iter().any(|reference| reference.definition.name() == view.name);
+        let calls_own_preview = views.iter().any(|view| is_called(view) && is_number(&view.inputs[0]));
+        if calls_own_preview {
+            return None;
+        }
         // Of the views that agree, the one named after the function reads best.
         views.sort_by_key(|it| !it.name.to_lowercase().contains(&action.name.to_lowercase()));
         Some(Vec::from_iter(views.into_iter().map(|view| {

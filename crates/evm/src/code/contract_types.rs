@@ -214,15 +214,7 @@ impl ContractTypes {
     /// A source and its transitive imports.
     #[doc(hidden)]
     pub fn closure(&self, build: &Build, source: SourceId) -> Arc<[SourceId]> {
-        self.closures.get(source, |source| {
-            let (mut found, mut seen) = (vec![*source], BTreeSet::from([*source]));
-            let mut next = 0;
-            while let Some(id) = found.get(next).copied() {
-                next += 1;
-                found.extend(build.source(id).imports.iter().filter(|imported| seen.insert(**imported)));
-            }
-            found.into()
-        })
+        self.closures.get(source, |source| build.nearest_imports(*source).into())
     }
 }
 

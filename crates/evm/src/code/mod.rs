@@ -28,7 +28,6 @@ mod used_layout;
 
 pub use arithmetic::{Arithmetic, ArithmeticSite, ProgramArithmetic};
 pub use block::{Block, BlockId, Exit};
-pub use change::without_comments;
 pub use change::{CodeChange, ContractLineage};
 pub use claims::{
     Contests, HashedSlot, Namespace, OwnerKind, ProgramClaims, RawSlot, SlotOwner, SlotWatch, StatedSlot, derivation_of,

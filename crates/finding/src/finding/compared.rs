@@ -8,7 +8,7 @@ use crate::{
     harness::Harness,
     input::{brief::short, print::on_one_line},
     oracle::{ComparedWord, Grounds, StatedComparison, StatedSides, Violation},
-    syntax::{BinaryComparison, arguments},
+    syntax::BinaryComparison,
     witness::operands::operands,
 };
 use alloy_primitives::{Address, I256};
@@ -72,17 +72,20 @@ pub(super) fn compared(harness: &Harness, violation: &Violation, grounds: &Groun
 
 /// The comparison that a property states.
 fn stated(harness: &Harness, stated: &StatedComparison) -> Comparison {
-    let StatedComparison { range: (source, span), sides, holds } = stated;
-    let text = span.text(&harness.build.source(*source).text);
-    match sides {
-        StatedSides::Compared(words) => sides_of(harness, stated.range, *words, *holds),
-        StatedSides::Told(values) => {
-            let sides = arguments(text).filter(|sides| sides.len() >= 2).unwrap_or_default();
-            let value =
-                |(side, value): (&str, &String)| ComparedValue { expression: on_one_line(side), value: value.clone() };
-            Comparison { values: sides.into_iter().zip(values).map(value).collect(), operator: None }
-        }
-    }
+    let StatedComparison { range, sides, holds } = stated;
+    let values = match sides {
+        StatedSides::Compared(words) => return sides_of(harness, *range, *words, *holds),
+        StatedSides::Told(values) => values,
+    };
+    let semantics = harness.build.semantics();
+    let Some(call) = semantics.at(*range).as_call().filter(|call| call.arguments.count() >= 2) else {
+        return Comparison::default();
+    };
+    let side = |(argument, value): (_, &String)| ComparedValue {
+        expression: on_one_line(semantics.text(argument)),
+        value: value.clone(),
+    };
+    Comparison { values: call.arguments.iter().zip(values).map(side).collect(), operator: None }
 }
 
 /// The operands of a condition that is a single comparison.
@@ -106,15 +109,14 @@ impl Compared {
 
     fn of(
         harness: &Harness,
-        (source, condition): SourceRange,
+        condition: SourceRange,
         words: [ComparedWord; 2],
         holds: bool,
         may_be_swapped: impl Fn() -> bool,
     ) -> Option<Self> {
-        let comparison = BinaryComparison::parse(condition.text(&harness.build.source(source).text))?;
-        let BinaryComparison { left, operator, right } = comparison;
-        let are_accounts = [left, right].iter().any(|side| is_account(side));
-        let side = |word| if are_accounts { account(harness, word) } else { side(word) };
+        let comparison = harness.build.semantics().comparison(condition)?;
+        let BinaryComparison { left, operator, right, compares_accounts, .. } = comparison;
+        let side = |word| if compares_accounts { account(harness, word) } else { side(word) };
         match orders(comparison, words, holds, may_be_swapped)[..] {
             [] => None,
             [[first, second]] => {
@@ -144,15 +146,6 @@ fn contracts_with_code_of(harness: &Harness, source: SourceId) -> impl Iterator<
     let contracts = harness.build.contracts.iter().map(|contract| &**contract);
     contracts
         .filter(move |it| it.runtime.map.iter().chain(&it.creation.map).any(|element| element.source == Some(source)))
-}
-
-/// Whether an expression is an address by its syntax alone. The other operand is then an address too.
-fn is_account(expression: &str) -> bool {
-    let is_converted = || {
-        let inner = expression.strip_prefix("address(").and_then(|rest| rest.strip_suffix(')'));
-        inner.is_some_and(|inner| !inner.contains(['(', ')']))
-    };
-    matches!(expression, "msg.sender" | "tx.origin" | "block.coinbase") || is_converted()
 }
 
 /// Formats an address operand, by name if possible.
@@ -234,23 +227,9 @@ mod tests {
     }
 
     #[test]
-    fn address_expressions_are_recognised_by_syntax() {
-        for (expression, expected) in [
-            ("msg.sender", true),
-            ("tx.origin", true),
-            ("address(token)", true),
-            ("address(this).balance", false),
-            ("address(a) == address(b)", false),
-            ("sender", false),
-        ] {
-            assert_eq!(is_account(expression), expected, "{expression}");
-        }
-    }
-
-    #[test]
     fn operands_are_assigned_only_if_their_order_is_certain() {
         let word = |word: i64| ComparedWord { word: I256::try_from(word).unwrap().into_raw(), signed: word < 0 };
-        let of = |(left, operator, right)| BinaryComparison { left, operator, right };
+        let of = |(left, operator, right)| BinaryComparison { left, operator, right, ..BinaryComparison::default() };
         let describe = |sides, [one, other]: [i64; 2], optimized: bool| {
             let words = [word(one), word(other)].map(|it| ComparedWord { signed: one < 0 || other < 0, ..it });
             match orders(of(sides), words, false, || optimized)[..] {

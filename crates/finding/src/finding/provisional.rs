@@ -1,20 +1,17 @@
 //! A failure on a provisional build is *pending* if its setup or calls ran a construct that the final build may execute
 //! differently. Any other failure is reported at once. The final build replays both kinds.
 
-mod hazards;
-
 use super::model::Finding;
 use crate::{
     code::{Program, Stage},
-    compile::{Build, NodeKind, SourceId, Span},
+    compile::{Build, SourceId, Span},
     evm::{BlockSet, Status},
     harness::{Harness, Step},
     input::Sequence,
     project::Level,
-    syntax::tokens::tokens,
+    syntax::hazards::{self, Hazard},
     witness::{Skip, Witness},
 };
-use hazards::Hazard;
 use revm::context::result::HaltReason;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -85,11 +82,6 @@ impl Executed {
     fn hazards<'a>(&self, harness: &'a Harness) -> Vec<(Hazard, &'a Program)> {
         let build = &*harness.build;
         let (mut found, mut by_source) = (Vec::new(), BTreeMap::new());
-        let mutators = std::cell::LazyCell::new(|| {
-            let functions = build.contracts.iter().flat_map(|it| it.abi.functions());
-            let mutators = functions.filter(|it| !matches!(it.state_mutability.as_str(), Some("view" | "pure")));
-            BTreeSet::from_iter(mutators.map(|it| it.name.as_str()))
-        });
         for id in self.blocks.programs() {
             let (program, has_run): (&Program, _) = (harness.programs.get(id), self.blocks.of(id));
             let blocks = program.block_ids().filter(|block| has_run(*block));
@@ -97,8 +89,7 @@ impl Executed {
             let ranges = BTreeSet::from_iter(instructions.filter_map(|it| program.range(it.pc)));
             let mut own = BTreeSet::from_iter(self.is_out_of_gas.then_some(Hazard::Gas));
             for (source, span) in &ranges {
-                let all =
-                    by_source.entry(*source).or_insert_with(|| hazards::of_source(build.source(*source), &mutators));
+                let all = by_source.entry(*source).or_insert_with(|| hazards_of(build, *source));
                 own.extend(all.iter().filter(|(at, _)| at.contains(*span)).map(|(_, hazard)| *hazard));
             }
             if !own.remove(&Hazard::BlockChange) {
@@ -113,28 +104,29 @@ impl Executed {
     }
 }
 
+fn hazards_of(build: &Build, id: SourceId) -> Vec<(Span, Hazard)> {
+    let (source, mut found) = (build.source(id), hazards::of(build.semantics().tree(id)));
+    // A test framework uses assembly to reach the cheatcode and console addresses, which works on every build.
+    let marks = ["hevm cheat code", "636F6e736F6c652e6c6f67"];
+    if source.foreign && !source.is_test && marks.iter().any(|mark| source.text.contains(mark)) {
+        found.retain(|(_, hazard)| *hazard != Hazard::Assembly);
+    }
+    found
+}
+
 /// Whether creation code ran a state variable's initializer, and the constructor of a base of the variable's contract.
 /// Via-IR runs that constructor first, and the legacy pipeline last.
 fn initializes_after_base(build: &Build, ranges: &BTreeSet<(SourceId, Span)>) -> bool {
-    let (semantics, mut constructed, mut bases) = (build.semantics(), BTreeSet::new(), BTreeSet::new());
-    for &(id, span) in ranges {
-        let source = build.source(id);
-        let Some(contract) = source.ast.contract_at(span).map(|node| node.name.as_str()) else { continue };
-        match source.ast.smallest(span, |node| matches!(node.kind, NodeKind::Function | NodeKind::Modifier)) {
-            Some(function) if function.span.text(&source.text).starts_with("constructor") => {
-                constructed.insert((id, contract));
-            }
-            None if is_initializer(span.text(&source.text)) => {
-                let inherited = semantics.linearization(id, contract).into_iter().skip(1);
-                bases.extend(inherited.map(|(source, base)| (source, base.name.as_str())));
-            }
-            _ => {}
+    let (semantics, mut constructed, mut bases) = (build.semantics(), Vec::new(), Vec::new());
+    for node in ranges.iter().map(|range| semantics.around(*range)) {
+        if node.enclosing_function().as_function().is_some_and(|function| function.is_constructor()) {
+            constructed.push(node.enclosing_contract());
+        } else if node
+            .as_variable()
+            .is_some_and(|variable| variable.is_state() && !variable.is_constant() && variable.value().exists())
+        {
+            bases.extend(semantics.with_bases(node.enclosing_contract()).into_iter().skip(1));
         }
     }
-    !bases.is_disjoint(&constructed)
-}
-
-/// Whether a range outside of functions is a variable with a value, and not a whole contract.
-fn is_initializer(text: &str) -> bool {
-    tokens(text).iter().any(|token| token.text == "=" && token.depth == 0)
+    bases.iter().any(|base| constructed.contains(base))
 }

@@ -9,7 +9,6 @@ use crate::{
     code::{BlockId, Exit, Layout, Program, ProgramId, Programs, Stage},
     compile::{Build, ContractId, ContractKind},
     evm::{Failure, FailureKind},
-    syntax::Definition,
 };
 use alloy_primitives::{U256, U512};
 use paths::{Bits, Edge, Paths};
@@ -136,8 +135,10 @@ fn is_own(build: &Build, id: ContractId) -> bool {
 /// Whether a derived contract may override a function. The derived contract is judged instead.
 fn is_template(build: &Build, id: ContractId) -> bool {
     let contract = build.contract(id);
-    build.semantics().heirs_of(contract).any(|(source, _)| !build.source(source).is_test)
-        && Definition::at(&build.source(contract.source).text, contract.span).words().any(|it| it == "virtual")
+    let semantics = build.semantics();
+    let mut functions = semantics.definition_of(contract).definitions().filter_map(|member| member.as_function());
+    semantics.heirs_of(contract).any(|(source, _)| !build.source(source).is_test)
+        && functions.any(|function| function.is_virtual())
 }
 
 /// Whether the second contract may run on the first one's variable, as a derived contract, a facet or another version does.

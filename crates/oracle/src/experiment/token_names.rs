@@ -6,7 +6,6 @@ use crate::{
     compile::{Build, ContractId},
     evm::{Call, CallTarget, Executor, Snapshot, Status},
     harness::Harness,
-    syntax::tokens::tokens,
 };
 use alloy_json_abi::{Function, InternalType, StateMutability::View};
 use alloy_primitives::{Address, U256};
@@ -31,7 +30,7 @@ enum Source {
 }
 
 impl TokenName {
-    /// The variables and getters that may hold a token. A plain address counts if the contract's file names a type to
+    /// The variables and getters that may hold a token. A plain address counts if the contract's file has a type to
     /// convert it to.
     pub fn all(build: &Build, id: ContractId, names: &StateNames) -> Vec<Self> {
         let (contract, imported) = (build.contract(id), build.imported_by(build.contract(id).source));
@@ -41,9 +40,12 @@ impl TokenName {
                 build.contracts.iter().filter(|it| it.name == ty && imported.contains(&it.source)).peekable();
             named.peek().is_some() && named.all(|it| it.abi.functions().any(is_balance))
         };
-        let words = tokens(&build.source(contract.source).text);
-        let in_scope = words.windows(3).filter(|it| it[0].text != "." && it[2].text != "as").map(|it| it[1].text);
-        let types = std::collections::BTreeSet::from_iter(in_scope).into_iter().filter(|it| is_token(it));
+        let semantics = build.semantics();
+        let known = build.contracts.iter().filter(|known| imported.contains(&known.source));
+        let types = known
+            .map(|known| known.name.as_str())
+            .filter(|ty| is_token(ty) && semantics.is_visible(contract.source, ty));
+        let types = std::collections::BTreeSet::from_iter(types).into_iter();
         // An address converts only to a contract that cannot receive ether.
         let abis = types.filter_map(|ty| Some((&build.contracts.iter().find(|it| it.name == ty)?.abi, ty)));
         let cast =
@@ -74,13 +76,13 @@ impl TokenName {
                 all.extend(name(&names.getter(build, getter), ty, Source::Getter(getter.selector().0)));
             }
         }
-        let own = tokens(contract.span.text(&build.source(contract.source).text));
-        let declarations = own.split(|it| matches!(it.text, ";" | "{" | "}" | "="));
-        let immutables = declarations.filter(|it| it.iter().any(|it| it.text == "immutable") && is_token(it[0].text));
-        if let [[ty, .., last]] = Vec::from_iter(immutables)[..]
-            && contract.abi.function(last.text).is_none()
+        let own = semantics.definition_of(contract).definitions();
+        let immutables = own.filter(|member| member.as_variable().is_some_and(|variable| variable.is_immutable()));
+        let typed = immutables.filter_map(|variable| Some((variable, variable.ty().strip_prefix("contract ")?)));
+        if let [(variable, ty)] = Vec::from_iter(typed.filter(|(_, ty)| is_token(ty)))[..]
+            && !variable.is_public()
         {
-            all.extend(name(last.text, Some(ty.text), Source::Immutable));
+            all.extend(name(variable.name(), Some(ty), Source::Immutable));
         }
         all
     }

@@ -4,19 +4,16 @@ use super::caveats::is_division;
 use crate::{
     attack::{Lab, arguments::others, calls::with_word, numbers},
     code::{BlockId, Exit, ProgramId},
-    compile::{Node, SourceRange},
+    compile::{Node, Semantics, SourceRange},
     evm::{Branch, Failure, FailureKind, Observation, Outcome, SlotAccess, Snapshot},
     experiment::{Intervention, Override},
     input::{Field, Origin, PropertyKind, Transaction, ValuePart},
-    syntax::Definition,
+    syntax::{Syntax, Tree},
     witness::{Cause, ComparedWord, Place, Violation, operands},
     world::is_actor,
 };
 use alloy_primitives::{Address, U256};
 use std::collections::BTreeSet;
-
-/// The spellings of `msg.sender`.
-const SENDERS: [&str; 3] = ["sender", "msgSender", "_msgSender"];
 
 /// The most lists that are lengthened for one check. Heuristic.
 const MAX_LISTS: usize = 8;
@@ -149,10 +146,19 @@ fn has_untouched_operand(lab: &mut Lab<'_>, violation: &Violation) -> Option<boo
 fn divides_by_argument(lab: &mut Lab<'_>, violation: &Violation) -> Option<bool> {
     let (call, Place { source, span, .. }) = (lab.last.as_ref()?.transaction, violation.place);
     lab.harness.definition(call.call).filter(|it| is_division(violation) && it.0 == source && it.1.contains(span))?;
-    let words = Vec::from_iter(Definition::at(&lab.harness.build.source(source).text, span).words());
-    let ([.., "/" | "%", divisor] | [.., "/" | "%", divisor, ".", "length"]) = words[..] else { return None };
-    let mut arguments = lab.harness.calls.function(call.call).inputs.iter().zip(&call.arguments);
-    Some(arguments.any(|(parameter, value)| parameter.name == divisor && *value == parameter.ty.zero()))
+    let semantics = lab.harness.build.semantics();
+    let (Syntax::Binary { right, .. } | Syntax::Assignment { right, .. }) = semantics.at((source, span)).syntax()
+    else {
+        return None;
+    };
+    let divisor = match right.bare().syntax() {
+        Syntax::Member { base, name: "length" } => base,
+        _ => right.bare(),
+    };
+    let divisor = *semantics.definitions(divisor).first()?;
+    let position =
+        divisor.enclosing_function().as_function()?.parameters().iter().position(|parameter| parameter == divisor)?;
+    Some(*call.arguments.get(position)? == lab.harness.calls.function(call.call).inputs.get(position)?.ty.zero())
 }
 
 /// Whether the check fails on a word that a stub or an attacker's contract has just returned.
@@ -205,8 +211,9 @@ pub(crate) fn sides(lab: &mut Lab<'_>, violation: &Violation) -> Option<[Compare
 pub(crate) fn accepted_sender(lab: &mut Lab<'_>, violation: &Violation) -> Option<Address> {
     let last = lab.last.as_ref().filter(|last| last.transaction.reaction.is_none())?;
     let (before, transaction) = (last.before.clone(), last.transaction.clone());
-    let condition = asserted_condition(lab, violation)?;
-    if !condition.windows(2).any(|it| it == ["=", "="]) || !SENDERS.iter().any(|it| condition.contains(it)) {
+    let semantics = lab.harness.build.semantics();
+    let compares_caller = |node| matches!(Tree::syntax(node), Syntax::Binary { operator: "==", left, right } if [left, right].iter().any(|side| is_caller(&semantics, *side)));
+    if !asserted_condition(lab, violation)?.descendants().any(compares_caller) {
         return None;
     }
     let check = failed_check(lab, &before, &transaction, violation)?;
@@ -222,13 +229,22 @@ pub(crate) fn accepted_sender(lab: &mut Lab<'_>, violation: &Violation) -> Optio
     passes(lab, &funded, &by_accepted, violation, &check).then_some(accepted)
 }
 
-/// The tokens between the brackets of an `assert`.
-fn asserted_condition<'a>(lab: &Lab<'a>, violation: &Violation) -> Option<Vec<&'a str>> {
-    let source = lab.harness.build.source(violation.place.source);
-    match &Vec::from_iter(Definition::at(&source.text, violation.place.span).words())[..] {
-        ["assert", "(", condition @ .., ")"] => Some(condition.to_vec()),
-        _ => None,
-    }
+/// Whether an expression may give the caller: it reads `msg.sender` itself, through a local variable, or through a function
+/// such as `_msgSender()`.
+fn is_caller<'a>(semantics: &Semantics<'a>, side: Tree<'a>) -> bool {
+    let reads_sender = |code: Tree<'_>| code.descendants().any(|node| node.is_global("msg", "sender"));
+    // A local variable is declared in the statement that gives its value.
+    let source_of = |definition: Tree<'_>| match definition.parent().syntax() {
+        Syntax::Let { value, .. } => reads_sender(value),
+        _ => reads_sender(definition.body()),
+    };
+    reads_sender(side) || semantics.references(side).iter().any(|used| source_of(used.definition))
+}
+
+/// The condition of the `assert` that fails.
+fn asserted_condition<'a>(lab: &Lab<'a>, violation: &Violation) -> Option<Tree<'a>> {
+    let call = lab.harness.build.semantics().at((violation.place.source, violation.place.span)).as_call()?;
+    (call.callee.name() == "assert").then(|| call.arguments.get(0))
 }
 
 /// The check at which a call fails.

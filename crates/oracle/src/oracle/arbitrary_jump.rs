@@ -12,7 +12,7 @@ use super::{
 };
 use crate::{
     code::Programs,
-    compile::{Build, Comments, Source},
+    compile::{Build, SourceId},
     evm::{FailureKind, Instruments},
     judge::{
         attacker::{self, StrangerPower, Strangers},
@@ -46,10 +46,9 @@ impl Oracle for ArbitraryJump {
     }
 
     fn needs_on(&self, build: &Build, _: &Programs) -> Needs {
-        match build.derived("function types", || build.sources.iter().any(|source| has_function_type(source))) {
-            true => self.needs(),
-            false => Needs::default(),
-        }
+        let semantics = build.semantics();
+        let mut sources = (0..build.sources.len() as u32).map(SourceId);
+        if sources.any(|source| semantics.may_have_function_pointers(source)) { self.needs() } else { Needs::default() }
     }
 
     fn after_transaction(&self, execution: &Execution<'_>, violations: &mut Violations<'_>) {
@@ -85,13 +84,4 @@ impl Oracle for ArbitraryJump {
     fn evidence(&self, _: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {
         replay.operation(|kind| matches!(kind, FailureKind::WildJump { .. }))
     }
-}
-
-/// Whether a source may have a variable of a function type. An old-style fallback function also matches.
-fn has_function_type(source: &Source) -> bool {
-    let follows =
-        |text: &str, marks: &[char]| text.split("function").skip(1).any(|it| it.trim_start().starts_with(marks));
-    // A comment may precede the parenthesis. Check the raw text first, since this runs on every source and most do not
-    // match.
-    follows(&source.text, &['(', '/']) && follows(&Comments::of(&source.text).blanked(&source.text), &['('])
 }

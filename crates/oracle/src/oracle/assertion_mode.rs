@@ -12,7 +12,6 @@ use crate::{
     evm::{Failure, Status},
     harness::Harness,
     project::crytic::{CryticConfig, Tool},
-    syntax::Definition,
     witness::{Cause, Place, PlaceKind},
 };
 use revm::context::result::HaltReason;
@@ -64,10 +63,13 @@ fn helper_call(harness: &Harness, execution: &Execution<'_>, failure: &Failure, 
     let (source, program) = (harness.build.source(place.source), harness.programs.get(failure.program));
     let helper =
         source.ast.function_at(place.span).filter(|it| it.kind == NodeKind::Function && it.selector.is_none())?;
-    let words = Vec::from_iter(Definition::at(&source.text, place.span).words());
-    let is_shared = words == ["assert", "(", "false", ")"]
-        || words.contains(&"AssertionFailed")
-        || source.foreign && !source.is_test;
+    let check = harness.build.semantics().at((place.source, place.span));
+    let always_fails =
+        check.descendants().filter_map(|node| node.as_call()).any(|call| match call.callee.last_name() {
+            "assert" => call.arguments.get(0).as_literal().is_some_and(|condition| condition.value() == "false"),
+            name => name == "AssertionFailed",
+        });
+    let is_shared = always_fails || source.foreign && !source.is_test;
     if !is_shared || program.contract != harness.contract {
         return None;
     }

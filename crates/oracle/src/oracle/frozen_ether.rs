@@ -11,12 +11,12 @@ use super::{
 };
 use crate::{
     code::{Instruction, Program, ProgramId, Programs, Stage, disassemble},
-    compile::{Build, ContractKind},
+    compile::{Build, ContractId, ContractKind, Span},
     evm::{CallTarget, Status},
     input::CallTable,
     lookahead::Lookahead,
     project::Level,
-    syntax::Definition,
+    syntax::Syntax,
     witness::{Cause, Evidence, Grounds, Place, Replay, Violation},
     world::is_deployer,
 };
@@ -56,12 +56,8 @@ impl Oracle for FrozenEther {
         let Some(visit) = execution.observation().blocks.first() else { return };
         let (build, program) = (execution.build, execution.programs.get(visit.program));
         let place = violations.places.frozen.entry(visit.program).or_insert_with(|| {
-            (is_own(build, program) && !may_send(execution.programs, visit.program)).then(|| {
-                let contract = build.contract(program.contract);
-                let span =
-                    Definition::at(&build.source(contract.source).text, contract.span).head().unwrap_or(contract.span);
-                Place::of(build, contract.source, span)
-            })
+            let is_frozen = is_own(build, program) && !may_send(execution.programs, visit.program);
+            is_frozen.then(|| header(build, program.contract))
         });
         if let Some(place) = *place {
             violations.add(place, Cause::Other("ether is frozen"));
@@ -129,6 +125,16 @@ fn is_own(build: &Build, program: &Program) -> bool {
         && contract.kind == ContractKind::Contract
         && !build.source(contract.source).foreign
         && !contract.runtime.code.is_empty()
+}
+
+/// A contract's definition up to its body.
+fn header(build: &Build, id: ContractId) -> Place {
+    let contract = build.contract(id);
+    let last_base = match build.semantics().definition_of(contract).syntax() {
+        Syntax::Contract(header) => header.base_specifiers().iter().next_back().and_then(|base| base.span()),
+        _ => return Place::of(build, contract.source, contract.span),
+    };
+    Place::of(build, contract.source, Span::new(contract.span.start, last_base.unwrap_or(build.name_span(id)).end))
 }
 
 #[cfg(test)]

@@ -6,7 +6,6 @@
 //! code that the optimizer has merged: see `merged`.
 
 mod backtrace;
-mod call_graph;
 mod frame_position;
 mod guard;
 mod invalid;
@@ -24,9 +23,10 @@ use self::invalid::{FoundPlace, Invalids};
 use super::execution::Execution;
 use crate::{
     code::{BlockId, ProgramId},
-    compile::{Ast, Jump, Node, NodeKind, SourceRange, Span},
+    compile::{Ast, Jump, Node, NodeKind, SourceRange},
     evm::{Failure, FailureKind},
     experiment::panics::Proofs,
+    syntax::Syntax,
     witness::{Cause, Place},
 };
 use std::collections::BTreeMap;
@@ -182,8 +182,9 @@ fn locate(execution: &Execution<'_>, failure: &Failure, sought: &Sought<'_>) -> 
             }
             let node = (sought.narrow)(ast, node);
             // Before 0.6 the AST has only the whole assembly block, while the source map has the instruction.
-            let text = |span: Span| span.text(&execution.build.source(*source).text);
-            let is_instruction = text(node.span).starts_with("assembly") && names_instruction(text(*span));
+            let is_assembly =
+                matches!(execution.build.semantics().at((*source, node.span)).syntax(), Syntax::Assembly(_));
+            let is_instruction = is_assembly && names_instruction(span.text(&execution.build.source(*source).text));
             let span = if is_instruction { *span } else { node.span };
             return Some((Located { range: (*source, span), kind: Some(node.kind) }, *later));
         }

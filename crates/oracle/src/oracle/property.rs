@@ -13,7 +13,7 @@ use super::{
 };
 use crate::{
     attack::flatten,
-    compile::{NodeKind, Span},
+    compile::NodeKind,
     evm::{Call, CallTarget, Outcome, Status},
     harness::{Harness, HarnessKind},
     input::{CallId, CallTable, PropertyKind},
@@ -249,7 +249,8 @@ pub(super) fn name_of(harness: &Harness, call: CallId) -> Place {
     let whole = || (harness.compiled().source, harness.build.name_span(harness.contract));
     let ((source, definition), name) =
         (harness.definition(call).unwrap_or_else(whole), &harness.calls.function(call).name);
-    let start = definition.text(&harness.build.source(source).text).find(name).map(|at| definition.start + at as u32);
-    let span = start.map_or(definition, |start| Span::new(start, start + name.len() as u32));
+    let span = Some(harness.build.source(source).name_in(definition, name))
+        .filter(|span| !span.is_empty())
+        .unwrap_or(definition);
     Place { source, span, kind: PlaceKind::Span }
 }

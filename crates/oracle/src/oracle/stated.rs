@@ -7,10 +7,10 @@ use super::{
 };
 use crate::{
     code::{BlockId, Program, ProgramId},
-    compile::{Build, NodeKind, SourceId, SourceRange, Span},
+    compile::{Build, NodeKind, Semantics, SourceId, SourceRange, Span},
     evm::{CallTarget, Comparison, MAX_TRACE, Observation, Operator, Outcome, Status},
     harness::{Action, Harness},
-    syntax::{arguments, tokens::tokens},
+    syntax::{Syntax, Tree},
     witness::{StatedComparison, StatedSides, operands::operands},
 };
 use alloy_dyn_abi::{DynSolType, DynSolValue};
@@ -29,8 +29,8 @@ const NAMED: [(&str, DynSolType); 5] = [
     ("bytes32", DynSolType::FixedBytes(32)),
     ("string", DynSolType::String),
 ];
-/// The tokens that precede a comparison that has to hold.
-const STATES: [&str; 5] = ["require", "assert", "assertTrue", "return", "&&"];
+/// The functions whose first argument has to hold.
+const CHECKS: [&str; 3] = ["require", "assert", "assertTrue"];
 /// The maximum number of logs to examine for a failed assertion, latest first. Heuristic.
 const MAX_LOGS: usize = 32;
 
@@ -44,8 +44,9 @@ pub(super) fn stated_comparison(trial: &mut Trial<'_>, ended: &Outcome) -> Optio
     trial.runner.executor.run(&last.before, &call);
     trial.runner.executor.set_detailed(false);
     let observation = trial.runner.executor.observation();
-    let run = Run {
+    let run = PropertyRun {
         harness: trial.harness,
+        semantics: trial.harness.build.semantics(),
         observation,
         traced: TracedFrames::of(trial.harness, observation),
         file: property.0,
@@ -62,21 +63,18 @@ pub(super) fn stated_comparison(trial: &mut Trial<'_>, ended: &Outcome) -> Optio
 }
 
 /// The detailed run of a failing property.
-struct Run<'a> {
+struct PropertyRun<'a> {
     harness: &'a Harness,
+    semantics: Semantics<'a>,
     observation: &'a Observation,
     traced: TracedFrames<'a>,
     /// The source of the property.
     file: SourceId,
 }
 
-impl Run<'_> {
+impl PropertyRun<'_> {
     fn build(&self) -> &Build {
         &self.harness.build
-    }
-
-    fn text(&self, (source, span): SourceRange) -> &str {
-        span.text(&self.build().source(source).text)
     }
 
     fn is_truncated(&self) -> bool {
@@ -137,9 +135,11 @@ impl Run<'_> {
 
     /// The name of the function that contains a call, if the call forwards that function's first two parameters.
     fn forwards(&self, site: SourceRange) -> Option<&str> {
-        let function = self.build().source(site.0).ast.function_at(site.1)?;
-        let (parameters, arguments) = (parameters(self.text((site.0, function.span)))?, arguments(self.text(site))?);
-        (arguments.get(..2)? == parameters.get(..2)?).then_some(function.name.as_str())
+        let call = self.semantics.at(site).as_call()?;
+        let function = call.node.enclosing_function();
+        let parameters = function.as_function()?.parameters();
+        let is_forwarded = |index| self.semantics.definitions(call.arguments.get(index)) == [parameters.get(index)];
+        (is_forwarded(0) && is_forwarded(1)).then(|| function.name())
     }
 
     /// The last assertion in the property that was entered, if it never returned. This needs no trace.
@@ -177,7 +177,7 @@ impl Run<'_> {
         let (calls, labels) = logging.take(MAX_LOGS).find_map(|at| {
             let calls = merged.active_calls(&self.traced.path(0, at)?);
             let innermost = calls.first().filter(|call| self.is_assertion(call.site.range))?;
-            let labels = labels(self.text(innermost.callee))?;
+            let labels = labels(self.semantics.at(innermost.callee))?;
             Some((calls, labels))
         })?;
         let [left, right] = labels.map(|label| logged_value(logs, label));
@@ -187,22 +187,17 @@ impl Run<'_> {
 
     /// The last comparison in this part of the file, if it made the property fail.
     fn compared(&self, place: Span) -> Option<StatedComparison> {
-        let (build, text) = (self.build(), &*self.build().source(self.file).text);
         let (comparison, operator, span) = self.observation.comparisons.iter().rev().find_map(|comparison| {
             let program = self.harness.programs.get(comparison.program);
             let operator = operator(program.code[comparison.pc as usize])?;
             let (source, span) = program.range(comparison.pc)?;
-            let is_there = source == self.file && place.contains(span) && is_comparison(span.text(text));
+            let is_there =
+                source == self.file && place.contains(span) && self.semantics.at((source, span)).is_comparison();
             is_there.then_some((comparison, operator, span))
         })?;
         let range = self.original(comparison, span)?;
-        let text = &*build.source(range.0).text;
-        let before = text.get(..range.1.start as usize)?.trim_end_matches([' ', '(', '\n', '\t', '\r']);
-        let holds = before.ends_with("if") && returns_false(text.get(range.1.end as usize..)?);
-        if !holds && !STATES.iter().any(|word| before.ends_with(word)) {
-            return None;
-        }
-        let sides = operands(build, range, operator, [comparison.left, comparison.right], holds)?;
+        let holds = failing_result(self.semantics.at(range))?;
+        let sides = operands(self.build(), range, operator, [comparison.left, comparison.right], holds)?;
         Some(StatedComparison { range, sides: StatedSides::Compared(sides), holds })
     }
 
@@ -246,45 +241,39 @@ fn operator(instruction: u8) -> Option<Operator> {
     })
 }
 
-/// Whether the outermost operator of an expression is a comparison.
-fn is_comparison(expression: &str) -> bool {
-    let mut depth = 0_i32;
-    expression.chars().any(|letter| {
-        match letter {
-            '(' | '[' | '{' => depth += 1,
-            ')' | ']' | '}' => depth -= 1,
-            _ => {}
-        }
-        depth == 0 && matches!(letter, '=' | '<' | '>')
-    })
+/// The result for which a comparison makes a property fail. `None` if its place does not say.
+fn failing_result(comparison: Tree<'_>) -> Option<bool> {
+    let is_parenthesis = |node: &Tree<'_>| matches!(node.syntax(), Syntax::Tuple(_));
+    let user = comparison.ancestors().skip(1).find(|node| !is_parenthesis(node))?;
+    match user.syntax() {
+        Syntax::Return(_) | Syntax::Binary { operator: "&&", .. } => Some(false),
+        Syntax::Call(call) if CHECKS.contains(&call.callee.last_name()) => Some(false),
+        Syntax::If { then, .. } if returns_false(then) => Some(true),
+        _ => None,
+    }
 }
 
-/// Whether the condition of an `if` ends here, and its body returns false.
-fn returns_false(after: &str) -> bool {
-    let then = after
-        .trim_start()
-        .strip_prefix(')')
-        .map(|then| then.trim_start_matches(|letter: char| letter == '{' || letter.is_whitespace()));
-    then.is_some_and(|then| then.starts_with("return false;"))
-}
-
-/// The names of a function's parameters.
-fn parameters(function: &str) -> Option<Vec<&str>> {
-    let declared = arguments(&function[..=function.find(')')?])?;
-    declared.into_iter().map(|parameter| parameter.split_whitespace().next_back()).collect()
+/// Whether a statement or block starts with `return false`.
+fn returns_false(body: Tree<'_>) -> bool {
+    let first = if body.is_block() { body.children().next() } else { Some(body) };
+    let Some(Syntax::Return(value)) = first.map(Tree::syntax) else { return false };
+    value.as_literal().is_some_and(|literal| literal.value() == "false")
 }
 
 /// The labels under which an assertion logs its first two parameters. Libraries disagree on which one is `Expected`.
-fn labels(function: &str) -> Option<[&str; 2]> {
-    let (parameters, words) = (parameters(function)?, tokens(function));
-    let label = |parameter: &str| {
-        let is_logged = |[label, comma, value, next]: [&str; 4]| {
-            label.starts_with(['"', '\'']) && (comma, value) == (",", parameter) && matches!(next, ")" | "," | "?")
-        };
-        let found = words.windows(4).find(|four| is_logged([0, 1, 2, 3].map(|at| four[at].text)))?;
-        Some(found[0].text.trim_matches(['"', '\'']))
+fn labels(assertion: Tree<'_>) -> Option<[&str; 2]> {
+    let parameters = assertion.as_function()?.parameters();
+    let label = |index: usize| {
+        assertion.descendants().filter_map(Tree::as_call).find_map(|log| {
+            let value = match log.arguments.get(1).syntax() {
+                Syntax::Conditional { condition, .. } => condition,
+                _ => log.arguments.get(1),
+            };
+            let is_parameter = value.referenced().is_some() && value.referenced() == parameters.get(index).id();
+            log.arguments.get(0).as_literal()?.string().filter(|_| is_parameter)
+        })
     };
-    Some([label(parameters.first()?)?, label(parameters.get(1)?)?]).filter(|[left, right]| left != right)
+    Some([label(0)?, label(1)?]).filter(|[left, right]| left != right)
 }
 
 /// The value of the last log with this label, if it is an event of ds-test.

@@ -1,12 +1,10 @@
-//! Finds the [`Getter`]s of a variable: the views whose source names it, and not the variable that overwrites it.
+//! Finds the [`Getter`]s of a variable: the views that use it, and not the variable that overwrites it.
 
 use super::evidence::{Getter, Replay};
 use crate::{
-    code::Definitions,
     evm::{Call, CallTarget, Snapshot, Status, selectors::BALANCE_OF},
     harness::Harness,
     input::InstanceId,
-    syntax::tokens::tokens,
 };
 use alloy_json_abi::StateMutability;
 use alloy_primitives::{Address, Bytes, U256};
@@ -22,13 +20,19 @@ impl Getter {
         name: &str,
         written: Option<&str>,
     ) -> Vec<Self> {
-        let (build, programs) = (&replay.harness.build, &replay.harness.programs);
-        let definitions: &Definitions = programs.definitions(build);
+        let build = &replay.harness.build;
+        let Some(contract) = replay.harness.contract_of(instance).map(|id| build.contract(id)) else {
+            return Vec::new();
+        };
+        let view = build.semantics().view(contract);
+        let overwriting = written.filter(|written| *written != name);
         let reads_variable = |selector: [u8; 4]| {
-            let texts = definitions.with_selector(selector).iter();
-            let mut texts = texts.map(|(source, span)| span.text(&build.source(*source).text));
-            let other = written.filter(|written| *written != name);
-            texts.any(|text| mentions(text, name) && !other.is_some_and(|other| mentions(text, other)))
+            let code = view.reachable(view.selected(selector).first().map(|definition| view.semantics.at(*definition)));
+            let used =
+                code.iter().flat_map(|code| view.semantics.references(*code)).map(|reference| reference.definition);
+            // A public variable is its own getter.
+            let names = Vec::from_iter(used.chain(code.first().copied()).map(|definition| definition.name()));
+            names.contains(&name) && !overwriting.is_some_and(|other| names.contains(&other))
         };
         let data = match &replay.call.target {
             CallTarget::Account(_, data) => data.get(4..).unwrap_or_default(),
@@ -37,8 +41,7 @@ impl Getter {
         let sender = U256::from_be_slice(replay.call.sender.as_slice());
         let keys = || std::iter::once(sender).chain(data.chunks_exact(32).map(U256::from_be_slice)).take(MAX_KEYS);
         let mut candidates = Vec::new();
-        let Some(contract) = replay.harness.contract_of(instance) else { return candidates };
-        for function in build.contract(contract).abi.functions() {
+        for function in contract.abi.functions() {
             let selector = function.selector().0;
             let only_reads = matches!(function.state_mutability, StateMutability::View | StateMutability::Pure);
             match function.inputs.len() {
@@ -91,9 +94,4 @@ impl Replay<'_> {
         let (before, after) = (returned(&self.before), returned(&self.after));
         before.is_some() && after.is_some() && before != after
     }
-}
-
-/// Whether source text contains this token.
-fn mentions(text: &str, word: &str) -> bool {
-    tokens(text).iter().any(|token| token.text == word)
 }

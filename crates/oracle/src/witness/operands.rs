@@ -5,14 +5,10 @@ use crate::{
     code::{BlockId, Exit, Instruction, Program},
     compile::{Build, Jump, NodeKind, SourceRange},
     evm::{Branch, Operator},
-    syntax::{BinaryComparison, Scope},
+    syntax::BinaryComparison,
 };
 use alloy_primitives::U256;
 use revm::bytecode::opcode;
-
-/// Words within this many bits of 2^256 are printed as numbers, so their signedness matters. Other large words are
-/// printed in hex.
-const NUMBER_BITS: usize = 200;
 
 /// A side of a comparison.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -40,18 +36,15 @@ pub fn operands(
     words: [U256; 2],
     holds: bool,
 ) -> Option<[ComparedWord; 2]> {
-    let comparison = BinaryComparison::parse(condition.1.text(&build.source(condition.0).text))?;
+    let comparison = build.semantics().comparison(condition)?;
     let [one, other] = words;
     if result(&comparison, operator, words)? != holds || !comparison.fits(words) && !comparison.fits([other, one]) {
         return None;
     }
     let signed = match operator {
         Operator::SignedLess | Operator::SignedGreater => true,
-        Operator::Equal | Operator::Differ if words.iter().any(|word| word.bit(255)) => {
-            let is_hex = words.iter().all(|word| (!*word).bit_len() > NUMBER_BITS);
-            is_signed(build, condition, &comparison).or(is_hex.then_some(false))?
-        }
-        Operator::Equal | Operator::Differ | Operator::Less | Operator::Greater => false,
+        Operator::Equal | Operator::Differ => comparison.is_signed,
+        Operator::Less | Operator::Greater => false,
     };
     Some(words.map(|word| ComparedWord { word, signed }))
 }
@@ -70,19 +63,6 @@ fn result(comparison: &BinaryComparison<'_>, operator: Operator, [one, other]: [
         ("<" | ">", true) if has_zero => Some(one != other),
         ("<=" | ">=", true) if has_zero => Some(one == other),
         _ => None,
-    }
-}
-
-fn is_signed(build: &Build, (source, span): SourceRange, comparison: &BinaryComparison<'_>) -> Option<bool> {
-    let file = build.source(source);
-    let scope = Scope {
-        function: file.ast.function_at(span).map_or("", |function| function.span.text(&file.text)),
-        file: &file.text,
-        imported: build.imported_by(source).into_iter().map(|id| &*build.source(id).text).collect(),
-    };
-    match [comparison.left, comparison.right].map(|operand| scope.is_signed(operand)) {
-        [Some(left), Some(right)] if left != right => None,
-        [left, right] => left.or(right),
     }
 }
 
@@ -123,7 +103,7 @@ pub(crate) fn of_assertion(
     // A constant that is passed to the helper looks like a comparison of 0 with 0.
     let compares =
         since_last_branch().any(|it| matches!(it.opcode, opcode::LT..=opcode::EQ | opcode::SUB | opcode::XOR));
-    let comparison = BinaryComparison::parse(condition.text(&build.source(assertion.0).text))?;
+    let comparison = build.semantics().comparison((assertion.0, condition))?;
     if !compares && branch.right.is_zero() && branch.left <= U256::ONE && comparison.literals().next().is_none() {
         return None;
     }

@@ -4,7 +4,6 @@
 use crate::{
     compile::{Build, Bytecode, ContractKind, Node, NodeKind, SourceElement, SourceId, SourceRange, Span},
     project::PlaceNames,
-    syntax::Definition,
 };
 
 /// A bug, independent of how it was reached.
@@ -48,9 +47,8 @@ impl Place {
 
     /// Whether the location covers its function's whole body.
     pub fn is_all_of_its_function(self, build: &Build) -> bool {
-        let source = build.source(self.source);
-        let function = source.ast.function_at(self.span);
-        function.and_then(|node| Definition::at(&source.text, node.span).statements()) == Some(self.span)
+        let function = build.semantics().function_around((self.source, self.span));
+        function.and_then(|function| function.statements().only()?.span()) == Some(self.span)
     }
 
     /// Whether any of this bytecode maps to the location.

@@ -13,7 +13,7 @@ use crate::{
         AFTER, Annotation, AnnotationId, BEFORE, Instrumenter, Kind, Location, Rewritten, SourceFile, Visible,
         unknown_name,
     },
-    syntax::Span,
+    syntax::{Span, SyntaxTree, Tree},
 };
 use alloy_primitives::keccak256;
 use foundry_compilers::artifacts::Error;
@@ -64,9 +64,10 @@ pub(super) fn compile(
     if errors(&output).next().is_some() {
         return Ok((output, BTreeMap::new()));
     }
-    let files = Vec::from_iter(related.iter().map(|name| {
+    let trees = Vec::from_iter(related.iter().map(|name| SyntaxTree::of_json(&output["sources"][name]["ast"])));
+    let files = Vec::from_iter(related.iter().zip(&trees).map(|(name, tree)| {
         let file = &graph.files[*name];
-        SourceFile { name, text: &file.text, tree: &output["sources"][name]["ast"], annotations: &file.annotations }
+        SourceFile { name, text: &file.text, tree: Tree::new(tree), annotations: &file.annotations }
     }));
     let mut instrumenter = Instrumenter::new(&files, solc);
     let (mut code, rewritten) = instrumented(graph, input, &files, &mut instrumenter, run)?;

@@ -2,7 +2,8 @@
 //! and the compiler's diagnostics. It is immutable, and knows nothing of how it was made.
 
 use crate::project::{PropertyConfigs, TestConfig};
-use crate::syntax::{Ast, ContractKind, LineIndex, Span};
+use crate::syntax::{Ast, ContractKind, LineIndex, Span, tokens::find_word};
+pub use crate::syntax::{SourceId, SourceRange};
 use alloy_json_abi::JsonAbi;
 use alloy_primitives::{Address, Bytes};
 use foundry_compilers::artifacts::{EvmVersion, StorageLayout};
@@ -12,13 +13,6 @@ use std::{
     path::{Path, PathBuf},
     sync::Arc,
 };
-
-/// Index of a source in [`Build::sources`].
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct SourceId(pub u32);
-
-/// A range in the text of a source.
-pub type SourceRange = (SourceId, Span);
 
 /// Index of a contract in [`Build::contracts`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -71,16 +65,8 @@ impl Build {
     /// the name in the file.
     pub fn name_span(&self, contract: ContractId) -> Span {
         let contract = self.contract(contract);
-        let (text, start) = (&self.source(contract.source).text, contract.span.start as usize);
-        let is_letter = |letter: char| letter.is_alphanumeric() || letter == '_' || letter == '$';
-        let is_word = |at: usize| {
-            let (before, after) = (&text[..at], &text[at + contract.name.len()..]);
-            !before.ends_with(is_letter) && !after.starts_with(is_letter)
-        };
-        let behind = text.get(start..).unwrap_or_default();
-        let words = behind.match_indices(&contract.name).map(|(at, _)| start + at);
-        let name = |at: usize| Span::new(at as u32, (at + contract.name.len()) as u32);
-        words.into_iter().find(|at| is_word(*at)).map_or(Span::default(), name)
+        let source = self.source(contract.source);
+        source.name_in(Span::new(contract.span.start, source.text.len() as u32), &contract.name)
     }
 
     /// The name of the custom error with this selector, of any contract.
@@ -184,6 +170,13 @@ impl Source {
     #[doc(hidden)]
     pub fn is_generated_test(&self) -> bool {
         self.name.ends_with(".bellwether.t.sol")
+    }
+
+    /// The first occurrence of an identifier in a range, outside of comments and strings. Empty if there is none.
+    #[doc(hidden)]
+    pub fn name_in(&self, range: Span, name: &str) -> Span {
+        let start = find_word(range.text(&self.text), name).map(|offset| range.start + offset as u32);
+        start.map_or(Span::default(), |start| Span::new(start, start + name.len() as u32))
     }
 
     /// The span of a one-based line without surrounding whitespace; `None` if there is no such line.

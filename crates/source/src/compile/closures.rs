@@ -13,13 +13,19 @@ impl Build {
     /// A source and its transitive imports.
     #[doc(hidden)]
     pub fn imported_by(&self, source: SourceId) -> BTreeSet<SourceId> {
-        let (mut closure, mut open) = (BTreeSet::new(), vec![source]);
-        while let Some(id) = open.pop() {
-            if closure.insert(id) {
-                open.extend(&self.source(id).imports);
-            }
+        self.nearest_imports(source).into_iter().collect()
+    }
+
+    /// A source and its transitive imports, nearest first.
+    #[doc(hidden)]
+    pub fn nearest_imports(&self, source: SourceId) -> Vec<SourceId> {
+        let (mut found, mut seen, mut next) = (vec![source], BTreeSet::from([source]), 0);
+        while let Some(file) = found.get(next) {
+            let imports = &self.source(*file).imports;
+            found.extend(imports.iter().filter(|imported| seen.insert(**imported)));
+            next += 1;
         }
-        closure
+        found
     }
 }
 

@@ -4,7 +4,11 @@
 use super::build::Diagnostic;
 use crate::{
     spec::{AnnotationId, Operand},
-    syntax::{Ast, file_semantics::FileSemantics, tree::Tree},
+    syntax::{
+        Ast,
+        file_semantics::FileSemantics,
+        tree::{StoredTree, Tree},
+    },
 };
 use alloy_primitives::B256;
 use semver::Version;
@@ -73,9 +77,9 @@ impl Default for CompiledFile {
 impl CompiledFile {
     /// Takes a source's part out of the compiler's output.
     pub(super) fn read(output: &mut Value, name: &str, ids: BTreeMap<u32, String>, warnings: Vec<Diagnostic>) -> Self {
-        let ast = output.get("sources").and_then(|sources| sources.get(name)?.get("ast"));
-        let semantics = Arc::new(ast.map(Tree::new).map(FileSemantics::read).unwrap_or_default());
-        let ast = Arc::new(ast.map(Ast::read).unwrap_or_default());
+        let (tree, stored) = StoredTree::of_json(&output["sources"][name]["ast"]);
+        let semantics = Arc::new(FileSemantics::read(Tree::new(&tree), stored));
+        let ast = Arc::new(Ast::of(Tree::new(&tree)));
         let contracts = output.get_mut("contracts").and_then(|contracts| contracts.get_mut(name)).map(Value::take);
         let contracts = match contracts {
             Some(Value::Object(contracts)) => contracts.into_iter().collect(),

@@ -79,12 +79,7 @@ impl Build {
     /// Whether the project's settings for a contract's file ask for via-IR.
     #[doc(hidden)]
     pub fn wants_via_ir(&self, contract: &Contract, project: &Project) -> bool {
-        let (mut closure, mut open) = (BTreeSet::new(), vec![contract.source]);
-        while let Some(source) = open.pop().map(|id| self.source(id)) {
-            if closure.insert(source.name.as_str()) {
-                open.extend(&source.imports);
-            }
-        }
+        let closure = self.imported_by(contract.source).into_iter().map(|id| self.source(id).name.as_str());
         let (profile, _) =
             project.profile_of(&self.source(contract.source).name, &Vec::from_iter(closure)).unwrap_or_default();
         project.code_options(profile, &contract.solc).via_ir == Some(true)

@@ -86,7 +86,7 @@ pub use incremental::{Unsaved, is_complete};
 pub use needed::{NeededCompiler, WantedCompiler};
 pub use progress::{CompileStage, Listener};
 pub use search_path::{command, programs_in};
-pub use semantics::{DeclaredContract, Semantics};
+pub use semantics::{Access, ContractView, DeclaredContract, Reference, Semantics};
 pub use solc::{Files, NO_ANSWER, SolcError, Timeouts};
 #[doc(hidden)]
 pub use solc_input::{SolcInput, solc_inputs};

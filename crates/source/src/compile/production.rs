@@ -3,7 +3,7 @@
 use super::build::{Build, Contract};
 use crate::{
     project::{Config, Products},
-    syntax::{ContractKind, Definition},
+    syntax::{ContractKind, Syntax, Tree},
 };
 
 impl Build {
@@ -25,15 +25,18 @@ impl Build {
 
 /// Whether a contract has its own access control, and imitates no base contract, token or interface.
 fn is_original(build: &Build, contract: &Contract) -> bool {
-    let definition = Definition::at(&build.source(contract.source).text, contract.span);
-    let checks_sender = Vec::from_iter(definition.words())
-        .windows(5)
-        .any(|it| matches!(it, ["msg", ".", "sender", "=" | "!", "="] | ["=" | "!", "=", "msg", ".", "sender"]));
+    let definition = build.semantics().definition_of(contract);
+    let inherits = matches!(definition.syntax(), Syntax::Contract(header) if header.bases().next().is_some());
     let has = |name: &str| contract.abi.function(name).is_some();
     let mut interfaces =
         build.contracts.iter().filter(|it| it.kind == ContractKind::Interface).map(|it| &it.abi.functions);
-    checks_sender
-        && !definition.is("is")
+    definition.descendants().any(compares_sender)
+        && !inherits
         && !has("balanceOf")
         && !interfaces.any(|functions| 2 * functions.keys().filter(|name| has(name)).count() > functions.len())
+}
+
+fn compares_sender(node: Tree<'_>) -> bool {
+    let Syntax::Binary { operator: "==" | "!=", left, right } = node.syntax() else { return false };
+    left.is_global("msg", "sender") || right.is_global("msg", "sender")
 }

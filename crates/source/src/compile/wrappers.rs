@@ -5,7 +5,7 @@ use super::{
     build::{Build, ContractId, SourceRange},
     wrapped_files::Wrapped,
 };
-use crate::syntax::{Definition, NodeKind, Wrapper, wrappers};
+use crate::syntax::{NodeKind, Wrapper, wrappers};
 use std::path::Path;
 
 /// The wrapped file's name for a wrapper source. Other names are returned unchanged.
@@ -62,7 +62,7 @@ impl Build {
         let of_kind = |kind| source.ast.nodes.iter().filter(move |node| node.kind == kind);
         let named = of_kind(NodeKind::Contract).find(|node| name.strip_suffix("Wrapper") == Some(&node.name));
         let node = named.or_else(|| of_kind(NodeKind::Function).find(|it| source.ast.contract_at(it.span).is_none()));
-        (wrapped, node.and_then(|it| Definition::at(&source.text, it.span).in_head(&it.name)).unwrap_or_default())
+        (wrapped, node.map(|node| source.name_in(node.span, &node.name)).unwrap_or_default())
     }
 
     /// The reported location of a range. A range in a wrapper maps to the called function, or else to the wrapped

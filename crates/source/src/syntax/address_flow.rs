@@ -7,7 +7,7 @@
 
 pub(super) mod indirect;
 
-use super::tree::{Call, CallKind, Function, Syntax, Tree};
+use super::tree::{Call, CallKind, Function, Syntax, SyntaxTree, Tree};
 use alloy_primitives::Address;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -62,7 +62,7 @@ pub struct AddressFlow {
 impl AddressFlow {
     /// Reads the compact JSON tree of a source.
     pub fn read(json: &Value) -> Self {
-        Self::of(Tree::new(json))
+        Self::of(Tree::new(&SyntaxTree::of_json(json)))
     }
 
     pub(super) fn of(node: Tree<'_>) -> Self {

@@ -8,7 +8,7 @@ use super::{
     operations::{self, Operation},
     placements::Placements,
     span::Span,
-    tree::{CallKind, ContractKind, Syntax, Tree},
+    tree::{CallKind, ContractKind, Syntax, SyntaxTree, Tree},
     uninitialized,
 };
 use alloy_primitives::keccak256;
@@ -101,7 +101,10 @@ pub struct Ast {
 impl Ast {
     /// Reads the compact JSON tree that solc gives from 0.4.12 on.
     pub fn read(json: &Value) -> Self {
-        let tree = Tree::new(json);
+        Self::of(Tree::new(&SyntaxTree::of_json(json)))
+    }
+
+    pub(crate) fn of(tree: Tree<'_>) -> Self {
         let mut ast = Self {
             addresses: AddressFlow::of(tree),
             declarations: Declarations::read(tree),
@@ -216,7 +219,7 @@ fn classify(node: Tree<'_>) -> Option<(NodeKind, &str)> {
         Syntax::Index { base, .. } if has_bounds(base) => (NodeKind::Index, ""),
         Syntax::Invocation { modifier, .. } => (NodeKind::Invocation, modifier.name()),
         // Before 0.6, and with via-IR, the block is the smallest known location.
-        Syntax::Assembly(block) if block.text().contains("sstore(") || stores(block.yul()) => (NodeKind::Write, ""),
+        Syntax::Assembly(block) if block.uses("sstore") => (NodeKind::Write, ""),
         Syntax::YulCall { name: name @ "sstore", .. } => (NodeKind::Write, name),
         Syntax::YulCall { name, .. } if CALLS.contains(&name) => (NodeKind::Call, name),
         // `a.length--` shrinks an array before 0.6, and fails on an empty one.
@@ -286,11 +289,6 @@ fn has_bounds(base: Tree<'_>) -> bool {
     !is_mapping && !name.starts_with("type(")
 }
 
-/// Whether a Yul tree contains an `sstore`.
-fn stores(node: Tree<'_>) -> bool {
-    node.descendants().any(|node| matches!(node.syntax(), Syntax::YulCall { name: "sstore", .. }))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -344,10 +342,10 @@ mod tests {
         let selector = |visibility: &str, types: &[&str]| {
             let parameter = |name: &&str| json!({ "typeDescriptions": { "typeString": name } });
             let parameters: Vec<Value> = types.iter().map(parameter).collect();
-            let selector = selector_of(Tree::new(&json!({
+            let selector = selector_of(Tree::new(&SyntaxTree::of_json(&json!({
                 "nodeType": "FunctionDefinition", "src": "0:1:0", "name": "transfer", "visibility": visibility,
                 "parameters": { "parameters": parameters },
-            })));
+            }))));
             selector.map(alloy_primitives::hex::encode)
         };
         let of = |signature: &str| Some(alloy_primitives::hex::encode(&keccak256(signature)[..4]));

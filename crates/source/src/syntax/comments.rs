@@ -1,7 +1,10 @@
-//! [`Comments`] are the spans of the comments in a Solidity source. A scanner finds them, so the source need not
+//! [`Comments`] are the spans of the comments in a Solidity source. The lexer finds them, so the source need not
 //! compile. Their content is not interpreted here.
 
-use super::span::Span;
+use super::{
+    lexer::{Lexeme, lexemes},
+    span::Span,
+};
 
 /// The comments of a text, in order.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -10,25 +13,8 @@ pub struct Comments(Vec<Span>);
 impl Comments {
     /// Scans a text. A line comment excludes its line ending. An unclosed block comment runs to the end of the text.
     pub fn of(text: &str) -> Self {
-        let bytes = text.as_bytes();
-        let find = |from: usize, end: &str| text.get(from..).and_then(|rest| rest.find(end)).map(|at| from + at);
-        let (mut comments, mut at) = (Vec::new(), 0);
-        while let Some(byte) = bytes.get(at) {
-            let start = at;
-            match (byte, bytes.get(at + 1)) {
-                (b'/', Some(b'/')) => {
-                    at = text[start..].find(['\n', '\r']).map_or(text.len(), |length| start + length);
-                    comments.push(Span::new(start as u32, at as u32));
-                }
-                (b'/', Some(b'*')) => {
-                    at = find(start + 2, "*/").map_or(text.len(), |end| end + 2);
-                    comments.push(Span::new(start as u32, at as u32));
-                }
-                (b'"' | b'\'', _) => at = end_of_string(bytes, start),
-                _ => at += 1,
-            }
-        }
-        Self(comments)
+        let comments = lexemes(text).filter(|(lexeme, _)| *lexeme == Lexeme::Comment);
+        Self(comments.map(|(_, range)| Span::new(range.start as u32, range.end as u32)).collect())
     }
 
     /// The spans of the comments.
@@ -67,18 +53,22 @@ impl Comments {
     }
 }
 
-/// The offset after a string literal. An unclosed string ends with its line.
-fn end_of_string(bytes: &[u8], start: usize) -> usize {
-    let mut at = start + 1;
-    while let Some(byte) = bytes.get(at) {
-        match byte {
-            b'\\' => at += if bytes[at + 1..].starts_with(b"\r\n") { 3 } else { 2 },
-            b'\n' | b'\r' => return at,
-            byte if *byte == bytes[start] => return at + 1,
-            _ => at += 1,
+/// The word after a NatSpec tag in the comments directly above the declaration at `start`. solc leaves the comments of struct
+/// members, and those of old releases, out of its AST.
+pub fn natspec_tag<'a>(source: &'a str, start: u32, tag: &str) -> Option<&'a str> {
+    let before = source.get(..start as usize)?;
+    let mut comments = Vec::new();
+    for (lexeme, range) in lexemes(before) {
+        match lexeme {
+            Lexeme::Comment => comments.push(&before[range]),
+            _ => comments.clear(),
         }
     }
-    bytes.len()
+    let docs = comments
+        .iter()
+        .filter_map(|text| text.strip_prefix("///").or_else(|| text.strip_prefix("/**")?.strip_suffix("*/")));
+    let words = docs.flat_map(str::split_whitespace).map(|word| word.trim_matches('*'));
+    words.filter(|word| !word.is_empty()).skip_while(|word| *word != tag).nth(1)
 }
 
 #[cfg(test)]
@@ -115,6 +105,13 @@ mod tests {
         assert_eq!(comments.next_code(text, 9), Some(21));
         assert_eq!(comments.next_code(text, 22), None);
         assert!(comments.fill(text, Span::new(0, 21)) && !comments.fill(text, Span::new(0, 22)));
+    }
+
+    #[test]
+    fn a_tag_belongs_to_the_next_declaration() {
+        let text = "/// @t old\nuint a; // @t no\n/** @t\n * V1*/ function f() {}";
+        assert_eq!(natspec_tag(text, text.find("function").unwrap() as u32, "@t"), Some("V1"));
+        assert_eq!(natspec_tag(text, text.find("f()").unwrap() as u32, "@t"), None);
     }
 
     #[test]

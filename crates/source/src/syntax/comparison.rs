@@ -1,48 +1,48 @@
-//! Comparisons in source text: the operands of a condition such as `a <= b`, and the arguments of a call such as `assertEq(a, b)`.
+//! A [`BinaryComparison`] is a condition such as `a <= b`, with the text and the type of its operands.
 
+use super::tree::{Syntax, Tree};
 use alloy_primitives::U256;
 
-/// The comparison operators, longest first.
 const OPERATORS: [&str; 6] = ["==", "!=", "<=", ">=", "<", ">"];
 
 /// A condition that is one comparison.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct BinaryComparison<'a> {
     pub left: &'a str,
     pub operator: &'static str,
     pub right: &'a str,
+    pub is_signed: bool,
+    /// Whether the operands are addresses or contracts.
+    pub compares_accounts: bool,
 }
 
 impl<'a> BinaryComparison<'a> {
-    /// `None` if the condition has no comparison or several, or has a comment, a string or a boolean operand.
-    pub fn parse(condition: &'a str) -> Option<Self> {
-        let uncertain = ["//", "/*", "\"", "'", "&&", "||", "?"];
-        if uncertain.iter().any(|text| condition.contains(text)) {
+    /// `None` unless the condition is one built-in comparison whose operands do not branch. `text` is its source.
+    pub fn of(condition: Tree<'_>, text: &'a str) -> Option<Self> {
+        let condition = condition.bare();
+        let Syntax::Binary { operator, left, right } = condition.syntax() else { return None };
+        let branches = |part: Tree<'_>| {
+            matches!(part.syntax(), Syntax::Conditional { .. } | Syntax::Binary { operator: "&&" | "||", .. })
+        };
+        let is_truth_value =
+            |side: Tree<'_>| side.is_comparison() || side.as_literal().is_some() && side.ty() == "bool";
+        if condition.is_user_operator()
+            || condition.descendants().any(branches)
+            || is_truth_value(left)
+            || is_truth_value(right)
+        {
             return None;
         }
-        let (mut depth, mut at, mut found) = (0_usize, 0, None);
-        while let Some(rest) = condition.get(at..).filter(|rest| !rest.is_empty()) {
-            let operator = OPERATORS.into_iter().find(|operator| rest.starts_with(operator));
-            match (rest.chars().next()?, operator) {
-                ('(' | '[' | '{', _) => depth += 1,
-                (')' | ']' | '}', _) => depth = depth.checked_sub(1)?,
-                _ if rest.starts_with("<<") || rest.starts_with(">>") => at += 1,
-                (_, Some(operator)) if depth == 0 => {
-                    if found.replace((at, operator)).is_some() {
-                        return None;
-                    }
-                    at += operator.len() - 1;
-                }
-                _ => {}
-            }
-            at += condition[at..].chars().next()?.len_utf8();
-        }
-        let Some((at, operator)) = found else {
-            return Self::parse(condition.trim().strip_prefix('(')?.strip_suffix(')')?);
-        };
-        let (left, right) = (condition[..at].trim(), condition[at + operator.len()..].trim());
-        let is_number = |side: &str| !matches!(side, "" | "true" | "false");
-        (is_number(left) && is_number(right)).then_some(Self { left, operator, right })
+        let types = [left.ty(), right.ty()];
+        Some(Self {
+            left: left.span()?.text(text),
+            operator: OPERATORS.into_iter().find(|known| *known == operator)?,
+            right: right.span()?.text(text),
+            is_signed: types
+                .iter()
+                .any(|ty| ty.strip_prefix("int_const ").map_or(ty.starts_with("int"), |value| value.starts_with('-'))),
+            compares_accounts: types.iter().any(|ty| ty.starts_with("address") || ty.starts_with("contract ")),
+        })
     }
 
     /// Whether the literals among the operands have these values.
@@ -81,77 +81,19 @@ fn literal(text: &str) -> Option<U256> {
     Some(if is_negative { value.wrapping_neg() } else { value })
 }
 
-/// The arguments of a call, up to the first string after the second argument. `None` if a string or comment comes
-/// earlier.
-pub fn arguments(call: &str) -> Option<Vec<&str>> {
-    let inner = call.split_once('(')?.1.strip_suffix(')')?;
-    let (mut depth, mut start, mut found) = (0_usize, 0, Vec::new());
-    for (at, letter) in inner.char_indices() {
-        match letter {
-            '"' | '\'' if found.len() < 2 => return None,
-            '/' if found.len() < 2 && inner[at + 1..].starts_with(['/', '*']) => return None,
-            '"' | '\'' => return Some(found),
-            '(' | '[' | '{' => depth += 1,
-            ')' | ']' | '}' => depth = depth.checked_sub(1)?,
-            ',' if depth == 0 => {
-                found.push(inner[start..at].trim());
-                start = at + 1;
-            }
-            _ => {}
-        }
-    }
-    found.push(inner[start..].trim());
-    Some(found)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
-    fn a_condition_is_split_at_its_only_comparison() {
-        for (condition, sides) in [
-            ("a == b", Some(("a", "==", "b"))),
-            ("((a == b))", Some(("a", "==", "b"))),
-            ("f(x <= 1)[i] >=\n b << 2", Some(("f(x <= 1)[i]", ">=", "b << 2"))),
-            ("a<b", Some(("a", "<", "b"))),
-            ("\u{e9} != 1", Some(("\u{e9}", "!=", "1"))),
-            ("a == b == c", None),
-            ("a == b && c", None),
-            ("a == true", None),
-            ("f(a == b)", None),
-            ("(a == b) & (c)", None),
-            ("a", None),
-            ("a >> 1", None),
-            ("a == /* b */ c", None),
-            ("a ==", None),
-            (") == (", None),
-        ] {
-            let parsed = BinaryComparison::parse(condition).map(|it| (it.left, it.operator, it.right));
-            assert_eq!(parsed, sides, "{condition:?}");
-        }
-    }
-
-    #[test]
     fn a_literal_fits_only_its_value() {
-        let fits = |condition, word| BinaryComparison::parse(condition).unwrap().fits([U256::from(7), word]);
+        let fits = |condition: &str, word| {
+            let (left, right) = condition.split_once(" == ").unwrap();
+            BinaryComparison { left, right, ..BinaryComparison::default() }.fits([U256::from(7), word])
+        };
         assert!(fits("a == 1_000", U256::from(1000)) && !fits("a == 1_000", U256::from(7)));
         assert!(fits("a == -1", U256::MAX) && !fits("a == -1", U256::ONE));
         assert!(fits("a == 0x0102", U256::from(0x102) << 240) && !fits("8 == b", U256::ONE));
         assert!(fits("a == _1", U256::MAX) && fits("a == 1 ether", U256::MAX));
-    }
-
-    #[test]
-    fn arguments_are_separated_by_commas_outside_of_brackets() {
-        for (call, expected) in [
-            ("assertEq(f(a, b), c / 2)", Some(vec!["f(a, b)", "c / 2"])),
-            ("assertLe(a[i],\n b, \"why, not\")", Some(vec!["a[i]", "b"])),
-            ("assertEq(x, \"a\")", None),
-            ("assertEq(x /* , */, y)", None),
-            ("assertTrue(a)", Some(vec!["a"])),
-            ("a == b", None),
-        ] {
-            assert_eq!(arguments(call), expected, "{call:?}");
-        }
     }
 }

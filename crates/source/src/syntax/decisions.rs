@@ -80,6 +80,7 @@ fn decision(node: Tree<'_>) -> Option<Decision> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::syntax::tree::SyntaxTree;
     use serde_json::json;
 
     fn span((start, end): (u32, u32)) -> Span {
@@ -143,14 +144,14 @@ mod tests {
                 when_true: when_true.map(span),
                 when_false: when_false.map(span),
             };
-            assert_eq!(read(Tree::new(&tree)), [found], "{tree}");
+            assert_eq!(read(Tree::new(&SyntaxTree::of_json(&tree))), [found], "{tree}");
         }
         for tree in [
             json!({ "nodeType": "ForStatement", "src": "10:30:0", "condition": null, "body": yes }),
             json!({ "nodeType": "BinaryOperation", "operator": "<", "src": "10:30:0" }),
             json!({ "nodeType": "FunctionCall", "src": "10:30:0", "expression": { "name": "f" } }),
         ] {
-            assert_eq!(read(Tree::new(&tree)), [], "{tree}");
+            assert_eq!(read(Tree::new(&SyntaxTree::of_json(&tree))), [], "{tree}");
         }
     }
 

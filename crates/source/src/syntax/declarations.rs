@@ -156,12 +156,13 @@ fn annotation(node: Tree<'_>, tag: &str) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::syntax::tree::SyntaxTree;
     use serde_json::{Value, json};
 
     fn contract(node: &Value) -> ContractDeclaration {
         let mut source = json!({ "nodes": [node] });
         source["nodes"][0]["nodeType"] = "ContractDefinition".into();
-        Declarations::read(Tree::new(&source)).contracts.remove(0)
+        Declarations::read(Tree::new(&SyntaxTree::of_json(&source))).contracts.remove(0)
     }
 
     #[test]
@@ -174,10 +175,18 @@ mod tests {
             ("@custom:oz-renamed-from-something owner", None),
             ("renamed from owner", None),
         ] {
-            assert_eq!(annotation(Tree::new(&node(text)), "oz-renamed-from").as_deref(), renamed, "{text:?}");
+            assert_eq!(
+                annotation(Tree::new(&SyntaxTree::of_json(&node(text))), "oz-renamed-from").as_deref(),
+                renamed,
+                "{text:?}"
+            );
         }
         let old = json!({ "documentation": " @custom:oz-retyped-from uint8" });
-        assert_eq!(annotation(Tree::new(&old), "oz-retyped-from").as_deref(), Some("uint8"), "a text before 0.6.3");
+        assert_eq!(
+            annotation(Tree::new(&SyntaxTree::of_json(&old)), "oz-retyped-from").as_deref(),
+            Some("uint8"),
+            "a text before 0.6.3"
+        );
     }
 
     #[test]

@@ -1,20 +1,18 @@
-//! [`FileSemantics`] is the part of the semantic model that one file's AST gives. It is stored with the compiled file, so it
-//! refers to other files by name: AST ids last only one compilation.
+//! [`FileSemantics`] is the part of the semantic model that one file's AST gives: its tree, and its imports and bases, which are
+//! needed without unpacking the tree. It refers to other files by name, since AST ids last only one compilation.
 
-use super::{
-    span::Span,
-    tree::{Syntax, Tree},
-};
+use super::tree::{StoredTree, Syntax, Tree};
 use serde::{Deserialize, Serialize};
 
-/// What the names of a file stand for, and what its functions do.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct FileSemantics {
     pub(crate) imports: Vec<Import>,
     /// The direct bases of each contract, by the contract's name, in the order of the source.
     pub(crate) bases: Vec<(String, Vec<BaseName>)>,
-    /// The functions that revert on every path.
-    pub(crate) disabled: Vec<Span>,
+    /// The names that it defines at file level.
+    pub(crate) defined: Vec<String>,
+    pub(crate) may_have_function_pointers: bool,
+    pub(crate) tree: StoredTree,
 }
 
 /// The names that an `import` brings from one file.
@@ -45,13 +43,20 @@ pub(crate) struct BaseName {
 }
 
 impl FileSemantics {
-    pub(crate) fn read(source: Tree<'_>) -> Self {
-        let mut semantics = Self::default();
+    pub(crate) fn read(source: Tree<'_>, tree: StoredTree) -> Self {
+        let is_function_pointer = |node: Tree<'_>| node.as_variable().is_some() && node.ty().contains("function (");
+        let may_have_function_pointers = !source.exists() || source.descendants().any(is_function_pointer);
+        let mut semantics = Self { tree, may_have_function_pointers, ..Self::default() };
         for node in source.definitions() {
+            if !node.name().is_empty() {
+                semantics.defined.push(node.name().to_owned());
+            }
             match node.syntax() {
                 Syntax::Import(import) => {
                     let bindings = match (import.file_alias(), import.has_symbols()) {
                         (Some(alias), _) => vec![Binding::File(alias.to_owned())],
+                        // Before 0.6, solc does not give the listed names.
+                        (None, true) if import.symbols().next().is_none() => vec![Binding::Everything],
                         (None, true) => import.symbols().map(symbol).collect(),
                         (None, false) => vec![Binding::Everything],
                     };
@@ -62,9 +67,6 @@ impl FileSemantics {
                 }
                 Syntax::Contract(contract) => {
                     semantics.bases.push((node.name().to_owned(), contract.base_names().map(base_name).collect()));
-                    semantics
-                        .disabled
-                        .extend(node.definitions().filter(|member| is_disabled(*member)).filter_map(Tree::span));
                 }
                 _ => {}
             }
@@ -81,13 +83,4 @@ fn base_name(base: Tree<'_>) -> BaseName {
     let path = base.name();
     let name = base.ty().strip_prefix("contract ").or(path.rsplit('.').next()).unwrap_or(path);
     BaseName { path: path.to_owned(), name: name.to_owned() }
-}
-
-/// Whether it is a function whose body reverts unconditionally, before any statement that may return.
-fn is_disabled(node: Tree<'_>) -> bool {
-    let Syntax::Function(function) = node.syntax() else { return false };
-    let may_return = |statement: &Tree<'_>| {
-        statement.descendants().any(|part| matches!(part.syntax(), Syntax::Return(_) | Syntax::Assembly(_)))
-    };
-    function.statements().iter().take_while(|statement| !may_return(statement)).any(Tree::is_revert)
 }

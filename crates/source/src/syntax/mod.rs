@@ -1,5 +1,6 @@
-//! `syntax` reads Solidity. For compiled code, `tree` is a typed view of solc's AST, and the analyses built on it are kept in an
-//! [`Ast`]. Text without a build has comments, tokens and an outline. Nothing here runs a compiler or reads a file.
+//! `syntax` reads one Solidity source. For compiled code, a [`Tree`] is a typed view of solc's AST, and the analyses of a whole
+//! file are kept in an [`Ast`]. Text without a build has comments, tokens and an outline. Nothing here runs a compiler or reads
+//! a file.
 
 mod address_flow;
 mod ast;
@@ -7,18 +8,18 @@ mod comments;
 mod comparison;
 mod decisions;
 mod declarations;
-mod definition;
 pub(crate) mod file_semantics;
+pub mod hazards;
+mod lexer;
 mod operations;
 mod outline;
 mod placements;
 mod proxied;
-mod signedness;
 mod slot_expression;
 mod span;
 pub(crate) mod storage_layout;
 pub mod tokens;
-pub(crate) mod tree;
+pub mod tree;
 mod uninitialized;
 mod upgrade_calls;
 mod wrapper;
@@ -28,12 +29,11 @@ pub use address_flow::indirect::TRANSFERRED_TOKEN;
 pub use address_flow::indirect::used_indirectly;
 pub use address_flow::{AddressFlow, Holder, Parameters, Uses, used_as};
 pub use ast::{Ast, Enum, Node, NodeKind};
-pub use comments::Comments;
-pub use comparison::{BinaryComparison, arguments};
+pub use comments::{Comments, natspec_tag};
+pub use comparison::BinaryComparison;
 pub use decisions::{Decider, Decision};
 pub use declarations::{ContractDeclaration, Declarations, StructDeclaration, VariableDeclaration, is_gap};
 pub(crate) use declarations::{INITIALIZERS, namespace};
-pub use definition::Definition;
 pub use operations::{IntegerType, Operation, OperationKind};
 pub use outline::{ContractOutline, outline};
 pub use placements::{
@@ -41,10 +41,9 @@ pub use placements::{
     StructUse, WrittenHash,
 };
 pub use proxied::{may_deploy_proxy, proxied_contracts};
-pub use signedness::Scope;
 pub use slot_expression::{SlotExpression, SlotOperator, SlotValue};
-pub use span::{LineIndex, Span};
+pub use span::{LineIndex, SourceId, SourceRange, Span};
 pub use storage_layout::value_bytes;
-pub use tree::ContractKind;
+pub use tree::{ContractKind, Syntax, SyntaxTree, Tree};
 pub use upgrade_calls::upgrade_calls;
 pub(crate) use wrapper::{Wrapper, wrappers};

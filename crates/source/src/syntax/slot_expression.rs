@@ -124,9 +124,7 @@ impl SlotExpression {
         match node.syntax() {
             Syntax::Literal(value) => literal(value),
             Syntax::Identifier(name) => Some(local(name).unwrap_or_else(|| Self::Named(name.to_owned()))),
-            Syntax::Member { base, name } if base.ty().starts_with("type(") => {
-                Some(Self::Named(format!("{}.{name}", base.last_name())))
-            }
+            Syntax::Member { base, .. } if base.is_namespace() => Some(Self::Named(node.dotted_name())),
             Syntax::Tuple(parts) => read(parts.only()?),
             Syntax::Unary { operator: "~", operand } => Some(Self::Not(Box::new(read(operand)?))),
             Syntax::Binary { operator, left, right } => {
@@ -154,8 +152,8 @@ impl SlotExpression {
             Syntax::Member { name: "wrap" | "unwrap", .. } => only(),
             _ if arguments.count() > 0 => None,
             Syntax::Identifier(name) => Some(Self::Named(format!("{name}()"))),
-            Syntax::Member { base, name } if base.ty().starts_with("type(") => {
-                Some(Self::Named(format!("{}.{name}()", base.name())))
+            Syntax::Member { base, .. } if base.is_namespace() => {
+                Some(Self::Named(format!("{}()", call.callee.dotted_name())))
             }
             _ => None,
         }

@@ -6,6 +6,13 @@ use std::{
     sync::{Arc, OnceLock},
 };
 
+/// Index of a source in the sources of a build.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct SourceId(pub u32);
+
+/// A range in the text of a source.
+pub type SourceRange = (SourceId, Span);
+
 /// A half-open byte range.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, serde::Serialize, serde::Deserialize)]
 pub struct Span {

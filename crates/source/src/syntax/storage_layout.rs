@@ -1,7 +1,7 @@
 //! Computes storage layouts from the AST for solc before 0.5.13, in the format that later releases emit. Variables are
 //! laid out from the most basic contract to the most derived, and packed into a slot while they fit.
 
-use super::tree::{Syntax, Tree, Variable};
+use super::tree::{Syntax, SyntaxTree, Tree, Variable};
 use semver::Version;
 use serde_json::{Map, Value, json};
 use std::collections::{BTreeMap, HashMap};
@@ -22,12 +22,13 @@ pub(crate) fn is_emitted_by(solc: &Version) -> bool {
 /// unsupported type gets none.
 pub(crate) fn add(output: &mut Value) {
     let layouts = {
-        let definitions = Definitions::of(sources(output).map(|(_, tree)| tree));
+        let trees = Vec::from_iter(sources(output));
+        let definitions = Definitions::of(trees.iter().map(|(_, tree)| Tree::new(tree)));
         let mut layouts = Vec::new();
-        for (file, source) in sources(output) {
-            for contract in source.definitions() {
+        for (file, source) in &trees {
+            for contract in Tree::new(source).definitions() {
                 let layout = definitions.layout(contract);
-                layouts.extend(layout.map(|layout| (file.clone(), contract.name().to_owned(), layout)));
+                layouts.extend(layout.map(|layout| ((*file).clone(), contract.name().to_owned(), layout)));
             }
         }
         layouts
@@ -203,8 +204,12 @@ fn plain(identifier: &str) -> String {
     plain
 }
 
-fn sources(output: &Value) -> impl Iterator<Item = (&String, Tree<'_>)> {
-    output["sources"].as_object().into_iter().flatten().map(|(file, source)| (file, Tree::new(&source["ast"])))
+fn sources(output: &Value) -> impl Iterator<Item = (&String, SyntaxTree)> {
+    output["sources"]
+        .as_object()
+        .into_iter()
+        .flatten()
+        .map(|(file, source)| (file, SyntaxTree::of_json(&source["ast"])))
 }
 
 #[cfg(test)]

@@ -1,5 +1,7 @@
-//! A [`Token`] is a word, a number, a string or one other character of Solidity, found without a parser: a file that is
-//! being edited has tokens even while it has no syntax tree. Comments and white space are not tokens.
+//! A [`Token`] is a word, a number, a string or one other character of text that has no build: a file that is being edited, a
+//! script, or generated code. Comments and white space are not tokens. For compiled code, ask `Semantics`.
+
+use super::lexer::{Lexeme, lexemes};
 
 /// A token and its position.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -15,7 +17,7 @@ impl Token<'_> {
         self.start + self.text.len()
     }
 
-    pub(super) fn is_word(&self) -> bool {
+    pub fn is_word(&self) -> bool {
         self.text.starts_with(is_word)
     }
 
@@ -26,31 +28,51 @@ impl Token<'_> {
 
 /// The tokens of a text, in order. A brace has the depth of the text outside of it.
 pub fn tokens(text: &str) -> Vec<Token<'_>> {
-    let (mut tokens, mut at, mut depth) = (Vec::new(), 0, 0usize);
-    while let Some(first) = text[at..].chars().next() {
-        let rest = &text[at..];
-        let length = if rest.starts_with("//") {
-            rest.find(['\n', '\r']).unwrap_or(rest.len())
-        } else if let Some(comment) = rest.strip_prefix("/*") {
-            comment.find("*/").map_or(rest.len(), |end| end + 4)
-        } else if first.is_whitespace() || first == '\u{feff}' {
-            first.len_utf8()
-        } else {
-            let length = match first {
-                '"' | '\'' => string_length(rest, first),
-                _ if is_word(first) => rest.find(|c| !is_word(c)).unwrap_or(rest.len()),
-                _ => first.len_utf8(),
-            };
-            if first == '}' {
-                depth = depth.saturating_sub(1);
+    let (mut tokens, mut depth) = (Vec::new(), 0_usize);
+    let mut add = |start: usize, end: usize| {
+        let text = &text[start..end];
+        depth = depth.saturating_sub(usize::from(text == "}"));
+        tokens.push(Token { text, start, depth });
+        depth += usize::from(text == "{");
+    };
+    for (lexeme, range) in lexemes(text) {
+        let written = &text[range.clone()];
+        match lexeme {
+            Lexeme::Comment => {}
+            Lexeme::Word => add(range.start, range.end),
+            Lexeme::String => {
+                let quote = range.start + written.find(['"', '\'']).unwrap_or(0);
+                if quote > range.start {
+                    add(range.start, quote);
+                }
+                add(quote, range.end);
             }
-            tokens.push(Token { text: &rest[..length], start: at, depth });
-            depth += usize::from(first == '{');
-            length
-        };
-        at += length;
+            Lexeme::Symbol => {
+                for (offset, letter) in written.char_indices() {
+                    add(range.start + offset, range.start + offset + letter.len_utf8());
+                }
+            }
+        }
     }
     tokens
+}
+
+/// The text without comments, and without the white space that separates no words.
+pub fn without_comments(text: &str) -> String {
+    let (mut code, mut previous) = (String::with_capacity(text.len()), Lexeme::Symbol);
+    for (lexeme, range) in lexemes(text).filter(|(lexeme, _)| *lexeme != Lexeme::Comment) {
+        if lexeme != Lexeme::Symbol && previous != Lexeme::Symbol {
+            code.push(' ');
+        }
+        code.push_str(&text[range]);
+        previous = lexeme;
+    }
+    code
+}
+
+/// The offset of an identifier's first occurrence outside of strings and comments.
+pub(crate) fn find_word(text: &str, word: &str) -> Option<usize> {
+    lexemes(text).map(|(_, range)| range).find(|range| text[range.clone()] == *word).map(|range| range.start)
 }
 
 /// Renames an identifier, except in strings and comments.
@@ -81,19 +103,9 @@ fn is_word(c: char) -> bool {
     c.is_ascii_alphanumeric() || c == '_' || c == '$'
 }
 
-/// The length of the string at the start of `text`, quotes included. An unclosed string ends with the line.
-pub(crate) fn string_length(text: &str, quote: char) -> usize {
-    let mut escaped = false;
-    for (at, c) in text.char_indices().skip(1) {
-        match c {
-            '\n' | '\r' => return at,
-            _ if escaped => escaped = false,
-            '\\' => escaped = true,
-            _ if c == quote => return at + 1,
-            _ => {}
-        }
-    }
-    text.len()
+/// The length of the string at the start of `text`, quotes included.
+pub(crate) fn string_length(text: &str) -> usize {
+    lexemes(text).next().map_or(text.len(), |(_, range)| range.end)
 }
 
 #[cfg(test)]
@@ -115,6 +127,21 @@ mod tests {
         assert_eq!(texts(r#"x = "}\"//" + '{"' ;"#), ["x", "=", r#""}\"//""#, "+", r#"'{"'"#, ";"]);
         assert_eq!(texts("a = \"open\nb"), ["a", "=", "\"open", "b"]);
         assert_eq!(texts("unicode\"🦀}\" é"), ["unicode", "\"🦀}\"", "é"]);
+    }
+
+    #[test]
+    fn comments_and_spacing_do_not_change_the_code() {
+        for (one, other) in [
+            ("x = y + 1;", "x=y  +\n 1 ;"),
+            ("return x; // note\n}", "return /* the */ x;}"),
+            ("return/**/x", "return x"),
+            ("s = \"//  no\"; t", "s=\"//  no\";t"),
+            ("a = \"\\\"/*\"; // b", "a=\"\\\"/*\";"),
+        ] {
+            assert_eq!(without_comments(one), without_comments(other));
+        }
+        assert_ne!(without_comments("return x"), without_comments("returnx"));
+        assert_ne!(without_comments("\"a  b\""), without_comments("\"a b\""));
     }
 
     #[test]

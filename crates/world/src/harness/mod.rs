@@ -575,7 +575,9 @@ fn checks_signatures(build: &Build, contract: ContractId, calls: &CallTable) -> 
     let mut sources: Vec<_> = build.contract(contract).runtime.map.iter().filter_map(|it| it.source).collect();
     sources.dedup();
     calls.main().interface.functions.iter().any(|it| takes_signature(&it.inputs))
-        || BTreeSet::from_iter(sources).into_iter().any(|id| build.source(id).text.contains("ecrecover("))
+        || BTreeSet::from_iter(sources)
+            .into_iter()
+            .any(|id| build.source(id).ast.nodes.iter().any(|node| node.name == "ecrecover"))
 }
 
 /// The fields of a block that the programs read.

@@ -21,13 +21,11 @@ pub fn inherited_definition(build: &Build, contract: ContractId, candidates: &[S
     if let [only] = candidates {
         return Some(*only);
     }
-    let has_body = |(source, span): &SourceRange| !span.text(&build.source(*source).text).ends_with(';');
+    let semantics = build.semantics();
+    let has_body = |range: &SourceRange| {
+        let definition = semantics.at(*range);
+        definition.as_function().is_none() || definition.body().exists()
+    };
     let mut inherited = nodes(build, contract).map(|(source, node)| (source, node.span));
-    // A base that is imported under an alias is known only by the source map.
-    let map = &build.contract(contract).runtime.map;
-    let mut compiled = map.iter().filter_map(|element| Some((element.source?, element.span)));
-    inherited
-        .find(|range| candidates.contains(range) && has_body(range))
-        .or_else(|| compiled.find(|range| candidates.contains(range)))
-        .or_else(|| candidates.first().copied())
+    inherited.find(|range| candidates.contains(range) && has_body(range)).or_else(|| candidates.first().copied())
 }

@@ -1,7 +1,6 @@
 //! The state variables that a contract's annotations name, and which of them could change and never did. An annotation
 //! that saw only one value of such a variable is inconclusive.
 
-mod body;
 mod named;
 mod path;
 mod targets;
@@ -87,7 +86,7 @@ impl AnnotatedVariables {
         let transient = Layout::of_transient(build, harness.contract).unwrap_or_default().fields;
         let layout = Layout { fields: [&layout.fields[..], &transient].concat(), ..Layout::clone(&layout) };
         let lineage = Lineage::of(build, harness.compiled().source, &harness.compiled().name);
-        let writers = LazyCell::new(|| Writers::of(build, &lineage));
+        let writers = LazyCell::new(|| Writers::of(build, harness.compiled()));
         let own = annotations.all.iter().filter(|(_, it)| lineage.contracts.iter().any(|(of, _)| *of == it.source));
         let mut writes = BTreeSet::new();
         let variables = own.filter_map(|(id, annotation)| {

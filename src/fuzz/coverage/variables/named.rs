@@ -1,13 +1,12 @@
 //! [`Named`] lists the state variables in an annotation, and in the `#define`s and the contract's functions that it uses.
 
 use super::{
-    body::Body,
     path::{INDEX, Path},
     writers::Writers,
 };
 use crate::{
     code::{Layout, Lineage, StorageField},
-    compile::{Annotations, Build, CompiledAnnotation, NodeKind, Span},
+    compile::{Annotations, Build, CompiledAnnotation, Span},
     spec::{Expression, Kind},
 };
 
@@ -58,8 +57,10 @@ impl<'a, 'b> Named<'a, 'b> {
             paths: Vec::new(),
             reads_more: false,
         };
-        let function = source.ast.function_at(subject).filter(|it| it.kind != NodeKind::Getter);
-        let mut bound = Vec::from_iter(function.into_iter().flat_map(|it| Body::of(source, it).locals));
+        let function = build.semantics().around((annotation.source, subject)).enclosing_function();
+        let mut bound = Vec::from_iter(
+            function.descendants().filter(|node| node.as_variable().is_some()).map(|local| local.name()),
+        );
         bound.extend(written.bound_names());
         named.visit(condition, &[], &bound);
         Some(named)

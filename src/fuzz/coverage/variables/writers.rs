@@ -1,64 +1,50 @@
-//! [`Writers`] finds the external functions of a contract that may write a variable. It errs towards "may": a call leads
-//! to every overload and override, and a storage pointer may point to any variable that the same entry point takes whole.
+//! [`Writers`] finds the external functions of a contract that may write a variable. It errs towards "may": a storage pointer
+//! may point to any variable that the same entry point takes whole.
 
-use super::{body::Body, path::Path};
+use super::path::{INDEX, Path};
 use crate::{
-    code::{Layout, Lineage, StorageField, StorageType},
-    compile::{Build, ContractKind, Node, NodeKind, Source, SourceId, SourceRange},
+    code::{Layout, StorageField, StorageType},
+    compile::{Access, Build, Contract, ContractView, SlotExpression, SourceRange},
+    syntax::{Syntax, Tree},
 };
 use alloy_primitives::U512;
-use std::{
-    cell::OnceCell,
-    collections::{BTreeMap, BTreeSet},
-};
+use std::{cell::RefCell, collections::HashMap, rc::Rc};
 
 /// The selector of an external function; `None` for `receive` and `fallback`.
 pub(super) type Entry = Option<[u8; 4]>;
 
 pub(super) struct Writers<'a> {
-    functions: Vec<Function<'a>>,
-    /// Each entry point, with the indices of the functions that it may run.
-    entries: Vec<(Entry, BTreeSet<usize>)>,
-    by_name: BTreeMap<&'a str, Vec<usize>>,
-    bases: BTreeSet<String>,
+    build: &'a Build,
+    view: ContractView<'a>,
+    /// Each entry point, with the functions that it may run.
+    entries: Vec<(Entry, Vec<Tree<'a>>)>,
+    /// The accesses of each function that was asked for.
+    accesses: RefCell<HashMap<Tree<'a>, Rc<[Access<'a>]>>>,
 }
 
-struct Function<'a> {
-    id: SourceId,
-    source: &'a Source,
-    node: &'a Node,
-    /// Its contract's position in the lineage; `None` for a library or free function.
-    base: Option<usize>,
-    body: OnceCell<Body<'a>>,
-}
-
-impl<'a> Function<'a> {
-    fn body(&self) -> &Body<'a> {
-        self.body.get_or_init(|| Body::of(self.source, self.node))
-    }
+/// The use of a part of a variable.
+struct Use {
+    path: Path,
+    write: Option<SourceRange>,
 }
 
 impl<'a> Writers<'a> {
-    pub(super) fn of(build: &'a Build, lineage: &Lineage<'_>) -> Self {
-        let functions = functions(build, lineage);
-        let (mut by_name, mut entries) = (BTreeMap::<&str, Vec<usize>>::new(), BTreeMap::new());
-        for (at, &Function { node, base, .. }) in functions.iter().enumerate() {
-            by_name.entry(&node.name).or_default().push(at);
-            if base.is_some() && (node.selector.is_some() || matches!(node.name.as_str(), "receive" | "fallback")) {
-                // An override comes later.
-                entries.insert((node.selector, &node.name), at);
-            }
-        }
-        let bases = lineage.contracts.iter().map(|(_, it)| it.name.clone()).collect();
-        let entries = Vec::from_iter(entries.into_iter().map(|((selector, _), at)| (selector, at)));
-        let mut this = Self { functions, entries: Vec::new(), by_name, bases };
-        this.entries = entries.into_iter().map(|(selector, at)| (selector, this.reached(vec![at]))).collect();
-        this
+    pub(super) fn of(build: &'a Build, contract: &'a Contract) -> Self {
+        let view = build.semantics().view(contract);
+        let special =
+            ["fallback", "receive"].into_iter().filter_map(|label| Some((None, view.special_function(label)?)));
+        let selectors = contract.abi.functions().map(|function| function.selector().0);
+        let external = selectors
+            .filter_map(|selector| Some((Some(selector), view.semantics.at(*view.selected(selector).first()?))));
+        let mut entries =
+            Vec::from_iter(special.chain(external).map(|(entry, function)| (entry, view.reachable([function]))));
+        entries.sort_by_key(|(entry, _)| *entry);
+        Self { build, view, entries, accesses: RefCell::default() }
     }
 
-    /// Whether a qualifier stands for the contract itself.
+    /// Whether a qualifier in an annotation stands for the contract itself.
     pub(super) fn is_self(&self, name: &str) -> bool {
-        matches!(name, "this" | "super") || self.bases.contains(name)
+        matches!(name, "this" | "super") || self.view.bases.iter().any(|base| base.name() == name)
     }
 
     /// The entry points that may write a part of a variable, each with the writes.
@@ -68,102 +54,93 @@ impl<'a> Writers<'a> {
         variable: &StorageField,
         path: &Path,
     ) -> Vec<(Entry, Vec<SourceRange>)> {
-        let writes = |reached: &BTreeSet<usize>| {
-            let mut uses = self.uses(layout, reached, variable);
-            uses.retain(|(used, _)| used.overlaps(path));
-            let has_pointer = uses.iter().any(|(used, _)| !used.is_value());
-            let mut writes = Vec::from_iter(uses.iter().filter_map(|(_, write)| *write));
-            for function in reached.iter().map(|at| &self.functions[*at]) {
-                let Body { stored_slots, pointer_writes, .. } = function.body();
-                let is_stored = stored_slots.iter().any(|it| U512::from(*it) == variable.begin >> 5);
-                writes.extend(is_stored.then_some((function.id, function.node.span)));
-                let indirect = pointer_writes.iter().filter(|(steps, _)| has_pointer && may_hit(layout, steps, path));
-                writes.extend(indirect.map(|(_, span)| (function.id, *span)));
-            }
-            writes
-        };
-        let all = self.entries.iter().map(|(entry, reached)| (*entry, writes(reached)));
+        let all =
+            self.entries.iter().map(|(entry, functions)| (*entry, self.writes(layout, functions, variable, path)));
         all.filter(|(_, writes)| !writes.is_empty()).collect()
     }
 
     /// The entry points that may run the code at a range.
-    pub(super) fn callers(&self, (source, span): SourceRange) -> Vec<Entry> {
-        let function = self.functions.iter().position(|it| it.id == source && it.node.span.contains(span));
-        let callers = self.entries.iter().filter(|(_, reached)| function.is_some_and(|it| reached.contains(&it)));
-        callers.map(|(entry, _)| *entry).collect()
+    pub(super) fn callers(&self, range: SourceRange) -> Vec<Entry> {
+        let function = self.view.semantics.around(range).enclosing_function();
+        self.entries.iter().filter(|(_, functions)| functions.contains(&function)).map(|(entry, _)| *entry).collect()
     }
 
     /// The variables that a call of the contract's own function may read.
     pub(super) fn read_by<'l>(&self, layout: &'l Layout, function: &str) -> Vec<(&'l StorageField, Path)> {
-        let reached = self.reached(self.named(function).filter(|at| self.functions[*at].base.is_some()).collect());
-        let uses = |variable| self.uses(layout, &reached, variable).into_iter().map(move |(path, _)| (variable, path));
-        layout.variables().flat_map(uses).collect()
+        let functions = self.view.reachable(self.view.members().filter(|member| member.name() == function));
+        let paths =
+            |variable| self.uses(layout, &functions, variable).into_iter().map(move |used| (variable, used.path));
+        layout.variables().flat_map(paths).collect()
     }
 
-    /// The parts of a variable that some functions use, each with the write, if it is one.
-    fn uses(
+    fn writes(
         &self,
         layout: &Layout,
-        functions: &BTreeSet<usize>,
+        functions: &[Tree<'a>],
         variable: &StorageField,
-    ) -> Vec<(Path, Option<SourceRange>)> {
-        let is_namespaced = !layout.fields.contains(variable);
-        let functions = functions.iter().map(|at| &self.functions[*at]).filter(|it| is_namespaced || it.base.is_some());
-        let uses = functions.flat_map(|function| {
-            let uses = if is_namespaced { &function.body().pointer_uses } else { &function.body().uses };
-            uses.iter().map(|it| (function.id, it))
-        });
-        let own = uses.filter_map(|(source, it)| {
-            let (name, steps) = if self.is_self(it.name) { it.steps.split_first()? } else { (&it.name, &it.steps[..]) };
-            (*name == variable.name).then(|| (Path::of(layout, variable, steps), it.write.map(|span| (source, span))))
-        });
-        own.collect()
-    }
-
-    fn named(&self, name: &str) -> impl Iterator<Item = usize> {
-        self.by_name.get(name).into_iter().flatten().copied()
-    }
-
-    /// These functions, and those that they may run.
-    fn reached(&self, mut open: Vec<usize>) -> BTreeSet<usize> {
-        let (mut seen, is_member) = (BTreeSet::new(), |at: usize| self.functions[at].base.is_some());
-        while let Some(at) = open.pop() {
-            if !seen.insert(at) {
-                continue;
+        path: &Path,
+    ) -> Vec<SourceRange> {
+        let mut uses = self.uses(layout, functions, variable);
+        uses.retain(|used| used.path.overlaps(path));
+        let may_have_pointer = uses.iter().any(|used| !used.path.is_value());
+        let mut writes = Vec::from_iter(uses.iter().filter_map(|used| used.write));
+        for function in functions {
+            if self.stores_by_number(*function, variable) {
+                writes.extend(function.range());
             }
-            let body = self.functions[at].body();
-            open.extend(
-                body.uses.iter().flat_map(|it| self.named(it.name)).filter(|to| is_member(at) || !is_member(*to)),
-            );
-            for (receiver, name) in &body.members {
-                open.extend(self.named(name).filter(|to| is_member(*to) == self.is_self(receiver)));
+            for access in self.accesses(*function).iter() {
+                if may_have_pointer && access.variable.is_none() && may_hit(layout, &step_names(&access.steps), path) {
+                    writes.extend(access.write.map(|span| (function.source(), span)));
+                }
             }
         }
-        seen
+        writes
+    }
+
+    /// Whether a function has an `sstore` with the number of a variable's slot.
+    fn stores_by_number(&self, function: Tree<'_>, variable: &StorageField) -> bool {
+        let Some((source, span)) = function.range() else { return false };
+        let accesses = self.build.source(source).ast.placements.accesses.iter();
+        accesses
+            .filter(|access| access.stores && !access.is_transient && span.contains(access.span))
+            .any(|access| matches!(access.slot, SlotExpression::Word(slot) if U512::from(slot) == variable.begin >> 5))
+    }
+
+    /// The parts of a variable that some functions use.
+    fn uses(&self, layout: &Layout, functions: &[Tree<'a>], variable: &StorageField) -> Vec<Use> {
+        let mut uses = Vec::new();
+        for function in functions {
+            for access in self.accesses(*function).iter() {
+                let Some(steps) = self.steps_into(access, variable) else { continue };
+                let write = access.write.map(|span| (function.source(), span));
+                uses.push(Use { path: Path::of(layout, variable, &step_names(steps)), write });
+            }
+        }
+        uses
+    }
+
+    /// The steps of an access after `variable`, if it starts there. A member of a namespace is the first step from a pointer.
+    fn steps_into<'s>(&self, access: &'s Access<'a>, variable: &StorageField) -> Option<&'s [Tree<'a>]> {
+        let is_it = |definition: &Tree<'_>| definition.range() == variable.declaration;
+        if let Some(start) = access.variable {
+            return is_it(&start).then_some(&access.steps);
+        }
+        let (member, steps) = access.steps.split_first().filter(|(member, _)| member.last_name() == variable.name)?;
+        self.view.semantics.definitions(*member).iter().any(is_it).then_some(steps)
+    }
+
+    fn accesses(&self, function: Tree<'a>) -> Rc<[Access<'a>]> {
+        self.accesses
+            .borrow_mut()
+            .entry(function)
+            .or_insert_with(|| self.view.semantics.accesses(function).into())
+            .clone()
     }
 }
 
-/// The functions and modifiers that a contract's code can contain, those of its bases before its own.
-fn functions<'a>(build: &'a Build, lineage: &Lineage<'_>) -> Vec<Function<'a>> {
-    let mut found = Vec::new();
-    for id in &lineage.sources {
-        let source: &Source = build.source(*id);
-        let contracts = Vec::from_iter(source.ast.nodes.iter().filter(|it| it.kind == NodeKind::Contract));
-        let is_library = |name: &String| {
-            source.ast.contract_kinds.iter().any(|(it, kind)| it == name && *kind == ContractKind::Library)
-        };
-        for node in source.ast.nodes.iter().filter(|it| matches!(it.kind, NodeKind::Function | NodeKind::Modifier)) {
-            let owner = contracts.iter().find(|it| it.span.contains(node.span)).map(|it| &it.name);
-            let base = lineage.contracts.iter().position(|(of, it)| of == id && Some(&it.name) == owner);
-            // Before 0.5, a constructor may have the name of its contract.
-            let has_runtime_code = node.span.text(&source.text).ends_with('}') && Some(&node.name) != owner;
-            if has_runtime_code && (base.is_some() || owner.is_none_or(is_library)) {
-                found.push(Function { id: *id, source, node, base, body: OnceCell::new() });
-            }
-        }
-    }
-    found.sort_by_key(|it| it.base);
-    found
+fn step_names<'a>(steps: &[Tree<'a>]) -> Vec<&'a str> {
+    let name = |step: &Tree<'a>| if let Syntax::Member { name, .. } = step.syntax() { name } else { INDEX };
+    steps.iter().map(name).collect()
 }
 
 /// Whether a write through a pointer may change `path`: the last struct member that it names is on the path or below it.

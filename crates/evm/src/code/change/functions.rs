@@ -4,6 +4,7 @@
 use crate::{
     code::program::Program,
     compile::{Build, Contract, Node, NodeKind, SourceId, Span},
+    syntax::tokens::{tokens, without_comments},
 };
 use std::{
     collections::{BTreeMap, HashMap, hash_map::DefaultHasher},
@@ -96,7 +97,7 @@ impl<'a> Functions<'a> {
         let mut texts = HashMap::new();
         for (source, functions) in (0..).map(SourceId).zip(&self.all) {
             for function in functions {
-                let text = digest(words(self.text(source, function.span)));
+                let text = digest(without_comments(self.text(source, function.span)));
                 texts.insert((function.contract, function.name), text);
             }
         }
@@ -112,29 +113,15 @@ impl<'a> Functions<'a> {
     /// A digest of the text of a function, with its identifiers numbered in the order of their first occurrence: renaming does
     /// not change it.
     pub(super) fn normalized_digest(&self, FunctionKey(source, index): FunctionKey) -> u64 {
-        let text = words(self.text(source, self.all[source.0 as usize][index].span));
         let mut numbers: HashMap<&str, usize> = HashMap::new();
-        let is_word = |c: char| c.is_alphanumeric() || matches!(c, '_' | '$');
-        let mut normalized_digest = Vec::new();
-        let mut rest = text.as_str();
-        while let Some(first) = rest.chars().next() {
-            let length = if is_word(first) {
-                rest.find(|c| !is_word(c)).unwrap_or(rest.len())
-            } else if matches!(first, '"' | '\'') {
-                literal(rest, first)
-            } else {
-                first.len_utf8()
-            };
-            let (word, after) = rest.split_at(length);
-            rest = after;
-            if is_word(first) && !first.is_ascii_digit() {
-                let next = numbers.len();
-                normalized_digest.push(digest(*numbers.entry(word).or_insert(next)));
-            } else {
-                normalized_digest.push(digest(word));
+        let parts = tokens(self.text(source, self.all[source.0 as usize][index].span)).into_iter().map(|token| {
+            if !token.is_word() || token.text.starts_with(|first: char| first.is_ascii_digit()) {
+                return digest(token.text);
             }
-        }
-        digest(normalized_digest)
+            let next = numbers.len();
+            digest(*numbers.entry(token.text).or_insert(next))
+        });
+        digest(Vec::from_iter(parts))
     }
 
     /// A digest of the source text of a block's instructions, without comments. Each range is cut at its first `{`,
@@ -147,73 +134,7 @@ impl<'a> Functions<'a> {
         places.dedup();
         let texts = places
             .into_iter()
-            .map(|(source, span)| words(self.text(source, span).split('{').next().unwrap_or_default()));
+            .map(|(source, span)| without_comments(self.text(source, span).split('{').next().unwrap_or_default()));
         digest(texts.collect::<Vec<_>>())
-    }
-}
-
-/// Strips comments from source text, and all whitespace that does not separate words.
-pub fn words(text: &str) -> String {
-    let mut words = String::with_capacity(text.len());
-    let mut rest = text;
-    let mut after_separator = false;
-    while let Some(first) = rest.chars().next() {
-        let length = if rest.starts_with("//") {
-            after_separator = true;
-            rest.find('\n').unwrap_or(rest.len())
-        } else if rest.starts_with("/*") {
-            after_separator = true;
-            rest.find("*/").map_or(rest.len(), |end| end + 2)
-        } else if first.is_whitespace() {
-            after_separator = true;
-            first.len_utf8()
-        } else {
-            let length = if matches!(first, '"' | '\'') { literal(rest, first) } else { first.len_utf8() };
-            let joins = |c: char| c.is_alphanumeric() || matches!(c, '_' | '$' | '"' | '\'');
-            if after_separator && joins(first) && words.ends_with(joins) {
-                words.push(' ');
-            }
-            after_separator = false;
-            words.push_str(&rest[..length]);
-            length
-        };
-        rest = &rest[length..];
-    }
-    words
-}
-
-/// The length of the string literal at the start of `text`.
-fn literal(text: &str, quote: char) -> usize {
-    let mut escaped = false;
-    for (at, c) in text.char_indices().skip(1) {
-        if c == quote && !escaped {
-            return at + 1;
-        }
-        escaped = c == '\\' && !escaped;
-    }
-    text.len()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::words;
-
-    #[test]
-    fn comments_and_whitespace_are_ignored() {
-        for (a, b) in [
-            ("x = y + 1;", "x=y  +\n 1 ;"),
-            ("return x; // note\n}", "return /* the */ x;}"),
-            ("s = \"//  no\"; t", "s=\"//  no\";t"),
-            ("a = \"\\\"/*\"; // b", "a=\"\\\"/*\";"),
-        ] {
-            assert_eq!(words(a), words(b));
-        }
-    }
-
-    #[test]
-    fn significant_whitespace_is_kept() {
-        assert_ne!(words("return x"), words("returnx"));
-        assert_eq!(words("return/**/x"), words("return x"));
-        assert_ne!(words("\"a  b\""), words("\"a b\""));
     }
 }

@@ -12,8 +12,6 @@ mod functions;
 mod pushed_word;
 mod semantics;
 
-pub use functions::words as without_comments;
-
 use super::{
     block::BlockId,
     program::ProgramId,

@@ -15,11 +15,12 @@ use crate::{
         Build, ContractDeclaration, Node, NodeKind, Placements, SlotCall, SlotParameter, SourceId, SourceRange, Span,
         WrittenHash,
     },
-    syntax::tokens::tokens,
+    syntax::Tree,
 };
 use alloy_primitives::U256;
 use revm::bytecode::opcode;
 use std::{
+    cell::LazyCell,
     collections::{BTreeSet, HashMap},
     rc::Rc,
 };
@@ -178,7 +179,7 @@ impl<'a> ClaimReader<'a> {
 
     fn add(&'a self, source: SourceId, function: &'a Function, deployed: &Rc<Lineage<'a>>, to: &mut SlotUses) {
         let scope = Scope::of(&self.names, source, &function.contract, deployed);
-        let Placements { pointers, accesses, mentions, hashes, calls, .. } = &self.build.source(source).ast.placements;
+        let Placements { pointers, accesses, mentions, calls, .. } = &self.build.source(source).ast.placements;
         let is_inside = |span: Span| function.span.contains(span);
         for pointer in pointers.iter().filter(|pointer| is_inside(pointer.span)) {
             match scope.slot(&pointer.slot) {
@@ -186,7 +187,7 @@ impl<'a> ClaimReader<'a> {
                 None => to.computes_slots = true,
             }
         }
-        let hashing = self.hashing(source, function, hashes);
+        let hashing = LazyCell::new(|| self.hashing_functions((source, function.span)));
         for access in accesses.iter().filter(|access| is_inside(access.span)) {
             match scope.slot(&access.slot) {
                 // Standard proxy slots are shared by design.
@@ -198,9 +199,8 @@ impl<'a> ClaimReader<'a> {
                 }
                 None if access.stores && !hashing.is_empty() => {
                     to.computes_slots = true;
-                    let words: BTreeSet<&str> = hashing.iter().flat_map(|text| words(text)).collect();
-                    let named = scope.constants().into_iter().filter(|(_, name, _)| words.contains(name));
-                    to.seeds.extend(named.map(|(range, _, word)| (range, word)));
+                    let used = self.used_definitions(hashing.iter().copied());
+                    to.seeds.extend(scope.constants().into_iter().filter(|(constant, _)| used.contains(constant)));
                 }
                 None => {}
             }
@@ -223,22 +223,24 @@ impl<'a> ClaimReader<'a> {
         }
     }
 
-    /// The source text of `function` and of the hashing functions of its contract that it mentions. Empty if none of
-    /// them computes a hash.
-    fn hashing(&self, source: SourceId, function: &Function, hashes: &[WrittenHash]) -> Vec<&'a str> {
-        let source = self.build.source(source);
-        let own = function.span.text(&source.text);
-        let named: BTreeSet<&str> = words(own).collect();
-        let is_beside = |node: &&Node| {
-            let contract = source.ast.contract_at(node.span).map_or("", |contract| &contract.name);
-            node.span == function.span || (contract == function.contract && named.contains(&*node.name))
+    /// A function, followed by the functions that it calls and that compute a hash. Empty if none of them computes one.
+    fn hashing_functions(&self, function: SourceRange) -> Vec<Tree<'a>> {
+        let computes_hash = |code: &Tree<'_>| {
+            let Some((source, span)) = code.range().filter(|_| code.as_function().is_some()) else { return false };
+            self.build.source(source).ast.placements.hashes.iter().any(|hash| span.contains(hash.span))
         };
-        let functions = hashes.iter().filter_map(|hash| source.ast.function_at(hash.span)).filter(is_beside);
-        let mut texts: Vec<&str> = functions.map(|node| node.span.text(&source.text)).collect();
-        if !texts.is_empty() {
-            texts.push(own);
+        let function = self.names.semantics.at(function);
+        let used = self.names.semantics.references(function).into_iter().map(|reference| reference.definition);
+        let callees = Vec::from_iter(used.filter(computes_hash));
+        if callees.is_empty() && !computes_hash(&function) {
+            return Vec::new();
         }
-        texts
+        std::iter::once(function).chain(callees).collect()
+    }
+
+    fn used_definitions(&self, code: impl Iterator<Item = Tree<'a>>) -> BTreeSet<SourceRange> {
+        let references = code.flat_map(|code| self.names.semantics.references(code));
+        references.filter_map(|reference| reference.definition.range()).collect()
     }
 
     /// The entry for a raw slot, inserted if it is new.
@@ -322,9 +324,4 @@ impl<'a> ClaimReader<'a> {
     pub(super) fn delegates(program: &Program) -> bool {
         program.stage == Stage::Runtime && program.has_opcode(opcode::DELEGATECALL)
     }
-}
-
-/// The tokens of Solidity source text.
-fn words(text: &str) -> impl Iterator<Item = &str> {
-    tokens(text).into_iter().map(|token| token.text)
 }

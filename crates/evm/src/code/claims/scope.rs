@@ -1,9 +1,8 @@
-//! A [`Scope`] resolves the constants in a slot expression, searching the contract, its bases, the file and its
-//! imports. Import aliases are not resolved.
+//! A [`Scope`] resolves the constants in a slot expression, as the contract that holds the expression sees them.
 
 use crate::{
     code::layout::Lineage,
-    compile::{Build, ContractDeclaration, SlotConstant, SlotExpression, SlotValue, SourceId, SourceRange},
+    compile::{Build, DeclaredContract, Semantics, SlotConstant, SlotExpression, SlotValue, SourceId, SourceRange},
 };
 use alloy_primitives::{U256, uint};
 use std::{
@@ -55,12 +54,13 @@ impl StatedSlot {
 /// A cache of inheritance chains, for name resolution.
 pub(super) struct Names<'a> {
     build: &'a Build,
+    pub(super) semantics: Semantics<'a>,
     lineages: RefCell<HashMap<(SourceId, &'a str), Rc<Lineage<'a>>>>,
 }
 
 impl<'a> Names<'a> {
     pub(super) fn of(build: &'a Build) -> Self {
-        Self { build, lineages: RefCell::default() }
+        Self { build, semantics: build.semantics(), lineages: RefCell::default() }
     }
 
     /// A contract and its bases; empty at file level.
@@ -101,7 +101,7 @@ impl<'n, 'a> Scope<'n, 'a> {
     }
 
     /// The constants that the contract, its bases and its sources declare, with their values.
-    pub(super) fn constants(&self) -> Vec<(SourceRange, &'a str, U256)> {
+    pub(super) fn constants(&self) -> Vec<(SourceRange, U256)> {
         let inside = self.lexical.contracts.iter().map(|(source, contract)| (*source, contract.name.as_str()));
         let outside = self.lexical.sources.iter().map(|source| (*source, ""));
         let declared = inside.chain(outside).flat_map(|(source, contract)| {
@@ -110,7 +110,7 @@ impl<'n, 'a> Scope<'n, 'a> {
         });
         let valued = declared.filter_map(|(source, constant)| {
             let value = self.at(source, &constant.contract).value(&constant.value, &mut BTreeSet::new(), 0)?;
-            Some(((source, constant.span), constant.name.as_str(), value.word()?))
+            Some(((source, constant.span), value.word()?))
         });
         valued.collect()
     }
@@ -140,20 +140,24 @@ impl<'n, 'a> Scope<'n, 'a> {
 
     /// Resolves a constant by name.
     fn find(&self, name: &str) -> Option<(SourceId, &'a SlotConstant)> {
-        if let Some((contract, name)) = name.split_once('.') {
-            let of_contract = |source: &SourceId| Some((*source, self.constant_in(*source, contract, name)?));
-            return self.lexical.sources.iter().find_map(of_contract);
-        }
-        // Contract functions may be overridden; library functions may not.
-        let is_own = |(source, contract): &(SourceId, &ContractDeclaration)| {
+        // A function of a deployed contract may be overridden.
+        let is_own = |(source, contract): &DeclaredContract<'_>| {
             (*source, contract.name.as_str()) == (self.source, self.contract)
         };
-        let may_be_overridden = name.ends_with("()") && self.deployed.contracts.iter().any(is_own);
-        let overridden = may_be_overridden.then(|| self.in_lineage(&self.deployed, name)).flatten();
-        let of_source = |source: &SourceId| Some((*source, self.constant_in(*source, "", name)?));
-        overridden
-            .or_else(|| self.in_lineage(&self.lexical, name))
-            .or_else(|| self.lexical.sources.iter().find_map(of_source))
+        if name.ends_with("()")
+            && self.deployed.contracts.iter().any(is_own)
+            && let Some(overriding) = self.in_lineage(&self.deployed, name)
+        {
+            return Some(overriding);
+        }
+        let semantics = &self.names.semantics;
+        let file = semantics.tree(self.source);
+        let contract =
+            file.definitions().find(|definition| !self.contract.is_empty() && definition.name() == self.contract);
+        semantics.lookup(contract.unwrap_or(file), name.trim_end_matches("()")).into_iter().find_map(|definition| {
+            let (source, span) = definition.range()?;
+            Some((source, self.constants_of(source).iter().find(|constant| constant.span == span)?))
+        })
     }
 
     /// The constant of this name in the most derived contract that has one.

@@ -6,11 +6,12 @@ use super::{
     types::{Definitions, Type},
 };
 use crate::compile::{
-    Build, ContractDeclaration, ContractId, Declarations, SourceId, StructDeclaration, VariableDeclaration,
+    Build, Contract, ContractId, Declarations, DeclaredContract, SourceId, SourceRange, StructDeclaration,
+    VariableDeclaration,
 };
-use crate::syntax::{Definition, tokens::tokens};
+use crate::syntax::natspec_tag;
 use alloy_primitives::{U256, U512, keccak256};
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet};
 
 const RENAMED_FROM: &str = "@custom:oz-renamed-from";
 /// The deepest struct nesting followed. Heuristic.
@@ -43,7 +44,7 @@ impl Layout {
             layout.fields.push(Field {
                 is_unused: matches!(ty, Type::Array(_, Some(_)))
                     && is_private()
-                    && lineage.never_uses(build, &storage.label),
+                    && found.is_some_and(|(source, variable)| is_unused(build, compiled, (source, variable.span))),
                 name: storage.label.clone(),
                 ty,
                 type_name: of_type.label.clone(),
@@ -67,7 +68,7 @@ impl Layout {
             let Some((source, span)) = field.declaration else { continue };
             let text = &build.source(source).text;
             if text.contains(RENAMED_FROM) {
-                field.renamed_from = Definition::at(text, span).tag(RENAMED_FROM).map(str::to_owned);
+                field.renamed_from = natspec_tag(text, span.start, RENAMED_FROM).map(str::to_owned);
             }
         }
         self
@@ -76,7 +77,7 @@ impl Layout {
     /// Lays out the struct `name`, as resolved from `source`, at `slot`. Its members become the variables. `None` if a
     /// type is not understood.
     pub fn of_struct(build: &Build, source: SourceId, name: &str, slot: U256) -> Option<Self> {
-        let mut reader = Reader::of(build, &closure(build, source));
+        let mut reader = Reader::of(build, &build.nearest_imports(source));
         let (of, definition) = *reader.declared.get(name)?;
         let fields = reader.members(of, definition, U512::from(slot) << 5, 0)?;
         // A struct in the last slots would wrap around.
@@ -130,7 +131,7 @@ impl Layout {
             contract.is_deployable() && !build.source(contract.source).foreign && Self::is_upgradeable(build, *id)
         };
         let own = build.contract_ids().filter(is_own);
-        own.map(|id| (id, closure(build, build.contract(id).source))).collect()
+        own.map(|id| (id, build.nearest_imports(build.contract(id).source))).collect()
     }
 
     /// Whether a contract or one of its bases is marked as upgradeable.
@@ -157,7 +158,7 @@ fn namespace_slot(annotation: &str) -> Option<U256> {
 
 /// A contract and its bases, bases first, with its source and transitive imports, nearest first.
 pub struct Lineage<'a> {
-    pub contracts: Vec<(SourceId, &'a ContractDeclaration)>,
+    pub contracts: Vec<DeclaredContract<'a>>,
     pub sources: Vec<SourceId>,
 }
 
@@ -165,23 +166,13 @@ impl<'a> Lineage<'a> {
     pub fn of(build: &'a Build, source: SourceId, name: &str) -> Self {
         let mut contracts = build.semantics().linearization(source, name);
         contracts.reverse();
-        Self { contracts, sources: closure(build, source) }
+        Self { contracts, sources: build.nearest_imports(source) }
     }
 
     fn variables(&self) -> impl Iterator<Item = (SourceId, &'a VariableDeclaration)> {
         self.contracts
             .iter()
             .flat_map(|(source, contract)| contract.variables.iter().map(|variable| (*source, variable)))
-    }
-
-    /// Whether `name` occurs only in variable declarations in the files of these contracts.
-    fn never_uses(&self, build: &Build, name: &str) -> bool {
-        let files = BTreeSet::from_iter(self.contracts.iter().map(|(source, _)| *source));
-        files.into_iter().map(|id| build.source(id)).filter(|source| source.text.contains(name)).all(|source| {
-            let variables = source.ast.declarations.contracts.iter().flat_map(|contract| &contract.variables);
-            let mentions = tokens(&source.text).iter().filter(|token| token.text == name).count();
-            mentions == variables.filter(|variable| variable.name == name).count()
-        })
     }
 
     /// The structs that its contracts define.
@@ -196,14 +187,12 @@ impl<'a> Lineage<'a> {
     }
 }
 
-/// A source and its transitive imports, nearest first.
-fn closure(build: &Build, source: SourceId) -> Vec<SourceId> {
-    let (mut found, mut seen, mut queue) = (Vec::new(), BTreeSet::from([source]), VecDeque::from([source]));
-    while let Some(id) = queue.pop_front() {
-        found.push(id);
-        queue.extend(build.source(id).imports.iter().copied().filter(|imported| seen.insert(*imported)));
-    }
-    found
+/// Whether neither a contract nor its bases use the state variable that is declared at a range.
+fn is_unused(build: &Build, contract: &Contract, declaration: SourceRange) -> bool {
+    let semantics = build.semantics();
+    let variable = semantics.at(declaration);
+    let bases = semantics.view(contract).bases;
+    variable.exists() && !bases.iter().any(|base| semantics.uses_variable(*base, variable))
 }
 
 /// Reads types and lays out structs.

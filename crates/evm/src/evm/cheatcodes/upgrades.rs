@@ -42,7 +42,8 @@ pub(super) fn replacement(name: &str, call: &CheatCall<'_>, caller: Option<&ExtB
         "tryFfi" => skip_validation,
         _ => return None,
     };
-    let (source, _) = call_site::of(caller?, call.build()?, &call.machine.chain.recorder.programs)?;
+    let (source, _) = call_site::of(caller?, &call.machine.chain.recorder.programs)?;
+    let source = call.build()?.sources.get(source.0 as usize)?;
     LIBRARY.iter().all(|text| source.text.contains(text)).then_some(run)
 }
 
@@ -55,8 +56,8 @@ pub(in crate::evm) fn resume(machine: &mut Machine, frame: &ExtBytecode, depth: 
         let reason = expected.revert.reason.as_ref();
         reason.is_none_or(|it| it[..] == ERROR_SELECTOR || String::from_utf8_lossy(it).contains(VALIDATION))
     });
-    let site = call_site::of(frame, cheats.artifacts.as_ref()?.build()?, &machine.chain.recorder.programs);
-    let is_handled = is_expected || site.is_some_and(call_site::catches_reverts);
+    let (build, site) = (cheats.artifacts.as_ref()?.build()?, call_site::of(frame, &machine.chain.recorder.programs));
+    let is_handled = is_expected || site.is_some_and(|site| call_site::catches_reverts(build, site));
     cheats.handles_validation |= is_handled;
     is_handled.then_some(TRY_FFI)
 }

@@ -22,10 +22,7 @@ use crate::{
     harness::Harness,
     input::{SetupStep, print::on_one_line},
     project::{Layout, Project, SolcChoice},
-    syntax::{
-        Definition, outline,
-        tokens::{pragmas, tokens},
-    },
+    syntax::tokens::{pragmas, tokens},
 };
 use foundry_compilers::resolver::parse::SolData;
 use semver::{Version, VersionReq};
@@ -158,12 +155,10 @@ impl Frame<'_> {
         let (build, parent) = (&harness.build, inheriting::parent(harness));
         let contracts = harness.calls.instances().iter().map(|it| it.contract.clone());
         let mut taken = BTreeSet::from_iter(self.framework.names().cloned().chain(contracts));
-        let bases = parent.map(|parent| build.semantics().bases_of(parent)).unwrap_or_default();
-        for (source, base) in
-            bases.iter().filter(|(source, _)| !build.source(*source).foreign || !self.framework.has_vm())
-        {
-            let own = outline(&build.source(*source).text).into_iter().filter(|it| it.name == base.name);
-            taken.extend(own.flat_map(|it| it.members).map(|it| it.name));
+        for base in parent.map(|parent| build.semantics().view(parent).bases).unwrap_or_default() {
+            if !build.source(base.source()).foreign || !self.framework.has_vm() {
+                taken.extend(base.definitions().map(|member| member.name().to_owned()));
+            }
         }
         let inherited = Vec::from_iter(parent.into_iter().flat_map(inheriting::state_variables));
         taken.extend(inherited.iter().map(|(name, _)| (*name).to_owned()));
@@ -380,12 +375,10 @@ fn wrapper_text(build: &Build, wrapper: SourceId, code: &str) -> String {
     let mut text = source.text.to_string();
     for function in BTreeMap::from_iter(exposed.map(|it| (it.span.start, it))).into_values().rev() {
         let range = function.span.start as usize..function.span.end as usize;
-        let (wrapped, span) = build.shown_range((wrapper, function.span));
+        let wrapped = build.shown_range((wrapper, function.span));
         if !code.contains(&format!(".{}", function.name)) {
             text.replace_range(text[..range.start].trim_end().len()..range.end, "");
-        } else if Definition::at(&build.source(wrapped).text, span).is("pure")
-            && !text[range.clone()].contains("stored")
-        {
+        } else if build.semantics().at(wrapped).mutability() == "pure" && !text[range.clone()].contains("stored") {
             text.replace_range(range.clone(), &text[range].replacen(" view ", " pure ", 1));
         }
     }

@@ -2,13 +2,13 @@
 //! to that world: addresses change whenever `setUp()` deploys one more contract.
 
 use crate::{
-    compile::{Build, Contract, ContractId, SourceId},
+    compile::{Build, Contract, ContractId},
     evm::{Call, CallTarget, DEFAULT_SENDER, Snapshot, Status, TEST_ADDRESS},
     finding::{confirm::shows, model::Finding},
     harness::{Harness, HarnessKind},
     input::{CallId, Sequence, SetupStep},
     oracle::{self, OracleSet},
-    syntax::{ContractDeclaration, Definition},
+    syntax::Tree,
 };
 use alloy_primitives::{Address, U256};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -55,14 +55,18 @@ pub(super) fn state_variables(contract: &Contract) -> impl Iterator<Item = (&str
 
 /// Whether a derived contract can call this function internally.
 pub(super) fn is_public(harness: &Harness, call: CallId) -> bool {
-    let Some((source, span)) = harness.definition(call) else { return false };
-    Definition::at(&harness.build.source(source).text, span).is("public")
+    let Some(definition) = harness.definition(call).map(|range| harness.build.semantics().at(range)) else {
+        return false;
+    };
+    definition.is_public() && !definition.is_external()
 }
 
-/// Whether the project's files with the parent and its bases use `msg.sender`, which an external call of a test would change.
+/// Whether the parent or one of its bases in the project uses `msg.sender`, which an external call of a test would change.
 pub(super) fn reads_sender(harness: &Harness) -> bool {
-    let bases = parent(harness).map(|parent| harness.build.semantics().bases_of(parent)).unwrap_or_default();
-    bases.iter().map(|(id, _)| harness.build.source(*id)).any(|it| !it.foreign && it.text.contains("msg.sender"))
+    let Some(parent) = parent(harness) else { return false };
+    let bases = harness.build.semantics().view(parent).bases.into_iter();
+    let own = bases.filter(|base| !harness.build.source(base.source()).foreign);
+    own.flat_map(Tree::descendants).any(|node| node.is_global("msg", "sender"))
 }
 
 /// Expressions of type `address` for the parent and for the addresses in its visible state variables.
@@ -74,7 +78,8 @@ pub(super) fn variables(
 ) -> BTreeMap<Address, String> {
     let mut names = BTreeMap::from([TEST_ADDRESS, state.test_address()].map(|it| (it, "address(this)".to_owned())));
     let Some(layout) = &parent.storage else { return names };
-    let bases = build.semantics().bases_of(parent);
+    let view = build.semantics().view(parent);
+    let is_private = |name: &str| view.members().any(|member| member.name() == name && member.is_private());
     for variable in &layout.storage {
         let (Some(ty), Ok(slot)) = (layout.types.get(&variable.storage_type), variable.slot.parse::<U256>()) else {
             continue;
@@ -87,19 +92,11 @@ pub(super) fn variables(
         };
         let word: U256 = state.slot(state.test_address(), slot) >> (8 * variable.offset as usize);
         let address = Address::from_word(word.into());
-        if !address.is_zero() && !is_shadowed(name) && !is_private(build, &bases, name) {
+        if !address.is_zero() && !is_shadowed(name) && !is_private(name) {
             names.entry(address).or_insert(expression);
         }
     }
     names
-}
-
-/// Whether the parent or one of its bases declares a private variable of this name.
-fn is_private(build: &Build, bases: &[(SourceId, &ContractDeclaration)], name: &str) -> bool {
-    bases.iter().any(|(source, contract)| {
-        let declared = contract.variables.iter().find(|variable| variable.name == name);
-        declared.is_some_and(|it| Definition::at(&build.source(*source).text, it.span).is("private"))
-    })
 }
 
 /// Whether the test contract calls handlers itself in these steps.

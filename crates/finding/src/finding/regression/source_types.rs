@@ -14,7 +14,6 @@ use crate::{
         encode::is_default,
         print::{Names, solidity_literal},
     },
-    syntax::tokens::tokens,
 };
 use alloy_json_abi::{InternalType, JsonAbi, Param, StateMutability};
 use heck::ToLowerCamelCase;
@@ -365,12 +364,12 @@ impl<'a> SourceTypes<'a> {
         None
     }
 
-    /// Imports a type. A dependency's type is imported via the contract's own file if that file mentions it, which
+    /// Imports a type. A dependency's type is imported via the contract's own file if that file imports it, which
     /// avoids a path into `lib`.
     fn import_type(&mut self, owner: ContractType<'_>, ty: &str) -> Option<()> {
         let (build, name, declarer) = (&self.harness.build, top_name(ty), self.declarer(owner, ty)?);
-        let names_it = |id: &SourceId| tokens(&build.source(*id).text).iter().any(|token| token.text == name);
-        let from = owner.source.filter(|id| build.source(declarer).foreign && names_it(id)).unwrap_or(declarer);
+        let has_it = |id: &SourceId| build.semantics().is_visible(*id, name);
+        let from = owner.source.filter(|id| build.source(declarer).foreign && has_it(id)).unwrap_or(declarer);
         self.import_from(name, Some(declarer), Some(from))
     }
 

@@ -7,7 +7,7 @@ use crate::{
         Config,
         openzeppelin::{self, DeployedLayout},
     },
-    syntax::{Definition, upgrade_calls},
+    syntax::{natspec_tag, upgrade_calls},
 };
 use std::{
     cmp::Reverse,
@@ -85,7 +85,7 @@ pub(super) fn unresolved_reference(build: &Build, id: ContractId) -> Option<&str
 fn reference(build: &Build, id: ContractId) -> Option<&str> {
     let contract = build.contract(id);
     let text = Some(&build.source(contract.source).text).filter(|text| text.contains(ANNOTATION))?;
-    Definition::at(text, contract.span).tag(ANNOTATION)
+    natspec_tag(text, contract.span.start, ANNOTATION)
 }
 
 fn annotated(build: &Build, id: ContractId) -> Option<Version> {

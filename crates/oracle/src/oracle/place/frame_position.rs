@@ -138,8 +138,7 @@ impl Walker<'_> {
             let merge = (!fits).then(|| MergeJump { from: self.selected[0], to: reached });
             return level(FramePosition { function: RunningFunction::Outermost, merge });
         }
-        let call = self.syntax.exact_of(self.build, left, NodeKind::Call);
-        let Some(named) = call.and_then(|call| self.syntax.named(self.build, call)) else {
+        let Some(named) = self.syntax.named(self.build, left) else {
             // A function pointer may lead to any function. Any other target is compiler-generated code, and counts as
             // the caller's.
             let is_definition = self.is_definition(reached);
@@ -166,7 +165,7 @@ impl Walker<'_> {
         for (source, span) in self.syntax.with_modifiers(self.build, callers) {
             let nodes = self.build.source(source).ast.nodes.iter();
             let calls = nodes.filter(|node| node.kind == NodeKind::Call && span.contains(node.span));
-            named.extend(calls.filter_map(|call| self.syntax.named(self.build, call)));
+            named.extend(calls.filter_map(|call| self.syntax.named(self.build, (source, call.span))));
         }
         // Several calls of one function count as one. That function runs, unless its code is merged too.
         let only = named.pop_first().filter(|_| named.is_empty());
@@ -225,8 +224,7 @@ pub(super) fn shared(build: &Build, program: &Program, syntax: &Syntax) -> BTree
         else {
             continue;
         };
-        let call = syntax.exact_of(build, left, NodeKind::Call);
-        if let Some(named) = call.and_then(|call| syntax.named(build, call))
+        if let Some(named) = syntax.named(build, left)
             && !syntax.stands_for(build, reached, named)
         {
             shared.insert(reached);

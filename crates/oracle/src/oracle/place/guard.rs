@@ -4,23 +4,17 @@
 use super::frame_position::Walker;
 use crate::{
     code::BlockId,
-    compile::{Build, ContractKind, Node, NodeKind, SourceRange, wrapped_file},
-    syntax::Definition,
+    compile::{Build, ContractKind, NodeKind, SourceRange, wrapped_file},
+    syntax::Syntax,
     witness::Place,
 };
 
 /// Whether a place is in a pure function of a library.
 pub(super) fn is_guard(build: &Build, place: &Place) -> bool {
-    let source = build.source(place.source);
-    let is_library = source.ast.contract_at(place.span).is_some_and(|contract| {
-        let mut kinds = source.ast.contract_kinds.iter();
-        kinds.any(|(name, kind)| *name == contract.name && *kind == ContractKind::Library)
-    });
-    let head = |function: &Node| {
-        let definition = Definition::at(&source.text, function.span);
-        definition.is("pure") || definition.is("constant")
-    };
-    is_library && source.ast.function_at(place.span).is_some_and(head)
+    let definition = build.semantics().around((place.source, place.span)).enclosing_function();
+    let is_in_library =
+        matches!(definition.parent().syntax(), Syntax::Contract(owner) if owner.kind() == ContractKind::Library);
+    is_in_library && definition.as_function().is_some_and(|function| function.is_pure())
 }
 
 /// The innermost call from outside the library on the path to a guard, or the guard itself if the path shows none

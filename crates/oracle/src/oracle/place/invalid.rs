@@ -15,6 +15,7 @@ use crate::{
     compile::{Build, NodeKind, SourceRange, Span},
     evm::Failure,
     oracle::execution::Execution,
+    syntax,
     witness::{Cause, Place},
 };
 use alloy_primitives::U256;
@@ -58,10 +59,11 @@ impl Invalids {
             // A contract with a fallback function is called with any selector.
             self.selected.clear();
         }
-        let selected = self
-            .selected
-            .entry((failure.program, failure.selector))
-            .or_insert_with(|| self.syntax.selected(build, program, failure.selector));
+        let selected = self.selected.entry((failure.program, failure.selector)).or_insert_with(|| {
+            failure.selector.map_or_else(Vec::new, |selector| {
+                build.semantics().view(build.contract(program.contract)).selected(selector)
+            })
+        });
         let optimized = build.contract(program.contract).is_optimized();
         let walker = Walker { build, program, syntax: &self.syntax, selected };
         let mut position = FramePosition { function: RunningFunction::Outermost, merge: None };
@@ -201,8 +203,8 @@ impl InvalidSearch<'_> {
 
     /// Whether the INVALID is written in assembly.
     fn is_assembly(&self, at: SourceRange) -> bool {
-        let text = self.text(at);
-        text.starts_with("assembly") || text.starts_with("invalid")
+        let node = self.build.semantics().around(at);
+        node.ancestors().any(|node| matches!(node.syntax(), syntax::Syntax::Assembly(_)))
     }
 
     /// Whether a block ends by comparing a word with the number of an enum's members.

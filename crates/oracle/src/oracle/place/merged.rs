@@ -7,17 +7,18 @@
 
 use super::{
     backtrace::{Step, backtrace},
-    call_graph::CallGraph,
     syntax::function_around,
 };
 use crate::{
     code::{BlockId, Program, ProgramId, Programs, Stage},
-    compile::{Build, Node, NodeKind, SourceRange, Span},
+    compile::{Build, ContractView, Node, NodeKind, SourceRange, Span},
     evm::BlockVisit,
-    syntax::tokens::tokens,
+    syntax::Tree,
     witness::Place,
 };
+use revm::bytecode::opcode;
 use std::{
+    cell::OnceCell,
     cmp::Reverse,
     collections::{BTreeMap, BTreeSet},
     sync::OnceLock,
@@ -79,7 +80,8 @@ type Key = (ProgramId, Option<[u8; 4]>, Located, Vec<Step>);
 /// Resolves the locations of one build.
 #[derive(Debug, Default)]
 pub struct MergedCode {
-    graphs: BTreeMap<ProgramId, OnceLock<CallGraph>>,
+    /// The ranges that have code in each program.
+    compiled: BTreeMap<ProgramId, OnceLock<BTreeSet<SourceRange>>>,
     known: BTreeMap<Key, Located>,
 }
 
@@ -120,7 +122,8 @@ impl MergedCode {
     fn resolver<'a>(&'a mut self, path: &Path<'a>) -> Resolver<'a> {
         let program: &Program = path.programs.get(path.program);
         let selector = path.selector.filter(|_| program.stage == Stage::Runtime);
-        Resolver { build: path.build, program, selector, graph: self.graphs.entry(path.program).or_default() }
+        let compiled = self.compiled.entry(path.program).or_default();
+        Resolver { build: path.build, program, selector, compiled, view: OnceCell::new() }
     }
 }
 
@@ -128,8 +131,9 @@ struct Resolver<'a> {
     build: &'a Build,
     program: &'a Program,
     selector: Option<[u8; 4]>,
-    /// Built lazily, since most paths never enter merged code.
-    graph: &'a OnceLock<CallGraph>,
+    /// This and the view are built lazily, since most paths never enter merged code.
+    compiled: &'a OnceLock<BTreeSet<SourceRange>>,
+    view: OnceCell<ContractView<'a>>,
 }
 
 impl<'a> Resolver<'a> {
@@ -152,15 +156,14 @@ impl<'a> Resolver<'a> {
                 Step::Call { site, callee } => {
                     let Some(site) = self.call_of(site, callee) else { continue };
                     let site = self.follow(Located { range: site, kind: Some(NodeKind::Call) }, &steps[index + 1..]);
-                    let Some(call) = site.kind.and_then(|kind| self.node(site.range, kind)) else {
+                    let Some(call) = site.kind.and_then(|_| self.view().semantics.at(site.range).as_call()) else {
                         return self.within(at, &Vec::from_iter(function_around(self.build, site.range)));
                     };
-                    let is_named = |it: &Node| (&it.name, it.declaration) == (&call.name, call.declaration);
-                    let is_own = self.function(at.range).is_some_and(is_named);
-                    if is_own {
+                    let callees =
+                        Vec::from_iter(self.view().targets(call.function()).into_iter().filter_map(Tree::range));
+                    if function_around(self.build, at.range).is_some_and(|running| callees.contains(&running)) {
                         return at;
                     }
-                    let callees = self.graph().callees(call);
                     // A whole function can equal the tail of another one.
                     if let [only] = callees[..] {
                         at = self.before_jump(at, only, callee, false);
@@ -169,10 +172,11 @@ impl<'a> Resolver<'a> {
                 }
             }
         }
-        match self.selector.filter(|_| self.function(at.range).is_some_and(|it| it.selector != self.selector)) {
-            Some(selector) => self.within(at, &self.graph().selected(selector)),
-            None => at,
-        }
+        let is_in_other_function = self.function(at.range).is_some_and(|function| function.selector != self.selector);
+        let Some(selector) = self.selector.filter(|_| is_in_other_function) else { return at };
+        let mut selected = self.view().selected(selector);
+        selected.retain(|definition| self.node(*definition, NodeKind::Function).is_some());
+        self.within(at, &selected)
     }
 
     /// The call in the source that a jump into a function belongs to. `None` for an operator or a helper of the compiler.
@@ -236,7 +240,7 @@ impl<'a> Resolver<'a> {
             let chosen: BTreeSet<SourceRange> = twins.iter().filter(|it| is_it(it.0, it.1)).map(|it| it.0).collect();
             only(chosen.iter())
         };
-        let is_merged = |twin| !self.graph().has_code(twin);
+        let is_merged = |twin| !self.has_code(twin);
         let merged =
             choose(&|twin, is_equal| is_equal && is_merged(twin)).or_else(|| choose(&|twin, _| is_merged(twin)));
         if merged.is_some() || must_be_merged {
@@ -266,8 +270,7 @@ impl<'a> Resolver<'a> {
             }
         }
         let decision = file.ast.decisions.iter().find(|it| it.span == anchor.1);
-        let is_loop =
-            matches!(tokens(anchor.1.text(&file.text)).first().map(|it| it.text), Some("for" | "while" | "do"));
+        let is_loop = self.view().semantics.at(anchor).is_loop();
         let part = if is_loop { Some(anchor.1) } else { decision.and_then(|it| it.when_false) };
         let is_later = |span: Span| span.end >= anchor.1.end && !anchor.1.contains(span);
         let from = |part: Option<Span>| {
@@ -283,9 +286,10 @@ impl<'a> Resolver<'a> {
         let (Some(shared), Some(root), true) = (function_around(self.build, at.range), roots.first(), is_code) else {
             return at;
         };
-        let (graph, vague) = (self.graph(), Located { range: *root, kind: None });
-        let reachable = graph.reachable(self.build, roots);
-        if reachable.contains(&shared) || graph.may_be_called_indirectly(self.build, shared, &reachable) {
+        let (view, vague) = (self.view(), Located { range: *root, kind: None });
+        let functions = view.reachable(roots.iter().map(|root| view.semantics.at(*root)));
+        let reachable = Vec::from_iter(functions.iter().filter_map(|function| function.range()));
+        if reachable.contains(&shared) || view.takes_pointer_to(view.semantics.at(shared), &functions) {
             return at;
         }
         let Some(kind) = at.kind else { return vague };
@@ -300,7 +304,7 @@ impl<'a> Resolver<'a> {
         let alike: Vec<SourceRange> =
             reachable.iter().filter(|it| shape(**it) == shared_shape).filter_map(counterpart).collect();
         // An original that was merged away has no instructions of its own.
-        let is_merged = |range: &SourceRange| !graph.has_code(*range);
+        let is_merged = |range: &SourceRange| !self.has_code(*range);
         let all: Vec<SourceRange> = reachable.iter().flat_map(|it| self.expressions(*it, kind)).collect();
         let original = only(all.iter())
             .or_else(|| only(alike.iter().filter(|it| is_merged(it))))
@@ -330,8 +334,19 @@ impl<'a> Resolver<'a> {
         self.build.source(source).ast.function_at(span)
     }
 
-    fn graph(&self) -> &CallGraph {
-        self.graph.get_or_init(|| CallGraph::of(self.build, self.program))
+    /// Whether an instruction maps to exactly this range. A `PUSH` or `JUMPDEST` can outlive its code, and does not count.
+    fn has_code(&self, range: SourceRange) -> bool {
+        let compiled = self.compiled.get_or_init(|| {
+            let instructions = self.program.instructions.iter();
+            let code = instructions
+                .filter(|instruction| !matches!(instruction.opcode, opcode::JUMPDEST | opcode::PUSH0..=opcode::PUSH32));
+            code.filter_map(|instruction| self.program.range(instruction.pc)).collect()
+        });
+        compiled.contains(&range)
+    }
+
+    fn view(&self) -> &ContractView<'a> {
+        self.view.get_or_init(|| self.build.semantics().view(self.build.contract(self.program.contract)))
     }
 }
 

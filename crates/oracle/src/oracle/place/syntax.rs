@@ -4,6 +4,7 @@
 use crate::{
     code::Program,
     compile::{Build, Node, NodeKind, SourceId, SourceRange},
+    syntax,
 };
 use std::collections::BTreeMap;
 
@@ -12,10 +13,6 @@ use std::collections::BTreeMap;
 pub(super) struct Syntax {
     /// Nodes by the range that they cover exactly.
     exact: BTreeMap<SourceRange, Vec<u32>>,
-    /// Functions and modifiers by AST id.
-    declared: BTreeMap<i64, Vec<(SourceId, u32)>>,
-    /// The AST ids of a contract and its bases, by the contract's id.
-    bases: BTreeMap<i64, Vec<i64>>,
 }
 
 impl Syntax {
@@ -26,11 +23,7 @@ impl Syntax {
             let id = SourceId(index);
             for (at, node) in (0..).zip(&source.ast.nodes) {
                 syntax.exact.entry((id, node.span)).or_default().push(at);
-                if let (NodeKind::Function | NodeKind::Modifier, Some(number)) = (node.kind, node.declaration) {
-                    syntax.declared.entry(number).or_default().push((id, at));
-                }
             }
-            syntax.bases.extend(source.ast.bases.iter().cloned());
         }
         syntax
     }
@@ -46,11 +39,18 @@ impl Syntax {
         self.exact(build, range).find(|node| node.kind == kind)
     }
 
-    /// The function or modifier that a call or an invocation refers to.
-    pub(super) fn named(&self, build: &Build, node: &Node) -> Option<SourceRange> {
-        let same = |(source, at): &&(SourceId, u32)| build.source(*source).ast.nodes[*at as usize].name == node.name;
-        let (source, at) = self.declared.get(&node.declaration?)?.iter().find(same)?;
-        Some((*source, build.source(*source).ast.nodes[*at as usize].span))
+    /// The function or modifier that the call or invocation at exactly this range refers to.
+    pub(super) fn named(&self, build: &Build, site: SourceRange) -> Option<SourceRange> {
+        self.exact(build, site).find(|node| matches!(node.kind, NodeKind::Call | NodeKind::Invocation))?;
+        let semantics = build.semantics();
+        // An invocation without arguments has the range of its name.
+        let node = semantics.at(site);
+        let name = match node.syntax() {
+            syntax::Syntax::Call(call) => call.function(),
+            syntax::Syntax::Invocation { modifier, .. } => modifier,
+            _ => node,
+        };
+        semantics.definitions(name).into_iter().find(|definition| definition.as_function().is_some())?.range()
     }
 
     /// Whether `definition` is `other` or overrides it: it has the same name, in a derived contract. A call of `other`
@@ -59,14 +59,11 @@ impl Syntax {
         if definition == other {
             return true;
         }
-        let of = |range: SourceRange| {
-            let ast = &build.source(range.0).ast;
-            let node =
-                self.exact(build, range).find(|node| matches!(node.kind, NodeKind::Function | NodeKind::Modifier))?;
-            Some((node.name.clone(), ast.contract_at(range.1)?.declaration?))
-        };
-        let (Some((name, contract)), Some((other_name, base))) = (of(definition), of(other)) else { return false };
-        name == other_name && contract != base && self.bases.get(&contract).is_some_and(|bases| bases.contains(&base))
+        let semantics = build.semantics();
+        let [definition, other] = [definition, other].map(|range| semantics.at(range));
+        definition.as_function().is_some()
+            && definition.name() == other.name()
+            && semantics.with_bases(definition.enclosing_contract()).iter().skip(1).any(|base| *base == other.parent())
     }
 
     /// Whether two functions have the same sequence of node kinds, as functions with identical code do.
@@ -78,40 +75,13 @@ impl Syntax {
         kinds(one) == kinds(other)
     }
 
-    /// The functions that a frame with this selector may run, the most derived first. Empty if unknown.
-    pub(super) fn selected(&self, build: &Build, program: &Program, selector: Option<[u8; 4]>) -> Vec<SourceRange> {
-        let contract = build.contract(program.contract);
-        let Some(function) = contract.abi.functions().find(|function| Some(function.selector().0) == selector) else {
-            return Vec::new();
-        };
-        let own = build.source(contract.source).ast.contract_at(contract.span).and_then(|node| node.declaration);
-        let bases = own.and_then(|own| self.bases.get(&own)).map_or(&[][..], Vec::as_slice);
-        let mut found = Vec::new();
-        for (index, source) in (0..).zip(&build.sources) {
-            let ast = &source.ast;
-            // Before 0.6 the AST has no selectors.
-            let is_it = |node: &&Node| match (node.kind, node.selector) {
-                (NodeKind::Function | NodeKind::Getter, Some(own)) => Some(own) == selector,
-                (NodeKind::Function, None) => node.name == function.name,
-                _ => false,
-            };
-            for node in ast.nodes.iter().filter(is_it) {
-                let of = ast.contract_at(node.span).and_then(|contract| contract.declaration);
-                let rank = of.and_then(|of| bases.iter().position(|base| *base == of));
-                found.extend(rank.map(|rank| (rank, (SourceId(index), node.span))));
-            }
-        }
-        found.sort_unstable();
-        found.into_iter().map(|(_, range)| range).collect()
-    }
-
     /// The functions, and the modifiers that they invoke.
     pub(super) fn with_modifiers(&self, build: &Build, functions: &[SourceRange]) -> Vec<SourceRange> {
         let mut all = functions.to_vec();
         for (source, span) in functions {
             let invocations = build.source(*source).ast.nodes.iter();
             let invocations = invocations.filter(|node| node.kind == NodeKind::Invocation && span.contains(node.span));
-            let modifiers = invocations.filter_map(|node| self.named(build, node));
+            let modifiers = invocations.filter_map(|node| self.named(build, (*source, node.span)));
             all.extend(
                 modifiers.filter(|(source, span)| self.exact_of(build, (*source, *span), NodeKind::Modifier).is_some()),
             );

@@ -1,4 +1,4 @@
-//! Resolves the names of contracts through imports.
+//! Resolves file-level names through imports. This needs no tree.
 
 use crate::{
     compile::build::{Build, SourceId},
@@ -11,8 +11,9 @@ pub(super) type ContractIndex = (SourceId, usize);
 
 /// What a name at file level stands for.
 #[derive(Clone, Copy)]
-enum Symbol {
-    Contract(ContractIndex),
+pub(super) enum Symbol<'a> {
+    /// The definitions that have this name in this source.
+    Definition(SourceId, &'a str),
     File(SourceId),
 }
 
@@ -46,49 +47,48 @@ fn at_path(build: &Build, source: SourceId, path: &str) -> Option<ContractIndex>
     let mut found = Symbol::File(source);
     for name in path.split('.') {
         let Symbol::File(file) = found else { return None };
-        found = symbol(build, file, name)?;
+        found = *symbols(build, file, name).first()?;
     }
     match found {
-        Symbol::Contract(contract) => Some(contract),
+        Symbol::Definition(file, name) => declared_in(build, file, name),
         Symbol::File(_) => None,
     }
 }
 
-/// Follows a name through a file's imports. solc allows one definition for it, so the first is the right one.
-fn symbol<'a>(build: &'a Build, source: SourceId, name: &'a str) -> Option<Symbol> {
-    let (mut open, mut seen) = (VecDeque::from([(source, name)]), BTreeSet::new());
+/// Follows a name through a file's imports, nearest first. Only overloaded functions have several definitions.
+pub(super) fn symbols<'a>(build: &'a Build, source: SourceId, name: &'a str) -> Vec<Symbol<'a>> {
+    let (mut open, mut seen, mut found) = (VecDeque::from([(source, name)]), BTreeSet::new(), Vec::new());
     while let Some((source, name)) = open.pop_front() {
         if !seen.insert((source, name)) {
             continue;
         }
-        if let Some(contract) = declared_in(build, source, name) {
-            return Some(Symbol::Contract(contract));
+        if declared_in(build, source, name).is_some() {
+            return vec![Symbol::Definition(source, name)];
         }
-        for import in build.file_semantics(source).into_iter().flat_map(|file| &file.imports) {
-            let mut imported = build.source(source).imports.iter().copied();
-            let Some(file) = imported.find(|file| build.source(*file).name == import.file) else { continue };
+        let Some(semantics) = build.file_semantics(source) else { continue };
+        if semantics.defined.iter().any(|defined| defined == name) {
+            found.push(Symbol::Definition(source, name));
+        }
+        for import in &semantics.imports {
+            let imported =
+                || build.source(source).imports.iter().copied().find(|file| build.source(*file).name == import.file);
             match &import.binding {
-                Binding::Everything => open.push_back((file, name)),
-                Binding::File(alias) if alias == name => return Some(Symbol::File(file)),
-                Binding::Symbol { original, local } if local == name => open.push_back((file, original)),
+                Binding::Everything => open.extend(imported().map(|file| (file, name))),
+                Binding::File(alias) if alias == name => found.extend(imported().map(Symbol::File)),
+                Binding::Symbol { original, local } if local == name => {
+                    open.extend(imported().map(|file| (file, original.as_str())));
+                }
                 Binding::File(_) | Binding::Symbol { .. } => {}
             }
         }
     }
-    None
+    found
 }
 
-/// The nearest contract of this name among a source's imports. This serves where the imported symbols are not known: before
-/// solc 0.6, and in a build that no compiler made.
-fn nearest(build: &Build, source: SourceId, name: &str) -> Option<ContractIndex> {
-    let (mut open, mut seen) = (VecDeque::from([source]), BTreeSet::from([source]));
-    while let Some(source) = open.pop_front() {
-        if let Some(contract) = declared_in(build, source, name) {
-            return Some(contract);
-        }
-        open.extend(build.source(source).imports.iter().copied().filter(|file| seen.insert(*file)));
-    }
-    None
+/// The nearest contract that is defined with this name in a source or its imports. This serves for the names in solc's types,
+/// for aliases before solc 0.6, and in a build that no compiler made.
+pub(super) fn nearest(build: &Build, source: SourceId, name: &str) -> Option<ContractIndex> {
+    build.nearest_imports(source).into_iter().find_map(|file| declared_in(build, file, name))
 }
 
 fn declared_in(build: &Build, source: SourceId, name: &str) -> Option<ContractIndex> {

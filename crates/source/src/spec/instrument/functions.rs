@@ -60,7 +60,7 @@ pub(super) fn wrap(
     let header = Span::new(span.start, node.body().span().map_or(span.end, |body| body.start));
     let (header, names) = (Header::read(header, host.text), names(function));
     let (count, number) =
-        (function.parameters().count(), host.node.definitions().take_while(|it| it.id() != node.id()).count());
+        (function.parameters().count(), host.node.definitions().take_while(|other| *other != node).count());
     let inner = format!("{}$original{number}", host.runtime.prefix);
     let end_of_parameters = Span::new(header.parameters.end, header.parameters.end);
     if !is_wrapped(node, function) {

@@ -17,7 +17,7 @@ pub(super) fn closure(files: &[SourceFile<'_>], file: usize) -> Vec<usize> {
     let mut unseen: HashMap<_, _> = files.iter().map(|it| it.name).zip(0..).filter(|(_, at)| *at != file).collect();
     let (mut found, mut next) = (vec![file], 0);
     while let Some(at) = found.get(next).copied() {
-        found.extend(Tree::new(files[at].tree).imports().filter_map(|name| unseen.remove(name)));
+        found.extend(files[at].tree.imports().filter_map(|name| unseen.remove(name)));
         next += 1;
     }
     found
@@ -28,7 +28,7 @@ pub(super) struct ForeignTypes<'a>(BTreeMap<&'a str, &'a str>);
 
 impl<'a> ForeignTypes<'a> {
     pub(super) fn of(files: &[SourceFile<'a>], file: usize) -> Self {
-        let visible = BTreeSet::from_iter(Tree::new(files[file].tree).symbols());
+        let visible = BTreeSet::from_iter(files[file].tree.symbols());
         let is_foreign = |it: &Tree<'_>| {
             !visible.contains(it.name())
                 && matches!(
@@ -38,7 +38,7 @@ impl<'a> ForeignTypes<'a> {
         };
         let mut types = BTreeMap::new();
         for source in closure(files, file).into_iter().rev().map(|at| &files[at]) {
-            types.extend(Tree::new(source.tree).definitions().filter(is_foreign).map(|it| (it.name(), source.name)));
+            types.extend(source.tree.definitions().filter(is_foreign).map(|it| (it.name(), source.name)));
         }
         Self(types)
     }

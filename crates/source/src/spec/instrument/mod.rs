@@ -31,7 +31,7 @@ pub(crate) use targets::SourceFile;
 pub use writer::{Operand, Role};
 
 use super::{annotation::AnnotationId, types::Type};
-use crate::syntax::tree::Tree;
+use crate::syntax::{SyntaxTree, Tree};
 use pass::{Knowledge, Pass};
 use semver::Version;
 use serde_json::Value;
@@ -63,8 +63,9 @@ impl<'a> Instrumenter<'a> {
 
     /// Reads the types of a file's probes from its syntax tree.
     pub(crate) fn learn(&mut self, rewritten: &Rewritten, tree: &Value) {
-        let types: HashMap<_, _> =
-            Tree::new(tree).descendants().filter(|it| !it.ty().is_empty()).map(|it| (it.span(), it.ty())).collect();
+        let tree = SyntaxTree::of_json(tree);
+        let typed = Tree::new(&tree).descendants().filter(|node| !node.ty().is_empty());
+        let types: HashMap<_, _> = typed.map(|node| (node.span(), node.ty())).collect();
         let Some((first, _)) = rewritten.probes.first() else { return };
         let foreign = imports::ForeignTypes::of(self.files, self.hosts[first.host].file);
         for (probe, span) in &rewritten.probes {

@@ -47,7 +47,7 @@ impl<'a> Writer<'a> {
         let mut found = self.candidates(expression, scope);
         let is_visible =
             |(at, it): &Declared<'_>| it.namespace.is_none() && (*at == self.host || !it.node.is_private());
-        let mut symbols = Tree::new(self.files[self.hosts[self.host].file].tree).symbols();
+        let mut symbols = self.files[self.hosts[self.host].file].tree.symbols();
         if found.is_empty() || found.iter().any(is_visible) || symbols.any(|it| expression.name() == Some(it)) {
             return Ok(None);
         }

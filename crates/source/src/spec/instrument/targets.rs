@@ -15,13 +15,12 @@ use crate::{
     },
 };
 use semver::Version;
-use serde_json::Value;
 
 /// A source with solc's syntax tree of it.
 pub(crate) struct SourceFile<'a> {
     pub(crate) name: &'a str,
     pub(crate) text: &'a str,
-    pub(crate) tree: &'a Value,
+    pub(crate) tree: Tree<'a>,
     pub(crate) annotations: &'a [Annotation],
 }
 
@@ -83,7 +82,7 @@ impl<'a> Visit<'a> {
 
     /// Whether the node is the initializer or the step of a `for` loop.
     pub(super) fn is_in_loop_head(&self) -> bool {
-        self.above(1).loop_head().iter().any(|part| part.exists() && part.id() == self.node().id())
+        self.above(1).loop_head().iter().any(|part| part.exists() && *part == self.node())
     }
 }
 
@@ -91,7 +90,7 @@ impl<'a> Host<'a> {
     /// The host of a file's free functions spans the file, and follows its contracts.
     pub(super) fn all(files: &'a [SourceFile<'a>], solc: &Version) -> Vec<Self> {
         let of_file = |(file, source): (usize, &'a SourceFile<'a>)| {
-            let root = Tree::new(source.tree);
+            let root = source.tree;
             root.definitions().chain([root]).filter_map(move |node| Self::new(file, source, node, solc))
         };
         files.iter().enumerate().flat_map(of_file).collect()
@@ -159,9 +158,7 @@ impl<'a> Host<'a> {
         }
         match visits(member, &|node| node.is_statement() && starts_there(node)).into_iter().next() {
             // An annotation on the initializer of a `for` applies to the whole loop.
-            Some(visit) if visit.above(1).loop_head()[0].id() == visit.node().id() => {
-                Ok(Target::Statement(visit.parent()))
-            }
+            Some(visit) if visit.above(1).loop_head()[0] == visit.node() => Ok(Target::Statement(visit.parent())),
             Some(visit) => Ok(Target::Statement(visit)),
             None => invalid("an annotation must stand before a contract, a function, a state variable or a statement"),
         }

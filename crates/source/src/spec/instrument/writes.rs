@@ -61,7 +61,7 @@ pub(super) fn writes<'a>(host: &Host<'a>, variable: Tree<'_>) -> Result<Vec<Writ
         let is_written = |it: Tree<'_>| {
             it.written().iter().any(|part| part.span().is_some_and(|span| span.contains(used) || used.contains(span)))
         };
-        let is_callee = visit.above(2).as_call().is_some_and(|call| call.callee.id() == visit.above(1).id());
+        let is_callee = visit.above(2).as_call().is_some_and(|call| call.callee == visit.above(1));
         let user = if is_callee { visit.parent().parent() } else { visit.parent() };
         if is_written(user.node()) {
             let assignment = assignment_to_pushed(&user);
@@ -95,7 +95,7 @@ fn assignment_to_pushed<'a>(call: &Visit<'a>) -> Option<Visit<'a>> {
 /// Whether the node's parent takes an element or a member of it.
 fn is_data_access(visit: &Visit<'_>) -> bool {
     let parent = visit.above(1);
-    matches!(parent.syntax(), Syntax::Index { base, .. } | Syntax::Member { base, .. } if base.id() == visit.node().id())
+    matches!(parent.syntax(), Syntax::Index { base, .. } | Syntax::Member { base, .. } if base == visit.node())
         && !parent.ty().starts_with("function ")
 }
 

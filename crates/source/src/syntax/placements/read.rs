@@ -197,7 +197,7 @@ impl Reader {
     /// Records a call that passes a constant which may be a slot.
     fn record_call(&mut self, call: Call<'_>, span: Span) {
         let function = call.callee.last_name();
-        let bound = Some(call.callee.receiver()).filter(|bound| bound.exists() && !bound.ty().starts_with("type("));
+        let bound = Some(call.callee.receiver()).filter(|bound| bound.exists() && !bound.is_namespace());
         let slot = |it: Tree<'_>| if it.ty() == "bytes32" { self.expression(it) } else { SlotExpression::Unknown };
         let arguments: Vec<SlotExpression> = bound.into_iter().chain(call.arguments.iter()).map(slot).collect();
         if !function.is_empty() && arguments.iter().any(|argument| *argument != SlotExpression::Unknown) {

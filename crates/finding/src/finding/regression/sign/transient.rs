@@ -3,7 +3,6 @@
 use crate::{
     compile::SourceRange,
     evm::{FailureKind, PlacedWrite},
-    finding::regression::model::uses,
     oracle::{Overwriting, Replay},
 };
 use alloy_primitives::{Address, U256};
@@ -40,8 +39,12 @@ impl Transient {
     pub(super) fn of(overwriting: &Overwriting, replay: &Replay<'_>, accesses: &[TransientAccess]) -> Option<Self> {
         let (Overwriting { write, variable: ((source, declaration), part), .. }, build) =
             (overwriting, &replay.harness.build);
-        let name = build.source(*source).ast.declared(*declaration).map_or(&*part.label, |(name, _)| name);
-        let is_variable = |(source, span): SourceRange| uses(span.text(&build.source(source).text), name);
+        let (semantics, declaration) = (build.semantics(), (*source, *declaration));
+        let is_variable = |range: SourceRange| {
+            let mut used = semantics.references(semantics.around(range)).into_iter();
+            range == declaration
+                || used.any(|used| range.1.contains(used.span) && used.definition.range() == Some(declaration))
+        };
         let has =
             |stores, of_variable| accesses.iter().any(|it| (it.stores, is_variable(it.range)) == (stores, of_variable));
         let sign = |effect, word| Self { account: write.account, slot: write.slot, word, effect };

@@ -2,10 +2,10 @@
 
 use crate::{
     code::{Programs, Stage},
-    compile::{Build, ContractId, NodeKind, SourceRange},
+    compile::{Build, ContractId, NodeKind, Semantics, SourceRange},
     spec::hook,
 };
-use bellwether_source::syntax::{BinaryComparison, arguments};
+use bellwether_source::syntax::{Syntax, Tree};
 use revm::bytecode::opcode::{BALANCE, SELFBALANCE};
 use std::collections::BTreeSet;
 
@@ -23,39 +23,40 @@ pub(super) fn may_break_a_check(build: &Build, programs: &Programs, contract: Co
     if reads.is_empty() {
         return false;
     }
-    let carriers = BTreeSet::from_iter(reads.iter().flat_map(|it| carriers(build, *it)));
-    let ranges = BTreeSet::from_iter(instructions.iter().filter_map(|it| own_range(it.pc)));
-    BTreeSet::from_iter(ranges.iter().map(|it| it.0)).into_iter().any(|id| {
-        let source = build.source(id);
-        let mut asserts = source.ast.nodes.iter().filter(|it| it.kind == NodeKind::Assert);
-        asserts.any(|node| {
-            let scope = source.ast.function_at(node.span).unwrap_or(node).span;
-            let sees_balance = reads.iter().any(|it| it.0 == id && scope.contains(it.1))
-                || identifiers(scope.text(&source.text)).any(|it| carriers.contains(it));
-            sees_balance
-                && !is_lower_bound(node.span.text(&source.text))
-                && ranges.iter().any(|it| it.0 == id && node.span.contains(it.1))
-        })
+    let semantics = build.semantics();
+    let carriers = Vec::from_iter(reads.iter().flat_map(|read| carriers(&semantics, *read)));
+    let sees_balance = |assertion: Tree<'_>| {
+        let function = assertion.enclosing_function();
+        carriers.contains(&function)
+            || semantics.references(function).iter().any(|used| carriers.contains(&used.definition))
+    };
+    let compiled = BTreeSet::from_iter(instructions.iter().filter_map(|instruction| own_range(instruction.pc)));
+    BTreeSet::from_iter(compiled.iter().map(|(source, _)| *source)).into_iter().any(|source| {
+        let assertions = build.source(source).ast.nodes.iter().filter(|node| node.kind == NodeKind::Assert);
+        assertions
+            .filter(|node| compiled.iter().any(|(file, span)| *file == source && node.span.contains(*span)))
+            .map(|node| semantics.at((source, node.span)))
+            .any(|assertion| sees_balance(assertion) && !is_lower_bound(assertion))
     })
 }
 
-/// The names through which a balance reaches other functions: the function that reads it, and the variable that it is assigned to.
-fn carriers(build: &Build, (source, read): SourceRange) -> impl Iterator<Item = &str> {
-    let source = build.source(source);
-    let write = source.ast.smallest(read, |it| it.kind == NodeKind::Write);
-    let variable = write.and_then(|it| identifiers(it.span.text(&source.text)).next());
-    source.ast.function_at(read).map(|it| it.name.as_str()).into_iter().chain(variable)
-}
-
-fn identifiers(code: &str) -> impl Iterator<Item = &str> {
-    code.split(|it: char| !it.is_alphanumeric() && !"_$".contains(it)).filter(|it| !it.is_empty())
+/// The definitions through which a balance reaches other functions: the function that reads it, and the variable that it is
+/// assigned to.
+fn carriers<'a>(semantics: &Semantics<'a>, read: SourceRange) -> Vec<Tree<'a>> {
+    let read = semantics.around(read);
+    let targets = read.ancestors().flat_map(Tree::written).filter_map(|target| target.access_path().last());
+    targets.flat_map(|variable| semantics.definitions(variable)).chain([read.enclosing_function()]).collect()
 }
 
 /// Whether an `assert` only demands a minimum of the contract's balance.
-fn is_lower_bound(assertion: &str) -> bool {
-    let comparison = arguments(assertion).and_then(|it| BinaryComparison::parse(it.first()?));
-    comparison.is_some_and(|it| match (it.left, it.operator, it.right) {
-        (larger, ">" | ">=", _) | (_, "<" | "<=", larger) => matches!(larger, "address(this).balance" | "this.balance"),
-        _ => false,
-    })
+fn is_lower_bound(assertion: Tree<'_>) -> bool {
+    let Some(call) = assertion.as_call() else { return false };
+    let (Syntax::Binary { operator: ">" | ">=", left: larger, .. }
+    | Syntax::Binary { operator: "<" | "<=", right: larger, .. }) = call.arguments.get(0).bare().syntax()
+    else {
+        return false;
+    };
+    let account = larger.receiver();
+    let account = account.as_call().map_or(account, |conversion| conversion.arguments.get(0));
+    larger.last_name() == "balance" && account.name() == "this"
 }
