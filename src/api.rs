@@ -110,6 +110,8 @@ pub mod oracle {
         SENTINEL_SLOT, SETTINGS, Share, StatedComparison, StatedSides, StoredRead, StoredWord, StrangerPower,
         Strangers, Theft, Trial, Violation, Violations, Weight, WriteGoal, all, enabled, find,
     };
+    #[doc(hidden)]
+    pub use bellwether_oracle::oracle::{UserCheck, only};
 }
 
 /// A project's layout and settings, and the configuration of its other tools.

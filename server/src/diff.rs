@@ -5,16 +5,17 @@ use crate::{
     deadline::Deadline,
     output,
     roots::{given_file, project_name},
+    run_setup::RunSetup,
     search_arguments::SearchArguments,
-    trust, user_file,
+    user_file,
 };
 use anyhow::{Context, Result, bail};
 use bellwether::{
-    compile::{Build, Compiler, Timeouts, Toolchain, cache_folder},
+    compile::Build,
     diff::{DiffReport, focus_on_edits},
     fuzz::{Campaign, Event, Lines, Options, verdict::Skip},
-    oracle::OracleMeta,
-    project::{Config, Level, Project},
+    oracle,
+    project::Project,
     report::DiffOutput,
 };
 use clap::ValueEnum;
@@ -24,7 +25,6 @@ use std::{
     sync::{
         Arc,
         atomic::{AtomicBool, Ordering},
-        mpsc,
     },
     time::Duration,
 };
@@ -77,43 +77,36 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     if let Some(file) = &arguments.out {
         user_file::check_output("--out", file)?;
     }
-    let toolchain = Toolchain::waiting(Timeouts::default());
-    let interrupted = crate::fuzz::on_interrupt(&toolchain)?;
-    let mut project = without_via_ir(&trust::open(&arguments.path, arguments.search.trust)?);
-    // Disable the oracles: the fuzzers only supply call sequences for the comparison.
-    let oracles = OracleMeta::ids().map(|id| (id.to_owned(), Level::Off)).collect();
-    arguments.search.fork.configure(&mut project);
-    project.configure(Config {
-        solc: arguments.search.solc.clone(),
-        oracles,
-        levels: Some(Vec::new()),
-        ..Config::default()
-    });
-    trust::print_warnings(&project);
+    let setup = RunSetup::open(&arguments.path, &arguments.search, |project| {
+        let mut project = without_via_ir(&project);
+        // The fuzzers only supply call sequences for the comparison.
+        project.configure(oracle::only(|_| false));
+        project
+    })?;
+    let RunSetup { project, interrupted, .. } = &setup;
     let configured = || project.diff_settings().base.clone();
     let base = arguments.base.clone().or_else(configured).unwrap_or_else(|| "HEAD".to_owned());
-    let commit = baseline::commit(&project, &base, arguments.search.trust)?;
-    let mut baseline = Baseline::of_commit(&project, &base, &commit, arguments.search.trust)?;
+    let commit = baseline::commit(project, &base, arguments.search.trust)?;
+    let mut baseline = Baseline::of_commit(project, &base, &commit, arguments.search.trust)?;
 
-    let compiler =
-        || Compiler::sharing(&toolchain, &cache_folder(&project), &project.root, &project.root, arguments.search.trust);
-    let file = given_file(&arguments.path, &project)?;
-    let edited = baseline.edited(&project).chain(file.clone()).collect();
-    let build = Arc::new(compiler().only(file.clone()).comparing(edited).build_linked(&project));
-    let (before, seed) = (baseline.build_for(&project, &build, compiler)?, arguments.search.seed_or_random());
+    let compiler = || setup.compiler();
+    let file = given_file(&arguments.path, project)?;
+    let edited = baseline.edited(project).chain(file.clone()).collect();
+    let build = Arc::new(compiler().only(file.clone()).comparing(edited).build_linked(project));
+    let (before, seed) = (baseline.build_for(project, &build, compiler)?, arguments.search.seed_or_random());
     let mut report = match &before {
-        Some(before) => compare(arguments, &project, [before, &build], file.as_deref(), seed, &interrupted)?,
+        Some(before) => compare(arguments, project, [before, &build], file.as_deref(), seed, interrupted)?,
         None if build.failed.is_empty() => DiffReport::default(),
-        None => bail!("the project does not compile: {}; fix that first", first_error(&project, &build)),
+        None => bail!("the project does not compile: {}; fix that first", first_error(project, &build)),
     };
-    report.not_compared.extend(baseline.other_files(&project, &build, file.as_deref()));
+    report.not_compared.extend(baseline.other_files(project, &build, file.as_deref()));
     baseline.missing.iter().for_each(|note| report.skip(Skip::new("package", note, "")));
     for file in &build.failed {
         report.skip(Skip::new("file", format!("{file} does not compile"), "fix its errors"));
     }
     let lacks_base = report.edits.is_empty() && before.is_some_and(|it| !it.failed.is_empty());
 
-    let name = project_name(&arguments.path, &project);
+    let name = project_name(&arguments.path, project);
     let output = DiffOutput::new(&report, &name, &base, seed);
     let text = match arguments.format {
         Format::Text => output.to_text(),
@@ -176,10 +169,7 @@ fn compare(
         contracts,
         ..Options::default()
     };
-    let (send, events) = mpsc::channel();
-    // The receiver is gone once the run is over.
-    let campaign = Campaign::start(options, Arc::new(move |event| drop(send.send(event))));
-    let campaign = campaign.context("cannot start the fuzzing threads")?;
+    let (campaign, events) = Campaign::start_with_events(options)?;
     // Start all tasks together, so that the result is deterministic for a seed.
     campaign.set_paused(true);
     campaign.only_compare();

@@ -19,6 +19,7 @@ use crate::{
     baseline::OldFindings,
     exchange::{Account, Joined, Machine, SyncEvent},
     output,
+    run_setup::on_interrupt,
     seed::random_seed,
     user_file,
 };
@@ -36,29 +37,12 @@ use prepared::{Prepared, Run};
 use std::{
     path::{Path, PathBuf},
     process::ExitCode,
-    sync::{
-        Arc,
-        atomic::{AtomicBool, Ordering},
-    },
+    sync::atomic::Ordering,
     time::{Duration, Instant},
 };
 
 /// How long a contract waits for the fleet's corpus before fuzzing starts. Heuristic.
 const CORPUS_TIMEOUT: Duration = Duration::from_secs(10);
-
-/// Returns a flag that is set on Ctrl-C or SIGTERM. The signal handler also stops the compilers.
-pub(crate) fn on_interrupt(toolchain: &Toolchain) -> Result<Arc<AtomicBool>> {
-    let interrupted = Arc::new(AtomicBool::new(false));
-    let flag = interrupted.clone();
-    let compilers = toolchain.clone();
-    let interrupt = move || {
-        flag.store(true, Ordering::SeqCst);
-        // The compiler processes do not receive the signal.
-        compilers.stop();
-    };
-    ctrlc::set_handler(interrupt).context("cannot listen for Ctrl-C")?;
-    Ok(interrupted)
-}
 
 /// Runs the command.
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {

@@ -18,6 +18,7 @@ mod record;
 mod replay;
 mod repository;
 mod roots;
+mod run_setup;
 mod search_arguments;
 mod seed;
 mod suggest;

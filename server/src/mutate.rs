@@ -5,15 +5,16 @@ use crate::{
     fuzz::changed_since,
     output,
     roots::{given_file, project_name},
+    run_setup::RunSetup,
     search_arguments::SearchArguments,
-    trust, user_file,
+    user_file,
 };
 use anyhow::{Context, Result, bail};
 use bellwether::{
-    compile::{Compiler, Timeouts, Toolchain, cache_folder, project_folder},
+    compile::{cache_folder, project_folder},
     fuzz::Lines,
     mutate::{self, MutateError, Mutation, Options, Outcome, Results, Stage, WrittenTests},
-    project::{Config, Project},
+    project::Project,
     report::MutationOutput,
 };
 use clap::ValueEnum;
@@ -98,33 +99,27 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     if arguments.write_tests && arguments.executions == 0 {
         bail!("--write-tests needs the calls that the search finds; give --executions above 0");
     }
-    let toolchain = Toolchain::waiting(Timeouts::default());
-    let interrupted = crate::fuzz::on_interrupt(&toolchain)?;
-    let mut project = without_via_ir(&trust::open(&arguments.path, arguments.search.trust)?);
-    arguments.search.fork.configure(&mut project);
-    project.configure(Config { solc: arguments.search.solc.clone(), ..Config::default() });
-    trust::print_warnings(&project);
+    let setup = RunSetup::open(&arguments.path, &arguments.search, |project| without_via_ir(&project))?;
+    let RunSetup { project, interrupted, .. } = &setup;
     let options = Options {
         workers: arguments.search.workers(),
         seed: arguments.search.seed_or_random(),
         is_seed_chosen: arguments.search.seed.is_some(),
         executions: arguments.executions,
-        lines: lines(arguments, &project)?,
+        lines: lines(arguments, project)?,
         ids: arguments.mutant.clone(),
-        store: (!arguments.fresh).then(|| store_path(&project)),
+        store: (!arguments.fresh).then(|| store_path(project)),
         needs_calls: arguments.write_tests,
         in_place: arguments.in_place,
         background: false,
     };
-    let compiler =
-        || Compiler::sharing(&toolchain, &cache_folder(&project), &project.root, &project.root, arguments.search.trust);
-    let build = Arc::new(compiler().build_linked(&project));
-    if interrupted.load(Ordering::SeqCst) {
+    let compiler = || setup.compiler();
+    let build = Arc::new(compiler().build_linked(project));
+    if setup.is_interrupted() {
         return Ok(ExitCode::from(130));
     }
     let is_mutated = |file: &String| options.lines.iter().flatten().any(|it| project.relative(&it.file) == *file);
-    let does_not_compile =
-        || format!("the project does not compile: {}; fix that first", first_error(&project, &build));
+    let does_not_compile = || format!("the project does not compile: {}; fix that first", first_error(project, &build));
     if build.failed.iter().any(is_mutated) {
         bail!(does_not_compile());
     }
@@ -135,7 +130,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     let (seed, logged) = (options.seed, Mutex::new(Instant::now()));
     let progress = |stage, done, total| show_progress(&logged, stage, done, total);
     let mut request =
-        Mutation { project: &project, build: &build, compiler: &compiler, options, stop, progress: &progress };
+        Mutation { project: project, build: &build, compiler: &compiler, options, stop, progress: &progress };
     let results = match mutate::run(&request) {
         Err(MutateError::NoTests) if !build.failed.is_empty() => bail!(does_not_compile()),
         results => results.with_context(|| arguments.path.display().to_string())?,
@@ -145,12 +140,12 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     request.stop = Arc::new(move || flag.load(Ordering::SeqCst));
     let tests = arguments.write_tests.then(|| mutate::write_tests(&request, &results.mutants, &user_file::read));
     output::rewrite("");
-    let tests = tests.filter(|_| !interrupted.load(Ordering::SeqCst));
-    tests.iter().try_for_each(|tests| save(tests, &project))?;
+    let tests = tests.filter(|_| !setup.is_interrupted());
+    tests.iter().try_for_each(|tests| save(tests, project))?;
 
-    let name = project_name(&arguments.path, &project);
+    let name = project_name(&arguments.path, project);
     print(arguments, &MutationOutput { results: &results, tests: tests.as_ref(), project: &name, seed })?;
-    Ok(ExitCode::from(if interrupted.load(Ordering::SeqCst) { 130 } else { exit_code(arguments, &results) }))
+    Ok(ExitCode::from(if setup.is_interrupted() { 130 } else { exit_code(arguments, &results) }))
 }
 
 /// The lines that the path and `--since` select; `None` for all.

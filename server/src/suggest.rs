@@ -5,16 +5,16 @@ use crate::{
     deadline::Deadline,
     output::{self, Format},
     roots::given_file,
+    run_setup::RunSetup,
     search_arguments::SearchArguments,
-    trust,
 };
-use anyhow::{Context, Result, bail};
+use anyhow::{Result, bail};
 use bellwether::{
-    compile::{Build, Compiler, ContractId, Timeouts, Toolchain, cache_folder},
+    compile::{Build, ContractId},
     fuzz::{Campaign, Event, Options},
     harness::HarnessKind,
-    oracle::OracleMeta,
-    project::{Config, Level},
+    oracle::{self, UserCheck},
+    project::Config,
     suggest::Suggestions,
 };
 use serde_json::json;
@@ -25,7 +25,6 @@ use std::{
     sync::{
         Arc,
         atomic::{AtomicBool, Ordering},
-        mpsc,
     },
     time::Duration,
 };
@@ -56,11 +55,14 @@ pub(crate) struct Arguments {
 
 /// Runs the command.
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
-    let toolchain = Toolchain::waiting(Timeouts::default());
-    let interrupted = crate::fuzz::on_interrupt(&toolchain)?;
+    let setup = RunSetup::open(&arguments.path, &arguments.search, |mut project| {
+        // Only the corpus is needed. Annotations stay on, so that those already written are known.
+        project.configure(oracle::only(|traits| traits.user_check == Some(UserCheck::Annotation)));
+        project
+    })?;
     let seed = arguments.search.seed_or_random();
-    let found = find(arguments, &toolchain, seed, &interrupted);
-    if interrupted.load(Ordering::SeqCst) {
+    let found = find(arguments, &setup, seed);
+    if setup.is_interrupted() {
         output::note("interrupted: candidates that were not fuzzed to the end are not suggested");
         return Ok(ExitCode::from(130));
     }
@@ -86,24 +88,11 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-fn find(arguments: &Arguments, toolchain: &Toolchain, seed: u64, interrupted: &Arc<AtomicBool>) -> Result<Suggestions> {
-    let mut project = trust::open(&arguments.path, arguments.search.trust)?;
-    arguments.search.fork.configure(&mut project);
-    // Only the corpus is needed. Annotations stay on, so that those already written are known.
-    let level = |id| if id == "annotation" { Level::Error } else { Level::Off };
-    let oracles = OracleMeta::ids().map(|id| (id.to_owned(), level(id))).collect();
-    project.configure(Config {
-        solc: arguments.search.solc.clone(),
-        oracles,
-        levels: Some(Vec::new()),
-        ..Config::default()
-    });
-    trust::print_warnings(&project);
+fn find(arguments: &Arguments, setup: &RunSetup, seed: u64) -> Result<Suggestions> {
+    let RunSetup { project, interrupted, .. } = setup;
     let file = given_file(&arguments.path, &project)?;
     let files = file.clone().map_or_else(|| project.files_and_tests(), |file| vec![file]);
-    let mut compiler =
-        Compiler::sharing(toolchain, &cache_folder(&project), &project.root, &project.root, arguments.search.trust);
-    let build = Arc::new(compiler.build_overlaid(&project, files, &BTreeMap::new()));
+    let build = Arc::new(setup.compiler().build_overlaid(&project, files, &BTreeMap::new()));
 
     let products = project.config.products();
     let is_wanted = |id: &ContractId| {
@@ -155,10 +144,7 @@ fn explore(
             .collect(),
         ..Options::default()
     };
-    let (send, events) = mpsc::channel();
-    // The receiver is gone once fuzzing is over.
-    let campaign = Campaign::start(options, Arc::new(move |event| drop(send.send(event))));
-    let campaign = campaign.context("cannot start the fuzzing threads")?;
+    let (campaign, events) = Campaign::start_with_events(options)?;
     let seconds = arguments.seconds.unwrap_or(MAX_SECONDS.min(SECONDS_PER_CONTRACT * contracts.len() as u32));
     let mut deadline =
         Deadline::new(arguments.executions.is_none().then_some(Duration::from_secs(seconds.into())), interrupted);

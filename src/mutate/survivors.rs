@@ -17,13 +17,13 @@ use crate::{
     fuzz::{self, Campaign, Event, Explored},
     harness::{Checkpoints, HarnessKind},
     input::Generator,
-    oracle::OracleMeta,
-    project::{Config, Level},
+    oracle,
+    project::Config,
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
     ops::ControlFlow,
-    sync::{Arc, Mutex, mpsc},
+    sync::{Arc, Mutex},
     time::Duration,
 };
 
@@ -139,12 +139,9 @@ fn explore(
         contracts,
         ..fuzz::Options::default()
     };
-    let oracles = OracleMeta::ids().map(|id| (id.to_owned(), Level::Off)).collect();
-    let config = Config { oracles, levels: Some(Vec::new()), ..request.project.config.clone() };
-    let (send, events) = mpsc::channel();
-    // The receiver is gone once fuzzing is over.
-    let campaign = Campaign::start(options, Arc::new(move |event| drop(send.send(event))));
-    let campaign = campaign.map_err(|error| format!("cannot start the fuzzing threads: {error}"))?;
+    let Config { oracles, levels, .. } = oracle::only(|_| false);
+    let config = Config { oracles, levels, ..request.project.config.clone() };
+    let (campaign, events) = Campaign::start_with_events(options).map_err(|error| error.to_string())?;
     campaign.set_paused(true);
     campaign.rebase_until(build, &config, 1, request.stop.clone());
     campaign.set_paused(false);

@@ -5,7 +5,7 @@ use crate::output;
 use anyhow::Result;
 use bellwether::{
     code::Programs,
-    compile::{Build, Compiler, SourceId, Toolchain, cache_folder},
+    compile::{Build, Compiler, SourceId, Toolchain},
     finding::Finding,
     harness::Harness,
     project::Project,
@@ -48,8 +48,7 @@ impl OldFindings {
         let Some(job) = baseline.job(project, &finding.harness.build, &files_of(&finding.harness)) else { return true };
         let mut builds = builds.borrow_mut();
         let (before, programs) = builds.entry(job.files.clone()).or_insert_with(|| {
-            let before =
-                job.run(Compiler::sharing(toolchain, &cache_folder(project), &project.root, &project.root, *trusted));
+            let before = job.run(Compiler::of_project(toolchain, project, *trusted));
             if !before.failed.is_empty() {
                 let (name, error) = (&baseline.name, first_error(project, &before));
                 output::note(&format!(

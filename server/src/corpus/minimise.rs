@@ -14,7 +14,7 @@ use bellwether::{
 };
 use std::{
     path::{Path, PathBuf},
-    sync::{Arc, mpsc},
+    sync::Arc,
 };
 
 #[derive(Debug, clap::Args)]
@@ -93,9 +93,7 @@ fn replay(corpus: &Path, project: &CorpusProject, build: &Arc<Build>) -> Result<
     let store = open_store(corpus, &project.name)?;
     let options =
         Options { archive: Some(Arc::new(store)), until_quiet: true, replays_only: true, ..Options::default() };
-    let (send, events) = mpsc::channel();
-    let campaign = Campaign::start(options, Arc::new(move |event| drop(send.send(event))))
-        .context("cannot start the fuzzing threads")?;
+    let (campaign, events) = Campaign::start_with_events(options)?;
     campaign.rebase(build, &project.project.config, 1);
     while !matches!(events.recv(), Ok(Event::Quiet { .. }) | Err(_)) {}
     campaign.stop();

@@ -105,9 +105,8 @@ impl Prepared {
         arguments.configure(&mut project)?;
         let name = project_name(given, &project);
         trust::print_warnings(&project);
-        let cache = cache_folder(&project);
         let progress = Progress::new(arguments, &name, alone);
-        let compiler = Compiler::sharing(toolchain, &cache, &project.root, &project.root, arguments.trust);
+        let compiler = Compiler::of_project(toolchain, &project, arguments.trust);
         let file = given_file(given, &project)?;
         let mut chosen = file.as_deref().map(|file| arguments.contracts_in(file));
         let mut compiler = compiler.with_listener(progress.compiling()).only(file.clone());

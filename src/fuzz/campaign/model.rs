@@ -14,7 +14,7 @@ use crate::{
     finding::{Finding, distinct},
     fuzz::{
         coverage::{outlines::Outlines, survey::Survey},
-        event::EventSink,
+        event::{Event, EventSink},
         options::Options,
         pool::{Pool, Usage, focus::Focus, queue::Queue, task},
         progress::{Progress, TargetReport},
@@ -33,6 +33,7 @@ use crate::{
     world::Plans,
 };
 use std::{
+    sync::mpsc,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::{Duration, Instant},
 };
@@ -83,6 +84,18 @@ impl Campaign {
         let mut campaign = Self::start_in(&pool, options, listener)?;
         campaign.owns_pool = true;
         Ok(campaign)
+    }
+
+    /// Like [`start`](Self::start), with the events in a channel.
+    #[doc(hidden)]
+    pub fn start_with_events(options: Options) -> std::io::Result<(Self, mpsc::Receiver<Event>)> {
+        let (sender, events) = mpsc::channel();
+        // The receiver is gone once the run is over.
+        let campaign = Self::start(options, Arc::new(move |event| drop(sender.send(event))));
+        let explain = |error: std::io::Error| {
+            std::io::Error::new(error.kind(), format!("cannot start the fuzzing threads: {error}"))
+        };
+        Ok((campaign.map_err(explain)?, events))
     }
 
     /// Starts a campaign in an existing pool, which grows to at least `options.workers` threads.

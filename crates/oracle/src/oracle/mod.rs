@@ -63,7 +63,7 @@ pub use self::{
     violations::Violations,
     weight::Weight,
 };
-use crate::project::Config;
+use crate::project::{Config, Level};
 pub use crate::{
     judge::{
         attacker::{StrangerPower, Strangers},
@@ -117,6 +117,13 @@ pub fn all() -> impl Iterator<Item = &'static dyn Oracle> {
 /// The oracles that `config` does not switch off everywhere.
 pub fn enabled(config: &Config) -> impl Iterator<Item = &'static dyn Oracle> {
     all().filter(|oracle| config.looks_for(oracle.meta().id))
+}
+
+/// Settings that switch off every oracle whose traits `stays_on` rejects.
+pub fn only(stays_on: impl Fn(Traits) -> bool) -> Config {
+    let level = |oracle: &dyn Oracle| if stays_on(oracle.traits()) { Level::Error } else { Level::Off };
+    let oracles = all().map(|oracle| (oracle.meta().id.to_owned(), level(oracle))).collect();
+    Config { oracles, levels: Some(Vec::new()), ..Config::default() }
 }
 
 /// The oracle of this name.

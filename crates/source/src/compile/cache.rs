@@ -5,7 +5,7 @@ use super::{
     compiled::CompiledFile,
     evict::{self, StoredFile},
 };
-use crate::project::{FileIdentity, drive_spellings, read_text};
+use crate::project::{FileIdentity, Project, drive_spellings, read_text};
 use alloy_primitives::keccak256;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -183,6 +183,16 @@ pub fn hash<'a>(parts: impl IntoIterator<Item = &'a str>) -> String {
         bytes.extend(part.as_bytes());
     }
     keccak256(bytes).to_string().trim_start_matches("0x").get(..32).unwrap_or_default().to_owned()
+}
+
+/// The default folder for compilers and compiled files: the platform's cache folder.
+pub fn default_cache() -> PathBuf {
+    dirs::cache_dir().unwrap_or_else(std::env::temp_dir).join("bellwether")
+}
+
+/// The cache folder that a project's settings name, or else [`default_cache`].
+pub fn cache_folder(project: &Project) -> PathBuf {
+    project.config.cache.as_ref().map_or_else(default_cache, |cache| project.root.join(cache))
 }
 
 /// The folder of a project in the cache: its name and a hash of its real path, so that all spellings of a root share it.

@@ -5,7 +5,7 @@ use super::{
     assemble::{Assembler, CompiledProject},
     batch::{Batch, BatchOutcome, Failures},
     build::Build,
-    cache::{self, Cache, project_folder},
+    cache::{self, Cache, cache_folder, project_folder},
     closures::FileId,
     compilation::{Compilation, Incremental, PendingFile, Unavailable, Uncached, and_others, plain, units},
     details::OnDemand,
@@ -81,6 +81,12 @@ impl Compiler {
     /// compilers that have to be fetched. Unless the workspace is `trusted`, nothing in it is executed.
     pub fn new(cache: &Path, root: &Path, trusted: bool) -> Self {
         Self::sharing(&Toolchain::waiting(Timeouts::default()), cache, root, root, trusted)
+    }
+
+    /// A compiler for a project that is its own workspace, with the cache that its settings name.
+    #[doc(hidden)]
+    pub fn of_project(toolchain: &Toolchain, project: &Project, trusted: bool) -> Self {
+        Self::sharing(toolchain, &cache_folder(project), &project.root, &project.root, trusted)
     }
 
     /// A compiler for one of several projects that share a toolchain. `trusted` applies to `workspace`, which is the

@@ -75,8 +75,7 @@ pub use build::{
     Build, Bytecode, Contract, ContractId, Diagnostic, Jump, LeftOut, Link, Severity, Source, SourceElement, SourceId,
     SourceRange,
 };
-pub use cache::project_folder;
-pub use cache::{folder_of_spelling, hash, tagged};
+pub use cache::{cache_folder, default_cache, folder_of_spelling, hash, project_folder, tagged};
 pub use cache_files::{sweep, write_atomically};
 pub use compiler::Compiler;
 pub use evict::{StoredFile, folders, surplus};
@@ -99,17 +98,7 @@ use crate::project::{Project, SolcChoice};
 use compilation::{PendingFile, plain, units};
 use compiler::PACKAGES;
 use graph::Graph;
-use std::path::{Path, PathBuf};
-
-/// The default folder for compilers and compiled files: the platform's cache folder.
-pub fn default_cache() -> PathBuf {
-    dirs::cache_dir().unwrap_or_else(std::env::temp_dir).join("bellwether")
-}
-
-/// The cache folder that a project's settings name, or else [`default_cache`].
-pub fn cache_folder(project: &Project) -> PathBuf {
-    project.config.cache.as_ref().map_or_else(default_cache, |cache| project.root.join(cache))
-}
+use std::path::Path;
 
 /// The compilers that the project's files need, and where they are installed. Nothing is run, downloaded or compiled.
 pub fn needed_compilers(project: &Project, trusted: bool, cache: &Path) -> Vec<NeededCompiler> {
