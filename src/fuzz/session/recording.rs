@@ -1,6 +1,7 @@
 //! A [`Recording`] holds a test's actions as transactions of another harness: calls (with pranked sender, value and
 //! warped time), deployments, and state-changing cheatcodes.
 
+use crate::evm::selectors::{ROLL, WARP};
 use crate::{
     evm::{CHEATCODE_ADDRESS, CallKind, CallNode, Constructor, Moment, TEST_ADDRESS},
     finding::can_send,
@@ -11,9 +12,6 @@ use crate::{
 use alloy_primitives::{Address, U256};
 use std::{collections::BTreeMap, sync::Arc};
 
-/// `warp(uint256)` and `roll(uint256)`.
-const WARP: [u8; 4] = [0xe5, 0xd6, 0xbf, 0x02];
-const ROLL: [u8; 4] = [0x1f, 0x7b, 0x4f, 0x30];
 /// The maximum number of calls of one view function recorded per test. Heuristic.
 const MAX_VIEWS: usize = 3;
 

@@ -85,9 +85,9 @@ impl ContractSurvey {
         judged
     }
 
-    /// The call that an annotation waits for, and the remedy. If all `needed` functions succeed, `otherwise` says what they
+    /// The call that an annotation waits for, without a label. If all `needed` functions succeed, `otherwise` says what they
     /// fail to do.
-    fn blocker(&self, needed: &[Needed], otherwise: Option<&str>) -> Option<(String, &'static str)> {
+    fn blocker(&self, needed: &[Needed], otherwise: Option<&str>) -> Option<Skip> {
         let names = |has_succeeded: bool| {
             Vec::from_iter(needed.iter().filter(|it| it.has_succeeded == has_succeeded).map(|it| it.name.clone()))
         };
@@ -95,12 +95,12 @@ impl ContractSurvey {
         let never = self.never_succeeded.iter().filter(|it| failing.contains(&it.function));
         let never = Vec::from_iter(never.take(MAX_BLOCKERS).map(ToString::to_string));
         Some(if !never.is_empty() {
-            (never.join(", "), NeverSucceeded::REMEDY)
+            Skip::new("", never.join(", "), NeverSucceeded::REMEDY).needing_setup()
         } else if !failing.is_empty() {
-            (format!("no call of {} has succeeded yet", listed(&failing)), WAIT)
+            Skip::new("", format!("no call of {} has succeeded yet", listed(&failing)), WAIT)
         } else {
             let otherwise = otherwise.filter(|_| !succeeding.is_empty())?;
-            (format!("calling {} {otherwise} so far", listed(&succeeding)), WAIT)
+            Skip::new("", format!("calling {} {otherwise} so far", listed(&succeeding)), WAIT)
         })
     }
 
@@ -140,10 +140,12 @@ fn verdict(
     tally: Tally,
     is_vacuous: bool,
     unchanged: &[String],
-    blocker: impl Fn() -> Option<(String, &'static str)>,
+    blocker: impl Fn() -> Option<Skip>,
 ) -> Option<Verdict> {
     let waiting = |label: &str, reason: &str| match blocker() {
-        Some((call, remedy)) => Verdict::skipped(label, format!("{reason}; {call}"), remedy),
+        Some(call) => {
+            Verdict::Skipped(Skip { label: label.into(), reason: format!("{reason}; {}", call.reason), ..call })
+        }
         None => Verdict::skipped(label, reason, WAIT),
     };
     let Tally { held, vacuous, broken, already_broken, error, .. } = tally;

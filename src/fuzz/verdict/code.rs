@@ -22,6 +22,13 @@ use std::{cell::LazyCell, collections::BTreeSet, sync::Arc};
 
 const WAIT: &str = "let the fuzzer run longer";
 
+/// The verdict on a contract whose functions revert in its deployment.
+fn never_succeeded(reason: impl Into<String>) -> Verdict {
+    Verdict::Skipped(
+        Skip::new("partly fuzzed", reason, NeverSucceeded::REMEDY).of_kind(SkipKind::PartlyFuzzed).needing_setup(),
+    )
+}
+
 /// The verdict on a contract with functions or tests that have not run to their end.
 fn partly_fuzzed(reason: impl Into<String>, remedy: &'static str) -> Verdict {
     Verdict::Skipped(Skip::new("partly fuzzed", reason, remedy).of_kind(SkipKind::PartlyFuzzed))
@@ -106,7 +113,8 @@ impl ContractSurvey {
     }
 
     fn why_not_passed(&self, function: &FunctionSurvey) -> Verdict {
-        let remedy = NeverSucceeded::REMEDY;
+        let needs_setup =
+            |label, reason: &str| Verdict::Skipped(Skip::new(label, reason, NeverSucceeded::REMEDY).needing_setup());
         match (function.state, &function.always_reverted) {
             _ if self.harness.build.semantics().is_disabled(function.definition) => {
                 Verdict::Skipped(Skip::new("disabled", "it reverts on every path", "").of_kind(SkipKind::Disabled))
@@ -114,7 +122,7 @@ impl ContractSurvey {
             (BlockState::Unreachable, _) => {
                 Verdict::skipped("cannot be reached (proved)", "no call of the contract leads here", "")
             }
-            (BlockState::Open, _) => Verdict::skipped("not reached yet", "no call has entered it", remedy),
+            (BlockState::Open, _) => needs_setup("not reached yet", "no call has entered it"),
             _ if self.set_up.contains(&function.definition) => Verdict::skipped(
                 "ran only in setUp()",
                 "a test's `setUp()` runs it, and no call of the fuzzer got through it",
@@ -122,9 +130,9 @@ impl ContractSurvey {
             ),
             (_, Some(reverted)) => {
                 let reason = format!("no call succeeded, and the first ended with {}", reverted.first);
-                Verdict::skipped("every call reverted", reason, remedy)
+                needs_setup("every call reverted", &reason)
             }
-            (_, None) => Verdict::skipped("no successful call yet", "no call of the fuzzer got through it", remedy),
+            (_, None) => needs_setup("no successful call yet", "no call of the fuzzer got through it"),
         }
     }
 
@@ -134,17 +142,17 @@ impl ContractSurvey {
         let never = Vec::from_iter(self.never_succeeded.iter().map(ToString::to_string)).join(", ");
         let fork_gap = self.functions.iter().find_map(|it| self.fork_gaps.get(&it.definition));
         Some(match &self.given_up {
-            Some(why) if self.executions == 0 || self.succeeded == 0 => Verdict::skipped("not fuzzed", why, ""),
+            Some(why) if self.executions == 0 || self.succeeded == 0 => {
+                Verdict::Skipped(Skip::new("not fuzzed", why, "").of_kind(SkipKind::GivenUp))
+            }
             _ if self.executions == 0 => Verdict::skipped("not fuzzed yet", "it waits for its turn", WAIT),
             _ if !not_run.is_empty() => partly_fuzzed(not_run.join(". "), ""),
             _ if fork_gap.is_some() => partly_fuzzed(fork_gap?, ""),
-            _ if !never.is_empty() => partly_fuzzed(never, NeverSucceeded::REMEDY),
+            _ if !never.is_empty() => never_succeeded(never),
             _ if !self.untried.is_empty() => {
                 partly_fuzzed(format!("no call of {} has succeeded yet", listed(&self.untried)), WAIT)
             }
-            _ if self.succeeded == 0 && self.executions >= MANY_CALLS => {
-                partly_fuzzed("every call reverted", NeverSucceeded::REMEDY)
-            }
+            _ if self.succeeded == 0 && self.executions >= MANY_CALLS => never_succeeded("every call reverted"),
             None if !self.is_entered && self.executions >= MANY_CALLS => Verdict::skipped(
                 "not fuzzed",
                 "its address has other code, so no call ran its own",

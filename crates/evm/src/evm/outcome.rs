@@ -1,5 +1,6 @@
 //! An [`Outcome`] is the result of a call: its status and output.
 
+use super::selectors::{CHEATCODE_ERROR, ERROR, PANIC};
 use super::{
     cheatcode_state::{ASSUME, SKIP},
     instrument::TRANSFER_EVENT,
@@ -91,6 +92,14 @@ impl Outcome {
         }
     }
 
+    /// Whether it is the revert of a cheatcode that cannot do its work. Forge starts that message with the cheatcode's name,
+    /// unlike the message of an assertion or of an unmet expectation.
+    #[doc(hidden)]
+    pub fn is_cheatcode_error(&self) -> bool {
+        let Some((&CHEATCODE_ERROR | &ERROR, arguments)) = self.output.split_first_chunk() else { return false };
+        self.status == Status::Revert && arguments.get(64..).is_some_and(|message| message.starts_with(b"vm."))
+    }
+
     /// Formats the outcome as in the JSON output: `ok`, `panic 0x01`, `revert "reason"`, `revert Error`, `invalid`.
     /// `error` resolves a custom error's selector to its name.
     pub fn told(&self, error: impl FnOnce([u8; 4]) -> Option<String>) -> String {
@@ -104,11 +113,10 @@ impl Outcome {
                 other => format!("halt {other:?}"),
             },
             Status::Revert => match self.output.split_first_chunk::<4>() {
-                Some(([0x4e, 0x48, 0x7b, 0x71], code)) if code.len() == 32 => {
+                Some((&PANIC, code)) if code.len() == 32 => {
                     format!("panic {:#04x}", U256::from_be_slice(code))
                 }
-                // `Error(string)` or `CheatcodeError(string)`.
-                Some(([0x08, 0xc3, 0x79, 0xa0] | [0xee, 0xaa, 0x9e, 0x6f], message)) => {
+                Some((&ERROR | &CHEATCODE_ERROR, message)) => {
                     let decoded = alloy_dyn_abi::DynSolType::Bytes.abi_decode(message);
                     let bytes = decoded.ok().and_then(|value| value.as_bytes().map(<[u8]>::to_vec)).unwrap_or_default();
                     match std::str::from_utf8(&bytes) {

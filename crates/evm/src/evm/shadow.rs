@@ -8,7 +8,8 @@ use super::{
     observation::SlotAccess,
     shadow_frame::{Frame, Message, Words},
 };
-use alloy_primitives::{Address, U256, hex, keccak256, map::HashMap};
+use crate::evm::selectors::ASSUME;
+use alloy_primitives::{Address, U256, keccak256, map::HashMap};
 use revm::{
     bytecode::{OpCode, opcode as op},
     handler::instructions::EthInstructions,
@@ -24,8 +25,6 @@ use std::sync::LazyLock;
 const MAX_SIZE: usize = 4_096;
 /// The longest preimage that is compared with others, in bytes. Heuristic.
 const MAX_PREIMAGE: usize = 512;
-/// `assume(bool)`.
-const ASSUME: [u8; 4] = hex!("4c63e562");
 
 /// The opcode that decides each of forge's plain assertions, by selector. `assertTrue` and `assertFalse` have none.
 static ASSERTIONS: LazyLock<HashMap<[u8; 4], Option<u8>>> = LazyLock::new(|| {

@@ -2,20 +2,18 @@
 //! from the call trees of the setup, since one transaction of a test contract makes many calls.
 
 use super::{effects::is_entry, subject::instance_at};
+use crate::evm::selectors::{ROLL, WARP};
 use crate::{
     evm::{CHEATCODE_ADDRESS, CallKind, CallNode, Instruments, Moment, Snapshot, selectors::TRANSFER_FROM},
     experiment::Asset,
     harness::{Action, Harness},
     input::{Setup, SetupStep, Transaction},
 };
-use alloy_primitives::{Address, U256, hex};
+use alloy_primitives::{Address, U256};
 use std::sync::{Arc, OnceLock};
 
 /// The most deposits of one setup that are followed. Heuristic.
 const MAX_DEPOSITS: usize = 16;
-/// `warp(uint256)` and `roll(uint256)`.
-const WARP: [u8; 4] = hex!("e5d6bf02");
-const ROLL: [u8; 4] = hex!("1f7b4f30");
 
 #[derive(Debug, Clone)]
 pub(crate) struct SetupDeposit {
@@ -171,9 +169,9 @@ mod tests {
             span: Span { start: 0, end: 0 },
             kind: ContractKind::Contract,
             abi: JsonAbi::parse(["function deposit() payable"]).unwrap(),
-            creation: bytecode(&hex!("65 346000195500 6000 52 6006 601a f3")),
+            creation: bytecode(&alloy_primitives::hex!("65 346000195500 6000 52 6006 601a f3")),
             // `sstore(not(0), callvalue())`
-            runtime: bytecode(&hex!("346000195500")),
+            runtime: bytecode(&alloy_primitives::hex!("346000195500")),
             immutables: Vec::new(),
             storage: None,
             solc: "0.8.30".parse().unwrap(),

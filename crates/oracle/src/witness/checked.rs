@@ -24,8 +24,10 @@ pub struct Skip {
     pub reason: String,
     /// The suggested fix; empty if `reason` already includes it.
     pub remedy: &'static str,
-    /// What code may decide by. The other fields are only shown.
+    /// What code may decide by. The texts are only shown.
     pub kind: SkipKind,
+    /// Whether another deployment may let the check run.
+    pub needs_setup: bool,
 }
 
 /// The kinds of [`Skip`] that are treated differently.
@@ -38,6 +40,8 @@ pub enum SkipKind {
     Disabled,
     /// The code runs in a failing test.
     FailingTest,
+    /// The fuzzer has given the contract up, and no call succeeded.
+    GivenUp,
     /// Part of a contract has not run to its end.
     PartlyFuzzed,
     /// An annotation of the code is inconclusive.
@@ -49,13 +53,23 @@ pub enum SkipKind {
 impl Skip {
     /// A reason with its label and remedy.
     pub fn new(label: impl Into<String>, reason: impl Into<String>, remedy: &'static str) -> Self {
-        Self { label: label.into(), reason: reason.into(), remedy, kind: SkipKind::Other }
+        Self { label: label.into(), reason: reason.into(), remedy, kind: SkipKind::Other, needs_setup: false }
     }
 
     /// Sets its kind.
     #[must_use]
     pub fn of_kind(self, kind: SkipKind) -> Self {
         Self { kind, ..self }
+    }
+
+    /// Marks it as one that another deployment may remove.
+    #[must_use]
+    pub fn needing_setup(self) -> Self {
+        Self { needs_setup: true, ..self }
+    }
+
+    pub fn is_given_up(&self) -> bool {
+        self.kind == SkipKind::GivenUp
     }
 
     /// A check that only needs more time.

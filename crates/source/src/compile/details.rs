@@ -33,6 +33,8 @@ struct BuildDetails {
     on_demand: OnDemand,
     /// The artifacts that cheatcodes asked for, by the contract that was being run.
     used_artifacts: Mutex<BTreeMap<ContractId, BTreeSet<String>>>,
+    /// The test contracts whose setup fails in a cheatcode.
+    cheatcode_errors: Mutex<BTreeSet<ContractId>>,
     provisional: OnceLock<BTreeSet<SourceId>>,
     derived: Derived,
 }
@@ -99,12 +101,22 @@ impl Build {
         }
     }
 
-    /// The provisional files whose final code may deploy a test contract that failed for the reason `why`. An error of
-    /// a cheatcode, such as a missing endpoint, does not depend on the build.
+    /// Records that a test contract's setup fails in a cheatcode, as for a missing endpoint. That does not depend on the build.
     #[doc(hidden)]
-    pub fn awaited_by_setup(&self, contract: ContractId, why: &str) -> BTreeSet<String> {
+    pub fn record_cheatcode_error(&self, contract: ContractId) {
+        if let Some(details) = self.details() {
+            details.cheatcode_errors.lock().unwrap_or_else(PoisonError::into_inner).insert(contract);
+        }
+    }
+
+    /// The provisional files whose final code may deploy a test contract whose setup fails. The reason is not read.
+    #[doc(hidden)]
+    pub fn awaited_by_setup(&self, contract: ContractId, _why: &str) -> BTreeSet<String> {
+        let fails_in_cheatcode = |details: &BuildDetails| {
+            details.cheatcode_errors.lock().unwrap_or_else(PoisonError::into_inner).contains(&contract)
+        };
         let source = self.contract(contract).source;
-        if !self.source(source).is_test || why.contains("vm.") {
+        if !self.source(source).is_test || self.details().is_some_and(fails_in_cheatcode) {
             return BTreeSet::new();
         }
         self.imported_by(source).intersection(self.provisional()).map(|id| self.source(*id).name.clone()).collect()
@@ -156,6 +168,7 @@ impl Build {
                 semantics,
                 on_demand,
                 used_artifacts: Mutex::default(),
+                cheatcode_errors: Mutex::default(),
                 provisional: OnceLock::new(),
                 derived: Derived::default(),
             });

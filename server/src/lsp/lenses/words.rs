@@ -40,9 +40,9 @@ fn first_clause(why: &str) -> &str {
 
 /// The title for a fuzzed contract. `minor` counts its findings below warning level.
 pub(super) fn of_contract(contract: &ContractSurvey, verdict: &Verdict, tests: TestCounts, minor: usize) -> String {
-    match (verdict, &contract.given_up) {
-        (Verdict::Skipped(doubt), Some(why)) if doubt.reason == *why => return not_fuzzed(why),
-        (Verdict::Skipped(doubt), _) if contract.executions == 0 => return doubt.label.clone(),
+    match verdict {
+        Verdict::Skipped(doubt) if doubt.is_given_up() => return not_fuzzed(&doubt.reason),
+        Verdict::Skipped(doubt) if contract.executions == 0 => return doubt.label.clone(),
         _ => {}
     }
     let passed = (tests.all() > 0 && !(verdict.is_held() && tests.passed == tests.all()))
@@ -139,7 +139,7 @@ pub(super) fn explanation(verdict: &Verdict) -> String {
         }
         Verdict::NotApplicable => UNCHECKED.to_owned(),
         Verdict::Violated(what) => format!("This code fails: {what}. The list of tests has the details."),
-        Verdict::Skipped(doubt) if doubt.remedy == NeverSucceeded::REMEDY => {
+        Verdict::Skipped(doubt) if doubt.needs_setup => {
             format!("{}: {doubt}. {QUICK_FIX}", doubt.label)
         }
         Verdict::Skipped(doubt) => format!("{}: {doubt}.", doubt.label),

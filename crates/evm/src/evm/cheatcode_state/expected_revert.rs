@@ -1,11 +1,7 @@
 //! An [`ExpectedRevert`] is a pending `expectRevert`. An [`AssumedNoRevert`] rejects the run if the next call reverts.
 
+use crate::evm::selectors::{CHEATCODE_ERROR, ERROR};
 use alloy_primitives::{Address, Bytes, hex};
-
-/// The selector of `Error(string)`.
-const ERROR: [u8; 4] = [0x08, 0xc3, 0x79, 0xa0];
-/// The selector of `CheatcodeError(string)`.
-const CHEATCODE_ERROR: [u8; 4] = [0xee, 0xaa, 0x9e, 0x6f];
 
 /// A pattern for reverts.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

@@ -1,12 +1,10 @@
 //! A [`CheatError`] is a cheatcode's revert reason. As in Foundry, it is encoded as `CheatcodeError(string)`, or as
 //! magic bytes for the test runner.
 
+use crate::evm::selectors::CHEATCODE_ERROR;
 use crate::fork::{Missing, reads};
 use alloy_primitives::Bytes;
 use std::borrow::Cow;
-
-/// The selector of `CheatcodeError(string)`.
-const CHEATCODE_ERROR: [u8; 4] = [0xee, 0xaa, 0x9e, 0x6f];
 
 /// A call of an unsupported or unknown cheatcode.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -4,6 +4,7 @@ use super::{
     block::{set_blob_hashes, set_chain_env},
     journal::{self, account},
 };
+use crate::evm::selectors::SET_UP;
 use crate::evm::{
     cheatcode_state::{CHEATCODE_ADDRESS, Cheats, DEFAULT_SENDER, FAILED_SLOT, Isolated, TEST_ADDRESS},
     hooks::Machine,
@@ -13,9 +14,6 @@ use revm::{
     context_interface::{CreateScheme, journaled_state::account::JournaledAccountTr, transaction::TransactionType},
     interpreter::{CallScheme, FrameInput},
 };
-
-/// `setUp()`, which forge calls from its default sender even if another is configured.
-const SET_UP: [u8; 4] = [0x0a, 0x92, 0x54, 0xe4];
 
 /// Prepares a transaction that calls or creates `target`. The block and the transaction are already set from the call.
 pub(in crate::evm) fn begin(machine: &mut Machine, target: Address) {

@@ -11,6 +11,7 @@ use super::{
     journal, returns,
     unsupported::PROGRAMS,
 };
+use crate::evm::selectors::ERROR;
 use crate::{
     compile::Source,
     evm::{
@@ -28,7 +29,6 @@ use std::sync::Arc;
 const LIBRARY: [&str; 2] = ["function runAsBashCommand(", "\"OPENZEPPELIN_BASH_PATH\""];
 /// Text in each revert message of the validation.
 const VALIDATION: &str = "safety validation";
-const ERROR_SELECTOR: [u8; 4] = [0x08, 0xc3, 0x79, 0xa0];
 const TRY_FFI: MissingCheatcode = MissingCheatcode { name: "tryFfi", selector: [0xf4, 0x5c, 0x1c, 0xe7] };
 /// Why a test that depends on a skipped validation has no verdict.
 pub const NEEDS_VALIDATION: &str =
@@ -54,7 +54,7 @@ pub(in crate::evm) fn resume(machine: &mut Machine, frame: &ExtBytecode, depth: 
     cheats.validation_depth = depth;
     let is_expected = cheats.expected_revert.as_ref().is_some_and(|expected| {
         let reason = expected.revert.reason.as_ref();
-        reason.is_none_or(|it| it[..] == ERROR_SELECTOR || String::from_utf8_lossy(it).contains(VALIDATION))
+        reason.is_none_or(|it| it[..] == ERROR || String::from_utf8_lossy(it).contains(VALIDATION))
     });
     let (build, site) = (cheats.artifacts.as_ref()?.build()?, call_site::of(frame, &machine.chain.recorder.programs));
     let is_handled = is_expected || site.is_some_and(|site| call_site::catches_reverts(build, site));

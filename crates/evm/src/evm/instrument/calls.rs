@@ -1,6 +1,7 @@
 //! The instruments of opcodes that involve another account: calls, EXTCODESIZE and SELFDESTRUCT.
 
 use super::context::{At, memory, pc, peek, selector};
+use crate::evm::selectors::{MULTI_BATCH_TRANSFER, MULTI_TRANSFER, SAFE_TRANSFER_FROM, SAFE_TRANSFER_FROM_WITH_DATA};
 use crate::{
     evm::{
         annotations,
@@ -21,13 +22,6 @@ use revm::{
     },
 };
 
-/// `safeTransferFrom(address,address,uint256)` of ERC-721.
-const SAFE_TRANSFER_FROM: [u8; 4] = [0x42, 0x84, 0x2e, 0x0e];
-/// `safeTransferFrom(address,address,uint256,bytes)` of ERC-721.
-const SAFE_TRANSFER_FROM_WITH_DATA: [u8; 4] = [0xb8, 0x8d, 0x4f, 0xde];
-/// `safeTransferFrom` and `safeBatchTransferFrom` of ERC-1155.
-const MULTI_TRANSFER: [u8; 4] = [0xf2, 0x42, 0x43, 0x2a];
-const MULTI_BATCH_TRANSFER: [u8; 4] = [0x2e, 0xb2, 0xc2, 0xd6];
 /// The decoded prefix of a token call, in bytes: the selector and three words.
 const TOKEN_CALL: usize = 4 + 3 * 32;
 /// The gas stipend of a call with value (`Gcallstipend`): too little to reenter.

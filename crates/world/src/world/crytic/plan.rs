@@ -67,8 +67,8 @@ pub(crate) fn plan(
     let fixed = setup(&listed, &table, config)?;
     let setup = table.setup_of(&fixed);
     let mut world = world(build, programs, &all.blueprints, &listed, &table, config)?;
-    let state =
-        set_up(&mut world.executor(programs), &world, &table, &setup, build, programs).map_err(|(error, _)| error)?;
+    let state = set_up(&mut world.executor(programs), &world, &table, &setup, build, programs)
+        .map_err(|failure| failure.error)?;
     let accounts = all.add_made(&state);
     // Without `allContracts`, created contracts are not called, but are still passed as arguments.
     all.add_created_later(0);

@@ -1,28 +1,39 @@
 //! A test contract whose setup reverts still gets a session. The session runs the setup once, so that the revert or the
 //! production `assert` becomes a finding with which the tests fail, and then reports the test contract as not fuzzed.
 
-use super::run_setup::BARE_REVERT;
+use super::run_setup::SetupFailure;
 use crate::{
     code::{BlockId, Programs},
     compile::{Build, ContractId, NodeKind},
-    evm::{CallTarget, Executor, Failure, FailureKind},
+    evm::{CallTarget, Executor, Failure, FailureKind, Status},
     input::Setup,
     world::{environment::WorldError, plan::Plan},
 };
+use revm::context::result::HaltReason;
 
-/// The plan that ends at the failing step, which `executor` ran last. Returns `error` if the code may not be at fault.
+/// The plan that ends at the failing step, which `executor` ran last. Returns the error if the code may not be at fault.
 pub(super) fn plan(
     mut plan: Plan,
     main: ContractId,
-    error: WorldError,
+    failure: SetupFailure,
     executor: &Executor,
     build: &Build,
     programs: &Programs,
 ) -> Result<Plan, WorldError> {
     if !executor.observation().failures.iter().any(|failure| is_production_assert(failure, build, programs)) {
-        let is_final = build.awaited_by_setup(main, &error.to_string()).is_empty();
-        if plan.calls.rules().properties.is_empty() || !is_final || !is_revert_of_code(&error, executor) {
-            return Err(error);
+        let outcome = &failure.outcome;
+        let is_of_cheatcode =
+            outcome.is_cheatcode_error() || outcome.is_void() || executor.observation().lacks_cheatcode();
+        if is_of_cheatcode {
+            build.record_cheatcode_error(main);
+        }
+        let is_final = build.awaited_by_setup(main, "").is_empty();
+        if plan.calls.rules().properties.is_empty()
+            || !is_final
+            || is_of_cheatcode
+            || !is_revert_of_code(&failure, executor)
+        {
+            return Err(failure.error);
         }
         plan.world.reports_setup = true;
     }
@@ -30,18 +41,19 @@ pub(super) fn plan(
     if let Some(deployment) = plan.setup.main().filter(|_| is_constructor) {
         plan.setup = Setup::of(deployment.clone());
     }
-    plan.world.setup_failure = Some(error.to_string());
+    plan.world.setup_failure = Some(failure.error.to_string());
     Ok(plan)
 }
 
-/// Whether the code reverts by itself. A cheatcode's error, or a bare revert after a call to an empty account, rather shows that
-/// a variable, a file or a fork is missing. No fork has code at the zero address.
-fn is_revert_of_code(error: &WorldError, executor: &Executor) -> bool {
-    let (WorldError::SetUp { told, .. }, observation) = (error, executor.observation()) else { return false };
-    (told.starts_with("revert") || told.starts_with("panic") || matches!(told.as_str(), "invalid" | "out of gas"))
-        && !told.starts_with("revert \"vm.")
-        && !observation.lacks_cheatcode()
-        && (told != BARE_REVERT || observation.codeless.iter().all(|it| it.is_zero()))
+/// Whether the code reverts by itself. A bare revert after a call to an empty account rather shows that a fork is missing.
+/// No fork has code at the zero address.
+fn is_revert_of_code(failure: &SetupFailure, executor: &Executor) -> bool {
+    let calls_missing_code = || executor.observation().codeless.iter().any(|account| !account.is_zero());
+    match failure.outcome.status {
+        Status::Revert => !failure.outcome.output.is_empty() || !calls_missing_code(),
+        Status::Halt(HaltReason::InvalidFEOpcode) => true,
+        _ => failure.is_out_of_gas(),
+    }
 }
 
 fn is_production_assert(failure: &Failure, build: &Build, programs: &Programs) -> bool {

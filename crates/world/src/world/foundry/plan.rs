@@ -57,7 +57,7 @@ pub(in crate::world) fn plan(
     let setup = setup(&test.interface, is_script);
     let mut executor = world.executor(programs);
     let mut result = set_up(&mut executor, &world, &table, &setup, build, programs);
-    let reverts = matches!(&result, Err((WorldError::SetUp { told, .. }, false)) if told != "out of gas");
+    let reverts = result.as_ref().is_err_and(|failure| !failure.outcome.is_skipped() && !failure.is_out_of_gas());
     if reverts && chain.is_isolation_guessed() {
         // A setup that works only under isolation shows that the project runs with it.
         let isolated = ChainConfig { isolate: true, isolate_source: None, ..chain.clone() };
@@ -68,7 +68,8 @@ pub(in crate::world) fn plan(
     }
     let state = match result {
         Ok(state) => state,
-        Err((error, is_skipped)) => {
+        Err(failure) => {
+            let is_skipped = failure.outcome.is_skipped();
             let skipped = properties
                 .iter()
                 .filter(|_| is_skipped)
@@ -84,7 +85,7 @@ pub(in crate::world) fn plan(
                 plan.world.setup_failure = Some(format!("skipped: {SKIPPED}"));
                 return Ok(plan);
             }
-            return super::failed_setup::plan(plan, main, error, &executor, build, programs);
+            return super::failed_setup::plan(plan, main, failure, &executor, build, programs);
         }
     };
 

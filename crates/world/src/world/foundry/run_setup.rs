@@ -10,11 +10,24 @@ use crate::{
         environment::{World, WorldError},
     },
 };
+use revm::context::result::HaltReason;
 use std::sync::Arc;
 
-pub(super) const BARE_REVERT: &str = "revert without a reason";
+const BARE_REVERT: &str = "revert without a reason";
 
-/// Runs the setup. Returns the state after it, or the error and whether `vm.skip` caused it.
+/// The step at which a setup stopped.
+pub(in crate::world) struct SetupFailure {
+    pub(in crate::world) error: WorldError,
+    pub(super) outcome: Box<Outcome>,
+}
+
+impl SetupFailure {
+    pub(super) fn is_out_of_gas(&self) -> bool {
+        matches!(self.outcome.status, Status::Halt(HaltReason::OutOfGas(_)))
+    }
+}
+
+/// Runs the setup, and returns the state after it.
 pub(in crate::world) fn set_up(
     executor: &mut Executor,
     world: &World,
@@ -22,7 +35,7 @@ pub(in crate::world) fn set_up(
     setup: &Setup,
     build: &Build,
     programs: &Arc<Programs>,
-) -> Result<Snapshot, (WorldError, bool)> {
+) -> Result<Snapshot, SetupFailure> {
     let mut state = world.genesis.clone();
     for step in setup.steps() {
         let action = Action::of(step);
@@ -38,7 +51,7 @@ pub(in crate::world) fn set_up(
             executor.run(&state, &world.call(calls, action, state.moment()));
             let told = describe_failure(&outcome, build);
             let place = failing_place(executor, build, programs);
-            return Err((WorldError::SetUp { what, told, place }, outcome.is_skipped()));
+            return Err(SetupFailure { error: WorldError::SetUp { what, told, place }, outcome: outcome.into() });
         }
         state = after;
     }
@@ -47,10 +60,10 @@ pub(in crate::world) fn set_up(
 
 /// Describes how a setup failed.
 fn describe_failure(outcome: &Outcome, build: &Build) -> String {
-    match outcome.told(|selector| build.error_name(selector).map(str::to_owned)) {
-        description if description == "revert" && outcome.output.is_empty() => BARE_REVERT.to_owned(),
-        description => description,
+    if outcome.status == Status::Revert && outcome.output.is_empty() {
+        return BARE_REVERT.to_owned();
     }
+    outcome.told(|selector| build.error_name(selector).map(str::to_owned))
 }
 
 /// The file and line of the project's own code that ran last before the failure.
