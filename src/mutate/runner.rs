@@ -4,7 +4,7 @@ use crate::{
     budget,
     code::{BlockId, ProgramId},
     compile::{Source, SourceRange, Span},
-    evm::{CheckResult, Executor, FailureKind, Outcome, Snapshot, Status},
+    evm::{CheckResult, Executor, FailureKind, Outcome, Snapshot, Status, TestResult},
     harness::{Action, Harness, HarnessKind},
     input::{CallId, PropertyKind, Transaction},
     oracle::{self, OracleSet},
@@ -178,8 +178,9 @@ impl Runner {
         }
         // The oracle also reports the assertions of an early ds-test, which forge ignores.
         let is_legacy = self.harness.world.genesis.chain().is_some_and(|chain| chain.legacy_assertions);
-        let has_returned = outcome.status == Status::Success && kind.is_some_and(PropertyKind::holds_without_revert);
-        !has_returned || is_legacy || self.executor.after().has_failed()
+        let has_failure_flag = is_legacy || self.executor.after().has_failed();
+        let has_passed = TestResult::of(outcome, self.executor.observation(), has_failure_flag) == TestResult::Passed;
+        !(has_passed && kind.is_some_and(PropertyKind::holds_without_revert))
     }
 
     fn check_annotations(&mut self) -> Result<(), Ending> {

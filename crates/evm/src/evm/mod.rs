@@ -42,6 +42,7 @@ mod shared_map;
 pub mod signatures;
 mod snapshot;
 mod switch;
+mod test_result;
 mod wrap;
 
 pub use account_code::AccountCode;
@@ -81,4 +82,5 @@ pub use shadow_frame::Message;
 pub use snapshot::Snapshot;
 pub use snapshot::block_hash;
 pub use switch::Switch;
+pub use test_result::TestResult;
 pub use wrap::{Exact, Wrap};

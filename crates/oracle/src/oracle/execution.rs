@@ -4,7 +4,10 @@
 use crate::{
     code::Programs,
     compile::Build,
-    evm::{CHEATCODE_ADDRESS, Call, CallTree, Check, Executor, FAILED_SLOT, Observation, Outcome, Snapshot},
+    evm::{
+        CHEATCODE_ADDRESS, Call, CallTree, Check, Executor, FAILED_SLOT, Observation, Outcome, Snapshot, Status,
+        TestResult,
+    },
     harness::{Harness, HarnessKind},
     world::attacker,
 };
@@ -69,6 +72,12 @@ impl<'a> Execution<'a> {
     /// Whether `account` is an attacker's contract whose callback succeeded in the transaction.
     pub fn called_back(&self, account: Address) -> bool {
         attacker::tells_success(self.slot_after(account, attacker::SUCCESS_SLOT)) && self.before().has_code(account)
+    }
+
+    /// The result of the call as a test.
+    pub(super) fn test_result(&self) -> TestResult {
+        let has_failure_flag = self.outcome.status == Status::Success && self.has_failed();
+        TestResult::of(self.outcome, self.observation(), has_failure_flag)
     }
 
     /// Whether a test's failure flag is set after the call.

@@ -14,7 +14,10 @@ use super::{
 use crate::{
     attack::flatten,
     compile::NodeKind,
-    evm::{Call, CallTarget, Outcome, Status},
+    evm::{
+        Call, CallTarget, Outcome, Status, TestResult,
+        selectors::{CHEATCODE_ERROR, PANIC},
+    },
     harness::{Harness, HarnessKind},
     input::{CallId, CallTable, PropertyKind},
     judge::{checks, isolation},
@@ -179,7 +182,6 @@ pub(super) fn called(harness: &Harness, execution: &Execution<'_>) -> Option<Cal
 
 /// Whether a call ends in a failed Solidity `assert`.
 pub(super) fn is_assertion(outcome: &Outcome) -> bool {
-    const PANIC: [u8; 4] = [0x4e, 0x48, 0x7b, 0x71];
     match outcome.status {
         Status::Revert => outcome.output.starts_with(&PANIC) && outcome.output.last() == Some(&1),
         Status::Halt(HaltReason::InvalidFEOpcode) => true,
@@ -193,32 +195,26 @@ pub(super) fn fails(
     violations: &mut Violations<'_>,
     (call, kind): (CallId, PropertyKind),
 ) -> bool {
-    let Outcome { status, output, .. } = execution.outcome;
-    let is_inconclusive = execution.outcome.is_given_up() || execution.observation().lacks_cheatcode();
-    match (status, kind) {
-        (Status::Refused, _) | (_, PropertyKind::Maximised) => false,
-        (Status::Revert | Status::Halt(_), kind) if kind.is_of_failure() => false,
-        (Status::Success, kind) if kind.is_of_failure() => {
-            !execution.observation().calls.skips_validation
-                && !execution.has_failed()
-                && !execution.has_failed_locally()
+    let has_returned = execution.outcome.status == Status::Success;
+    match (execution.test_result(), kind) {
+        (_, PropertyKind::Maximised) => false,
+        (TestResult::Passed, _) if kind.is_of_failure() => {
+            !execution.observation().calls.skips_validation && !execution.has_failed_locally()
         }
-        (Status::Revert | Status::Halt(_), _) => {
-            let symbolic = execution.harness.filter(|harness| harness.calls.is_symbolic_test(call));
-            !is_inconclusive && symbolic.is_none_or(|harness| reverts_by_assertion(harness, execution, violations))
+        _ if kind.is_of_failure() => false,
+        (_, PropertyKind::IsTrue) if has_returned => execution.outcome.output.iter().all(|byte| *byte == 0),
+        (TestResult::Failed, _) => {
+            let symbolic = execution.harness.filter(|harness| !has_returned && harness.calls.is_symbolic_test(call));
+            symbolic.is_none_or(|harness| reverts_by_assertion(harness, execution, violations))
         }
-        (Status::Success, PropertyKind::IsTrue) => output.iter().all(|byte| *byte == 0),
-        // Older assertion libraries set a failure flag instead of reverting.
-        (Status::Success, _) => execution.has_failed(),
+        _ => false,
     }
 }
 
 /// Whether a failed call ends at an assertion or an unmet `vm.expect…`, and not at a `require`, a compiler check or the gas limit.
 fn reverts_by_assertion(harness: &Harness, execution: &Execution<'_>, violations: &mut Violations<'_>) -> bool {
-    const CHEATCODE_ERROR: [u8; 4] = [0xee, 0xaa, 0x9e, 0x6f];
     let outcome = execution.outcome;
-    // A cheatcode that rejects its arguments starts the message with its name.
-    let is_unmet = outcome.output.starts_with(&CHEATCODE_ERROR) && !outcome.told(|_| None).starts_with("revert \"vm.");
+    let is_unmet = outcome.output.starts_with(&CHEATCODE_ERROR) && !outcome.is_cheatcode_error();
     let last = execution.observation().failures.len().checked_sub(1);
     check::is_panic(outcome, 0x01)
         || is_unmet

@@ -2,6 +2,7 @@
 
 mod transient;
 
+use crate::evm::selectors::PANIC;
 use crate::{
     compile::OperationKind,
     evm::{CallKind, CallNode, FailureKind},
@@ -12,9 +13,6 @@ use crate::{
 use alloy_primitives::{Address, U256, U512};
 use std::collections::BTreeSet;
 pub(super) use transient::{Effect, Transient, TransientAccess};
-
-/// The selector of `Panic(uint256)`.
-pub(super) const PANIC: [u8; 4] = [0x4e, 0x48, 0x7b, 0x71];
 
 /// The observable sign of a bug.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -6,12 +6,14 @@ use super::{
     inheriting,
     plan::{PIN_MESSAGE, calls},
     replay::Replayed,
-    sign::PANIC,
 };
 use crate::{
     code::Programs,
     compile::{Build, Compiler, ContractId, Severity},
-    evm::{Artifacts, BuildArtifacts, Call, CallNode, CallTarget, DEFAULT_SENDER, FailureKind, Outcome, Status},
+    evm::{
+        Artifacts, BuildArtifacts, Call, CallNode, CallTarget, DEFAULT_SENDER, Outcome, Status, TestResult,
+        selectors::{ERROR, PANIC},
+    },
     experiment::Law,
     finding::{model::Finding, story::ending},
     harness::{Harness, HarnessKind},
@@ -23,8 +25,6 @@ use alloy_dyn_abi::{DynSolType, DynSolValue};
 use alloy_primitives::{Bytes, U256};
 use std::{collections::BTreeMap, path::Path, sync::Arc};
 
-/// The selector of `Error(string)`.
-const ERROR: [u8; 4] = [0x08, 0xc3, 0x79, 0xa0];
 /// The message of an unmet `vm.expectRevert()`.
 const UNEXPECTED_SUCCESS: &str = "did not revert as expected";
 
@@ -201,19 +201,16 @@ fn run(
         let call = Call { sender: DEFAULT_SENDER, target, value: U256::ZERO, moment: state.moment(), scripted: None };
         let outcome = executor.run(&state, &call);
         state = executor.commit();
-        if outcome.is_void() {
-            return Ok(Ending::NotRun(String::from_utf8_lossy(&outcome.output).into_owned()));
-        }
-        for failure in &executor.observation().failures {
-            if let FailureKind::Cheatcode { name, .. } = failure.kind
-                && outcome.status != Status::Success
-            {
+        match TestResult::of(&outcome, executor.observation(), state.has_failed()) {
+            TestResult::Passed => {}
+            TestResult::NotRun(why) if outcome.is_void() => return Ok(Ending::NotRun(why)),
+            TestResult::NeedsCheatcode(name) => {
                 return Ok(Ending::NotRun(format!("it compiles, but needs `vm.{name}`, which only forge has")));
             }
-        }
-        if outcome.status != Status::Success || state.has_failed() {
-            let last = executor.observation().calls.nodes().iter().rfind(|it| it.depth == 1);
-            return Ok(Ending::Failed(outcome, last.filter(|it| !it.success).and_then(CallNode::selector)));
+            TestResult::Failed | TestResult::Rejected | TestResult::NotRun(_) => {
+                let last = executor.observation().calls.nodes().iter().rfind(|call| call.depth == 1);
+                return Ok(Ending::Failed(outcome, last.filter(|call| !call.success).and_then(CallNode::selector)));
+            }
         }
     }
     Ok(Ending::Passed)

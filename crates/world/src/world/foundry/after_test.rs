@@ -6,7 +6,7 @@ use super::{
 use crate::{
     code::{Programs, Stage},
     compile::{Build, ContractId},
-    evm::{CHEATCODE_ADDRESS, CallKind, CallNode, DEFAULT_SENDER, Instruments, Snapshot, Status},
+    evm::{CHEATCODE_ADDRESS, CallKind, CallNode, DEFAULT_SENDER, Instruments, Snapshot, TestResult},
     input::{EnvStep, Generator, PropertyKind, Setup, SetupStep, Transaction},
     project::WorldConfig,
     world::{action::Action, dependencies::Choice, environment::World, plan::Plan},
@@ -33,7 +33,7 @@ impl SetUpWorld<'_> {
             let (outcome, after) = self.world.act(&mut executor, self.calls, Action::Call(&test), &start);
             let made = after.created().find(|at| is_wanted(after.code(*at)))?;
             let nodes = executor.observation().calls.nodes();
-            let has_passed = outcome.status == Status::Success && !after.has_failed();
+            let has_passed = TestResult::of(&outcome, executor.observation(), after.has_failed()) == TestResult::Passed;
             (has_passed && is_realistic(nodes, made, &after)).then_some((nodes.len(), test, after))
         });
         let (_, test, state) = passing.min_by_key(|(calls, ..)| *calls)?;
