@@ -18,11 +18,12 @@ use bellwether::{
     report::MutationOutput,
 };
 use clap::ValueEnum;
+use parking_lot::Mutex;
 use std::{
     io::IsTerminal,
     path::PathBuf,
     process::ExitCode,
-    sync::{Arc, Mutex, PoisonError, atomic::Ordering},
+    sync::{Arc, atomic::Ordering},
     time::{Duration, Instant},
 };
 
@@ -129,8 +130,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     let stop = Arc::new(move || flag.load(Ordering::SeqCst) || end.is_some_and(|end| Instant::now() >= end));
     let (seed, logged) = (options.seed, Mutex::new(Instant::now()));
     let progress = |stage, done, total| show_progress(&logged, stage, done, total);
-    let mut request =
-        Mutation { project: project, build: &build, compiler: &compiler, options, stop, progress: &progress };
+    let mut request = Mutation { project, build: &build, compiler: &compiler, options, stop, progress: &progress };
     let results = match mutate::run(&request) {
         Err(MutateError::NoTests) if !build.failed.is_empty() => bail!(does_not_compile()),
         results => results.with_context(|| arguments.path.display().to_string())?,
@@ -163,8 +163,7 @@ fn lines(arguments: &Arguments, project: &Project) -> Result<Option<Vec<Lines>>>
 
 fn show_progress(logged: &Mutex<Instant>, stage: Stage, done: usize, total: usize) {
     let count = if total == 0 { String::new() } else { format!(": {done} of {total}") };
-    let (text, mut logged) =
-        (format!("{}{count}", stage.description()), logged.lock().unwrap_or_else(PoisonError::into_inner));
+    let (text, mut logged) = (format!("{}{count}", stage.description()), logged.lock());
     if std::io::stderr().is_terminal() {
         output::rewrite(&text);
     } else if logged.elapsed() >= LOG_INTERVAL {

@@ -4,10 +4,8 @@
 use bellwether::finding::escape_terminal;
 use clap::ValueEnum;
 use console::Term;
-use std::{
-    io::Write,
-    sync::{Mutex, PoisonError},
-};
+use parking_lot::Mutex;
+use std::io::Write;
 
 /// The output format of status commands.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -34,7 +32,7 @@ pub(crate) fn verbatim(text: &str) {
 
 /// Prints a line to standard error, above the live line.
 pub(crate) fn note(text: &str) {
-    let live = LIVE.lock().unwrap_or_else(PoisonError::into_inner).clone();
+    let live = LIVE.lock().clone();
     rewrite("");
     let _ = writeln!(std::io::stderr().lock(), "{}", escape_terminal(text));
     rewrite(&live);
@@ -42,7 +40,7 @@ pub(crate) fn note(text: &str) {
 
 /// Redraws the live line, truncated to the terminal's width. An empty text clears it.
 pub(crate) fn rewrite(text: &str) {
-    let mut live = LIVE.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut live = LIVE.lock();
     if live.is_empty() && text.is_empty() {
         return;
     }

@@ -90,9 +90,9 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
 
 fn find(arguments: &Arguments, setup: &RunSetup, seed: u64) -> Result<Suggestions> {
     let RunSetup { project, interrupted, .. } = setup;
-    let file = given_file(&arguments.path, &project)?;
+    let file = given_file(&arguments.path, project)?;
     let files = file.clone().map_or_else(|| project.files_and_tests(), |file| vec![file]);
-    let build = Arc::new(setup.compiler().build_overlaid(&project, files, &BTreeMap::new()));
+    let build = Arc::new(setup.compiler().build_overlaid(project, files, &BTreeMap::new()));
 
     let products = project.config.products();
     let is_wanted = |id: &ContractId| {
@@ -106,7 +106,7 @@ fn find(arguments: &Arguments, setup: &RunSetup, seed: u64) -> Result<Suggestion
     if contracts.is_empty() && build.failed.is_empty() {
         bail!("{}: no deployable contract; give a project's folder or a .sol file with one", arguments.path.display());
     } else if contracts.is_empty() {
-        bail!("the project does not compile: {}; fix that first", first_error(&project, &build));
+        bail!("the project does not compile: {}; fix that first", first_error(project, &build));
     }
     let campaign = explore(arguments, (&build, &project.config), &contracts, seed, interrupted)?;
     let (survey, mut found) = (campaign.survey(), Suggestions::default());

@@ -8,7 +8,8 @@ use super::{
 };
 use crate::{input::Transaction, lookahead::Ahead};
 use alloy_primitives::U256;
-use std::sync::{Arc, Mutex};
+use parking_lot::Mutex;
+use std::sync::Arc;
 
 /// A transaction that took a new path, with the state that it started from.
 #[derive(Debug)]
@@ -32,6 +33,10 @@ pub struct Entry {
     /// The memory charge of the entry itself, without its state.
     pub(crate) charge: MemoryCharge,
 }
+
+// parking_lot's locks are not marked as unwind safe, and the public API has to stay so.
+impl std::panic::UnwindSafe for Entry {}
+impl std::panic::RefUnwindSafe for Entry {}
 
 /// The path of a transaction, as the corpus compares it.
 #[derive(Debug)]

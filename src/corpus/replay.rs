@@ -6,11 +6,12 @@ use crate::input::{
     BlockWords, CallId, Deed, Deployment, Sequence, Setup, SetupStep, Transaction, Value, encode::encode,
 };
 use alloy_primitives::map::HashMap;
+use parking_lot::{Mutex, MutexGuard};
 use std::{
     collections::VecDeque,
     hash::{DefaultHasher, Hasher},
     sync::{
-        Arc, Mutex, MutexGuard, PoisonError,
+        Arc,
         atomic::{AtomicU64, AtomicUsize, Ordering},
     },
 };
@@ -152,7 +153,7 @@ impl ReplayQueue {
     }
 
     fn lock(&self) -> MutexGuard<'_, Parts> {
-        self.parts.lock().unwrap_or_else(PoisonError::into_inner)
+        self.parts.lock()
     }
 }
 

@@ -17,10 +17,8 @@ use crate::{
     input::{Transaction, print::counted},
     witness::{Checked, Skip},
 };
-use std::{
-    collections::BTreeMap,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-};
+use parking_lot::{Mutex, MutexGuard};
+use std::{collections::BTreeMap, sync::Arc};
 
 /// The maximum number of groups per edit and kind: a library function may have hundreds of callers.
 const MAX_GROUPS: usize = 6;
@@ -156,7 +154,7 @@ impl Diff {
     }
 
     fn found(&self) -> MutexGuard<'_, Found> {
-        self.found.lock().unwrap_or_else(PoisonError::into_inner)
+        self.found.lock()
     }
 
     /// Whether a group needs an example, or its current example is less realistic than `transactions`.

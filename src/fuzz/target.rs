@@ -13,14 +13,12 @@ use crate::{
     harness::Harness,
     spec::hook::{Hook, Operation},
 };
+use parking_lot::{Mutex, MutexGuard};
 use revm::bytecode::opcode;
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap},
     ops::RangeInclusive,
-    sync::{
-        Mutex, MutexGuard, PoisonError,
-        atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering},
-    },
+    sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering},
     time::Duration,
 };
 
@@ -95,6 +93,10 @@ pub struct Targets {
     /// The targets that annotations need. They guide the fuzzers, and are not reported.
     of_annotations: Option<Box<Self>>,
 }
+
+// parking_lot's locks are not marked as unwind safe, and the public API has to stay so.
+impl std::panic::UnwindSafe for Targets {}
+impl std::panic::RefUnwindSafe for Targets {}
 
 impl Targets {
     /// The targets of a first build: failing assertions and panics first, then all lines. A large world leaves out some
@@ -326,7 +328,7 @@ impl Targets {
     }
 
     fn lock(&self) -> MutexGuard<'_, Vec<TargetState>> {
-        self.states.lock().unwrap_or_else(PoisonError::into_inner)
+        self.states.lock()
     }
 }
 

@@ -7,11 +7,12 @@ use crate::{
     fuzz::Lines,
     project::{Project, SolcChoice},
 };
+use parking_lot::{Mutex, MutexGuard};
 use std::{
     collections::BTreeSet,
     path::PathBuf,
     sync::{
-        Arc, Mutex, MutexGuard, PoisonError,
+        Arc,
         atomic::{AtomicUsize, Ordering},
     },
 };
@@ -143,14 +144,14 @@ impl<'a> Context<'a> {
             }
             worker();
         });
-        let mut results = results.into_inner().unwrap_or_else(PoisonError::into_inner);
+        let mut results = results.into_inner();
         results.sort_by_key(|(at, _)| *at);
         results
     }
 }
 
 pub(super) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+    mutex.lock()
 }
 
 /// The sources that the contracts of a file may run: its imports, and all production code if it may ask for artifacts.

@@ -14,10 +14,11 @@ use crate::{
     finding::{FileChange, Pin, RegressionError, TestFiles, host_of, test_path},
     project::Project,
 };
+use parking_lot::Mutex;
 use std::{
     collections::{BTreeMap, BTreeSet},
     path::{Path, PathBuf},
-    sync::{Arc, Mutex},
+    sync::Arc,
 };
 
 /// How often candidates that do not compile are taken out and the rest is compiled again. Heuristic.

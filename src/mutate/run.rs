@@ -14,7 +14,7 @@ use crate::{
     finding::{MUTANT, ignore_comments},
     fuzz::{Lines, yield_to_others},
 };
-use std::sync::Mutex;
+use parking_lot::Mutex;
 
 /// Why no mutant can be tested.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

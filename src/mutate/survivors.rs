@@ -20,10 +20,11 @@ use crate::{
     oracle,
     project::Config,
 };
+use parking_lot::Mutex;
 use std::{
     collections::{BTreeMap, BTreeSet},
     ops::ControlFlow,
-    sync::{Arc, Mutex},
+    sync::Arc,
     time::Duration,
 };
 

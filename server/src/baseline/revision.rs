@@ -11,10 +11,11 @@ use bellwether::{
     compile::{Build, Compiler, Severity, Source, SourceId},
     project::{FileIdentity, FileMap, FileRole, Project, read_text},
 };
+use parking_lot::Mutex;
 use std::{
     collections::{BTreeMap, BTreeSet},
     path::{Path, PathBuf},
-    sync::{Arc, Mutex, PoisonError},
+    sync::Arc,
 };
 
 /// Source texts by absolute path.
@@ -196,8 +197,8 @@ impl Job {
     pub(super) fn run(self, mut compiler: Compiler) -> Arc<Build> {
         static TURNS: Mutex<BTreeMap<(PathBuf, bool), Turn>> = Mutex::new(BTreeMap::new());
         let key = (self.project.root.clone(), self.project.compiler.via_ir);
-        let turn = TURNS.lock().unwrap_or_else(PoisonError::into_inner).entry(key).or_default().clone();
-        let _turn = turn.lock().unwrap_or_else(PoisonError::into_inner);
+        let turn = TURNS.lock().entry(key).or_default().clone();
+        let _turn = turn.lock();
         Arc::new(compiler.build_baseline(&self.project, self.files, &self.texts))
     }
 }

@@ -10,8 +10,9 @@ use super::{
 };
 use anyhow::{Context, Result, anyhow};
 use bellwether::corpus::exchange::{Counts, Exchange, Mailbox};
+use parking_lot::{Mutex, MutexGuard};
 use std::{
-    sync::{Arc, Mutex, MutexGuard, PoisonError, mpsc},
+    sync::{Arc, mpsc},
     thread::JoinHandle,
     time::Duration,
 };
@@ -91,12 +92,12 @@ impl Joined {
 
     /// Updates the status that this machine publishes.
     pub(crate) fn update_status(&self, change: impl FnOnce(&mut Machine)) {
-        change(&mut self.machine.lock().unwrap_or_else(PoisonError::into_inner));
+        change(&mut self.machine.lock());
     }
 
     /// The fleet's cost, if this machine tracks it.
     pub(crate) fn account(&self) -> Option<MutexGuard<'_, Account>> {
-        self.account.as_ref().map(|account| account.lock().unwrap_or_else(PoisonError::into_inner))
+        self.account.as_ref().map(|account| account.lock())
     }
 
     /// The counts of sent and received records.

@@ -28,14 +28,8 @@ use bellwether::corpus::{
     store::{FORM, Kind},
 };
 use futures_util::{StreamExt, stream};
-use std::{
-    collections::BTreeSet,
-    error::Error as _,
-    future, io, iter,
-    path::PathBuf,
-    sync::{Arc, Mutex, PoisonError},
-    time::Duration,
-};
+use parking_lot::Mutex;
+use std::{collections::BTreeSet, error::Error as _, future, io, iter, path::PathBuf, sync::Arc, time::Duration};
 
 /// The minimum polling interval, and the interval per live machine, which caps a fleet at a thousand polls a second.
 /// Heuristic.
@@ -439,7 +433,7 @@ impl LastServerError {
         let last = self.0.clone();
         options.event_callback(move |event| {
             if let Event::ServerError(error) = event {
-                *last.lock().unwrap_or_else(PoisonError::into_inner) = Some(error.to_string());
+                *last.lock() = Some(error.to_string());
             }
             future::ready(())
         })
@@ -447,7 +441,7 @@ impl LastServerError {
 
     /// Appends the pending server error, if any, to a message.
     fn because(&self, what: String) -> String {
-        match self.0.lock().unwrap_or_else(PoisonError::into_inner).take() {
+        match self.0.lock().take() {
             Some(server_error) => format!("{what}: {server_error}"),
             None => what,
         }

@@ -9,8 +9,9 @@ use super::{
     store_error::{StoreError, TRY_AGAIN},
 };
 use bellwether::corpus::exchange::Mailbox;
+use parking_lot::Mutex;
 use std::{
-    sync::{Arc, Mutex, PoisonError},
+    sync::Arc,
     time::{Duration, Instant},
 };
 use tokio::sync::watch;
@@ -214,7 +215,7 @@ impl Transport {
     /// Syncs the bill. `machines` counts the live machines, including this one.
     async fn settle(&self, link: &Link, machines: usize) -> Result<(), String> {
         let Some(account) = &self.account else { return Ok(()) };
-        let account = || account.lock().unwrap_or_else(PoisonError::into_inner);
+        let account = || account.lock();
         let own = account().bill(Instant::now());
         let bill = link.settle(own).await?;
         account().settle(&bill, machines, Instant::now());
@@ -222,7 +223,7 @@ impl Transport {
     }
 
     fn machine(&self) -> Option<Machine> {
-        let status = |machine: &Arc<Mutex<Machine>>| machine.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let status = |machine: &Arc<Mutex<Machine>>| machine.lock().clone();
         self.machine.as_ref().map(status)
     }
 

@@ -8,10 +8,11 @@ use bellwether::{
     fuzz::{Campaign, TargetState},
     report::{Report, counted, rate},
 };
+use parking_lot::Mutex;
 use std::{
     collections::BTreeSet,
     path::PathBuf,
-    sync::{Arc, Mutex, PoisonError},
+    sync::Arc,
     time::{Duration, Instant},
 };
 
@@ -37,7 +38,7 @@ impl Progress {
         let (style, label) = (self.style, self.label.clone());
         let last = Mutex::new(String::new());
         Arc::new(move |stage: CompileStage| {
-            let (line, mut last) = (format!("{label}{stage}"), last.lock().unwrap_or_else(PoisonError::into_inner));
+            let (line, mut last) = (format!("{label}{stage}"), last.lock());
             // Each file that waits for a compiler reports the same stage.
             if *last != line {
                 show(style, &line);

@@ -34,9 +34,9 @@ use super::{
     uri::path_of,
     view::{View, Views},
 };
+use parking_lot::Mutex;
 use serde_json::Value;
 use std::sync::{
-    Mutex, PoisonError,
     atomic::{AtomicU64, Ordering},
     mpsc::Sender,
 };
@@ -226,7 +226,7 @@ impl Server {
 
 impl LanguageServer for Server {
     async fn initialize(&self, params: InitializeParams) -> Result<InitializeResult> {
-        let parent_ended = self.parent_ended.lock().unwrap_or_else(PoisonError::into_inner).take();
+        let parent_ended = self.parent_ended.lock().take();
         if let (Some(process), Some(parent_ended)) = (params.process_id, parent_ended) {
             parent::watch(process, parent_ended);
         }

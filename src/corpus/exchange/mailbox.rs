@@ -10,9 +10,10 @@ use crate::corpus::store::{
     folder::{MAX_ENTRIES, MAX_ENTRY_BYTES, name_of},
 };
 use alloy_primitives::map::HashSet;
+use parking_lot::{Condvar, Mutex, MutexGuard};
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
-    sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
     time::{Duration, Instant},
 };
 
@@ -51,6 +52,10 @@ pub struct Mailbox {
     /// How long a subscription waits for existing records.
     patience: Duration,
 }
+
+// parking_lot's locks are not marked as unwind safe, and the public API has to stay so.
+impl std::panic::UnwindSafe for Mailbox {}
+impl std::panic::RefUnwindSafe for Mailbox {}
 
 #[derive(Debug, Default)]
 struct State {
@@ -204,7 +209,7 @@ impl Mailbox {
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 }
 
@@ -226,7 +231,7 @@ impl Exchange for Mailbox {
             if left.is_zero() {
                 return;
             }
-            state = self.changed.wait_timeout(state, left).unwrap_or_else(PoisonError::into_inner).0;
+            self.changed.wait_for(&mut state, left);
         }
     }
 

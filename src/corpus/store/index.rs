@@ -5,10 +5,7 @@ use super::{
     folder::{self, FORM, Kind},
 };
 use crate::{compile::folders, finding::Saved, harness::Key};
-use std::{
-    path::{Path, PathBuf},
-    sync::PoisonError,
-};
+use std::path::{Path, PathBuf};
 
 impl CorpusStore {
     /// Each stored finding, with the folder of its contract. [`load`](Self::load) reports damaged files.
@@ -36,6 +33,6 @@ impl CorpusStore {
     }
 
     fn root(&self) -> PathBuf {
-        self.folder.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.folder.lock().clone()
     }
 }

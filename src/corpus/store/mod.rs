@@ -28,10 +28,11 @@ use crate::{
     input::{CallTable, Sequence},
 };
 use folder::{Listed, Order, Store};
+use parking_lot::Mutex;
 use record::Decoded;
 use std::{
     path::{Path, PathBuf},
-    sync::{Arc, Mutex, PoisonError},
+    sync::Arc,
 };
 use writer::Writer;
 
@@ -96,7 +97,7 @@ impl CorpusStore {
 
     /// The saved data of a contract. Damaged or foreign files are skipped with a warning, and left as they are.
     pub fn load(&self, key: &Key, calls: &CallTable) -> Kept {
-        let folder = folder::folder_of(&self.folder.lock().unwrap_or_else(PoisonError::into_inner), key);
+        let folder = folder::folder_of(&self.folder.lock(), key);
         let mut damaged = Damaged::default();
         let mut files = Vec::new();
         let mut kept = Kept::default();
@@ -187,7 +188,7 @@ impl CorpusStore {
     /// Saves everything to another cache from now on, including all files known so far. Files in the old cache stay.
     pub fn move_to(&self, cache: &Path, root: &Path) {
         let folder = in_cache(cache, root);
-        let mut now = self.folder.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut now = self.folder.lock();
         if *now != folder {
             folder.clone_into(&mut now);
             self.writer.give(Order::Move { folder });

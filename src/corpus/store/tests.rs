@@ -47,7 +47,7 @@ fn drawn(interface: &CallTable, seed: u64) -> Sequence {
 fn open(folder: &Path) -> (CorpusStore, Arc<Mutex<Vec<String>>>) {
     let warnings = Arc::<Mutex<Vec<String>>>::default();
     let recorded = warnings.clone();
-    let warn = move |words: &str| recorded.lock().unwrap().push(words.to_owned());
+    let warn = move |words: &str| recorded.lock().push(words.to_owned());
     (CorpusStore::in_folder(folder, ".", Box::new(warn)).unwrap(), warnings)
 }
 
@@ -55,7 +55,7 @@ fn open(folder: &Path) -> (CorpusStore, Arc<Mutex<Vec<String>>>) {
 fn sequences(folder: &Path) -> Vec<Sequence> {
     let (archive, warnings) = open(folder);
     let kept = archive.load(&key(), &interface());
-    assert_eq!(*warnings.lock().unwrap(), [] as [&str; 0]);
+    assert_eq!(*warnings.lock(), [] as [&str; 0]);
     kept.sequences
 }
 
@@ -165,7 +165,7 @@ fn entries_adapt_to_a_changed_interface_and_stay_on_disk() {
             archive.settle(&key());
         }
         drop(archive);
-        assert_eq!(*warnings.lock().unwrap(), [] as [&str; 0]);
+        assert_eq!(*warnings.lock(), [] as [&str; 0]);
         sequences
     };
     let without = |gone: &str| MEMBERS.into_iter().filter(|member| !member.contains(gone)).collect::<Vec<_>>();
@@ -215,7 +215,7 @@ fn damaged_files_are_skipped_with_one_warning() {
     assert_eq!(texts(&archive.load(&key(), &interface()).sequences), texts(&kept));
     archive.settle(&key());
     archive.flush();
-    let warnings = warnings.lock().unwrap().clone();
+    let warnings = warnings.lock().clone();
     assert_eq!(warnings.len(), 1, "{warnings:?}");
     let place = place.parent().unwrap().display();
     let start = format!(
@@ -258,7 +258,7 @@ fn unwritable_folder_warns_once() {
     archive.settle(&key());
     archive.clear();
     archive.flush();
-    let warnings = warnings.lock().unwrap().clone();
+    let warnings = warnings.lock().clone();
     assert_eq!(warnings.len(), 1, "{warnings:?}");
     assert!(
         warnings[0].contains("cannot be written") && warnings[0].contains("are kept in memory only"),
@@ -287,7 +287,7 @@ fn concurrent_stores_lose_nothing() {
                     archive.load(&key(), &interface);
                 }
                 drop(archive);
-                assert_eq!(*warnings.lock().unwrap(), [] as [&str; 0]);
+                assert_eq!(*warnings.lock(), [] as [&str; 0]);
                 seeds.map(|seed| drawn(&interface, seed)).collect::<Vec<_>>()
             })
         };

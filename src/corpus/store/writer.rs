@@ -1,9 +1,10 @@
 //! The thread that writes: it takes requests in order, several at a time, and sleeps while there are none.
 
 use super::folder::{Order, Store};
+use parking_lot::{Condvar, Mutex, MutexGuard};
 use std::{
     panic::{AssertUnwindSafe, catch_unwind},
-    sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
     thread::JoinHandle,
     time::{Duration, Instant},
 };
@@ -38,14 +39,14 @@ struct Waiting {
 
 impl WriteQueue {
     fn waiting(&self) -> MutexGuard<'_, Waiting> {
-        self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
+        self.waiting.lock()
     }
 
     /// Waits for the next batch of requests; `None` at shutdown.
     fn take(&self) -> Option<Vec<Order>> {
         let mut waiting = self.waiting();
         while waiting.orders.is_empty() && !waiting.ended {
-            waiting = self.changed.wait(waiting).unwrap_or_else(PoisonError::into_inner);
+            self.changed.wait(&mut waiting);
         }
         let end = Instant::now() + BATCH;
         while !waiting.flush_requested && !waiting.ended {
@@ -53,7 +54,7 @@ impl WriteQueue {
             if left.is_zero() {
                 break;
             }
-            waiting = self.changed.wait_timeout(waiting, left).unwrap_or_else(PoisonError::into_inner).0;
+            self.changed.wait_for(&mut waiting, left);
         }
         waiting.flush_requested = false;
         waiting.busy = !waiting.orders.is_empty();
@@ -108,7 +109,7 @@ impl Writer {
         while waiting.busy || !waiting.orders.is_empty() {
             waiting.flush_requested = true;
             self.queue.changed.notify_all();
-            waiting = self.queue.changed.wait(waiting).unwrap_or_else(PoisonError::into_inner);
+            self.queue.changed.wait(&mut waiting);
         }
     }
 }

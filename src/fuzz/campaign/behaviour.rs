@@ -7,7 +7,7 @@ use crate::{
     diff::{Diff, DiffReport},
     fuzz::pool::{differ::Differ, task::Task},
 };
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 
 impl Campaign {
     /// Compares the behaviour of `build` with `baseline`, until the next rebase or call. Finds nothing unless the campaign was last
@@ -23,7 +23,7 @@ impl Campaign {
             |harness| (harness.build.clone(), harness.programs.clone()),
         );
         let (diff, wanted) = (Arc::new(Diff::new(baseline, build, programs, Box::new(on_change))), Arc::new(()));
-        let earlier = self.diff.lock().unwrap_or_else(PoisonError::into_inner).replace((diff.clone(), wanted.clone()));
+        let earlier = self.diff.lock().replace((diff.clone(), wanted.clone()));
         let affected = sessions.into_values().filter(|session| diff.applies_to(&session.harness));
         let earlier = earlier.as_ref().map(|(diff, _)| &**diff);
         let differs = affected.map(|session| Differ::new(session, diff.clone(), earlier, Arc::downgrade(&wanted)));
@@ -42,12 +42,12 @@ impl Campaign {
 
     /// Ends the comparison.
     pub fn stop_comparing(&self) {
-        self.diff.lock().unwrap_or_else(PoisonError::into_inner).take();
+        self.diff.lock().take();
     }
 
     /// The results of the last comparison so far.
     pub fn diff_report(&self) -> DiffReport {
-        let diff = self.diff.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let diff = self.diff.lock().clone();
         diff.map(|(diff, _)| diff.report()).unwrap_or_default()
     }
 }

@@ -32,9 +32,10 @@ use crate::{
     project::{Config, Level},
     world::Plans,
 };
+use parking_lot::{Mutex, MutexGuard};
 use std::{
+    sync::Arc,
     sync::mpsc,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::{Duration, Instant},
 };
 
@@ -139,7 +140,7 @@ impl Campaign {
 
     /// The current options.
     pub fn options(&self) -> Options {
-        self.options.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.options.lock().clone()
     }
 
     /// Sets the number of threads that this campaign requests, at least one. The pool's size is the largest request of
@@ -149,7 +150,7 @@ impl Campaign {
     ///
     /// If the system cannot start a thread.
     pub fn set_workers(&self, workers: usize) -> std::io::Result<()> {
-        self.options.lock().unwrap_or_else(PoisonError::into_inner).workers = workers;
+        self.options.lock().workers = workers;
         self.pool.ask_for_workers(self.queue.id(), workers)
     }
 
@@ -187,7 +188,7 @@ impl Campaign {
 
     /// Sets the RNG seed. Takes effect at the next rebase, which may be to the current build.
     pub fn set_seed(&self, seed: u64) {
-        self.options.lock().unwrap_or_else(PoisonError::into_inner).seed = seed;
+        self.options.lock().seed = seed;
     }
 
     /// Applies a configuration's severity levels, production contracts and memory limit without interrupting fuzzing.
@@ -217,16 +218,16 @@ impl Campaign {
     }
 
     pub(super) fn sessions(&self) -> MutexGuard<'_, Sessions> {
-        self.sessions.lock().unwrap_or_else(PoisonError::into_inner)
+        self.sessions.lock()
     }
 
     pub(super) fn orphans(&self) -> MutexGuard<'_, Orphans> {
-        self.orphans.lock().unwrap_or_else(PoisonError::into_inner)
+        self.orphans.lock()
     }
 
     /// Takes the rebase lock, waiting for any running rebase.
     pub(super) fn lock_rebase(&self) -> MutexGuard<'_, ()> {
-        self.rebasing.lock().unwrap_or_else(PoisonError::into_inner)
+        self.rebasing.lock()
     }
 
     /// Gives most of the search to the contracts that the user works on, from the next slice on, for all builds. It does not wait for
@@ -239,7 +240,7 @@ impl Campaign {
     /// soon.
     pub fn set_paused(&self, paused: bool) {
         self.queue.set_paused(paused);
-        if paused && let Some(archive) = &self.options.lock().unwrap_or_else(PoisonError::into_inner).archive {
+        if paused && let Some(archive) = &self.options.lock().archive {
             archive.hurry();
         }
     }
@@ -303,7 +304,7 @@ impl Campaign {
     /// The remarks on all contracts: diagnostics that are not findings.
     pub fn remarks(&self) -> Vec<Remark> {
         let sessions: Vec<Arc<Session>> = self.sessions().values().cloned().collect();
-        let scripts = self.unused_scripts.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let scripts = self.unused_scripts.lock().clone();
         sessions.iter().flat_map(|session| session.remarks()).chain(scripts).chain(self.upgrade_remarks()).collect()
     }
 
@@ -326,7 +327,7 @@ impl Campaign {
     }
 
     pub(super) fn history(&self) -> MutexGuard<'_, History> {
-        self.history.lock().unwrap_or_else(PoisonError::into_inner)
+        self.history.lock()
     }
 
     /// The contracts that are fuzzed, each with its world.
@@ -341,7 +342,7 @@ impl Campaign {
         self.queue.begin(generation);
         self.queue.wait_until_idle();
         self.sessions().clear();
-        self.retired.lock().unwrap_or_else(PoisonError::into_inner).clear();
+        self.retired.lock().clear();
         *self.orphans() = Orphans::default();
         self.forget_first_layouts();
         if let Some(archive) = self.options().archive {
@@ -373,7 +374,7 @@ impl Campaign {
 
     /// Divides the campaign's memory equally among all sessions, including the retired ones.
     pub(super) fn share_memory(&self, sessions: &Sessions, config: &Config) {
-        let retired = self.retired.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let retired = self.retired.lock().clone();
         let all = sessions.values().chain(retired.values()).map(Arc::downgrade).collect();
         self.queue.ask_for_memory(config.memory_mib().saturating_mul(memory::MIB), all);
         retired.values().for_each(|session| session.make_room());
@@ -398,7 +399,7 @@ impl Campaign {
 impl Drop for Campaign {
     fn drop(&mut self) {
         self.queue.leave();
-        if let Some(archive) = &self.options.get_mut().unwrap_or_else(PoisonError::into_inner).archive {
+        if let Some(archive) = &self.options.get_mut().archive {
             archive.flush();
         }
     }

@@ -9,7 +9,7 @@ use crate::{
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
-    sync::{Arc, PoisonError},
+    sync::Arc,
 };
 
 impl Campaign {
@@ -40,7 +40,7 @@ impl Campaign {
     pub(crate) fn succeeded(&self, build: &Arc<Build>, callers: Callers) -> BTreeSet<SourceRange> {
         let (sessions, mut functions) = (self.sessions_of(build, callers), BTreeSet::new());
         for session in &sessions {
-            functions.extend(&*session.shared.succeeded_functions.lock().unwrap_or_else(PoisonError::into_inner));
+            functions.extend(&*session.shared.succeeded_functions.lock());
         }
         functions.extend(self.histories_of(build, callers).iter().flat_map(|it| &it.returned));
         let sessions = self.sessions_of(build, Callers::All);

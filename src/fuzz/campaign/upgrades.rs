@@ -13,9 +13,10 @@ use crate::{
     project::{Config, Level},
     witness::{Checked, Skip, SkipKind},
 };
+use parking_lot::MutexGuard;
 use std::{
     collections::{BTreeMap, BTreeSet},
-    sync::{Arc, MutexGuard, PoisonError},
+    sync::Arc,
 };
 
 impl Campaign {
@@ -138,7 +139,7 @@ impl Campaign {
     }
 
     fn lock_baseline(&self) -> MutexGuard<'_, Baseline> {
-        self.baseline.lock().unwrap_or_else(PoisonError::into_inner)
+        self.baseline.lock()
     }
 }
 

@@ -7,10 +7,8 @@ use crate::{
     compile::{Build, ContractId, SourceRange},
     harness::Harness,
 };
-use std::{
-    collections::HashMap,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-};
+use parking_lot::{Mutex, MutexGuard};
+use std::{collections::HashMap, sync::Arc};
 
 /// Outlines by program.
 #[derive(Debug, Default)]
@@ -29,7 +27,7 @@ impl Outlines {
     /// The selector of a function in an outline of the current build, if it is external.
     pub(crate) fn selector(&self, build: &Build, (source, span): SourceRange) -> Option<[u8; 4]> {
         let find = || build.source(source).ast.function_at(span)?.selector;
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner).selectors.entry((source, span)).or_insert_with(find)
+        *self.0.lock().selectors.entry((source, span)).or_insert_with(find)
     }
 
     /// The outline of one of a build's programs.
@@ -45,7 +43,7 @@ impl Outlines {
     }
 
     fn known(&self, programs: &Arc<Programs>) -> MutexGuard<'_, Known> {
-        let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.0.lock();
         if known.of.as_ref().is_none_or(|of| !Arc::ptr_eq(of, programs)) {
             *known = Known { of: Some(programs.clone()), ..Known::default() };
         }

@@ -11,7 +11,7 @@ use crate::{
     lookahead::{Ahead, SplitPoint},
 };
 use rand::RngExt;
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 
 impl Context {
     /// Keeps an entry, and adds its path to the schedule.
@@ -95,7 +95,7 @@ impl Context {
         executor.run(&entry.state.snapshot, &call);
         executor.set_detailed(false);
         let observation = executor.observation();
-        let mut cached = entry.lookahead.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut cached = entry.lookahead.lock();
         let ahead = match cached.as_ref().filter(|cached| cached.version == version) {
             Some(cached) => cached.ahead.clone(),
             None => {

@@ -10,10 +10,11 @@ use super::{
     waiting::Waiting,
 };
 use crate::fuzz::{session::Session, work::cpu_time};
+use parking_lot::{Condvar, Mutex, MutexGuard};
 use std::{
     collections::{BTreeMap, BTreeSet},
     panic::{AssertUnwindSafe, catch_unwind},
-    sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError, Weak},
+    sync::{Arc, Weak},
     time::{Duration, Instant},
 };
 
@@ -23,6 +24,10 @@ pub(crate) struct Dispatcher {
     state: Mutex<State>,
     changed: Condvar,
 }
+
+// parking_lot's locks are not marked as unwind safe, and the public API has to stay so.
+impl std::panic::UnwindSafe for Dispatcher {}
+impl std::panic::RefUnwindSafe for Dispatcher {}
 
 #[derive(Default)]
 pub(crate) struct State {
@@ -78,7 +83,7 @@ impl Ticket {
 
 impl Dispatcher {
     pub(crate) fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 
     /// Registers a campaign. `make` creates its membership.
@@ -105,14 +110,15 @@ impl Dispatcher {
     }
 
     /// Waits until something changes.
-    pub(super) fn wait<'a>(&self, state: MutexGuard<'a, State>) -> MutexGuard<'a, State> {
-        self.changed.wait(state).unwrap_or_else(PoisonError::into_inner)
+    pub(super) fn wait(&self, state: &mut MutexGuard<'_, State>) {
+        self.changed.wait(state);
     }
 
     /// Waits for at most `limit` while `holds` returns true. Returns false on timeout.
-    pub(super) fn wait_while(&self, limit: Duration, holds: impl FnMut(&mut State) -> bool) -> bool {
-        let waited = self.changed.wait_timeout_while(self.lock(), limit, holds);
-        !waited.unwrap_or_else(PoisonError::into_inner).1.timed_out()
+    pub(super) fn wait_while(&self, limit: Duration, mut holds: impl FnMut(&mut State) -> bool) -> bool {
+        let mut state = self.lock();
+        self.changed.wait_while_for(&mut state, &mut holds, limit);
+        !holds(&mut state)
     }
 
     pub(super) fn notify(&self) {
@@ -147,10 +153,10 @@ impl Dispatcher {
             rest(&|id, generation| {
                 state.members.get(&id).is_some_and(|member| member.membership.generation() == generation)
             });
-            state = match shortest_rest {
-                Some(left) => self.changed.wait_timeout(state, left).unwrap_or_else(PoisonError::into_inner).0,
-                None => self.wait(state),
-            };
+            match shortest_rest {
+                Some(left) => _ = self.changed.wait_for(&mut state, left),
+                None => self.wait(&mut state),
+            }
         }
     }
 

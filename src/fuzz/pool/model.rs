@@ -7,7 +7,8 @@ use super::{
     membership::MemberId,
     worker::Worker,
 };
-use std::sync::{Arc, Mutex, PoisonError};
+use parking_lot::Mutex;
+use std::sync::Arc;
 
 /// Threads and memory that campaigns share.
 #[derive(Clone)]
@@ -16,6 +17,10 @@ pub struct Pool {
     workers: Arc<Mutex<Vec<Worker>>>,
     background: bool,
 }
+
+// parking_lot's locks are not marked as unwind safe, and the public API has to stay so.
+impl std::panic::UnwindSafe for Pool {}
+impl std::panic::RefUnwindSafe for Pool {}
 
 impl std::fmt::Debug for Pool {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
@@ -53,7 +58,7 @@ impl Pool {
 
     /// Starts as many threads as `count` has added to the state.
     fn start(&self, count: impl FnOnce(&mut State) -> usize) -> std::io::Result<()> {
-        let mut handles = self.workers.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut handles = self.workers.lock();
         handles.retain(|worker| !worker.has_ended());
         let missing = count(&mut self.dispatcher.lock());
         self.dispatcher.notify();
@@ -71,7 +76,7 @@ impl Pool {
 
     /// Waits until all threads have ended, after the last campaign has left.
     pub(crate) fn join(&self) {
-        let mut workers = self.workers.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut workers = self.workers.lock();
         workers.drain(..).for_each(Worker::join);
     }
 }

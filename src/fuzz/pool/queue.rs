@@ -180,7 +180,7 @@ impl Queue {
     pub(crate) fn wait_until_idle(&self) {
         let mut state = self.dispatcher.lock();
         while state.waiting(self.membership.id).is_some_and(|waiting| waiting.running > 0) {
-            state = self.dispatcher.wait(state);
+            self.dispatcher.wait(&mut state);
         }
     }
 

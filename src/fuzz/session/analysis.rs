@@ -9,7 +9,7 @@ use crate::{
 };
 use std::{
     collections::BTreeSet,
-    sync::{PoisonError, atomic::Ordering},
+    sync::atomic::Ordering,
     time::{Duration, Instant},
 };
 
@@ -21,7 +21,7 @@ impl Session {
     pub(crate) fn look_ahead<T>(&self, ask: impl FnOnce(&mut Lookahead) -> T) -> T {
         let _phase = tracing::trace_span!(target: "phase", "analysis").entered();
         let started = Instant::now();
-        let mut kept = self.lookahead.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut kept = self.lookahead.lock();
         let version = self.targets.version();
         let (of, lookahead) = kept.get_or_insert_with(|| {
             let lookahead = Lookahead::new(self.harness.programs.clone(), self.targets.open_blocks()).direct();

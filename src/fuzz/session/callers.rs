@@ -2,7 +2,6 @@
 
 use super::model::Session;
 use crate::{corpus::Coverage, evm::Executor, harness::HarnessKind};
-use std::sync::PoisonError;
 
 /// Selects the calls that count towards coverage.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -37,6 +36,6 @@ impl Session {
         if let Some(coverage) = &self.own_coverage {
             coverage.add(executor.observation());
         }
-        self.shared.succeeded_functions.lock().unwrap_or_else(PoisonError::into_inner).extend(executor.returned());
+        self.shared.succeeded_functions.lock().extend(executor.returned());
     }
 }

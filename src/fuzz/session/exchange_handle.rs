@@ -7,10 +7,8 @@ use crate::{
     input::Sequence,
     project::Level,
 };
-use std::{
-    collections::BTreeMap,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-};
+use parking_lot::{Mutex, MutexGuard};
+use std::{collections::BTreeMap, sync::Arc};
 
 /// The most shared finding ids that are remembered. Heuristic: far more than a contract has.
 const MAX_FINDINGS: usize = 4096;
@@ -107,6 +105,6 @@ impl ExchangeHandle {
     }
 
     fn known(&self) -> MutexGuard<'_, Known> {
-        self.known.lock().unwrap_or_else(PoisonError::into_inner)
+        self.known.lock()
     }
 }

@@ -13,10 +13,11 @@ use crate::{
     project::{Config, Level},
     witness::Skip,
 };
+use parking_lot::{Mutex, MutexGuard};
 use std::{
     collections::{BTreeMap, BTreeSet, btree_map::Entry},
     mem,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
 };
 
 type Claims = BTreeMap<Violation, Claim>;
@@ -293,11 +294,11 @@ impl Findings {
     }
 
     fn inconclusive(&self) -> MutexGuard<'_, Inconclusive> {
-        self.inconclusive.lock().unwrap_or_else(PoisonError::into_inner)
+        self.inconclusive.lock()
     }
 
     fn lock(&self) -> MutexGuard<'_, Claims> {
-        self.claims.lock().unwrap_or_else(PoisonError::into_inner)
+        self.claims.lock()
     }
 }
 

@@ -25,10 +25,11 @@ use crate::{
     project::{Config, Level},
     tuning::{SearchParameters, Tuning},
 };
+use parking_lot::{Mutex, MutexGuard, RwLock};
 use std::{
     collections::BTreeMap,
     sync::{
-        Arc, Mutex, MutexGuard, OnceLock, PoisonError, RwLock, Weak,
+        Arc, OnceLock, Weak,
         atomic::{AtomicBool, AtomicU64, Ordering},
     },
 };
@@ -290,17 +291,17 @@ impl Session {
     /// Applies new settings while fuzzers run, and updates the levels and suppressions of findings.
     pub(crate) fn configure(&self, config: &Config) {
         // This lock is released before the findings are locked, since a claim reads the settings while it holds the findings.
-        *self.config.write().unwrap_or_else(PoisonError::into_inner) = config.clone();
+        *self.config.write() = config.clone();
         self.findings.judge_by(config);
     }
 
     pub(crate) fn config(&self) -> Config {
-        self.config.read().unwrap_or_else(PoisonError::into_inner).clone()
+        self.config.read().clone()
     }
 
     /// The level that the settings give a violation.
     pub(crate) fn level(&self, violation: &Violation) -> Level {
-        let config = self.config.read().unwrap_or_else(PoisonError::into_inner);
+        let config = self.config.read();
         // Names are looked up only if they matter: a violation that is switched off may be seen in each transaction.
         match config.levels.as_deref() {
             None | Some([]) => config.level(violation.oracle),
@@ -310,7 +311,7 @@ impl Session {
 
     /// The oracles that are switched on.
     pub(crate) fn oracles(&self) -> OracleSet {
-        let config = self.config.read().unwrap_or_else(PoisonError::into_inner);
+        let config = self.config.read();
         OracleSet::of(&self.harness, oracle::enabled(&config)).under(&config)
     }
 
@@ -383,7 +384,7 @@ impl Session {
     }
 
     pub(in crate::fuzz) fn call_records(&self) -> MutexGuard<'_, CallRecords> {
-        self.shared.call_records.lock().unwrap_or_else(PoisonError::into_inner)
+        self.shared.call_records.lock()
     }
 
     /// Whether the contract is a mock, or a test contract without call sequences.

@@ -13,10 +13,11 @@ use crate::{
 };
 use alloy_primitives::map::HashSet;
 use dashmap::DashMap;
+use parking_lot::{Mutex, MutexGuard, RwLock};
 use std::{
     collections::BTreeSet,
     sync::{
-        Arc, Mutex, MutexGuard, OnceLock, PoisonError, RwLock,
+        Arc, OnceLock,
         atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering},
     },
     time::{Duration, Instant},
@@ -102,32 +103,32 @@ impl SessionShared {
 
     /// The sequences that reach each line.
     pub(crate) fn reach(&self) -> MutexGuard<'_, ReachIndex> {
-        self.reach.lock().unwrap_or_else(PoisonError::into_inner)
+        self.reach.lock()
     }
 
     /// The code that ran in successful calls.
     pub(crate) fn successes(&self) -> MutexGuard<'_, Successes> {
-        self.successes.lock().unwrap_or_else(PoisonError::into_inner)
+        self.successes.lock()
     }
 
     /// How the checks of annotations ended.
     pub(crate) fn tallies(&self) -> MutexGuard<'_, Tallies> {
-        self.tallies.lock().unwrap_or_else(PoisonError::into_inner)
+        self.tallies.lock()
     }
 
     /// How often each block of the contract ran.
     pub(crate) fn visits(&self) -> MutexGuard<'_, Visits> {
-        self.visits.lock().unwrap_or_else(PoisonError::into_inner)
+        self.visits.lock()
     }
 
     /// The experiments that showed no bug.
     pub(crate) fn rejections(&self) -> MutexGuard<'_, Rejections> {
-        self.rejections.lock().unwrap_or_else(PoisonError::into_inner)
+        self.rejections.lock()
     }
 
     /// Samples of how each function changes the contract's sums and assets.
     pub(super) fn bookkeeping(&self) -> MutexGuard<'_, Bookkeeping> {
-        self.bookkeeping.lock().unwrap_or_else(PoisonError::into_inner)
+        self.bookkeeping.lock()
     }
 
     /// Counts a new fuzzer, and returns its index.
@@ -225,7 +226,7 @@ impl SessionShared {
     /// Merges and clears a fuzzer's call records.
     pub(crate) fn merge_from(&self, records: &mut CallRecords) {
         if !records.is_empty() {
-            self.call_records.lock().unwrap_or_else(PoisonError::into_inner).merge_from(records);
+            self.call_records.lock().merge_from(records);
         }
     }
 
@@ -266,14 +267,14 @@ impl SessionShared {
 
     /// Adds a fuzzer's entry or state, and returns the items evicted to make room.
     pub(crate) fn share(&self, fuzzer: usize, shared: Shared, memory: &MemoryAccount) -> Vec<Shared> {
-        let mut corpus = self.corpus.write().unwrap_or_else(PoisonError::into_inner);
+        let mut corpus = self.corpus.write();
         corpus.add(fuzzer, shared);
         self.evict(&mut corpus, memory)
     }
 
     /// Evicts entries and states over the memory bound; used when no fuzzer adds any.
     pub(crate) fn make_room(&self, memory: &MemoryAccount) {
-        self.evict(&mut self.corpus.write().unwrap_or_else(PoisonError::into_inner), memory);
+        self.evict(&mut self.corpus.write(), memory);
     }
 
     fn evict(&self, corpus: &mut SharedCorpus, memory: &MemoryAccount) -> Vec<Shared> {
@@ -321,6 +322,6 @@ impl SessionShared {
     }
 
     fn read<T>(&self, ask: impl FnOnce(&SharedCorpus) -> T) -> T {
-        ask(&self.corpus.read().unwrap_or_else(PoisonError::into_inner))
+        ask(&self.corpus.read())
     }
 }

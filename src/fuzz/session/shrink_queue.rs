@@ -6,10 +6,8 @@ use crate::{
     finding::{Finding, Shrinker},
     fuzz::work::SECOND,
 };
-use std::{
-    collections::VecDeque,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-};
+use parking_lot::{Mutex, MutexGuard};
+use std::{collections::VecDeque, sync::Arc};
 
 /// The gas after which a job takes turns with the others. Heuristic.
 const EXPENSIVE: u64 = 200_000_000;
@@ -66,7 +64,7 @@ pub(crate) enum Condition {
 
 impl ShrinkQueue {
     fn lock(&self) -> MutexGuard<'_, Jobs> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     /// Adds a finding. It `is_new` unless an earlier build or run had it.

@@ -2,12 +2,10 @@
 
 use super::{Target, Targets};
 use crate::{code::Lines, compile::SourceId, harness::Harness};
+use parking_lot::Mutex;
 use std::{
     collections::{BTreeMap, BTreeSet},
-    sync::{
-        Mutex,
-        atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering},
-    },
+    sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering},
 };
 
 impl Targets {

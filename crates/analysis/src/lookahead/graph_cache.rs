@@ -8,7 +8,8 @@ use super::{
 };
 use crate::code::{Program, Stage};
 use alloy_primitives::Bytes;
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use parking_lot::Mutex;
+use std::sync::{Arc, OnceLock};
 
 /// The memory beyond which the least recently used graphs are dropped. Heuristic.
 const MAX_BYTES: usize = 16 << 20;
@@ -45,7 +46,7 @@ pub(super) fn graph_of(
 ) -> Option<Arc<ControlFlowGraph>> {
     let (instructions, code) = (program.instructions.len(), program.code.clone());
     let slot = slot(Key { instructions, stage: program.stage, precision, loose: loose.to_vec(), code });
-    let _building = slot.building.lock().unwrap_or_else(PoisonError::into_inner);
+    let _building = slot.building.lock();
     if let Some(graph) = slot.graph.get() {
         return Some(graph.clone());
     }
@@ -56,7 +57,7 @@ pub(super) fn graph_of(
 }
 
 fn slot(key: Key) -> Slot {
-    let mut graphs = GRAPHS.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut graphs = GRAPHS.lock();
     let slot = graphs.iter().position(|(known, _)| *known == key).map(|at| graphs.remove(at).1).unwrap_or_default();
     let mut bytes = 0;
     graphs.retain(|(key, slot)| {

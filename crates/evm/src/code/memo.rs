@@ -1,14 +1,15 @@
 //! A [`Memo`] caches values that are computed on demand.
 
-use std::{
-    collections::HashMap,
-    hash::Hash,
-    sync::{Mutex, MutexGuard, PoisonError},
-};
+use parking_lot::{Mutex, MutexGuard};
+use std::{collections::HashMap, hash::Hash};
 
 /// A thread-safe memoization table.
 #[derive(Debug)]
 pub(super) struct Memo<K, V>(Mutex<HashMap<K, V>>);
+
+// parking_lot's locks are not marked as unwind safe, and the public API has to stay so.
+impl<K, V> std::panic::UnwindSafe for Memo<K, V> {}
+impl<K, V> std::panic::RefUnwindSafe for Memo<K, V> {}
 
 impl<K, V> Default for Memo<K, V> {
     fn default() -> Self {
@@ -29,6 +30,6 @@ impl<K: Eq + Hash, V: Clone> Memo<K, V> {
     }
 
     fn answers(&self) -> MutexGuard<'_, HashMap<K, V>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }

@@ -8,10 +8,11 @@ use super::{
     throttle::{Limits, Throttle},
 };
 use crate::budget;
+use parking_lot::{Condvar, Mutex, MutexGuard};
 use reqwest::Url;
 use std::{
     collections::{HashMap, HashSet, VecDeque},
-    sync::{Arc, Condvar, Mutex, MutexGuard, OnceLock, PoisonError},
+    sync::{Arc, OnceLock},
     time::{Duration, Instant},
 };
 
@@ -170,7 +171,7 @@ impl Node {
 
     fn wait(&self, ticket: &Ticket) -> Result<(), Missing> {
         loop {
-            drop(self.changed.wait_timeout_while(self.lock(), POLL, |_| ticket.get().is_none()));
+            self.changed.wait_while_for(&mut self.lock(), |_| ticket.get().is_none(), POLL);
             if let Some(result) = ticket.get() {
                 return result.map_err(|failure| self.explain(failure));
             }
@@ -187,8 +188,8 @@ impl Node {
     fn work(&self) {
         let client = Client::new(&self.url, self.auth.as_ref(), &self.throttle);
         loop {
-            let waited = self.changed.wait_timeout_while(self.lock(), IDLE, |queue| queue.jobs.is_empty());
-            let mut queue = waited.unwrap_or_else(PoisonError::into_inner).0;
+            let mut queue = self.lock();
+            self.changed.wait_while_for(&mut queue, |queue| queue.jobs.is_empty(), IDLE);
             let Some((key, job)) = queue.jobs.pop_front() else {
                 queue.threads -= 1;
                 return;
@@ -208,6 +209,6 @@ impl Node {
     }
 
     fn lock(&self) -> MutexGuard<'_, Queue> {
-        self.queue.lock().unwrap_or_else(PoisonError::into_inner)
+        self.queue.lock()
     }
 }

@@ -13,6 +13,7 @@ use super::{
     throttle::Limits,
 };
 use alloy_primitives::{U64, hex};
+use parking_lot::{Mutex, MutexGuard};
 use reqwest::Url;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
@@ -21,7 +22,7 @@ use std::{
     fmt::{self, Write},
     panic::RefUnwindSafe,
     path::{Path, PathBuf},
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
 };
 
 /// The cache folder, including the format version.
@@ -237,7 +238,7 @@ fn from_forge<'a>(
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+    mutex.lock()
 }
 
 impl fmt::Debug for Source {

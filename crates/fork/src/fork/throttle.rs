@@ -1,10 +1,8 @@
 //! A [`Throttle`] keeps the requests of all threads to one node within the [`Limits`].
 
 use super::failure::Failure;
-use std::{
-    sync::{Mutex, MutexGuard, PoisonError},
-    time::{Duration, Instant},
-};
+use parking_lot::{Mutex, MutexGuard};
+use std::time::{Duration, Instant};
 
 /// The request limits per process and node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -33,7 +31,7 @@ impl Throttle {
     }
 
     pub(super) fn lock(&self) -> MutexGuard<'_, Pace> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     /// Reserves a send time at or after `earliest`, and returns it. Later requests queue behind this one.

@@ -11,11 +11,9 @@ use crate::{
     evm::{Failure, FailureKind},
 };
 use alloy_primitives::{U256, U512};
+use parking_lot::Mutex;
 use paths::{Bits, Edge, Paths};
-use std::{
-    collections::BTreeMap,
-    sync::{Arc, Mutex},
-};
+use std::{collections::BTreeMap, sync::Arc};
 use word::{Terms, namespace};
 
 const IN_ANY_STATE: &str = "Every call of the function fails, whatever its arguments and the state.";
@@ -28,6 +26,10 @@ type Function = (ProgramId, [u8; 4]);
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Proofs(Arc<Mutex<BTreeMap<Function, Option<Proof>>>>);
 
+// parking_lot's locks are not marked as unwind safe, and the public API has to stay so.
+impl std::panic::UnwindSafe for Proofs {}
+impl std::panic::RefUnwindSafe for Proofs {}
+
 /// The paths of a function, none of which succeeds.
 #[derive(Debug)]
 struct Proof {
@@ -39,7 +41,7 @@ impl Proofs {
     /// Why no call of the failing function can succeed, if this check is to blame.
     pub(crate) fn explain(&self, build: &Build, programs: &Programs, failure: &Failure) -> Option<&'static str> {
         let (program, selector) = (programs.find(failure.program)?, failure.selector?);
-        let mut proofs = self.0.lock().ok()?;
+        let mut proofs = self.0.lock();
         let proof = proofs
             .entry((failure.program, selector))
             .or_insert_with(|| prove(build, programs, program, selector))

@@ -15,10 +15,11 @@ use crate::{
 };
 use derived::Derived;
 pub(super) use on_demand::OnDemand;
+use parking_lot::Mutex;
 use std::{
     any::Any,
     collections::{BTreeMap, BTreeSet},
-    sync::{Arc, Mutex, OnceLock, PoisonError},
+    sync::{Arc, OnceLock},
 };
 
 /// Bounds the memory for artifact names that a fuzz test builds from its input.
@@ -105,16 +106,14 @@ impl Build {
     #[doc(hidden)]
     pub fn record_cheatcode_error(&self, contract: ContractId) {
         if let Some(details) = self.details() {
-            details.cheatcode_errors.lock().unwrap_or_else(PoisonError::into_inner).insert(contract);
+            details.cheatcode_errors.lock().insert(contract);
         }
     }
 
     /// The provisional files whose final code may deploy a test contract whose setup fails. The reason is not read.
     #[doc(hidden)]
     pub fn awaited_by_setup(&self, contract: ContractId, _why: &str) -> BTreeSet<String> {
-        let fails_in_cheatcode = |details: &BuildDetails| {
-            details.cheatcode_errors.lock().unwrap_or_else(PoisonError::into_inner).contains(&contract)
-        };
+        let fails_in_cheatcode = |details: &BuildDetails| details.cheatcode_errors.lock().contains(&contract);
         let source = self.contract(contract).source;
         if !self.source(source).is_test || self.details().is_some_and(fails_in_cheatcode) {
             return BTreeSet::new();
@@ -140,7 +139,7 @@ impl Build {
     #[doc(hidden)]
     pub fn record_artifact_use(&self, user: ContractId, artifact: &str) {
         let Some(details) = self.details() else { return };
-        let mut all = details.used_artifacts.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = details.used_artifacts.lock();
         let used = all.entry(user).or_default();
         if used.len() < MAX_USED_ARTIFACTS {
             used.insert(artifact.to_owned());
@@ -150,7 +149,7 @@ impl Build {
     /// The artifacts that cheatcodes have asked for in the world of `user`.
     #[doc(hidden)]
     pub fn artifacts_used_by(&self, user: ContractId) -> BTreeSet<String> {
-        let all = self.details().map(|it| it.used_artifacts.lock().unwrap_or_else(PoisonError::into_inner));
+        let all = self.details().map(|it| it.used_artifacts.lock());
         all.and_then(|all| all.get(&user).cloned()).unwrap_or_default()
     }
 

@@ -8,12 +8,13 @@ use super::{
     search_path::SearchPath,
     solc::Timeouts,
 };
+use parking_lot::{Condvar, Mutex, MutexGuard};
 use semver::Version;
 use std::{
     collections::{BTreeMap, BTreeSet},
     fmt,
     path::{Path, PathBuf},
-    sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
     time::{Duration, Instant},
 };
 
@@ -98,8 +99,8 @@ impl Fetches {
 
     /// Waits until no download is under way. Each has its own timeout.
     pub(super) fn wait(&self) {
-        let state = self.shared.state();
-        drop(self.shared.changed.wait_while(state, |state| !state.running.is_empty()));
+        let mut state = self.shared.state();
+        self.shared.changed.wait_while(&mut state, |state| !state.running.is_empty());
     }
 }
 
@@ -111,7 +112,7 @@ impl fmt::Debug for Fetches {
 
 impl Shared {
     fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 }
 
@@ -251,7 +252,7 @@ mod tests {
     fn a_download_starts_once_and_notifies_even_on_panic() {
         let (done, finished) = mpsc::channel();
         let done = Mutex::new(done);
-        let listener = Box::new(move || done.lock().unwrap().send(()).unwrap());
+        let listener = Box::new(move || done.lock().send(()).unwrap());
         let fetches = Fetches::new(Duration::ZERO, Some(listener));
         let (go, wait) = mpsc::channel::<()>();
         let first = fetches.order(wanted(1), move || panic!("a download panics: {:?}", wait.recv()));

@@ -5,12 +5,13 @@
 #[cfg(unix)]
 mod watchdog;
 
+use parking_lot::{Mutex, MutexGuard};
 use process_wrap::std::{ChildWrapper, CommandWrap};
 use std::{
     io::{Read, Write},
     process::{ChildStdin, ChildStdout, Command, ExitStatus, Output, Stdio},
     sync::{
-        Arc, Mutex, MutexGuard, PoisonError, Weak,
+        Arc, Weak,
         mpsc::{Receiver, RecvTimeoutError, channel},
     },
     time::{Duration, Instant},
@@ -202,7 +203,7 @@ fn end(child: &Mutex<Child>) -> std::io::Result<ExitStatus> {
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+    mutex.lock()
 }
 
 fn spawn<T: Send + 'static>(name: &str, work: impl FnOnce() -> T + Send + 'static) -> Result<(), RunError> {

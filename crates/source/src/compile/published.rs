@@ -1,11 +1,11 @@
 //! The published releases of solc. The list is downloaded at most once a day and kept beside the compilers.
 
 use super::cache_files::write_atomically;
+use parking_lot::Mutex;
 use semver::Version;
 use std::{
     collections::BTreeMap,
     path::{Path, PathBuf},
-    sync::{Mutex, PoisonError},
     time::Duration,
 };
 
@@ -21,7 +21,7 @@ pub(super) fn current(folder: &Path, download: impl FnOnce() -> Option<Vec<Versi
     if is_off() {
         return Vec::new();
     }
-    let mut lists = LISTS.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut lists = LISTS.lock();
     lists.entry(folder.to_owned()).or_insert_with(|| refreshed(&folder.join(FILE), download)).clone()
 }
 

@@ -1,12 +1,13 @@
 //! The [`SearchPath`] is PATH without the folders of untrusted workspaces. Every child process gets it as its PATH,
 //! because scripts such as npm find their interpreter through `env`. Nothing is started here.
 
+use parking_lot::{Mutex, MutexGuard};
 use std::{
     collections::BTreeMap,
     ffi::OsString,
     path::{Path, PathBuf},
     process::Command,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
 };
 
 /// The programs that compilation looks up on PATH.
@@ -63,7 +64,7 @@ impl Workspaces {
     }
 
     fn open(&self) -> MutexGuard<'_, BTreeMap<PathBuf, Count>> {
-        self.open.lock().unwrap_or_else(PoisonError::into_inner)
+        self.open.lock()
     }
 }
 

@@ -2,9 +2,9 @@
 
 use super::solc::waiting;
 use crate::project::Project;
+use parking_lot::Mutex;
 use std::{
     sync::{
-        Mutex, PoisonError,
         atomic::{AtomicBool, Ordering},
         mpsc::{RecvTimeoutError, channel},
     },
@@ -30,7 +30,7 @@ pub(super) fn run_all<Job: Send, Output: Send>(
 ) -> Vec<Output> {
     let threads = threads.min(jobs.len());
     let waiting_jobs = Mutex::new(jobs.into_iter().enumerate());
-    let next_job = || waiting_jobs.lock().unwrap_or_else(PoisonError::into_inner).next();
+    let next_job = || waiting_jobs.lock().next();
     // `is_cancelled` belongs to the calling thread.
     let cancelled = AtomicBool::new(false);
     let mut outputs = Vec::new();

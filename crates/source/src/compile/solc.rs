@@ -8,6 +8,7 @@ use super::{
     process::{Process, Processes, RunError, Wait, describe_exit},
     search_path::Workspaces,
 };
+use parking_lot::{Mutex, MutexGuard};
 use semver::Version;
 use serde_json::Value;
 use std::{
@@ -15,10 +16,7 @@ use std::{
     io::{BufRead, BufReader, Write},
     path::{Path, PathBuf},
     process::{ChildStdout, Command, Stdio},
-    sync::{
-        Mutex, MutexGuard, PoisonError, TryLockError,
-        mpsc::{Receiver, RecvTimeoutError, Sender, channel},
-    },
+    sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel},
     time::{Duration, Instant},
 };
 
@@ -343,12 +341,8 @@ impl Solc {
     /// idle.
     pub(super) fn stop_if_idle(&self, is_warm: bool) -> Option<Duration> {
         let SolcKind::Package { worker, .. } = &self.kind else { return None };
-        let mut kept = match worker.try_lock() {
-            Ok(kept) => kept,
-            Err(TryLockError::Poisoned(kept)) => kept.into_inner(),
-            // The worker is busy, and sends a notification when it becomes idle.
-            Err(TryLockError::WouldBlock) => return None,
-        };
+        // A busy worker sends a notification when it becomes idle.
+        let mut kept = worker.try_lock()?;
         let rest = self.environment.limits.rest.saturating_mul(if is_warm { WARM_PATIENCE } else { 1 });
         let left = rest.saturating_sub(kept.as_ref()?.asked_at.elapsed());
         if left.is_zero() {
@@ -465,7 +459,7 @@ fn read_lines(stdout: ChildStdout, lines: &Sender<std::io::Result<String>>) {
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+    mutex.lock()
 }
 
 #[cfg(test)]

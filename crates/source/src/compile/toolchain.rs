@@ -14,12 +14,13 @@ use super::{
     solc::{Package, Solc, SolcEnvironment, SolcError, Timeouts},
 };
 use crate::project::SolcChoice;
+use parking_lot::{Mutex, MutexGuard};
 use semver::{Comparator, Op, Version, VersionReq};
 use std::{
     collections::BTreeMap,
     path::{Path, PathBuf},
     sync::{
-        Arc, Mutex, MutexGuard, PoisonError, Weak,
+        Arc, Weak,
         mpsc::{Receiver, RecvTimeoutError, Sender, channel},
     },
     time::{Duration, Instant},
@@ -170,7 +171,7 @@ impl Shared {
     /// Stops the compilers that have idled too long. Returns the time until the next check.
     fn stop_idle(&self) -> Option<Duration> {
         let slots: Vec<_> = lock(&self.found).values().cloned().collect();
-        let kept = slots.iter().filter_map(|slot| slot.try_lock().ok()?.clone());
+        let kept = slots.iter().filter_map(|slot| slot.try_lock()?.clone());
         let warm = lock(&self.warm).clone();
         kept.filter_map(|solc| solc.stop_if_idle(warm.iter().any(|warm| warm.as_ptr() == Arc::as_ptr(&solc)))).min()
     }
@@ -485,7 +486,7 @@ impl ProjectToolchain {
         lock(&self.searched).clear();
         lock(&self.shared.found).retain(|_, slot| {
             // A locked slot is starting a different compiler.
-            slot.try_lock().ok().and_then(|kept| kept.clone()).is_none_or(|kept| !Arc::ptr_eq(&kept, solc))
+            slot.try_lock().and_then(|kept| kept.clone()).is_none_or(|kept| !Arc::ptr_eq(&kept, solc))
         });
     }
 
@@ -497,7 +498,7 @@ impl ProjectToolchain {
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+    mutex.lock()
 }
 
 fn no_compiler(requirements: &[VersionReq], attempts: Vec<String>) -> NoCompiler {

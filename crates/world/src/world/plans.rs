@@ -20,11 +20,8 @@ use crate::{
     fork::reads,
     project::WorldConfig,
 };
-use std::{
-    collections::HashMap,
-    path::Path,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-};
+use parking_lot::{Mutex, MutexGuard};
+use std::{collections::HashMap, path::Path, sync::Arc};
 
 /// The file and the name of a contract.
 type QualifiedName = (String, String);
@@ -38,6 +35,10 @@ pub struct Plans {
     state: Mutex<State>,
     replays: Replays,
 }
+
+// parking_lot's locks are not marked as unwind safe, and the public API has to stay so.
+impl std::panic::UnwindSafe for Plans {}
+impl std::panic::RefUnwindSafe for Plans {}
 
 #[derive(Debug, Default)]
 struct State {
@@ -142,7 +143,7 @@ impl Plans {
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 }
 

@@ -5,11 +5,8 @@
 //! diagnostics of each file, the newest status, and a bounded number of log messages.
 
 use super::{coverage::FileCoverage, status::StatusParams, test_item::TestItems};
-use std::{
-    collections::VecDeque,
-    path::PathBuf,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-};
+use parking_lot::{Mutex, MutexGuard};
+use std::{collections::VecDeque, path::PathBuf, sync::Arc};
 use tokio::sync::Notify;
 use tower_lsp_server::ls_types::{
     MessageType, PublishDiagnosticsParams, Registration, ShowDocumentParams, WorkDoneProgress, WorkspaceEdit,
@@ -103,7 +100,7 @@ struct Waiting {
 
 impl Shared {
     fn waiting(&self) -> MutexGuard<'_, Waiting> {
-        self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
+        self.waiting.lock()
     }
 }
 

@@ -1,9 +1,10 @@
 //! A [`Clock`] adds up the time that threads spend in each [`Phase`] of a save. Any crate marks a phase with
 //! `trace_span!(target: "phase", "link")`. The time in a nested span counts only for that span.
 
+use parking_lot::Mutex;
 use std::{
     cell::RefCell,
-    sync::{Arc, LazyLock, Mutex, PoisonError},
+    sync::{Arc, LazyLock},
     time::{Duration, Instant},
 };
 use tracing::{Subscriber, span::Id};
@@ -52,7 +53,7 @@ impl Clock {
 
     /// Moves a thread from one phase to another. Returns the times until `now`.
     fn switch(&self, from: Option<Phase>, to: Option<Phase>, now: Instant) -> Times {
-        let Sums { times, threads, since } = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let Sums { times, threads, since } = &mut *self.0.lock();
         let passed = now.saturating_duration_since(since.unwrap_or(now));
         *since = (*since).max(Some(now));
         for (at, (time, threads)) in times.iter_mut().zip(threads).enumerate() {

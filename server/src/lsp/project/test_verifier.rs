@@ -8,11 +8,8 @@ use bellwether::{
     input::Sequence,
     project::Project,
 };
-use std::{
-    collections::HashMap,
-    path::PathBuf,
-    sync::{Arc, Mutex, PoisonError},
-};
+use parking_lot::Mutex;
+use std::{collections::HashMap, path::PathBuf, sync::Arc};
 
 /// Verifies the generated tests of one build.
 #[derive(Debug)]
@@ -41,7 +38,7 @@ impl TestVerifier {
         if finding.shrunk {
             return Arc::new(finding.clone());
         }
-        let mut known = self.shrunk.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.shrunk.lock();
         known.entry(finding.id.clone()).or_insert_with(|| shrunk(finding, &project.config)).clone()
     }
 
@@ -52,7 +49,7 @@ impl TestVerifier {
         finding: &Finding,
         project: &Project,
     ) -> Result<Vec<GeneratedTest>, RegressionError> {
-        let known = || self.drafts.lock().unwrap_or_else(PoisonError::into_inner);
+        let known = || self.drafts.lock();
         if let Some((.., drafts)) =
             known().get(&finding.id).filter(|(calls, own, _)| *calls == finding.sequence && own == files)
         {
@@ -71,7 +68,7 @@ impl TestVerifier {
         finding: &Finding,
         project: &Project,
     ) -> Verdict {
-        let mut verdicts = self.verdicts.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut verdicts = self.verdicts.lock();
         if let Some((_, verdict)) = verdicts.get(&finding.id).filter(|(known, _)| *known == drafts) {
             return verdict.clone();
         }

@@ -38,7 +38,7 @@ use crate::{
 use lineage::Contract;
 use std::{
     collections::{BTreeMap, BTreeSet},
-    sync::{Arc, PoisonError},
+    sync::Arc,
 };
 use turn::Rebase;
 
@@ -61,9 +61,9 @@ impl Campaign {
         stop: Arc<dyn Fn() -> bool + Send + Sync>,
     ) -> bool {
         let _rebasing = self.lock_rebase();
-        let numbered = self.numbering.lock().unwrap_or_else(PoisonError::into_inner).programs(build);
+        let numbered = self.numbering.lock().programs(build);
         let (options, programs) = (self.options(), Arc::new(numbered));
-        let retired = self.retired.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let retired = self.retired.lock().clone();
         self.plans.retain(build);
         let mut orphans = self.orphans().clone();
         orphans.begin(build, config, options.archive.as_deref());
@@ -176,7 +176,7 @@ impl Rebase<'_> {
         }
         self.settle_orphans(&sessions);
         if !self.ended.is_empty() || !self.back.is_empty() {
-            *campaign.retired.lock().unwrap_or_else(PoisonError::into_inner) = std::mem::take(&mut self.ended);
+            *campaign.retired.lock() = std::mem::take(&mut self.ended);
         }
         campaign.queue.expect_more(false);
         self.start(&sessions, &sessions);

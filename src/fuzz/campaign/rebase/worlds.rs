@@ -12,10 +12,7 @@ use crate::{
     harness::{Harness, HarnessKind, Key},
     world::foundry::{is_dedicated_world, only_sets_up},
 };
-use std::{
-    collections::BTreeSet,
-    sync::{Arc, PoisonError},
-};
+use std::{collections::BTreeSet, sync::Arc};
 
 impl Rebase<'_> {
     /// Adds each production contract that a test's `setUp()` deploys, in that test's world, in addition to its inferred
@@ -65,7 +62,7 @@ impl Rebase<'_> {
     /// Adds each contract that a recording deploys, in that recording's world.
     fn add_recorded_worlds(&mut self, recordings: Recordings, contracts: &mut Vec<Contract>, old: &mut Sessions) {
         let Recordings { worlds, remarks, .. } = recordings;
-        self.campaign.unused_scripts.lock().unwrap_or_else(PoisonError::into_inner).extend(remarks);
+        self.campaign.unused_scripts.lock().extend(remarks);
         for harness in worlds.into_iter().map(Arc::new) {
             let key = harness.key();
             self.made.insert(harness.contract);
@@ -111,7 +108,7 @@ impl Rebase<'_> {
         let is_suite = |id: &ContractId| HarnessKind::of(self.build, *id) == HarnessKind::Test && !is_known(*id);
         let suites: Vec<ContractId> = self.build.contract_ids().filter(is_wanted).filter(is_suite).collect();
         let planned = self.planning.all(&suites);
-        *self.campaign.unused_scripts.lock().unwrap_or_else(PoisonError::into_inner) =
+        *self.campaign.unused_scripts.lock() =
             planned.iter().filter_map(|planned| unused_script(self.build, planned)).collect();
         planned.into_iter().filter_map(|(_, planned)| planned.ok()?.ok().map(Arc::new)).collect()
     }

@@ -8,7 +8,7 @@ use crate::{
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
-    sync::{Arc, PoisonError, Weak},
+    sync::{Arc, Weak},
 };
 
 /// Gives each contract's sessions the inferred worlds of the contracts that are made of one of the same files.
@@ -26,7 +26,7 @@ pub(crate) fn link_relatives(sessions: &Sessions) {
     }
     for (session, files) in linked {
         let relatives = files.into_iter().filter_map(|file| Some((file, by_file.get(&file)?.clone())));
-        *session.relatives.lock().unwrap_or_else(PoisonError::into_inner) = relatives.collect();
+        *session.relatives.lock() = relatives.collect();
     }
 }
 
@@ -44,7 +44,7 @@ impl Session {
             return;
         }
         let file = finding.violation.place.source;
-        let relatives = self.relatives.lock().unwrap_or_else(PoisonError::into_inner).get(&file).cloned();
+        let relatives = self.relatives.lock().get(&file).cloned();
         for relative in relatives.iter().flatten().filter_map(Weak::upgrade) {
             // A violation's location belongs to one build.
             let is_other = relative.harness.contract != self.harness.contract

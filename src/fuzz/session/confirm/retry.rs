@@ -12,7 +12,7 @@ use crate::{
 };
 use std::{
     ops::ControlFlow,
-    sync::{Arc, PoisonError, Weak},
+    sync::{Arc, Weak},
 };
 
 /// The most accounts of a real world that are tried in the deployer's place. Heuristic.
@@ -30,8 +30,7 @@ pub(crate) fn link_worlds(sessions: &Sessions) -> Vec<Arc<Session>> {
             |it: &&Arc<Session>| it.harness.has_fixed_setup() && Arc::ptr_eq(&it.harness.build, &session.harness.build);
         let mut real = Vec::from_iter(same.map(|(_, it)| it).filter(is_real));
         real.sort_by_key(|it| it.harness.source());
-        *session.real_worlds.lock().unwrap_or_else(PoisonError::into_inner) =
-            real.iter().copied().map(Arc::downgrade).collect();
+        *session.real_worlds.lock() = real.iter().copied().map(Arc::downgrade).collect();
         if real.iter().any(|it| it.executions() == 0) {
             linked.push(session.clone());
         }
@@ -50,7 +49,7 @@ pub(crate) fn retry_in_real_worlds(sessions: &[Arc<Session>]) {
 impl Session {
     /// The contract's sessions in the project's own worlds, the most real first.
     pub(in crate::fuzz::session) fn real_worlds(&self) -> Vec<Arc<Self>> {
-        self.real_worlds.lock().unwrap_or_else(PoisonError::into_inner).iter().filter_map(Weak::upgrade).collect()
+        self.real_worlds.lock().iter().filter_map(Weak::upgrade).collect()
     }
 
     /// Reports a finding in the most real world in which one of its `forms` reproduces.

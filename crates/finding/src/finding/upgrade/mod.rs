@@ -24,9 +24,10 @@ use crate::{
     syntax::outline,
     witness::{Checked, Skip},
 };
+use parking_lot::Mutex;
 use std::{
     collections::{BTreeMap, BTreeSet},
-    sync::{Arc, Mutex, OnceLock, PoisonError},
+    sync::{Arc, OnceLock},
 };
 use versions::{Earlier, Version};
 
@@ -39,6 +40,10 @@ pub struct LayoutChecks {
     /// Cached, since the answer runs a setup.
     needs_initializing: Mutex<BTreeMap<Key, bool>>,
 }
+
+// parking_lot's locks are not marked as unwind safe, and the public API has to stay so.
+impl std::panic::UnwindSafe for LayoutChecks {}
+impl std::panic::RefUnwindSafe for LayoutChecks {}
 
 impl LayoutChecks {
     /// The label of a skipped comparison.
@@ -110,7 +115,7 @@ impl LayoutChecks {
         if !self.delegates(harness, config).possible.contains(&harness.contract) {
             return false;
         }
-        let cache = || self.needs_initializing.lock().unwrap_or_else(PoisonError::into_inner);
+        let cache = || self.needs_initializing.lock();
         let known = cache().get(&harness.key()).copied();
         let answer = known.unwrap_or_else(|| initializer::needs_initializing(harness));
         cache().insert(harness.key(), answer);

@@ -7,13 +7,14 @@ use super::{
     origin::{Artifact, Origin},
 };
 use alloy_primitives::B256;
+use parking_lot::Mutex;
 use semver::Version;
 use serde::Deserialize;
 use serde_json::{Map, Value};
 use std::{
     collections::BTreeMap,
     path::{Path, PathBuf},
-    sync::{Arc, Mutex, PoisonError},
+    sync::Arc,
     time::SystemTime,
 };
 
@@ -127,6 +128,6 @@ impl Index {
             let (finished, info) = (modified(&path)?, read::<BuildInfo>(&path)?);
             Some(Run { finished, ids: Arc::new(info.source_id_to_path.into_iter().map(|(id, it)| (it, id)).collect()) })
         };
-        self.runs.lock().unwrap_or_else(PoisonError::into_inner).entry(id.to_owned()).or_insert_with(load).clone()
+        self.runs.lock().entry(id.to_owned()).or_insert_with(load).clone()
     }
 }

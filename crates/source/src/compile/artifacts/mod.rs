@@ -13,12 +13,13 @@ mod origin;
 use super::{closures::FileId, graph::Graph};
 use crate::project::Project;
 use alloy_primitives::{B256, keccak256};
+use parking_lot::Mutex;
 use semver::Version;
 use serde_json::Value;
 use std::{
     collections::{BTreeMap, HashMap},
     path::PathBuf,
-    sync::{Mutex, OnceLock, PoisonError},
+    sync::OnceLock,
 };
 
 /// The build output of one project, read when a file is first missing from the cache.
@@ -60,7 +61,7 @@ impl Artifacts {
 
     /// Whether [`find`](Self::find) has code for the file with this cache key.
     pub(super) fn has(&self, graph: &Graph, id: FileId, key: &str, wanted: Wanted<'_>) -> bool {
-        let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.known.lock();
         self.is_unedited(graph, id)
             && *known.entry(key.to_owned()).or_insert_with(|| self.find(graph, id, wanted).is_some())
     }

@@ -1,9 +1,7 @@
 //! [`Derived`] caches facts about a whole build that many sessions ask for.
 
-use std::{
-    any::Any,
-    sync::{Mutex, PoisonError},
-};
+use parking_lot::Mutex;
+use std::any::Any;
 
 /// Pairs of a key and a value, of any types. There are only a few.
 #[derive(Default)]
@@ -12,7 +10,7 @@ pub(super) struct Derived(Mutex<Vec<Box<dyn Any + Send>>>);
 impl Derived {
     /// `compute` runs without the lock, so it may ask for other facts.
     pub(super) fn get<K: Any + Send + Eq, V: Any + Send + Clone>(&self, key: K, compute: impl FnOnce() -> V) -> V {
-        let facts = || self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let facts = || self.0.lock();
         if let Some((_, value)) = facts().iter().filter_map(|it| it.downcast_ref::<(K, V)>()).find(|it| it.0 == key) {
             return value.clone();
         }

@@ -14,11 +14,12 @@ use crate::{
     },
     project::{ProfileId, Project},
 };
+use parking_lot::Mutex;
 use std::{
     collections::{BTreeMap, BTreeSet},
     panic::{AssertUnwindSafe, catch_unwind},
     sync::{
-        Arc, Mutex, PoisonError,
+        Arc,
         atomic::{AtomicBool, Ordering},
         mpsc::{Receiver, RecvTimeoutError, Sender, channel},
     },
@@ -115,7 +116,7 @@ impl Background {
         let ((orders, received), last_answer) = (channel(), Arc::<Mutex<Option<Instant>>>::default());
         let answered = last_answer.clone();
         let on_answer = move |flags: &Flags| {
-            *answered.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
+            *answered.lock() = Some(Instant::now());
             if flags.is_announced.load(Ordering::SeqCst) {
                 notify();
             }
@@ -126,7 +127,7 @@ impl Background {
 
     /// Whether its compiler is still loaded from an earlier job.
     pub(super) fn is_warm(&self) -> bool {
-        self.last_answer.lock().unwrap_or_else(PoisonError::into_inner).is_some_and(|at| at.elapsed() < IDLE)
+        self.last_answer.lock().is_some_and(|at| at.elapsed() < IDLE)
     }
 
     /// Starts a job. With `is_announced`, the thread calls its [`Notify`] afterwards.

@@ -2,15 +2,20 @@
 
 use super::{effect::Effects, history::History};
 use crate::{code::Programs, compile::Build, recording::Recording, world::environment::WorldError};
+use parking_lot::{Mutex, MutexGuard};
 use std::{
     path::{Path, PathBuf},
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
     time::SystemTime,
 };
 
 /// The recordings of a project.
 #[derive(Debug, Default)]
 pub struct Replays(Mutex<Vec<Known>>);
+
+// parking_lot's locks are not marked as unwind safe, and the public API has to stay so.
+impl std::panic::UnwindSafe for Replays {}
+impl std::panic::RefUnwindSafe for Replays {}
 
 #[derive(Debug)]
 struct Known {
@@ -61,6 +66,6 @@ impl Replays {
     }
 
     fn lock(&self) -> MutexGuard<'_, Vec<Known>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
