@@ -1,10 +1,9 @@
 //! The public modules whose code is in the inner crates. Each names what it exports, so an item that is `pub` only to
-//! cross a crate's border stays private. The glob imports give this crate the rest.
+//! cross a crate's border stays private.
 
 /// Basic blocks, source lines, build diffs and storage layouts.
 pub mod code {
     pub use crate::compat::code::*;
-    pub(crate) use bellwether_evm::code::*;
     pub use bellwether_evm::code::{
         Arithmetic, ArithmeticSite, Block, BlockId, ChangeKind, Clash, CodeChange, Conditions, Contests,
         ContractLineage, ContractTypes, Definitions, Derivation, DerivationStep, Exit, FunctionOutline, GetterArgument,
@@ -20,7 +19,6 @@ pub mod code {
 pub mod compile {
     #[doc(hidden)]
     pub use bellwether_source::compile::folder_of_spelling;
-    pub(crate) use bellwether_source::compile::*;
     pub use bellwether_source::compile::{
         AddressFlow, Ast, Build, Bytecode, Comments, CompileStage, Compiler, CompilerEvent, Contract,
         ContractDeclaration, ContractId, ContractKind, Decider, Decision, Declarations, Diagnostic, Enum, Files,
@@ -40,7 +38,6 @@ pub mod compile {
 /// Execution on snapshots, with observation and cheatcodes.
 pub mod evm {
     pub use crate::compat::evm::*;
-    pub(crate) use bellwether_evm::evm::*;
     pub use bellwether_evm::evm::{
         ASSUME, AccountCode, AccountState, Artifacts, BlockVisit, Branch, BuildArtifacts, CHEAT_FAMILIES,
         CHEATCODE_ADDRESS, CONSOLE_ADDRESS, CREATE2_FACTORY, Call, CallEvent, CallKind, CallNode, CallTarget, CallTree,
@@ -54,8 +51,7 @@ pub mod evm {
 /// Confirmation, shrinking, explanations and regression tests.
 pub mod finding {
     pub use crate::compat::finding::*;
-    pub(crate) use bellwether_finding::finding::*;
-    pub use bellwether_finding::finding::{
+    pub use bellwether_finding::{
         BEHAVIOUR, Change, ComparedValue, Comparison, Discovery, Finding, FindingError, IgnoreComment, IgnoreMistake,
         Ignored, IgnoredBy, LAST_COMMIT, LayoutChecks, LineValues, Pattern, RegressionError, RegressionTest, Saved,
         Shrinker, Step, Story, TestChange, TextRange, TurningPoint, Unproven, Verified, VerifyError, describe,
@@ -64,26 +60,23 @@ pub mod finding {
         told_setup_calls, trace, upgrade_findings,
     };
     #[doc(hidden)]
-    pub use bellwether_finding::finding::{FileChange, GeneratedTest, MUTANT, TestFiles, host_path};
+    pub use bellwether_finding::{FileChange, GeneratedTest, MUTANT, TestFiles, host_path};
 }
 
 /// A live chain's state, from caches or a node.
 #[doc(hidden)]
 pub mod fork {
-    pub(crate) use bellwether_fork::fork::*;
     pub use bellwether_fork::fork::{Usage, usage, with_missing_state};
 }
 
 /// A contract and its world, ready to run.
 pub mod harness {
-    pub(crate) use bellwether_world::harness::*;
     pub use bellwether_world::harness::{Action, Checkpoints, Harness, HarnessKind, Key, Member, Step};
 }
 
 /// Generation, mutation and encoding of calls and sequences.
 #[allow(deprecated, reason = "released aliases")]
 pub mod input {
-    pub(crate) use bellwether_world::input::*;
     pub use bellwether_world::input::{
         Adaptation, BlockReads, BlockWords, CallId, CallRules, CallTable, Deed, Delay, Delays, Deployment, Dictionary,
         EnvStep, Field, Fitting, Function, FunctionId, FunctionKind, Generator, InputError, Instance, InstanceId,
@@ -103,7 +96,6 @@ pub mod lookahead {
 /// The oracles, which decide whether a transaction shows a bug.
 pub mod oracle {
     pub use crate::compat::oracle::*;
-    pub(crate) use bellwether_oracle::oracle::*;
     pub use bellwether_oracle::oracle::{
         Arrival, Cause, Compared, ComparedWord, Difference, Evidence, Execution, Expected, Getter, Grounds, Moved,
         Mover, Needs, Oracle, OracleMeta, OracleSet, OutOfOrder, Overwriting, Place, PlaceKind, Reentry, Replay,
@@ -117,7 +109,6 @@ pub mod oracle {
 /// A project's layout and settings, and the configuration of its other tools.
 pub mod project {
     pub use crate::compat::project::*;
-    pub(crate) use bellwether_source::project::*;
     pub use bellwether_source::project::{
         CONFIG_FILE, CompilerConfig, CompilerDiagnostics, Config, DiffSettings, EvmVersion, FileRole, ForkSettings,
         FunctionFilter, IgnoreRule, Layout, Level, LevelRule, MAX_MIB, PlaceNames, PlaceRule, Products, Project,
@@ -132,7 +123,6 @@ pub mod project {
 /// Arithmetic for input prediction.
 pub mod solve {
     pub use crate::compat::solve::*;
-    pub(crate) use bellwether_analysis::solve::*;
     pub use bellwether_analysis::solve::{
         Comparison, Condition, Constraint, Difference, Integer, Problem, Relation, StepRange, Sum, System, WorkBudget,
         curve, secant,
@@ -141,7 +131,6 @@ pub mod solve {
 
 /// Deployment plans: dependencies, mocks, proxies and funding.
 pub mod world {
-    pub(crate) use bellwether_world::world::*;
     pub use bellwether_world::world::{
         ACTORS, Account, Action, Actor, ActorRole, Blueprint, INITIAL_BALANCE, Plan, Plans, STRANGERS_CONTRACT, World,
         WorldError, attacker, foundry, is_actor, is_deployer, minimal_proxy_of, stand_in, unknown_contracts,

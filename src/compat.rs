@@ -11,66 +11,65 @@ pub mod archive {
     #[deprecated(note = "use `corpus::store::KeptFinding`")]
     pub type KeptFinding = crate::corpus::store::KeptFinding;
     #[deprecated(note = "use `harness::Key`")]
-    pub type Key = crate::harness::Key;
+    pub type Key = bellwether_world::harness::Key;
     #[deprecated(note = "use `corpus::store::Warn`")]
     pub type Warn = crate::corpus::store::Warn;
 }
 
 pub mod subject {
     #[deprecated(note = "use `harness::Harness`")]
-    pub type Subject = crate::harness::Harness;
+    pub type Subject = bellwether_world::harness::Harness;
     #[deprecated(note = "use `harness::Step`")]
-    pub type Step<'a> = crate::harness::Step<'a>;
+    pub type Step<'a> = bellwether_world::harness::Step<'a>;
 }
 
 pub mod code {
     #[deprecated(note = "use `code::CodeChange`")]
-    pub type Change = crate::code::CodeChange;
+    pub type Change = bellwether_evm::code::CodeChange;
     #[deprecated(note = "use `code::ContractLineage`")]
-    pub type Descent = crate::code::ContractLineage;
+    pub type Descent = bellwether_evm::code::ContractLineage;
     #[deprecated(note = "use `code::StackEffect`")]
-    pub type Leaves = crate::code::StackEffect;
+    pub type Leaves = bellwether_evm::code::StackEffect;
     #[deprecated(note = "use `code::WordOrigin`")]
-    pub type Origin = crate::code::WordOrigin;
+    pub type Origin = bellwether_evm::code::WordOrigin;
 }
 
 pub mod evm {
     use alloy_primitives::U256;
 
     #[deprecated(note = "use `evm::AccountState`")]
-    pub type Account = crate::evm::AccountState;
+    pub type Account = bellwether_evm::evm::AccountState;
     #[deprecated(note = "use `world::ActorRole`")]
-    pub type Role = crate::world::ActorRole;
+    pub type Role = bellwether_world::world::ActorRole;
     #[deprecated(note = "use `evm::TraceStep`")]
-    pub type Step = crate::evm::TraceStep;
+    pub type Step = bellwether_evm::evm::TraceStep;
     #[deprecated(note = "use `evm::CallTarget`")]
-    pub type Target = crate::evm::CallTarget;
+    pub type Target = bellwether_evm::evm::CallTarget;
     #[deprecated(note = "use `world::World`")]
-    pub type World = crate::world::World;
+    pub type World = bellwether_world::world::World;
     #[deprecated(note = "use `world::WorldError`")]
-    pub type WorldError = crate::world::WorldError;
+    pub type WorldError = bellwether_world::world::WorldError;
     #[deprecated(note = "use `oracle::SENTINEL_SLOT`")]
-    pub const PROBE: U256 = crate::oracle::SENTINEL_SLOT;
+    pub const PROBE: U256 = bellwether_oracle::oracle::SENTINEL_SLOT;
 
     #[deprecated(note = "use `oracle::SENTINEL_SLOT`")]
     pub fn probe_near(slot: U256) -> U256 {
-        crate::witness::sentinel::sentinel_near(slot)
+        bellwether_oracle::witness::sentinel::sentinel_near(slot)
     }
 }
 
 pub mod finding {
-    use crate::{
+    use bellwether_finding::{Discovery, Finding, TextRange, describe, shows, shrink};
+    use bellwether_oracle::oracle::{OracleSet, Violation};
+    use bellwether_source::{
         compile::{SourceId, Span},
-        finding::{Discovery, Finding, TextRange, describe, shows, shrink},
-        harness::Harness,
-        input::Sequence,
-        oracle::{OracleSet, Violation},
         project::Level,
     };
+    use bellwether_world::{harness::Harness, input::Sequence};
     use std::sync::Arc;
 
     #[deprecated(note = "use `finding::TextRange`")]
-    pub type Lines = crate::finding::TextRange;
+    pub type Lines = bellwether_finding::TextRange;
 
     #[deprecated(note = "use `LineIndex::position`")]
     pub fn lines(harness: &Harness, source: SourceId, span: Span) -> TextRange {
@@ -117,40 +116,40 @@ pub mod fuzz {
 
 pub mod lookahead {
     #[deprecated(note = "use `lookahead::WorkCounts`")]
-    pub type Work = crate::lookahead::WorkCounts;
+    pub type Work = bellwether_analysis::lookahead::WorkCounts;
 }
 
 pub mod oracle {
     #[deprecated(note = "use `oracle::OracleSet`")]
-    pub type Bench = crate::oracle::OracleSet;
+    pub type Bench = bellwether_oracle::oracle::OracleSet;
     #[deprecated(note = "use `oracle::Execution`")]
-    pub type Scene<'a> = crate::oracle::Execution<'a>;
+    pub type Scene<'a> = bellwether_oracle::oracle::Execution<'a>;
     #[deprecated(note = "use `OracleMeta::id`")]
     pub const ARBITRARY_WRITE: &str = "arbitrary-write";
 }
 
 pub mod project {
     #[deprecated(note = "use `project::SettingKind`")]
-    pub type Kind = crate::project::SettingKind;
+    pub type Kind = bellwether_source::project::SettingKind;
     #[deprecated(note = "use `project::FileRole`")]
-    pub type Role = crate::project::FileRole;
+    pub type Role = bellwether_source::project::FileRole;
 
     #[deprecated(note = "use `OracleMeta::level`")]
-    pub fn default_level(oracle: &str) -> Option<crate::project::Level> {
-        crate::oracle::find(oracle).map(|oracle| oracle.meta().level)
+    pub fn default_level(oracle: &str) -> Option<bellwether_source::project::Level> {
+        bellwether_oracle::oracle::find(oracle).map(|oracle| oracle.meta().level)
     }
 }
 
 pub mod solve {
     #[deprecated(note = "use `solve::WorkBudget`")]
-    pub type Fuel = crate::solve::WorkBudget;
+    pub type Fuel = bellwether_analysis::solve::WorkBudget;
     #[deprecated(note = "use `solve::StepRange`")]
-    pub type Span = crate::solve::StepRange;
+    pub type Span = bellwether_analysis::solve::StepRange;
 }
 
 impl crate::corpus::Coverage {
     #[deprecated(note = "use `has_edge`")]
-    pub fn has_side(&self, program: crate::code::ProgramId, pc: u32, taken: bool) -> bool {
+    pub fn has_side(&self, program: bellwether_evm::code::ProgramId, pc: u32, taken: bool) -> bool {
         self.has_edge(program, pc, taken)
     }
 }

@@ -20,8 +20,3 @@ pub use api::*;
 #[doc(hidden)]
 pub use bellwether_world::recording;
 pub use compat::{archive, subject};
-
-use bellwether_fork::budget;
-use bellwether_oracle::{attack, experiment, witness};
-use bellwether_repair::repair;
-use bellwether_source::{names, spec, syntax};

@@ -3,12 +3,12 @@
 //! displayed figures only: for feedback, code is new until an entry of this corpus reaches it.
 
 use super::memory::MemoryAccount;
-use crate::{
+use bellwether_evm::{
     code::{BlockId, CodeChange, Program, ProgramId, Programs, Stage},
-    compile::ContractId,
     evm::{BlockVisit, Branch, Edge, Observation, spread},
-    oracle::arbitrary_write,
 };
+use bellwether_oracle::oracle::arbitrary_write;
+use bellwether_source::compile::ContractId;
 use std::sync::{
     Arc, OnceLock,
     atomic::{AtomicU64, Ordering},

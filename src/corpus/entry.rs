@@ -6,8 +6,9 @@ use super::{
     objective::Objective,
     state::State,
 };
-use crate::{input::Transaction, lookahead::Ahead};
 use alloy_primitives::U256;
+use bellwether_analysis::lookahead::Ahead;
+use bellwether_world::input::Transaction;
 use parking_lot::Mutex;
 use std::sync::Arc;
 

@@ -2,7 +2,7 @@
 //! first answer to a save, so that waits until their replay begins.
 
 use super::shared::Shared;
-use crate::input::{Adaptation, Sequence};
+use bellwether_world::input::{Adaptation, Sequence};
 use std::sync::Arc;
 
 /// The most sequences that are passed on, unless more entries than that added coverage. Saves come faster than a whole corpus is
@@ -48,10 +48,8 @@ impl InheritedCorpus {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{
-        corpus::{memory::MemoryAccount, sample},
-        input::CallTable,
-    };
+    use crate::corpus::{memory::MemoryAccount, sample};
+    use bellwether_world::input::CallTable;
     use proptest::prelude::*;
 
     proptest! {

@@ -1,8 +1,8 @@
 //! [`Keys`] are the identifiers that a transaction produces and later calls may pass back: returned ids, and hashes
 //! used as mapping keys.
 
-use crate::evm::Preimage;
 use alloy_primitives::{B256, U256};
+use bellwether_evm::evm::Preimage;
 use std::collections::BTreeSet;
 
 /// The maximum number of keys per transaction. Heuristic.

@@ -1,11 +1,12 @@
 //! [`LocalCorpus`] holds the entries and states that one fuzzer picks from.
 
 use super::{entry::Entry, state::State};
-use crate::{evm::Snapshot, tuning::SearchParameters};
+use crate::tuning::SearchParameters;
 use alloy_primitives::{
     Address, U256,
     map::{HashMap, HashSet},
 };
+use bellwether_evm::evm::Snapshot;
 use std::sync::Arc;
 
 /// The maximum number of tracked slots, since a mapping has one per key. Heuristic.
@@ -81,7 +82,7 @@ impl LocalCorpus {
         &mut self,
         before: &Snapshot,
         after: &Snapshot,
-        writes: &[crate::evm::SlotWrite],
+        writes: &[bellwether_evm::evm::SlotWrite],
     ) -> Vec<(Address, U256)> {
         let mut new = Vec::new();
         for access in writes {

@@ -2,7 +2,7 @@
 //! [`MemoryCharge`], which is subtracted when it is dropped: the count is exact without a walk over the corpus. The
 //! [`SharedCorpus`](super::shared::SharedCorpus) decides what is dropped when the bound is exceeded.
 
-use crate::input::{Setup, SetupStep, Transaction, Value};
+use bellwether_world::input::{Setup, SetupStep, Transaction, Value};
 use std::sync::{
     Arc,
     atomic::{AtomicU64, Ordering},

@@ -2,11 +2,11 @@
 //! [`Coverage`] determines whether an objective is still open, and the search decides how to reach it.
 
 use super::coverage::Coverage;
-use crate::{
+use alloy_primitives::{Address, U256};
+use bellwether_evm::{
     code::{ProgramId, Programs},
     evm::{Edge, spread},
 };
-use alloy_primitives::{Address, U256};
 
 /// An effect that the search tries to achieve.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]

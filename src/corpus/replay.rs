@@ -2,10 +2,10 @@
 //! priority order. Shared prefixes, which are common, run only once.
 
 use super::{inherited::InheritedCorpus, state::State};
-use crate::input::{
+use alloy_primitives::map::HashMap;
+use bellwether_world::input::{
     BlockWords, CallId, Deed, Deployment, Sequence, Setup, SetupStep, Transaction, Value, encode::encode,
 };
-use alloy_primitives::map::HashMap;
 use parking_lot::{Mutex, MutexGuard};
 use std::{
     collections::VecDeque,

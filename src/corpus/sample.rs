@@ -7,11 +7,9 @@ use super::{
     objective::Objective,
     state::State,
 };
-use crate::{
-    evm::{Moment, Snapshot},
-    input::{CallId, Deployment, EnvStep, FunctionId, InstanceId, Setup, Transaction, Value},
-};
 use alloy_primitives::{Address, U256};
+use bellwether_evm::evm::{Moment, Snapshot};
+use bellwether_world::input::{CallId, Deployment, EnvStep, FunctionId, InstanceId, Setup, Transaction, Value};
 use std::sync::Arc;
 
 /// A transaction with this many bytes of arguments.

@@ -3,8 +3,8 @@
 //! dropped, here first and then in each fuzzer.
 
 use super::{entry::Entry, state::State};
-use crate::evm::spread;
 use alloy_primitives::map::HashSet;
+use bellwether_evm::evm::spread;
 use std::sync::Arc;
 
 /// The maximum number of states shared between fuzzers and builds; further ones replace others. Heuristic: more than

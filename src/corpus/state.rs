@@ -4,11 +4,9 @@ use super::{
     keys::Keys,
     memory::{self, MemoryAccount, MemoryCharge},
 };
-use crate::{
-    evm::Snapshot,
-    input::{Sequence, Setup, Transaction},
-    repair::Step,
-};
+use bellwether_evm::evm::Snapshot;
+use bellwether_repair::Step;
+use bellwether_world::input::{Sequence, Setup, Transaction};
 use std::sync::Arc;
 
 /// A state of the chain, and the sequence that reached it.

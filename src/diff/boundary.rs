@@ -1,8 +1,8 @@
 //! Moves one number in a sequence to a condition's boundary, where `<` and `<=` disagree, and to the values on either
 //! side.
 
-use crate::evm::{Branch, Operator};
 use alloy_primitives::{U256, U512};
+use bellwether_evm::evm::{Branch, Operator};
 
 /// Secant steps before bisection takes over. Heuristic: one solves a linear condition, the others absorb rounding.
 const SECANT_STEPS: usize = 4;
@@ -70,7 +70,7 @@ fn secant((x0, first): (U256, Branch), (x1, second): (U256, Branch)) -> Option<U
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::code::ProgramId;
+    use bellwether_evm::code::ProgramId;
     use rand::{RngExt, SeedableRng};
 
     #[test]

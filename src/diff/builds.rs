@@ -6,12 +6,12 @@ use super::{
     edits::{Edit, EditId, Edits, is_in},
     substitution::Substitution,
 };
-use crate::{
+use bellwether_evm::{
     code::{BlockId, Lines, Program, ProgramId, Programs, Stage},
-    compile::{Build, SourceId},
     evm::{BlockVisit, Branch},
-    harness::Harness,
 };
+use bellwether_source::compile::{Build, SourceId};
+use bellwether_world::harness::Harness;
 use revm::bytecode::opcode;
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -1,15 +1,14 @@
 //! A [`Change`] is a difference in behaviour, with a sequence that shows it.
 
 use super::edits::{Edit, EditId};
-use crate::{
+use bellwether_finding::{
+    Assertion, RegressionError, RegressionTest, Story, Verified, VerifyError, pinning_test, test_path, verify_pin,
+};
+use bellwether_source::{
     compile::Compiler,
-    finding::{
-        Assertion, RegressionError, RegressionTest, Story, Verified, VerifyError, pinning_test, test_path, verify_pin,
-    },
-    harness::Harness,
-    input::Sequence,
     project::{Level, Project},
 };
+use bellwether_world::{harness::Harness, input::Sequence};
 use std::{path::PathBuf, sync::Arc};
 
 /// One of the two builds.

@@ -2,10 +2,12 @@
 //! reads their evaluations from a call.
 
 use super::edits::{Edit, EditId};
-use crate::{
+use bellwether_evm::{
     code::{Program, ProgramId, Programs, Stage},
-    compile::{Build, ContractId, NodeKind, Source, SourceRange, Span},
     evm::{Branch, Observation, Operator},
+};
+use bellwether_source::{
+    compile::{Build, ContractId, NodeKind, Source, SourceRange, Span},
     syntax::{Decider, Syntax, tokens::without_comments},
 };
 use revm::bytecode::opcode;

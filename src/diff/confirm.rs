@@ -8,11 +8,11 @@ use super::{
     lockstep::{Lockstep, Prefixes, Step},
     risk, rules,
 };
-use crate::{
-    finding::{BEHAVIOUR, ignored_at, summarise},
+use bellwether_finding::{BEHAVIOUR, ignored_at, summarise};
+use bellwether_source::project::Level;
+use bellwether_world::{
     harness::{Action, Harness, HarnessKind},
     input::{InstanceId, Sequence},
-    project::Level,
 };
 use std::sync::Arc;
 

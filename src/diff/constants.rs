@@ -1,7 +1,7 @@
 //! Finds the lines that use a constant or immutable whose value an edit changes. They count as changed, though their text is not.
 
 use super::edits::Edit;
-use crate::{
+use bellwether_source::{
     compile::{Build, Semantics, SourceId, SourceRange},
     syntax::{Tree, tokens::without_comments},
 };

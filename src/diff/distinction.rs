@@ -10,14 +10,14 @@ use super::{
     search::DiffSearch,
     setups,
 };
-use crate::{
-    compile::Build,
-    finding::{Assertion, summarise},
+use crate::tuning::overrides::search_rng;
+use alloy_primitives::{Address, B256, U256};
+use bellwether_finding::{Assertion, summarise};
+use bellwether_source::compile::Build;
+use bellwether_world::{
     harness::Harness,
     input::{CallId, EnvStep, FunctionKind, Generator, InstanceId, Sequence, Transaction, Value},
-    tuning::overrides::search_rng,
 };
-use alloy_primitives::{Address, B256, U256};
 use rand::{RngExt, seq::IndexedRandom};
 use rand_chacha::ChaCha8Rng;
 use std::{

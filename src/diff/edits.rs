@@ -1,7 +1,7 @@
 //! [`Edits`] are the functions whose source differs between two builds. Comments, spacing and order do not count.
 
-use crate::{
-    code::Program,
+use bellwether_evm::code::Program;
+use bellwether_source::{
     compile::{Build, Contract, Node, NodeKind, Source, SourceId, SourceRange, Span, wrapped_file},
     syntax::tokens::without_comments,
 };
@@ -251,5 +251,5 @@ fn removed_lines(before: &str, after: &str, first: u32) -> Vec<u32> {
 }
 
 fn code_lines(text: &str) -> String {
-    crate::syntax::LineIndex::split(text).map(without_comments).collect::<Vec<_>>().join("\n")
+    bellwether_source::syntax::LineIndex::split(text).map(without_comments).collect::<Vec<_>>().join("\n")
 }

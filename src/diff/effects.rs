@@ -1,16 +1,18 @@
 //! Compares the observables of one call on both builds, and renders the differences as text and as test assertions.
 
 use super::{builds::BuildPair, change::ChangeKind, storage::LayoutPair};
-use crate::{
-    compile::ContractId,
-    evm::{CHEATCODE_ADDRESS, Call, CallTarget, Executor, Outcome, Preimage, SlotWrite, Snapshot, Status},
-    experiment::{Asset, Balances, Ledger, magnitude},
-    finding::{Assertion, Signatures, Slots, account_name},
+use alloy_primitives::{Address, U256, hex, keccak256};
+use bellwether_evm::evm::{
+    CHEATCODE_ADDRESS, Call, CallTarget, Executor, Outcome, Preimage, SlotWrite, Snapshot, Status,
+};
+use bellwether_finding::{Assertion, Signatures, Slots, account_name};
+use bellwether_oracle::experiment::{Asset, Balances, Ledger, magnitude};
+use bellwether_source::compile::ContractId;
+use bellwether_world::{
     harness::Harness,
     input::{brief::short, print::amount},
     world::is_actor,
 };
-use alloy_primitives::{Address, U256, hex, keccak256};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Lines shown for each kind of observable.

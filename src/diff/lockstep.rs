@@ -9,18 +9,20 @@ use super::{
     substitution::OTHER_BASE,
     tally::Tally,
 };
-use crate::{
+use alloy_primitives::{Address, U256};
+use bellwether_evm::evm::{Branch, Call, CallNode, CallTarget, Executor, Snapshot, Status};
+use bellwether_fork::{
     budget::catch,
-    evm::{Branch, Call, CallNode, CallTarget, Executor, Snapshot, Status},
     fork::{
         Missing,
         reads::{self, OnMiss},
     },
+};
+use bellwether_oracle::witness::Skip;
+use bellwether_world::{
     harness::{Action, Harness},
     input::{Sequence, Setup, Transaction},
-    witness::Skip,
 };
-use alloy_primitives::{Address, U256};
 use revm::{bytecode::opcode, context::result::HaltReason};
 use std::{borrow::Cow, sync::Arc};
 

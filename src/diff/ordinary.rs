@@ -1,6 +1,6 @@
 //! Distinguishes realistic examples from those that only a fuzzer would write.
 
-use crate::input::{Transaction, Value};
+use bellwether_world::input::{Transaction, Value};
 
 /// The maximum bit length of a realistic amount, price or time. Heuristic.
 const MAX_BITS: usize = 112;

@@ -1,11 +1,11 @@
 //! Seeds in which another call prepares the last one. A change in `decreaseAllowance(bob, 1)` shows only after an `approve` with the
 //! same sender and account, which random calls rarely share.
 
-use crate::{
+use alloy_primitives::U256;
+use bellwether_world::{
     harness::Harness,
     input::{EnvStep, Generator, Sequence, Transaction, Value},
 };
-use alloy_primitives::U256;
 use rand::Rng;
 
 // These limits are heuristics.

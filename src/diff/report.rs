@@ -10,12 +10,12 @@ use super::{
     tally::Tally,
     verdict::{Compared, NEW, Verdict},
 };
-use crate::{
-    code::Programs,
-    compile::{Build, Severity, SourceId, wrapped_file},
+use bellwether_evm::code::Programs;
+use bellwether_oracle::witness::{Checked, Skip};
+use bellwether_source::compile::{Build, Severity, SourceId, wrapped_file};
+use bellwether_world::{
     harness::{Harness, HarnessKind},
     input::{Transaction, print::counted},
-    witness::{Checked, Skip},
 };
 use parking_lot::{Mutex, MutexGuard};
 use std::{collections::BTreeMap, sync::Arc};

@@ -4,14 +4,14 @@ use super::{
     change::ChangeKind,
     lockstep::{Lockstep, Step},
 };
-use crate::{
-    evm::{Call, TEST_ADDRESS},
-    experiment::{Balances, Ledger, Transfer},
+use alloy_primitives::{Address, address};
+use bellwether_evm::evm::{Call, TEST_ADDRESS};
+use bellwether_oracle::experiment::{Balances, Ledger, Transfer};
+use bellwether_world::{
     harness::Harness,
     input::{Sequence, Transaction},
     world::{INITIAL_BALANCE, World, users},
 };
-use alloy_primitives::{Address, address};
 use std::sync::Arc;
 
 /// An account that receives no role or asset in any sequence.

@@ -4,8 +4,8 @@ use super::{
     effects::Effects,
     lockstep::{Lockstep, Prefixes, Step},
 };
-use crate::{
-    experiment::{AccountingLayout, Balances, Movement, Rule},
+use bellwether_oracle::experiment::{AccountingLayout, Balances, Movement, Rule};
+use bellwether_world::{
     harness::{Harness, HarnessKind},
     input::Sequence,
 };

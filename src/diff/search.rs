@@ -11,16 +11,18 @@ use super::{
     report::Diff,
 };
 use crate::{
-    budget::{catch, check},
     corpus::{Entry, Shared},
-    evm::Branch,
-    finding::Shrinker,
-    harness::{Harness, HarnessKind},
-    input::{Deed, Field, Generator, InstanceId, Reaction, Sequence, Transaction, Value},
     tuning::overrides::search_rng,
-    world::users,
 };
 use alloy_primitives::U256;
+use bellwether_evm::evm::Branch;
+use bellwether_finding::Shrinker;
+use bellwether_fork::budget::{catch, check};
+use bellwether_world::{
+    harness::{Harness, HarnessKind},
+    input::{Deed, Field, Generator, InstanceId, Reaction, Sequence, Transaction, Value},
+    world::users,
+};
 use rand::{RngExt, seq::IndexedRandom};
 use rand_chacha::ChaCha8Rng;
 use std::{

@@ -5,8 +5,8 @@ use super::{
     change::ChangeKind,
     lockstep::{Lockstep, Prefixes, Step},
 };
-use crate::input::{Field, Sequence, Setup};
 use alloy_primitives::U256;
+use bellwether_world::input::{Field, Sequence, Setup};
 use std::{collections::BTreeSet, sync::Arc};
 
 /// The most words of one step that are varied. Heuristic.

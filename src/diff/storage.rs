@@ -1,6 +1,6 @@
 //! A [`LayoutPair`] says which state variables of two versions of a contract correspond.
 
-use crate::compile::Contract;
+use bellwether_source::compile::Contract;
 use foundry_compilers::artifacts::{Storage, StorageLayout};
 use serde::Deserialize;
 use std::collections::BTreeSet;

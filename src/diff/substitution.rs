@@ -4,15 +4,14 @@ use super::{
     edits::{Edits, has_code_of},
     storage::LayoutPair,
 };
-use crate::{
-    code::{ProgramId, Programs, Stage, predecessor},
-    compile::{Build, Bytecode, Contract, ContractId, SourceId},
-    evm::{Creation, Executor, Snapshot},
-    harness::Harness,
-    input::InstanceId,
-    witness::Skip,
-};
 use alloy_primitives::{Address, Bytes};
+use bellwether_evm::{
+    code::{ProgramId, Programs, Stage, predecessor},
+    evm::{Creation, Executor, Snapshot},
+};
+use bellwether_oracle::witness::Skip;
+use bellwether_source::compile::{Build, Bytecode, Contract, ContractId, SourceId};
+use bellwether_world::{harness::Harness, input::InstanceId};
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,

@@ -8,10 +8,8 @@ use super::{
     needs::Need,
     tally::Tally,
 };
-use crate::{
-    compile::{NodeKind, Source},
-    witness::{Checked, Skip},
-};
+use bellwether_oracle::witness::{Checked, Skip};
+use bellwether_source::compile::{NodeKind, Source};
 use std::{collections::BTreeSet, sync::Arc};
 
 /// Holds with the number of compared sequences, or is violated by a change. New code has nothing to be compared with.

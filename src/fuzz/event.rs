@@ -1,10 +1,8 @@
 //! An [`Event`] is a message that a campaign sends while it runs.
 
-use crate::{
-    compile::{Build, ContractId},
-    finding::Finding,
-    harness::Harness,
-};
+use bellwether_finding::Finding;
+use bellwether_source::compile::{Build, ContractId};
+use bellwether_world::harness::Harness;
 use std::sync::Arc;
 
 /// A message from a running campaign. Each event carries a build generation; events of older generations are stale.

@@ -2,11 +2,11 @@
 
 use super::{target::Targets, techniques::Techniques};
 use crate::{
-    compile::{Build, ContractId, Source},
     corpus::{exchange::Exchange, store::CorpusStore},
-    harness::{Harness, HarnessKind},
     tuning::overrides,
 };
+use bellwether_source::compile::{Build, ContractId, Source};
+use bellwether_world::harness::{Harness, HarnessKind};
 use std::{ops::RangeInclusive, path::PathBuf, sync::Arc};
 
 /// The default of [`Options::quiet_after`], in transactions. Heuristic.
@@ -100,8 +100,9 @@ impl Options {
         };
         let source = build.source(if build.is_wrapper(id) { build.shown_at(id).0 } else { contract.source });
         if !contract.is_deployable()
-            || (crate::world::foundry::is_deselected(build, id) && HarnessKind::of(build, id) == HarnessKind::Test)
-            || (self.contracts.is_empty() && crate::world::crytic::is_scaffolding(build, id))
+            || (bellwether_world::world::foundry::is_deselected(build, id)
+                && HarnessKind::of(build, id) == HarnessKind::Test)
+            || (self.contracts.is_empty() && bellwether_world::world::crytic::is_scaffolding(build, id))
             || (source.foreign && !(source.is_test && states_something()))
         {
             return false;

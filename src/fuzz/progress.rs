@@ -1,7 +1,8 @@
 //! [`Progress`] is the state of fuzzing one contract, and [`TargetReport`] the state of its targets.
 
 use super::target::{Target, TargetState};
-use crate::{corpus::Share, harness::Harness};
+use crate::corpus::Share;
+use bellwether_world::harness::Harness;
 use std::{sync::Arc, time::Duration};
 
 /// The state of fuzzing one contract.

@@ -5,11 +5,9 @@
 
 mod rarity;
 
-use crate::{
-    evm::{Branch, Edge, Observation, spread},
-    lookahead::{Ahead, LookaheadId, SplitPoint},
-};
 use alloy_primitives::map::{HashMap, HashSet};
+use bellwether_analysis::lookahead::{Ahead, LookaheadId, SplitPoint};
+use bellwether_evm::evm::{Branch, Edge, Observation, spread};
 use rarity::Rarity;
 use std::collections::BTreeMap;
 

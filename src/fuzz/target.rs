@@ -6,13 +6,15 @@ mod migrate;
 mod readers;
 
 use crate::corpus::Coverage;
-use crate::{
+use bellwether_evm::{
     code::{Block, BlockId, Exit, Line, Lines, Program, ProgramId},
-    compile::SourceId,
     evm::Observation,
-    harness::Harness,
+};
+use bellwether_source::{
+    compile::SourceId,
     spec::hook::{Hook, Operation},
 };
+use bellwether_world::harness::Harness;
 use parking_lot::{Mutex, MutexGuard};
 use revm::bytecode::opcode;
 use std::{

@@ -1,7 +1,7 @@
 //! The unit in which all work is charged: one basic block of EVM code. It does not depend on the machine or its load, so one
 //! worker stays deterministic.
 
-use crate::budget;
+use bellwether_fork::budget;
 use std::time::Duration;
 
 /// What a fuzzed transaction costs beyond its code, for generating its input and judging its result. Heuristic.

@@ -1,10 +1,10 @@
 //! A [`Mutation`] is the request for a run. Its [`Context`] gives the stages their compilers and threads.
 
 use super::schema::Texts;
-use crate::{
-    budget::{Budget, Stop},
+use crate::fuzz::Lines;
+use bellwether_fork::budget::{Budget, Stop};
+use bellwether_source::{
     compile::{Build, Compiler, SourceId, wrapped_file},
-    fuzz::Lines,
     project::{Project, SolcChoice},
 };
 use parking_lot::{Mutex, MutexGuard};

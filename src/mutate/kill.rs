@@ -11,15 +11,16 @@ use super::{
     schema::{Rejection, Schema, Texts, errors, first_line},
     suite::{Case, MAX_BLOCKS, Suite},
 };
-use crate::{
-    budget,
-    code::Programs,
+use crate::fuzz;
+use bellwether_evm::{code::Programs, evm::Snapshot};
+use bellwether_fork::budget;
+use bellwether_source::{
     compile::{Build, ContractId, SourceId, SourceRange},
-    evm::Snapshot,
-    fuzz,
+    spec::AnnotationId,
+};
+use bellwether_world::{
     harness::{Harness, HarnessKind},
     input::{Adaptation, CallId},
-    spec::AnnotationId,
     world::{WorldError, foundry::is_suite},
 };
 use std::{

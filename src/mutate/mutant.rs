@@ -1,6 +1,6 @@
 //! A [`Mutant`] is one small change of a source that should change its behaviour. It has no code and no result.
 
-use crate::compile::{Comments, Source, Span};
+use bellwether_source::compile::{Comments, Source, Span};
 use std::sync::Arc;
 
 /// The characters of code that a description quotes.

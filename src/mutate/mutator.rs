@@ -5,7 +5,7 @@ use super::{
     mutant::{Mutant, MutantKind, Site, one_line},
     operators::{Context, Edit, Scope, root_name},
 };
-use crate::{
+use bellwether_source::{
     compile::{Build, NodeKind, Source, Span, hash, wrapped_file},
     project::{Products, Project},
 };

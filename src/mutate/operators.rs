@@ -1,7 +1,7 @@
 //! The mutation operators of expressions, and the [`Scope`] of declared variables that keeps most of their results well typed.
 
 use super::mutant::MutantKind;
-use crate::compile::Span;
+use bellwether_source::compile::Span;
 use solar_parse::{
     ast::{
         BinOp, BinOpKind, CallArgs, CallArgsKind, DataLocation, Expr, ExprKind, IndexKind, LitKind, UnOpKind,

@@ -1,7 +1,8 @@
 //! An [`Outcome`] is what became of one mutant, and [`Results`] are those of a run.
 
 use super::mutant::Mutant;
-use crate::{diff::Distinction, input::print::counted};
+use crate::diff::Distinction;
+use bellwether_world::input::print::counted;
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeSet, sync::Arc};
 

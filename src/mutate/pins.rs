@@ -8,12 +8,9 @@ use super::{
     outcome::Outcome,
     schema::{Texts, errors, first_line},
 };
-use crate::{
-    compile::Build,
-    diff::{ChangeKind, Distinction},
-    finding::{FileChange, Pin, RegressionError, TestFiles, host_of, test_path},
-    project::Project,
-};
+use crate::diff::{ChangeKind, Distinction};
+use bellwether_finding::{FileChange, Pin, RegressionError, TestFiles, host_of, test_path};
+use bellwether_source::{compile::Build, project::Project};
 use parking_lot::Mutex;
 use std::{
     collections::{BTreeMap, BTreeSet},

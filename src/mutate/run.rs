@@ -10,10 +10,8 @@ use super::{
     store::Store,
     survivors,
 };
-use crate::{
-    finding::{MUTANT, ignore_comments},
-    fuzz::{Lines, yield_to_others},
-};
+use crate::fuzz::{Lines, yield_to_others};
+use bellwether_finding::{MUTANT, ignore_comments};
 use parking_lot::Mutex;
 
 /// Why no mutant can be tested.

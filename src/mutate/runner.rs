@@ -1,14 +1,18 @@
 //! A [`Runner`] runs the tests of one contract on one build, as forge would, and says how each run ends. It chooses no input.
 
-use crate::{
-    budget,
+use bellwether_evm::{
     code::{BlockId, ProgramId},
-    compile::{Source, SourceRange, Span},
     evm::{CheckResult, Executor, FailureKind, Outcome, Snapshot, Status, TestResult},
+};
+use bellwether_fork::budget;
+use bellwether_oracle::oracle::{self, OracleSet};
+use bellwether_source::{
+    compile::{Source, SourceRange, Span},
+    spec::AnnotationId,
+};
+use bellwether_world::{
     harness::{Action, Harness, HarnessKind},
     input::{CallId, PropertyKind, Transaction},
-    oracle::{self, OracleSet},
-    spec::AnnotationId,
 };
 use revm::bytecode::opcode;
 use std::{

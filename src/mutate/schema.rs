@@ -3,10 +3,8 @@
 //! their numbers.
 
 use super::mutant::{Mutant, MutantKind, Site, one_line};
-use crate::{
-    compile::{Build, Diagnostic, Severity, Source, Span, hash},
-    evm::Switch,
-};
+use bellwether_evm::evm::Switch;
+use bellwether_source::compile::{Build, Diagnostic, Severity, Source, Span, hash};
 use std::{collections::BTreeMap, path::PathBuf, sync::Arc};
 
 /// The texts of files, which replace those on disk.

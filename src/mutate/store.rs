@@ -6,7 +6,7 @@ use super::{
     mutant::Mutant,
     outcome::Outcome,
 };
-use crate::{
+use bellwether_source::{
     compile::{ContractId, SourceId, hash, write_atomically},
     project::read_text,
 };

@@ -2,15 +2,13 @@
 //! mutant gets the same inputs, so a failure is the mutant's doing.
 
 use super::runner::{Ending, GasUse, Runner};
-use crate::{
-    budget,
-    compile::SourceRange,
-    evm::{DEFAULT_SENDER, Snapshot},
-    fuzz::dictionary_of,
+use crate::{fuzz::dictionary_of, tuning::overrides::search_rng};
+use bellwether_evm::evm::{DEFAULT_SENDER, Snapshot};
+use bellwether_fork::budget;
+use bellwether_source::{compile::SourceRange, spec::AnnotationId};
+use bellwether_world::{
     harness::{Harness, HarnessKind},
     input::{CallId, Generator, Omission, Property, PropertyKind, Transaction, Value},
-    spec::AnnotationId,
-    tuning::overrides::search_rng,
     world::World,
 };
 use rand_chacha::ChaCha8Rng;

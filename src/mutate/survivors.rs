@@ -10,15 +10,21 @@ use super::{
     suite::generator_of,
 };
 use crate::{
-    code::{Line, Lines},
-    compile::{Build, Contract, ContractId, SourceId, wrapped_file},
     diff::{Distinction, Starts, distinguish},
-    evm::Status,
     fuzz::{self, Campaign, Event, Explored},
+};
+use bellwether_evm::{
+    code::{Line, Lines},
+    evm::Status,
+};
+use bellwether_oracle::oracle;
+use bellwether_source::{
+    compile::{Build, Contract, ContractId, SourceId, wrapped_file},
+    project::Config,
+};
+use bellwether_world::{
     harness::{Checkpoints, HarnessKind},
     input::Generator,
-    oracle,
-    project::Config,
 };
 use parking_lot::Mutex;
 use std::{
@@ -183,7 +189,7 @@ fn search_one(
     found: &[Arc<Distinction>],
 ) -> Search {
     let file = cx.request.build.source_at(&mutant.source.path).unwrap_or(SourceId(u32::MAX));
-    let lines = |span: crate::compile::Span| {
+    let lines = |span: bellwether_source::compile::Span| {
         (file, mutant.source.lines.line(span.start))..=(file, mutant.source.lines.line(span.end))
     };
     let mut worlds = Vec::from_iter(corpora.iter().map(|Corpus { explored, generator, reach }| {

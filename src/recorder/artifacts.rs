@@ -1,11 +1,9 @@
 //! Recognises deployed code by Hardhat's artifacts. Bellwether's own build cannot serve: its bytecode may differ.
 
-use crate::{
-    project::{Project, read_text},
-    recording::Code,
-};
 use alloy_json_abi::{Function, Param};
 use alloy_primitives::{Address, Bytes, hex, keccak256};
+use bellwether_source::project::{Project, read_text};
+use bellwether_world::recording::Code;
 use serde::Deserialize;
 use serde_json::Value;
 use std::{

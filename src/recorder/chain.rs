@@ -4,8 +4,8 @@ use super::{
     artifacts::{Artifacts, Creation},
     log::{Event, MAX_REPEATS, Omission, Test, Transaction},
 };
-use crate::recording::{Action, Call, Code, Create2, Deploy, Segment, Step};
 use alloy_primitives::{Address, B256, Bytes, hex};
+use bellwether_world::recording::{Action, Call, Code, Create2, Deploy, Segment, Step};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The chains of all logs. Events apply to the last one.

@@ -3,8 +3,8 @@
 //! Hardhat's clock follows the machine's. A recording keeps the real timestamps, since deadlines and signatures in its
 //! calldata depend on them. So that recording again causes no diff, a file is replaced only if more has changed.
 
-use crate::recording::{Action, Recording, Step};
 use alloy_primitives::U256;
+use bellwether_world::recording::{Action, Recording, Step};
 
 /// By how many seconds the same time travel may differ between two runs. Heuristic.
 const JITTER: u64 = 2;
@@ -53,7 +53,7 @@ fn retime(step: &mut Step, model: &Step) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::recording::{Call, Segment};
+    use bellwether_world::recording::{Call, Segment};
     use proptest::prelude::*;
 
     /// A call with a deadline, then time travel and a call with an amount.

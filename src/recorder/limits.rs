@@ -1,7 +1,7 @@
 //! Keeps a recording small enough to commit and to read. Segments that call a rare function have priority.
 
 use super::chain::{Part, kind};
-use crate::recording::Code;
+use bellwether_world::recording::Code;
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,7 +1,7 @@
 //! The hook's log: one file per provider, one JSON event per line. It lasts for one command, so it has no version.
 
-use crate::recording::Action;
 use alloy_primitives::{Address, B256, Bytes, U256};
+use bellwether_world::recording::Action;
 use serde::Deserialize;
 use std::{
     fmt,

@@ -11,11 +11,9 @@ use self::{
     chain::{Chain, Chains},
     log::Omission,
 };
-use crate::{
-    project::Project,
-    recording::{FORMAT, Recording},
-};
 use alloy_primitives::B256;
+use bellwether_source::project::Project;
+use bellwether_world::recording::{FORMAT, Recording};
 use std::{collections::BTreeSet, io, path::Path};
 
 /// A new recording.

@@ -2,12 +2,10 @@
 //! each target.
 
 use super::path::path;
-use crate::{
-    compile::{Build, ContractId},
-    finding::Finding,
-    fuzz::{Progress, Share, Target, TargetReport, TargetState},
-    harness::{HarnessKind, Member},
-};
+use crate::fuzz::{Progress, Share, Target, TargetReport, TargetState};
+use bellwether_finding::Finding;
+use bellwether_source::compile::{Build, ContractId};
+use bellwether_world::harness::{HarnessKind, Member};
 use std::time::Duration;
 
 /// A contract at the end of the run.

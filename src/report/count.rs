@@ -1,10 +1,10 @@
 //! Formats counts and rates, for both reports and progress messages.
 
-pub use crate::input::print::counted;
+pub use bellwether_world::input::print::counted;
 
 /// A number per second: `812/s`, `405,186/s`.
 pub fn rate(per_second: u64) -> String {
-    format!("{}/s", crate::input::print::grouped(&per_second.to_string(), ','))
+    format!("{}/s", bellwether_world::input::print::grouped(&per_second.to_string(), ','))
 }
 
 #[cfg(test)]

@@ -1,10 +1,10 @@
 //! [`FileCoverage`] is a file's line, function and branch coverage. Selected contracts that were not fuzzed count as
 //! uncovered. Lines without code, tests, scripts and dependencies are excluded.
 
-use crate::{
-    code::{BlockId, ProgramOutline, Programs, Stage},
+use crate::fuzz::{BlockState, BranchSurvey, BranchSurveys, Callers, Campaign, Survey, add_branches};
+use bellwether_evm::code::{BlockId, ProgramOutline, Programs, Stage};
+use bellwether_source::{
     compile::{Build, ContractId, SourceId, SourceRange, wrapped_file},
-    fuzz::{BlockState, BranchSurvey, BranchSurveys, Callers, Campaign, Survey, add_branches},
     project::{FileRole, Project},
 };
 use std::{

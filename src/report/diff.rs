@@ -5,10 +5,8 @@ use super::{
     path::path,
     sarif::{SCHEMA, of_line},
 };
-use crate::{
-    diff::{Change, DiffReport, Edit, EditReport},
-    input::print::counted,
-};
+use crate::diff::{Change, DiffReport, Edit, EditReport};
+use bellwether_world::input::print::counted;
 use serde_json::{Value, json};
 use std::{collections::BTreeSet, fmt::Write, sync::Arc};
 
@@ -139,7 +137,7 @@ impl<'a> DiffOutput<'a> {
         let results = changes.map(|change| {
             json!({
                 "ruleId": change.kind.name(),
-                "level": if change.level == crate::project::Level::Warning { "warning" } else { "note" },
+                "level": if change.level == bellwether_source::project::Level::Warning { "warning" } else { "note" },
                 "message": { "text": format!("{}\n{}", change.message, change.details()) },
                 "locations": [of_line(self.project, &change.edit.source.name, change.edit.line())],
                 "partialFingerprints": { "bellwetherChange/v1": change.id },

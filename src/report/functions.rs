@@ -1,13 +1,11 @@
 //! The verdicts on a contract's functions, in the JSON report.
 
-use crate::{
-    compile::SourceRange,
-    finding::Finding,
-    fuzz::{
-        ContractSurvey,
-        verdict::{Tests, Verdict, summary},
-    },
+use crate::fuzz::{
+    ContractSurvey,
+    verdict::{Tests, Verdict, summary},
 };
+use bellwether_finding::Finding;
+use bellwether_source::compile::SourceRange;
 use serde_json::{Value, json};
 use std::sync::Arc;
 

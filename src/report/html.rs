@@ -12,7 +12,7 @@ use super::{
     count::{counted, rate},
     verdicts::TestCounts,
 };
-use crate::project::Level;
+use bellwether_source::project::Level;
 use contracts::{contracts, problems};
 use findings::{findings, overview};
 use maud::{DOCTYPE, Markup, PreEscaped, html};

@@ -8,10 +8,10 @@ use super::{
 };
 use crate::{
     corpus::exchange::Counts,
-    finding::Finding,
     fuzz::{TargetState, verdict::summary},
-    harness::Member,
 };
+use bellwether_finding::Finding;
+use bellwether_world::harness::Member;
 use serde_json::{Value, json};
 use std::time::Duration;
 

@@ -3,7 +3,7 @@
 //! an error, because some CI servers count skipped cases as passed.
 
 use super::{ContractResult, Problem, ProblemKind, Report, ReportedFinding, count::counted, path::path};
-use crate::finding::Finding;
+use bellwether_finding::Finding;
 use quick_junit::{NonSuccessKind, TestCase, TestCaseStatus, TestSuite};
 
 impl Report {

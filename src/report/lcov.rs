@@ -2,7 +2,8 @@
 //! function or branch outcome has the count 1, and others 0.
 
 use super::{FileCoverage, Problem, ProblemKind, Report, path::path};
-use crate::{fuzz::BlockState, input::print::on_one_line};
+use crate::fuzz::BlockState;
+use bellwether_world::input::print::on_one_line;
 use std::fmt::Write;
 
 impl Report {

@@ -38,18 +38,20 @@ pub use known::Known;
 pub use problem::{Problem, ProblemKind};
 
 use crate::{
-    compile::{Build, ContractId},
     corpus::exchange::Counts,
     diff::DiffReport,
-    finding::{Finding, ignore_mistakes, patterns},
     fuzz::{
         Callers, Campaign, Event, NeverSucceeded, TestVerdict,
         verdict::{Skip, SkipKind, Verdict, summary},
     },
-    harness::HarnessKind,
     mutate::{Results, WrittenTests},
+};
+use bellwether_finding::{Finding, ignore_mistakes, patterns};
+use bellwether_source::{
+    compile::{Build, ContractId},
     project::{FileRole, Products, Project},
 };
+use bellwether_world::harness::HarnessKind;
 use gaps::{Gaps, Unchecked};
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -5,10 +5,8 @@ use super::{
     path::path,
     sarif::{SCHEMA, of_line},
 };
-use crate::{
-    input::print::counted,
-    mutate::{Mutant, Outcome},
-};
+use crate::mutate::{Mutant, Outcome};
+use bellwether_world::input::print::counted;
 use serde_json::{Map, Value, json};
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -1,9 +1,9 @@
 //! A [`Problem`] is a reason why something could not be fuzzed, or another remark, with its file.
 
-use crate::{
+use crate::fuzz::{Event, IdleIgnore, Remark};
+use bellwether_finding::IgnoreMistake;
+use bellwether_source::{
     compile::{Build, ContractId, LeftOut, LineIndex, SourceRange},
-    finding::IgnoreMistake,
-    fuzz::{Event, IdleIgnore, Remark},
     project::{Project, read_text},
 };
 

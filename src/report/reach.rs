@@ -5,9 +5,9 @@ use super::{
     coverage::{FileCoverage, function_name},
     path::path,
 };
-use crate::{
+use crate::fuzz::{BlockState, Callers, Campaign};
+use bellwether_source::{
     compile::{Build, ContractId},
-    fuzz::{BlockState, Callers, Campaign},
     project::{FileRole, Project},
 };
 use serde_json::{Value, json};

@@ -1,7 +1,8 @@
 //! Suggests a recording where the inferred worlds of a Hardhat project leave code shut.
 
 use super::{ContractResult, Report};
-use crate::{project::Project, recording};
+use bellwether_source::project::Project;
+use bellwether_world::recording;
 
 impl Report {
     /// Adds the suggestion for a project whose campaign was added, unless it has a recording.

@@ -1,10 +1,8 @@
 //! A report without findings, for tests: a contract that was fuzzed, one that was not, and each kind of problem.
 
 use super::{ContractResult, Problem, ProblemKind, Report, TargetResult};
-use crate::{
-    fuzz::{Share, TargetState, verdict::Verdict},
-    harness::HarnessKind,
-};
+use crate::fuzz::{Share, TargetState, verdict::Verdict};
+use bellwether_world::harness::HarnessKind;
 use std::time::Duration;
 
 /// The report.

@@ -7,7 +7,7 @@ mod result;
 mod rule;
 
 use super::Report;
-use crate::oracle::OracleMeta;
+use bellwether_oracle::oracle::OracleMeta;
 pub(super) use location::of_line;
 use notification::{descriptors, notifications};
 use result::results;

@@ -1,7 +1,8 @@
 //! The note about tests, mocks and examples, which are fuzzed last and for a small share of the time.
 
 use super::count::counted;
-use crate::{compile::ContractKind, fuzz::Progress, project::Products};
+use crate::fuzz::Progress;
+use bellwether_source::{compile::ContractKind, project::Products};
 
 /// The maximum number of folders and contracts that the note lists. Heuristic.
 const MAX_PLACES: usize = 3;

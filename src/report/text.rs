@@ -8,7 +8,10 @@ use super::{
     reach::Reach,
     verdicts::TestCounts,
 };
-use crate::{finding::Discovery, fuzz::TargetState, project::Level, syntax::LineIndex, witness::SkipKind};
+use crate::fuzz::TargetState;
+use bellwether_finding::Discovery;
+use bellwether_oracle::witness::SkipKind;
+use bellwether_source::{project::Level, syntax::LineIndex};
 use std::fmt::Write;
 
 /// Whether the text uses ANSI colours.
@@ -34,7 +37,7 @@ impl Report {
     /// The report as text, optionally coloured: the findings, a line for each contract, the problems, and the totals.
     pub fn to_text(&self, color: bool) -> String {
         let plain = self.painted(Paint(false));
-        let escaped = crate::finding::escape_terminal(&plain);
+        let escaped = bellwether_finding::escape_terminal(&plain);
         // In coloured text, escape sequences from the project could not be distinguished from ours.
         if color && escaped == plain { self.painted(Paint(true)) } else { escaped }
     }
@@ -153,7 +156,7 @@ fn contract(text: &mut String, paint: Paint, report: &Report, contract: &Contrac
                 contract
                     .suite
                     .as_ref()
-                    .map(|suite| format!("also in {}", crate::harness::Harness::describe_observed(suite))),
+                    .map(|suite| format!("also in {}", bellwether_world::harness::Harness::describe_observed(suite))),
             );
         }
     }

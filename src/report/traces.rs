@@ -1,7 +1,8 @@
 //! The traces that a verbose text report starts with.
 
 use super::Report;
-use crate::{finding::trace_of_calls, fuzz::Campaign};
+use crate::fuzz::Campaign;
+use bellwether_finding::trace_of_calls;
 
 impl Report {
     /// Adds the traces of a project's new findings and, `with_tests`, of the tests that do not fail with one of them.

@@ -5,10 +5,8 @@ use super::{
     gaps::{Gaps, Unchecked},
     path::path,
 };
-use crate::{
-    fuzz::Campaign,
-    witness::{Skip, SkipKind},
-};
+use crate::fuzz::Campaign;
+use bellwether_oracle::witness::{Skip, SkipKind};
 
 impl Report {
     /// Adds a check that did not run, as a note on a line of a source.

@@ -1,6 +1,7 @@
 //! The verdicts on a project's own tests, in the text and JSON reports.
 
-use crate::{fuzz::TestVerdict, witness::Checked};
+use crate::fuzz::TestVerdict;
+use bellwether_oracle::witness::Checked;
 use serde::Serialize;
 use serde_json::{Value, json};
 use std::fmt;

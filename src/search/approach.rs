@@ -3,11 +3,9 @@
 //! price or increments of a counter. sFuzz keeps the closest input for each branch (§3.2). Here a run that halves the
 //! distance is kept together with its starting state, since the same calls may get closer still.
 
-use crate::{
-    corpus::{Coverage, Objective},
-    evm::{Edge, Observation},
-};
+use crate::corpus::{Coverage, Objective};
 use alloy_primitives::map::HashMap;
+use bellwether_evm::evm::{Edge, Observation};
 
 /// The maximum number of tracked edges. Heuristic: a contract has a few hundred branches.
 const MAX_EDGES: usize = 4_096;
@@ -53,13 +51,13 @@ impl Approach {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{
+    use crate::corpus::MemoryAccount;
+    use alloy_primitives::U256;
+    use bellwether_evm::{
         code::{ProgramId, Programs},
-        compile::Build,
-        corpus::MemoryAccount,
         evm::{Branch, Operator},
     };
-    use alloy_primitives::U256;
+    use bellwether_source::compile::Build;
     use std::sync::Arc;
 
     /// A run with one branch on `left < 10`.

@@ -11,13 +11,11 @@ use super::{
     runner::Runner,
     variable::Assignment,
 };
-use crate::{
-    corpus::{Objective, State},
-    evm::Observation,
-    input::{Field, Transaction},
-    solve::{Relation, WorkBudget},
-};
+use crate::corpus::{Objective, State};
 use alloy_primitives::{Address, U256, map::HashSet};
+use bellwether_analysis::solve::{Relation, WorkBudget};
+use bellwether_evm::evm::Observation;
+use bellwether_world::input::{Field, Transaction};
 use rand::{
     RngExt,
     seq::{IndexedRandom, SliceRandom},
@@ -244,7 +242,7 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
 /// Up to `most` distinct slots that a run read, excluding those of attacker accounts, which hold their scripts.
 fn slots_read(observation: &Observation, most: usize) -> Vec<(Address, U256)> {
     let mut slots = Vec::new();
-    for access in observation.reads.iter().filter(|it| !crate::world::is_actor(it.address)) {
+    for access in observation.reads.iter().filter(|it| !bellwether_world::world::is_actor(it.address)) {
         if !slots.contains(&(access.address, access.slot)) && slots.len() < most {
             slots.push((access.address, access.slot));
         }

@@ -1,16 +1,17 @@
 //! A [`PathConstraint`] describes how one run missed an [`Objective`]: the difference between two operands, its
 //! required value, and the earlier branches whose outcomes must not change.
 
-use crate::{
+use crate::{corpus::Objective, tuning::SearchParameters};
+use alloy_primitives::U256;
+use bellwether_analysis::solve::{Difference, Integer, Relation};
+use bellwether_evm::{
     code::ProgramId,
-    corpus::Objective,
     evm::{Branch, Edge, Observation, Operator, SlotWrite},
+};
+use bellwether_oracle::{
     oracle::arbitrary_write::proven,
-    solve::{Difference, Integer, Relation},
-    tuning::SearchParameters,
     witness::sentinel::{distance_from_sentinel, sentinel_near},
 };
-use alloy_primitives::U256;
 
 /// The two words that decide whether an objective is reached.
 #[derive(Debug, Clone, Copy)]
@@ -188,8 +189,8 @@ fn written(objective: Objective, observation: &Observation) -> Option<U256> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::oracle::SENTINEL_SLOT;
     use alloy_primitives::Address;
+    use bellwether_oracle::oracle::SENTINEL_SLOT;
 
     const PROGRAM: ProgramId = ProgramId(0);
 
@@ -222,7 +223,7 @@ mod tests {
     #[test]
     fn the_closest_iteration_of_a_loop_is_chosen() {
         let turns = (0..100_000).map(|turn| branch(7, false, turn, 41));
-        let seen = observation(turns.take(crate::evm::MAX_BRANCHES).collect(), vec![]);
+        let seen = observation(turns.take(bellwether_evm::evm::MAX_BRANCHES).collect(), vec![]);
         let constraint = PathConstraint::new(
             Objective::Edge(Edge { program: PROGRAM, pc: 7, taken: true }),
             &seen,

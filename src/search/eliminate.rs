@@ -8,8 +8,8 @@ use super::{
     runner::Runner,
     variable::Assignment,
 };
-use crate::solve::{Integer, inverse, mask, signed, unsigned, word};
 use alloy_primitives::U256;
+use bellwether_analysis::solve::{Integer, inverse, mask, signed, unsigned, word};
 
 /// Variables that are stepped together, and the branch at which the resulting run diverges.
 struct Group {

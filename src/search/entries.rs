@@ -6,8 +6,9 @@ use super::{
     runner::{Runner, RunnerParts},
     writers::Writer,
 };
-use crate::{evm::Preimage, input::Transaction};
 use alloy_primitives::{Address, U256, keccak256};
+use bellwether_evm::evm::Preimage;
+use bellwether_world::input::Transaction;
 
 /// The most slots of a struct in a mapping. Heuristic.
 const MAX_MEMBERS: u64 = 16;

@@ -9,7 +9,7 @@ use super::{
     runner::{Runner, RunnerParts},
     variable::Assignment,
 };
-use crate::solve::{Integer, Relation, centered, curve, secant, signed, unsigned, word};
+use bellwether_analysis::solve::{Integer, Relation, centered, curve, secant, signed, unsigned, word};
 
 /// The closest assignment so far that is closer than the starting point, and its distance.
 #[derive(Debug, Default)]

@@ -1,8 +1,8 @@
 //! Comparisons of hashes: where a hash decides a comparison, its preimage is replaced by that of the other operand.
 
 use super::{objective_search::ObjectiveSearch, runner::Runner, variable::Assignment};
-use crate::input::{Transaction, replace_text};
 use alloy_primitives::U256;
+use bellwether_world::input::{Transaction, replace_text};
 
 impl<R: Runner> ObjectiveSearch<'_, R> {
     /// The assignment with the preimage of `to` in place of the preimage of `from`, where both are known.

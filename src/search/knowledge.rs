@@ -1,11 +1,13 @@
 //! [`Search`] is the state of the search between two attempts, and its settings.
 
 use super::{approach::Approach, preimages::Preimages, queue::ObjectiveQueue, writers::Writers};
-use crate::{corpus::MemoryAccount, input::CallId, solve::WorkBudget, tuning::SearchParameters};
+use crate::{corpus::MemoryAccount, tuning::SearchParameters};
 use alloy_primitives::{
     Address, U256,
     map::{HashMap, HashSet},
 };
+use bellwether_analysis::solve::WorkBudget;
+use bellwether_world::input::CallId;
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,

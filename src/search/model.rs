@@ -4,11 +4,11 @@ use super::{
     constraint::{Operands, PathConstraint},
     probe::{Delta, FiniteDifference},
 };
-use crate::{
-    evm::Operator,
-    solve::{Comparison, Condition, Constraint, Difference, Integer, Problem, Relation, Sum, System, signed, word},
-};
 use alloy_primitives::U256;
+use bellwether_analysis::solve::{
+    Comparison, Condition, Constraint, Difference, Integer, Problem, Relation, Sum, System, signed, word,
+};
+use bellwether_evm::evm::Operator;
 use std::collections::BTreeMap;
 
 /// The linear model over the integers: one constraint for each operand difference that changed.

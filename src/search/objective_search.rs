@@ -8,9 +8,9 @@ use super::{
 };
 use crate::{
     corpus::{Objective, State},
-    input::{CallTable, Setup, Transaction},
     tuning::SearchParameters,
 };
+use bellwether_world::input::{CallTable, Setup, Transaction};
 use std::sync::Arc;
 
 /// One attempt to reach an objective.

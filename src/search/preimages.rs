@@ -1,7 +1,8 @@
 //! [`Preimages`] maps hashes to the bytes that were hashed.
 
-use crate::{corpus::MemoryAccount, evm::Preimage};
+use crate::corpus::MemoryAccount;
 use alloy_primitives::{U256, map::HashMap};
+use bellwether_evm::evm::Preimage;
 use std::sync::Arc;
 
 /// The maximum number of stored preimages. Heuristic.

@@ -6,12 +6,10 @@ use super::{
     runner::Runner,
     variable::{Assignment, Variable},
 };
-use crate::{
-    corpus::State,
-    input::{Field, Transaction},
-    solve::{Integer, StepRange, centered, unsigned},
-};
+use crate::corpus::State;
 use alloy_primitives::{Address, U256};
+use bellwether_analysis::solve::{Integer, StepRange, centered, unsigned};
+use bellwether_world::input::{Field, Transaction};
 use rand::RngExt;
 
 /// The change in branch operands between the base run and a run with one variable stepped.

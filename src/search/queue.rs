@@ -339,11 +339,9 @@ impl Queued {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{
-        code::Programs,
-        compile::Build,
-        corpus::{MemoryAccount, sample},
-    };
+    use crate::corpus::{MemoryAccount, sample};
+    use bellwether_evm::code::Programs;
+    use bellwether_source::compile::Build;
     use rand::SeedableRng;
     use rand_chacha::ChaCha8Rng;
 

@@ -6,11 +6,9 @@ use super::{
     runner::{KeepState, Runner},
     writers::Writer,
 };
-use crate::{
-    corpus::{Objective, State},
-    input::Transaction,
-};
+use crate::corpus::{Objective, State};
 use alloy_primitives::{Address, U256};
+use bellwether_world::input::Transaction;
 use std::sync::Arc;
 
 impl<R: Runner> ObjectiveSearch<'_, R> {

@@ -1,11 +1,9 @@
 //! A [`Runner`] runs transactions and keeps states on behalf of the search, which knows no fuzzer and no campaign.
 
 use super::knowledge::Search;
-use crate::{
-    corpus::State,
-    evm::{Observation, Preimage, Snapshot},
-    input::{Generator, Setup, Transaction},
-};
+use crate::corpus::State;
+use bellwether_evm::evm::{Observation, Preimage, Snapshot};
+use bellwether_world::input::{Generator, Setup, Transaction};
 use rand_chacha::ChaCha8Rng;
 use std::sync::Arc;
 

@@ -8,10 +8,8 @@ use super::{
     runner::Runner,
     variable::{Assignment, Variable},
 };
-use crate::{
-    corpus::Objective,
-    input::{CallId, CallTable, Field, FunctionId, InstanceId, Transaction},
-};
+use crate::corpus::Objective;
+use bellwether_world::input::{CallId, CallTable, Field, FunctionId, InstanceId, Transaction};
 use rand::seq::SliceRandom;
 
 impl<R: Runner> ObjectiveSearch<'_, R> {

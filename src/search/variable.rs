@@ -2,13 +2,11 @@
 //! earlier transaction or a setup step, or part of a storage slot. It defines the word's numeric range and how to set
 //! it, so that a numeric solution can be run.
 
-use crate::{
-    corpus::State,
-    evm::Snapshot,
-    input::{CallTable, Field, Generator, Shape, Transaction},
-    solve::{Integer, StepRange, mask, signed, unsigned, word},
-};
+use crate::corpus::State;
 use alloy_primitives::{Address, U256};
+use bellwether_analysis::solve::{Integer, StepRange, mask, signed, unsigned, word};
+use bellwether_evm::evm::Snapshot;
+use bellwether_world::input::{CallTable, Field, Generator, Shape, Transaction};
 
 /// A word that the search can set.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -158,10 +156,8 @@ impl Variable {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{
-        evm::Moment,
-        input::{CallId, Deed, Position, Reaction, ValuePart},
-    };
+    use bellwether_evm::evm::Moment;
+    use bellwether_world::input::{CallId, Deed, Position, Reaction, ValuePart};
     use std::sync::Arc;
 
     fn assignment(generator: &Generator) -> Assignment {

@@ -2,11 +2,11 @@
 
 use crate::{
     corpus::{MemoryAccount, State, memory},
-    evm::{SlotWrite, Snapshot},
-    input::{CallId, Transaction},
     tuning::SearchParameters,
 };
 use alloy_primitives::{Address, U256, map::HashMap};
+use bellwether_evm::evm::{SlotWrite, Snapshot};
+use bellwether_world::input::{CallId, Transaction};
 use rand::{Rng, RngExt};
 use std::{
     collections::BTreeMap,

@@ -7,13 +7,12 @@ use super::{
     terms::{Origin, Term, terms},
     trial::{GAS, Survivors, Trial},
 };
-use crate::{
+use crate::{fuzz::ContractSurvey, tuning::overrides::search_rng};
+use bellwether_fork::fork::reads::{self, OnMiss};
+use bellwether_oracle::experiment::StateNames;
+use bellwether_source::{
     compile::{Build, SourceRange},
-    experiment::StateNames,
-    fork::reads::{self, OnMiss},
-    fuzz::ContractSurvey,
     spec::parse_expression,
-    tuning::overrides::search_rng,
 };
 use serde::Serialize;
 use std::collections::BTreeSet;

@@ -1,12 +1,12 @@
 //! What a contract's source says about the range of its variables: the [`Limit`]s that its checks set, and which it lowers.
 
 use super::terms::{Origin, Sort, Term, is_number};
-use crate::{
+use alloy_primitives::U256;
+use bellwether_oracle::experiment::StateNames;
+use bellwether_source::{
     compile::{Build, ContractId},
-    experiment::StateNames,
     syntax::{Syntax, Tree},
 };
-use alloy_primitives::U256;
 use std::collections::BTreeSet;
 
 /// The indices of two terms.

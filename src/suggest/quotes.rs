@@ -6,16 +6,14 @@ use super::{
     reader::Reader,
     terms::{is_number, is_unique},
 };
-use crate::{
-    compile::{Build, ContractId, SourceRange},
-    evm::{Call, CallTarget, Snapshot},
-    experiment::StateNames,
-};
 use alloy_json_abi::{
     Function, Param,
     StateMutability::{NonPayable, Pure, View},
 };
 use alloy_primitives::U256;
+use bellwether_evm::evm::{Call, CallTarget, Snapshot};
+use bellwether_oracle::experiment::StateNames;
+use bellwether_source::compile::{Build, ContractId, SourceRange};
 use std::collections::BTreeSet;
 
 #[derive(Debug)]

@@ -1,13 +1,10 @@
 //! A [`Reader`] evaluates terms in the states of one world, as an annotation on its main instance would.
 
 use super::terms::{Origin, Term};
-use crate::{
-    evm::{Call, CallTarget, Executor, Moment, Preimage, Snapshot, Status},
-    experiment::AccountingLayout,
-    harness::Harness,
-    input::Origin::StandIn,
-};
 use alloy_primitives::{Address, Bytes, U256, U512, keccak256};
+use bellwether_evm::evm::{Call, CallTarget, Executor, Moment, Preimage, Snapshot, Status};
+use bellwether_oracle::experiment::AccountingLayout;
+use bellwether_world::{harness::Harness, input::Origin::StandIn};
 
 /// The longest array that is summed. Heuristic.
 const MAX_ITEMS: usize = 256;

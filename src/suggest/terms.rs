@@ -1,12 +1,10 @@
 //! The [`Term`]s of a contract: the expressions that candidates are made of. They are chosen by type.
 
-use crate::{
-    code::{StorageField as Field, StorageType as Type},
-    compile::{Build, ContractId},
-    experiment::{StateNames, TokenName},
-};
 use alloy_json_abi::{Function, Param, StateMutability};
 use alloy_primitives::{Bytes, U256, U512};
+use bellwether_evm::code::{StorageField as Field, StorageType as Type};
+use bellwether_oracle::experiment::{StateNames, TokenName};
+use bellwether_source::compile::{Build, ContractId};
 
 /// The argument passed to a view function that takes one number, such as a share price conversion.
 const UNIT: (&str, u64) = ("1e18", 1_000_000_000_000_000_000);

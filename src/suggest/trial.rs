@@ -7,13 +7,13 @@ use super::{
     reader::{Reader, State, Value},
     terms::Term,
 };
-use crate::{
-    evm::{Executor, Moment, Status},
-    fuzz::Explored,
+use crate::fuzz::Explored;
+use alloy_primitives::{U256, U512};
+use bellwether_evm::evm::{Executor, Moment, Status};
+use bellwether_world::{
     harness::{Action, Harness},
     input::{CallId, Field, Generator, InstanceId, Sequence, Setup, Transaction, Type},
 };
-use alloy_primitives::{U256, U512};
 use rand::{
     RngExt,
     seq::{IndexedRandom, IteratorRandom},

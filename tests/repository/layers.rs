@@ -1,5 +1,5 @@
-//! Checks that the engine's modules form layers and that their files have no import cycles. Imports are read from the
-//! source text, without compiling it.
+//! Checks that the modules of each crate form layers, and that files have no import cycles. Cargo orders the crates. Imports
+//! are read from the source text, without compiling it.
 
 #[path = "../../server/tests/imports/mod.rs"]
 mod imports;
@@ -7,74 +7,47 @@ mod imports;
 use imports::Imports;
 use std::{collections::BTreeSet, path::Path};
 
-/// The engine's modules, lowest layer first. A module may import only from itself and from earlier modules.
-const LAYERS: [&str; 31] = [
-    "budget",
-    "fork",
-    "names",
-    "syntax",
-    "project",
-    "spec",
-    "compile",
-    "code",
-    "evm",
-    "recording",
-    "input",
-    "world",
-    "harness",
-    "solve",
-    "lookahead",
-    "repair",
-    "experiment",
-    "witness",
-    "attack",
-    "judge",
-    "oracle",
-    "finding",
-    "tuning",
-    "corpus",
-    "search",
-    "diff",
-    "fuzz",
-    "mutate",
-    "suggest",
-    "recorder",
-    "report",
+/// The modules of each crate that has several layers, lowest first. A module may import only from itself and from earlier ones.
+const LAYERS: [(&str, &[&str]); 7] = [
+    ("crates/fork", &["budget", "fork"]),
+    ("crates/source", &["names", "syntax", "project", "spec", "compile"]),
+    ("crates/evm", &["code", "evm"]),
+    ("crates/analysis", &["solve", "lookahead"]),
+    ("crates/world", &["recording", "input", "world", "harness"]),
+    ("crates/oracle", &["experiment", "witness", "attack", "judge", "oracle"]),
+    (".", &["tuning", "corpus", "search", "diff", "fuzz", "mutate", "suggest", "recorder", "report"]),
 ];
 
-fn imports() -> Imports {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    // Each crate imports the modules of lower crates at its root, so all crates can be analysed as a single crate.
-    let crates = std::fs::read_dir(root.join("crates")).unwrap().map(|entry| entry.unwrap().path());
-    let folders = Vec::from_iter(crates.chain([root.to_owned()]).map(|folder| folder.join("src")));
+fn imports(folder: &Path) -> Imports {
     // Re-exports and aliases cross layers. The `deprecated` lint keeps the engine from using the aliases.
-    Imports::of_crates(&folders).without("api").without("compat")
-}
-
-fn layer(module: &str) -> usize {
-    LAYERS.iter().position(|layer| *layer == module).unwrap_or_else(|| panic!("{module} is in no layer"))
+    Imports::of_crates(&[folder.join("src")]).without("api").without("compat")
 }
 
 #[test]
 fn modules_import_only_from_lower_layers() {
-    let imports = imports();
-    let upward: Vec<String> = imports
-        .iter()
-        .filter(|import| match (import.from.first(), import.to.first()) {
+    for (folder, layers) in LAYERS {
+        let imports = imports(&Path::new(env!("CARGO_MANIFEST_DIR")).join(folder));
+        let layer = |module: &String| {
+            layers.iter().position(|layer| layer == module).unwrap_or_else(|| panic!("{module} is in no layer"))
+        };
+        let upward = imports.iter().filter(|import| match (import.from.first(), import.to.first()) {
             (Some(from), Some(to)) => layer(from) < layer(to),
             // The root imports nothing, and nothing imports from it.
             (None, _) | (_, None) => true,
-        })
-        .map(ToString::to_string)
-        .collect();
-    assert!(upward.is_empty(), "imports from the same or a higher layer:\n{}", upward.join("\n"));
-    let modules = imports.iter().flat_map(|import| [import.from[0].as_str(), import.to[0].as_str()]);
-    let modules: BTreeSet<&str> = modules.collect();
-    assert_eq!(modules, BTreeSet::from(LAYERS), "each layer was read");
+        });
+        let upward = Vec::from_iter(upward.map(ToString::to_string));
+        assert!(upward.is_empty(), "imports from a higher layer in {folder}:\n{}", upward.join("\n"));
+        let modules = imports.iter().flat_map(|import| [import.from[0].as_str(), import.to[0].as_str()]);
+        assert_eq!(BTreeSet::from_iter(modules), BTreeSet::from_iter(layers.iter().copied()), "each layer was read");
+    }
 }
 
 #[test]
 fn files_of_one_module_do_not_import_each_other_in_a_cycle() {
-    let cycles = imports().cycles();
-    assert!(cycles.is_empty(), "imports in a cycle:\n{}", cycles.join("\n\n"));
+    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let crates = std::fs::read_dir(root.join("crates")).unwrap().map(|entry| entry.unwrap().path());
+    for folder in crates.chain([root.to_owned()]) {
+        let cycles = imports(&folder).cycles();
+        assert!(cycles.is_empty(), "imports in a cycle in {}:\n{}", folder.display(), cycles.join("\n\n"));
+    }
 }

@@ -5,7 +5,3 @@
 mod compat;
 pub mod lookahead;
 pub mod solve;
-
-use bellwether_evm::{code, evm};
-#[cfg(test)]
-use bellwether_source::compile;

@@ -5,6 +5,3 @@
 pub mod code;
 mod compat;
 pub mod evm;
-
-use bellwether_fork::{budget, fork};
-use bellwether_source::{compile, names, project, spec, syntax};

@@ -1,11 +1,81 @@
-//! Confirmation, shrinking, explanations and regression tests.
-//!
-//! An inner crate of `bellwether`, with no stable API of its own.
+//! A [`Finding`] is a confirmed bug: a violation, a sequence that reproduces it, and a readable form of that sequence.
+//! It exists only after a replay from a clean world on the build that it is shown for. It starts with the first
+//! sequence found, which a shrunk one later replaces.
 
-pub mod finding;
+mod annotation;
+mod call_site;
+mod compared;
+mod confirm;
+mod decided;
+mod distinct;
+mod divergence;
+mod empty_hook;
+mod escape;
+mod explain;
+mod failing_check;
+mod fix;
+mod identity;
+mod ignore;
+mod line_values;
+mod loops;
+mod model;
+mod moved;
+mod on_base;
+mod overflow;
+mod overwritten;
+mod pattern;
+mod provisional;
+mod realism;
+mod regression;
+mod replay;
+mod saved;
+mod shrink;
+mod signatures;
+mod slots;
+mod staleness;
+mod story;
+mod summary;
+mod trace;
+mod turning_point;
+mod upgrade;
+mod wrapper;
 
-use bellwether_evm::{code, evm};
-use bellwether_oracle::{attack, experiment, oracle, witness};
-use bellwether_repair::repair;
-use bellwether_source::{compile, names, project, spec, syntax};
-use bellwether_world::{harness, input, world};
+pub use self::{
+    ignore::{HINT, MUTANT, NON_ORACLES, ignored_at},
+    loops::Loop,
+    regression::{Assertion, pinning_test, test_path, verify_pin},
+    signatures::Signatures,
+    slots::Slots,
+    story::name as account_name,
+    summary::summarise,
+};
+pub use compared::Compared;
+
+pub use compared::{ComparedValue, Comparison};
+pub use confirm::{Unproven, appraise, describe, last_violations, shows, shows_while};
+pub use distinct::distinct;
+pub use escape::{escape_markdown, escape_terminal};
+pub use identity::id as finding_id;
+pub use ignore::{
+    BEHAVIOUR, IgnoreComment, IgnoreMistake, Ignored, IgnoredBy, ignore_comments, ignore_mistakes, ignored_lines,
+};
+pub use line_values::LineValues;
+pub use model::{Discovery, Finding, TextRange};
+pub use pattern::{Pattern, patterns};
+pub use realism::{can_send, is_possible_step};
+#[doc(hidden)]
+pub use regression::{FileChange, GeneratedTest, Pin, TestFiles, host_of, host_path};
+pub use regression::{
+    RegressionError, RegressionTest, TestChange, Verified, VerifyError, regression_path, regression_test,
+    regression_test_at,
+};
+pub use replay::{NOT_REPLAYED, RESTORE_WORLD};
+pub use saved::{FindingError, Saved};
+pub use shrink::{Shrinker, shrink};
+pub use story::{Change, Step, Story, tell, told_setup_calls};
+pub use story::{ending, format_call};
+pub use trace::{trace, trace_of_calls};
+pub use turning_point::TurningPoint;
+pub use upgrade::{LAST_COMMIT, LayoutChecks, upgrade_findings};
+#[doc(hidden)]
+pub mod scaffold;

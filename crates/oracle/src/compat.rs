@@ -2,8 +2,6 @@
 
 use crate::{
     attack::flatten,
-    evm::Outcome,
-    input::{PropertyKind, Transaction},
     judge::{
         arithmetic,
         attacker::{self, Strangers},
@@ -17,6 +15,8 @@ use crate::{
     witness::{ComparedWord, Difference, Moved, Mover, OutOfOrder, Violation},
 };
 use alloy_primitives::Address;
+use bellwether_evm::evm::Outcome;
+use bellwether_world::input::{PropertyKind, Transaction};
 
 macro_rules! wrappers {
     ($($(#[$doc:meta])* $name:ident($($argument:ident: $ty:ty),*) -> $result:ty = $experiment:path $(=> $part:ident)?;)*) => {

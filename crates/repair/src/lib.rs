@@ -1,10 +1,27 @@
-//! Makes a known call work in another state.
-//!
-//! An inner crate of `bellwether`, with no stable API of its own.
+//! To [`repair`] a call is to make it take its known [`Path`] in another state: to pay today's price, wait for this
+//! loan's deadline, or come from this token's owner. A [`Renaming`] first gives it the ids of the new sequence. Repair
+//! changes only the call. If that needs another state, it says which storage blocks it.
 
-pub mod repair;
+mod distance;
+mod fix;
+mod guard;
+mod operation;
+mod path;
+mod place;
+mod renaming;
+mod runner;
+mod sequence;
+mod step;
+mod trace;
 
-use bellwether_analysis::solve;
-use bellwether_evm::evm;
-use bellwether_fork::budget;
-use bellwether_world::{harness, input};
+pub use distance::Distance;
+pub use fix::copy_keys;
+pub use guard::Guards;
+pub use operation::{Blocked, repair};
+pub use path::Path;
+pub use place::{Place, Variable};
+pub use renaming::Renaming;
+pub use runner::{Runner, RunnerParts};
+pub use sequence::SequenceRepair;
+pub use step::Step;
+pub use trace::{Goal, Trace};

@@ -7,5 +7,3 @@ pub mod names;
 pub mod project;
 pub mod spec;
 pub mod syntax;
-
-use bellwether_fork::fork;

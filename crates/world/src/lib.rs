@@ -7,7 +7,3 @@ pub mod harness;
 pub mod input;
 pub mod recording;
 pub mod world;
-
-use bellwether_evm::{code, evm};
-use bellwether_fork::{budget, fork};
-use bellwether_source::{compile, names, project, spec};

@@ -1,13 +1,13 @@
 //! A [`Record`] is a shared sequence or finding: JSON text named by its hash. It holds calls and the names needed to
 //! replay them, but no source code.
 
-use crate::{
-    corpus::store::{
-        Kind,
-        folder::{folder_name, is_ours, name_of},
-        record::{Decoded, entry, read_entry, shared_finding},
-    },
-    finding::Finding,
+use crate::corpus::store::{
+    Kind,
+    folder::{folder_name, is_ours, name_of},
+    record::{Decoded, entry, read_entry, shared_finding},
+};
+use bellwether_finding::Finding;
+use bellwether_world::{
     harness::Key,
     input::{CallTable, Sequence},
 };

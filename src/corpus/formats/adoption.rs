@@ -1,13 +1,13 @@
 //! Imports another fuzzer's calls as sequences, mapping its sender and contract addresses to ours.
 
 use super::foreign_call::ForeignCall;
-use crate::{
+use alloy_primitives::Address;
+use bellwether_source::project::crytic::DEPLOYER;
+use bellwether_world::{
     harness::Harness,
     input::{EnvStep, InstanceId, Sequence, Transaction, addresses_mut, generate::MAX_SECONDS},
-    project::crytic::DEPLOYER,
     world::users,
 };
-use alloy_primitives::Address;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Converts another fuzzer's calls to transactions in one contract's world. Unknown senders are mapped

@@ -1,6 +1,6 @@
 //! An [`Argument`] is a call argument with its ABI type, which other fuzzers' formats need.
 
-use crate::input::{Type, Value};
+use bellwether_world::input::{Type, Value};
 
 /// A value with its type.
 pub(super) struct Argument<'a> {

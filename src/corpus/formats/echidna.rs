@@ -7,10 +7,10 @@ use super::{
     haskell,
     json::{address, count, field, optional, word},
 };
-use crate::input::raw_string;
-use crate::input::{FunctionKind, Parameter, Type, Value, encode::encode};
 use alloy_dyn_abi::DynSolType;
 use alloy_primitives::{B256, I256, keccak256};
+use bellwether_world::input::raw_string;
+use bellwether_world::input::{FunctionKind, Parameter, Type, Value, encode::encode};
 use serde_json::{Value as Json, json};
 
 /// Echidna's default gas limit for a call.

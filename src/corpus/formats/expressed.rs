@@ -6,13 +6,13 @@ use super::{
     foreign_call::{ForeignCall, Format},
     forge, medusa,
 };
-use crate::{
+use alloy_primitives::{Address, U64, hex, keccak256};
+use bellwether_source::project::crytic::{DEPLOYER, HARNESS_ADDRESS, SENDERS, Tool};
+use bellwether_world::{
     harness::{Harness, HarnessKind},
     input::{FunctionKind, InstanceId, PropertyKind, Sequence, Transaction, Value, addresses_mut},
-    project::crytic::{DEPLOYER, HARNESS_ADDRESS, SENDERS, Tool},
     world::{is_actor, is_deployer},
 };
-use alloy_primitives::{Address, U64, hex, keccak256};
 use serde_json::Value as Json;
 use std::{collections::BTreeMap, path::PathBuf};
 use thiserror::Error;

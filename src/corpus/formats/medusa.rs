@@ -6,8 +6,9 @@ use super::{
     foreign_call::ForeignCall,
     json::{address, bytes, count, each, field, optional, word},
 };
-use crate::{input::Type, project::crytic::CALL_GAS};
 use alloy_primitives::hex;
+use bellwether_source::project::crytic::CALL_GAS;
+use bellwether_world::input::Type;
 use serde_json::{Value, json};
 
 pub(super) fn read(calls: &[Value]) -> Result<Vec<ForeignCall>, String> {
@@ -54,8 +55,8 @@ pub(super) fn write(call: &ForeignCall, signature: &str, arguments: &[Argument<'
 }
 
 /// A value as Medusa writes it.
-fn readable(value: &crate::input::Value, ty: &Type) -> Value {
-    use crate::input::Value as Abi;
+fn readable(value: &bellwether_world::input::Value, ty: &Type) -> Value {
+    use bellwether_world::input::Value as Abi;
     match value {
         Abi::Bool(value) => json!(value),
         Abi::Uint(number, _) => json!(number.to_string()),

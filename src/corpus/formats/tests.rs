@@ -1,6 +1,6 @@
 use super::{argument::Argument, *};
-use crate::input::{CallTable, FunctionKind, InstanceId, Transaction, Type, Value};
 use alloy_primitives::{Address, U256, address, hex};
+use bellwether_world::input::{CallTable, FunctionKind, InstanceId, Transaction, Type, Value};
 use serde_json::json;
 
 const SENDER: Address = address!("0x0000000000000000000000000000000000010000");
@@ -64,7 +64,7 @@ fn reads_an_echidna_corpus_file() {
     ];
     assert_eq!(set.arguments, expected);
     // The delay of the `NoCall` carries over to the next call.
-    assert_eq!(calls[1], call(crate::project::crytic::HARNESS_ADDRESS, &hex!("e393d86b"), (11, 4)));
+    assert_eq!(calls[1], call(bellwether_source::project::crytic::HARNESS_ADDRESS, &hex!("e393d86b"), (11, 4)));
     assert_eq!(calls.len(), 2);
 }
 
@@ -100,14 +100,14 @@ proptest::proptest! {
             "function f(uint8 a, int24[2] b, (bytes,string[])[] c, bytes3[][2] d, address e, bool g)",
         ]);
         let function = &table.main().interface.functions[0];
-        let (dictionary, fitting) = (crate::input::Dictionary::default(), crate::input::Fitting::new());
-        let source = crate::input::ValueSource {
+        let (dictionary, fitting) = (bellwether_world::input::Dictionary::default(), bellwether_world::input::Fitting::new());
+        let source = bellwether_world::input::ValueSource {
             dictionary: &dictionary, accounts: &[SENDER], fitting: &fitting, is_strict: false, is_uniform: false,
         };
         let values: Vec<Value> = function.inputs.iter().map(|input| input.ty.generate(&mut rng, &source)).collect();
         let mut calldata = function.selector.unwrap().to_vec();
-        crate::input::encode::encode(&values, &mut calldata);
-        let made = call(crate::project::crytic::HARNESS_ADDRESS, &calldata, (9, 1));
+        bellwether_world::input::encode::encode(&values, &mut calldata);
+        let made = call(bellwether_source::project::crytic::HARNESS_ADDRESS, &calldata, (9, 1));
         let types: Vec<&Type> = function.inputs.iter().map(|input| &input.ty).collect();
         let arguments: Vec<Argument<'_>> =
             values.iter().zip(types).map(|(value, ty)| Argument { value, ty }).collect();

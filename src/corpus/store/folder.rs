@@ -1,8 +1,8 @@
 //! The files of the corpus store: their names, their limits, and how they are added and removed. Only files whose names are
 //! hashes are ever removed; anything else in the folder stays.
 
-use crate::compile::{StoredFile, folders, hash, surplus, sweep, tagged, write_atomically};
-use crate::harness::Key;
+use bellwether_source::compile::{StoredFile, folders, hash, surplus, sweep, tagged, write_atomically};
+use bellwether_world::harness::Key;
 use std::{
     collections::{BTreeMap, BTreeSet},
     io::Read,

@@ -4,7 +4,9 @@ use super::{
     CorpusStore,
     folder::{self, FORM, Kind},
 };
-use crate::{compile::folders, finding::Saved, harness::Key};
+use bellwether_finding::Saved;
+use bellwether_source::compile::folders;
+use bellwether_world::harness::Key;
 use std::path::{Path, PathBuf};
 
 impl CorpusStore {

@@ -21,9 +21,9 @@ mod writer;
 pub use folder::{FORM, Kind, Warn};
 pub use record::KeptFinding;
 
-use crate::{
-    compile,
-    finding::Finding,
+use bellwether_finding::Finding;
+use bellwether_source::compile;
+use bellwether_world::{
     harness::Key,
     input::{CallTable, Sequence},
 };

@@ -1,7 +1,7 @@
 //! Serializes a sequence or a finding as one file, and parses it against the contract's current interface.
 
-use crate::{
-    finding::{Finding, Saved},
+use bellwether_finding::{Finding, Saved};
+use bellwether_world::{
     harness::Key,
     input::{Adapted, CallTable, Sequence},
 };

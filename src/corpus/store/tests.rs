@@ -1,6 +1,6 @@
 use super::*;
-use crate::input::{Generator, Setup};
 use alloy_primitives::Address;
+use bellwether_world::input::{Generator, Setup};
 use proptest::prelude::*;
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;

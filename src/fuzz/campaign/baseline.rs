@@ -1,14 +1,11 @@
 //! The [`Baseline`] is the older, possibly deployed build that storage layouts are compared with: the last commit if
 //! known, or else the first build in which a contract was seen.
 
-use crate::{
-    code::{Programs, predecessor},
-    compile::Build,
-    finding::{Finding, LayoutChecks},
-    harness::{Harness, Key},
-    project::Config,
-    witness::Skip,
-};
+use bellwether_evm::code::{Programs, predecessor};
+use bellwether_finding::{Finding, LayoutChecks};
+use bellwether_oracle::witness::Skip;
+use bellwether_source::{compile::Build, project::Config};
+use bellwether_world::harness::{Harness, Key};
 use std::{collections::BTreeMap, sync::Arc};
 
 /// Older builds of upgradeable contracts, and the results of comparing with them.

@@ -2,11 +2,11 @@
 
 use super::model::Campaign;
 use crate::{
-    code::Programs,
-    compile::Build,
     diff::{Diff, DiffReport},
     fuzz::pool::{differ::Differ, task::Task},
 };
+use bellwether_evm::code::Programs;
+use bellwether_source::compile::Build;
 use std::sync::Arc;
 
 impl Campaign {

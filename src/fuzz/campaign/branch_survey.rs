@@ -2,11 +2,9 @@
 //! counts edges.
 
 use super::model::Campaign;
-use crate::{
-    code::Program,
-    compile::{Build, SourceRange},
-    fuzz::session::{callers::Callers, worlds::Worlds},
-};
+use crate::fuzz::session::{callers::Callers, worlds::Worlds};
+use bellwether_evm::code::Program;
+use bellwether_source::compile::{Build, SourceRange};
 use std::{collections::BTreeMap, sync::Arc};
 
 /// The outcomes of a source branch that were covered.

@@ -7,11 +7,8 @@ use super::{
     unreplayed::{Unreplayed, mark_inconclusive},
 };
 use crate::{
-    budget::{self, Budget},
-    code::Numbering,
     corpus::memory,
     diff::Diff,
-    finding::{Finding, distinct},
     fuzz::{
         coverage::{outlines::Outlines, survey::Survey},
         event::{Event, EventSink},
@@ -27,11 +24,13 @@ use crate::{
         },
         verdict::{History, Tests, judge_tests},
     },
-    harness::Harness,
-    oracle::OracleMeta,
-    project::{Config, Level},
-    world::Plans,
 };
+use bellwether_evm::code::Numbering;
+use bellwether_finding::{Finding, distinct};
+use bellwether_fork::budget::{self, Budget};
+use bellwether_oracle::oracle::OracleMeta;
+use bellwether_source::project::{Config, Level};
+use bellwether_world::{harness::Harness, world::Plans};
 use parking_lot::{Mutex, MutexGuard};
 use std::{
     sync::Arc,

@@ -2,14 +2,16 @@
 //! for a session that can replay them, and end only with their code.
 
 use crate::{
-    compile::{Build, ContractId},
     corpus::store::CorpusStore,
-    finding::{NOT_REPLAYED, RESTORE_WORLD},
     fuzz::session::{Session, findings::Earlier, sessions::Sessions},
-    harness::Key,
-    project::Config,
-    witness::Skip,
 };
+use bellwether_finding::{NOT_REPLAYED, RESTORE_WORLD};
+use bellwether_oracle::witness::Skip;
+use bellwether_source::{
+    compile::{Build, ContractId},
+    project::Config,
+};
+use bellwether_world::harness::Key;
 use std::{collections::BTreeMap, path::PathBuf, sync::Arc};
 
 #[derive(Clone, Default)]

@@ -1,6 +1,7 @@
 //! Contracts that are too large for a chain.
 
-use crate::{harness::Harness, spec::hook};
+use bellwether_source::spec::hook;
+use bellwether_world::harness::Harness;
 
 /// The maximum size in bytes of deployed code (EIP-170) and of init code (EIP-3860).
 const MAX_CODE: usize = 24_576;

@@ -1,13 +1,15 @@
 //! Plans the worlds of a build's contracts on all cores, and hands them over as they become ready.
 
 use super::model::Campaign;
-use crate::{
-    budget::{Budget, Interrupted, Stop},
-    code::Programs,
+use crate::fuzz::session::remarks::Remark;
+use bellwether_evm::code::Programs;
+use bellwether_fork::budget::{Budget, Interrupted, Stop};
+use bellwether_source::{
     compile::{Build, ContractId},
-    fuzz::session::remarks::Remark,
-    harness::Harness,
     project::Config,
+};
+use bellwether_world::{
+    harness::Harness,
     world::{
         Plans, WorldError,
         foundry::{is_dedicated_world, is_script},

@@ -1,12 +1,10 @@
 //! Coverage split by caller: the fuzzer's own calls, or the project's tests.
 
 use super::model::Campaign;
-use crate::{
-    code::{BlockId, ProgramId},
-    compile::{Build, SourceRange},
-    fuzz::session::{Session, callers::Callers},
-    world::{inherited_definition, recorded::History},
-};
+use crate::fuzz::session::{Session, callers::Callers};
+use bellwether_evm::code::{BlockId, ProgramId};
+use bellwether_source::compile::{Build, SourceRange};
+use bellwether_world::world::{inherited_definition, recorded::History};
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,

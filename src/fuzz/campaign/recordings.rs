@@ -2,12 +2,14 @@
 //! cannot be used.
 
 use super::planning::Planning;
-use crate::{
-    budget::Budget,
+use crate::fuzz::session::{remarks::Remark, sessions::is_product};
+use bellwether_fork::budget::Budget;
+use bellwether_source::{
     compile::{Build, ContractId},
-    fuzz::session::{remarks::Remark, sessions::is_product},
-    harness::{Harness, HarnessKind},
     project::Products,
+};
+use bellwether_world::{
+    harness::{Harness, HarnessKind},
     recording,
     world::recorded::Problem,
 };

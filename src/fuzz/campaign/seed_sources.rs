@@ -1,6 +1,7 @@
 //! Chooses the earlier session whose corpus seeds a new contract.
 
-use crate::{fuzz::session::Session, harness::Harness};
+use crate::fuzz::session::Session;
+use bellwether_world::harness::Harness;
 use std::{
     collections::{BTreeMap, HashMap},
     sync::Arc,

@@ -1,6 +1,8 @@
 //! Chooses the test contracts in whose worlds a contract is fuzzed.
 
-use crate::{code::Stage, compile::ContractId, harness::Harness, world::foundry::is_dedicated_world};
+use bellwether_evm::code::Stage;
+use bellwether_source::compile::ContractId;
+use bellwether_world::{harness::Harness, world::foundry::is_dedicated_world};
 use std::sync::Arc;
 
 /// A contract with at least this many branches gets a second world. Heuristic.

@@ -1,13 +1,10 @@
 //! Lists the findings that a replay has neither confirmed nor cleared.
 
 use super::orphans::Orphans;
-use crate::{
-    finding::{NOT_REPLAYED, escape_terminal},
-    fuzz::{coverage::survey::Survey, session::Session},
-    oracle::Violation,
-    project::Level,
-    witness::Skip,
-};
+use crate::fuzz::{coverage::survey::Survey, session::Session};
+use bellwether_finding::{NOT_REPLAYED, escape_terminal};
+use bellwether_oracle::{oracle::Violation, witness::Skip};
+use bellwether_source::project::Level;
 use std::{collections::BTreeSet, path::PathBuf, sync::Arc};
 
 /// A finding whose replay was inconclusive.

@@ -2,14 +2,14 @@
 //! Suppressions of unexecuted code are not reported. An unused suppression does not prove that the bug is fixed.
 
 use super::model::Campaign;
-use crate::{
-    code::{Line, Lines},
+use crate::fuzz::session::Session;
+use bellwether_evm::code::{Line, Lines};
+use bellwether_finding::{IgnoredBy, ignore_comments};
+use bellwether_source::{
     compile::{Node, NodeKind, Source, SourceId, Span},
-    finding::{IgnoredBy, ignore_comments},
-    fuzz::session::Session,
-    input::print::grouped,
     project::{CONFIG_FILE, IgnoreRule},
 };
+use bellwether_world::input::print::grouped;
 use std::{
     collections::{BTreeMap, BTreeSet},
     ops::RangeInclusive,
@@ -96,8 +96,9 @@ impl Tally {
                 ignores.extend(lines_of(rule, source).into_iter().map(|lines| (key.clone(), id, lines)));
             }
         }
-        ignores
-            .retain(|((.., oracle), ..)| !crate::finding::NON_ORACLES.contains(&&**oracle) && config.looks_for(oracle));
+        ignores.retain(|((.., oracle), ..)| {
+            !bellwether_finding::NON_ORACLES.contains(&&**oracle) && config.looks_for(oracle)
+        });
         if ignores.is_empty() {
             return;
         }

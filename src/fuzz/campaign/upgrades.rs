@@ -4,15 +4,17 @@ use super::{
     baseline::{Baseline, Compared, Outcome, contract_key},
     model::Campaign,
 };
-use crate::{
-    compile::{Build, ContractId},
-    finding::{Discovery, LAST_COMMIT, LayoutChecks},
-    fuzz::session::{Session, remarks::Remark},
-    harness::{Harness, HarnessKind},
+use crate::fuzz::session::{Session, remarks::Remark};
+use bellwether_finding::{Discovery, LAST_COMMIT, LayoutChecks};
+use bellwether_oracle::{
     oracle::{LAYOUT_CHANGE, is_layout_change},
-    project::{Config, Level},
     witness::{Checked, Skip, SkipKind},
 };
+use bellwether_source::{
+    compile::{Build, ContractId},
+    project::{Config, Level},
+};
+use bellwether_world::harness::{Harness, HarnessKind};
 use parking_lot::MutexGuard;
 use std::{
     collections::{BTreeMap, BTreeSet},

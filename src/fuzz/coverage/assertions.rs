@@ -1,14 +1,14 @@
 //! What is known about a contract's `assert`s: which held in a successful call, how often they were evaluated, and which are
 //! still being searched after an edit.
 
-use crate::{
+use crate::fuzz::{session::worlds::Worlds, target::TargetState};
+use bellwether_evm::{
     code::{FunctionOutline, ProgramId},
-    compile::{NodeKind, SourceId, SourceRange},
     evm::BlockSet,
-    fuzz::{session::worlds::Worlds, target::TargetState},
-    harness::Harness,
-    oracle::Violation,
 };
+use bellwether_oracle::oracle::Violation;
+use bellwether_source::compile::{NodeKind, SourceId, SourceRange};
+use bellwether_world::harness::Harness;
 use std::collections::BTreeSet;
 
 /// The assertions of a function that ran in these blocks, apart from those at one of the `violations`.

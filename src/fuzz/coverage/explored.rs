@@ -1,7 +1,8 @@
 //! [`Explored`] is a copy of a session's corpus, for analyses that run beside the campaign.
 
 use super::survey::ContractSurvey;
-use crate::{corpus::Shared, harness::Harness, input::Sequence};
+use crate::corpus::Shared;
+use bellwether_world::{harness::Harness, input::Sequence};
 use std::sync::{Arc, Weak};
 
 /// The most corpus entries that are copied from one session. Heuristic.

@@ -1,9 +1,9 @@
 //! State-changing functions that reverted on every fuzzed call. The code after the revert is untested, so the contract
 //! gets no check mark. A function that is disabled on purpose has no such code.
 
-use crate::{
-    code::Stage,
-    fuzz::session::{Session, call_records::MANY_CALLS, successes::Successes, worlds::Worlds},
+use crate::fuzz::session::{Session, call_records::MANY_CALLS, successes::Successes, worlds::Worlds};
+use bellwether_evm::code::Stage;
+use bellwether_world::{
     harness::HarnessKind,
     input::{CallId, Function, FunctionKind, SetupStep},
 };

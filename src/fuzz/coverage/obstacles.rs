@@ -2,14 +2,14 @@
 //! It is computed on demand, because that scans the whole corpus. `unreached.rs` renders it.
 
 use super::survey::BlockState;
-use crate::{
+use crate::fuzz::session::Session;
+use bellwether_evm::{
     code::{Block, BlockId, Exit, Program, ProgramId},
-    compile::{Decider, NodeKind, SourceRange, Span},
     evm::{Branch, Edge},
-    finding::{Compared, format_call},
-    fuzz::session::Session,
-    harness::Action,
 };
+use bellwether_finding::{Compared, format_call};
+use bellwether_source::compile::{Decider, NodeKind, SourceRange, Span};
+use bellwether_world::harness::Action;
 use std::{
     cmp::Reverse,
     collections::{BTreeSet, VecDeque},

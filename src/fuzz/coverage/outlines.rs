@@ -2,11 +2,9 @@
 //! are polled once a second.
 
 use super::variables::AnnotatedVariables;
-use crate::{
-    code::{ProgramId, ProgramOutline, Programs},
-    compile::{Build, ContractId, SourceRange},
-    harness::Harness,
-};
+use bellwether_evm::code::{ProgramId, ProgramOutline, Programs};
+use bellwether_source::compile::{Build, ContractId, SourceRange};
+use bellwether_world::harness::Harness;
 use parking_lot::{Mutex, MutexGuard};
 use std::{collections::HashMap, sync::Arc};
 

@@ -4,8 +4,6 @@
 
 use super::{assertions, never_succeeded::NeverSucceeded, outlines::Outlines, variables::Unchanged};
 use crate::{
-    code::{BlockId, ProgramId, ProgramOutline, Programs, Stage},
-    compile::{Build, ContractId, Source, SourceId, SourceRange},
     corpus::{ReachedBy, Share},
     fuzz::{
         session::{
@@ -18,11 +16,17 @@ use crate::{
         },
         target::{At, asserting},
     },
-    harness::Harness,
+};
+use bellwether_evm::code::{BlockId, ProgramId, ProgramOutline, Programs, Stage};
+use bellwether_oracle::{
     oracle::{Place, Violation, enabled, traits},
-    spec::AnnotationId,
     witness::Skip,
 };
+use bellwether_source::{
+    compile::{Build, ContractId, Source, SourceId, SourceRange},
+    spec::AnnotationId,
+};
+use bellwether_world::harness::Harness;
 use std::{
     collections::{BTreeMap, BTreeSet},
     path::Path,

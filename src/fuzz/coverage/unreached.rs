@@ -5,14 +5,12 @@ use super::{
     obstacles::{ClosestCall, Never, Obstacle},
     survey::{AlwaysReverted, BlockState, ContractSurvey, FunctionSurvey, ProgramSurvey, Survey, own_programs},
 };
-use crate::{
-    code::{BlockId, ProgramId},
-    compile::{Build, Decider, SourceId, SourceRange, Span},
-    finding::Compared,
-    input::{
-        brief::short,
-        print::{grouped, on_one_line},
-    },
+use bellwether_evm::code::{BlockId, ProgramId};
+use bellwether_finding::Compared;
+use bellwether_source::compile::{Build, Decider, SourceId, SourceRange, Span};
+use bellwether_world::input::{
+    brief::short,
+    print::{grouped, on_one_line},
 };
 use std::{collections::BTreeMap, path::Path};
 

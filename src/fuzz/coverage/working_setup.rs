@@ -1,8 +1,8 @@
 //! The setup that is written out for the user. The fuzzer may deploy a contract that the planner could not.
 
 use super::survey::ContractSurvey;
-use crate::{
-    corpus::Shared,
+use crate::corpus::Shared;
+use bellwether_world::{
     input::{Sequence, Setup, SetupStep},
     world::World,
 };

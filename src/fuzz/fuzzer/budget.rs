@@ -1,6 +1,6 @@
 //! A [`TransactionBudget`] is the number of transactions that may still be run, with a condition that stops it early.
 
-use crate::budget;
+use bellwether_fork::budget;
 
 /// The number of transactions that may still be run.
 pub(super) struct TransactionBudget<'a> {

@@ -1,7 +1,8 @@
 //! A [`CallbackCandidate`] is a transaction that may take another path if one of the EOAs it involves had code.
 
-use crate::{corpus::State, input::Transaction};
+use crate::corpus::State;
 use alloy_primitives::Address;
+use bellwether_world::input::Transaction;
 use std::sync::Arc;
 
 /// A transaction that pays an EOA, calls it or checks its code.

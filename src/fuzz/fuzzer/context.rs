@@ -8,21 +8,25 @@ use super::{
 };
 use crate::{
     corpus::{LocalCorpus, Shared, State},
-    evm::signatures::SIGNERS,
-    evm::{Executor, spread},
     fuzz::session::{Session, call_records::CallRecords},
-    harness::{Harness, HarnessKind},
-    input::{Generator, Setup, Transaction},
-    oracle::OracleSet,
-    repair::Guards,
     search::{PackedSlots, Search},
     tuning::{
         SearchParameters,
         overrides::{self, search_rng},
     },
-    world::{INITIAL_BALANCE, World},
 };
 use alloy_primitives::{Address, U256, map::HashSet};
+use bellwether_evm::{
+    evm::signatures::SIGNERS,
+    evm::{Executor, spread},
+};
+use bellwether_oracle::oracle::OracleSet;
+use bellwether_repair::Guards;
+use bellwether_world::{
+    harness::{Harness, HarnessKind},
+    input::{Generator, Setup, Transaction},
+    world::{INITIAL_BALANCE, World},
+};
 use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 use std::sync::Arc;

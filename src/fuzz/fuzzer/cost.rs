@@ -1,12 +1,9 @@
 //! [`Cost`] counts a fuzzer's work in gas, and caps the gas of functions that would otherwise take most of its time.
 
 use super::patience::Patience;
-use crate::{
-    evm::{Observation, Outcome, Status},
-    harness::HarnessKind,
-    input::CallId,
-};
 use alloy_primitives::map::{HashMap, HashSet};
+use bellwether_evm::evm::{Observation, Outcome, Status};
+use bellwether_world::{harness::HarnessKind, input::CallId};
 
 /// The gas above which a call is heavy. Heuristic.
 const CAP: u64 = 1_000_000;
@@ -90,7 +87,7 @@ pub(super) fn gas_of(outcome: &Outcome, observation: &Observation) -> u64 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::input::CallTable;
+    use bellwether_world::input::CallTable;
     use revm::context::result::HaltReason;
 
     #[test]

@@ -1,12 +1,10 @@
 //! Contracts created at run time are recognised by their code, then used as call targets and address arguments.
 
 use super::context::Context;
-use crate::{
-    corpus::State,
-    evm::Snapshot,
-    input::{InstanceId, Transaction},
-};
+use crate::corpus::State;
 use alloy_primitives::Address;
+use bellwether_evm::evm::Snapshot;
+use bellwether_world::input::{InstanceId, Transaction};
 use rand::{RngExt, seq::IndexedRandom};
 
 /// Unrecognised contracts are not added once this many accounts are known. Heuristic.

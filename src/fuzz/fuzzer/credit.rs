@@ -1,14 +1,18 @@
 //! [`Credit`] attributes calls to the fuzzer, excluding calls copied from a test.
 
 use crate::{
-    code::Stage,
     corpus::PrefixHash,
-    evm::{Executor, Outcome, Status},
     fuzz::session::{Session, tallies::Tallies, visits::Visits},
+};
+use alloy_primitives::map::HashSet;
+use bellwether_evm::{
+    code::Stage,
+    evm::{Executor, Outcome, Status},
+};
+use bellwether_world::{
     harness::Harness,
     input::{CallId, Setup, Transaction},
 };
-use alloy_primitives::map::HashSet;
 
 /// The most hashes in each set. Heuristic.
 const MAX_HASHES: usize = 1 << 15;

@@ -1,11 +1,9 @@
 //! In a harness, the delay before a call passes even if the call reverts or is a view, so delays add up beyond the configured limit.
 
 use super::{context::Context, invariants::Unchecked};
-use crate::{
-    corpus::{Keys, State},
-    evm::Executor,
-    input::Transaction,
-};
+use crate::corpus::{Keys, State};
+use bellwether_evm::evm::Executor;
+use bellwether_world::input::Transaction;
 use std::sync::Arc;
 
 impl Context {

@@ -2,7 +2,6 @@
 
 use crate::{
     corpus::State,
-    evm::{Call, CallTarget, DRAWN_CONSTRUCTOR_GAS, Executor, Outcome, Snapshot, Status},
     fuzz::fuzzer::cost::gas_of,
     fuzz::fuzzer::{
         budget::TransactionBudget,
@@ -10,11 +9,14 @@ use crate::{
         failed_deployment::{FailedDeployment, FailedDeployments},
     },
     fuzz::{session::rejections::account_of, work::Meter},
+};
+use alloy_primitives::{Address, Bytes, U256};
+use bellwether_evm::evm::{Call, CallTarget, DRAWN_CONSTRUCTOR_GAS, Executor, Outcome, Snapshot, Status};
+use bellwether_world::{
     harness::{HarnessKind, Step},
     input::{Deployment, Generator, Instance, InstanceId, Sequence, Setup, SetupStep},
     world::{World, replace_codeless},
 };
-use alloy_primitives::{Address, Bytes, U256};
 use rand::RngExt;
 use std::{mem, sync::Arc};
 

@@ -1,9 +1,9 @@
 //! The dictionary with which a fuzzer starts.
 
-use crate::{
-    code::Stage,
-    compile::ContractId,
-    fuzz::session::Session,
+use crate::fuzz::session::Session;
+use bellwether_evm::code::Stage;
+use bellwether_source::compile::ContractId;
+use bellwether_world::{
     harness::{Harness, HarnessKind},
     input::Dictionary,
     world::STRANGERS_CONTRACT,

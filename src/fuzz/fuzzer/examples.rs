@@ -1,16 +1,14 @@
 //! [`Examples`] are the steps from which sequences are built: for each function, one for each effect that it has had, and
 //! for each variable, the functions that write it.
 
-use crate::{
-    corpus::State,
-    evm::spread,
-    input::CallId,
-    repair::{Place, Step, Variable},
-};
+use crate::corpus::State;
 use alloy_primitives::{
     Address,
     map::{HashMap, HashSet},
 };
+use bellwether_evm::evm::spread;
+use bellwether_repair::{Place, Step, Variable};
+use bellwether_world::input::CallId;
 use rand::{
     Rng, RngExt,
     seq::{IndexedRandom, IteratorRandom},

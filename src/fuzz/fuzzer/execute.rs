@@ -8,10 +8,12 @@ use super::{
 };
 use crate::{
     corpus::{Keys, State},
-    evm::{Executor, Observation, Status},
+    search::KeepState,
+};
+use bellwether_evm::evm::{Executor, Observation, Status};
+use bellwether_world::{
     harness::{Action, Harness, HarnessKind},
     input::{InstanceId, Transaction},
-    search::KeepState,
     world::foundry::as_forge_calls,
 };
 use std::sync::Arc;

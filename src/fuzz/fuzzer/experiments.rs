@@ -11,10 +11,10 @@ use crate::{
         },
         work::SECOND,
     },
-    input::{CallId, Transaction},
-    oracle::Violation,
 };
 use alloy_primitives::map::HashMap;
+use bellwether_oracle::oracle::Violation;
+use bellwether_world::input::{CallId, Transaction};
 use std::{
     collections::{BTreeSet, VecDeque},
     sync::Arc,

@@ -2,14 +2,16 @@
 //! revert and the parameters that must be contracts. That is never guessed from a parameter's type: the deployment is
 //! replayed with code at the argument's address, and that code alone must get it past the failing check.
 
-use crate::{
+use alloy_primitives::{Address, Bytes, U256, hex, keccak256};
+use bellwether_evm::{
     code::ProgramId,
     evm::{Branch, Executor, Outcome, Status},
-    finding,
+};
+use bellwether_finding as finding;
+use bellwether_world::{
     harness::{Action, Harness},
     input::{Deployment, Parameter, Position, Type, ValuePart, set_word, words},
 };
-use alloy_primitives::{Address, Bytes, U256, hex, keccak256};
 use std::collections::BTreeSet;
 
 /// The maximum number of addresses in constructor arguments that are examined: each costs a handful of runs. Heuristic.

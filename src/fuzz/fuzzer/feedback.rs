@@ -2,10 +2,10 @@
 
 use crate::{
     corpus::{LocalCorpus, State},
-    evm::{Executor, FailureKind, Observation, Outcome, SlotWrite, Status, spread},
     fuzz::session::Session,
-    input::Transaction,
 };
+use bellwether_evm::evm::{Executor, FailureKind, Observation, Outcome, SlotWrite, Status, spread};
+use bellwether_world::input::Transaction;
 use std::{collections::BTreeSet, sync::Arc};
 
 /// Sees each transaction that ran to its end, before the corpus keeps it. It runs nothing and draws no random number.

@@ -1,11 +1,11 @@
 //! Tells apart the ways in which a violation was reached, so that each gets its own triage.
 
-use crate::{
-    corpus::State,
+use crate::corpus::State;
+use alloy_primitives::Address;
+use bellwether_world::{
     input::{CallId, CallTable, Transaction},
     world::is_deployer,
 };
-use alloy_primitives::Address;
 use std::{
     collections::{BTreeSet, hash_map::DefaultHasher},
     hash::{Hash, Hasher},

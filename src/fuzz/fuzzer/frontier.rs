@@ -8,17 +8,17 @@ use super::{
 };
 use crate::{
     corpus::{Objective, State},
-    evm::{Edge, Observation, spread},
     fuzz::{session::Session, target::fails_check},
-    input::{CallId, PropertyKind, Transaction},
-    oracle::Violation,
-    repair::{Distance, Goal, Path, Place, Variable},
     search::TargetDistance,
 };
 use alloy_primitives::{
     U256,
     map::{HashMap, HashSet},
 };
+use bellwether_evm::evm::{Edge, Observation, spread};
+use bellwether_oracle::oracle::Violation;
+use bellwether_repair::{Distance, Goal, Path, Place, Variable};
+use bellwether_world::input::{CallId, PropertyKind, Transaction};
 use rand::{Rng, RngExt, seq::IndexedRandom};
 use std::sync::Arc;
 

@@ -1,8 +1,9 @@
 //! [`Histories`] samples a function again once another function has changed the state before it. A rule may break only
 //! then, on the same path: a vault rounds only after a yield.
 
-use crate::{corpus::State, input::CallId};
+use crate::corpus::State;
 use alloy_primitives::map::HashMap;
+use bellwether_world::input::CallId;
 
 /// The most samples of one function after another. Heuristic.
 const MAX_SAMPLES: u8 = 3;

@@ -1,15 +1,14 @@
 //! [`Invariants`] decides which invariants to call in which state. Invariants often cost more than the fuzzed calls, so
 //! each runs only when state in its read set changes, and rarely once its failure is reported.
 
-use crate::{
-    code::Programs,
-    corpus::State,
-    evm::{CHEATCODE_ADDRESS, Changes, Executor, ReadSet},
-    fuzz::session::Session,
-    input::CallId,
-    oracle::Violation,
-};
+use crate::{corpus::State, fuzz::session::Session};
 use alloy_primitives::map::HashSet;
+use bellwether_evm::{
+    code::Programs,
+    evm::{CHEATCODE_ADDRESS, Changes, Executor, ReadSet},
+};
+use bellwether_oracle::oracle::Violation;
+use bellwether_world::input::CallId;
 use rand::{Rng, RngExt};
 use revm::bytecode::opcode;
 use std::{collections::BTreeMap, sync::Arc};

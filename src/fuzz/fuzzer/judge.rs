@@ -8,9 +8,6 @@ use super::{
 };
 use crate::{
     corpus::State,
-    evm::{Executor, Outcome, Status},
-    finding::finding_id,
-    fork::reads,
     fuzz::{
         session::{
             Session, expression,
@@ -18,11 +15,16 @@ use crate::{
         },
         work::Meter,
     },
-    input::{CallId, Transaction},
+};
+use alloy_primitives::Bytes;
+use bellwether_evm::evm::{Executor, Outcome, Status};
+use bellwether_finding::finding_id;
+use bellwether_fork::fork::reads;
+use bellwether_oracle::{
     oracle::{SAMPLED, Violation, is_stated, sample_index, traits},
     witness::Checked,
 };
-use alloy_primitives::Bytes;
+use bellwether_world::input::{CallId, Transaction};
 use std::{
     hash::{DefaultHasher, Hash, Hasher},
     sync::Arc,

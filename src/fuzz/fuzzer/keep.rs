@@ -8,13 +8,15 @@ use super::{
 };
 use crate::{
     corpus::{Entry, Keys, PathInfo, Shared, State},
-    evm::{Executor, Outcome, SlotWrite, Status},
-    input::{Origin, Transaction, Type},
-    repair::Step,
     search::KeepState,
-    world::is_deployer,
 };
 use alloy_primitives::{Address, U256};
+use bellwether_evm::evm::{Executor, Outcome, SlotWrite, Status};
+use bellwether_repair::Step;
+use bellwether_world::{
+    input::{Origin, Transaction, Type},
+    world::is_deployer,
+};
 use rand::RngExt;
 use std::sync::Arc;
 

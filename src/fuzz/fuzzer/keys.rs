@@ -2,12 +2,10 @@
 //! looks up a hash of its arguments, so it succeeds after a commit that passes this hash.
 
 use super::feedback::Facts;
-use crate::{
-    corpus::Keys,
-    evm::{Observation, Outcome},
-    input::{CallId, CallTable, Field, Parameter, Transaction, Type},
-};
+use crate::corpus::Keys;
 use alloy_primitives::{U256, map::HashMap};
+use bellwether_evm::evm::{Observation, Outcome};
+use bellwether_world::input::{CallId, CallTable, Field, Parameter, Transaction, Type};
 use std::collections::VecDeque;
 
 /// The most lookups that are kept. Heuristic.

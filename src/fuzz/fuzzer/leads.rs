@@ -7,14 +7,14 @@ use super::{
     unpaid::UnpaidCall,
     withdrawals::Withdrawals,
 };
-use crate::{
-    corpus::State,
-    evm::{BlockVisit, Failure, FailureKind, Unpaid},
+use crate::corpus::State;
+use alloy_primitives::Address;
+use bellwether_evm::evm::{BlockVisit, Failure, FailureKind, Unpaid};
+use bellwether_world::{
     harness::HarnessKind,
     input::{CallTable, Transaction},
     world::is_actor,
 };
-use alloy_primitives::Address;
 use revm::bytecode::opcode;
 use std::sync::Arc;
 

@@ -2,13 +2,12 @@
 //! `msg.sender` with it.
 
 use super::feedback::{Facts, Feedback};
-use crate::{
-    code::Stage,
-    evm::Operator,
+use alloy_primitives::{Address, U256};
+use bellwether_evm::{code::Stage, evm::Operator};
+use bellwether_world::{
     harness::{Harness, HarnessKind},
     input::{Generator, Origin},
 };
-use alloy_primitives::{Address, U256};
 
 /// The most senders of a world, once literals are added. Heuristic.
 const MAX_SENDERS: usize = 7;

@@ -7,15 +7,15 @@ use super::{
     stages::{FROM_RECORDING, Stages, UNIT_TESTS},
 };
 use crate::{
-    budget::catch,
-    evm::Executor,
     fuzz::{
         session::{Session, priority::Priority},
         work::Meter,
     },
-    input::Sequence,
     tuning::SearchParameters,
 };
+use bellwether_evm::evm::Executor;
+use bellwether_fork::budget::catch;
+use bellwether_world::input::Sequence;
 use std::sync::Arc;
 
 /// One worker's part of a session.

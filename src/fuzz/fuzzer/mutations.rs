@@ -1,7 +1,7 @@
 //! [`Mutations`] learns which arguments of a successful call make it revert when mutated, such as a market id, and
 //! mutates those less often.
 
-use crate::input::{CallId, Field, Generator, Transaction};
+use bellwether_world::input::{CallId, Field, Generator, Transaction};
 use rand::{Rng, RngExt};
 use std::collections::BTreeMap;
 

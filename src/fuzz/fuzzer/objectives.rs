@@ -3,11 +3,11 @@
 use super::{context::Context, target_distance::distance_to_target};
 use crate::{
     corpus::{Entry, Objective},
-    evm::{Edge, Executor, Outcome},
     fuzz::session::Session,
-    oracle::WriteGoal,
 };
 use alloy_primitives::{U256, map::HashMap};
+use bellwether_evm::evm::{Edge, Executor, Outcome};
+use bellwether_oracle::oracle::WriteGoal;
 use std::sync::Arc;
 
 impl Context {

@@ -1,8 +1,9 @@
 //! [`Patience`] decides which generated inputs wait for missing fork state. A function's first inputs wait, so that its
 //! calls to on-chain contracts complete even in a short run. Later inputs that lack state are skipped.
 
-use crate::{fork::reads::OnMiss, input::CallId};
 use alloy_primitives::map::HashMap;
+use bellwether_fork::fork::reads::OnMiss;
+use bellwether_world::input::CallId;
 
 /// How many inputs of a function wait for any missing fork state. Heuristic.
 const FIRST_INPUTS: u32 = 4;

@@ -1,11 +1,9 @@
 //! Picks the corpus entry to mutate, the state to start from, and the calls to try.
 
 use super::{budget::TransactionBudget, context::Context, examples::Example};
-use crate::{
-    corpus::{Entry, State},
-    evm::Executor,
-    input::{Deed, InstanceId, Transaction},
-};
+use crate::corpus::{Entry, State};
+use bellwether_evm::evm::Executor;
+use bellwether_world::input::{Deed, InstanceId, Transaction};
 use rand::{RngExt, seq::IndexedRandom};
 use std::sync::Arc;
 

@@ -2,12 +2,16 @@
 
 use super::{budget::TransactionBudget, context::Context};
 use crate::{
-    code::Stage,
     corpus::{Keys, State},
+    search::KeepState,
+};
+use bellwether_evm::{
+    code::Stage,
     evm::{Changes, Executor, Outcome, Status},
+};
+use bellwether_world::{
     harness::{Action, Harness, HarnessKind},
     input::{CallId, InstanceId, PropertyKind, Transaction},
-    search::KeepState,
 };
 
 use std::sync::Arc;

@@ -2,13 +2,12 @@
 //! could not have generated is rejected, and the rest are judged like a stored corpus.
 
 use super::{context::Context, literal_senders::is_outsider};
-use crate::{
-    corpus::exchange::Refusal,
-    finding::{Loop, last_violations},
-    fuzz::session::Session,
+use crate::{corpus::exchange::Refusal, fuzz::session::Session};
+use bellwether_finding::{Loop, last_violations};
+use bellwether_oracle::oracle::traits;
+use bellwether_world::{
     harness::Harness,
     input::{Generator, Sequence, SetupStep, Transaction},
-    oracle::traits,
 };
 
 /// A received setup may have `SETUP_TIMES` times the steps of the planned one, plus `SETUP_MORE`. Heuristic.

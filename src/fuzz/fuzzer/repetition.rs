@@ -4,14 +4,16 @@
 use super::{budget::TransactionBudget, context::Context};
 use crate::{
     corpus::State,
-    evm::{Executor, Snapshot, Status},
-    finding::is_possible_step,
     fuzz::session::recording::{RecordedCall, move_addresses},
-    harness::Action,
-    input::{Setup, SetupStep, Transaction},
     search::KeepState,
 };
 use alloy_primitives::Address;
+use bellwether_evm::evm::{Executor, Snapshot, Status};
+use bellwether_finding::is_possible_step;
+use bellwether_world::{
+    harness::Action,
+    input::{Setup, SetupStep, Transaction},
+};
 use std::{collections::BTreeMap, ops::ControlFlow, sync::Arc};
 
 /// Senders from tests are not added once the fuzzer has this many senders. Heuristic.

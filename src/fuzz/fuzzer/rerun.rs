@@ -1,6 +1,7 @@
 //! A [`Rerun`] holds one call for the next step to rerun under other conditions, such as with a callback or more ether.
 
-use crate::{fuzz::session::findings::is_due, input::CallId};
+use crate::fuzz::session::findings::is_due;
+use bellwether_world::input::CallId;
 use std::collections::HashMap;
 
 /// Selects calls to rerun: calls on a new path, and a decreasing sample of each function's other calls.
@@ -40,7 +41,7 @@ impl<T> Rerun<T> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::input::FunctionId;
+    use bellwether_world::input::FunctionId;
 
     fn function(number: u16) -> CallId {
         CallId::main(FunctionId(number))

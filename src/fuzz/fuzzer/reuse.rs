@@ -1,11 +1,9 @@
 //! Makes a call reuse the senders, arguments, mapping keys and ids of the calls before it.
 
 use super::context::Context;
-use crate::{
-    corpus::State,
-    input::{Parameter, Transaction, Type, Value},
-};
+use crate::corpus::State;
 use alloy_primitives::{Address, B256, U256};
+use bellwether_world::input::{Parameter, Transaction, Type, Value};
 use rand::{RngExt, seq::IndexedRandom};
 
 /// One in `HASHES` reused `bytes32` arguments, and one in `NUMBERS` reused integers, is a hash that some call looked
@@ -146,7 +144,7 @@ pub(super) fn in_common(wanted: &[Parameter], had: &[Parameter]) -> Vec<(usize, 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::input::CallTable;
+    use bellwether_world::input::CallTable;
 
     #[test]
     fn parameters_match_by_name_or_unique_type() {

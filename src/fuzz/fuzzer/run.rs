@@ -1,9 +1,9 @@
 //! Runs a transaction within its gas cap, and counts its cost. No oracle or feedback sees it here.
 
 use super::{budget::TransactionBudget, context::Context};
-use crate::{
-    evm::{Executor, Outcome, Snapshot},
-    fork::reads::{self, OnMiss},
+use bellwether_evm::evm::{Executor, Outcome, Snapshot};
+use bellwether_fork::fork::reads::{self, OnMiss};
+use bellwether_world::{
     harness::{Action, HarnessKind},
     input::{PropertyKind, Transaction},
 };

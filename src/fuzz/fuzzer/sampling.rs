@@ -7,15 +7,15 @@ use super::{
     experiments::{Experiments, Room},
     histories::Histories,
 };
-use crate::{
+use crate::corpus::State;
+use alloy_primitives::map::HashMap;
+use bellwether_evm::evm::{Executor, Outcome, Status};
+use bellwether_oracle::{
     attack::effects::{is_user, panics, sends_ether},
-    corpus::State,
-    evm::{Executor, Outcome, Status},
     experiment::Transfer,
-    input::{CallId, Transaction},
     oracle::{SAMPLED, sampled},
 };
-use alloy_primitives::map::HashMap;
+use bellwether_world::input::{CallId, Transaction};
 use std::{collections::VecDeque, sync::Arc};
 
 /// Each oracle gets one experiment run per this many transactions. Heuristic.
@@ -198,7 +198,7 @@ impl Sampling {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::input::FunctionId;
+    use bellwether_world::input::FunctionId;
 
     #[test]
     fn a_function_is_judged_once_although_another_has_spent_the_share() {

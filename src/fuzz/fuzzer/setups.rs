@@ -1,7 +1,7 @@
 //! [`Setups`] counts a fuzzer's work on deployments, and keeps the states that later setups resume from.
 
-use crate::{harness::Checkpoints, input::InstanceId};
 use alloy_primitives::{Address, B256, map::HashMap};
+use bellwether_world::{harness::Checkpoints, input::InstanceId};
 
 #[derive(Default)]
 pub(super) struct Setups {

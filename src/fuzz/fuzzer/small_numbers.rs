@@ -3,11 +3,11 @@
 
 use crate::{
     corpus::State,
-    evm::Executor,
     fuzz::fuzzer::{budget::TransactionBudget, context::Context},
-    input::{Field, InstanceId, SetupStep, Type},
 };
 use alloy_primitives::U256;
+use bellwether_evm::evm::Executor;
+use bellwether_world::input::{Field, InstanceId, SetupStep, Type};
 use std::sync::Arc;
 
 /// The largest value that is tried for an argument. Heuristic.

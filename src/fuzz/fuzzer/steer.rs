@@ -4,11 +4,13 @@
 use super::{budget::TransactionBudget, context::Context, target_distance::distance_to_target};
 use crate::{
     corpus::{Entry, LookaheadResult, MemoryCharge},
-    evm::Executor,
     fuzz::{schedule::Configuration, session::Session},
+};
+use bellwether_analysis::lookahead::{Ahead, SplitPoint};
+use bellwether_evm::evm::Executor;
+use bellwether_world::{
     harness::{Action, HarnessKind},
     input::InstanceId,
-    lookahead::{Ahead, SplitPoint},
 };
 use rand::RngExt;
 use std::sync::Arc;

@@ -1,8 +1,9 @@
 //! [`Successes`] keeps each function's successful calls, or its furthest revert if no call succeeded.
 
 use super::mutations::Mutations;
-use crate::{corpus::Entry, input::CallId};
+use crate::corpus::Entry;
 use alloy_primitives::map::HashSet;
+use bellwether_world::input::CallId;
 use rand::{Rng, RngExt, seq::IndexedRandom};
 use std::{
     collections::BTreeMap,

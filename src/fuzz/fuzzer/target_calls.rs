@@ -1,8 +1,9 @@
 //! [`TargetCalls`] knows the functions that changed state while they ran targets.
 
 use super::feedback::Facts;
-use crate::{fuzz::target::At, input::CallId};
+use crate::fuzz::target::At;
 use alloy_primitives::map::HashSet;
+use bellwether_world::input::CallId;
 use rand::{Rng, seq::IteratorRandom};
 use std::collections::BTreeSet;
 

@@ -1,12 +1,10 @@
 //! Where an objective lies in the code, and how far that is from an open target.
 
-use crate::{
+use crate::{corpus::Objective, fuzz::session::Session, search::TargetDistance};
+use bellwether_analysis::lookahead::Lookahead;
+use bellwether_evm::{
     code::{BlockId, ProgramId},
-    corpus::Objective,
     evm::Edge,
-    fuzz::session::Session,
-    lookahead::Lookahead,
-    search::TargetDistance,
 };
 
 /// The distance from an objective to the closest open target.

@@ -1,6 +1,8 @@
 //! An [`UnpaidCall`] is a transaction that may take another path after a deposit.
 
-use crate::{corpus::State, evm::Unpaid, input::Transaction};
+use crate::corpus::State;
+use bellwether_evm::evm::Unpaid;
+use bellwether_world::input::Transaction;
 use std::sync::Arc;
 
 /// A call in which a contract has too little ether for a payment.

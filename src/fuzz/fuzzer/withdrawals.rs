@@ -1,13 +1,13 @@
 //! [`Withdrawals`] keeps one ether withdrawal and one deposit for each function. They are retried from new states, in
 //! which the last sender may be able to withdraw more.
 
-use crate::{
-    corpus::State,
-    evm::{FailureKind, Observation},
+use crate::corpus::State;
+use alloy_primitives::{Address, U256};
+use bellwether_evm::evm::{FailureKind, Observation};
+use bellwether_world::{
     input::{CallId, CallTable, Field, Transaction, ValuePart},
     world::{ACTORS, is_deployer},
 };
-use alloy_primitives::{Address, U256};
 use std::{collections::BTreeMap, sync::Arc};
 
 /// A call that paid ether to its sender.
@@ -141,7 +141,7 @@ impl Withdrawals {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{
+    use bellwether_world::{
         input::{InstanceId, Value},
         world::users,
     };

@@ -3,6 +3,8 @@
 use crate::{
     diff::{Diff, DiffSearch},
     fuzz::{fuzzer::dictionary, session::Session},
+};
+use bellwether_world::{
     harness::HarnessKind,
     input::{Adaptation, Generator, PropertyKind, Sequence, Transaction},
     world::World,
@@ -33,7 +35,8 @@ impl Differ {
             earlier.iter().flat_map(|diff| diff.report().changes).filter(|it| it.harness.key() == harness.key());
         let examples = examples.map(|it| Adaptation::between(&it.harness.calls, &harness.calls).sequence(&it.sequence));
         let tests = harness.calls.rules().properties.iter().filter(|it| it.kind == PropertyKind::UnitTest);
-        let tests = tests.map(|test| Transaction::with_nothing(test.call, crate::evm::DEFAULT_SENDER, &harness.calls));
+        let tests =
+            tests.map(|test| Transaction::with_nothing(test.call, bellwether_evm::evm::DEFAULT_SENDER, &harness.calls));
         let tests = tests.map(|test| Sequence { setup: harness.setup.clone(), transactions: vec![test] });
         let seeds = examples.chain(session.shared.reach().at(&diff.lines())).chain(tests).collect();
         let search = DiffSearch::new(diff, harness.clone(), generator, session.seed, seeds);

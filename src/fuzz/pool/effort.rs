@@ -4,8 +4,8 @@
 use crate::{
     corpus::Share,
     fuzz::session::{Session, worlds::source_branches},
-    harness::HarnessKind,
 };
+use bellwether_world::harness::HarnessKind;
 
 /// The weight of a contract without branches, in covered edges. Heuristic, as are the following.
 const BASE: u64 = 8;

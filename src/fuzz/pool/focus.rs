@@ -1,6 +1,8 @@
 //! The [`Focus`] is the files that the user works on. It gives each contract a [`Rank`].
 
-use crate::{compile::Build, fuzz::session::Session, harness::Harness};
+use crate::fuzz::session::Session;
+use bellwether_source::compile::Build;
+use bellwether_world::harness::Harness;
 use std::{path::PathBuf, sync::Arc};
 
 /// The files that the user works on. By default there are none, and all contracts have the same rank.

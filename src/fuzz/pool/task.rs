@@ -2,15 +2,13 @@
 //! it waits in the [`Queue`](super::queue::Queue) of its campaign. It moves to the next build if its session does.
 
 use super::{differ::Differ, fair_queue::Urgency, focus::Rank, lanes::Lane};
-use crate::{
-    budget::QUICK_BLOCKS,
-    evm::Executor,
-    fuzz::{
-        fuzzer::Fuzzer,
-        session::{Session, priority::Priority, sessions::Sessions, shrinks::Shrinks},
-        work::{Meter, SECOND},
-    },
+use crate::fuzz::{
+    fuzzer::Fuzzer,
+    session::{Session, priority::Priority, sessions::Sessions, shrinks::Shrinks},
+    work::{Meter, SECOND},
 };
+use bellwether_evm::evm::Executor;
+use bellwether_fork::budget::QUICK_BLOCKS;
 use std::{cell::Cell, collections::HashMap, sync::Arc, time::Duration};
 
 /// Transactions in one slice. They are counted, not timed, so that one worker is deterministic; and few, so that a contract

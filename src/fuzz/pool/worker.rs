@@ -12,15 +12,14 @@ use super::{
     membership::{MemberId, Membership},
     task::{self, Spent, Task, Work},
 };
-use crate::{
+use crate::fuzz::{event::Event, fuzzer::Fuzzer, session::shrinks::Shrinks};
+use bellwether_evm::{code::Programs, evm::Executor};
+use bellwether_fork::{
     budget::{Budget, QUICK_BLOCKS, Stop, is_exhausted},
-    code::Programs,
-    evm::Executor,
     fork::reads,
-    fuzz::{event::Event, fuzzer::Fuzzer, session::shrinks::Shrinks},
-    harness::Harness,
-    project::EvmVersion,
 };
+use bellwether_source::project::EvmVersion;
+use bellwether_world::harness::Harness;
 use std::{
     panic::{AssertUnwindSafe, catch_unwind},
     sync::Arc,

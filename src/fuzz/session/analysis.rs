@@ -1,12 +1,10 @@
 //! A session's lookahead analysis, which follows its open targets.
 
 use super::model::Session;
-use crate::{
-    code::{ProgramId, Stage},
-    fuzz::{schedule::Configuration, target::At},
-    harness::HarnessKind,
-    lookahead::Lookahead,
-};
+use crate::fuzz::{schedule::Configuration, target::At};
+use bellwether_analysis::lookahead::Lookahead;
+use bellwether_evm::code::{ProgramId, Stage};
+use bellwether_world::harness::HarnessKind;
 use std::{
     collections::BTreeSet,
     sync::atomic::Ordering,

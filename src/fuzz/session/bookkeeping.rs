@@ -1,8 +1,8 @@
 //! [`Bookkeeping`] samples how each function changes a contract's sums and assets, to find an invariant that all
 //! functions but one preserve.
 
-use crate::{
-    experiment::{AccountingLayout, Movement, Rule},
+use bellwether_oracle::experiment::{AccountingLayout, Movement, Rule};
+use bellwether_world::{
     harness::{Harness, HarnessKind},
     input::{CallId, Sequence},
 };

@@ -1,14 +1,13 @@
 //! [`CallRecords`] count the outcomes of the fuzzer's top-level calls. Calls between contracts are not counted.
 
-use crate::{
+use alloy_primitives::I256;
+use bellwether_evm::{
     code::ProgramId,
     evm::{BlockSet, Executor, NEEDS_VALIDATION, Observation, Outcome, Status},
-    fork::Missing,
-    input::{CallId, PropertyKind, Sequence},
-    oracle::Violation,
-    witness::Skip,
 };
-use alloy_primitives::I256;
+use bellwether_fork::fork::Missing;
+use bellwether_oracle::{oracle::Violation, witness::Skip};
+use bellwether_world::input::{CallId, PropertyKind, Sequence};
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,

@@ -1,7 +1,9 @@
 //! [`Callers`] separates the coverage of the fuzzer's own calls from that of the project's tests.
 
 use super::model::Session;
-use crate::{corpus::Coverage, evm::Executor, harness::HarnessKind};
+use crate::corpus::Coverage;
+use bellwether_evm::evm::Executor;
+use bellwether_world::harness::HarnessKind;
 
 /// Selects the calls that count towards coverage.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

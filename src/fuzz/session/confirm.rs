@@ -6,18 +6,20 @@ pub(crate) mod retry;
 mod test_heir;
 
 use super::{findings::Entrance, model::Session, sessions::is_product};
-use crate::{
+use crate::{corpus::State, fuzz::event::Event};
+use bellwether_finding as finding;
+use bellwether_finding::{Discovery, Finding, Unproven};
+use bellwether_fork::budget::catch;
+use bellwether_oracle::{
     attack::LastCall,
-    budget::catch,
-    compile::{Build, ContractId, SourceRange},
-    corpus::State,
-    finding::{self, Discovery, Finding, Unproven},
-    fuzz::event::Event,
-    input::{Sequence, Transaction},
     oracle::{self, OracleSet, Violation},
-    project::{Level, Products},
     witness::Assumption,
 };
+use bellwether_source::{
+    compile::{Build, ContractId, SourceRange},
+    project::{Level, Products},
+};
+use bellwether_world::input::{Sequence, Transaction};
 use std::sync::Arc;
 
 /// Deferred violations earn one triage run for this many transactions. Heuristic.

@@ -1,12 +1,12 @@
 //! The large constants on edited lines are likely bounds of a new condition. A call that passes such a bound often needs
 //! earlier calls of the same size (a deposit before a withdrawal), so the sequences that reach the edit are scaled to it.
 
-use crate::{
-    compile::SourceId,
+use alloy_primitives::U256;
+use bellwether_source::compile::SourceId;
+use bellwether_world::{
     harness::Harness,
     input::{Field, Sequence, Transaction, Type},
 };
-use alloy_primitives::U256;
 use std::{collections::BTreeSet, ops::Range};
 
 /// The maximum number of scaled sequences after one edit. Heuristic.

@@ -1,7 +1,7 @@
 //! A session's part in the search of an [`Edit`](super::edit::Edit). The world that is nearest to the edit gets most of it.
 
 use super::model::Session;
-use crate::harness::HarnessKind;
+use bellwether_world::harness::HarnessKind;
 
 /// How many times less a world gets if another one has reached more of the edit, if the edit is in another contract than its
 /// own, if its contract is a mock, and if it is inferred beside one of the project's own. Heuristics.

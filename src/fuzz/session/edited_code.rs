@@ -2,13 +2,12 @@
 //! modifiers, so it also holds across compiler settings.
 
 use super::model::Session;
-use crate::{
+use bellwether_evm::{
     code::{BlockId, ProgramId, Programs},
-    compile::{Build, NodeKind, SourceId, SourceRange},
     evm::BlockSet,
-    harness::Harness,
-    input::CallId,
 };
+use bellwether_source::compile::{Build, NodeKind, SourceId, SourceRange};
+use bellwether_world::{harness::Harness, input::CallId};
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,

@@ -1,11 +1,11 @@
 //! An [`ExchangeHandle`] is a session's access to the [`Exchange`], which syncs corpus and findings between machines.
 
-use crate::{
-    corpus::exchange::{Exchange, GoalPart, Record, Topic},
-    finding::Finding,
+use crate::corpus::exchange::{Exchange, GoalPart, Record, Topic};
+use bellwether_finding::Finding;
+use bellwether_source::project::Level;
+use bellwether_world::{
     harness::{Harness, Key},
     input::Sequence,
-    project::Level,
 };
 use parking_lot::{Mutex, MutexGuard};
 use std::{collections::BTreeMap, sync::Arc};

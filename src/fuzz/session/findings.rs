@@ -7,12 +7,12 @@ mod entrance;
 pub(crate) use earlier::Earlier;
 pub(crate) use entrance::Entrance;
 
-use crate::{
-    finding::Finding,
+use bellwether_finding::Finding;
+use bellwether_oracle::{
     oracle::{Violation, is_layout_change, traits},
-    project::{Config, Level},
     witness::Skip,
 };
+use bellwether_source::project::{Config, Level};
 use parking_lot::{Mutex, MutexGuard};
 use std::{
     collections::{BTreeMap, BTreeSet, btree_map::Entry},
@@ -311,11 +311,9 @@ pub(crate) fn ends_in_own_contract(finding: &Finding) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{
-        compile::{SourceId, Span},
-        input::{CallId, FunctionId},
-        oracle::layout_change,
-    };
+    use bellwether_oracle::oracle::layout_change;
+    use bellwether_source::compile::{SourceId, Span};
+    use bellwether_world::input::{CallId, FunctionId};
 
     /// Which of these fingerprints are triaged, in order, if each triage takes ten transactions.
     fn tried(fingerprints: &[u64], affordable: u64) -> Vec<bool> {

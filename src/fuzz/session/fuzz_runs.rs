@@ -1,8 +1,8 @@
 //! A fuzz test passes only after the project's `fuzz.runs`, and its session does not go idle before that.
 
 use super::call_records::{CallRecord, CallRecords};
-use crate::{
-    evm::Outcome,
+use bellwether_evm::evm::Outcome;
+use bellwether_world::{
     harness::Harness,
     input::{CallId, PropertyKind},
 };

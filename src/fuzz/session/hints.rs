@@ -2,14 +2,14 @@
 //! preserve.
 
 use super::{bookkeeping::Example, model::Session, remarks::Remark};
-use crate::{
-    corpus::State,
-    evm::Snapshot,
-    experiment::{Balances, Movement, StateNames, TokenName},
-    finding::{HINT, ignored_at, tell},
+use crate::corpus::State;
+use bellwether_evm::evm::Snapshot;
+use bellwether_finding::{HINT, ignored_at, tell};
+use bellwether_oracle::experiment::{Balances, Movement, StateNames, TokenName};
+use bellwether_source::spec::{Expression, parse_expression};
+use bellwether_world::{
     harness::{Action, Harness, Step},
     input::{CallId, InstanceId, Sequence, Transaction},
-    spec::{Expression, parse_expression},
 };
 use std::collections::BTreeMap;
 

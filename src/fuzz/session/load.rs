@@ -3,15 +3,13 @@
 //! from its predecessor in memory.
 
 use super::{exchange_handle::ExchangeHandle, findings::Earlier, model::Session, store_handle::StoreHandle};
-use crate::{
-    corpus::{
-        Entry,
-        exchange::Exchange,
-        store::{CorpusStore, Kept, KeptFinding},
-    },
-    finding::Finding,
-    input::Sequence,
+use crate::corpus::{
+    Entry,
+    exchange::Exchange,
+    store::{CorpusStore, Kept, KeptFinding},
 };
+use bellwether_finding::Finding;
+use bellwether_world::input::Sequence;
 use std::sync::{Arc, atomic::Ordering};
 
 impl Session {

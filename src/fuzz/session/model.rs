@@ -7,23 +7,29 @@ use super::{
     priority::Relevance, shared::SessionShared, shrink_queue::ShrinkQueue, store_handle::StoreHandle,
 };
 use crate::{
-    code::{CodeChange, Stage},
-    compile::SourceId,
     corpus::{Coverage, InheritedCorpus, MemoryAccount, ReplayQueue, Share, Shared, exchange::GoalPart},
-    evm::Observation,
-    finding::Finding,
     fuzz::{
         event::{Event, EventSink},
         options::QUIET_AFTER,
         target::Targets,
         techniques::Techniques,
     },
+    tuning::{SearchParameters, Tuning},
+};
+use bellwether_analysis::lookahead::Lookahead;
+use bellwether_evm::{
+    code::{CodeChange, Stage},
+    evm::Observation,
+};
+use bellwether_finding::Finding;
+use bellwether_oracle::oracle::{self, OracleSet, Violation};
+use bellwether_source::{
+    compile::SourceId,
+    project::{Config, Level},
+};
+use bellwether_world::{
     harness::{Harness, HarnessKind},
     input::{Adaptation, CallId, Sequence},
-    lookahead::Lookahead,
-    oracle::{self, OracleSet, Violation},
-    project::{Config, Level},
-    tuning::{SearchParameters, Tuning},
 };
 use parking_lot::{Mutex, MutexGuard, RwLock};
 use std::{

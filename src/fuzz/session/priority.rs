@@ -1,7 +1,7 @@
 //! A [`Priority`] orders the work on a new build by how likely it is to show a failure soon. Earlier findings have none: the
 //! rebase replays them.
 
-use crate::{harness::Harness, input::CallId};
+use bellwether_world::{harness::Harness, input::CallId};
 use std::collections::BTreeSet;
 
 /// The kinds of work, the most urgent first.

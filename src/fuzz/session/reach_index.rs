@@ -2,10 +2,12 @@
 //! first. The index is keyed by line rather than block, so it survives edits and changes of compiler settings.
 
 use super::edit_constants;
-use crate::{
+use bellwether_evm::{
     code::{BlockId, Lines, ProgramId},
-    compile::{Source, SourceId},
     evm::Observation,
+};
+use bellwether_source::compile::{Source, SourceId};
+use bellwether_world::{
     harness::Harness,
     input::{Adaptation, Sequence},
 };

@@ -1,15 +1,15 @@
 //! A [`Recording`] holds a test's actions as transactions of another harness: calls (with pranked sender, value and
 //! warped time), deployments, and state-changing cheatcodes.
 
-use crate::evm::selectors::{ROLL, WARP};
-use crate::{
-    evm::{CHEATCODE_ADDRESS, CallKind, CallNode, Constructor, Moment, TEST_ADDRESS},
-    finding::can_send,
+use alloy_primitives::{Address, U256};
+use bellwether_evm::evm::selectors::{ROLL, WARP};
+use bellwether_evm::evm::{CHEATCODE_ADDRESS, CallKind, CallNode, Constructor, Moment, TEST_ADDRESS};
+use bellwether_finding::can_send;
+use bellwether_world::{
     harness::{Harness, RecordedRun},
     input::{EnvStep, InstanceId, Transaction, Value},
     world::foundry::{CheatStep, DEPLOY, may_cheat},
 };
-use alloy_primitives::{Address, U256};
 use std::{collections::BTreeMap, sync::Arc};
 
 /// The maximum number of calls of one view function recorded per test. Heuristic.

@@ -1,15 +1,19 @@
 //! [`Rejections`] are the experiments that showed no bug, each with the code that it ran. A later build keeps those whose
 //! code is unchanged, so that a save does not repeat them.
 
-use crate::{
+use alloy_primitives::map::HashMap;
+use bellwether_evm::{
     code::{BlockId, CodeChange, ProgramId, Stage},
     evm::BlockSet,
-    harness::Harness,
-    input::{Adaptation, CallId},
+};
+use bellwether_oracle::{
     oracle::{SAMPLED, sample_index},
     witness::Checked,
 };
-use alloy_primitives::map::HashMap;
+use bellwether_world::{
+    harness::Harness,
+    input::{Adaptation, CallId},
+};
 
 /// One value for each sampled oracle, and a last one for all other oracles together.
 pub(crate) type PerAccount<T> = [T; SAMPLED + 1];

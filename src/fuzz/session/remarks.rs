@@ -2,9 +2,9 @@
 //! the maxima of optimization properties. A property without a remark or a finding was checked, and held.
 
 use super::{call_records::MANY_CALLS, model::Session};
-use crate::{
-    evm::Outcome,
-    finding::tell,
+use bellwether_evm::evm::Outcome;
+use bellwether_finding::tell;
+use bellwether_world::{
     harness::{Harness, HarnessKind},
     input::{CallId, InstanceId, PropertyKind},
 };

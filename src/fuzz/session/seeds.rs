@@ -2,8 +2,8 @@
 //! handlers with random arguments, and records their calls. `stages/seed.rs` fuzzes onward from them.
 
 use super::recording::{RecordedCall, Recording};
-use crate::{
-    evm::{Executor, Snapshot, Status},
+use bellwether_evm::evm::{Executor, Snapshot, Status};
+use bellwether_world::{
     harness::{Action, Harness, Key, RecordedRun, Step},
     input::{Generator, InstanceId, Property, PropertyKind, Transaction},
     world::{World, foundry::as_forge_calls},

@@ -1,14 +1,16 @@
 //! The sessions of a campaign, by the file and the name of their contract.
 
 use super::model::Session;
-use crate::{
-    code::Layout,
-    compile::{Build, ContractId},
-    harness::{HarnessKind, Key},
+use bellwether_evm::code::Layout;
+use bellwether_oracle::{
     oracle::{LAYOUT_CHANGE, sampled},
-    project::{Config, Products},
     witness::Skip,
 };
+use bellwether_source::{
+    compile::{Build, ContractId},
+    project::{Config, Products},
+};
+use bellwether_world::harness::{HarnessKind, Key};
 use std::{
     collections::BTreeMap,
     sync::{Arc, atomic::Ordering},

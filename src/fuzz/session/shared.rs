@@ -6,12 +6,12 @@ use super::{
     bookkeeping::Bookkeeping, call_records::CallRecords, reach_index::ReachIndex, rejections::Rejections,
     successes::Successes, tallies::Tallies, visits::Visits,
 };
-use crate::{
+use crate::corpus::{Entry, MemoryAccount, Objective, ReplayQueue, Shared, SharedCorpus};
+use alloy_primitives::map::HashSet;
+use bellwether_evm::{
     code::{BlockId, ProgramId},
-    corpus::{Entry, MemoryAccount, Objective, ReplayQueue, Shared, SharedCorpus},
     evm::Edge,
 };
-use alloy_primitives::map::HashSet;
 use dashmap::DashMap;
 use parking_lot::{Mutex, MutexGuard, RwLock};
 use std::{

@@ -2,10 +2,8 @@
 //! whose replay the rebase has left for later.
 
 use super::findings::Earlier;
-use crate::{
-    finding::{Finding, Shrinker},
-    fuzz::work::SECOND,
-};
+use crate::fuzz::work::SECOND;
+use bellwether_finding::{Finding, Shrinker};
 use parking_lot::{Mutex, MutexGuard};
 use std::{collections::VecDeque, sync::Arc};
 

@@ -7,16 +7,14 @@ use super::{
     model::Session,
     shrink_queue::{Condition, Job},
 };
-use crate::{
-    budget::{self, Interrupted, catch},
-    evm::Executor,
-    finding::{self, Finding, Shrinker},
-    fuzz::work::Meter,
-    harness::Checkpoints,
-    input::Sequence,
-    oracle::OracleSet,
-    project::Config,
-};
+use crate::fuzz::work::Meter;
+use bellwether_evm::evm::Executor;
+use bellwether_finding as finding;
+use bellwether_finding::{Finding, Shrinker};
+use bellwether_fork::budget::{self, Interrupted, catch};
+use bellwether_oracle::oracle::OracleSet;
+use bellwether_source::project::Config;
+use bellwether_world::{harness::Checkpoints, input::Sequence};
 use std::{ops::ControlFlow, sync::Arc};
 
 /// Transactions in one slice: about ten candidates of a sequence of two dozen calls, of which half have to be run. Heuristic.

@@ -1,9 +1,7 @@
 //! A [`StoreHandle`] is a session's access to its files in the [`CorpusStore`].
 
-use crate::{
-    corpus::store::CorpusStore,
-    harness::{Harness, Key},
-};
+use crate::corpus::store::CorpusStore;
+use bellwether_world::harness::{Harness, Key};
 use std::sync::{Arc, atomic::AtomicBool};
 
 /// A session's part of the corpus store.

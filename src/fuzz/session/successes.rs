@@ -1,6 +1,6 @@
 //! [`Successes`] record which code ran in frames that returned and were not rolled back.
 
-use crate::{
+use bellwether_evm::{
     code::ProgramId,
     evm::{BlockSet, Executor},
 };

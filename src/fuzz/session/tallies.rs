@@ -2,10 +2,8 @@
 
 pub(crate) mod variable_changes;
 
-use crate::{
-    evm::{Check, CheckResult, EvaluationError},
-    spec::AnnotationId,
-};
+use bellwether_evm::evm::{Check, CheckResult, EvaluationError};
+use bellwether_source::spec::AnnotationId;
 use std::collections::BTreeMap;
 use variable_changes::VariableChanges;
 

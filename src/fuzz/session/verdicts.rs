@@ -5,17 +5,19 @@ use super::{
     fuzz_runs,
     model::Session,
 };
-use crate::{
-    compile::{Build, ContractId, NodeKind},
-    evm::BlockSet,
-    finding::Finding,
+use bellwether_evm::evm::BlockSet;
+use bellwether_finding::Finding;
+use bellwether_oracle::{
+    oracle::traits,
+    witness::{Checked, Skip, SkipKind},
+};
+use bellwether_source::compile::{Build, ContractId, NodeKind};
+use bellwether_world::{
     harness::HarnessKind,
     input::{
         CallId, Function, Interface, Omission, PropertyKind, Sequence,
         print::{counted, listed},
     },
-    oracle::traits,
-    witness::{Checked, Skip, SkipKind},
     world::{
         crytic::{config_of, property_kind},
         foundry::symbolic_tests,

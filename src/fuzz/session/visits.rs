@@ -1,7 +1,7 @@
 //! [`Visits`] counts the transactions that entered each block of a contract's runtime code. It tells how often an assertion was
 //! evaluated.
 
-use crate::{
+use bellwether_evm::{
     code::{BlockId, ProgramId},
     evm::Observation,
 };

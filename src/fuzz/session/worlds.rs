@@ -3,14 +3,14 @@
 
 use super::{model::Session, sessions::Sessions};
 use crate::{
-    code::Stage,
     corpus::{ReachedBy, Share},
     fuzz::{
         progress::{Progress, TargetReport},
         target::{At, Target, TargetState},
     },
-    harness::Harness,
 };
+use bellwether_evm::code::Stage;
+use bellwether_world::harness::Harness;
 use std::{collections::BTreeMap, sync::Arc};
 
 /// The sessions of one contract, its own world first.

@@ -1,7 +1,9 @@
 //! Migrates targets to a build in which either the code or the text is unchanged.
 
 use super::{Target, Targets};
-use crate::{code::Lines, compile::SourceId, harness::Harness};
+use bellwether_evm::code::Lines;
+use bellwether_source::compile::SourceId;
+use bellwether_world::harness::Harness;
 use parking_lot::Mutex;
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -2,11 +2,9 @@
 //! there. A slot is known only if the block itself pushes it, as for plain state variables. Slots of mappings and
 //! arrays, and slots that via-IR code passes between functions, are missed.
 
-use crate::{
-    code::{Block, BlockId, Program, ProgramId, Stage},
-    harness::Harness,
-};
 use alloy_primitives::U256;
+use bellwether_evm::code::{Block, BlockId, Program, ProgramId, Stage};
+use bellwether_world::harness::Harness;
 use revm::bytecode::opcode;
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,21 +1,21 @@
 //! The verdicts on a contract's annotations.
 
 use super::model::{Checks, Verdict};
-use crate::{
-    code::Lineage,
-    compile::{CompiledAnnotation, SourceRange, Span},
-    fuzz::{
-        coverage::{
-            never_succeeded::NeverSucceeded,
-            survey::ContractSurvey,
-            variables::{Needed, Unchanged},
-        },
-        session::tallies::Tally,
+use crate::fuzz::{
+    coverage::{
+        never_succeeded::NeverSucceeded,
+        survey::ContractSurvey,
+        variables::{Needed, Unchanged},
     },
-    input::print::listed,
-    spec::{Expression, Kind},
-    witness::{Skip, SkipKind},
+    session::tallies::Tally,
 };
+use bellwether_evm::code::Lineage;
+use bellwether_oracle::witness::{Skip, SkipKind};
+use bellwether_source::{
+    compile::{CompiledAnnotation, SourceRange, Span},
+    spec::{Expression, Kind},
+};
+use bellwether_world::input::print::listed;
 
 const WAIT: &str = "let the fuzzer run longer, or add a test that gets there";
 /// The most reverting functions that a verdict names.

@@ -6,18 +6,16 @@ use super::{
     history::{History, is_production},
     test_list::{CheckedCode, Test, Tests},
 };
-use crate::{
-    compile::{Build, ContractId, NodeKind, SourceRange},
-    evm::BlockSet,
-    finding::Finding,
-    fuzz::{
-        coverage::outlines::Outlines,
-        session::{
-            Session,
-            verdicts::{TestRun, TestVerdict, verdicts},
-        },
+use crate::fuzz::{
+    coverage::outlines::Outlines,
+    session::{
+        Session,
+        verdicts::{TestRun, TestVerdict, verdicts},
     },
 };
+use bellwether_evm::evm::BlockSet;
+use bellwether_finding::Finding;
+use bellwether_source::compile::{Build, ContractId, NodeKind, SourceRange};
 use std::{
     cell::LazyCell,
     collections::{BTreeMap, BTreeSet},

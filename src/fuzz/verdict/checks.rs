@@ -5,11 +5,9 @@ use super::{
     model::Checks,
     test_list::{Test, Tests},
 };
-use crate::{
-    code::Stage,
-    compile::{NodeKind, SourceRange},
-    fuzz::coverage::survey::ContractSurvey,
-};
+use crate::fuzz::coverage::survey::ContractSurvey;
+use bellwether_evm::code::Stage;
+use bellwether_source::compile::{NodeKind, SourceRange};
 
 impl ContractSurvey {
     /// Whether some line of this code is edited, and has not had its share of the search.

@@ -4,20 +4,20 @@ use super::{
     model::Verdict,
     test_list::{Suspects, Test, Tests, function_name},
 };
-use crate::{
-    compile::SourceRange,
-    finding::Finding,
-    fuzz::{
-        coverage::{
-            never_succeeded::NeverSucceeded,
-            survey::{BlockState, ContractSurvey, FunctionSurvey},
-        },
-        session::{call_records::MANY_CALLS, verdicts::TestVerdict},
+use crate::fuzz::{
+    coverage::{
+        never_succeeded::NeverSucceeded,
+        survey::{BlockState, ContractSurvey, FunctionSurvey},
     },
-    input::print::{counted, listed},
+    session::{call_records::MANY_CALLS, verdicts::TestVerdict},
+};
+use bellwether_finding::Finding;
+use bellwether_oracle::{
     oracle::Violation,
     witness::{Skip, SkipKind},
 };
+use bellwether_source::compile::SourceRange;
+use bellwether_world::input::print::{counted, listed};
 use std::{cell::LazyCell, collections::BTreeSet, sync::Arc};
 
 const WAIT: &str = "let the fuzzer run longer";

@@ -1,7 +1,7 @@
 //! The [`History`] of a campaign's tests: the sources on which each one last passed, and the contracts that have no session now.
 
 use super::test_list::CheckedCode;
-use crate::compile::{Build, ContractId, NodeKind, Source, SourceId, SourceRange};
+use bellwether_source::compile::{Build, ContractId, NodeKind, Source, SourceId, SourceRange};
 use std::{
     collections::{BTreeSet, HashMap},
     sync::{Arc, Weak},

@@ -13,8 +13,8 @@ mod model;
 mod test_list;
 
 pub use super::session::verdicts::{TestFailure, TestStatus, TestVerdict};
-pub use crate::witness::{Checked, Skip, SkipKind};
 pub use annotations::AnnotationVerdict;
+pub use bellwether_oracle::witness::{Checked, Skip, SkipKind};
 pub(super) use blame::judge_tests;
 pub(super) use history::History;
 pub use model::{Checks, Verdict, summary};

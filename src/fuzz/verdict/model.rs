@@ -1,6 +1,7 @@
 //! The types of a verdict.
 
-use crate::{input::print::counted, witness::Checked};
+use bellwether_oracle::witness::Checked;
+use bellwether_world::input::print::counted;
 use std::fmt;
 
 /// The result of fuzzing a function or a contract. A violation is a short summary: `1 finding`, `breaks 13 tests`.

@@ -1,10 +1,10 @@
 //! [`Tests`] lists the tests, invariants and properties of a campaign at one moment.
 
-use crate::{
-    code::ProgramId,
-    compile::{Build, ContractId, Source, SourceRange, Span},
-    finding::{Finding, trace_of_calls},
-    fuzz::session::verdicts::TestVerdict,
+use crate::fuzz::session::verdicts::TestVerdict;
+use bellwether_evm::code::ProgramId;
+use bellwether_finding::{Finding, trace_of_calls};
+use bellwether_source::compile::{Build, ContractId, Source, SourceRange, Span};
+use bellwether_world::{
     harness::Harness,
     input::{
         Sequence,

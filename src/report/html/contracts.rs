@@ -40,7 +40,7 @@ fn contract(report: &Report, contract: &ContractResult) -> Markup {
                         @if let Some(checks) = report.checked_by(contract) { (checks) " · " }
                         (bar(contract.branches.covered as usize, contract.branches.known as usize, "branches"))
                         " · " (counted(contract.executions, "transaction"))
-                        @if let Some(suite) = &contract.suite { " · also in " (crate::harness::Harness::describe_observed(suite)) }
+                        @if let Some(suite) = &contract.suite { " · also in " (bellwether_world::harness::Harness::describe_observed(suite)) }
                         @if found > 0 { " · " (counted(found, "finding")) }
                     }
                 }

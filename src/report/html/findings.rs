@@ -4,11 +4,9 @@ use super::{
     super::{Report, ReportedFinding, count::counted, path::path},
     text::with_code,
 };
-use crate::{
-    finding::{Discovery, Finding, Step},
-    oracle::OracleMeta,
-    syntax::LineIndex,
-};
+use bellwether_finding::{Discovery, Finding, Step};
+use bellwether_oracle::oracle::OracleMeta;
+use bellwether_source::syntax::LineIndex;
 use maud::{Markup, html};
 
 /// The maximum number of findings that start expanded. Heuristic: beyond it a list is easier to scan.

@@ -4,7 +4,9 @@ use super::{
     super::{FileCoverage, Report, ReportedFinding, path::path},
     bar::bar,
 };
-use crate::{finding::Finding, fuzz::BlockState, syntax::LineIndex};
+use crate::fuzz::BlockState;
+use bellwether_finding::Finding;
+use bellwether_source::syntax::LineIndex;
 use maud::{Markup, html};
 use std::{
     collections::{BTreeMap, BTreeSet},

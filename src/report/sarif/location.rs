@@ -1,10 +1,8 @@
 //! SARIF locations. Lines and columns are 1-based, and columns count Unicode scalars.
 
 use super::super::path::{is_absolute_uri, uri};
-use crate::{
-    compile::{SourceRange, Span},
-    finding::Finding,
-};
+use bellwether_finding::Finding;
+use bellwether_source::compile::{SourceRange, Span};
 use serde_json::{Value, json};
 
 /// The `uriBaseId` of relative URIs.

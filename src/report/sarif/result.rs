@@ -5,12 +5,9 @@ use super::{
     location::{of_finding, of_line, of_range},
     rule::level_of,
 };
-use crate::{
-    compile::SourceRange,
-    finding::{Finding, IgnoredBy, Step, escape_markdown},
-    oracle::OracleMeta,
-    project::CONFIG_FILE,
-};
+use bellwether_finding::{Finding, IgnoredBy, Step, escape_markdown};
+use bellwether_oracle::oracle::OracleMeta;
+use bellwether_source::{compile::SourceRange, project::CONFIG_FILE};
 use serde_json::{Value, json};
 
 /// The fingerprint key for a finding's id. Increase the version if the way ids are computed changes.

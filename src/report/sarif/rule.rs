@@ -1,6 +1,7 @@
 //! Converts an oracle to a SARIF rule, with its documentation page as the help text.
 
-use crate::{oracle::OracleMeta, project::Level};
+use bellwether_oracle::oracle::OracleMeta;
+use bellwether_source::project::Level;
 use serde_json::{Value, json};
 
 /// The rule of an oracle.

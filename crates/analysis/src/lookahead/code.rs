@@ -2,8 +2,8 @@
 //! bytes that differ between compiled and deployed code.
 
 use super::domain::{Inputs, Word, Words};
-use crate::code::{BlockId, Instruction, Program, Stage};
 use alloy_primitives::U256;
+use bellwether_evm::code::{BlockId, Instruction, Program, Stage};
 use std::{ops::Range, sync::Arc};
 
 /// A program, ready to be stepped through.

@@ -9,7 +9,7 @@ use super::{
     state::AbstractState,
     suffix::{ForwardAnalysis, GRAPH, VisitOrder},
 };
-use crate::code::BlockId;
+use bellwether_evm::code::BlockId;
 use std::collections::VecDeque;
 
 /// Sentinel for an infinite or unknown distance.

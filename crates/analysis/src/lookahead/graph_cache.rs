@@ -6,8 +6,8 @@ use super::{
     control_flow::{ControlFlowGraph, Precision},
     domain::Words,
 };
-use crate::code::{Program, Stage};
 use alloy_primitives::Bytes;
+use bellwether_evm::code::{Program, Stage};
 use parking_lot::Mutex;
 use std::sync::{Arc, OnceLock};
 

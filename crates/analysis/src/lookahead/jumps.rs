@@ -6,8 +6,8 @@ use super::{
     domain::Words,
     reach::{Beyond, Reach},
 };
-use crate::code::{BlockId, Exit};
 use alloy_primitives::{U256, map::HashMap};
+use bellwether_evm::code::{BlockId, Exit};
 use revm::bytecode::opcode;
 use std::collections::VecDeque;
 

@@ -26,11 +26,11 @@ mod tests;
 #[doc(hidden)]
 pub use arithmetic::{evaluate, is_arithmetic};
 
-use crate::{
+use alloy_primitives::{U256, map::HashMap, map::HashSet};
+use bellwether_evm::{
     code::{BlockId, Exit, ProgramId, Programs, Stage},
     evm::{Observation, TraceStep, spread},
 };
-use alloy_primitives::{U256, map::HashMap, map::HashSet};
 use code::Code;
 use control_flow::{ControlFlowGraph, Precision};
 use domain::{Inputs, Words};

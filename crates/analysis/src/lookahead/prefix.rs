@@ -8,11 +8,11 @@ use super::{
     state::AbstractState,
     step::{Departure, run},
 };
-use crate::{
+use alloy_primitives::U256;
+use bellwether_evm::{
     code::{BlockId, ProgramId},
     evm::TraceStep,
 };
-use alloy_primitives::U256;
 
 /// A frame of the path.
 #[derive(Debug, Clone)]

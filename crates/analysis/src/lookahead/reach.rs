@@ -2,7 +2,7 @@
 //! intersection decides whether a goal is reachable.
 
 use super::calls::Callee;
-use crate::code::BlockId;
+use bellwether_evm::code::BlockId;
 
 /// A bit set of one program's blocks and exits.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -8,8 +8,8 @@ use super::{
     slots::AbstractStorage,
     state::AbstractState,
 };
-use crate::code::{BlockId, Exit, Instruction};
 use alloy_primitives::U256;
+use bellwether_evm::code::{BlockId, Exit, Instruction};
 use revm::bytecode::opcode;
 
 /// The longest copy or hash of code or memory that is modelled exactly, in bytes. Longer inputs give an unknown result.
@@ -128,7 +128,7 @@ fn step(
             state.push(word)
         }
         opcode::CODESIZE => {
-            let word = match code.bytes(0..0).filter(|_| code.program.stage == crate::code::Stage::Runtime) {
+            let word = match code.bytes(0..0).filter(|_| code.program.stage == bellwether_evm::code::Stage::Runtime) {
                 Some(_) => words.known(U256::from(code.program.code.len())),
                 None => state.make(words, byte, Inputs::None),
             };

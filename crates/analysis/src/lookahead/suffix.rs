@@ -10,8 +10,8 @@ use super::{
     state::AbstractState,
     step::{Departure, run},
 };
-use crate::code::BlockId;
 use alloy_primitives::{U256, map::HashMap};
+use bellwether_evm::code::BlockId;
 use revm::bytecode::opcode;
 use std::collections::BTreeSet;
 

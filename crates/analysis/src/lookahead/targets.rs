@@ -2,7 +2,7 @@
 //! them.
 
 use super::reach::{Beyond, Reach};
-use crate::code::{BlockId, ProgramId, Programs};
+use bellwether_evm::code::{BlockId, ProgramId, Programs};
 use std::collections::BTreeMap;
 
 /// Blocks to be reached, by program.

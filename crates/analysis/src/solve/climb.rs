@@ -5,8 +5,8 @@ use super::{
     invert::{Wanted, mask},
     walk::{MOVE_WORK, Walk},
 };
-use crate::evm::formula::{Condition, Formula, NodeId};
 use alloy_primitives::U256;
+use bellwether_evm::evm::formula::{Condition, Formula, NodeId};
 use rand::{
     Rng, RngExt,
     seq::{IndexedRandom, IteratorRandom},

@@ -3,8 +3,8 @@
 //! crosses zero at the solution, whereas an absolute distance has a kink there that breaks linear interpolation.
 
 use super::integer::Integer;
-use crate::evm::{Branch, Operator};
 use alloy_primitives::{I256, U256};
+use bellwether_evm::evm::{Branch, Operator};
 
 /// A condition on a difference.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -111,7 +111,7 @@ pub fn signed(word: U256) -> Integer {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::code::ProgramId;
+    use bellwether_evm::code::ProgramId;
 
     fn branch(operator: Operator, left: U256, right: U256, held: bool) -> Branch {
         Branch { program: ProgramId(0), pc: 0, taken: held, operator, negated: false, in_source: true, left, right }

@@ -2,8 +2,8 @@
 //! that it needs down to one input. It is incomplete, and proves nothing when it fails.
 
 use super::walk::{MOVE_WORK, Walk};
-use crate::evm::formula::{Condition, Formula, NodeId};
 use alloy_primitives::U256;
+use bellwether_evm::evm::formula::{Condition, Formula, NodeId};
 use rand::{Rng, RngExt, seq::IndexedRandom};
 
 /// A move that violates `n` more conditions is accepted with probability `1 / NOISE^n`. Heuristic.
@@ -39,7 +39,7 @@ pub fn propagate(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::evm::formula::evaluate;
+    use bellwether_evm::evm::formula::evaluate;
     use proptest::{collection::vec, prelude::any, prop_assert_eq, proptest, sample::select};
     use rand::SeedableRng;
     use revm::bytecode::opcode as op;

@@ -1,8 +1,8 @@
 //! A [`Walk`] is an assignment to the inputs of a formula, which local search changes one input at a time.
 
 use super::invert::{Wanted, invert, mask, up_to};
-use crate::evm::formula::{Condition, Expression, Formula, NodeId, evaluate};
 use alloy_primitives::U256;
+use bellwether_evm::evm::formula::{Condition, Expression, Formula, NodeId, evaluate};
 use rand::{Rng, RngExt};
 
 /// The most inputs of a formula, since input sets are 64-bit masks.

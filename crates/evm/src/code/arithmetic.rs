@@ -10,8 +10,8 @@ use super::{
     instruction::Instruction,
     program::{Program, ProgramId, Stage},
 };
-use crate::compile::{Build, IntegerType, Jump, Operation, OperationKind, SourceId, Span};
 use alloy_primitives::U256;
+use bellwether_source::compile::{Build, IntegerType, Jump, Operation, OperationKind, SourceId, Span};
 use revm::bytecode::opcode;
 use semver::Version;
 use std::{

@@ -2,11 +2,11 @@
 //! from its uses. It is built once per build.
 
 use super::memo::Memo;
-use crate::{
+use alloy_primitives::Address;
+use bellwether_source::{
     compile::{AddressFlow, Build, ContractId, Holder, Parameters, SourceId, Uses, used_as},
     names,
 };
-use alloy_primitives::Address;
 use std::{
     cmp::Reverse,
     collections::{BTreeSet, HashMap},

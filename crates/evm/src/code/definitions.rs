@@ -1,6 +1,6 @@
 //! [`Definitions`] looks up definitions by name or selector across all sources of a build. It is built once per build.
 
-use crate::compile::{Ast, Build, Node, NodeKind, SourceId, SourceRange};
+use bellwether_source::compile::{Ast, Build, Node, NodeKind, SourceId, SourceRange};
 use std::collections::HashMap;
 
 /// An index of definitions.

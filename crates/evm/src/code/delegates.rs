@@ -9,7 +9,7 @@ use super::{
     programs::Programs,
     proxied::proxied,
 };
-use crate::compile::{Build, ContractId};
+use bellwether_source::compile::{Build, ContractId};
 use revm::bytecode::opcode;
 use std::collections::BTreeSet;
 

@@ -7,8 +7,8 @@ use super::{
     program::ProgramId,
     program::{Program, Stage},
 };
-use crate::compile::Stub;
 use alloy_primitives::Bytes;
+use bellwether_source::compile::Stub;
 use std::{
     collections::{BTreeMap, HashMap, HashSet},
     sync::Arc,

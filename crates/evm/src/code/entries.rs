@@ -1,12 +1,12 @@
 //! The [`Entries`] of a contract: the generated functions that check its invariants and its other annotations on whole calls.
 
 use super::layout::{Field, Layout, Lineage};
-use crate::{
+use alloy_json_abi::StateMutability::{Pure, View};
+use alloy_primitives::{U256, U512};
+use bellwether_source::{
     compile::{Build, ContractId, Span},
     spec::{Expression, Kind},
 };
-use alloy_json_abi::StateMutability::{Pure, View};
-use alloy_primitives::{U256, U512};
 use std::{collections::BTreeSet, ops::RangeInclusive};
 
 #[derive(Debug)]

@@ -1,6 +1,6 @@
 //! Recognises proxies. A DELEGATECALL opcode is not enough: linked libraries and `multicall` have one too.
 
-use crate::{
+use bellwether_source::{
     compile::{Build, ContractId},
     syntax::{Syntax, Tree},
 };

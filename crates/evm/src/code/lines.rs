@@ -6,7 +6,7 @@ use super::{
     program::{Program, ProgramId},
     programs::Programs,
 };
-use crate::compile::{Build, NodeKind, SourceId, Span};
+use bellwether_source::compile::{Build, NodeKind, SourceId, Span};
 use std::{
     cell::RefCell,
     cmp::Reverse,
@@ -124,9 +124,9 @@ impl Program {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{
-        code::program::Stage,
-        compile::{Ast, Bytecode, Contract, ContractId, ContractKind, Jump, LineIndex, Node, Source, SourceElement},
+    use crate::code::program::Stage;
+    use bellwether_source::compile::{
+        Ast, Bytecode, Contract, ContractId, ContractKind, Jump, LineIndex, Node, Source, SourceElement,
     };
     use revm::bytecode::opcode::{JUMPDEST, PUSH0};
     use std::sync::Arc;

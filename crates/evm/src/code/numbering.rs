@@ -5,8 +5,8 @@ use super::{
     program::{Program, Stage},
     programs::Programs,
 };
-use crate::compile::{Build, Contract, ContractId};
 use alloy_primitives::{B256, keccak256};
+use bellwether_source::compile::{Build, Contract, ContractId};
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
     sync::Arc,
@@ -90,7 +90,7 @@ impl Numbering {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::compile::{Bytecode, ContractKind, LineIndex, Source, SourceId, Span};
+    use bellwether_source::compile::{Bytecode, ContractKind, LineIndex, Source, SourceId, Span};
 
     /// A build in which each contract has its own file and one byte of code.
     fn build(contracts: &[(&str, u8)], failed: &[&str]) -> Build {

@@ -7,7 +7,7 @@ use super::{
     program::{Program, ProgramId},
     programs::Programs,
 };
-use crate::compile::{Build, NodeKind, SourceId, SourceRange, Span};
+use bellwether_source::compile::{Build, NodeKind, SourceId, SourceRange, Span};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 /// The lines and functions of a program.

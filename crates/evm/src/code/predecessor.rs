@@ -1,6 +1,6 @@
 //! Finds a contract's earlier version, even after a move or a rename.
 
-use crate::compile::{Build, Contract, ContractId};
+use bellwether_source::compile::{Build, Contract, ContractId};
 use std::collections::BTreeSet;
 
 /// The contract of `before` that became this contract of `after`; `None` if it is new, or if several fit.

@@ -7,8 +7,8 @@ use super::{
     instruction::{self, Instruction, disassemble},
     memo::Memo,
 };
-use crate::compile::{Bytecode, ContractId, Jump, Link, SourceElement};
 use alloy_primitives::{Bytes, U256, keccak256};
+use bellwether_source::compile::{Bytecode, ContractId, Jump, Link, SourceElement};
 use revm::bytecode::opcode;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -278,7 +278,7 @@ pub const PANIC_SELECTOR: u32 = 0x4e48_7b71;
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::compile::Span;
+    use bellwether_source::compile::Span;
 
     /// Three instructions and `data` bytes after them. The source map covers the first `mapped` instructions.
     fn program(mapped: usize, data: usize) -> Program {

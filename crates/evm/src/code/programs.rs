@@ -14,8 +14,8 @@ use super::{
     program::{Program, ProgramId, Stage},
     recognition::Recognition,
 };
-use crate::compile::{Annotations, Build, ContractId, ContractKind, Stub};
 use alloy_primitives::{B256, Bytes, keccak256};
+use bellwether_source::compile::{Annotations, Build, ContractId, ContractKind, Stub};
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::{Arc, OnceLock},
@@ -282,7 +282,7 @@ fn program_id(number: u32, stage: Stage) -> ProgramId {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::compile::{Bytecode, Contract, SourceId, Span};
+    use bellwether_source::compile::{Bytecode, Contract, SourceId, Span};
 
     /// A build of contracts without sources, with these codes.
     fn programs(codes: impl IntoIterator<Item = (Vec<u8>, Vec<u8>)>) -> Programs {

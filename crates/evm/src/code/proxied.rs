@@ -1,7 +1,7 @@
 //! The contracts of a build that the project's scripts, tests and factories put behind a proxy.
 
 use super::forwarding::forwards_calls;
-use crate::{
+use bellwether_source::{
     compile::{Build, ContractId},
     project::openzeppelin::{deployment_files, package_files},
     syntax::{may_deploy_proxy, proxied_contracts},

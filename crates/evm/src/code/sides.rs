@@ -2,7 +2,7 @@
 //! mapping is inferred from the successor blocks.
 
 use super::program::Program;
-use crate::compile::{Ast, Build, Decider, Decision, NodeKind, SourceId, SourceRange};
+use bellwether_source::compile::{Ast, Build, Decider, Decision, NodeKind, SourceId, SourceRange};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Codes of `Panic(uint256)`.

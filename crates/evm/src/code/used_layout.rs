@@ -7,7 +7,7 @@ use super::{
     program::Stage,
     programs::Programs,
 };
-use crate::compile::{Build, ContractId};
+use bellwether_source::compile::{Build, ContractId};
 use std::collections::BTreeSet;
 
 /// A contract with its build and programs.

@@ -1,12 +1,12 @@
 //! The state of the annotations in one transaction.
 
 use super::{cheatcode_state::ExpectedCall, mapping_keys::Keys, observation::SlotWrite, shadow_frame::Frame};
-use crate::{
-    code::ProgramId,
+use crate::code::ProgramId;
+use alloy_primitives::{Address, B256, Bytes, Signed, U256, map::HashMap};
+use bellwether_source::{
     compile::Annotations,
     spec::{AnnotationId, Expression, hook::Hook},
 };
-use alloy_primitives::{Address, B256, Bytes, Signed, U256, map::HashMap};
 use revm::{
     bytecode::Bytecode,
     context_interface::journaled_state::JournalCheckpoint,

@@ -20,12 +20,12 @@ use super::{
     signatures::{Signature, Signatures, has_placeholder},
     snapshot::Snapshot,
 };
-use crate::{
+use crate::code::Programs;
+use alloy_primitives::{Address, Bytes, TxKind, U256};
+use bellwether_fork::{
     budget,
-    code::Programs,
     fork::{Missing, RemoteBlock, reads},
 };
-use alloy_primitives::{Address, Bytes, TxKind, U256};
 use foundry_compilers::artifacts::EvmVersion;
 use revm::{
     Context,

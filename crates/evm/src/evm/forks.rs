@@ -1,8 +1,8 @@
 //! [`Forks`] holds the forks that a test has created, the selected fork, and the accounts shared by all forks.
 
 use super::{account_state::AccountState, moment::Moment, shared_map::SharedMap};
-use crate::fork::{Header, RemoteBlock, Source};
 use alloy_primitives::Address;
+use bellwether_fork::fork::{Header, RemoteBlock, Source};
 use std::{collections::BTreeMap, sync::Arc};
 
 pub(super) type Accounts = SharedMap<Address, Arc<AccountState>>;

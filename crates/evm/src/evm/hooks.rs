@@ -32,7 +32,7 @@ impl Hooks {
         self.credit = match u64::from(self.credit).checked_sub(blocks) {
             Some(left) => left as u16,
             None => {
-                crate::budget::spend(blocks);
+                bellwether_fork::budget::spend(blocks);
                 0
             }
         };

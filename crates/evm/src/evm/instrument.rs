@@ -253,7 +253,7 @@ fn jumpi(at: At<'_>) -> InstructionExecResult {
 
 fn jumpdest(at: At<'_>) -> InstructionExecResult {
     if at.host.chain.credit == 0 {
-        if crate::budget::spend(u64::from(CREDIT)) || crate::fork::reads::is_void() {
+        if bellwether_fork::budget::spend(u64::from(CREDIT)) || bellwether_fork::fork::reads::is_void() {
             return Err(InstructionResult::OutOfGas);
         }
         at.host.chain.credit = CREDIT;

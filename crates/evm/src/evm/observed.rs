@@ -12,8 +12,8 @@ use super::{
     shadow::Shadow,
     signatures::{ECRECOVER, Signatures},
 };
-use crate::fork::{missing_precompile, reads};
 use alloy_primitives::{Address, Bytes};
+use bellwether_fork::fork::{missing_precompile, reads};
 use revm::{
     context::{Evm, FrameStack, JournalTr},
     context_interface::{context::ContextError, journaled_state::JournalCheckpoint},

@@ -13,11 +13,9 @@ use super::{
     observation::{FailureKind, Observation, TraceStep},
     program_table::{NONE, Table},
 };
-use crate::{
-    code::{HashedSlot, ProgramArithmetic, ProgramId, Programs, SlotWatch, Stage},
-    compile::ContractId,
-};
+use crate::code::{HashedSlot, ProgramArithmetic, ProgramId, Programs, SlotWatch, Stage};
 use alloy_primitives::{Address, B256, Bytes, U256, map::HashMap};
+use bellwether_source::compile::ContractId;
 use kept::{Checkpoint, Kept};
 use revm::bytecode::opcode;
 use std::{hash::BuildHasher, sync::Arc};
@@ -416,7 +414,7 @@ pub fn spread(mut word: u64) -> u64 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::compile::{Build, Bytecode, Contract, ContractKind, SourceId, Span};
+    use bellwether_source::compile::{Build, Bytecode, Contract, ContractKind, SourceId, Span};
 
     /// The programs of a sourceless contract with this runtime code.
     fn programs(code: &'static [u8]) -> Arc<Programs> {

@@ -14,8 +14,8 @@ use super::{
     scripted::Scripted,
     shared_map::SharedMap,
 };
-use crate::project::ChainConfig;
 use alloy_primitives::{Address, B256, Bytes, KECCAK256_EMPTY, U256};
+use bellwether_source::project::ChainConfig;
 use revm::{
     bytecode::Bytecode,
     database_interface::Database,

@@ -1,11 +1,9 @@
 //! A [`Wrap`] is an overflow or a truncation: an operation whose exact result does not fit its type. Oracles decide
 //! whether it matters.
 
-use crate::{
-    code::ArithmeticSite,
-    compile::{IntegerType, OperationKind},
-};
+use crate::code::ArithmeticSite;
 use alloy_primitives::{U256, U512};
+use bellwether_source::compile::{IntegerType, OperationKind};
 use revm::bytecode::opcode;
 
 /// A wide integer in sign-magnitude form.

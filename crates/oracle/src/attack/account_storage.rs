@@ -1,10 +1,8 @@
 //! Per-account storage, such as internal balances and debts: the slots whose mapping key contains an account.
 
-use crate::{
-    evm::{Preimage, Snapshot},
-    experiment::{Asset, Record, Run},
-};
+use crate::experiment::{Asset, Record, Run};
 use alloy_primitives::{Address, U256};
+use bellwether_evm::evm::{Preimage, Snapshot};
 
 /// The maximum number of slots of a struct in one mapping entry. Heuristic.
 const MAX_MEMBERS: u64 = 16;

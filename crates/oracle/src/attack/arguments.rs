@@ -1,12 +1,12 @@
 //! Varies the arguments of a call that fails a check.
 
 use super::lab::Lab;
-use crate::{
+use crate::witness::ComparedWord;
+use alloy_primitives::U256;
+use bellwether_world::{
     input::{Field, Transaction, Type, ValuePart},
-    witness::ComparedWord,
     world::ACTORS,
 };
-use alloy_primitives::U256;
 
 /// The most calls that are tried: four arguments with a dozen values each. Heuristic.
 const MAX_TRIED: usize = 48;

@@ -1,12 +1,12 @@
 //! The callbacks that an attacker may make: one for each function, with arguments that fit the outer call.
 
 use super::effects::is_user;
-use crate::{
-    evm::Snapshot,
+use alloy_primitives::{Address, U256};
+use bellwether_evm::evm::Snapshot;
+use bellwether_world::{
     harness::Harness,
     input::{CallId, Field, FunctionKind, MadeCalls, Shape, Transaction, Type},
 };
-use alloy_primitives::{Address, U256};
 
 /// The most callbacks that are tried during one call. Heuristic.
 const MAX_CALLS: usize = 64;

@@ -5,12 +5,12 @@ use super::{
     lab::Lab,
     roles::{ID_BITS, numbers},
 };
-use crate::{
-    experiment::{Asset, OUTSIDER, Scenario, map_accounts},
+use crate::experiment::{Asset, OUTSIDER, Scenario, map_accounts};
+use alloy_primitives::{Address, U256, keccak256};
+use bellwether_world::{
     input::{CallId, CallTable, EnvStep, Field, FunctionKind, Transaction, Type, Value, takes_signature},
     world::{is_actor, is_deployer},
 };
-use alloy_primitives::{Address, U256, keccak256};
 
 /// The most arguments of a call that are varied. Heuristic.
 const MAX_VARIED: usize = 12;

@@ -2,12 +2,11 @@
 
 use super::{effects::callee, lab::Lab};
 use crate::{
-    code::Stage,
-    evm::Status,
     experiment::{Intervention, Scenario},
     witness::{Checked, Skip, Violation},
-    world::is_actor,
 };
+use bellwether_evm::{code::Stage, evm::Status};
+use bellwether_world::world::is_actor;
 
 pub(crate) const NOT_CHECKED: &str = "not fully checked";
 const REVIEW: &str = "review it by hand, or switch that oracle off";

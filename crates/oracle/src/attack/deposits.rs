@@ -2,14 +2,16 @@
 //! from the call trees of the setup, since one transaction of a test contract makes many calls.
 
 use super::{effects::is_entry, subject::instance_at};
-use crate::evm::selectors::{ROLL, WARP};
-use crate::{
-    evm::{CHEATCODE_ADDRESS, CallKind, CallNode, Instruments, Moment, Snapshot, selectors::TRANSFER_FROM},
-    experiment::Asset,
+use crate::experiment::Asset;
+use alloy_primitives::{Address, U256};
+use bellwether_evm::evm::selectors::{ROLL, WARP};
+use bellwether_evm::evm::{
+    CHEATCODE_ADDRESS, CallKind, CallNode, Instruments, Moment, Snapshot, selectors::TRANSFER_FROM,
+};
+use bellwether_world::{
     harness::{Action, Harness},
     input::{Setup, SetupStep, Transaction},
 };
-use alloy_primitives::{Address, U256};
 use std::sync::{Arc, OnceLock};
 
 /// The most deposits of one setup that are followed. Heuristic.
@@ -144,11 +146,11 @@ fn writes(nodes: &[CallNode]) -> impl Iterator<Item = (Address, U256)> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{
-        code::Programs,
-        compile::{Build, Bytecode, Contract, ContractId, ContractKind, LineIndex, Source, SourceId, Span},
-    };
     use alloy_json_abi::JsonAbi;
+    use bellwether_evm::code::Programs;
+    use bellwether_source::compile::{
+        Build, Bytecode, Contract, ContractId, ContractKind, LineIndex, Source, SourceId, Span,
+    };
 
     /// A contract whose setup has one configured call. That credits its ether to the entry in slot 2^256 - 1.
     fn harness() -> Harness {

@@ -1,14 +1,16 @@
 //! The effects of a call: the assets that it moved, and between which accounts.
 
-use crate::{
+use crate::experiment::{Asset, Ledger, Record, Transfer, magnitude};
+use alloy_primitives::{Address, Log, U256};
+use bellwether_evm::{
     code::PANIC_SELECTOR,
     evm::{FailureKind, Observation, Outcome, SlotWrite, Snapshot, Status},
-    experiment::{Asset, Ledger, Record, Transfer, magnitude},
+};
+use bellwether_world::{
     harness::Harness,
     input::{CallTable, FunctionKind, Transaction},
     world::users,
 };
-use alloy_primitives::{Address, Log, U256};
 
 /// The largest shortfall of an amount that counts as rounding: one part in a thousand, plus a thousand units. Heuristic.
 pub(crate) fn dust(amount: U256) -> U256 {

@@ -7,12 +7,12 @@ use super::{
     lab::Lab,
     roles::{ID_BITS, numbers},
 };
-use crate::{
-    experiment::{Asset, Intervention, Ledger, OUTSIDER, Override, Record, Run, Scenario, Term, magnitude},
+use crate::experiment::{Asset, Intervention, Ledger, OUTSIDER, Override, Record, Run, Scenario, Term, magnitude};
+use alloy_primitives::{Address, U256};
+use bellwether_world::{
     input::{EnvStep, InstanceId, Transaction, Value},
     world::INITIAL_BALANCE,
 };
-use alloy_primitives::{Address, U256};
 use std::{collections::BTreeSet, rc::Rc};
 
 /// The most amounts and ids that are tried for one argument. Heuristic.

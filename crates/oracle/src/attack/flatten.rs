@@ -7,11 +7,13 @@ use crate::{
         Intervention::{self, React, Replace},
         Run, Scenario,
     },
-    harness::Harness,
-    input::{Deed, EnvStep, Reaction, Transaction},
     witness::Violation,
 };
 use alloy_primitives::U256;
+use bellwether_world::{
+    harness::Harness,
+    input::{Deed, EnvStep, Reaction, Transaction},
+};
 
 /// Whether the violation disappears in every order without reentrancy, and without the callback.
 pub(crate) fn needs_callback(lab: &mut Lab<'_>, violation: &Violation) -> bool {

@@ -8,11 +8,13 @@ use super::{
     subject::{Subject, instance_at},
 };
 use crate::{
-    evm::TEST_ADDRESS,
     experiment::{OUTSIDER, Scenario, map_accounts},
-    input::{CallId, FunctionKind, InstanceId, Origin, Transaction, Value},
-    names::is_called_initializer,
     witness::{Checked, Witness},
+};
+use bellwether_evm::evm::TEST_ADDRESS;
+use bellwether_source::names::is_called_initializer;
+use bellwether_world::{
+    input::{CallId, FunctionKind, InstanceId, Origin, Transaction, Value},
     world::World,
 };
 use std::{collections::BTreeSet, rc::Rc};

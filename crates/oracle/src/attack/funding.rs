@@ -1,12 +1,9 @@
 //! Funds a contract by a transaction, so that the funds can be a part of a published attack.
 
 use super::{calls::donation, lab::Lab};
-use crate::{
-    experiment::{Asset, Intervention::Replace, Record},
-    input::Transaction,
-    world::World,
-};
+use crate::experiment::{Asset, Intervention::Replace, Record};
 use alloy_primitives::{Address, U256};
+use bellwether_world::{input::Transaction, world::World};
 
 /// A transfer to a contract that works just before the recorded call, from the first account but `excluded` that can afford it. In a
 /// test's world, or where a signer deploys, the owner has no tokens.

@@ -6,12 +6,12 @@ use super::{
     effects::{callee, dust, is_paid_for, received},
 };
 use crate::{
-    evm::FailureKind,
     experiment::{Amount, Asset, Intervention, Ledger, Record, Run, Scenario, Term, Transfer, magnitude},
     witness::Violation,
-    world::is_actor,
 };
 use alloy_primitives::{Address, U256};
+use bellwether_evm::evm::FailureKind;
+use bellwether_world::world::is_actor;
 
 /// A run whose attacker has more of one asset, at the expense of others, and no less of any.
 pub(crate) struct Gain {

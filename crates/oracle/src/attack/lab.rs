@@ -8,15 +8,17 @@ use super::{
     subject::{Subject, instance_at},
 };
 use crate::{
-    evm::{Executor, Outcome, Snapshot},
     experiment::{Asset, Intervention, Ledger, OUTSIDER, Override, Record, Run, Runner, Scenario, panics::Proofs},
-    harness::Harness,
-    input::{InstanceId, MadeCalls, Sequence, Setup, Transaction, Value},
-    project::{Level, Products},
     witness::{Checked, Counterfactual, Violation, Witness},
-    world::is_deployer,
 };
 use alloy_primitives::{Address, U256};
+use bellwether_evm::evm::{Executor, Outcome, Snapshot};
+use bellwether_source::project::{Level, Products};
+use bellwether_world::{
+    harness::Harness,
+    input::{InstanceId, MadeCalls, Sequence, Setup, Transaction, Value},
+    world::is_deployer,
+};
 use std::{cell::OnceCell, collections::BTreeMap, rc::Rc};
 
 /// The transaction budget for all experiments on one sequence. Heuristic.

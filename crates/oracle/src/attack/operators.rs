@@ -8,17 +8,17 @@ use super::{
     lab::Lab,
     ordinary::{Ordinary, UNIT},
 };
-use crate::{
-    evm::{CallKind, selectors::BALANCE_OF},
-    experiment::{
-        Asset,
-        Intervention::{Delay, Drop, Insert, React, Replace},
-        Run, Scenario, Select,
-    },
+use crate::experiment::{
+    Asset,
+    Intervention::{Delay, Drop, Insert, React, Replace},
+    Run, Scenario, Select,
+};
+use alloy_primitives::{U256, keccak256};
+use bellwether_evm::evm::{CallKind, selectors::BALANCE_OF};
+use bellwether_world::{
     input::{BlockWords, Deed, EnvStep, Reaction, Transaction},
     world::{World, users},
 };
-use alloy_primitives::{U256, keccak256};
 use std::collections::BTreeSet;
 
 /// The number of blocks in which an attack with a stake must pay. A coin flip wins in all of them once in 256 times.

@@ -6,17 +6,17 @@ use super::{
     funding::funding,
     lab::Lab,
 };
-use crate::{
-    evm::CallKind,
-    experiment::{
-        Asset,
-        Intervention::{Insert, Replace},
-        Run, Scenario, magnitude, map_accounts,
-    },
+use crate::experiment::{
+    Asset,
+    Intervention::{Insert, Replace},
+    Run, Scenario, magnitude, map_accounts,
+};
+use alloy_primitives::{Address, U256};
+use bellwether_evm::evm::CallKind;
+use bellwether_world::{
     input::{EnvStep, Transaction},
     world::{World, users},
 };
-use alloy_primitives::{Address, U256};
 
 /// One token with 18 decimals.
 pub(crate) const UNIT: U256 = U256::from_limbs([1_000_000_000_000_000_000, 0, 0, 0]);

@@ -13,12 +13,14 @@ use crate::{
         Intervention::{self, Drop, Insert, Postpone, Repeat, Replace, Scale},
         Override, Record, Scenario, Select, map_amounts,
     },
-    input::{EnvStep, FunctionKind},
-    names,
     witness::Violation,
-    world::is_deployer,
 };
 use alloy_primitives::U256;
+use bellwether_source::names;
+use bellwether_world::{
+    input::{EnvStep, FunctionKind},
+    world::is_deployer,
+};
 use std::{cmp::Ordering, collections::BTreeSet};
 
 /// The factor by which the victims' funds grow. Heuristic.

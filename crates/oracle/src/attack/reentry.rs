@@ -12,11 +12,13 @@ use crate::{
         Intervention::{Insert, React, Replace},
         Scenario, map_amounts,
     },
-    input::{Deed, FunctionKind, Reaction, Transaction, Value},
     witness::Violation,
-    world::{World, users},
 };
 use alloy_primitives::{Address, U256};
+use bellwether_world::{
+    input::{Deed, FunctionKind, Reaction, Transaction, Value},
+    world::{World, users},
+};
 use std::collections::BTreeSet;
 
 /// The maximum count and bit length of the attacker's internal balances that callbacks pass as arguments. Heuristic.

@@ -4,12 +4,10 @@ use super::{
     deposits::SetupDeposits,
     effects::{callee, is_user, moves_silently, sends_ether},
 };
-use crate::{
-    evm::{Executor, Outcome},
-    experiment::Transfer,
-    input::{CallId, CallTable, Field, Transaction, Type},
-};
+use crate::experiment::Transfer;
 use alloy_primitives::{U256, map::HashMap};
+use bellwether_evm::evm::{Executor, Outcome};
+use bellwether_world::input::{CallId, CallTable, Field, Transaction, Type};
 use std::cell::LazyCell;
 
 /// A function counts as known after this many state-changing calls. From then on, one call in this many is sampled.

@@ -1,12 +1,12 @@
 //! Reassigns the calls of a sequence to an attacker.
 
 use super::calls::sent_by;
-use crate::{
-    experiment::{Scenario, map_accounts},
+use crate::experiment::{Scenario, map_accounts};
+use alloy_primitives::Address;
+use bellwether_world::{
     input::{CallTable, Transaction},
     world::{World, is_deployer, users},
 };
-use alloy_primitives::Address;
 
 /// Whose calls the attacker makes.
 #[derive(Debug, Clone, Copy, PartialEq)]

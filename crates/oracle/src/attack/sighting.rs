@@ -2,11 +2,13 @@
 
 use super::lab::Lab;
 use crate::{
-    evm::{Failure, Outcome, Preimage, Snapshot},
     experiment::{Intervention, Run, Scenario},
+    witness::Violation,
+};
+use bellwether_evm::evm::{Failure, Outcome, Preimage, Snapshot};
+use bellwether_world::{
     harness::{Action, Checkpoints},
     input::Transaction,
-    witness::Violation,
 };
 use std::{ops::ControlFlow, rc::Rc};
 

@@ -7,12 +7,10 @@ use super::{
     lab::Lab,
     ordinary::UNIT,
 };
-use crate::{
-    evm::signatures::{ECRECOVER, PLACEHOLDER_S, PLACEHOLDER_V, Signer, mirror},
-    experiment::{Asset, Intervention::Replace, Run, Scenario, Transfer},
-    input::{CallTable, EnvStep, Transaction, Value},
-};
+use crate::experiment::{Asset, Intervention::Replace, Run, Scenario, Transfer};
 use alloy_primitives::{U256, uint};
+use bellwether_evm::evm::signatures::{ECRECOVER, PLACEHOLDER_S, PLACEHOLDER_V, Signer, mirror};
+use bellwether_world::input::{CallTable, EnvStep, Transaction, Value};
 
 /// The x coordinates of secp256k1's generator and of its double.
 const FORGED_R: [U256; 2] = uint!([

@@ -1,12 +1,12 @@
 //! The [`Subject`] is the instance that the judges examine: the main one, another instance of its contract, or a contract that it
 //! creates as a factory.
 
-use crate::{
-    evm::Snapshot,
+use alloy_primitives::Address;
+use bellwether_evm::evm::Snapshot;
+use bellwether_world::{
     harness::Harness,
     input::{CallId, CallTable, InstanceId, Origin},
 };
-use alloy_primitives::Address;
 
 #[derive(Clone, Copy)]
 pub(crate) struct Subject<'a> {

@@ -10,12 +10,12 @@ use super::{
     lab::Lab,
     ordinary::{Ordinary, UNIT},
 };
-use crate::{
-    experiment::{Asset, Run, Scenario, Term, Transfer},
+use crate::experiment::{Asset, Run, Scenario, Term, Transfer};
+use alloy_primitives::{Address, U256};
+use bellwether_world::{
     input::{Deed, EnvStep, InstanceId, Reaction, Transaction, Value},
     world::World,
 };
-use alloy_primitives::{Address, U256};
 
 /// The most exits that close one position. Heuristic.
 const MAX_EXITS: usize = 3;

@@ -3,10 +3,10 @@
 
 use super::{deposits::SetupDeposit, lab::Lab};
 use crate::{
-    evm::Moment,
     experiment::{Intervention, Override, Run},
     witness::Witness,
 };
+use bellwether_evm::evm::Moment;
 
 impl Lab<'_> {
     /// Whether a witness is set aside because it needs the setup's wait.

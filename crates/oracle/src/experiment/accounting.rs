@@ -5,13 +5,13 @@ use super::{
     ledger::{Amount, Asset, Ledger},
     state_names::StateNames,
 };
-use crate::{
-    code::{StorageField, StorageType},
-    compile::{Build, ContractId},
-    evm::{Preimage, Snapshot},
-    harness::Harness,
-};
 use alloy_primitives::{Address, U256, U512};
+use bellwether_evm::{
+    code::{StorageField, StorageType},
+    evm::{Preimage, Snapshot},
+};
+use bellwether_source::compile::{Build, ContractId};
+use bellwether_world::harness::Harness;
 use std::{collections::BTreeMap, fmt};
 
 /// The maximum number of slots attributed to a struct in a mapping. Later slots count as unknown. Heuristic.

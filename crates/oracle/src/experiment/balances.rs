@@ -2,12 +2,9 @@
 //! `balanceOf` gives the amounts. A token that fails to answer, or contradicts its events, is left out from then on.
 
 use super::ledger::{Asset, Ledger, Transfer};
-use crate::{
-    evm::{Call, CallTarget, Executor, Moment, Snapshot, Status, selectors::BALANCE_OF},
-    harness::Harness,
-    world::ACTORS,
-};
 use alloy_primitives::{Address, B256, Log, U256, address, hex};
+use bellwether_evm::evm::{Call, CallTarget, Executor, Moment, Snapshot, Status, selectors::BALANCE_OF};
+use bellwether_world::{harness::Harness, world::ACTORS};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// An account that no sequence names.

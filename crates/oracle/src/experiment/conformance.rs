@@ -6,12 +6,12 @@ use super::{
     run::Record,
     runner::Runner,
 };
-use crate::{
+use alloy_primitives::{Address, B256, U256};
+use bellwether_source::spec::{Demand, Expression, FunctionRules, Rule, Standard};
+use bellwether_world::{
     input::{Transaction, Value},
-    spec::{Demand, Expression, FunctionRules, Rule, Standard},
     world::{STRANGERS_CONTRACT, is_actor, users},
 };
-use alloy_primitives::{Address, B256, U256};
 
 /// A call of a function of a standard, and a runner for its getters.
 pub(crate) struct Conformance<'a, 'h> {

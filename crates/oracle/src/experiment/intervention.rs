@@ -1,12 +1,12 @@
 //! A [`Scenario`] is a call sequence from a given state, and an [`Intervention`] is one change to it.
 
 use super::ledger::Asset;
-use crate::{
+use alloy_primitives::{Address, Bytes, U256};
+use bellwether_evm::{
     code::ProgramId,
     evm::{Moment, Snapshot},
-    input::{CallTable, EnvStep, FunctionKind, Reaction, Transaction, Type},
 };
-use alloy_primitives::{Address, Bytes, U256};
+use bellwether_world::input::{CallTable, EnvStep, FunctionKind, Reaction, Transaction, Type};
 use std::{ops::Range, rc::Rc};
 
 /// Transactions to run on a state.

@@ -6,9 +6,9 @@ use super::{
     run::Record,
     runner::Runner,
 };
-use crate::{input::print::Names, world::STRANGERS_CONTRACT};
 use alloy_dyn_abi::{DynSolType, DynSolValue};
 use alloy_primitives::{Address, U256, hex, keccak256};
+use bellwether_world::{input::print::Names, world::STRANGERS_CONTRACT};
 
 /// A number that a test can observe.
 #[derive(Debug, Clone, PartialEq, Eq)]

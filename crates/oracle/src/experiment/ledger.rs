@@ -1,10 +1,10 @@
 //! A [`Ledger`] holds the net balance changes of ether, ERC-20, ERC-721 and ERC-1155 tokens. It executes nothing.
 
-use crate::evm::{TRANSFER_BATCH, TRANSFER_SINGLE};
-use crate::harness::Harness;
-use crate::input::{brief::short, print::amount};
 use alloy_dyn_abi::{DynSolType, DynSolValue};
 use alloy_primitives::{Address, B256, Log, U256, U512, aliases::I512, b256};
+use bellwether_evm::evm::{TRANSFER_BATCH, TRANSFER_SINGLE};
+use bellwether_world::harness::Harness;
+use bellwether_world::input::{brief::short, print::amount};
 use std::collections::BTreeMap;
 
 /// `Transfer(address,address,uint256)` of ERC-20 and ERC-721.

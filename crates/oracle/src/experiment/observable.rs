@@ -4,8 +4,8 @@ use super::{
     ledger::{Amount, Asset, Ledger},
     run::Run,
 };
-use crate::evm::{CallKind, FailureKind, Moment, TraceStep};
 use alloy_primitives::{Address, Bytes, Log, U256};
+use bellwether_evm::evm::{CallKind, FailureKind, Moment, TraceStep};
 use std::collections::BTreeSet;
 
 /// An aspect of a run that an experiment compares. Balances and storage cover the whole run, the other aspects only its

@@ -5,12 +5,12 @@
 mod paths;
 mod word;
 
-use crate::{
+use alloy_primitives::{U256, U512};
+use bellwether_evm::{
     code::{BlockId, Exit, Layout, Program, ProgramId, Programs, Stage},
-    compile::{Build, ContractId, ContractKind},
     evm::{Failure, FailureKind},
 };
-use alloy_primitives::{U256, U512};
+use bellwether_source::compile::{Build, ContractId, ContractKind};
 use parking_lot::Mutex;
 use paths::{Bits, Edge, Paths};
 use std::{collections::BTreeMap, sync::Arc};

@@ -1,10 +1,8 @@
 //! A [`Run`] is an executed call sequence: one [`Record`] for each transaction.
 
 use super::{intervention::Scenario, ledger::Ledger};
-use crate::{
-    evm::{Branch, CallNode, Outcome, Preimage, Snapshot, Status, TraceStep},
-    input::Transaction,
-};
+use bellwether_evm::evm::{Branch, CallNode, Outcome, Preimage, Snapshot, Status, TraceStep};
+use bellwether_world::input::Transaction;
 use std::{cell::OnceCell, rc::Rc};
 
 /// An executed transaction.

@@ -7,11 +7,9 @@ use super::{
     run::{Record, Run},
     stub,
 };
-use crate::{
-    evm::{Call, CallTarget, Executor, Moment, Snapshot, Status, TEST_ADDRESS},
-    harness::{Action, Harness},
-};
 use alloy_primitives::{Address, B256, U256};
+use bellwether_evm::evm::{Call, CallTarget, Executor, Moment, Snapshot, Status, TEST_ADDRESS};
+use bellwether_world::harness::{Action, Harness};
 use revm::context::result::HaltReason;
 use std::{cell::OnceCell, rc::Rc};
 

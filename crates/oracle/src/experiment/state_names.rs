@@ -1,10 +1,8 @@
 //! [`StateNames`] are the names under which an annotation on a contract sees its storage.
 
-use crate::{
-    code::{Layout, Lineage, StorageField},
-    compile::{Build, ContractId, Node, NodeKind, SourceId, SourceRange},
-};
 use alloy_json_abi::Function;
+use bellwether_evm::code::{Layout, Lineage, StorageField};
+use bellwether_source::compile::{Build, ContractId, Node, NodeKind, SourceId, SourceRange};
 
 #[derive(Debug)]
 pub struct StateNames {

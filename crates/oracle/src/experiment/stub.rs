@@ -1,8 +1,8 @@
 //! A stub replaces a callee: it returns a fixed output for one input, and delegates all other inputs to the original
 //! code.
 
-use crate::evm::Snapshot;
 use alloy_primitives::{Address, Bytes, address, keccak256};
+use bellwether_evm::evm::Snapshot;
 use revm::bytecode::opcode::{
     CALLDATACOPY, CALLDATASIZE, CODECOPY, DELEGATECALL, EQ, GAS, JUMPDEST, JUMPI, KECCAK256, PUSH1, PUSH2, PUSH20,
     PUSH32, RETURN, RETURNDATACOPY, RETURNDATASIZE, REVERT,

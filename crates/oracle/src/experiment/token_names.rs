@@ -1,14 +1,14 @@
 //! A [`TokenName`] is an expression by which an annotation reads its contract's balance of a token.
 
 use super::state_names::StateNames;
-use crate::{
-    code::StorageType,
-    compile::{Build, ContractId},
-    evm::{Call, CallTarget, Executor, Snapshot, Status},
-    harness::Harness,
-};
 use alloy_json_abi::{Function, InternalType, StateMutability::View};
 use alloy_primitives::{Address, U256};
+use bellwether_evm::{
+    code::StorageType,
+    evm::{Call, CallTarget, Executor, Snapshot, Status},
+};
+use bellwether_source::compile::{Build, ContractId};
+use bellwether_world::harness::Harness;
 
 #[derive(Debug, Clone)]
 pub struct TokenName {

@@ -3,18 +3,16 @@
 use super::judgement::{Judgement, judged};
 use crate::{
     attack::Lab,
-    compile::OperationKind,
-    evm::{Failure, FailureKind, Status, Wrap},
     experiment::{
         Divergence, Experiment, Intervention, Observable, Override, Relation, Run, Runner, Scenario, Select,
         map_amounts,
     },
-    harness::Harness,
-    input::Transaction,
     witness::{Arrival, Counterfactual, Difference, Place, Violation},
-    world::is_deployer,
 };
 use alloy_primitives::U256;
+use bellwether_evm::evm::{Failure, FailureKind, Status, Wrap};
+use bellwether_source::compile::OperationKind;
+use bellwether_world::{harness::Harness, input::Transaction, world::is_deployer};
 use revm::context::result::HaltReason;
 
 /// The minimum bit width at which a match between an operand and a truncated hash is not a coincidence. Heuristic.

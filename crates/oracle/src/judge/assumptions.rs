@@ -9,11 +9,13 @@ use super::{
 use crate::{
     attack::{Lab, UNIT},
     experiment::{Intervention, Scenario, map_amounts},
-    input::{CallId, Field, FunctionKind, Parameter, Transaction, Type, Value},
     witness::{Assumption, Grounds, Violation},
-    world::{World, is_actor},
 };
 use alloy_primitives::{Address, U256};
+use bellwether_world::{
+    input::{CallId, Field, FunctionKind, Parameter, Transaction, Type, Value},
+    world::{World, is_actor},
+};
 use std::collections::BTreeSet;
 
 /// Bits of the largest amount, price or time that a real dependency returns. Heuristic.

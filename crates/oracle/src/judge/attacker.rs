@@ -7,14 +7,16 @@ use crate::{
         calls::is_named,
         senders::{ROLES, Role, recast},
     },
-    evm::{FailureKind, Snapshot},
     experiment::{Divergence, Intervention, Run, Scenario, Select},
-    harness::Harness,
-    input::{Origin, Transaction},
     witness::{Counterfactual, Violation},
-    world::{STRANGERS_CONTRACT, is_deployer, users},
 };
 use alloy_primitives::{Address, address};
+use bellwether_evm::evm::{FailureKind, Snapshot};
+use bellwether_world::{
+    harness::Harness,
+    input::{Origin, Transaction},
+    world::{STRANGERS_CONTRACT, is_deployer, users},
+};
 
 /// The control that unprivileged accounts have over a violation.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]

@@ -3,15 +3,19 @@
 use super::judgement::{Judgement, first_violation, judged};
 use crate::{
     attack::{Lab, Sighting, account_storage::has_part},
-    code::{BlockId, ProgramId, Programs},
-    compile::SourceRange,
-    evm::{Call, Executor, FailureKind, Moment, Outcome, Preimage, SlotAccess, Snapshot, Status, block_hash},
     experiment::{Asset, Divergence, Intervention, Override, Record, Runner, magnitude},
-    input::Transaction,
     witness::{Counterfactual, Moved, Mover, Place, RandomWord, Violation},
-    world::{ACTORS, World, is_actor},
 };
 use alloy_primitives::{Address, B256, U256};
+use bellwether_evm::{
+    code::{BlockId, ProgramId, Programs},
+    evm::{Call, Executor, FailureKind, Moment, Outcome, Preimage, SlotAccess, Snapshot, Status, block_hash},
+};
+use bellwether_source::compile::SourceRange;
+use bellwether_world::{
+    input::Transaction,
+    world::{ACTORS, World, is_actor},
+};
 use revm::bytecode::opcode;
 use std::{
     cmp::Ordering,

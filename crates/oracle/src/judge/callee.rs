@@ -3,18 +3,20 @@
 use super::judgement::{Judgement, judged};
 use crate::{
     attack::{Lab, Sighting},
-    evm::FailureKind,
     experiment::{
         Asset, Divergence, Experiment,
         Intervention::{self, React},
         Observable, Override, Relation, Run, Scenario,
     },
-    input::{Deed, Reaction, Transaction},
-    project::Level,
     witness::{Counterfactual, Violation},
-    world::INITIAL_BALANCE,
 };
 use alloy_primitives::Address;
+use bellwether_evm::evm::FailureKind;
+use bellwether_source::project::Level;
+use bellwether_world::{
+    input::{Deed, Reaction, Transaction},
+    world::INITIAL_BALANCE,
+};
 
 /// The transactions in which the called account reverts, if the caller does not notice.
 pub(crate) fn ignores_recipient(lab: &mut Lab<'_>, violation: &Violation) -> Judgement<Vec<Transaction>> {

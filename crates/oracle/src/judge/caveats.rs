@@ -7,15 +7,17 @@ use crate::{
         calls::sent_by,
         senders::bystanders,
     },
-    compile::NodeKind,
-    evm::{CallKind, signatures::SIGNERS},
     experiment::{Intervention, Override, Record, Run, Scenario},
-    harness::Action,
-    input::{Deed, InstanceId, Origin, Reaction, Sequence, Transaction},
     witness::{Cause, Violation},
-    world::{is_actor, is_deployer},
 };
 use alloy_primitives::Address;
+use bellwether_evm::evm::{CallKind, signatures::SIGNERS};
+use bellwether_source::compile::NodeKind;
+use bellwether_world::{
+    harness::Action,
+    input::{Deed, InstanceId, Origin, Reaction, Sequence, Transaction},
+    world::{is_actor, is_deployer},
+};
 use std::collections::BTreeSet;
 
 /// Whether a division by zero happens in a pool that is still empty: it needs no earlier call that moves an asset, and

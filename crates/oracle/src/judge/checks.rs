@@ -3,16 +3,22 @@
 use super::caveats::is_division;
 use crate::{
     attack::{Lab, arguments::others, calls::with_word, numbers},
-    code::{BlockId, Exit, ProgramId},
-    compile::{Node, Semantics, SourceRange},
-    evm::{Branch, Failure, FailureKind, Observation, Outcome, SlotAccess, Snapshot},
     experiment::{Intervention, Override},
-    input::{Field, Origin, PropertyKind, Transaction, ValuePart},
-    syntax::{Syntax, Tree},
     witness::{Cause, ComparedWord, Place, Violation, operands},
-    world::is_actor,
 };
 use alloy_primitives::{Address, U256};
+use bellwether_evm::{
+    code::{BlockId, Exit, ProgramId},
+    evm::{Branch, Failure, FailureKind, Observation, Outcome, SlotAccess, Snapshot},
+};
+use bellwether_source::{
+    compile::{Node, Semantics, SourceRange},
+    syntax::{Syntax, Tree},
+};
+use bellwether_world::{
+    input::{Field, Origin, PropertyKind, Transaction, ValuePart},
+    world::is_actor,
+};
 use std::collections::BTreeSet;
 
 /// The most lists that are lengthened for one check. Heuristic.

@@ -3,16 +3,16 @@
 use super::judgement::{Judgement, judged};
 use crate::{
     attack::{Lab, Sighting, account_storage::has_part, senders::bystanders},
-    evm::FailureKind,
     experiment::{
         Asset,
         Intervention::{self, Insert, Replace},
         Override, Scenario,
     },
-    input::{Deed, EnvStep, Reaction, Transaction},
     witness::Violation,
 };
 use alloy_primitives::{Address, U256};
+use bellwether_evm::evm::FailureKind;
+use bellwether_world::input::{Deed, EnvStep, Reaction, Transaction};
 
 /// Ether that an attacker's contract takes when the victim calls it.
 #[derive(Debug, Clone)]

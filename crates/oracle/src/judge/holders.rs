@@ -4,11 +4,13 @@ use super::attacker::{StrangerPower, Strangers, needs_grant};
 use crate::{
     attack::{Lab, account_storage::has_part, calls::donation, effects::callee},
     experiment::{Asset, Intervention::Replace, Scenario, Term},
-    input::Transaction,
     witness::Violation,
-    world::{is_deployer, users},
 };
 use alloy_primitives::U256;
+use bellwether_world::{
+    input::Transaction,
+    world::{is_deployer, users},
+};
 
 /// The attack, if every user can send the last call, if need be with its sender's tokens, up to `max_bits` bits of them.
 /// The arguments stay, since renaming the sender in them can merge two accounts that must differ.

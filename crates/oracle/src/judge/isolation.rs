@@ -2,13 +2,13 @@
 
 use crate::{
     attack::{Lab, effects::callee},
-    evm::{CallKind, Outcome, Snapshot, Status},
     experiment::map_accounts,
-    harness::{Action, HarnessKind},
-    project::{ChainConfig, Level},
     witness::Violation,
 };
 use alloy_primitives::Address;
+use bellwether_evm::evm::{CallKind, Outcome, Snapshot, Status};
+use bellwether_source::project::{ChainConfig, Level};
+use bellwether_world::harness::{Action, HarnessKind};
 use revm::context::result::HaltReason;
 use std::{collections::BTreeMap, sync::Arc};
 

@@ -2,12 +2,11 @@
 
 use crate::{
     attack::{Lab, arguments::others},
-    evm::FailureKind,
     experiment::{Intervention, Scenario},
-    input::Transaction,
     witness::Violation,
-    world::is_deployer,
 };
+use bellwether_evm::evm::FailureKind;
+use bellwether_world::{input::Transaction, world::is_deployer};
 
 /// Whether the destination follows the last call's input.
 pub(crate) fn follows_caller(lab: &mut Lab<'_>, violation: &Violation) -> bool {

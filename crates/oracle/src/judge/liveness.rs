@@ -12,18 +12,22 @@ use crate::{
         effects::{callee, has_effect, is_plain, is_user, panics, received, spent},
         exits::{Position, waits},
     },
-    code::PANIC_SELECTOR,
-    evm::{Branch, Edge, Operator, Status},
     experiment::{
         Asset,
         Intervention::{self, Drop, Insert, React, Replace},
         Law, Override, Run, Scenario, Select, magnitude,
     },
-    input::{Deed, EnvStep, Transaction},
     witness::{Checked::Violated, Witness},
-    world::users,
 };
 use alloy_primitives::U256;
+use bellwether_evm::{
+    code::PANIC_SELECTOR,
+    evm::{Branch, Edge, Operator, Status},
+};
+use bellwether_world::{
+    input::{Deed, EnvStep, Transaction},
+    world::users,
+};
 
 const DONATION: &str = "a donation blocks this function";
 const NO_EXACT_BALANCE: &str = "Anyone can raise a balance, so do not require an exact one.";

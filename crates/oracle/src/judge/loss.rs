@@ -13,16 +13,18 @@ use crate::{
         exits::Position,
         numbers,
     },
-    evm::selectors::APPROVE,
     experiment::{Asset, Intervention::Replace, Law, Query, Record, Run, Scenario, Term, Transfer},
-    input::{EnvStep, Transaction},
     witness::{
         Checked::{NotApplicable, Violated},
         Witness,
     },
-    world::{ACTORS, World, is_actor, is_deployer},
 };
 use alloy_primitives::{Address, U256};
+use bellwether_evm::evm::selectors::APPROVE;
+use bellwether_world::{
+    input::{EnvStep, Transaction},
+    world::{ACTORS, World, is_actor, is_deployer},
+};
 
 /// The last call takes another account's tokens, or the claim that its deposit gave it.
 pub(crate) fn judge(lab: &mut Lab<'_>, _: &Scenario, run: &Run) -> Judgement {

@@ -6,13 +6,12 @@ use crate::{
         calls::by_outsider,
         effects::{is_user, received},
     },
-    evm::selectors::{BALANCE_OF, TRANSFER_FROM},
     experiment::{Intervention::Replace, Record, Run},
-    input::Deed,
     witness::{Assumption, Violation},
-    world::is_actor,
 };
 use alloy_primitives::U256;
+use bellwether_evm::evm::selectors::{BALANCE_OF, TRANSFER_FROM};
+use bellwether_world::{input::Deed, world::is_actor};
 
 /// The assumption of a violation that needs return values from an attacker's contract, acting as a token (which may report
 /// any amount) or as a dependency.

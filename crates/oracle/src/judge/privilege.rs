@@ -12,19 +12,20 @@ use crate::{
         calls::sent_by,
         effects::{has_effect, is_user, received},
     },
-    evm::{Branch, Edge, Operator, Snapshot, TEST_ADDRESS},
     experiment::{
         Asset,
         Intervention::{Delay, Drop, Impersonate, Replace},
         Law, Query, Record, Run, Scenario, Select, Term, magnitude,
     },
-    input::{Deed, EnvStep, FunctionKind, InstanceId, Origin, Reaction, Transaction},
-    names::is_called_initializer,
-    project::Level,
     witness::{Checked::Violated, Witness},
-    world::{PROXY_SLOTS, World, attacker, is_deployer, users},
 };
 use alloy_primitives::{Address, U256};
+use bellwether_evm::evm::{Branch, Edge, Operator, Snapshot, TEST_ADDRESS};
+use bellwether_source::{names::is_called_initializer, project::Level};
+use bellwether_world::{
+    input::{Deed, EnvStep, FunctionKind, InstanceId, Origin, Reaction, Transaction},
+    world::{PROXY_SLOTS, World, attacker, is_deployer, users},
+};
 use std::rc::Rc;
 
 const REMEDY: &str = "Restrict this function to the role's holder.";

@@ -8,11 +8,13 @@ use crate::{
         effects::is_user,
     },
     experiment::{Intervention::Insert, Law, OUTSIDER, Query, Record, Run, Scenario, Term, Transfer},
-    input::{FunctionKind, Transaction, takes_signature},
     witness::{Checked::Violated, Witness},
-    world::{World, is_actor},
 };
 use alloy_primitives::{Address, U256};
+use bellwether_world::{
+    input::{FunctionKind, Transaction, takes_signature},
+    world::{World, is_actor},
+};
 use std::rc::Rc;
 
 /// The last call moves tokens with an allowance, although their owner cannot `transfer` them.

@@ -7,15 +7,19 @@ use crate::{
         account_storage::has_part,
         arguments::{others, others_together},
     },
-    code::Stage,
-    compile::NodeKind,
-    evm::{Branch, Call, CallNode, CallTarget, FailureKind, Snapshot, Status},
-    harness::Action,
-    input::{CallId, InstanceId, Transaction},
     witness::Violation,
-    world::ACTORS,
 };
 use alloy_primitives::{Address, Bytes, U256};
+use bellwether_evm::{
+    code::Stage,
+    evm::{Branch, Call, CallNode, CallTarget, FailureKind, Snapshot, Status},
+};
+use bellwether_source::compile::NodeKind;
+use bellwether_world::{
+    harness::Action,
+    input::{CallId, InstanceId, Transaction},
+    world::ACTORS,
+};
 use revm::bytecode::opcode;
 use std::{
     collections::{BTreeSet, VecDeque},

@@ -14,11 +14,13 @@ use crate::{
         effects::{is_plain, is_user, received},
     },
     experiment::{Law, Record, Run, Scenario, Term},
-    input::{EnvStep, Transaction},
     witness::{Checked::Violated, Witness},
-    world::is_deployer,
 };
 use alloy_primitives::{Address, U256};
+use bellwether_world::{
+    input::{EnvStep, Transaction},
+    world::is_deployer,
+};
 
 pub(super) const REMEDY: &str = "Restrict this function.";
 

@@ -13,16 +13,18 @@ use crate::{
         effects::{callee, has_effect},
         signatures::{forgeries, invalid},
     },
-    evm::{
-        Edge,
-        signatures::{ECRECOVER, SIGNERS},
-    },
     experiment::{Intervention::Replace, Law, OUTSIDER, Run, Scenario, magnitude},
-    input::{Field, Transaction, Type},
     witness::{Checked::Violated, Witness},
-    world::users,
 };
 use alloy_primitives::{Address, B256, U256};
+use bellwether_evm::evm::{
+    Edge,
+    signatures::{ECRECOVER, SIGNERS},
+};
+use bellwether_world::{
+    input::{Field, Transaction, Type},
+    world::users,
+};
 
 /// The maximum number of arguments that are changed under one signature. Heuristic.
 const MAX_ARGUMENTS: usize = 12;

@@ -7,10 +7,10 @@ use crate::{
         effects::{dust, is_plain, payer, received, spent},
     },
     experiment::{Intervention, Law, Override, Scenario, Select, Term},
-    input::EnvStep,
     witness::{Checked::Violated, Witness},
 };
 use alloy_primitives::U256;
+use bellwether_world::input::EnvStep;
 
 /// The last call is a depositor's withdrawal. It reverts after the withdrawals of others, and succeeds with more funds.
 pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {

@@ -6,13 +6,15 @@ use crate::{
         Lab, Sighting, flatten,
         reentry::{callbacks, called},
     },
-    evm::{CallEvent, CallTree, Snapshot},
     experiment::{Divergence, Experiment, Intervention, Observable, Relation, Run, Scenario},
-    input::{CallId, CallTable, Deed, EnvStep, FunctionKind, Reaction, Transaction, Type},
     witness::{Counterfactual, OutOfOrder, Violation},
-    world::{is_actor, users},
 };
 use alloy_primitives::{Address, U256};
+use bellwether_evm::evm::{CallEvent, CallTree, Snapshot};
+use bellwether_world::{
+    input::{CallId, CallTable, Deed, EnvStep, FunctionKind, Reaction, Transaction, Type},
+    world::{is_actor, users},
+};
 use std::collections::BTreeSet;
 
 /// The stale state that a callback at the violation leaves or reads, and the transactions that show it.

@@ -6,21 +6,23 @@ use crate::{
         Lab,
         effects::{dust, is_plain, spent},
     },
-    code::{BlockId, ProgramId, Stage},
-    evm::{
-        CallKind,
-        selectors::{TRANSFER, TRANSFER_FROM},
-    },
     experiment::{
         Asset,
         Intervention::{self, Repeat},
         Law, Override, Query, Run, Scenario, Term, magnitude,
     },
-    input::{CallId, Transaction},
-    lookahead::Lookahead,
     witness::{Checked::Violated, Witness},
 };
 use alloy_primitives::Address;
+use bellwether_analysis::lookahead::Lookahead;
+use bellwether_evm::{
+    code::{BlockId, ProgramId, Stage},
+    evm::{
+        CallKind,
+        selectors::{TRANSFER, TRANSFER_FROM},
+    },
+};
+use bellwether_world::input::{CallId, Transaction};
 
 /// The number of repeated payments after which a prize pot would have been paid out. Heuristic.
 const REPETITIONS: usize = 8;

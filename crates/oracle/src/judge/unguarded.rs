@@ -14,17 +14,19 @@ use crate::{
         effects::{has_effect, is_entry, is_plain},
         numbers,
     },
-    evm::{CallKind, Snapshot},
     experiment::{
         Asset,
         Intervention::{Repeat, Replace},
         Law, OUTSIDER, Run, Scenario, Term, magnitude,
     },
-    input::{EnvStep, Transaction},
     witness::{Checked::Violated, Witness},
-    world::{ACTORS, World, is_actor},
 };
 use alloy_primitives::{Address, U256};
+use bellwether_evm::evm::{CallKind, Snapshot};
+use bellwether_world::{
+    input::{EnvStep, Transaction},
+    world::{ACTORS, World, is_actor},
+};
 use std::rc::Rc;
 
 /// The last call mints, sets a value, flips a switch or revokes a role, for anyone.

@@ -16,11 +16,11 @@ use crate::{
         effects::{has_effect, is_user},
         operators::against_setup_deposits,
     },
-    evm::Status,
     experiment::Record,
     judge::{Judgement, first_exploit, first_violation, if_succeeds, loss, privilege, settings, unguarded},
     witness::{Cause, Checked::NotApplicable, Violation},
 };
+use bellwether_evm::evm::Status;
 
 const META: OracleMeta = oracle_meta!("access-control", "Missing access control");
 

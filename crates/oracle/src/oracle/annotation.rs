@@ -10,13 +10,17 @@ use super::{
 };
 use crate::{
     attack::flatten,
-    code::Programs,
-    compile::{Build, NodeKind, SourceRange, Span},
-    evm::{Check, CheckResult, SlotWrite},
-    harness::Harness,
-    project::Level,
     witness::{BrokenAnnotation, Cause, Evidence, Grounds, Place, PlaceKind, Replay, Violation},
 };
+use bellwether_evm::{
+    code::Programs,
+    evm::{Check, CheckResult, SlotWrite},
+};
+use bellwether_source::{
+    compile::{Build, NodeKind, SourceRange, Span},
+    project::Level,
+};
+use bellwether_world::harness::Harness;
 
 const META: OracleMeta = oracle_meta!("annotation", "An annotation does not hold");
 

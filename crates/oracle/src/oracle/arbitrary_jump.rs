@@ -11,17 +11,21 @@ use super::{
     weight::Weight,
 };
 use crate::{
-    code::Programs,
-    compile::{Build, SourceId},
-    evm::{FailureKind, Instruments},
     judge::{
         attacker::{self, StrangerPower, Strangers},
         jump,
     },
-    project::Level,
     witness::{Evidence, Grounds, Replay, Violation},
-    world::is_deployer,
 };
+use bellwether_evm::{
+    code::Programs,
+    evm::{FailureKind, Instruments},
+};
+use bellwether_source::{
+    compile::{Build, SourceId},
+    project::Level,
+};
+use bellwether_world::world::is_deployer;
 
 const META: OracleMeta = oracle_meta!("arbitrary-jump", "Arbitrary jump");
 

@@ -12,9 +12,6 @@ use super::{
     weight::Weight,
 };
 use crate::{
-    code::ProgramId,
-    compile::{Ast, Node, NodeKind},
-    evm::{CallKind, FailureKind, Instruments, Observation, WriteWatch},
     judge::attacker::{self, StrangerPower},
     witness::{
         Cause, Evidence, Replay, Violation,
@@ -22,6 +19,11 @@ use crate::{
     },
 };
 use alloy_primitives::U256;
+use bellwether_evm::{
+    code::ProgramId,
+    evm::{CallKind, FailureKind, Instruments, Observation, WriteWatch},
+};
+use bellwether_source::compile::{Ast, Node, NodeKind};
 
 const META: OracleMeta = oracle_meta!("arbitrary-write", "Arbitrary storage write");
 

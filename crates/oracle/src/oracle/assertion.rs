@@ -14,13 +14,12 @@ use super::{
 };
 use crate::{
     attack::flatten,
-    compile::NodeKind,
-    evm::{FailureKind, Status},
-    harness::{Harness, HarnessKind},
     judge::{checks, isolation},
-    project::Level,
     witness::{Cause, Evidence, Expected, Grounds, Replay, Violation},
 };
+use bellwether_evm::evm::{FailureKind, Status};
+use bellwether_source::{compile::NodeKind, project::Level};
+use bellwether_world::harness::{Harness, HarnessKind};
 
 const META: OracleMeta = oracle_meta!("assertion", "Assertion fails");
 

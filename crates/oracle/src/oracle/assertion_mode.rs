@@ -6,14 +6,16 @@ use super::{
     property::{called, name_of},
     violations::Violations,
 };
-use crate::{
+use crate::witness::{Cause, Place, PlaceKind};
+use bellwether_evm::{
     code::BlockId,
-    compile::{Jump, NodeKind},
     evm::{Failure, Status},
-    harness::Harness,
-    project::crytic::{CryticConfig, Tool},
-    witness::{Cause, Place, PlaceKind},
 };
+use bellwether_source::{
+    compile::{Jump, NodeKind},
+    project::crytic::{CryticConfig, Tool},
+};
+use bellwether_world::harness::Harness;
 use revm::context::result::HaltReason;
 
 pub(super) fn report(

@@ -11,10 +11,8 @@ use super::{
     violations::Violations,
     weight::Weight,
 };
-use crate::{
-    input::CallTable,
-    witness::{Evidence, Mover, Replay, Violation},
-};
+use crate::witness::{Evidence, Mover, Replay, Violation};
+use bellwether_world::input::CallTable;
 
 const META: OracleMeta = oracle_meta!("block-number", "Block dependence");
 

@@ -8,12 +8,12 @@ use super::{
     weight::Weight,
 };
 use crate::{
-    evm::{FailureKind, Instruments, Status},
     experiment::{Intervention, Override, Run},
     judge::block::{self, Draw},
-    project::Level,
     witness::{Cause, Evidence, Getter, Grounds, Mover, Replay, Violation},
 };
+use bellwether_evm::evm::{FailureKind, Instruments, Status};
+use bellwether_source::project::Level;
 
 const DRAWN: Cause = Cause::Other("block value is a predictable source of randomness");
 

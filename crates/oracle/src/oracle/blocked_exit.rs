@@ -13,12 +13,12 @@ use super::{
 };
 use crate::{
     attack::{Lab, Ordinary, effects::is_customer, operators::refusals},
-    evm::{Branch, CallTarget, Edge, Instruments, Status},
     experiment::{Run, Scenario},
     judge::{Judgement, first_exploit, first_violation, growth, liveness, solvency, stranded},
     witness::{Cause, Checked::NotApplicable, Violation},
 };
 use alloy_primitives::map::HashSet;
+use bellwether_evm::evm::{Branch, CallTarget, Edge, Instruments, Status};
 
 const META: OracleMeta = oracle_meta!("blocked-exit", "Blocked withdrawal");
 

@@ -2,13 +2,12 @@
 
 use super::{execution::Execution, violations::Violations};
 use crate::{
-    evm::{CallTarget, FailureKind, TEST_ADDRESS},
     experiment::{Runner, Scenario},
-    input::InstanceId,
     witness::{Cause, Replay},
-    world::is_deployer,
 };
 use alloy_primitives::{Address, U256};
+use bellwether_evm::evm::{CallTarget, FailureKind, TEST_ADDRESS};
+use bellwether_world::{input::InstanceId, world::is_deployer};
 use std::collections::BTreeSet;
 
 /// Adds a violation at the call site of each trace event that `is_sought`.

@@ -3,13 +3,15 @@
 use super::{execution::Execution, interface::Trial, violations::Violations, weight::Weight};
 use crate::{
     attack::flatten,
-    code::PANIC_SELECTOR,
-    evm::{CALL_GAS, CREATE_GAS, Call, CallKind, CallNode, CallTarget, FailureKind, Outcome, Status},
     judge::{caveats, checks},
-    project::Level,
     witness::{Cause, Evidence, Grounds, Replay, Violation},
 };
 use alloy_primitives::U256;
+use bellwether_evm::{
+    code::PANIC_SELECTOR,
+    evm::{CALL_GAS, CREATE_GAS, Call, CallKind, CallNode, CallTarget, FailureKind, Outcome, Status},
+};
+use bellwether_source::project::Level;
 
 /// Reports the checks that failed for a cause that `is_own`.
 pub(super) fn report_violations(

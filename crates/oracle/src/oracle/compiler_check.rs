@@ -13,11 +13,9 @@ use super::{
     violations::Violations,
     weight::Weight,
 };
-use crate::{
-    compile::NodeKind,
-    evm::FailureKind,
-    witness::{Cause, Evidence, Replay, Violation},
-};
+use crate::witness::{Cause, Evidence, Replay, Violation};
+use bellwether_evm::evm::FailureKind;
+use bellwether_source::compile::NodeKind;
 
 const META: OracleMeta = oracle_meta!("compiler-check", "Compiler-inserted check fails");
 

@@ -11,13 +11,13 @@ use super::{
     weight::Weight,
 };
 use crate::{
-    evm::{FailureKind, Instruments},
     judge::{
         attacker::{self, StrangerPower, Strangers},
         caveats,
     },
     witness::{Evidence, Replay, Violation},
 };
+use bellwether_evm::evm::{FailureKind, Instruments};
 
 const META: OracleMeta = oracle_meta!("delegatecall", "Controlled delegatecall");
 

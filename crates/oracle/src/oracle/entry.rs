@@ -3,11 +3,13 @@
 use super::execution::Execution;
 use crate::{
     attack::Subject,
-    compile::Span,
-    evm::CallTarget,
+    witness::{Place, PlaceKind},
+};
+use bellwether_evm::evm::CallTarget;
+use bellwether_source::compile::Span;
+use bellwether_world::{
     harness::Harness,
     input::{CallId, InstanceId},
-    witness::{Place, PlaceKind},
 };
 
 /// The state-changing function of a subject that a transaction calls.

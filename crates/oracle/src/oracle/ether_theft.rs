@@ -11,17 +11,19 @@ use super::{
     weight::Weight,
 };
 use crate::{
-    evm::{Branch, CallTarget, FailureKind, Instruments, Status},
-    harness::Harness,
     judge::{
         gain::theft::{self, Theft},
         hijack::{self, Copied, Trick},
     },
-    project::Level,
     witness::{Cause, Evidence, Getter, Grounds, Replay, Violation},
-    world::{INITIAL_BALANCE, users},
 };
 use alloy_primitives::Address;
+use bellwether_evm::evm::{Branch, CallTarget, FailureKind, Instruments, Status};
+use bellwether_source::project::Level;
+use bellwether_world::{
+    harness::Harness,
+    world::{INITIAL_BALANCE, users},
+};
 
 const META: OracleMeta = oracle_meta!("ether-theft", "Theft of ether or tokens");
 

@@ -11,12 +11,12 @@ use super::{
     weight::Weight,
 };
 use crate::{
-    evm::{FailureKind, Instruments, Status},
     judge::callee,
-    project::Level,
     witness::{Evidence, Grounds, Replay, Violation},
-    world::is_actor,
 };
+use bellwether_evm::evm::{FailureKind, Instruments, Status};
+use bellwether_source::project::Level;
+use bellwether_world::world::is_actor;
 
 const META: OracleMeta = oracle_meta!("exception-disorder", "Ignored revert of a callee");
 

@@ -1,17 +1,19 @@
 //! An [`Execution`] is one executed transaction as oracles see it: the call, its outcome, the states before and after it, and
 //! the observation. It holds facts only.
 
-use crate::{
+use alloy_primitives::{Address, U256};
+use bellwether_evm::{
     code::Programs,
-    compile::Build,
     evm::{
         CHEATCODE_ADDRESS, Call, CallTree, Check, Executor, FAILED_SLOT, Observation, Outcome, Snapshot, Status,
         TestResult,
     },
+};
+use bellwether_source::compile::Build;
+use bellwether_world::{
     harness::{Harness, HarnessKind},
     world::attacker,
 };
-use alloy_primitives::{Address, U256};
 use std::sync::Arc;
 
 /// One executed transaction.

@@ -9,17 +9,18 @@ use super::{
     violations::Violations,
     weight::Weight,
 };
-use crate::{
+use crate::witness::{Cause, Evidence, Grounds, Place, Replay, Violation};
+use bellwether_analysis::lookahead::Lookahead;
+use bellwether_evm::{
     code::{Instruction, Program, ProgramId, Programs, Stage, disassemble},
-    compile::{Build, ContractId, ContractKind, Span},
     evm::{CallTarget, Status},
-    input::CallTable,
-    lookahead::Lookahead,
+};
+use bellwether_source::{
+    compile::{Build, ContractId, ContractKind, Span},
     project::Level,
     syntax::Syntax,
-    witness::{Cause, Evidence, Grounds, Place, Replay, Violation},
-    world::is_deployer,
 };
+use bellwether_world::{input::CallTable, world::is_deployer};
 use revm::bytecode::opcode;
 use std::sync::Arc;
 

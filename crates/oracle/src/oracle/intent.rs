@@ -1,14 +1,14 @@
 //! Names and comments that say what the author intends. They lower a finding's level and never hide it.
 
-use crate::{
+use crate::witness::Place;
+use bellwether_evm::evm::Wrap;
+use bellwether_source::{
     compile::{Build, OperationKind, Span},
-    evm::Wrap,
-    harness::{Harness, HarnessKind},
     names,
     project::PlaceNames,
     syntax::Comments,
-    witness::Place,
 };
+use bellwether_world::harness::{Harness, HarnessKind};
 
 /// Bits of a packed timestamp. Heuristic.
 const MAX_CLOCK_BITS: u16 = 40;

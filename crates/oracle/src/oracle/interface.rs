@@ -1,14 +1,14 @@
 //! The `Oracle` trait and its inputs, independent of any particular oracle.
 
 use super::{execution::Execution, meta::OracleMeta, traits::Traits, violations::Violations, weight::Weight};
-use crate::{
-    code::{ProgramId, Programs},
-    compile::Build,
-    evm::Instruments,
-    input::CallTable,
-    witness::{Evidence, Replay, Violation},
-};
+use crate::witness::{Evidence, Replay, Violation};
 use alloy_primitives::U256;
+use bellwether_evm::{
+    code::{ProgramId, Programs},
+    evm::Instruments,
+};
+use bellwether_source::compile::Build;
+use bellwether_world::input::CallTable;
 
 /// The context in which an oracle triages one violation.
 pub use crate::attack::Lab as Trial;

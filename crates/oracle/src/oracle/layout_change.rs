@@ -11,10 +11,8 @@ use super::{
     violations::Violations,
     weight::Weight,
 };
-use crate::{
-    compile::SourceRange,
-    witness::{Cause, Evidence, Place, PlaceKind, Replay, Violation},
-};
+use crate::witness::{Cause, Evidence, Place, PlaceKind, Replay, Violation};
+use bellwether_source::compile::SourceRange;
 
 const META: OracleMeta = oracle_meta!("layout-change", "Incompatible storage layout upgrade");
 

@@ -10,14 +10,14 @@ use super::{
     violations::Violations,
     weight::Weight,
 };
-use crate::{
-    code::{Derivation, Layout, Programs, Stage},
-    compile::{Build, ContractId, SourceRange},
-    evm::{FailureKind, Instruments},
-    input::InstanceId,
-    witness::{Cause, Evidence, Getter, Place, PlaceKind, Replay, Violation},
-};
+use crate::witness::{Cause, Evidence, Getter, Place, PlaceKind, Replay, Violation};
 use alloy_primitives::{Address, U256};
+use bellwether_evm::{
+    code::{Derivation, Layout, Programs, Stage},
+    evm::{FailureKind, Instruments},
+};
+use bellwether_source::compile::{Build, ContractId, SourceRange};
+use bellwether_world::input::InstanceId;
 use revm::bytecode::opcode;
 use std::{collections::BTreeSet, sync::Arc};
 

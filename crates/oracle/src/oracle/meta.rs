@@ -1,6 +1,6 @@
 //! An [`OracleMeta`] describes an oracle for the docs, the extension's manifest and the command line.
 
-use crate::project::Level;
+use bellwether_source::project::Level;
 
 /// The description of an oracle.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -24,7 +24,8 @@ pub struct OracleMeta {
 /// Makes an [`OracleMeta`] from an id and a title, with the oracle's setting and page.
 macro_rules! oracle_meta {
     ($id:literal, $title:literal) => {{
-        let setting = $crate::project::OracleSetting::of($id).expect("add the oracle to project/oracle_settings.rs");
+        let setting =
+            bellwether_source::project::OracleSetting::of($id).expect("add the oracle to project/oracle_settings.rs");
         OracleMeta {
             id: $id,
             setting: setting.key,
@@ -60,7 +61,8 @@ mod tests {
 
     #[test]
     fn the_settings_list_the_same_oracles_in_the_same_order() {
-        let keys = crate::project::SETTINGS.iter().filter_map(|setting| setting.key.strip_prefix("oracles."));
+        let keys =
+            bellwether_source::project::SETTINGS.iter().filter_map(|setting| setting.key.strip_prefix("oracles."));
         assert_eq!(Vec::from_iter(keys), Vec::from_iter(OracleMeta::ids()));
     }
 

@@ -63,20 +63,20 @@ pub use self::{
     violations::Violations,
     weight::Weight,
 };
-use crate::project::{Config, Level};
 pub use crate::{
     judge::{
         attacker::{StrangerPower, Strangers},
         gain::reentry::Reentry,
         gain::theft::Theft,
     },
-    project::SETTINGS,
     witness::{
         Arrival, Cause, Compared, ComparedWord, Difference, Evidence, Expected, Getter, Grounds, Moved, Mover,
         OutOfOrder, Overwriting, Place, PlaceKind, Replay, SENTINEL_SLOT, Share, StatedComparison, StatedSides,
         StoredRead, StoredWord, Violation,
     },
 };
+pub use bellwether_source::project::SETTINGS;
+use bellwether_source::project::{Config, Level};
 
 /// All oracles, in the order in which they run and in which docs and settings list them.
 static ORACLES: &[&dyn Oracle] = &[
@@ -182,7 +182,8 @@ mod tests {
     fn each_sampled_oracle_has_an_index() {
         assert_eq!(sampled().count(), SAMPLED);
     }
-    use crate::{code::Programs, compile::Build, project::Level};
+    use bellwether_evm::code::Programs;
+    use bellwether_source::{compile::Build, project::Level};
     use std::sync::Arc;
 
     #[test]

@@ -17,19 +17,23 @@ use super::{
     weight::Weight,
 };
 use crate::{
-    code::{ArithmeticSite, Program, Programs},
-    compile::{Build, IntegerType, Jump, Operation, OperationKind, SourceId, SourceRange},
-    evm::{Call, CallTarget, Failure, FailureKind, Instruments, START, Wrap},
     judge::{
         arithmetic,
         attacker::{self, StrangerPower, Strangers},
         caveats, holders, operands,
     },
-    project::Level,
     witness::{Arrival, Cause, Evidence, Grounds, Place, Replay, Violation},
-    world::is_deployer,
 };
 use alloy_primitives::U256;
+use bellwether_evm::{
+    code::{ArithmeticSite, Program, Programs},
+    evm::{Call, CallTarget, Failure, FailureKind, Instruments, START, Wrap},
+};
+use bellwether_source::{
+    compile::{Build, IntegerType, Jump, Operation, OperationKind, SourceId, SourceRange},
+    project::Level,
+};
+use bellwether_world::world::is_deployer;
 
 const META: OracleMeta = oracle_meta!("overflow", "Unchecked arithmetic wraps around");
 

@@ -22,12 +22,16 @@ pub use self::{
 use self::invalid::{FoundPlace, Invalids};
 use super::execution::Execution;
 use crate::{
-    code::{BlockId, ProgramId},
-    compile::{Ast, Jump, Node, NodeKind, SourceRange},
-    evm::{Failure, FailureKind},
     experiment::panics::Proofs,
-    syntax::Syntax,
     witness::{Cause, Place},
+};
+use bellwether_evm::{
+    code::{BlockId, ProgramId},
+    evm::{Failure, FailureKind},
+};
+use bellwether_source::{
+    compile::{Ast, Jump, Node, NodeKind, SourceRange},
+    syntax::Syntax,
 };
 use std::collections::BTreeMap;
 

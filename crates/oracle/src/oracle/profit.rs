@@ -14,14 +14,16 @@ use crate::{
         Lab, Ordinary,
         effects::{is_customer, moves_silently, sends_ether},
     },
-    evm::{CallTarget, Instruments, Status},
     experiment::Transfer,
-    input::{Parameter, Type},
     judge::{
         Judge, Judgement, first_exploit, first_violation,
         gain::{self, claims, inflation, rounding},
     },
     witness::{Cause, Checked::NotApplicable, Violation},
+};
+use bellwether_evm::evm::{CallTarget, Instruments, Status};
+use bellwether_world::{
+    input::{Parameter, Type},
     world::is_actor,
 };
 

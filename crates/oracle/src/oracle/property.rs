@@ -13,16 +13,17 @@ use super::{
 };
 use crate::{
     attack::flatten,
-    compile::NodeKind,
-    evm::{
-        Call, CallTarget, Outcome, Status, TestResult,
-        selectors::{CHEATCODE_ERROR, PANIC},
-    },
+    judge::{checks, isolation},
+    witness::{Cause, Evidence, Expected, Grounds, Place, PlaceKind, Replay, Violation},
+};
+use bellwether_evm::evm::{
+    Call, CallTarget, Outcome, Status, TestResult,
+    selectors::{CHEATCODE_ERROR, PANIC},
+};
+use bellwether_source::{compile::NodeKind, project::Level};
+use bellwether_world::{
     harness::{Harness, HarnessKind},
     input::{CallId, CallTable, PropertyKind},
-    judge::{checks, isolation},
-    project::Level,
-    witness::{Cause, Evidence, Expected, Grounds, Place, PlaceKind, Replay, Violation},
 };
 use revm::context::result::HaltReason;
 

@@ -12,18 +12,20 @@ use super::{
     weight::Weight,
 };
 use crate::{
-    evm::{CallNode, FailureKind, Instruments, Status},
     experiment::{Experiment, Intervention, Observable, Relation},
-    input::{Deed, Reaction},
     judge::{
         gain::reentry::{self, Reentry},
         stale,
     },
-    project::Level,
     witness::{Cause, Counterfactual, Evidence, Getter, Grounds, OutOfOrder, Replay, Violation},
-    world::{ACTORS, INITIAL_BALANCE, attacker, is_actor, users},
 };
 use alloy_primitives::{Address, U256};
+use bellwether_evm::evm::{CallNode, FailureKind, Instruments, Status};
+use bellwether_source::project::Level;
+use bellwether_world::{
+    input::{Deed, Reaction},
+    world::{ACTORS, INITIAL_BALANCE, attacker, is_actor, users},
+};
 
 const META: OracleMeta = oracle_meta!("reentrancy", "Reentrancy");
 

@@ -11,11 +11,11 @@ use super::{
     weight::Weight,
 };
 use crate::{
-    evm::{FailureKind, Instruments, Status},
     judge::reverts,
-    project::Level,
     witness::{Evidence, Grounds, Replay, Violation},
 };
+use bellwether_evm::evm::{FailureKind, Instruments, Status};
+use bellwether_source::project::Level;
 
 const META: OracleMeta = oracle_meta!("requirement", "Call that always reverts");
 

@@ -11,11 +11,11 @@ use super::{
     weight::Weight,
 };
 use crate::{
-    evm::{FailureKind, Instruments},
     judge::attacker::{self, StrangerPower, Strangers},
-    project::Level,
     witness::{Evidence, Grounds, Replay, Violation},
 };
+use bellwether_evm::evm::{FailureKind, Instruments};
+use bellwether_source::project::Level;
 
 const META: OracleMeta = oracle_meta!("self-destruct", "Unprotected selfdestruct");
 

@@ -11,15 +11,21 @@ use super::{
 };
 use crate::{
     attack::{LastCall, NOT_CHECKED, Roles},
+    judge::assumptions,
+    witness::{Checked, Skip, Violation, Witness},
+};
+use bellwether_evm::{
     code::Programs,
-    compile::Build,
     evm::{BlockSet, Executor, Instruments, Outcome},
-    fork::reads,
+};
+use bellwether_fork::fork::reads;
+use bellwether_source::{
+    compile::Build,
+    project::{Config, Level, Products},
+};
+use bellwether_world::{
     harness::{Harness, HarnessKind},
     input::{CallId, CallTable, MadeCalls, Sequence, Transaction},
-    judge::assumptions,
-    project::{Config, Level, Products},
-    witness::{Checked, Skip, Violation, Witness},
 };
 use std::{collections::BTreeMap, sync::Arc};
 

@@ -15,9 +15,7 @@ use crate::{
         effects::is_user,
         signatures::{replays, with_funds},
     },
-    evm::Status,
     experiment::Scenario,
-    input::CallTable,
     judge::{
         Judgement, first_exploit, first_violation,
         signatures::{SignedRun, any_signer, twice, unbound, uncovered, zero_signer},
@@ -28,6 +26,8 @@ use crate::{
         Violation,
     },
 };
+use bellwether_evm::evm::Status;
+use bellwether_world::input::CallTable;
 
 const META: OracleMeta = oracle_meta!("signature-replay", "Signature replay");
 

@@ -16,15 +16,17 @@ use super::{
     violations::Violations,
     weight::Weight,
 };
-use crate::{
-    code::{OwnerKind, ProgramClaims, ProgramId, Programs, RawSlot, SlotOwner, Stage},
-    compile::{Build, MemberWrite, NodeKind, Placements, RawAccess, SourceId, SourceRange},
-    evm::{Failure, FailureKind, Instruments, PlacedWrite, Snapshot},
-    input::InstanceId,
-    project::Level,
-    witness::{Cause, Evidence, Getter, Grounds, Overwriting, Place, PlaceKind, Replay, Violation},
-};
+use crate::witness::{Cause, Evidence, Getter, Grounds, Overwriting, Place, PlaceKind, Replay, Violation};
 use alloy_primitives::Address;
+use bellwether_evm::{
+    code::{OwnerKind, ProgramClaims, ProgramId, Programs, RawSlot, SlotOwner, Stage},
+    evm::{Failure, FailureKind, Instruments, PlacedWrite, Snapshot},
+};
+use bellwether_source::{
+    compile::{Build, MemberWrite, NodeKind, Placements, RawAccess, SourceId, SourceRange},
+    project::Level,
+};
+use bellwether_world::input::InstanceId;
 use revm::bytecode::opcode;
 use std::collections::BTreeSet;
 

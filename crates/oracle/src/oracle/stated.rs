@@ -5,16 +5,18 @@ use super::{
     interface::Trial,
     place::{Located, MergedCode, TracedFrames},
 };
-use crate::{
-    code::{BlockId, Program, ProgramId},
-    compile::{Build, NodeKind, Semantics, SourceId, SourceRange, Span},
-    evm::{CallTarget, Comparison, MAX_TRACE, Observation, Operator, Outcome, Status},
-    harness::{Action, Harness},
-    syntax::{Syntax, Tree},
-    witness::{StatedComparison, StatedSides, operands::operands},
-};
+use crate::witness::{StatedComparison, StatedSides, operands::operands};
 use alloy_dyn_abi::{DynSolType, DynSolValue};
 use alloy_primitives::{Log, keccak256};
+use bellwether_evm::{
+    code::{BlockId, Program, ProgramId},
+    evm::{CallTarget, Comparison, MAX_TRACE, Observation, Operator, Outcome, Status},
+};
+use bellwether_source::{
+    compile::{Build, NodeKind, Semantics, SourceId, SourceRange, Span},
+    syntax::{Syntax, Tree},
+};
+use bellwether_world::harness::{Action, Harness};
 use revm::bytecode::opcode;
 
 /// The relations in the message of a forge assertion.

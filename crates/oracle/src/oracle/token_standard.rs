@@ -10,25 +10,29 @@ use super::{
     weight::Weight,
 };
 use crate::{
-    code::Stage,
     experiment::{Conformance, Intervention::Replace, Law, Scenario},
-    harness::Harness,
-    input::{CallId, CallTable, InstanceId, Transaction, Value},
     judge::{
         caveats::leaves_balances_to_mock,
         first_violation, judged,
         restrictions::{bypassed_lock, idle_pause},
     },
-    project::Level,
-    spec::{FunctionRules, STANDARDS, Standard},
     witness::{
         Assumption, Cause,
         Checked::{Held, NotApplicable, Violated},
         Violation, Witness,
     },
-    world::{is_actor, users},
 };
 use alloy_primitives::{Address, U256};
+use bellwether_evm::code::Stage;
+use bellwether_source::{
+    project::Level,
+    spec::{FunctionRules, STANDARDS, Standard},
+};
+use bellwether_world::{
+    harness::Harness,
+    input::{CallId, CallTable, InstanceId, Transaction, Value},
+    world::{is_actor, users},
+};
 
 const META: OracleMeta = oracle_meta!("token-standard", "Token standard violation");
 

@@ -11,12 +11,12 @@ use super::{
     weight::Weight,
 };
 use crate::{
-    evm::{CallKind, FailureKind, Instruments, Status},
     judge::callee,
-    project::Level,
     witness::{Evidence, Grounds, Replay, Violation},
-    world::attacker,
 };
+use bellwether_evm::evm::{CallKind, FailureKind, Instruments, Status};
+use bellwether_source::project::Level;
+use bellwether_world::world::attacker;
 
 const META: OracleMeta = oracle_meta!("unchecked-call", "Unchecked low-level call");
 
@@ -71,7 +71,8 @@ impl Oracle for UncheckedCall {
     }
 
     fn evidence(&self, _: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {
-        let refused = |call: &&crate::evm::CallNode| call.depth > 0 && !call.success && call.kind == CallKind::Call;
+        let refused =
+            |call: &&bellwether_evm::evm::CallNode| call.depth > 0 && !call.success && call.kind == CallKind::Call;
         let call = replay.calls.iter().find(refused).ok_or("no call fails any more")?;
         Ok(Evidence::Unnoticed(call.target))
     }

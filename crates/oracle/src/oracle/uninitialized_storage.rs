@@ -8,12 +8,12 @@ use super::{
     violations::Violations,
     weight::Weight,
 };
-use crate::{
+use crate::witness::{Cause, Evidence, Getter, Place, Replay, StoredWord, Violation};
+use bellwether_evm::{
     code::{Part, Programs},
-    compile::{Build, Contract, NodeKind},
     evm::{SlotWrite, Snapshot, Status},
-    witness::{Cause, Evidence, Getter, Place, Replay, StoredWord, Violation},
 };
+use bellwether_source::compile::{Build, Contract, NodeKind};
 
 const META: OracleMeta = oracle_meta!("uninitialized-storage", "Uninitialised storage pointer");
 

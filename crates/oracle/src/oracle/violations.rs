@@ -5,10 +5,10 @@ use super::{
     place::{Located, Places, ReadSite, Sought},
 };
 use crate::{
-    compile::NodeKind,
     judge::block,
     witness::{Cause, Mover, Place, Violation},
 };
+use bellwether_source::compile::NodeKind;
 
 /// The violations of one transaction, collected as the oracles run.
 #[derive(Debug)]

@@ -2,11 +2,11 @@
 
 use crate::{
     attack::Lab,
-    input::Transaction,
     judge::Judgement,
-    project::Level,
     witness::{Grounds, Witness},
 };
+use bellwether_source::project::Level;
+use bellwether_world::input::Transaction;
 
 /// The severity and explanation of a violation.
 #[derive(Debug, Clone, PartialEq)]

@@ -1,13 +1,13 @@
 //! The values of a broken annotation.
 
 use super::evidence::{Evidence, Replay, StoredWord};
-use crate::{
+use alloy_primitives::{Address, U256};
+use bellwether_evm::evm::{SlotAccess, SlotWrite};
+use bellwether_source::{
     compile::ContractId,
-    evm::{SlotAccess, SlotWrite},
-    harness::Harness,
     spec::{Annotation, AnnotationId, Kind, Operand},
 };
-use alloy_primitives::{Address, U256};
+use bellwether_world::harness::Harness;
 
 /// The check in which an annotation was false.
 #[derive(Debug, Clone)]

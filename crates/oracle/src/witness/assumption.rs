@@ -1,7 +1,7 @@
 //! An [`Assumption`] is something about the deployment that a counterexample needs and the project does not show.
 //! [`Assumption::cap`] is the one rule that turns assumptions into a level.
 
-use crate::project::Level;
+use bellwether_source::project::Level;
 use std::fmt;
 
 /// A property of the world without which a finding disappears. Strings name functions or calls.

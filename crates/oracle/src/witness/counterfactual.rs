@@ -5,12 +5,10 @@ use super::{
     evidence::{Evidence, Getter, Replay, StoredWord},
     sentinel::sentinel_near,
 };
-use crate::{
-    evm::{FailureKind, Preimage},
-    experiment::{Asset, Compared, Divergence, Relation},
-    input::InstanceId,
-};
+use crate::experiment::{Asset, Compared, Divergence, Relation};
 use alloy_primitives::{Log, U256};
+use bellwether_evm::evm::{FailureKind, Preimage};
+use bellwether_world::input::InstanceId;
 
 /// A violated relation between two runs.
 #[derive(Debug, Clone)]

@@ -1,7 +1,7 @@
 //! A [`Culprit`] is the piece of code or state that the evidence singles out as the cause of a finding.
 
-use crate::evm::Preimage;
 use alloy_primitives::{Address, U256};
+use bellwether_evm::evm::Preimage;
 
 #[derive(Debug, Clone)]
 pub enum Culprit {

@@ -1,12 +1,12 @@
 //! [`Evidence`] is the assertion of a regression test. The fuzzer sees every frame, but a test sees only what a call returns and what
 //! cheatcodes record.
 
-use crate::{
-    evm::{Call, CallNode, Failure, Moment, Outcome, SlotWrite, Snapshot},
+use alloy_primitives::{Address, U256};
+use bellwether_evm::evm::{Call, CallNode, Failure, Moment, Outcome, SlotWrite, Snapshot};
+use bellwether_world::{
     harness::Harness,
     input::{InstanceId, Transaction},
 };
-use alloy_primitives::{Address, U256};
 use std::collections::BTreeSet;
 
 /// The observable sign of a bug.

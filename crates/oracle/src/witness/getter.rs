@@ -1,13 +1,10 @@
 //! Finds the [`Getter`]s of a variable: the views that use it, and not the variable that overwrites it.
 
 use super::evidence::{Getter, Replay};
-use crate::{
-    evm::{Call, CallTarget, Snapshot, Status, selectors::BALANCE_OF},
-    harness::Harness,
-    input::InstanceId,
-};
 use alloy_json_abi::StateMutability;
 use alloy_primitives::{Address, Bytes, U256};
+use bellwether_evm::evm::{Call, CallTarget, Snapshot, Status, selectors::BALANCE_OF};
+use bellwether_world::{harness::Harness, input::InstanceId};
 
 /// The maximum number of a call's words to try as a getter's key. Heuristic.
 const MAX_KEYS: usize = 8;

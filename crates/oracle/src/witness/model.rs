@@ -10,12 +10,9 @@ use super::{
     shared_slot::SharedSlot,
     values::Grounds,
 };
-use crate::{
-    compile::SourceRange,
-    experiment::{Law, Scenario},
-    input::{CallId, Transaction},
-    project::Level,
-};
+use crate::experiment::{Law, Scenario};
+use bellwether_source::{compile::SourceRange, project::Level};
+use bellwether_world::input::{CallId, Transaction};
 
 /// Why a call sequence shows a bug.
 #[derive(Debug, Clone)]
@@ -51,7 +48,7 @@ pub struct Witness {
     /// A sentence on a setting that the finding depends on.
     pub hint: Option<String>,
     /// The fork that the last call ended on.
-    pub fork: Option<std::sync::Arc<crate::fork::RemoteBlock>>,
+    pub fork: Option<std::sync::Arc<bellwether_fork::fork::RemoteBlock>>,
     /// Why the test may pass under forge all the same, with the remedy.
     pub undecided: Option<&'static str>,
     /// The provisional files whose final code may not fail. The finding is pending while there are any.
@@ -66,8 +63,8 @@ pub struct Witness {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct RandomWord {
     /// The slot; `None` for the return value.
-    pub slot: Option<crate::evm::SlotAccess>,
-    pub other_block: crate::evm::Moment,
+    pub slot: Option<bellwether_evm::evm::SlotAccess>,
+    pub other_block: bellwether_evm::evm::Moment,
 }
 
 /// A description of an attack, and the call that is at fault.

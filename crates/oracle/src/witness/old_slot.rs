@@ -1,7 +1,7 @@
 //! An [`OldSlot`] shows a layout change that no getter shows: by where the new code stores or reads a variable.
 
-use crate::input::Sequence;
 use alloy_primitives::U256;
+use bellwether_world::input::Sequence;
 
 /// The slot of a variable in the previous version, and what a compatible version does with it.
 #[derive(Debug, Clone)]

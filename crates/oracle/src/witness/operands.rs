@@ -1,13 +1,15 @@
 //! The operands of a comparison in the source. The optimizer folds, merges and rewrites comparisons, so the words that an instruction
 //! saw count as its operands only if they explain its result.
 
-use crate::{
+use alloy_primitives::U256;
+use bellwether_evm::{
     code::{BlockId, Exit, Instruction, Program},
-    compile::{Build, Jump, NodeKind, SourceRange},
     evm::{Branch, Operator},
+};
+use bellwether_source::{
+    compile::{Build, Jump, NodeKind, SourceRange},
     syntax::BinaryComparison,
 };
-use alloy_primitives::U256;
 use revm::bytecode::opcode;
 
 /// A side of a comparison.

@@ -1,11 +1,11 @@
 //! A [`SharedSlot`] is the proof that two contracts, which run on one storage, use the same bytes of it.
 
-use crate::{
-    compile::ContractId,
+use alloy_primitives::U256;
+use bellwether_source::compile::ContractId;
+use bellwether_world::{
     harness::Harness,
     input::{Function, Transaction},
 };
-use alloy_primitives::U256;
 use std::sync::Arc;
 
 /// A call of one contract that uses the bytes of another's variable.

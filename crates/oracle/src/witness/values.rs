@@ -1,13 +1,13 @@
 //! [`Grounds`] are the values that explain a finding.
 
 use super::{evidence::Expected, operands::ComparedWord};
-use crate::{
-    code::Part,
-    compile::SourceRange,
-    evm::{Moment, Outcome, PlacedWrite, Preimage, Wrap},
-    input::{CallId, Transaction},
-};
 use alloy_primitives::{Address, U256};
+use bellwether_evm::{
+    code::Part,
+    evm::{Moment, Outcome, PlacedWrite, Preimage, Wrap},
+};
+use bellwether_source::compile::SourceRange;
+use bellwether_world::input::{CallId, Transaction};
 
 /// Why a violation is a bug, or only information.
 #[derive(Debug, Clone, PartialEq)]

@@ -1,7 +1,7 @@
 //! A [`Violation`] is an oracle, a source location and a cause. It does not depend on the transactions that led to it:
 //! two equal violations are the same bug.
 
-use crate::{
+use bellwether_source::{
     compile::{Build, Bytecode, ContractKind, Node, NodeKind, SourceElement, SourceId, SourceRange, Span},
     project::PlaceNames,
 };

@@ -1,8 +1,8 @@
 //! A [`ChainConfig`] describes the chain that a harness runs on: its first block, gas limits and sender. The configuration of
 //! Foundry, Hardhat, Echidna or Medusa fills it in, and the state carries it to the executor.
 
-use crate::fork::{ForkAccess, ForkTarget};
 use alloy_primitives::{Address, U256, address};
+use bellwether_fork::fork::{ForkAccess, ForkTarget};
 use foundry_compilers::artifacts::EvmVersion;
 use semver::Version;
 use std::{collections::BTreeMap, fmt, path::PathBuf, sync::Arc};

@@ -174,7 +174,7 @@ impl DocumentNode {
         match &self.value {
             Value::Table(_) => "a table".to_owned(),
             Value::List(_) => "a list".to_owned(),
-            Value::Text(text) => format!("{:?}", crate::fork::masked(text).as_ref().unwrap_or(text)),
+            Value::Text(text) => format!("{:?}", bellwether_fork::fork::masked(text).as_ref().unwrap_or(text)),
             Value::Integer(integer) => integer.to_string(),
             Value::Boolean(boolean) => boolean.to_string(),
             Value::Nothing => "null".to_owned(),

@@ -1,7 +1,7 @@
 //! The settings of forks: Bellwether's own, and those that Foundry and Hardhat configure.
 
 use super::{document::DocumentNode, settings::Setting};
-use crate::fork::{Endpoint, ForkTarget, Limits, Secret};
+use bellwether_fork::fork::{Endpoint, ForkTarget, Limits, Secret};
 use std::{collections::BTreeMap, time::Duration};
 
 /// The `fork.*` settings. They are validated when a [`Config`](super::Config) is read.

@@ -6,7 +6,7 @@ use super::{
     fork_settings::ForkSettings,
     model::{Project, ToolSettings},
 };
-use crate::fork::{ForkAccess, ForkTarget, Secret, Usage};
+use bellwether_fork::fork::{ForkAccess, ForkTarget, Secret, Usage};
 use std::{path::Path, sync::Arc};
 
 impl Project {

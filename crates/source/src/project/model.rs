@@ -78,7 +78,7 @@ pub struct ToolSettings {
     /// The configurations of Echidna and Medusa.
     pub crytic: Vec<std::sync::Arc<super::crytic::CryticConfig>>,
     /// The fork of harnesses that have no configuration.
-    pub harness_fork: Option<crate::fork::ForkTarget>,
+    pub harness_fork: Option<bellwether_fork::fork::ForkTarget>,
     pub filter: TestFilter,
     /// `symbolic.enabled`: every `check…` and `prove…` function is a test.
     pub runs_symbolic_tests: bool,

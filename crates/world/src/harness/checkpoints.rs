@@ -2,10 +2,10 @@
 
 use super::step::Step;
 use crate::{
-    evm::{Snapshot, Status},
     input::{Setup, SetupStep},
     world::Action,
 };
+use bellwether_evm::evm::{Snapshot, Status};
 
 /// The steps of a run, each with the state after it.
 #[derive(Debug, Default)]

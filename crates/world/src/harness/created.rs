@@ -2,13 +2,12 @@
 
 use super::Harness;
 use crate::{
-    code::Stage,
-    compile::ContractId,
-    evm::Snapshot,
     input::InstanceId,
     world::{Blueprint, implementation_of, is_plain_proxy, possible_implementations},
 };
 use alloy_primitives::{Address, Bytes};
+use bellwether_evm::{code::Stage, evm::Snapshot};
+use bellwether_source::compile::ContractId;
 
 impl Harness {
     /// The instance that represents created contracts with this code; `None` if the world expects none.

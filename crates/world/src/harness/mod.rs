@@ -21,13 +21,9 @@ pub use step::Step;
 
 pub use crate::world::Action;
 use crate::{
-    code::{ProgramId, Programs, Stage},
-    compile::{Build, Contract, ContractId, NodeKind, Span},
-    evm::{Call, Executor, Moment, Outcome, Snapshot, Status},
     input::{
         BlockReads, CallId, CallTable, FunctionKind, InstanceId, Interface, Origin, Sequence, Setup, takes_signature,
     },
-    project::{Config, WorldConfig, crytic::CryticConfig},
     world::{
         Account, Blueprint, Plan, Plans, World, WorldError,
         configured_values::{fixed_arguments, with_configured_calls},
@@ -38,6 +34,14 @@ use crate::{
     },
 };
 use alloy_primitives::Address;
+use bellwether_evm::{
+    code::{ProgramId, Programs, Stage},
+    evm::{Call, Executor, Moment, Outcome, Snapshot, Status},
+};
+use bellwether_source::{
+    compile::{Build, Contract, ContractId, NodeKind, Span},
+    project::{Config, WorldConfig, crytic::CryticConfig},
+};
 use revm::bytecode::opcode;
 use std::{
     collections::BTreeSet,
@@ -249,7 +253,7 @@ impl Harness {
     /// The name of an account in findings.
     #[doc(hidden)]
     pub fn name_of(&self, address: Address) -> Option<String> {
-        let address = if address == crate::evm::TEST_ADDRESS { self.test_address() } else { address };
+        let address = if address == bellwether_evm::evm::TEST_ADDRESS { self.test_address() } else { address };
         match World::account(address, &self.calls) {
             Account::Actor(actor) => Some(actor.name.to_owned()),
             Account::Instance(InstanceId::MAIN) if !self.has_fixed_setup() || self.crytic().is_some() => {
@@ -525,9 +529,9 @@ impl Harness {
     }
 
     /// The definition of a function: its source and span, as far as the syntax tree shows them.
-    pub fn definition(&self, call: CallId) -> Option<(crate::compile::SourceId, Span)> {
+    pub fn definition(&self, call: CallId) -> Option<(bellwether_source::compile::SourceId, Span)> {
         let function = self.calls.function(call);
-        let is_it = |node: &crate::compile::Node| match function.kind {
+        let is_it = |node: &bellwether_source::compile::Node| match function.kind {
             FunctionKind::Function => node.selector.is_some() && node.selector == function.selector,
             _ => node.kind == NodeKind::Function && node.name == function.name,
         };

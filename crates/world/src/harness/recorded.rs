@@ -1,6 +1,6 @@
 //! A [`RecordedRun`] keeps the call tree of one transaction of a test contract, so that other sessions can repeat its calls.
 
-use crate::evm::{CallNode, Constructor, Executor, Moment, Snapshot};
+use bellwether_evm::evm::{CallNode, Constructor, Executor, Moment, Snapshot};
 
 /// The calls of a transaction.
 #[derive(Debug)]

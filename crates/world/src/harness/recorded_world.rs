@@ -2,13 +2,12 @@
 
 use super::Harness;
 use crate::{
-    code::Programs,
-    compile::{Build, ContractId},
-    evm::Instruments,
     input::Setup,
     recording::{FOLDER, Recording},
     world::recorded::{History, RecordedSeed, RecordedWorld},
 };
+use bellwether_evm::{code::Programs, evm::Instruments};
+use bellwether_source::compile::{Build, ContractId};
 use std::{path::Path, sync::Arc};
 
 impl Harness {

@@ -2,15 +2,15 @@
 
 use super::{Harness, HarnessKind, block_reads, checks_signatures, code_of, reads};
 use crate::{
-    budget::{QUICK_BLOCKS, within},
-    code::{Programs, Stage},
-    compile::{Build, ContractId},
     input::InstanceId,
     world::{
         Plan,
         foundry::{SetUpWorld, may_cheat},
     },
 };
+use bellwether_evm::code::{Programs, Stage};
+use bellwether_fork::budget::{QUICK_BLOCKS, within};
+use bellwether_source::compile::{Build, ContractId};
 use revm::bytecode::opcode;
 use std::{
     collections::BTreeSet,

@@ -3,11 +3,11 @@
 
 use super::Harness;
 use crate::{
-    evm::{CHEATCODE_ADDRESS, TEST_ADDRESS},
     input::{CallId, InstanceId, Setup, SetupStep, Transaction, Value},
     world::foundry::{CheatStep, MARK},
 };
 use alloy_primitives::Address;
+use bellwether_evm::evm::{CHEATCODE_ADDRESS, TEST_ADDRESS};
 
 impl Harness {
     /// The instance that stands for the cheatcodes, in a world that a test contract makes.

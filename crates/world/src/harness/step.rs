@@ -1,9 +1,7 @@
 //! A [`Step`] is one executed setup step or transaction of a sequence.
 
-use crate::{
-    evm::{Executor, Outcome, Snapshot},
-    world::Action,
-};
+use crate::world::Action;
+use bellwether_evm::evm::{Executor, Outcome, Snapshot};
 
 /// One executed step.
 #[derive(Debug)]

@@ -11,8 +11,8 @@ use super::{
     types::{Parameter, Type},
     value::{MAX_BYTES, Value, arguments},
 };
-use crate::names;
 use alloy_primitives::Address;
+use bellwether_source::names;
 use rand::{Rng, RngExt, seq::IndexedRandom};
 
 /// One in this many calls with `bytes` gets a nested call. Heuristic.

@@ -2,7 +2,7 @@
 //! `text`. Whole test files are written elsewhere.
 
 use super::raw_string;
-use crate::evm::signatures::{PLACEHOLDER_S, Signer, is_mirrored};
+use bellwether_evm::evm::signatures::{PLACEHOLDER_S, Signer, is_mirrored};
 use std::fmt::Write;
 
 use alloy_primitives::{Address, I256, U256, hex};

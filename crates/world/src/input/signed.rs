@@ -8,11 +8,9 @@ use super::{
     types::{Parameter, Type},
     value::Value,
 };
-use crate::{
-    evm::signatures::{PLACEHOLDER_S, PLACEHOLDER_V, SIGNERS, has_placeholder, placeholder_r},
-    names,
-};
 use alloy_primitives::{Address, U256};
+use bellwether_evm::evm::signatures::{PLACEHOLDER_S, PLACEHOLDER_V, SIGNERS, has_placeholder, placeholder_r};
+use bellwether_source::names;
 use rand::{Rng, RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 

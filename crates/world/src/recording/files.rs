@@ -1,7 +1,7 @@
 //! Where a project keeps its recordings, and how they are read and written.
 
 use super::format::{FORMAT, Recording};
-use crate::project::read_text;
+use bellwether_source::project::read_text;
 use serde::{Deserialize, Serialize};
 use std::{
     collections::BTreeMap,

@@ -1,11 +1,9 @@
 //! An [`Action`] is one deployment or call of a sequence. This module converts it to an EVM call.
 
 use super::{attacker, environment::World};
-use crate::{
-    evm::{Call, CallTarget, Executor, Moment, Outcome, Snapshot},
-    input::{BlockWords, CallTable, Deployment, EnvStep, SetupStep, Transaction},
-};
+use crate::input::{BlockWords, CallTable, Deployment, EnvStep, SetupStep, Transaction};
 use alloy_primitives::{Address, Bytes};
+use bellwether_evm::evm::{Call, CallTarget, Executor, Moment, Outcome, Snapshot};
 
 /// One call of a sequence: a step of the setup, or a transaction after it.
 #[derive(Debug, Clone, Copy, PartialEq)]

@@ -1,8 +1,8 @@
 //! The actors: the accounts that send transactions, each with a name, an address and a role.
 
-use crate::evm::TEST_ADDRESS;
-use crate::evm::signatures::SIGNERS;
 use alloy_primitives::{Address, U256, address};
+use bellwether_evm::evm::TEST_ADDRESS;
+use bellwether_evm::evm::signatures::SIGNERS;
 
 /// The role of an actor. An action that only the deployer can perform is not an attack.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -47,7 +47,7 @@ pub fn is_deployer(account: Address) -> bool {
     account == TEST_ADDRESS
         || account == HARDHAT_DEPLOYER
         || account == SIGNERS[0].address
-        || account == crate::project::crytic::DEPLOYER
+        || account == bellwether_source::project::crytic::DEPLOYER
         || ACTORS.iter().any(|actor| actor.role == ActorRole::Deployer && actor.address == account)
 }
 

@@ -8,11 +8,9 @@ use super::{
     environment::World,
     permissions::{grant, looked_up_keys},
 };
-use crate::{
-    evm::{Snapshot, Status},
-    input::{InstanceId, SetupStep, Value},
-};
+use crate::input::{InstanceId, SetupStep, Value};
 use alloy_primitives::{Address, U256};
+use bellwether_evm::evm::{Snapshot, Status};
 use std::collections::BTreeSet;
 
 /// The most edits of a setup that are tried. Heuristic.

@@ -1,11 +1,9 @@
 //! The attacker contract: code that is placed at an actor's address and runs a scripted callback. The bytecode is
 //! checked in beside its source, `attacker.sol`; a test recompiles it.
 
-use crate::{
-    evm::{AccountCode, Scripted, Snapshot},
-    input::{CallTable, Deed, Reaction, Transaction},
-};
+use crate::input::{CallTable, Deed, Reaction, Transaction};
 use alloy_primitives::{Address, B256, Bytes, U256, hex};
+use bellwether_evm::evm::{AccountCode, Scripted, Snapshot};
 use std::sync::LazyLock;
 
 /// The Solidity source of the attacker contract.

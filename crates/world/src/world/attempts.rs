@@ -1,9 +1,7 @@
 //! [`Attempts`] record which functions of a world took effect during a rehearsal, and how far the others got.
 
-use crate::{
-    evm::Snapshot,
-    input::{CallId, Transaction},
-};
+use crate::input::{CallId, Transaction};
+use bellwether_evm::evm::Snapshot;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The results of a rehearsal's calls, by function. Includes the functions of dependencies.

@@ -1,11 +1,9 @@
 //! A [`Blueprint`] specifies an instance's code and how the instance is created.
 
 use super::{mocks::Mock, stand_in};
-use crate::{
-    compile::{Build, ContractId},
-    input::{InstanceId, Origin},
-};
+use crate::input::{InstanceId, Origin};
 use alloy_primitives::{Address, Bytes, hex};
+use bellwether_source::compile::{Build, ContractId};
 use std::collections::BTreeMap;
 
 /// The code of a minimal proxy before and after the address of its implementation (EIP-1167).

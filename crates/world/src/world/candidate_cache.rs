@@ -11,15 +11,17 @@ use super::{
     plan::{Plan, Settled},
     plan_store::{Searches, digest, read_setup, write_setup},
 };
-use crate::{
-    code::Programs,
-    compile::{Build, ContractId},
-    evm::{Executor, Snapshot, Status},
-    input::{Setup, SetupStep},
-    project::WorldConfig,
-};
+use crate::input::{Setup, SetupStep};
 use alloy_json_abi::Function as AbiFunction;
 use alloy_primitives::{Address, Bytes};
+use bellwether_evm::{
+    code::Programs,
+    evm::{Executor, Snapshot, Status},
+};
+use bellwether_source::{
+    compile::{Build, ContractId},
+    project::WorldConfig,
+};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 use std::{

@@ -1,10 +1,8 @@
 //! Clones: a few bytes of code that delegate every call to a fixed implementation. Immutable arguments follow those bytes.
 
-use crate::{
-    code::{Programs, Stage},
-    compile::{Build, ContractId},
-};
 use alloy_primitives::Address;
+use bellwether_evm::code::{Programs, Stage};
+use bellwether_source::compile::{Build, ContractId};
 use revm::bytecode::opcode;
 
 /// A clone delegates within this many bytes. The longest known form, Solady's with a `receive` that logs, takes 98.

@@ -6,11 +6,9 @@ use super::{
     draft::{Draft, Prepared},
     environment::World,
 };
-use crate::{
-    evm::Status,
-    input::{CallId, InstanceId, Transaction, Value},
-};
+use crate::input::{CallId, InstanceId, Transaction, Value};
 use alloy_primitives::{Address, U256};
+use bellwether_evm::evm::Status;
 
 /// The function that both standards have and ERC-20 lacks.
 pub(super) const APPROVE_ALL: &str = "setApprovalForAll(address,bool)";

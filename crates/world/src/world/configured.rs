@@ -7,9 +7,9 @@ use super::{
     mocks::Mock,
     wanted_type::{added_instance, exactly, stand_in_for},
 };
-use crate::{
+use crate::input::{Function, Interface, Parameter, Type};
+use bellwether_source::{
     compile::{Build, ContractId},
-    input::{Function, Interface, Parameter, Type},
     project::{Config, ProjectWarning, WorldConfig, Written, suggestion},
 };
 use std::collections::BTreeSet;

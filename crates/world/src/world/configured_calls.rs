@@ -8,11 +8,9 @@ use super::{
     draft::Draft,
     environment::WorldError,
 };
-use crate::{
-    evm::{Snapshot, Status},
-    input::Transaction,
-    project::WorldConfig,
-};
+use crate::input::Transaction;
+use bellwether_evm::evm::{Snapshot, Status};
+use bellwether_source::project::WorldConfig;
 
 impl Draft<'_> {
     /// Checks that each added instance has valid arguments, and exists in the `state` after all deployments.

@@ -1,14 +1,12 @@
 //! The constructor arguments and the chain id that `[world.CONTRACT]` of `bellwether.toml` fixes.
 
 use super::{actors::ACTORS, environment::WorldError};
-use crate::{
-    input::{
-        CallTable, InstanceId, Setup, Value,
-        call_text::{arguments_of_setting, value_of_setting},
-    },
-    project::{WorldConfig, suggestion},
+use crate::input::{
+    CallTable, InstanceId, Setup, Value,
+    call_text::{arguments_of_setting, value_of_setting},
 };
 use alloy_primitives::Address;
+use bellwether_source::project::{WorldConfig, suggestion};
 
 /// The address of an account or instance, by the name that a configuration uses.
 pub(super) fn account(name: &str, table: &CallTable) -> Option<Address> {

@@ -1,9 +1,7 @@
 //! Finds the factories of a contract in a build.
 
-use crate::{
-    code::{Programs, Stage},
-    compile::{Build, ContractId},
-};
+use bellwether_evm::code::{Programs, Stage};
+use bellwether_source::compile::{Build, ContractId};
 
 /// The maximum number of factories tried for one contract. Heuristic.
 pub(super) const MAX_FACTORIES: usize = 3;

@@ -2,12 +2,10 @@
 //! and bytes are empty. Other numbers follow their names: a start is now, a period is a day, a fee is small.
 
 use super::environment::World;
-use crate::{
-    evm::START,
-    input::{Generator, Parameter, Type, Value},
-    names::{ENDS, FEW, MOMENTS, PARTS, PERIODS, PRICES, STARTS, Words, words},
-};
+use crate::input::{Generator, Parameter, Type, Value};
 use alloy_primitives::{Address, B256, I256, U256, b256};
+use bellwether_evm::evm::START;
+use bellwether_source::names::{ENDS, FEW, MOMENTS, PARTS, PERIODS, PRICES, STARTS, Words, words};
 use std::collections::BTreeSet;
 
 /// The default amount, ample for all actors: a million tokens with 18 decimals. Heuristic.

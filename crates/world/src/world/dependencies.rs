@@ -19,15 +19,17 @@ use super::{
     registration::registers,
     wanted_type::{ANY_CONTRACT, IMPLEMENTATION, declared, exactly, only_contract},
 };
-use crate::{
-    code::{Kept, Programs, Stage},
-    compile::{Build, ContractId, TRANSFERRED_TOKEN},
-    input::{BlockReads, CallTable, Fitting, Function, FunctionKind, Instance, InstanceId, Interface, Parameter, Type},
-    names,
-    project::WorldConfig,
+use crate::input::{
+    BlockReads, CallTable, Fitting, Function, FunctionKind, Instance, InstanceId, Interface, Parameter, Type,
 };
 use alloy_json_abi::JsonAbi;
 use alloy_primitives::{Address, address};
+use bellwether_evm::code::{Kept, Programs, Stage};
+use bellwether_source::{
+    compile::{Build, ContractId, TRANSFERRED_TOKEN},
+    names,
+    project::WorldConfig,
+};
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
@@ -475,7 +477,7 @@ impl Dependencies {
                 interface,
                 layout: blueprint
                     .contract()
-                    .and_then(|contract| crate::code::named_layout(build, contract))
+                    .and_then(|contract| bellwether_evm::code::named_layout(build, contract))
                     .or_else(|| blueprint.mock().map(Mock::layout)),
                 origin: blueprint.origin(),
             };
@@ -507,7 +509,7 @@ fn candidates(name: &str, choice: Choice<'_>) -> Vec<ContractId> {
         candidates.iter().take_while(|it| types.named(only_contract(name).unwrap_or(name)).contains(it)).count();
     if namesakes > 1 {
         let main = choice.build.contract(choice.configured.0);
-        let imports = crate::code::Lineage::of(choice.build, main.source, &main.name).sources;
+        let imports = bellwether_evm::code::Lineage::of(choice.build, main.source, &main.name).sources;
         let distance =
             |id: &ContractId| imports.iter().take_while(|it| **it != choice.build.contract(*id).source).count();
         candidates[..namesakes].sort_by_key(distance);

@@ -5,14 +5,14 @@ use super::{
     action::Action, blueprint::Blueprint, creators::factories, defaults::Defaults, dependencies::Dependencies,
     environment::World, wanted_type::ANY_CONTRACT,
 };
-use crate::{
-    code::{Programs, Stage},
-    compile::{Build, ContractId},
-    evm::{DRAWN_CONSTRUCTOR_GAS, Executor, Observation, Outcome, Snapshot, Status},
-    input::{CallId, Deployment, Dictionary, EnvStep, Field, Generator, InstanceId, Transaction, Type, Value},
-};
+use crate::input::{CallId, Deployment, Dictionary, EnvStep, Field, Generator, InstanceId, Transaction, Type, Value};
 use alloy_json_abi::Function as AbiFunction;
 use alloy_primitives::U256;
+use bellwether_evm::{
+    code::{Programs, Stage},
+    evm::{DRAWN_CONSTRUCTOR_GAS, Executor, Observation, Outcome, Snapshot, Status},
+};
+use bellwether_source::compile::{Build, ContractId};
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use std::{mem, sync::Arc};

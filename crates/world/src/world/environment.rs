@@ -5,19 +5,21 @@ use super::{
     actors::{ACTORS, ATTACKER_CONTRACT_CODE, Actor, INITIAL_BALANCE, STRANGERS_CONTRACT},
     blueprint::Blueprint,
 };
-use crate::{
+use crate::input::{CallTable, InstanceId, Setup, Transaction};
+use alloy_primitives::{Address, Bytes, U256, address};
+use bellwether_evm::{
     code::Programs,
-    compile::{Build, Contract, ContractId},
     evm::{
         Artifacts, BuildArtifacts, CHEATCODE_ADDRESS, Call, CallTarget, DEFAULT_SENDER, Executor, START, Snapshot,
         Status, TEST_GAS,
         signatures::{SIGNERS, Signer},
     },
-    fork::Missing,
-    input::{CallTable, InstanceId, Setup, Transaction},
+};
+use bellwether_fork::fork::Missing;
+use bellwether_source::{
+    compile::{Build, Contract, ContractId},
     project::{ChainConfig, TestConfig},
 };
-use alloy_primitives::{Address, Bytes, U256, address};
 use foundry_compilers::artifacts::EvmVersion;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -180,7 +182,7 @@ impl World {
         build: &Arc<Build>,
         programs: &Arc<Programs>,
         blueprints: &[Blueprint],
-        chain: crate::project::ChainConfig,
+        chain: bellwether_source::project::ChainConfig,
     ) -> Result<Self, WorldError> {
         let genesis = Snapshot::empty(START).with_cheatcodes().with_chain(Arc::new(chain));
         let (world, libraries) = Self::from_genesis(genesis, build, programs, blueprints)?;

@@ -1,12 +1,12 @@
 //! Creates the main instance through a factory of the build, as needed when its constructor calls its deployer.
 
 use super::{action::Action, blueprint::minimal_proxy_of, clones::implementation_of, draft::Draft};
-use crate::{
+use crate::input::{CallId, Transaction};
+use alloy_primitives::Address;
+use bellwether_evm::{
     code::Stage,
     evm::{Snapshot, Status},
-    input::{CallId, Transaction},
 };
-use alloy_primitives::Address;
 
 /// Attempts for each function of a factory, each with other arguments. Heuristic.
 const TRIES: usize = 64;

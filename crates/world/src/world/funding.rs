@@ -8,11 +8,9 @@ use super::{
     environment::World,
     mocks::Mock,
 };
-use crate::{
-    evm::{Snapshot, Status, selectors::TRANSFER_FROM},
-    input::{CallId, EnvStep, Function, InstanceId, Mutability, Origin, Transaction, Type, Value},
-};
+use crate::input::{CallId, EnvStep, Function, InstanceId, Mutability, Origin, Transaction, Type, Value};
 use alloy_primitives::{Address, U256};
+use bellwether_evm::evm::{Snapshot, Status, selectors::TRANSFER_FROM};
 
 /// The most tokens that are funded in one world. Heuristic.
 const MAX_TOKENS: usize = 6;

@@ -1,11 +1,11 @@
 //! Finds the implementations that a proxy of the build is intended to delegate to.
 
-use crate::{
-    code::{Programs, Stage, forwards_calls},
+use alloy_json_abi::StateMutability;
+use bellwether_evm::code::{Programs, Stage, forwards_calls};
+use bellwether_source::{
     compile::{Build, ContractId},
     names,
 };
-use alloy_json_abi::StateMutability;
 use revm::bytecode::opcode;
 use std::collections::BTreeSet;
 

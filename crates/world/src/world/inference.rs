@@ -1,10 +1,10 @@
 //! Infers the contract type of an `address` parameter that the source never casts directly. The evidence is indirect: the address is
 //! pushed to an array of tokens, handed to a transfer library, or used as a key of the same mapping as a known token.
 
-use crate::{
-    code::Programs,
-    compile::{AddressFlow, Build, ContractId, Holder, Indirect, TRANSFERRED_TOKEN, used_indirectly},
-    input::{Function, FunctionKind, Interface, Parameter, Type},
+use crate::input::{Function, FunctionKind, Interface, Parameter, Type};
+use bellwether_evm::code::Programs;
+use bellwether_source::compile::{
+    AddressFlow, Build, ContractId, Holder, Indirect, TRANSFERRED_TOKEN, used_indirectly,
 };
 use std::collections::{BTreeMap, BTreeSet};
 

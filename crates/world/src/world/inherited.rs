@@ -1,9 +1,7 @@
 //! The AST nodes of a contract and its bases.
 
-use crate::{
-    code::Lineage,
-    compile::{Build, ContractId, Node, NodeKind, SourceId, SourceRange},
-};
+use bellwether_evm::code::Lineage;
+use bellwether_source::compile::{Build, ContractId, Node, NodeKind, SourceId, SourceRange};
 
 /// The nodes in a contract and in its bases. A contract comes before each of its bases.
 pub(super) fn nodes(build: &Build, contract: ContractId) -> impl Iterator<Item = (SourceId, &Node)> {

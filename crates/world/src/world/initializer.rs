@@ -1,8 +1,8 @@
 //! Recognizes initializers.
 
-use crate::{
+use crate::input::{Function, FunctionKind};
+use bellwether_source::{
     compile::{Build, ContractId, NodeKind},
-    input::{Function, FunctionKind},
     names::is_called_initializer,
 };
 

@@ -2,8 +2,8 @@
 //! [`Edits`] tell whether the planner might choose differently on the new build.
 
 use super::{blueprint::Blueprint, environment::World, foundry::is_suite, plan::Plan};
-use crate::{
-    code::{Programs, named_layout},
+use bellwether_evm::code::{Programs, named_layout};
+use bellwether_source::{
     compile::{Build, Contract, ContractId, Source, SourceId},
     project::WorldConfig,
 };

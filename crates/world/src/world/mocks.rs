@@ -1,9 +1,10 @@
 //! The built-in [`Mock`]s: standard tokens, a price feed, parts of governance and a sender of ether. They are compiled
 //! ahead of time (`mocks.sol`, `mocks.json`), so they work with whichever compiler a project uses.
 
-use crate::{input::Interface, names};
+use crate::input::Interface;
 use alloy_json_abi::JsonAbi;
 use alloy_primitives::Bytes;
+use bellwether_source::names;
 use foundry_compilers::artifacts::StorageLayout;
 use serde::Deserialize;
 use std::{

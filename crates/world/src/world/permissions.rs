@@ -8,12 +8,12 @@ mod denial;
 use super::{
     action::Action, actors::STRANGERS_CONTRACT, attempts::Attempts, defaults::Defaults, environment::World, plan::Plan,
 };
-use crate::{
+use crate::input::{CallId, Field, FunctionKind, Generator, Setup, SetupStep, Transaction, Type};
+use alloy_primitives::{Address, U256};
+use bellwether_evm::{
     code::Programs,
     evm::{Call, CallTarget, Executor, Snapshot, Status},
-    input::{CallId, Field, FunctionKind, Generator, Setup, SetupStep, Transaction, Type},
 };
-use alloy_primitives::{Address, U256};
 use denial::Denial;
 pub(super) use denial::looked_up_keys;
 use std::{collections::BTreeSet, sync::Arc};

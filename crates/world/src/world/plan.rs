@@ -10,14 +10,10 @@ use super::{
     draft::Draft,
     environment::{World, WorldError},
 };
-use crate::{
-    code::Programs,
-    compile::ContractId,
-    evm::Status,
-    input::{CallId, CallTable, FunctionId, InstanceId, Origin, Setup, SetupStep, Transaction},
-    project::WorldConfig,
-};
+use crate::input::{CallId, CallTable, FunctionId, InstanceId, Origin, Setup, SetupStep, Transaction};
 use alloy_json_abi::Function as AbiFunction;
+use bellwether_evm::{code::Programs, evm::Status};
+use bellwether_source::{compile::ContractId, project::WorldConfig};
 use std::{collections::BTreeSet, sync::Arc};
 
 /// The most functions of a stub whose return values the setup sets. Heuristic.

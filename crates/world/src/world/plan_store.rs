@@ -1,9 +1,9 @@
 //! A [`PlanStore`] keeps the results of the planner's searches across restarts, in one file for each contract. It is a
 //! cache: a file that is damaged, or was written by another executable, counts as missing.
 
-use crate::{
+use crate::input::{CallTable, Sequence, Setup, Transaction};
+use bellwether_source::{
     compile::{hash, write_atomically},
-    input::{CallTable, Sequence, Setup, Transaction},
     project::read_text,
 };
 use serde::{Deserialize, Serialize};

@@ -18,12 +18,12 @@ use super::{
     proxies::{is_made_for_a_proxy, proxies},
     ranking::{Winner, best_world},
 };
-use crate::{
-    code::Programs,
+use alloy_json_abi::JsonAbi;
+use bellwether_evm::code::Programs;
+use bellwether_source::{
     compile::{Build, ContractId},
     project::WorldConfig,
 };
-use alloy_json_abi::JsonAbi;
 use std::{collections::BTreeSet, sync::Arc};
 
 /// The most rounds of adding functions to the catch-all stub. Heuristic.

@@ -14,10 +14,10 @@ use super::{
     ranking::Winner,
     recorded::Replays,
 };
-use crate::{
-    code::Programs,
+use bellwether_evm::code::Programs;
+use bellwether_fork::fork::reads;
+use bellwether_source::{
     compile::{Build, Contract, ContractId, Source},
-    fork::reads,
     project::WorldConfig,
 };
 use parking_lot::{Mutex, MutexGuard};

@@ -2,12 +2,12 @@
 //! proxy.
 
 use super::{action::Action, blueprint::Blueprint, draft::Draft};
-use crate::{
+use crate::input::{CallId, Deployment, Function, FunctionKind, InstanceId, SetupStep, Value};
+use bellwether_evm::{
     code::{Programs, Stage},
-    compile::{Build, ContractId},
     evm::{Snapshot, Status},
-    input::{CallId, Deployment, Function, FunctionKind, InstanceId, SetupStep, Value},
 };
+use bellwether_source::compile::{Build, ContractId};
 use revm::bytecode::opcode;
 use std::collections::BTreeSet;
 

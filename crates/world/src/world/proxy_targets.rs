@@ -1,12 +1,12 @@
 //! Reads from a state where a proxy delegates, without running it.
 
-use crate::{
-    code::{Programs, Stage},
-    compile::{Build, ContractId},
-    evm::Snapshot,
-};
 use alloy_json_abi::StateMutability;
 use alloy_primitives::{Address, U256, uint};
+use bellwether_evm::{
+    code::{Programs, Stage},
+    evm::Snapshot,
+};
+use bellwether_source::compile::{Build, ContractId};
 use revm::bytecode::opcode;
 
 /// The implementation, admin and beacon slots of ERC-1967.

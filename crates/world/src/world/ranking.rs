@@ -16,12 +16,10 @@ use super::{
     plan::{Plan, Settled},
     rehearsal::{Rehearsal, is_grant},
 };
-use crate::{
-    code::Programs,
-    input::{CallId, CallTable, InstanceId, Setup, SetupStep, Transaction},
-    names,
-};
+use crate::input::{CallId, CallTable, InstanceId, Setup, SetupStep, Transaction};
 use alloy_primitives::Bytes;
+use bellwether_evm::code::Programs;
+use bellwether_source::names;
 use std::{mem, sync::Arc};
 
 /// The most candidates that are rehearsed for one contract. A heuristic.

@@ -7,11 +7,9 @@ use super::{
     registration::shape,
     wiring::stores,
 };
-use crate::{
-    evm::{Snapshot, Status},
-    input::{CallId, FunctionKind, InstanceId, Transaction, Type, Value},
-};
+use crate::input::{CallId, FunctionKind, InstanceId, Transaction, Type, Value};
 use alloy_primitives::{Address, B256, U256};
+use bellwether_evm::evm::{Snapshot, Status};
 use std::collections::BTreeSet;
 
 impl Draft<'_> {

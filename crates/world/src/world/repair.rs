@@ -5,11 +5,9 @@
 //! value, or else to the bound of the check that failed.
 
 use super::{defaults::PERIOD, draft::Draft};
-use crate::{
-    evm::{Branch, START},
-    input::{Parameter, Position, Type, Value, ValuePart, set_word, words},
-};
+use crate::input::{Parameter, Position, Type, Value, ValuePart, set_word, words};
 use alloy_primitives::{I256, U256};
+use bellwether_evm::evm::{Branch, START};
 use std::ops::{
     ControlFlow::{self, Break, Continue},
     Range,
@@ -205,7 +203,7 @@ fn bound<T>(from: &Rejected, at: usize, run: &mut Run<'_, T>) -> ControlFlow<T, 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{code::ProgramId, evm::Operator};
+    use bellwether_evm::{code::ProgramId, evm::Operator};
     use proptest::prelude::*;
 
     proptest! {

@@ -2,11 +2,9 @@
 //! instance's address in empty storage, or if it is an initializer that succeeds only once.
 
 use super::{action::Action, codeless::replace_codeless, draft::Draft, initializer::is_initializer};
-use crate::{
-    evm::{Snapshot, Status},
-    input::{CallId, Field, Function, FunctionKind, InstanceId, Transaction, Type, Value},
-};
+use crate::input::{CallId, Field, Function, FunctionKind, InstanceId, Transaction, Type, Value};
 use alloy_primitives::{Address, B256, U256};
+use bellwether_evm::evm::{Snapshot, Status};
 use std::collections::BTreeSet;
 
 /// Attempts for one function, each with other arguments. Heuristic.

@@ -2,7 +2,6 @@
 
 use super::{lineage::Lineage, turn::Rebase};
 use crate::{
-    code::CodeChange,
     corpus::ReplayQueue,
     fuzz::{
         campaign::suite_choice,
@@ -11,6 +10,9 @@ use crate::{
         session::{Session, findings::Earlier, priority::Relevance},
         target::{Targets, edited_assertions},
     },
+};
+use bellwether_evm::code::CodeChange;
+use bellwether_world::{
     harness::Harness,
     input::{Adaptation, Sequence},
 };

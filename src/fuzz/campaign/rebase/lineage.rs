@@ -1,14 +1,14 @@
 //! A contract's [`Lineage`] names the earlier session that it continues, replaces or starts from.
 
 use super::turn::Rebase;
-use crate::{
-    code::{CodeChange, ContractLineage},
-    compile::{ContractId, wrapped_file},
-    finding::Finding,
-    fuzz::{
-        campaign::{model::Campaign, planning::Planned, recordings::lacks_code, seed_sources::SeedSources},
-        session::{Session, sessions::Sessions},
-    },
+use crate::fuzz::{
+    campaign::{model::Campaign, planning::Planned, recordings::lacks_code, seed_sources::SeedSources},
+    session::{Session, sessions::Sessions},
+};
+use bellwether_evm::code::{CodeChange, ContractLineage};
+use bellwether_finding::Finding;
+use bellwether_source::compile::{ContractId, wrapped_file};
+use bellwether_world::{
     harness::{Harness, Key},
     input::Sequence,
 };

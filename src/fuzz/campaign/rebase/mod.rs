@@ -21,9 +21,7 @@ use super::{
     recordings::Recordings,
 };
 use crate::{
-    compile::{Build, ContractId},
     corpus::exchange::Topic,
-    finding::distinct,
     fuzz::{
         event::Event,
         pool::task,
@@ -32,9 +30,13 @@ use crate::{
             sessions::{Sessions, rank_support},
         },
     },
-    harness::HarnessKind,
+};
+use bellwether_finding::distinct;
+use bellwether_source::{
+    compile::{Build, ContractId},
     project::Config,
 };
+use bellwether_world::harness::HarnessKind;
 use lineage::Contract;
 use std::{
     collections::{BTreeMap, BTreeSet},

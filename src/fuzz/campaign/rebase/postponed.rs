@@ -2,16 +2,14 @@
 //! them. One bug is often found in many worlds. Once one of its findings is confirmed, the others are left to the scheduler.
 
 use super::turn::{Postponed, Rebase};
-use crate::{
-    finding::Finding,
-    fuzz::session::{
-        Session,
-        findings::{Earlier, ends_in_own_contract},
-        sessions::Sessions,
-    },
-    harness::HarnessKind,
-    oracle::is_stated,
+use crate::fuzz::session::{
+    Session,
+    findings::{Earlier, ends_in_own_contract},
+    sessions::Sessions,
 };
+use bellwether_finding::Finding;
+use bellwether_oracle::oracle::is_stated;
+use bellwether_world::harness::HarnessKind;
 use std::sync::Arc;
 
 impl Rebase<'_> {

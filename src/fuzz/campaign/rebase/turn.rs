@@ -1,18 +1,18 @@
 //! The state of one [`Rebase`], with the comparisons of builds that its sessions share.
 
-use crate::{
-    code::{CodeChange, Programs},
+use crate::fuzz::{
+    campaign::{model::Campaign, orphans::Orphans, planning::Planning},
+    event::Event,
+    options::Options,
+    session::{Session, edit::Edit, edited_code::EditedCode, findings::Earlier, sessions::Sessions},
+};
+use bellwether_evm::code::{CodeChange, Programs};
+use bellwether_finding::Finding;
+use bellwether_source::{
     compile::{Build, ContractId},
-    finding::Finding,
-    fuzz::{
-        campaign::{model::Campaign, orphans::Orphans, planning::Planning},
-        event::Event,
-        options::Options,
-        session::{Session, edit::Edit, edited_code::EditedCode, findings::Earlier, sessions::Sessions},
-    },
-    harness::Harness,
     project::Config,
 };
+use bellwether_world::harness::Harness;
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,

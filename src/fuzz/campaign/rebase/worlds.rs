@@ -1,14 +1,14 @@
 //! Adds the worlds that tests and recordings make for the contracts of a build.
 
 use super::{lineage::Contract, turn::Rebase};
-use crate::{
-    code::Stage,
-    compile::ContractId,
-    fuzz::{
-        campaign::{planning::unused_script, recordings::Recordings, suite_choice},
-        event::Event,
-        session::sessions::{Sessions, is_product},
-    },
+use crate::fuzz::{
+    campaign::{planning::unused_script, recordings::Recordings, suite_choice},
+    event::Event,
+    session::sessions::{Sessions, is_product},
+};
+use bellwether_evm::code::Stage;
+use bellwether_source::compile::ContractId;
+use bellwether_world::{
     harness::{Harness, HarnessKind, Key},
     world::foundry::{is_dedicated_world, only_sets_up},
 };

@@ -6,17 +6,16 @@ mod path;
 mod targets;
 mod writers;
 
-use crate::{
-    code::{Layout, Lineage, Stage},
+use crate::fuzz::{
+    session::{successes::Ran, tallies::variable_changes::VariableChanges},
+    target::At,
+};
+use bellwether_evm::code::{Layout, Lineage, Stage};
+use bellwether_source::{
     compile::{SourceRange, Span},
-    fuzz::{
-        session::{successes::Ran, tallies::variable_changes::VariableChanges},
-        target::At,
-    },
-    harness::Harness,
-    input::FunctionKind,
     spec::AnnotationId,
 };
+use bellwether_world::{harness::Harness, input::FunctionKind};
 use named::Named;
 use path::{INDEX, Path};
 use std::{

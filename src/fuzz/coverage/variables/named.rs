@@ -4,8 +4,8 @@ use super::{
     path::{INDEX, Path},
     writers::Writers,
 };
-use crate::{
-    code::{Layout, Lineage, StorageField},
+use bellwether_evm::code::{Layout, Lineage, StorageField};
+use bellwether_source::{
     compile::{Annotations, Build, CompiledAnnotation, Span},
     spec::{Expression, Kind},
 };

@@ -1,9 +1,7 @@
 //! A [`Path`] names a state variable or a part of one, whatever the keys: `positions[…].debt`.
 
-use crate::{
-    code::{Layout, StorageField, StorageType},
-    compile::SourceRange,
-};
+use bellwether_evm::code::{Layout, StorageField, StorageType};
+use bellwether_source::compile::SourceRange;
 
 /// The step to an element of a mapping or an array. Any other step is a member's name.
 pub(super) const INDEX: &str = "[…]";

@@ -1,12 +1,12 @@
 //! Finds the blocks that have to run before a contract's annotations say anything.
 
-use crate::{
-    code::Stage,
+use crate::fuzz::target::At;
+use bellwether_evm::code::Stage;
+use bellwether_source::{
     compile::SourceRange,
-    fuzz::target::At,
-    harness::Harness,
     spec::hook::{Hook, Operation},
 };
+use bellwether_world::harness::Harness;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The blocks of each of these writes, and each block in which a clause holds.

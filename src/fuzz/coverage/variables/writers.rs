@@ -2,12 +2,12 @@
 //! may point to any variable that the same entry point takes whole.
 
 use super::path::{INDEX, Path};
-use crate::{
-    code::{Layout, StorageField, StorageType},
+use alloy_primitives::U512;
+use bellwether_evm::code::{Layout, StorageField, StorageType};
+use bellwether_source::{
     compile::{Access, Build, Contract, ContractView, SlotExpression, SourceRange},
     syntax::{Syntax, Tree},
 };
-use alloy_primitives::U512;
 use std::{cell::RefCell, collections::HashMap, rc::Rc};
 
 /// The selector of an external function; `None` for `receive` and `fallback`.

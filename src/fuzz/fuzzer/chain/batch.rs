@@ -2,8 +2,8 @@
 //! cannot grow one at a time.
 
 use super::model::Chain;
-use crate::input::{Field, Transaction, Type, Value};
 use alloy_primitives::U256;
+use bellwether_world::input::{Field, Transaction, Type, Value};
 use rand::{RngExt, seq::IteratorRandom};
 
 /// The most items that a batch grows to. Heuristic.

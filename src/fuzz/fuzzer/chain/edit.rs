@@ -1,11 +1,9 @@
 //! Mutates the sequence of a chain at one of its steps, and repairs the later ones.
 
 use super::model::Chain;
-use crate::{
-    input::Field,
-    repair::{Path, Renaming, Step},
-};
 use alloy_primitives::U256;
+use bellwether_repair::{Path, Renaming, Step};
+use bellwether_world::input::Field;
 use rand::{
     RngExt,
     seq::{IndexedRandom, IteratorRandom},

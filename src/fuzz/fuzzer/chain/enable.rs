@@ -2,12 +2,10 @@
 //! sequences, HARVEY §V).
 
 use super::model::{Chain, MAX_SOLVED};
-use crate::{
-    fuzz::fuzzer::examples::Example,
-    input::{Field, Transaction},
-    repair::{Blocked, Goal, Path, Place, Renaming, copy_keys},
-};
+use crate::fuzz::fuzzer::examples::Example;
 use alloy_primitives::U256;
+use bellwether_repair::{Blocked, Goal, Path, Place, Renaming, copy_keys};
+use bellwether_world::input::{Field, Transaction};
 use rand::{RngExt, seq::IteratorRandom};
 
 /// The number of writers that may bring a call no nearer to passing its guard. Heuristic.

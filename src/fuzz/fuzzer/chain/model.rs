@@ -2,12 +2,14 @@
 
 use crate::{
     corpus::State,
-    evm::Executor,
     fuzz::fuzzer::{budget::TransactionBudget, context::Context},
+    search::KeepState,
+};
+use bellwether_evm::evm::Executor;
+use bellwether_repair::{Blocked, Goal, Path, Renaming, Runner, RunnerParts, Step, Trace, repair};
+use bellwether_world::{
     harness::Action,
     input::{EnvStep, Field, Transaction},
-    repair::{Blocked, Goal, Path, Renaming, Runner, RunnerParts, Step, Trace, repair},
-    search::KeepState,
 };
 use rand::RngExt;
 use std::sync::Arc;

@@ -2,11 +2,9 @@
 //! the same call once a stored date has come.
 
 use super::model::Chain;
-use crate::{
-    input::{Field, Transaction, Type, generate::LAST_DATE},
-    repair::copy_keys,
-};
 use alloy_primitives::U256;
+use bellwether_repair::copy_keys;
+use bellwether_world::input::{Field, Transaction, Type, generate::LAST_DATE};
 use rand::{
     RngExt,
     seq::{IndexedRandom, IteratorRandom},

@@ -3,15 +3,17 @@
 
 use super::repay::repay;
 use crate::{
-    attack::callbacks::OpenCall,
     corpus::State,
-    evm::{Executor, Observation, Status},
     fuzz::fuzzer::{budget::TransactionBudget, callback_candidate::CallbackCandidate, context::Context},
-    input::{Deed, Reaction, Transaction},
     search::KeepState,
-    world::{is_deployer, users},
 };
 use alloy_primitives::{Address, U256};
+use bellwether_evm::evm::{Executor, Observation, Status};
+use bellwether_oracle::attack::callbacks::OpenCall;
+use bellwether_world::{
+    input::{Deed, Reaction, Transaction},
+    world::{is_deployer, users},
+};
 use std::sync::Arc;
 
 /// The ways in which a callee can fail, the cheapest first.

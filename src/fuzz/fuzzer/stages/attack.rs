@@ -2,10 +2,8 @@
 //! another account's deposit, with little gas, or with a withdrawal.
 
 use super::{answer::answer, low_gas::limit_gas, pay_in::pay_in, stage::Stage, withdraw::withdraw};
-use crate::{
-    evm::Executor,
-    fuzz::fuzzer::{budget::TransactionBudget, context::Context},
-};
+use crate::fuzz::fuzzer::{budget::TransactionBudget, context::Context};
+use bellwether_evm::evm::Executor;
 use rand::RngExt;
 
 pub(super) struct Attack;

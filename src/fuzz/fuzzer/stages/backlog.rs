@@ -1,10 +1,8 @@
 //! Shows the oracles a call that they could not afford when it ran. A rare payout may not come again.
 
 use super::stage::Stage;
-use crate::{
-    evm::Executor,
-    fuzz::fuzzer::{budget::TransactionBudget, context::Context},
-};
+use crate::fuzz::fuzzer::{budget::TransactionBudget, context::Context};
+use bellwether_evm::evm::Executor;
 
 pub(super) struct Backlog;
 

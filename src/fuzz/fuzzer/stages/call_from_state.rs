@@ -1,10 +1,12 @@
 //! One call, from a kept state.
 
 use crate::{
-    evm::Executor,
     fuzz::fuzzer::{budget::TransactionBudget, context::Context},
-    input::{CallId, Deed, EnvStep, Reaction, Transaction},
     search::KeepState,
+};
+use bellwether_evm::evm::Executor;
+use bellwether_world::{
+    input::{CallId, Deed, EnvStep, Reaction, Transaction},
     world::users,
 };
 use rand::RngExt;

@@ -2,11 +2,13 @@
 
 use crate::{
     corpus::{Objective, State},
-    evm::{Edge, Executor},
     fuzz::fuzzer::{budget::TransactionBudget, context::Context},
+};
+use bellwether_evm::evm::{Edge, Executor};
+use bellwether_repair::{Goal, Trace};
+use bellwether_world::{
     harness::Action,
     input::{InstanceId, Setup, SetupStep},
-    repair::{Goal, Trace},
 };
 use std::sync::Arc;
 

@@ -8,12 +8,12 @@ mod limits;
 use super::stage::Stage;
 use crate::{
     corpus::State,
-    evm::Executor,
-    finding::Loop,
     fuzz::fuzzer::{budget::TransactionBudget, context::Context},
-    input::{EnvStep, Transaction},
 };
 use alloy_primitives::map::HashMap;
+use bellwether_evm::evm::Executor;
+use bellwether_finding::Loop;
+use bellwether_world::input::{EnvStep, Transaction};
 use drive::Drive;
 use limits::{Limit, Measured};
 use rand::{RngExt, seq::IndexedRandom};

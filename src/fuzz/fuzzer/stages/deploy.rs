@@ -3,9 +3,9 @@
 use super::{constructor::solve_constructor, stage::Stage};
 use crate::{
     corpus::State,
-    evm::Executor,
     fuzz::fuzzer::{budget::TransactionBudget, context::Context},
 };
+use bellwether_evm::evm::Executor;
 use rand::RngExt;
 use std::sync::Arc;
 

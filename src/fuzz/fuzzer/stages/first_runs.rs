@@ -2,14 +2,14 @@
 
 use super::{invert::invert, stage::Stage};
 use crate::{
-    evm::Executor,
     fuzz::{
         fuzzer::{budget::TransactionBudget, context::Context},
         session::{fuzz_runs::MAX_REJECTS, priority::Priority},
     },
-    input::{CallId, CallTable},
     search::KeepState,
 };
+use bellwether_evm::evm::Executor;
+use bellwether_world::input::{CallId, CallTable};
 use rand::RngExt;
 use std::collections::VecDeque;
 

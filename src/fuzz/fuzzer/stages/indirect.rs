@@ -3,9 +3,9 @@
 use crate::{
     corpus::State,
     fuzz::fuzzer::{context::Context, reuse::in_common},
-    input::{CallId, Transaction, Value, forwarding_parameters},
 };
 use alloy_primitives::U256;
+use bellwether_world::input::{CallId, Transaction, Value, forwarding_parameters};
 use rand::{RngExt, seq::IndexedRandom};
 use std::sync::Arc;
 

@@ -2,12 +2,14 @@
 
 use crate::{
     corpus::State,
-    evm::{Edge, Executor},
     fuzz::fuzzer::{budget::TransactionBudget, context::Context},
+    search::KeepState,
+};
+use bellwether_evm::evm::{Edge, Executor};
+use bellwether_repair::{Goal, Trace};
+use bellwether_world::{
     harness::Action,
     input::{InstanceId, SetupStep, Transaction},
-    repair::{Goal, Trace},
-    search::KeepState,
 };
 use std::sync::Arc;
 

@@ -3,12 +3,12 @@
 
 use crate::{
     corpus::State,
-    evm::{Executor, Status},
     fuzz::fuzzer::{budget::TransactionBudget, context::Context},
-    input::Transaction,
     search::KeepState,
 };
 use alloy_primitives::U256;
+use bellwether_evm::evm::{Executor, Status};
+use bellwether_world::input::Transaction;
 use std::sync::Arc;
 
 /// The gas that a transaction costs before any code runs.

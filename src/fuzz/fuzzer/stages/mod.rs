@@ -32,11 +32,9 @@ mod walk;
 mod withdraw;
 
 use super::{budget::TransactionBudget, context::Context};
-use crate::{
-    evm::Executor,
-    fuzz::session::{Session, priority::Priority},
-    harness::HarnessKind,
-};
+use crate::fuzz::session::{Session, priority::Priority};
+use bellwether_evm::evm::Executor;
+use bellwether_world::harness::HarnessKind;
 use rand::RngExt;
 use stage::Stage;
 

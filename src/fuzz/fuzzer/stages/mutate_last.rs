@@ -2,11 +2,11 @@
 
 use super::stage::Stage;
 use crate::{
-    evm::Executor,
     fuzz::fuzzer::{budget::TransactionBudget, chain::Chain, context::Context},
-    harness::HarnessKind,
     search::KeepState,
 };
+use bellwether_evm::evm::Executor;
+use bellwether_world::harness::HarnessKind;
 use rand::RngExt;
 
 pub(super) struct MutateLast;

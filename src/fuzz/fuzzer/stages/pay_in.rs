@@ -3,13 +3,15 @@
 
 use crate::{
     corpus::State,
-    evm::{Executor, Unpaid},
     fuzz::fuzzer::{budget::TransactionBudget, context::Context, unpaid::UnpaidCall},
-    input::{CallId, Transaction},
     search::KeepState,
-    world::ACTORS,
 };
 use alloy_primitives::U256;
+use bellwether_evm::evm::{Executor, Unpaid};
+use bellwether_world::{
+    input::{CallId, Transaction},
+    world::ACTORS,
+};
 
 /// The most deposits tried before one call. Heuristic.
 const MAX_PAYMENTS: usize = 6;

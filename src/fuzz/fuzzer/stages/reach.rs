@@ -4,16 +4,16 @@
 use super::stage::Stage;
 use crate::{
     corpus::State,
-    evm::Executor,
     fuzz::fuzzer::{
         budget::TransactionBudget,
         chain::{Chain, Demand, MAX_SOLVED},
         context::Context,
         frontier::{Aim, Miss},
     },
-    input::{Field, Transaction},
-    repair::{Goal, Path, Place, Renaming, Variable},
 };
+use bellwether_evm::evm::Executor;
+use bellwether_repair::{Goal, Path, Place, Renaming, Variable};
+use bellwether_world::input::{Field, Transaction};
 use rand::RngExt;
 
 /// The transactions that other stages get first, in which functions have their first successes. Heuristic.

@@ -3,8 +3,10 @@
 use super::stage::Stage;
 use crate::{
     corpus::State,
-    evm::Executor,
     fuzz::fuzzer::{budget::TransactionBudget, context::Context, repetition::Repetition},
+};
+use bellwether_evm::evm::Executor;
+use bellwether_world::{
     input::{InstanceId, Transaction},
     world::recorded::{RecordedSeed, SeedStep},
 };

@@ -2,11 +2,11 @@
 
 use crate::{
     corpus::State,
-    evm::Executor,
     fuzz::fuzzer::{budget::TransactionBudget, context::Context},
-    input::CallRules,
     search::KeepState,
 };
+use bellwether_evm::evm::Executor;
+use bellwether_world::input::CallRules;
 use std::sync::Arc;
 
 #[derive(Default)]

@@ -3,12 +3,12 @@
 
 use crate::{
     corpus::State,
-    evm::{CallNode, Executor, selectors::BALANCE_OF},
     fuzz::fuzzer::{budget::TransactionBudget, context::Context},
-    input::{CallId, Transaction, Value},
     search::KeepState,
 };
 use alloy_primitives::{Address, U256};
+use bellwether_evm::evm::{CallNode, Executor, selectors::BALANCE_OF};
+use bellwether_world::input::{CallId, Transaction, Value};
 use std::{collections::BTreeSet, sync::Arc};
 
 /// The maximum number of tokens that one callback pays. Heuristic.

@@ -2,19 +2,20 @@
 
 use super::stage::Stage;
 use crate::{
-    budget::catch,
     corpus::{PrefixHash, State},
-    evm::Executor,
-    finding::Loop,
-    fork::reads,
     fuzz::{
         fuzzer::{budget::TransactionBudget, chain::Chain, context::Context},
         session::priority::Priority,
     },
+    search::KeepState,
+};
+use bellwether_evm::evm::Executor;
+use bellwether_finding::Loop;
+use bellwether_fork::{budget::catch, fork::reads};
+use bellwether_repair::Path;
+use bellwether_world::{
     harness::HarnessKind,
     input::{PropertyKind, Sequence, Setup},
-    repair::Path,
-    search::KeepState,
 };
 use std::sync::Arc;
 

@@ -4,14 +4,16 @@
 use super::{invert::invert, stage::Stage};
 use crate::{
     corpus::{Objective, State, exchange::GoalPart},
-    evm::{Executor, Observation, Preimage, Snapshot},
-    fork::reads::{self, OnMiss},
     fuzz::fuzzer::{budget::TransactionBudget, context::Context, cost::gas_of, share::SearchShare},
     fuzz::schedule::Configuration,
-    harness::Action,
-    input::{Setup, Transaction},
     search::{self, KeepState, Reached, Runner, RunnerParts},
     tuning::SearchParameters,
+};
+use bellwether_evm::evm::{Executor, Observation, Preimage, Snapshot};
+use bellwether_fork::fork::reads::{self, OnMiss};
+use bellwether_world::{
+    harness::Action,
+    input::{Setup, Transaction},
 };
 use std::sync::Arc;
 

@@ -3,14 +3,14 @@
 
 use super::{rehearsed::Rehearsed, stage::Stage};
 use crate::{
-    evm::{Executor, Instruments},
     fuzz::{
         fuzzer::{budget::TransactionBudget, context::Context, repetition::Repetition},
         session::{Session, seeds::Seeds},
     },
-    harness::Key,
     search::KeepState,
 };
+use bellwether_evm::evm::{Executor, Instruments};
+use bellwether_world::harness::Key;
 use std::collections::BTreeMap;
 
 #[derive(Default)]

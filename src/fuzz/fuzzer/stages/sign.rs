@@ -5,15 +5,17 @@
 
 use super::stage::Stage;
 use crate::{
-    attack::{calls::with_word, effects::is_user},
     corpus::State,
-    evm::Executor,
     fuzz::fuzzer::{budget::TransactionBudget, context::Context},
-    input::{CallId, Type, takes_signature},
     search::KeepState,
-    world::World,
 };
 use alloy_primitives::U256;
+use bellwether_evm::evm::Executor;
+use bellwether_oracle::attack::{calls::with_word, effects::is_user};
+use bellwether_world::{
+    input::{CallId, Type, takes_signature},
+    world::World,
+};
 use std::{collections::BTreeMap, sync::Arc};
 
 /// The number of calls per function. Heuristic.

@@ -5,12 +5,10 @@ use super::{
     indirect::{forwarded, routed},
     stage::Stage,
 };
-use crate::{
-    evm::Executor,
-    fuzz::fuzzer::{budget::TransactionBudget, chain::Chain, context::Context},
-    input::{CallId, EnvStep, InstanceId, Transaction},
-    repair::Path,
-};
+use crate::fuzz::fuzzer::{budget::TransactionBudget, chain::Chain, context::Context};
+use bellwether_evm::evm::Executor;
+use bellwether_repair::Path;
+use bellwether_world::input::{CallId, EnvStep, InstanceId, Transaction};
 use rand::{RngExt, seq::IndexedRandom};
 
 /// The nesting of the writers before a function's first success. Heuristic.

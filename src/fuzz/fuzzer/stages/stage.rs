@@ -1,12 +1,10 @@
 //! A [`Stage`] is one way to spend transactions. It owns its state, and gets the rest from the [`Context`].
 
-use crate::{
-    evm::Executor,
-    fuzz::{
-        fuzzer::{budget::TransactionBudget, context::Context},
-        session::{Session, priority::Priority},
-    },
+use crate::fuzz::{
+    fuzzer::{budget::TransactionBudget, context::Context},
+    session::{Session, priority::Priority},
 };
+use bellwether_evm::evm::Executor;
 
 /// One way to spend transactions. A stage implements either `is_due` or `weight`.
 pub(super) trait Stage: Send + Sync {

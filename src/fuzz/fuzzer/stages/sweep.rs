@@ -4,12 +4,12 @@
 use super::stage::Stage;
 use crate::{
     corpus::State,
-    evm::Executor,
     fuzz::fuzzer::{budget::TransactionBudget, chain::Chain, context::Context},
-    input::{CallId, Field, Generator, Transaction, Type},
-    repair::{Path, Step},
 };
 use alloy_primitives::{U256, map::HashSet};
+use bellwether_evm::evm::Executor;
+use bellwether_repair::{Path, Step};
+use bellwether_world::input::{CallId, Field, Generator, Transaction, Type};
 use std::sync::Arc;
 
 /// The stage gets at most one in this many transactions. Heuristic.

@@ -4,15 +4,17 @@
 use super::stage::Stage;
 use crate::{
     corpus::State,
-    evm::Executor,
-    experiment::map_accounts,
     fuzz::fuzzer::{budget::TransactionBudget, context::Context},
-    input::{InstanceId, Setup, SetupStep, Transaction, Value},
-    names::is_called_initializer,
     search::KeepState,
-    world::{is_actor, users},
 };
 use alloy_primitives::U256;
+use bellwether_evm::evm::Executor;
+use bellwether_oracle::experiment::map_accounts;
+use bellwether_source::names::is_called_initializer;
+use bellwether_world::{
+    input::{InstanceId, Setup, SetupStep, Transaction, Value},
+    world::{is_actor, users},
+};
 use std::sync::Arc;
 
 #[derive(Default)]

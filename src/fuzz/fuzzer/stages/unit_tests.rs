@@ -1,13 +1,13 @@
 //! Runs each unit test, table row and invariant once, right after the setup. Tests of edited code come first, and slow ones last.
 
 use super::stage::Stage;
-use crate::{
-    budget::{QUICK_BLOCKS, check, within},
-    evm::Executor,
-    fuzz::{
-        fuzzer::{budget::TransactionBudget, context::Context},
-        session::{Session, priority::Priority},
-    },
+use crate::fuzz::{
+    fuzzer::{budget::TransactionBudget, context::Context},
+    session::{Session, priority::Priority},
+};
+use bellwether_evm::evm::Executor;
+use bellwether_fork::budget::{QUICK_BLOCKS, check, within};
+use bellwether_world::{
     harness::HarnessKind,
     input::{CallId, PropertyKind},
 };

@@ -4,11 +4,11 @@
 use super::{call_from_state::call_from_state, stage::Stage};
 use crate::{
     corpus::State,
-    evm::Executor,
     fuzz::fuzzer::{budget::TransactionBudget, context::Context},
-    input::{CallId, CallTable, Transaction},
     search::KeepState,
 };
+use bellwether_evm::evm::Executor;
+use bellwether_world::input::{CallId, CallTable, Transaction};
 use rand::RngExt;
 
 /// The transactions after which each function that has had no call gets one. Heuristic.

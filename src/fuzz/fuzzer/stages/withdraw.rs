@@ -3,17 +3,16 @@
 
 use crate::{
     corpus::State,
-    evm::Executor,
     fuzz::fuzzer::{
         budget::TransactionBudget,
         context::Context,
         withdrawals::{Withdrawal, passed_words},
     },
-    input::Transaction,
     search::KeepState,
-    world::users,
 };
 use alloy_primitives::U256;
+use bellwether_evm::evm::Executor;
+use bellwether_world::{input::Transaction, world::users};
 use rand::{RngExt, seq::IndexedRandom};
 use std::{collections::BTreeSet, sync::Arc};
 

@@ -1,11 +1,9 @@
 //! Tries a finding on the other contracts that inherit its code. It counts for those on which it fails too.
 
-use crate::{
-    compile::SourceId,
-    finding::Finding,
-    fuzz::session::{model::Session, sessions::Sessions},
-    harness::HarnessKind,
-};
+use crate::fuzz::session::{model::Session, sessions::Sessions};
+use bellwether_finding::Finding;
+use bellwether_source::compile::SourceId;
+use bellwether_world::harness::HarnessKind;
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::{Arc, Weak},

@@ -1,17 +1,21 @@
 //! Replays the findings of earlier builds and processes. Only a conclusive replay clears a finding.
 
-use crate::{
+use crate::fuzz::{
+    event::Event,
+    session::{findings::Earlier, model::Session},
+};
+use bellwether_finding::{Discovery, Finding, NOT_REPLAYED, RESTORE_WORLD};
+use bellwether_fork::{
     budget::{Interrupted, QUICK_BLOCKS, within},
-    finding::{Discovery, Finding, NOT_REPLAYED, RESTORE_WORLD},
     fork::reads,
-    fuzz::{
-        event::Event,
-        session::{findings::Earlier, model::Session},
-    },
-    harness::Harness,
-    input::{Adapted, Sequence},
+};
+use bellwether_oracle::{
     oracle::{self, OracleSet, Violation},
     witness::{Checked, Skip},
+};
+use bellwether_world::{
+    harness::Harness,
+    input::{Adapted, Sequence},
 };
 use std::sync::Arc;
 

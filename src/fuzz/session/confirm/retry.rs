@@ -1,11 +1,12 @@
 //! Tries the findings of an invented world again in the project's own worlds, whose findings are shown first.
 
-use crate::{
-    budget::{QUICK_BLOCKS, within},
-    evm::TEST_ADDRESS,
-    experiment::map_accounts,
-    finding::{self, Finding},
-    fuzz::session::{model::Session, sessions::Sessions},
+use crate::fuzz::session::{model::Session, sessions::Sessions};
+use bellwether_evm::evm::TEST_ADDRESS;
+use bellwether_finding as finding;
+use bellwether_finding::Finding;
+use bellwether_fork::budget::{QUICK_BLOCKS, within};
+use bellwether_oracle::experiment::map_accounts;
+use bellwether_world::{
     harness::Checkpoints,
     input::{Adaptation, FunctionKind, Sequence},
     world::World,

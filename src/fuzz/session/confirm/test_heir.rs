@@ -1,10 +1,8 @@
 //! An abstract contract that is fuzzed through a test's mock is not blamed for what the mock adds.
 
-use crate::{
-    compile::{NodeKind, SourceId, SourceRange},
-    finding::Finding,
-    harness::HarnessKind,
-};
+use bellwether_finding::Finding;
+use bellwether_source::compile::{NodeKind, SourceId, SourceRange};
+use bellwether_world::harness::HarnessKind;
 use std::collections::BTreeSet;
 
 /// Whether the finding's contract stands in for an abstract one, and the finding may depend on the mock: it lies there, calls

@@ -1,9 +1,7 @@
 //! An [`Earlier`] finding comes from another build or process, and stays until a replay decides it.
 
-use crate::{
-    compile::{Build, Source},
-    finding::{Finding, Saved},
-};
+use bellwether_finding::{Finding, Saved};
+use bellwether_source::compile::{Build, Source};
 use std::sync::Arc;
 
 /// A finding that is not confirmed on the current build.
@@ -27,7 +25,11 @@ impl Earlier {
             let saved = Saved::read(&finding.to_json("")).ok()?;
             Some(Arc::new(Self { saved, finding: Some(finding.clone()), is_seed }))
         };
-        findings.iter().filter(|it| !crate::oracle::is_layout_change(&it.violation)).filter_map(earlier).collect()
+        findings
+            .iter()
+            .filter(|it| !bellwether_oracle::oracle::is_layout_change(&it.violation))
+            .filter_map(earlier)
+            .collect()
     }
 
     /// Whether it is an assertion that its file no longer has. That needs no replay.

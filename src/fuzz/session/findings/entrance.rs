@@ -1,7 +1,7 @@
 //! An [`Entrance`] is a way to reach a violation. A deferred violation is triaged once for each, whatever the budget.
 
-use crate::{
-    corpus::State,
+use crate::corpus::State;
+use bellwether_world::{
     harness::Harness,
     input::{CallId, InstanceId, Transaction},
     world::is_deployer,

@@ -1,14 +1,16 @@
 //! [`VariableChanges`] record the state variables and struct members that transactions changed after the setup. A change
 //! counts even if the transaction restores the value, as a reentrancy guard does, but not if it is rolled back.
 
-use crate::{
+use alloy_primitives::{U256, map::HashMap};
+use bellwether_evm::{
     code::{Derivation, Layout, Part, ProgramId, StorageType},
-    compile::ContractKind,
     evm::{Executor, SlotWrite},
+};
+use bellwether_source::compile::ContractKind;
+use bellwether_world::{
     harness::Harness,
     input::{CallId, Setup, SetupStep},
 };
-use alloy_primitives::{U256, map::HashMap};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The most slots whose changed bits are cached. Heuristic.

@@ -3,12 +3,10 @@
 mod proptests;
 
 use super::*;
-use crate::{
-    compile::{Build, Bytecode, Contract, ContractKind, SourceId, Span},
-    evm::{Call, CallTarget, Executor, Moment, Outcome, Snapshot, Status},
-};
 use alloy_json_abi::JsonAbi;
 use alloy_primitives::{Address, Bytes, address};
+use bellwether_evm::evm::{Call, CallTarget, Executor, Moment, Outcome, Snapshot, Status};
+use bellwether_source::compile::{Build, Bytecode, Contract, ContractKind, SourceId, Span};
 use foundry_compilers::artifacts::EvmVersion;
 use revm::bytecode::opcode::OpCode;
 use std::collections::BTreeMap;
@@ -93,7 +91,7 @@ impl Deployed {
     fn new(code: Vec<u8>, labels: BTreeMap<String, u32>) -> Self {
         let build = Build { contracts: vec![contract("A", code)], ..Build::default() };
         let programs = Arc::new(Programs::of(&build));
-        let runtime = programs.id(crate::compile::ContractId(0), Stage::Runtime);
+        let runtime = programs.id(bellwether_source::compile::ContractId(0), Stage::Runtime);
         let mut executor = Executor::new(programs.clone(), EvmVersion::Osaka);
         let moment = Moment::new(1_700_000_000, 18_500_000);
         let init = build.contracts[0].creation.code.clone();
@@ -526,7 +524,7 @@ fn recursion_makes_every_block_reachable() {
 #[test]
 fn creation_code_is_analysed_too() {
     let deployed = Deployed::assembled("0 calldataload @a jumpi stop a: stop");
-    let creation = deployed.programs.id(crate::compile::ContractId(0), Stage::Creation);
+    let creation = deployed.programs.id(bellwether_source::compile::ContractId(0), Stage::Creation);
     let mut lookahead = Lookahead::new(deployed.programs.clone(), [deployed.block("a")]);
     assert!(lookahead.knows_jumps(creation));
     assert!(!lookahead.can_reach(creation));

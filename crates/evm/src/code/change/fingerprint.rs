@@ -8,16 +8,14 @@ use super::{
     pushed_word::PushedWord,
     semantics::BlockSemantics,
 };
-use crate::{
-    code::{
-        block::Exit,
-        instruction::Instruction,
-        program::{Program, Stage},
-        programs::Programs,
-    },
-    compile::{Build, Contract, Jump},
+use crate::code::{
+    block::Exit,
+    instruction::Instruction,
+    program::{Program, Stage},
+    programs::Programs,
 };
 use alloy_primitives::U256;
+use bellwether_source::compile::{Build, Contract, Jump};
 use revm::bytecode::opcode;
 use std::{
     collections::{BTreeMap, BTreeSet, HashSet},
@@ -416,7 +414,7 @@ fn step(instruction: &Instruction, index: usize, stack: &mut Vec<Option<usize>>,
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::compile::{Build, Bytecode, Contract, ContractId, ContractKind, SourceElement, Span};
+    use bellwether_source::compile::{Build, Bytecode, Contract, ContractId, ContractKind, SourceElement, Span};
     use revm::bytecode::opcode::*;
     use std::sync::Arc;
 
@@ -426,7 +424,7 @@ mod tests {
         let runtime = Bytecode { code: code.to_vec().into(), links: Vec::new(), map: vec![element; code.len()] };
         let contract = Contract {
             name: "A".to_owned(),
-            source: crate::compile::SourceId(0),
+            source: bellwether_source::compile::SourceId(0),
             span: Span::default(),
             kind: ContractKind::Contract,
             abi: Default::default(),

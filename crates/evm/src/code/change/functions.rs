@@ -1,8 +1,8 @@
 //! [`Functions`] maps bytecode to source functions. Functions are identified by name rather than position, so a moved
 //! or inherited function keeps its identity.
 
-use crate::{
-    code::program::Program,
+use crate::code::program::Program;
+use bellwether_source::{
     compile::{Build, Contract, Node, NodeKind, SourceId, Span},
     syntax::tokens::{tokens, without_comments},
 };

@@ -18,8 +18,8 @@ use super::{
     program::{Program, Stage},
     programs::Programs,
 };
-use crate::compile::{Build, Contract, ContractId, Stub};
 use align::Alignment;
+use bellwether_source::compile::{Build, Contract, ContractId, Stub};
 use fingerprint::{ProgramFingerprint, immutables};
 use functions::Functions;
 use std::collections::{BTreeMap, BTreeSet, HashMap};

@@ -7,14 +7,12 @@ use super::{
     scope::StatedSlot,
     watch::{SlotRange, SlotWatch},
 };
-use crate::{
-    code::{
-        layout::{Field, Layout},
-        program::{Program, ProgramId},
-    },
-    compile::{Build, ContractId},
+use crate::code::{
+    layout::{Field, Layout},
+    program::{Program, ProgramId},
 };
 use alloy_primitives::{U256, U512};
+use bellwether_source::compile::{Build, ContractId};
 use std::{collections::BTreeMap, sync::Arc};
 
 /// The assumed maximum size of a struct, in slots. Uses further apart cannot collide. Heuristic.

@@ -2,11 +2,9 @@
 //! that assembly stores at a constant slot.
 
 use super::scope::StatedSlot;
-use crate::{
-    code::layout::{Derivation, Layout, Part, Type},
-    compile::SourceRange,
-};
+use crate::code::layout::{Derivation, Layout, Part, Type};
 use alloy_primitives::U256;
+use bellwether_source::compile::SourceRange;
 use std::{collections::BTreeSet, sync::Arc};
 
 /// A struct placed with `.slot :=`.

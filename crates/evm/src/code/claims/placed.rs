@@ -5,11 +5,9 @@ use super::{
     owner::RawSlot,
     reader::{ClaimReader, Pointer, SlotUses},
 };
-use crate::{
-    code::program::Program,
-    compile::{Build, SourceId},
-};
+use crate::code::program::Program;
 use alloy_primitives::U256;
+use bellwether_source::compile::{Build, SourceId};
 
 /// A struct at the slot that the code computes.
 #[derive(Debug, Clone)]

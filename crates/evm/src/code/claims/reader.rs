@@ -6,18 +6,18 @@ use super::{
     owner::RawSlot,
     scope::{Names, Scope, StatedSlot},
 };
-use crate::{
-    code::{
-        layout::Lineage,
-        program::{Program, Stage},
-    },
+use crate::code::{
+    layout::Lineage,
+    program::{Program, Stage},
+};
+use alloy_primitives::U256;
+use bellwether_source::{
     compile::{
         Build, ContractDeclaration, Node, NodeKind, Placements, SlotCall, SlotParameter, SourceId, SourceRange, Span,
         WrittenHash,
     },
     syntax::Tree,
 };
-use alloy_primitives::U256;
 use revm::bytecode::opcode;
 use std::{
     cell::LazyCell,

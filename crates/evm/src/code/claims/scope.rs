@@ -1,10 +1,10 @@
 //! A [`Scope`] resolves the constants in a slot expression, as the contract that holds the expression sees them.
 
-use crate::{
-    code::layout::Lineage,
-    compile::{Build, DeclaredContract, Semantics, SlotConstant, SlotExpression, SlotValue, SourceId, SourceRange},
-};
+use crate::code::layout::Lineage;
 use alloy_primitives::{U256, uint};
+use bellwether_source::compile::{
+    Build, DeclaredContract, Semantics, SlotConstant, SlotExpression, SlotValue, SourceId, SourceRange,
+};
 use std::{
     cell::RefCell,
     collections::{BTreeSet, HashMap},

@@ -1,7 +1,7 @@
 //! Turns a layout from an OpenZeppelin manifest into a [`Layout`], and finds the contracts that it belongs to.
 
 use super::{model::Layout, read::Lineage};
-use crate::{
+use bellwether_source::{
     compile::{Build, ContractId, Declarations, Span, StructDeclaration, VariableDeclaration},
     project::openzeppelin::{DeployedLayout, Item, Members},
 };

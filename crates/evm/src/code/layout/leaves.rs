@@ -6,8 +6,8 @@ use super::{
     model::{Field, Layout, slot_and_byte},
     types::Type,
 };
-use crate::compile::SourceRange;
 use alloy_primitives::{U256, U512, keccak256};
+use bellwether_source::compile::SourceRange;
 
 /// The deepest nesting of structs, arrays and mappings followed. Heuristic.
 const MAX_DEPTH: usize = 5;

@@ -6,8 +6,8 @@ use super::{
     types::Type,
     values::{PathStep, StoredValue},
 };
-use crate::compile::SourceRange;
 use alloy_primitives::U256;
+use bellwether_source::compile::SourceRange;
 
 /// The most hashes in a derivation. Heuristic: a mapping in a struct in a double mapping needs three.
 pub(crate) const MAX_STEPS: usize = 4;

@@ -1,8 +1,8 @@
 //! The data model of a [`Layout`]: variables with their types and offsets.
 
 use super::types::Type;
-use crate::compile::{SourceRange, is_gap};
 use alloy_primitives::{U256, U512};
+use bellwether_source::compile::{SourceRange, is_gap};
 use std::collections::BTreeMap;
 
 /// The storage of a contract.

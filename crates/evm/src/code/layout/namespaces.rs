@@ -4,8 +4,8 @@ use super::{
     model::{Field, Layout, slot_and_byte},
     types::Type,
 };
-use crate::compile::{Build, ContractId};
 use alloy_primitives::{U256, U512};
+use bellwether_source::compile::{Build, ContractId};
 use foundry_compilers::artifacts::StorageLayout;
 use serde_json::{Map, Value, json};
 use std::sync::Arc;

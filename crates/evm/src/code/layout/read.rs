@@ -5,12 +5,12 @@ use super::{
     model::{Field, Layout},
     types::{Definitions, Type},
 };
-use crate::compile::{
+use alloy_primitives::{U256, U512, keccak256};
+use bellwether_source::compile::{
     Build, Contract, ContractId, Declarations, DeclaredContract, SourceId, SourceRange, StructDeclaration,
     VariableDeclaration,
 };
-use crate::syntax::natspec_tag;
-use alloy_primitives::{U256, U512, keccak256};
+use bellwether_source::syntax::natspec_tag;
 use std::collections::{BTreeMap, BTreeSet};
 
 const RENAMED_FROM: &str = "@custom:oz-renamed-from";

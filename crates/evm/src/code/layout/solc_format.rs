@@ -4,8 +4,8 @@ use super::{
     model::{Field, Layout},
     types::Type,
 };
-use crate::compile::value_bytes;
 use alloy_primitives::{U256, U512};
+use bellwether_source::compile::value_bytes;
 use foundry_compilers::artifacts::{Storage, StorageLayout};
 use serde::Deserialize;
 

@@ -1,8 +1,8 @@
 //! A [`Type`] is a storage type, parsed from solc's type name. Structs are referred to by name, since they may be
 //! recursive through a mapping.
 
-use crate::compile::{Declarations, value_bytes};
 use alloy_primitives::U256;
+use bellwether_source::compile::{Declarations, value_bytes};
 use std::collections::BTreeMap;
 
 /// The type of a variable in storage.

@@ -1,10 +1,8 @@
 //! An [`Expectation`] is made when an annotated function starts, and judged when it returns or its frame ends.
 
-use crate::{
-    evm::checker::{CheckResult, Checker, Evaluation, Expectation},
-    spec::hook::Hook,
-};
+use crate::evm::checker::{CheckResult, Checker, Evaluation, Expectation};
 use alloy_primitives::Address;
+use bellwether_source::spec::hook::Hook;
 
 impl Checker {
     /// `is_mocked` is whether the running test mocks calls, which it may do to force a revert.

@@ -3,8 +3,8 @@
 use crate::{
     code::ProgramId,
     evm::{checker::Fork, hooks::Machine, shadow::Shadow},
-    spec::hook::Hook,
 };
+use bellwether_source::spec::hook::Hook;
 use revm::{
     context::JournalTr,
     context_interface::journaled_state::JournalCheckpoint,

@@ -11,9 +11,9 @@ use crate::{
         mapping_keys::root_of,
         observation::SlotWrite,
     },
-    spec::hook::{FORKED, Hook, Operation},
 };
 use alloy_primitives::{Bytes, U256};
+use bellwether_source::spec::hook::{FORKED, Hook, Operation};
 use revm::{
     bytecode::Bytecode,
     interpreter::{

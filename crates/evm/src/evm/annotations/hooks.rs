@@ -1,10 +1,8 @@
 //! Handles the hook calls of instrumented code.
 
-use crate::{
-    evm::{checker::Checker, hooks::Machine},
-    spec::hook::{Calculation, Hook, Operation, keys},
-};
+use crate::evm::{checker::Checker, hooks::Machine};
 use alloy_primitives::{Address, Bytes, U256};
+use bellwether_source::spec::hook::{Calculation, Hook, Operation, keys};
 use revm::interpreter::{InstructionExecResult, InstructionResult, Interpreter};
 use std::{collections::BTreeSet, ops::Range};
 

@@ -1,10 +1,8 @@
 //! Calculates with the whole numbers that are too large for instrumented code (see `spec/hook.rs`).
 
-use crate::{
-    evm::checker::{Checker, EvaluationError, OVERFLOW, Whole},
-    spec::hook::{Calculation, SMALL_BITS},
-};
+use crate::evm::checker::{Checker, EvaluationError, OVERFLOW, Whole};
 use alloy_primitives::{I256, U256, Uint};
+use bellwether_source::spec::hook::{Calculation, SMALL_BITS};
 
 /// The most large numbers at a time: 8 MiB.
 const MAX_NUMBERS: usize = 1 << 16;

@@ -1,14 +1,12 @@
 //! Rewinds the state to a mark, for an `old()` whose keys are known only after the call. The values are exchanged behind the
 //! journal's back, so the state must be switched back before the evaluation's fork closes.
 
-use crate::{
-    evm::{
-        checker::{Checker, Mark, Past},
-        hooks::Machine,
-    },
-    spec::AnnotationId,
+use crate::evm::{
+    checker::{Checker, Mark, Past},
+    hooks::Machine,
 };
 use alloy_primitives::{Address, U256};
+use bellwether_source::spec::AnnotationId;
 use revm::JournalEntry;
 use std::mem::swap;
 

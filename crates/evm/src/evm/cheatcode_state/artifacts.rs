@@ -1,7 +1,7 @@
 //! [`Artifacts`] are the compiled contracts that a test can ask for by name, with `getCode` and `deployCode`.
 
-use crate::compile::{Build, Bytecode, Contract, ContractId};
 use alloy_primitives::{Address, Bytes};
+use bellwether_source::compile::{Build, Bytecode, Contract, ContractId};
 use std::{collections::BTreeMap, path::Path, sync::Arc};
 
 /// Compiled contracts by name.

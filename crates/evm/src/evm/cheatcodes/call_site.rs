@@ -1,7 +1,7 @@
 //! Finds the Solidity expression of a frame's latest call. This works with all instruments off.
 
-use crate::{
-    code::{Programs, Stage},
+use crate::code::{Programs, Stage};
+use bellwether_source::{
     compile::{Build, SourceRange},
     syntax::{Syntax, Tree},
 };

@@ -2,12 +2,9 @@
 //! groups related cheatcodes; each family has a file and a section of the table.
 
 use super::{arguments::Arguments, error::CheatError};
-use crate::{
-    compile::Build,
-    evm::{cheatcode_state::Cheats, hooks::Machine},
-    project::ChainConfig,
-};
+use crate::evm::{cheatcode_state::Cheats, hooks::Machine};
 use alloy_primitives::{Address, Bytes, U256};
+use bellwether_source::{compile::Build, project::ChainConfig};
 use revm::context_interface::CreateScheme;
 
 /// Whether a cheatcode is implemented.

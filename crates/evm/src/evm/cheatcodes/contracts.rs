@@ -8,12 +8,11 @@ use super::{
 };
 use crate::{
     code::Stage,
-    compile::Contract,
     evm::cheatcode_state::{ArtifactError, Artifacts, find_artifact},
-    project::HostAccess,
 };
 use alloy_json_abi::ContractObject;
 use alloy_primitives::{Address, B256, U256};
+use bellwether_source::{compile::Contract, project::HostAccess};
 use revm::context_interface::CreateScheme;
 
 pub(super) const FAMILY: CheatFamily = CheatFamily {

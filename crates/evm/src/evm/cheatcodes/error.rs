@@ -2,8 +2,8 @@
 //! magic bytes for the test runner.
 
 use crate::evm::selectors::CHEATCODE_ERROR;
-use crate::fork::{Missing, reads};
 use alloy_primitives::Bytes;
+use bellwether_fork::fork::{Missing, reads};
 use std::borrow::Cow;
 
 /// A call of an unsupported or unknown cheatcode.

@@ -1,7 +1,7 @@
 //! File system access control. A cheatcode reads a path only in a trusted workspace, and only within `fs_permissions`.
 
 use super::{cheatcode::CheatCall, error::CheatError};
-use crate::project::{HostAccess, read_bytes};
+use bellwether_source::project::{HostAccess, read_bytes};
 use std::{
     io::ErrorKind,
     path::{Component, Path, PathBuf},

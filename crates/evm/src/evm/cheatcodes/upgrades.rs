@@ -12,15 +12,13 @@ use super::{
     unsupported::PROGRAMS,
 };
 use crate::evm::selectors::ERROR;
-use crate::{
-    compile::Source,
-    evm::{
-        cheatcode_state::{ASSUME, CHEATCODE_ADDRESS, Cheats, FAILED_SLOT, MAX_NAMED, SKIP},
-        hooks::Machine,
-    },
+use crate::evm::{
+    cheatcode_state::{ASSUME, CHEATCODE_ADDRESS, Cheats, FAILED_SLOT, MAX_NAMED, SKIP},
+    hooks::Machine,
 };
 use alloy_dyn_abi::DynSolValue;
 use alloy_primitives::{U256, keccak256};
+use bellwether_source::compile::Source;
 use revm::interpreter::{InstructionResult, InterpreterResult, interpreter::ExtBytecode};
 use serde_json::json;
 use std::sync::Arc;

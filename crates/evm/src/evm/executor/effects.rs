@@ -11,9 +11,9 @@ use crate::{
         observation::{BlockVisit, Observation, SlotWrite},
         snapshot::Snapshot,
     },
-    fork::RemoteBlock,
 };
 use alloy_primitives::{Address, U256};
+use bellwether_fork::fork::RemoteBlock;
 use revm::{
     context::JournalTr,
     state::{Account, EvmState},

@@ -3,10 +3,10 @@
 use super::Executor;
 use crate::{
     code::ProgramId,
-    compile::ContractId,
     evm::{cheatcode_state::Artifacts, creation::Substitute, instrument, instruments::Instruments, switch},
 };
 use alloy_primitives::Address;
+use bellwether_source::compile::ContractId;
 use revm::context::BlockEnv;
 use std::sync::Arc;
 

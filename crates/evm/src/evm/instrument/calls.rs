@@ -2,17 +2,15 @@
 
 use super::context::{At, memory, pc, peek, selector};
 use crate::evm::selectors::{MULTI_BATCH_TRANSFER, MULTI_TRANSFER, SAFE_TRANSFER_FROM, SAFE_TRANSFER_FROM_WITH_DATA};
-use crate::{
-    evm::{
-        annotations,
-        hooks::Machine,
-        observation::{FailureKind, TraceStep, Unpaid},
-        recorder::CallSite,
-        selectors::{TRANSFER, TRANSFER_FROM},
-    },
-    spec::hook,
+use crate::evm::{
+    annotations,
+    hooks::Machine,
+    observation::{FailureKind, TraceStep, Unpaid},
+    recorder::CallSite,
+    selectors::{TRANSFER, TRANSFER_FROM},
 };
 use alloy_primitives::{Address, B256, U256};
+use bellwether_source::spec::hook;
 use revm::{
     bytecode::opcode,
     interpreter::{

@@ -2,14 +2,12 @@
 //! fork.
 
 use super::Snapshot;
-use crate::{
-    evm::{
-        cheatcode_state::StateSnapshot,
-        forks::{Fork, Forks},
-    },
-    fork::{ForkAccess, Missing, RemoteBlock},
+use crate::evm::{
+    cheatcode_state::StateSnapshot,
+    forks::{Fork, Forks},
 };
 use alloy_primitives::Address;
+use bellwether_fork::fork::{ForkAccess, Missing, RemoteBlock};
 use std::sync::Arc;
 
 impl Snapshot {

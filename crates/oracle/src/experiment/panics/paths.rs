@@ -2,11 +2,9 @@
 //! values, immutables, other storage and the results of calls are unknown.
 
 use super::word::{ONE, Region, Terms, UNKNOWN, Word, ZERO};
-use crate::{
-    code::{BlockId, Program},
-    lookahead::is_arithmetic,
-};
 use alloy_primitives::{U256, b256};
+use bellwether_analysis::lookahead::is_arithmetic;
+use bellwether_evm::code::{BlockId, Program};
 use revm::bytecode::opcode::{self as op, OpCode};
 use std::collections::{BTreeMap, BTreeSet};
 

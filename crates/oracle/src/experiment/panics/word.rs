@@ -1,7 +1,8 @@
 //! A [`Word`] is an abstract EVM word: a constant, or a term with the storage [`Region`] that it points into.
 
-use crate::{compile::Build, lookahead::evaluate};
 use alloy_primitives::{U256, map::HashMap};
+use bellwether_analysis::lookahead::evaluate;
+use bellwether_source::compile::Build;
 use revm::bytecode::opcode as op;
 use std::collections::BTreeSet;
 

@@ -12,7 +12,6 @@ use crate::{
         Intervention::{self, Drop, Repeat, Replace},
         Law, OUTSIDER, Override, Run, Scenario, Select, Term, map_accounts,
     },
-    input::{EnvStep, Transaction},
     judge::{
         caveats::has_unseen_payment,
         judgement::{HELD, Judgement, judged},
@@ -20,6 +19,7 @@ use crate::{
     witness::{Checked::Violated, Culprit, Witness},
 };
 use alloy_primitives::{Address, U256};
+use bellwether_world::input::{EnvStep, Transaction};
 use std::collections::BTreeSet;
 
 /// The last call repeats the previous call and pays again. The amount is owed to the recipient, not chosen by the

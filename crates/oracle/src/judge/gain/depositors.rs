@@ -9,9 +9,9 @@ use crate::{
         gain::Gain,
     },
     experiment::{Asset, Intervention::Drop, OUTSIDER, Run, Scenario},
-    input::InstanceId,
 };
 use alloy_primitives::{Address, U256};
+use bellwether_world::input::InstanceId;
 use std::collections::BTreeSet;
 
 /// An account that only deposited, and can no longer withdraw its principal.

@@ -9,11 +9,11 @@ use crate::{
         numbers,
     },
     experiment::{Intervention::Drop, Law, Scenario, Select, Term, magnitude},
-    input::{CallTable, FunctionKind, Transaction},
     judge::judgement::{HELD, Judgement, judged},
     witness::{Checked::Violated, Witness},
 };
 use alloy_primitives::U256;
+use bellwether_world::input::{CallTable, FunctionKind, Transaction};
 
 const INFLATION: &str = "the first depositor can inflate the share price";
 const VIRTUAL_SHARES: &str = "Add virtual shares, or count deposits instead of reading the balance.";

@@ -27,14 +27,16 @@ use crate::{
         Intervention::{Drop, Replace},
         Law, Record, Scenario, Select, Term, Transfer,
     },
-    input::{Deed, EnvStep, FunctionKind, Transaction},
     witness::{
         Checked::{NotApplicable, Violated},
         Witness,
     },
-    world::is_actor,
 };
 use alloy_primitives::{Address, U256};
+use bellwether_world::{
+    input::{Deed, EnvStep, FunctionKind, Transaction},
+    world::is_actor,
+};
 
 /// Judges whether the last sender gains within one block. If no control explains the gain, retries with a minimized
 /// scenario.

@@ -7,18 +7,20 @@ use crate::{
         flatten::{self, against_all},
         reentry::{on_balances, on_deposits},
     },
-    evm::selectors::{BALANCE_OF, TRANSFER, TRANSFER_FROM},
     experiment::{
         Asset, Compared, Divergence, Experiment, Intervention::Replace, Observable, Relation, Run, Scenario, Transfer,
         magnitude,
     },
-    input::{Deed, Reaction, Transaction},
     judge::judgement::{Judgement, judged},
-    project::Level,
     witness::{Counterfactual, Violation},
-    world::users,
 };
 use alloy_primitives::{Address, U256};
+use bellwether_evm::evm::selectors::{BALANCE_OF, TRANSFER, TRANSFER_FROM};
+use bellwether_source::project::Level;
+use bellwether_world::{
+    input::{Deed, Reaction, Transaction},
+    world::users,
+};
 use std::collections::BTreeSet;
 
 /// A gain below this fraction of the payout is rounding. Heuristic.

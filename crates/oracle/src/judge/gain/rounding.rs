@@ -9,13 +9,13 @@ use crate::{
         numbers,
     },
     experiment::{Law, Scenario, Term},
-    input::EnvStep,
     judge::{
         caveats::has_unseen_payment,
         judgement::{HELD, Judgement, judged},
     },
     witness::{Checked::Violated, Witness},
 };
+use bellwether_world::input::EnvStep;
 
 /// An account without a position withdraws dust twice. For a larger amount, the same function reverts for that account
 /// and debits a real depositor.

@@ -15,17 +15,19 @@ use crate::{
         Intervention::{self, Delay, Drop, Repeat, Scale},
         Observable, Override, Record, Relation, Scenario, Select,
     },
-    input::{EnvStep, FunctionKind, Transaction},
     judge::{
         attacker::{self, StrangerPower},
         caveats,
         judgement::{Judgement, first_violation, judged},
     },
-    project::Level,
     witness::{Counterfactual, Share, Violation},
-    world::{ACTORS, is_actor, is_deployer},
 };
 use alloy_primitives::{Address, U256};
+use bellwether_source::project::Level;
+use bellwether_world::{
+    input::{EnvStep, FunctionKind, Transaction},
+    world::{ACTORS, is_actor, is_deployer},
+};
 
 /// A one-off payout of less than this fraction of the funds is a caller's reward. Heuristic.
 const REWARD_DIVISOR: u64 = 3;

@@ -3,12 +3,11 @@
 
 use crate::{
     attack::Lab,
-    evm::{Call, CallTarget, Failure, FailureKind},
-    harness::Action,
-    input::CallId,
     witness::{Grounds, Violation},
 };
 use alloy_primitives::U256;
+use bellwether_evm::evm::{Call, CallTarget, Failure, FailureKind};
+use bellwether_world::{harness::Action, input::CallId};
 
 /// Whether the last call fails in this way. `None` if the check is the project's, or the function is unknown.
 pub(super) fn rejects_input(lab: &Lab<'_>, violation: &Violation, grounds: &Grounds) -> Option<bool> {

@@ -1,7 +1,9 @@
 //! Wraps in one expression may cancel each other: `a - b + c` is exact whenever its true value fits the type.
 
-use crate::{compile::OperationKind, evm::Wrap, witness::Place};
+use crate::witness::Place;
 use alloy_primitives::{U256, U512, aliases::I512};
+use bellwether_evm::evm::Wrap;
+use bellwether_source::compile::OperationKind;
 
 /// The number of wraps, from the first on, that cancel each other. Each must feed the next, in an enclosing expression.
 pub(super) fn cancelling(wraps: impl Iterator<Item = (Wrap, Place)>) -> Option<usize> {

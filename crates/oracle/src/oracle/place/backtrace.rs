@@ -2,10 +2,8 @@
 //! paired with the `PUSH` of its destination, so calls that have returned are skipped even where the source map does not mark them.
 
 use super::frame_position::place;
-use crate::{
-    code::{BlockId, Exit, Instruction, Program},
-    compile::{Jump, SourceRange},
-};
+use bellwether_evm::code::{BlockId, Exit, Instruction, Program};
+use bellwether_source::compile::{Jump, SourceRange};
 use revm::bytecode::opcode;
 
 /// A jump between two source ranges.

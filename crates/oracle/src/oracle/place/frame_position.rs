@@ -6,10 +6,8 @@
 //! that it names, and a return lands at the call.
 
 use super::syntax::{Syntax, function_around};
-use crate::{
-    code::{BlockId, Exit, Program},
-    compile::{Build, Jump, NodeKind, SourceRange},
-};
+use bellwether_evm::code::{BlockId, Exit, Program};
+use bellwether_source::compile::{Build, Jump, NodeKind, SourceRange};
 use std::collections::BTreeSet;
 
 /// The position of a frame in the source.

@@ -2,11 +2,11 @@
 //! failure is located at the call site.
 
 use super::frame_position::Walker;
-use crate::{
-    code::BlockId,
+use crate::witness::Place;
+use bellwether_evm::code::BlockId;
+use bellwether_source::{
     compile::{Build, ContractKind, NodeKind, SourceRange, wrapped_file},
     syntax::Syntax,
-    witness::Place,
 };
 
 /// Whether a place is in a pure function of a library.

@@ -11,14 +11,18 @@ use super::{
     syntax::{Syntax, function_around, names_variable},
 };
 use crate::{
-    code::{Block, BlockId, Exit, Program, ProgramId},
-    compile::{Build, NodeKind, SourceRange, Span},
-    evm::Failure,
     oracle::execution::Execution,
-    syntax,
     witness::{Cause, Place},
 };
 use alloy_primitives::U256;
+use bellwether_evm::{
+    code::{Block, BlockId, Exit, Program, ProgramId},
+    evm::Failure,
+};
+use bellwether_source::{
+    compile::{Build, NodeKind, SourceRange, Span},
+    syntax,
+};
 use revm::bytecode::opcode;
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -9,12 +9,14 @@ use super::{
     backtrace::{Step, backtrace},
     syntax::function_around,
 };
-use crate::{
+use crate::witness::Place;
+use bellwether_evm::{
     code::{BlockId, Program, ProgramId, Programs, Stage},
-    compile::{Build, ContractView, Node, NodeKind, SourceRange, Span},
     evm::BlockVisit,
+};
+use bellwether_source::{
+    compile::{Build, ContractView, Node, NodeKind, SourceRange, Span},
     syntax::Tree,
-    witness::Place,
 };
 use revm::bytecode::opcode;
 use std::{

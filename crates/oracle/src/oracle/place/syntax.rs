@@ -1,8 +1,8 @@
 //! The [`Syntax`] of a build is an index of its syntax trees by range and by declaration: the node at exactly a range, the
 //! definition that a call names, and the functions that a frame may have been called for.
 
-use crate::{
-    code::Program,
+use bellwether_evm::code::Program;
+use bellwether_source::{
     compile::{Build, Node, NodeKind, SourceId, SourceRange},
     syntax,
 };

@@ -1,12 +1,12 @@
 //! The frames of a detailed run, each with its blocks, so that any instruction in its trace can be located by the path that led to it.
 
 use super::merged::{Located, MergedCode, Path};
-use crate::{
+use bellwether_evm::{
     code::{BlockId, Exit, ProgramId},
-    compile::{NodeKind, SourceRange},
     evm::{CallNode, Observation, TraceStep},
-    harness::Harness,
 };
+use bellwether_source::compile::{NodeKind, SourceRange};
+use bellwether_world::harness::Harness;
 
 /// The number of blocks before a branch to examine for merges. Heuristic.
 const MAX_BLOCKS: usize = 128;

@@ -1,8 +1,5 @@
 use super::*;
 use crate::{
-    compile::{SourceId, Span},
-    evm::{Call, CallTarget, Moment, Snapshot},
-    input::{BlockReads, CallTable, Interface},
     oracle::{
         block_number::BlockNumber,
         interface::{Needs, Trial},
@@ -10,11 +7,16 @@ use crate::{
         timestamp::Timestamp,
         weight::Weight,
     },
-    project::Level,
     witness::{Cause, Evidence, Place, PlaceKind, Replay, Violation},
 };
 use alloy_json_abi::JsonAbi;
 use alloy_primitives::{Address, Bytes, U256};
+use bellwether_evm::evm::{Call, CallTarget, Moment, Snapshot};
+use bellwether_source::{
+    compile::{SourceId, Span},
+    project::Level,
+};
+use bellwether_world::input::{BlockReads, CallTable, Interface};
 
 const PLACE: Place = Place { source: SourceId(0), span: Span { start: 0, end: 0 }, kind: PlaceKind::Span };
 const CONTRACT: Address = Address::repeat_byte(7);

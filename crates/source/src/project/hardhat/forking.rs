@@ -1,14 +1,12 @@
 //! Reads `test.solidity.forking`. Its URLs usually come from `process.env`, whose values the evaluator never sees. So the configuration
 //! is evaluated again with `${NAME}` for each, and a fork expands that in a trusted workspace.
 
-use crate::{
-    fork::Secret,
-    project::{
-        document::DocumentNode,
-        fork_settings::ForkConfig,
-        javascript::{UnknownKey, Variables},
-    },
+use crate::project::{
+    document::DocumentNode,
+    fork_settings::ForkConfig,
+    javascript::{UnknownKey, Variables},
 };
+use bellwether_fork::fork::Secret;
 
 /// The settings of Solidity tests in a configuration.
 pub(super) fn tests_of(document: &DocumentNode) -> Option<&DocumentNode> {

@@ -2,15 +2,7 @@
 
 use super::{arguments, rules};
 use crate::{
-    code::Programs,
-    compile::{Build, ContractId},
-    evm::{Call, CallTarget, Status},
-    fork::ForkTarget,
     input::{BlockReads, CallTable, Fitting, FixedSetup, InstanceId, Origin, TestRules},
-    project::{
-        ChainConfig, WorldConfig,
-        crytic::{CryticConfig, DEPLOYER, SENDERS, Tool},
-    },
     world::{
         actors::{INITIAL_BALANCE, users},
         blueprint::Blueprint,
@@ -21,6 +13,18 @@ use crate::{
     },
 };
 use alloy_primitives::{Address, U256};
+use bellwether_evm::{
+    code::Programs,
+    evm::{Call, CallTarget, Status},
+};
+use bellwether_fork::fork::ForkTarget;
+use bellwether_source::{
+    compile::{Build, ContractId},
+    project::{
+        ChainConfig, WorldConfig,
+        crytic::{CryticConfig, DEPLOYER, SENDERS, Tool},
+    },
+};
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,

@@ -2,11 +2,11 @@
 
 use crate::{
     input::{CallId, CallRules, CallTable, Function, InstanceId, Omission, Property, PropertyKind, TestRules, Type},
-    project::{
-        FunctionFilter,
-        crytic::{CryticConfig, Tool},
-    },
     world::environment::WorldError,
+};
+use bellwether_source::project::{
+    FunctionFilter,
+    crytic::{CryticConfig, Tool},
 };
 use std::collections::BTreeSet;
 

@@ -1,18 +1,20 @@
 //! Which contracts are Echidna or Medusa harnesses, and which configuration each one gets.
 
 use crate::{
-    code::Lineage,
-    compile::{Build, Contract, ContractId, NodeKind},
     input::PropertyKind,
+    world::{foundry::is_suite, inherited},
+};
+use alloy_json_abi::Function;
+use bellwether_evm::code::Lineage;
+use bellwether_source::{
+    compile::{Build, Contract, ContractId, NodeKind},
     names::{FORGE_TOOLS, FUZZER_TOOLS, HARNESS_PARTS},
     project::{
         Config, ProjectWarning,
         crytic::{CryticConfig, Tool},
         suggestion,
     },
-    world::{foundry::is_suite, inherited},
 };
-use alloy_json_abi::Function;
 use std::sync::Arc;
 
 /// The configuration of a harness; `None` for any other contract.

@@ -10,13 +10,15 @@ mod substitutes;
 
 use super::{Choice, Dependencies, candidates, counted, interface};
 use crate::{
-    compile::{ContractId, TRANSFERRED_TOKEN},
     input::{Function, InstanceId, Setup},
-    names::{self, is_called_initializer},
     world::{
         blueprint::Blueprint, inference::infer_types, mocks::Mock, proxy_targets::is_plain_proxy,
         wanted_type::ANY_CONTRACT,
     },
+};
+use bellwether_source::{
+    compile::{ContractId, TRANSFERRED_TOKEN},
+    names::{self, is_called_initializer},
 };
 use std::{
     collections::{BTreeMap, BTreeSet},

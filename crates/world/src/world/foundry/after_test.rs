@@ -4,14 +4,18 @@ use super::{
     cheat_steps::CheatStep, instances::Instances, made::SetUpWorld, proxied::implementations, run_setup::set_up,
 };
 use crate::{
-    code::{Programs, Stage},
-    compile::{Build, ContractId},
-    evm::{CHEATCODE_ADDRESS, CallKind, CallNode, DEFAULT_SENDER, Instruments, Snapshot, TestResult},
     input::{EnvStep, Generator, PropertyKind, Setup, SetupStep, Transaction},
-    project::WorldConfig,
     world::{action::Action, dependencies::Choice, environment::World, plan::Plan},
 };
 use alloy_primitives::{Address, Bytes, U256};
+use bellwether_evm::{
+    code::{Programs, Stage},
+    evm::{CHEATCODE_ADDRESS, CallKind, CallNode, DEFAULT_SENDER, Instruments, Snapshot, TestResult},
+};
+use bellwether_source::{
+    compile::{Build, ContractId},
+    project::WorldConfig,
+};
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 use std::{collections::BTreeSet, sync::Arc};

@@ -2,11 +2,11 @@
 //! fuzzer never calls by itself.
 
 use crate::{
-    evm::CHEATCODE_ADDRESS,
     input::{Instance, Interface, Origin},
     world::dependencies::name,
 };
 use alloy_json_abi::JsonAbi;
+use bellwether_evm::evm::CHEATCODE_ADDRESS;
 use std::sync::{Arc, LazyLock};
 
 /// The kind of a replayed cheatcode.

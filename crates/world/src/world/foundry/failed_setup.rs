@@ -3,12 +3,14 @@
 
 use super::run_setup::SetupFailure;
 use crate::{
-    code::{BlockId, Programs},
-    compile::{Build, ContractId, NodeKind},
-    evm::{CallTarget, Executor, Failure, FailureKind, Status},
     input::Setup,
     world::{environment::WorldError, plan::Plan},
 };
+use bellwether_evm::{
+    code::{BlockId, Programs},
+    evm::{CallTarget, Executor, Failure, FailureKind, Status},
+};
+use bellwether_source::compile::{Build, ContractId, NodeKind};
 use revm::context::result::HaltReason;
 
 /// The plan that ends at the failing step, which `executor` ran last. Returns the error if the code may not be at fault.

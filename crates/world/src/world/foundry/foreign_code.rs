@@ -1,9 +1,7 @@
 //! Inspects deployed code without its source: whether it uses cheatcodes, and which ABI it has.
 
-use crate::{
-    compile::{Build, ContractId, ContractKind},
-    evm::CHEATCODE_ADDRESS,
-};
+use bellwether_evm::evm::CHEATCODE_ADDRESS;
+use bellwether_source::compile::{Build, ContractId, ContractKind};
 use memchr::memmem;
 use revm::bytecode::opcode;
 

@@ -1,15 +1,12 @@
 //! The inputs that a test contract fixes: its fixtures, the rows of its table tests, and the calls of `beforeTestSetup`.
 
-use crate::{
-    evm::{Call, CallTarget, DEFAULT_SENDER, Executor, Snapshot, Status},
-    input::{
-        CallTable, Function, FunctionId, Interface, Omission, Parameter, Property, PropertyKind, TestRules, Type,
-        Value,
-        encode::{decode, encode},
-    },
+use crate::input::{
+    CallTable, Function, FunctionId, Interface, Omission, Parameter, Property, PropertyKind, TestRules, Type, Value,
+    encode::{decode, encode},
 };
 use alloy_dyn_abi::DynSolType;
 use alloy_primitives::{B256, Bytes, U256};
+use bellwether_evm::evm::{Call, CallTarget, DEFAULT_SENDER, Executor, Snapshot, Status};
 use std::collections::BTreeMap;
 
 /// The maximum number of rows read from a fixture's getter, in case the getter never reverts.

@@ -2,9 +2,6 @@
 
 use super::foreign_code::by_selectors;
 use crate::{
-    code::{Programs, Stage},
-    compile::{Build, ContractId},
-    evm::{DEFAULT_SENDER, Snapshot},
     input::{BlockReads, CallTable, Fitting, Instance, InstanceId, Origin},
     world::{
         blueprint::Blueprint,
@@ -15,6 +12,11 @@ use crate::{
 };
 use alloy_json_abi::Function;
 use alloy_primitives::{Address, U256};
+use bellwether_evm::{
+    code::{Programs, Stage},
+    evm::{DEFAULT_SENDER, Snapshot},
+};
+use bellwether_source::compile::{Build, ContractId};
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
@@ -49,7 +51,7 @@ impl<'a> Instances<'a> {
             } else {
                 interface
             }),
-            layout: crate::code::named_layout(self.choice.build, of),
+            layout: bellwether_evm::code::named_layout(self.choice.build, of),
             origin,
         });
         self.blueprints.push(blueprint);

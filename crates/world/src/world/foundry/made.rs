@@ -7,11 +7,7 @@ use super::{
     instances::{Instances, fitting},
 };
 use crate::{
-    code::{Programs, Stage},
-    compile::{Build, ContractId},
-    evm::TEST_ADDRESS,
     input::{BlockReads, CallId, CallRules, CallTable, Instance, InstanceId, Setup, SetupStep},
-    project::WorldConfig,
     world::{
         blueprint::Blueprint,
         dependencies::{Choice, name},
@@ -20,6 +16,14 @@ use crate::{
     },
 };
 use alloy_primitives::{Address, Bytes};
+use bellwether_evm::{
+    code::{Programs, Stage},
+    evm::TEST_ADDRESS,
+};
+use bellwether_source::{
+    compile::{Build, ContractId},
+    project::WorldConfig,
+};
 use std::{collections::BTreeSet, sync::Arc};
 
 /// The world that a test contract sets up, and its instances.

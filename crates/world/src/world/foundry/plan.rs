@@ -11,14 +11,10 @@ use super::{
     targets::Targets,
 };
 use crate::{
-    code::Programs,
-    compile::{Build, ContractId},
-    evm::DEFAULT_SENDER,
     input::{
         BlockReads, CallId, CallRules, CallTable, Delays, Deployment, EnvStep, Fitting, FunctionId, Instance,
         InstanceId, Interface, Omission, Property, PropertyKind, Setup, SetupStep, TestRules, Transaction,
     },
-    project::{ChainConfig, TestConfig, WorldConfig},
     world::{
         blueprint::Blueprint,
         dependencies::Choice,
@@ -27,6 +23,11 @@ use crate::{
     },
 };
 use alloy_primitives::U256;
+use bellwether_evm::{code::Programs, evm::DEFAULT_SENDER};
+use bellwether_source::{
+    compile::{Build, ContractId},
+    project::{ChainConfig, TestConfig, WorldConfig},
+};
 use std::{collections::BTreeSet, sync::Arc};
 
 const SKIPPED: &str = "`setUp()` calls `vm.skip`";

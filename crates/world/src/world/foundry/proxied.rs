@@ -1,11 +1,11 @@
 //! Finds the proxies and clones that `setUp()` deployed, by tracing where they delegate an unknown selector.
 
-use crate::{
+use crate::world::environment::World;
+use alloy_primitives::{Address, Bytes, U256};
+use bellwether_evm::{
     code::Programs,
     evm::{CONSOLE_ADDRESS, Call, CallKind, CallTarget, Executor, Instruments, Snapshot},
-    world::environment::World,
 };
-use alloy_primitives::{Address, Bytes, U256};
 use std::{collections::BTreeMap, sync::Arc};
 
 /// Calldata that no contract has a function for.

@@ -1,15 +1,17 @@
 //! Runs the setup of a harness, and says where it fails.
 
 use crate::{
-    code::Programs,
-    compile::Build,
-    evm::{Executor, Instruments, Outcome, Snapshot, Status, TraceStep},
     input::{CallTable, InstanceId, Setup},
     world::{
         action::Action,
         environment::{World, WorldError},
     },
 };
+use bellwether_evm::{
+    code::Programs,
+    evm::{Executor, Instruments, Outcome, Snapshot, Status, TraceStep},
+};
+use bellwether_source::compile::Build;
 use revm::context::result::HaltReason;
 use std::sync::Arc;
 
@@ -91,7 +93,7 @@ fn failing_place(executor: &Executor, build: &Build, programs: &Programs) -> Opt
     })
 }
 
-fn is_definition(kind: crate::compile::NodeKind) -> bool {
-    use crate::compile::NodeKind;
+fn is_definition(kind: bellwether_source::compile::NodeKind) -> bool {
+    use bellwether_source::compile::NodeKind;
     matches!(kind, NodeKind::Contract | NodeKind::Function | NodeKind::Modifier)
 }

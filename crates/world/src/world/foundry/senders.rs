@@ -1,8 +1,9 @@
 //! The senders of an invariant run. Without `targetSender`, forge sends from random addresses and from those in the state.
 
 use super::targets::Targets;
-use crate::{evm::TEST_ADDRESS, world::environment::World};
+use crate::world::environment::World;
 use alloy_primitives::{Address, keccak256};
+use bellwether_evm::evm::TEST_ADDRESS;
 
 /// The number of unrelated senders. It exceeds the number of calls in a sequence.
 const CROWD: usize = 64;

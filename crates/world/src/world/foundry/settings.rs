@@ -5,9 +5,9 @@ use super::{
     suite::{is_suite, only_sets_up},
     symbolic::symbolic_tests,
 };
-use crate::{
+use crate::input::PropertyKind;
+use bellwether_source::{
     compile::{Build, ContractId},
-    input::PropertyKind,
     project::{ChainConfig, InlineConfig, TestConfig},
 };
 

@@ -1,10 +1,8 @@
 //! Recognises Foundry test contracts.
 
 use super::{foreign_code::may_cheat, symbolic::symbolic_tests};
-use crate::{
-    compile::{Build, ContractId},
-    input::PropertyKind,
-};
+use crate::input::PropertyKind;
+use bellwether_source::compile::{Build, ContractId};
 
 /// Whether a contract is a test contract: it has tests and no constructor parameters. Outside test files it also needs
 /// `setUp()`, or the `IS_TEST` of forge-std and ds-test.

@@ -1,9 +1,7 @@
 //! Which functions of a test contract are written for a symbolic executor: Halmos, hevm or `forge test --symbolic`.
 
-use crate::{
-    compile::{Build, ContractId, NodeKind},
-    world::inherited,
-};
+use crate::world::inherited;
+use bellwether_source::compile::{Build, ContractId, NodeKind};
 use std::collections::BTreeSet;
 
 /// The names of a contract's symbolic tests.

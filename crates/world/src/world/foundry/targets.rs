@@ -2,12 +2,10 @@
 //! `targetContracts()` and the like right after `setUp()`.
 
 use super::inputs::call;
-use crate::{
-    evm::{Executor, Snapshot, TEST_ADDRESS},
-    input::Function,
-};
+use crate::input::Function;
 use alloy_dyn_abi::{DynSolType, DynSolValue};
 use alloy_primitives::{Address, Selector, keccak256};
+use bellwether_evm::evm::{Executor, Snapshot, TEST_ADDRESS};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The invariant targets that a test contract declares.

@@ -1,12 +1,9 @@
 //! A [`Denial`] is a reverted call that a missing permission of an instance may explain: the instance made the call, or
 //! it queried another instance before it reverted.
 
-use crate::{
-    evm::{CallKind, CallNode, Observation},
-    input::InstanceId,
-    world::plan::Plan,
-};
+use crate::{input::InstanceId, world::plan::Plan};
 use alloy_primitives::{Address, U256};
+use bellwether_evm::evm::{CallKind, CallNode, Observation};
 use std::collections::BTreeSet;
 
 /// The most keys of one denial. Heuristic.

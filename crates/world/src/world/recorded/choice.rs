@@ -4,7 +4,7 @@ use super::{
     history::{Ending, History},
     scenario::Scenario,
 };
-use crate::compile::ContractId;
+use bellwether_source::compile::ContractId;
 use std::{
     cmp::Reverse,
     collections::{BTreeMap, BTreeSet},

@@ -1,9 +1,6 @@
 //! Finds the current code of a recording's contracts, and builds the chain that they are deployed on.
 
 use crate::{
-    code::Programs,
-    compile::{Build, ContractId},
-    project::ChainConfig,
     recording::{self, Action, Recording},
     world::{
         actors::INITIAL_BALANCE,
@@ -12,6 +9,11 @@ use crate::{
     },
 };
 use alloy_primitives::{Address, Bytes, U256};
+use bellwether_evm::code::Programs;
+use bellwether_source::{
+    compile::{Build, ContractId},
+    project::ChainConfig,
+};
 use foundry_compilers::artifacts::EvmVersion;
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -1,11 +1,11 @@
 //! An [`Effect`] is all that a replay learns from running one step. It holds on another build if the step and the state
 //! before it are the same.
 
-use crate::{
+use alloy_primitives::{Address, Bytes};
+use bellwether_evm::{
     code::{ProgramId, Programs},
     evm::{BlockVisit, CallKind, Executor, FailureKind, Outcome, Snapshot},
 };
-use alloy_primitives::{Address, Bytes};
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,

@@ -1,13 +1,13 @@
 //! A [`History`] is a recording as it runs on one build: which contracts each step involves, and how it ends.
 
 use super::code::{Chain, Code};
-use crate::{
-    code::{BlockId, ProgramId, Programs},
-    compile::{Build, ContractId},
-    evm::BlockSet,
-    recording::Recording,
-};
+use crate::recording::Recording;
 use alloy_primitives::{Address, Bytes, U256};
+use bellwether_evm::{
+    code::{BlockId, ProgramId, Programs},
+    evm::BlockSet,
+};
+use bellwether_source::compile::{Build, ContractId};
 use std::{collections::BTreeSet, sync::Arc};
 
 /// A recording, replayed on a build.

@@ -9,8 +9,6 @@ use super::{
     translate::{RecordedSeed, Target, Translation},
 };
 use crate::{
-    compile::ContractId,
-    evm::{Executor, Instruments},
     input::{BlockReads, CallRules, CallTable, Fitting, InstanceId, SetupStep},
     world::{
         blueprint::Blueprint,
@@ -20,6 +18,8 @@ use crate::{
     },
 };
 use alloy_primitives::{Address, Bytes};
+use bellwether_evm::evm::{Executor, Instruments};
+use bellwether_source::compile::ContractId;
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::{Arc, OnceLock},

@@ -9,19 +9,23 @@ use super::{
     signatures::with_placeholders,
 };
 use crate::{
-    budget::{self, within},
-    code::{PANIC_SELECTOR, Programs, Stage},
-    compile::{Build, ContractId},
-    evm::{
-        CHEATCODE_ADDRESS, Call, CallTarget, Executor, Instruments, Moment, Outcome, Snapshot, Status, TEST_ADDRESS,
-        spread,
-    },
     input::{Value, encode::encode},
-    names::is_called_initializer,
     recording::{self, Action, Recording},
     world::environment::WorldError,
 };
 use alloy_primitives::{Address, Bytes, U256, keccak256, map::AddressMap};
+use bellwether_evm::{
+    code::{PANIC_SELECTOR, Programs, Stage},
+    evm::{
+        CHEATCODE_ADDRESS, Call, CallTarget, Executor, Instruments, Moment, Outcome, Snapshot, Status, TEST_ADDRESS,
+        spread,
+    },
+};
+use bellwether_fork::budget::{self, within};
+use bellwether_source::{
+    compile::{Build, ContractId},
+    names::is_called_initializer,
+};
 use revm::bytecode::opcode;
 use std::{collections::BTreeSet, sync::Arc};
 

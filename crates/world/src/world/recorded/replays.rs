@@ -1,7 +1,9 @@
 //! [`Replays`] keep each recording, and the effects of its steps, from build to build.
 
 use super::{effect::Effects, history::History};
-use crate::{code::Programs, compile::Build, recording::Recording, world::environment::WorldError};
+use crate::{recording::Recording, world::environment::WorldError};
+use bellwether_evm::code::Programs;
+use bellwether_source::compile::Build;
 use parking_lot::{Mutex, MutexGuard};
 use std::{
     path::{Path, PathBuf},

@@ -2,7 +2,7 @@
 //! after it. A suite without snapshots runs all its tests on one chain, so most earlier steps do not belong to it.
 
 use super::history::{Ending, History, Step, StepKind};
-use crate::compile::ContractId;
+use bellwether_source::compile::ContractId;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The most steps of a scenario. Heuristic.

@@ -1,8 +1,8 @@
 //! Turns recorded signatures of Hardhat's default accounts into placeholders, which the executor signs again. They then
 //! stay valid when an edit moves a contract, or the fuzzer changes the message.
 
-use crate::evm::signatures::{PLACEHOLDER_S, PLACEHOLDER_V, development_signer, placeholder_r};
 use alloy_primitives::{Address, B256};
+use bellwether_evm::evm::signatures::{PLACEHOLDER_S, PLACEHOLDER_V, development_signer, placeholder_r};
 use std::collections::BTreeMap;
 
 /// `data` with placeholders; `None` if it has no known signature. `signers` has the account of each `r`.

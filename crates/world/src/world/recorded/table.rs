@@ -7,16 +7,15 @@ use super::{
     scenario::Scenario,
 };
 use crate::{
-    code::named_layout,
-    compile::ContractId,
     input::{Instance, InstanceId, Interface, Origin},
-    project::WorldConfig,
     world::{
         blueprint::Blueprint,
         dependencies::{Choice, interface, name},
     },
 };
 use alloy_primitives::{Address, Bytes};
+use bellwether_evm::code::named_layout;
+use bellwether_source::{compile::ContractId, project::WorldConfig};
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,

@@ -9,11 +9,11 @@ use super::{
     table::Cast,
 };
 use crate::{
-    evm::{CHEATCODE_ADDRESS, Executor, Snapshot, TEST_ADDRESS},
     input::{CallId, CallTable, Deployment, EnvStep, InstanceId, Setup, SetupStep, Transaction, Value, encode::decode},
     world::{action::Action, blueprint::Blueprint, environment::World, foundry::MARK},
 };
 use alloy_primitives::{Address, map::AddressMap};
+use bellwether_evm::evm::{CHEATCODE_ADDRESS, Executor, Snapshot, TEST_ADDRESS};
 
 /// The longest title of a test, in characters.
 const MAX_TITLE: usize = 100;

@@ -5,11 +5,11 @@ use super::{
     runner::{Ending, Ran, Runner, Slots},
 };
 use crate::{
-    evm::Snapshot,
     input::{CallId, CallTable, Function, FunctionKind, Generator, InstanceId, Transaction, Type},
     world::environment::World,
 };
 use alloy_primitives::U256;
+use bellwether_evm::evm::Snapshot;
 use std::rc::Rc;
 
 /// A price of one with 36 decimals, the scale of a ratio between two tokens. Dependencies are also configured with it.

@@ -11,13 +11,10 @@ mod runner;
 pub(super) use enablers::is_grant;
 
 use super::{attempts::Attempts, environment::World, plan::Plan};
-use crate::{
-    code::Programs,
-    evm::Snapshot,
-    input::{CallId, EnvStep, FunctionKind, Generator, Parameter, SetupStep, Transaction, Type, Value},
-};
+use crate::input::{CallId, EnvStep, FunctionKind, Generator, Parameter, SetupStep, Transaction, Type, Value};
 use alloy_primitives::U256;
 use arguments::{AMOUNTS, USER, default_call, structs, variations};
+use bellwether_evm::{code::Programs, evm::Snapshot};
 use enablers::Enabler;
 use runner::{Ending, Ran, Runner, Slots};
 use std::{collections::BTreeMap, rc::Rc, sync::Arc};

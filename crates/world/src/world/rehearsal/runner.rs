@@ -1,11 +1,11 @@
 //! Runs the calls of a rehearsal within a budget, and records how far each one got.
 
 use crate::{
-    evm::{Executor, FailureKind, Snapshot, Status},
     input::{CallTable, Setup, Transaction},
     world::{action::Action, attempts::Attempts, environment::World},
 };
 use alloy_primitives::{Address, U256};
+use bellwether_evm::evm::{Executor, FailureKind, Snapshot, Status};
 use std::{collections::BTreeSet, rc::Rc};
 
 /// The transactions and the gas that one rehearsal may spend. Heuristics that bound the time of planning.

@@ -2,13 +2,13 @@
 
 use crate::{
     corpus::{Keys, State},
-    evm::{Executor, Status},
-    finding::Loop,
     fuzz::fuzzer::{budget::TransactionBudget, context::Context},
-    input::Transaction,
     search::KeepState,
 };
 use alloy_primitives::map::HashSet;
+use bellwether_evm::evm::{Executor, Status};
+use bellwether_finding::Loop;
+use bellwether_world::input::Transaction;
 use std::{ops::ControlFlow, sync::Arc};
 
 /// The calls in one step of the stage. Heuristic.

@@ -2,14 +2,16 @@
 
 use super::drive::advance;
 use crate::{
-    code::ProgramId,
     corpus::State,
-    evm::{CheckResult, Edge, Executor, Observation, SlotWrite},
     fuzz::fuzzer::{budget::TransactionBudget, context::Context},
-    input::{CallId, Transaction},
     search::KeepState,
 };
 use alloy_primitives::{U256, map::HashSet};
+use bellwether_evm::{
+    code::ProgramId,
+    evm::{CheckResult, Edge, Executor, Observation, SlotWrite},
+};
+use bellwether_world::input::{CallId, Transaction};
 use std::sync::Arc;
 
 /// Other stages reach a limit that is fewer rounds away. Heuristic.

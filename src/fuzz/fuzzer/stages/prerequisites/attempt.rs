@@ -4,7 +4,8 @@ use super::{
     forward,
     step::{Path, Runner, Slot},
 };
-use crate::{corpus::PrefixHash, input::Transaction};
+use crate::corpus::PrefixHash;
+use bellwether_world::input::Transaction;
 
 #[derive(Clone)]
 pub(super) struct Attempt {

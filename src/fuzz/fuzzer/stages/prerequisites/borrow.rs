@@ -4,13 +4,13 @@ use super::{
     clues::{Clues, distinct},
     step::{Path, Slot},
 };
-use crate::{
-    fuzz::fuzzer::{literal_senders::is_outsider, reuse::in_common},
+use crate::fuzz::fuzzer::{literal_senders::is_outsider, reuse::in_common};
+use alloy_primitives::{Address, U256, keccak256};
+use bellwether_world::{
     harness::Harness,
     input::{EnvStep, Parameter, Transaction, Type, Value, text_of},
     world::is_actor,
 };
-use alloy_primitives::{Address, U256, keccak256};
 
 /// The most ids of one solution that are tried. Heuristic.
 const MAX_IDS: usize = 3;

@@ -1,11 +1,9 @@
 //! [`Clues`] are the facts of a reverted call that suggest why it reverted.
 
 use super::step::{MAX_SLOTS, Slot};
-use crate::{
-    evm::{Edge, Executor},
-    input::{CallId, CallTable, EnvStep, Origin},
-};
 use alloy_primitives::{Address, U256, map::HashSet};
+use bellwether_evm::evm::{Edge, Executor};
+use bellwether_world::input::{CallId, CallTable, EnvStep, Origin};
 
 /// The most clues of one kind. Heuristic.
 const MAX_CLUES: usize = 4;

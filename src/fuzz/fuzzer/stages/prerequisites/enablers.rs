@@ -6,12 +6,12 @@ use super::{
     step::Slot,
     variations::{first_call, with_words},
 };
-use crate::{
-    fuzz::fuzzer::context::Context,
+use crate::fuzz::fuzzer::context::Context;
+use alloy_primitives::{Address, U256};
+use bellwether_world::{
     input::{CallId, InstanceId, Transaction, Type, Value},
     world::{World, is_actor},
 };
-use alloy_primitives::{Address, U256};
 
 /// The number of mapping entries, from the last one read, for which a writer is sought. Heuristic.
 const MAX_ENTRIES: usize = 2;

@@ -2,8 +2,8 @@
 //! reaches a function that is reserved for the contract itself or for its timelock.
 
 use super::step::{Path, Runner};
-use crate::input::{CallTable, Function, Parameter, Transaction, Type, Value, forwarding_parameters};
 use alloy_primitives::{Address, U256};
+use bellwether_world::input::{CallTable, Function, Parameter, Transaction, Type, Value, forwarding_parameters};
 
 /// The indices of a function's target and calldata, each of which may be an array.
 pub(super) fn places(function: &Function) -> Option<[usize; 2]> {

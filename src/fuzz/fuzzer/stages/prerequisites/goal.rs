@@ -9,12 +9,12 @@ use super::{
     step::{Path, Runner},
     variations::{self, first_call, later, unloaded},
 };
-use crate::{
-    fuzz::fuzzer::context::Context,
+use crate::fuzz::fuzzer::context::Context;
+use alloy_primitives::map::HashSet;
+use bellwether_world::{
     input::{CallId, EnvStep, InstanceId, Transaction},
     world::World,
 };
-use alloy_primitives::map::HashSet;
 use std::{cmp::Reverse, collections::VecDeque};
 
 /// The runs that a function of the main instance gets, and one of a dependency. Heuristics.

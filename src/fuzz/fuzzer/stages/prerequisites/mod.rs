@@ -17,11 +17,13 @@ mod variations;
 use super::stage::Stage;
 use crate::{
     corpus::State,
-    evm::Executor,
     fuzz::fuzzer::{budget::TransactionBudget, context::Context},
+    search::KeepState,
+};
+use bellwether_evm::evm::Executor;
+use bellwether_world::{
     harness::HarnessKind,
     input::{CallId, CallRules, FunctionKind, InstanceId, SetupStep, Transaction},
-    search::KeepState,
 };
 use goal::Goal;
 use std::{collections::VecDeque, sync::Arc};

@@ -2,12 +2,11 @@
 
 use crate::{
     corpus::PrefixHash,
-    evm::{Executor, Observation, Snapshot, Status},
     fuzz::fuzzer::{budget::TransactionBudget, context::Context},
-    input::Transaction,
-    world::is_actor,
 };
 use alloy_primitives::{Address, U256};
+use bellwether_evm::evm::{Executor, Observation, Snapshot, Status};
+use bellwether_world::{input::Transaction, world::is_actor};
 use std::sync::Arc;
 
 /// The gas that counts as one more run. Heuristic.

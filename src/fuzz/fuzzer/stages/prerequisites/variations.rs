@@ -1,12 +1,12 @@
 //! The first call of a function, and the calls that differ from a call in one respect.
 
 use super::{clues::Clues, formats::well_formed, forward};
-use crate::{
-    fuzz::fuzzer::{context::Context, literal_senders::is_outsider},
+use crate::fuzz::fuzzer::{context::Context, literal_senders::is_outsider};
+use alloy_primitives::{Address, U256};
+use bellwether_world::{
     input::{CallId, CallTable, EnvStep, Field, Parameter, Transaction, Type, Value},
     world::World,
 };
-use alloy_primitives::{Address, U256};
 
 /// The most words of a call, and the most instances or senders, that are tried. Heuristic.
 const MAX_VARIED: usize = 8;

@@ -1,14 +1,12 @@
 //! Runs a chain's mined transactions on a fork. They run locally, without cheatcodes, and no oracle sees them.
 
-use crate::{
-    evm::{
-        cheatcodes::{block::set_block, error::CheatError},
-        forks::moment_of,
-        snapshot::Snapshot,
-    },
-    fork::{Header, MinedTransaction, Missing, Source, reads},
+use crate::evm::{
+    cheatcodes::{block::set_block, error::CheatError},
+    forks::moment_of,
+    snapshot::Snapshot,
 };
 use alloy_primitives::{B256, Log};
+use bellwether_fork::fork::{Header, MinedTransaction, Missing, Source, reads};
 use revm::{
     Context, ExecuteEvm, MainBuilder, MainContext,
     context::{CfgEnv, TxEnv},

@@ -1,18 +1,16 @@
 //! RPC cheatcodes. Only read-only methods are sent.
 
-use crate::{
-    evm::cheatcodes::{
-        arguments::Arguments,
-        cheatcode::{Answer, CheatCall, CheatFamily, supported},
-        error::{CheatError, ensure, revert},
-        json::infer,
-        returns,
-    },
-    fork::{ForkAccess, MinedLog, Missing, Source, masked},
+use crate::evm::cheatcodes::{
+    arguments::Arguments,
+    cheatcode::{Answer, CheatCall, CheatFamily, supported},
+    error::{CheatError, ensure, revert},
+    json::infer,
+    returns,
 };
 use alloy_chains::Chain;
 use alloy_dyn_abi::DynSolValue;
 use alloy_primitives::{B256, U64, U256};
+use bellwether_fork::fork::{ForkAccess, MinedLog, Missing, Source, masked};
 use serde_json::{Value, json};
 use std::sync::Arc;
 

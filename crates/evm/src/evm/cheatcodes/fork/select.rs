@@ -5,20 +5,18 @@ use super::{
     node::access,
     switch::{change_state, state_mut},
 };
-use crate::{
-    evm::{
-        cheatcode_state::MAX_NAMED,
-        cheatcodes::{
-            arguments::Arguments,
-            cheatcode::{Answer, CheatCall, CheatFamily, supported},
-            error::{CheatError, ensure},
-            journal, returns,
-        },
-        forks::{Fork, moment_of},
+use crate::evm::{
+    cheatcode_state::MAX_NAMED,
+    cheatcodes::{
+        arguments::Arguments,
+        cheatcode::{Answer, CheatCall, CheatFamily, supported},
+        error::{CheatError, ensure},
+        journal, returns,
     },
-    fork::{FullBlock, Source},
+    forks::{Fork, moment_of},
 };
 use alloy_primitives::{Address, B256, U256};
+use bellwether_fork::fork::{FullBlock, Source};
 
 /// The maximum number of forks of one state. A handler may create one in each call.
 const MAX_FORKS: usize = 256;

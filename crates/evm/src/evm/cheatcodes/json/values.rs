@@ -1,14 +1,12 @@
 //! Converts between JSON and ABI values by Foundry's rules.
 
-use crate::{
-    compile::Build,
-    evm::cheatcodes::{
-        error::{CheatError, ensure},
-        text, types,
-    },
+use crate::evm::cheatcodes::{
+    error::{CheatError, ensure},
+    text, types,
 };
 use alloy_dyn_abi::{DynSolType, DynSolValue};
 use alloy_primitives::{Address, B256, I256, U256, hex};
+use bellwether_source::compile::Build;
 use serde_json::{Number, Value};
 
 type Converted = Result<DynSolValue, CheatError>;

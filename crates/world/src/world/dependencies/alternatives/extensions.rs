@@ -3,7 +3,6 @@
 
 use super::{Alternatives, Extension, Swap, mock_for};
 use crate::{
-    code::Stage,
     input::{Function, InstanceId, Type},
     world::{
         blueprint::Blueprint,
@@ -14,6 +13,7 @@ use crate::{
         initializer::is_initializer,
     },
 };
+use bellwether_evm::code::Stage;
 use revm::bytecode::opcode::CALLER;
 use std::sync::Arc;
 

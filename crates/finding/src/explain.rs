@@ -1,0 +1,221 @@
+//! Explains a finding from the results of its oracle's counterfactual replays.
+
+use super::{
+    compared::{Comparison, side},
+    divergence, overflow, overwritten,
+    slots::{Slots, number},
+    story::{self, ending, format_call},
+};
+use alloy_primitives::{Address, U256};
+use bellwether_evm::evm::{Outcome, Status};
+use bellwether_oracle::{
+    oracle::{Expected, Grounds, Moved, Mover, OutOfOrder, Share},
+    witness::{Culprit, Witness},
+};
+use bellwether_world::{
+    harness::Harness,
+    input::{InstanceId, brief::short, print::amount},
+    world::{Account, World},
+};
+
+/// The explanation. Reports put the values of the failed comparison before it, if they are known.
+pub(super) fn because(harness: &Harness, witness: &Witness, comparison: &Comparison) -> String {
+    // The other grounds state the values themselves.
+    let proof = witness
+        .counterfactual
+        .as_ref()
+        .filter(|_| matches!(witness.values, Grounds::Always(_) | Grounds::Taken { .. }));
+    let mut sentences = Vec::from_iter(proof.and_then(|proof| divergence::describe(harness, proof)));
+    sentences.extend(witness.blame.iter().map(|blame| blame.loss.clone()));
+    sentences.extend(witness.culprit.as_ref().and_then(|it| describe_culprit(harness, it)));
+    sentences.push(describe_grounds(harness, &witness.values, comparison));
+    sentences.extend(witness.annotation.as_ref().and_then(|it| super::annotation::parts(it, harness)));
+    if matches!(witness.values, Grounds::Wraps(_)) && witness.caveats.is_empty() {
+        sentences.push("Every user can do it.".to_owned());
+    }
+    if witness.needs_callback {
+        sentences
+            .push("The same calls are safe without reentrancy: the re-entered function reads stale state.".to_owned());
+    }
+    sentences.extend(witness.hint.clone());
+    let caveats = witness.caveats.iter().filter(|(level, _)| *level == witness.most());
+    sentences.extend(caveats.map(|(level, reason)| format!("Reported as {level}: {reason}.")));
+    sentences.extend(witness.fork.iter().map(|block| format!("Found on a fork of {block}.")));
+    sentences.join(" ")
+}
+
+/// `None` for a slot without a name.
+fn describe_culprit(harness: &Harness, culprit: &Culprit) -> Option<String> {
+    match culprit {
+        Culprit::EmptyHook { hook, caller } => Some(format!("`{hook}` is empty, so anyone can call `{caller}`.")),
+        Culprit::UnresetSlot { account, slot, preimages } => {
+            let layout = harness.calls.instance(harness.calls.at(*account)?).layout.as_deref();
+            let name = |address| story::name(harness, address);
+            let slots = Slots::new(layout, preimages, &name);
+            let [(variable, _)] = &slots.values(*slot, U256::ZERO)[..] else { return None };
+            Some(format!("The call pays `{variable}`, and does not reset it."))
+        }
+    }
+}
+
+fn describe_grounds(harness: &Harness, grounds: &Grounds, comparison: &Comparison) -> String {
+    match grounds {
+        Grounds::Always(sentence) => (*sentence).to_owned(),
+        Grounds::Compared(left, right) if comparison.values.is_empty() => {
+            let [left, right] = [left, right].map(|word| short(&side(*word)));
+            format!("The assertion compares {left} with {right}, and fails.")
+        }
+        Grounds::Compared(..) => "These calls make the assertion fail.".to_owned(),
+        Grounds::RefusesSender { accepted, .. } => format!(
+            "The assertion acts as access control: a call by {} passes. Use `require` for that.",
+            story::name(harness, *accepted).unwrap_or_else(|| accepted.to_string())
+        ),
+        Grounds::Broken { expected, ended, .. } => broken(harness, *expected, ended),
+        Grounds::Wraps(difference) => overflow::because(harness, difference),
+        Grounds::Overwrites(overwriting) => overwritten::because(harness, overwriting),
+        Grounds::InSetup => "It fails during setup, so the contract cannot be deployed this way.".to_owned(),
+        Grounds::OtherArguments(other) => {
+            format!("The check only rejects invalid arguments: `{}` passes.", format_call(harness, other))
+        }
+        Grounds::FromTheStart => {
+            "The same call also fails right after setup, so no earlier call caused the failure."
+                .to_owned()
+        }
+        Grounds::Reentered { gain } => format!(
+            "Without reentrancy, the same calls leave the attackers with {} less: the re-entered function reads \
+             stale state. Update state before the external call, or add a reentrancy guard.",
+            amount(*gain)
+        ),
+        Grounds::OutOfOrder(found) => out_of_order(harness, found),
+        Grounds::Taken { share, only_first, .. } => {
+            let attacker =
+                if *only_first { "The first unprivileged account to call" } else { "Any unprivileged account" };
+            let why = match share {
+                Share::Chosen => "chooses the amount",
+                Share::BeyondStake => "chooses its profit, without risk or delay",
+                Share::All => "takes more when others deposit more",
+                Share::OfAnother => "takes what belongs to another account",
+                Share::EachTime => "is paid again each time it repeats the call",
+                Share::EachRound => "profits again each time it repeats its calls",
+            };
+            format!("{attacker} can do this, and {why}.")
+        }
+        Grounds::Tricked { taken, tricked } => {
+            let victim = account_name(harness, *tricked);
+            format!(
+                "If {victim} calls an attacker's contract, that contract can make this call and receive {}. With \
+                 another `tx.origin` it receives nothing. Check `msg.sender` instead.",
+                amount(*taken)
+            )
+        }
+        Grounds::Copied { taken, author } => {
+            let author_name = account_name(harness, *author);
+            format!(
+                "Only the hash of the argument was public until {author_name} sent it. An attacker who front-runs the \
+                 call receives {}, and {author_name} then receives nothing.",
+                amount(*taken)
+            )
+        }
+        Grounds::Moved { mover, moved } => describe_block_dependence(harness, *mover, moved),
+        Grounds::LedThere { tried: 0 } => {
+            "Earlier calls caused the failure: the same call does not fail here right after setup, and no other arguments avoid it."
+                .to_owned()
+        }
+        Grounds::LedThere { tried } => {
+            let plural = if *tried == 1 { "" } else { "s" };
+            format!(
+                "Earlier calls caused the failure: the same call does not fail here right after setup, and of \
+                 {tried} call{plural} with other arguments none passes now."
+            )
+        }
+    }
+}
+
+/// Describes the state that a reentrant call leaves, or the stale value that it reads.
+fn out_of_order(harness: &Harness, found: &OutOfOrder) -> String {
+    match found {
+        OutOfOrder::Left { account, slot, left, in_turn, preimages } => {
+            let id = harness.calls.at(*account);
+            let layout = id.and_then(|id| harness.calls.instance(id).layout.as_deref());
+            let name = |address: Address| story::name(harness, address);
+            let described = Slots::new(layout, preimages, &name).describe(*slot, *in_turn, *left).into_iter().next();
+            let (variable, in_turn, left) = described.unwrap_or_else(|| {
+                let [in_turn, left] = [in_turn, left].map(|word| short(&number(*word)));
+                (format!("slot {slot:#x}"), in_turn, left)
+            });
+            format!(
+                "The reentrant call leaves `{variable}` at {left}; without reentrancy, the same calls leave it at \
+                 {in_turn}. No profit was found."
+            )
+        }
+        OutOfOrder::Told { getter, told } => {
+            let [meanwhile, before, after] = told.map(|word| short(&word.to_string()));
+            let (instance, function) = (harness.calls.instance(getter.target), harness.calls.function(*getter));
+            let getter = match getter.target {
+                InstanceId::MAIN => function.name.clone(),
+                _ => format!("{}.{}", instance.name, function.name),
+            };
+            let otherwise = match before == after {
+                true => format!("{before} before and after it"),
+                false => format!("{before} before and {after} after it"),
+            };
+            format!(
+                "During the external call, `{getter}` returns {meanwhile}; it returns {otherwise}. This is \
+                 read-only reentrancy: no loss was found here, but another contract could rely on the stale \
+                 value."
+            )
+        }
+    }
+}
+
+/// Describes how a property failed.
+fn broken(harness: &Harness, expected: Expected, ended: &Outcome) -> String {
+    match (&ended.status, expected) {
+        (Status::Success, Expected::Success) => "It records a failed assertion.".to_owned(),
+        (Status::Success, Expected::True) => "It returns false.".to_owned(),
+        (Status::Success, Expected::Revert) => "It must revert, but succeeds.".to_owned(),
+        (Status::Revert, _) if ended.output.is_empty() => "It reverts without a reason.".to_owned(),
+        _ => unexpected_error(harness, ended).unwrap_or_else(|| format!("It ends with {}.", ending(harness, ended))),
+    }
+}
+
+/// Decodes both errors in the message of a `vm.expectRevert` that met another one.
+fn unexpected_error(harness: &Harness, ended: &Outcome) -> Option<String> {
+    let message = String::from_utf8_lossy(&ended.output);
+    let errors = message.split_once("Error != expected error: ")?.1.trim_end_matches('\0');
+    let decoded = |error: &str| match error.strip_prefix("0x").and_then(|it| alloy_primitives::hex::decode(it).ok()) {
+        Some(data) => ending(harness, &Outcome { output: data.into(), ..ended.clone() }),
+        None => format!("revert {error:?}"),
+    };
+    let (actual, expected) = errors.split_once(" != ")?;
+    Some(format!("It expects {}, but the call ends with {}.", decoded(expected), decoded(actual)))
+}
+
+/// An actor's name, or else the address.
+fn account_name(harness: &Harness, account: Address) -> String {
+    match World::account(account, &harness.calls) {
+        Account::Actor(actor) => actor.name.to_owned(),
+        _ => account.to_string(),
+    }
+}
+
+/// Describes a payout that depends on the block.
+fn describe_block_dependence(harness: &Harness, mover: Mover, moved: &Moved) -> String {
+    let Moved { by, who, is_paid, token, .. } = *moved;
+    let who = account_name(harness, who);
+    let (count, plural) = (by.unsigned_abs(), if by.unsigned_abs() == 1 { "" } else { "s" });
+    let when = if by < 0 { "earlier" } else { "later" };
+    let (block, chosen) = match mover {
+        Mover::Seconds => {
+            (format!("In a block {count} second{plural} {when}"), "the proposer of a block chooses its time")
+        }
+        Mover::Blocks => (format!("{count} block{plural} {when}"), "the sender can predict the block's values"),
+    };
+    let (here, there) = match (token, is_paid) {
+        (None, true) => ("is paid", "is not"),
+        (None, false) => ("is not paid", "is"),
+        (Some(_), true) => ("gets tokens", "does not"),
+        (Some(_), false) => ("gets no tokens", "does"),
+    };
+    format!("{who} {here}. {block} the same call succeeds as well, and {who} {there}; {chosen}.")
+}

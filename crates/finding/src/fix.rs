@@ -1,0 +1,35 @@
+//! The contract at fault for a finding, and its fix.
+
+use super::model::Finding;
+use bellwether_oracle::{
+    oracle::{is_attack, traits},
+    witness::Culprit,
+};
+
+impl Finding {
+    /// The fix; `None` if the cause is not known, or if the explanation has a judge's own advice.
+    #[doc(hidden)]
+    pub fn fix(&self) -> Option<&'static str> {
+        if let Some(Culprit::EmptyHook { .. }) = self.witness.culprit {
+            return Some("Check the caller in this function, with a modifier such as `onlyOwner`.");
+        }
+        // A dependency guards such an operation, so the project's mistake is elsewhere.
+        if is_attack(self.violation.oracle) && self.dependency_line().is_some() {
+            return None;
+        }
+        let fix = traits(self.violation.oracle).fix?;
+        (self.witness.blame.is_none() && !self.because.contains(fix)).then_some(fix)
+    }
+
+    /// The contract that declares the faulty code. The fuzzed contract may merely inherit, call or test that code.
+    #[doc(hidden)]
+    pub fn contract_at_fault(&self) -> &str {
+        let place = self.place();
+        self.harness
+            .build
+            .source(place.source)
+            .ast
+            .contract_at(place.span)
+            .map_or(&self.contract, |contract| &contract.name)
+    }
+}

@@ -1,0 +1,268 @@
+//! The types of a finding.
+
+use super::{
+    compared::Comparison,
+    ignore::{self, Ignored},
+    line_values::{LineValues, line_values},
+    story::Story,
+    turning_point::TurningPoint,
+};
+use bellwether_evm::{code::Line, evm::BlockSet};
+use bellwether_oracle::{
+    oracle::{OracleMeta, Place, StoredRead, Violation, contract_place},
+    witness::{Assumption, Culprit, Witness},
+};
+use bellwether_source::{
+    compile::{SourceRange, Span},
+    project::{Config, Level},
+};
+use bellwether_world::{
+    harness::{Harness, WorldSource},
+    input::Sequence,
+};
+use std::{
+    path::PathBuf,
+    sync::{Arc, OnceLock},
+    time::Duration,
+};
+
+/// A range in a source as editors show it: counted from 1, columns in Unicode scalars.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct TextRange {
+    /// First line.
+    pub line: u32,
+    /// Column of the first character.
+    pub column: u32,
+    /// Last line.
+    pub end_line: u32,
+    /// Column after the last character.
+    pub end_column: u32,
+}
+
+/// When in a session a finding was found.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub struct Discovery {
+    /// The session's seed.
+    pub seed: u64,
+    /// Transactions executed in the session until then.
+    pub executions: u64,
+    /// Time from the session's start, compile time excluded; `None` if it was found in another process.
+    pub elapsed: Option<Duration>,
+}
+
+/// A bug with its proof.
+#[derive(Debug, Clone)]
+pub struct Finding {
+    /// A short id, stable for the same bug in the same source.
+    pub id: String,
+    /// The violated property and its location.
+    pub violation: Violation,
+    /// The configured severity, capped at `most`.
+    pub level: Level,
+    /// The highest severity that its proof allows.
+    pub most: Level,
+    /// The suppression that applies to it, if any.
+    pub ignored: Option<Ignored>,
+    /// The explanation of the bug and its severity.
+    pub because: String,
+    /// The comparison that failed.
+    pub comparison: Comparison,
+    /// The contract that was fuzzed.
+    pub contract: String,
+    /// The source's name, relative to the root.
+    pub file: String,
+    /// The source's absolute path.
+    pub path: PathBuf,
+    /// The failing expression.
+    pub span: Span,
+    /// The failing expression's range in lines and columns.
+    pub lines: TextRange,
+    /// The title, without the calls.
+    pub what: String,
+    /// A one-line message with the title and the calls.
+    pub message: String,
+    /// When and how it was found.
+    pub discovery: Discovery,
+    /// The sequence that shows the bug.
+    pub sequence: Sequence,
+    /// The lines that its last call ran, in order.
+    pub passed: Vec<Line>,
+    /// The basic blocks that the calls entered, or that the failing setup step entered if there are no calls.
+    #[doc(hidden)]
+    pub blocks: BlockSet,
+    /// The values on the lines that it ran, computed on first use.
+    #[doc(hidden)]
+    pub line_values: Arc<OnceLock<Vec<LineValues>>>,
+    /// Whether shrinking has finished: until then a shorter sequence may follow, under the same id.
+    pub shrunk: bool,
+    /// The sequence in readable form.
+    pub story: Story,
+    /// The abridged counterexample.
+    #[doc(hidden)]
+    pub summary: Story,
+    /// The project code that leads to a violation in a dependency. If set, `file`, `path`, `span` and `lines` refer to
+    /// this location.
+    #[doc(hidden)]
+    pub call_site: Option<Place>,
+    /// Why the sequence shows a bug.
+    #[doc(hidden)]
+    pub witness: Arc<Witness>,
+    /// For an invariant, the call that broke it.
+    pub turning_point: Option<TurningPoint>,
+    /// For a layout change, the old build's storage that a test must write before the last call.
+    pub stored: Option<StoredRead>,
+    /// The harness that it was replayed on.
+    pub harness: Arc<Harness>,
+}
+
+impl Finding {
+    /// The reported location: the violation's, or the nearest project frame if the violation is in a dependency.
+    pub fn place(&self) -> Place {
+        self.call_site.unwrap_or(self.violation.place)
+    }
+
+    /// The location used for deduplication: the function at fault, or else the violation's location.
+    pub(super) fn own_place(&self) -> Place {
+        self.call_site.filter(|_| self.witness.blame.is_some()).unwrap_or(self.violation.place)
+    }
+
+    /// The file and line of the violation in a dependency, if the finding is reported at a call site.
+    pub fn dependency_line(&self) -> Option<(&str, u32)> {
+        let Place { source, span, .. } =
+            self.call_site.filter(|_| self.witness.blame.is_none()).and(Some(self.violation.place))?;
+        let source = self.harness.build.source(source);
+        Some((&source.name, source.lines.line(span.start)))
+    }
+
+    /// Other code that contributes to the bug, each with its role.
+    pub fn related(&self) -> &[(SourceRange, &'static str)] {
+        &self.witness.related
+    }
+
+    /// The assertion or call at which a test fails.
+    #[doc(hidden)]
+    pub fn failing_check(&self) -> Option<SourceRange> {
+        self.witness.failing_check
+    }
+
+    /// Whether another sequence may show the bug at a higher level, or in a more real world.
+    #[doc(hidden)]
+    pub fn is_provisional(&self) -> bool {
+        !self.witness.caveats.is_empty() || self.is_invented()
+    }
+
+    /// The id that it would have in the world of the named test contract, or else in the inferred one.
+    #[doc(hidden)]
+    pub fn id_in(&self, suite: Option<&str>) -> String {
+        super::identity::id_in(&self.harness, &self.violation, suite)
+    }
+
+    /// The source of the world that it needs.
+    #[doc(hidden)]
+    pub fn source(&self) -> WorldSource {
+        if self.witness.assumptions.is_empty() { self.harness.source() } else { WorldSource::Varied }
+    }
+
+    /// Whether it needs an assumption that the project contradicts.
+    #[doc(hidden)]
+    pub fn is_contradicted(&self) -> bool {
+        self.witness.assumptions.iter().any(|it| it.cap() == Level::Off)
+    }
+
+    /// Whether its world is less real than the planned one. The planner's arguments are as invented as the fuzzer's,
+    /// unless the latter fail the check by themselves.
+    #[doc(hidden)]
+    pub fn is_invented(&self) -> bool {
+        self.harness.source().is_real() && !self.source().is_real()
+            || self.witness.assumptions.contains(&Assumption::FailingSetup)
+    }
+
+    /// Orders one session's counterexamples for a bug, the best first.
+    #[doc(hidden)]
+    pub fn rank(&self) -> (Level, bool, Level) {
+        (self.most.max(Level::Warning), self.is_invented(), self.most)
+    }
+
+    /// The abridged counterexample: the setup is one step, repeated calls appear once, and only state used by the last
+    /// call is shown.
+    pub fn summary(&self) -> &Story {
+        &self.summary
+    }
+
+    /// Applies a configuration's severity levels and suppressions.
+    #[must_use]
+    pub fn under(self, config: &Config) -> Self {
+        let (level, ignored) = self.judged_by(config);
+        Self { level, ignored, ..self }
+    }
+
+    /// Like `under`, for a shared finding, which is cloned only if it changes.
+    pub fn shared_under(this: &Arc<Self>, config: &Config) -> Arc<Self> {
+        let (level, ignored) = this.judged_by(config);
+        let is_same = this.level == level && this.ignored == ignored;
+        if is_same { this.clone() } else { Arc::new(Self { level, ignored, ..Self::clone(this) }) }
+    }
+
+    fn judged_by(&self, config: &Config) -> (Level, Option<Ignored>) {
+        let (build, violation) = (&self.harness.build, &self.violation);
+        let level = config.level_at(violation.oracle, &self.own_place().names(build)).max(self.most);
+        // Suppressions of earlier releases stand at the contract's name, where the finding of a hook was shown.
+        let is_at_hook = matches!(self.witness.culprit, Some(Culprit::EmptyHook { .. }));
+        let contract = is_at_hook.then(|| contract_place(&self.harness));
+        let mut places = std::iter::once(violation.place).chain(self.call_site).chain(contract);
+        (
+            level,
+            places.find_map(|place| ignore::ignored(build, &Violation { place, ..*violation }, ignore::rules(config))),
+        )
+    }
+
+    /// Lowers a finding in a test, mock or example to information. `support` is the folder, file or contract name that
+    /// marks it as one.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn of_support(self, support: &str) -> Self {
+        self.for_information(&format!("since `{support}` says that this is a test, a mock or an example"))
+    }
+
+    /// Lowers a finding in production code to information if it needs calls of a test, mock or example.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn shown_by_support(self, support: &str) -> Self {
+        let reason = "since it is shown only by calling functions of a test, a mock or an example, as";
+        self.for_information(&format!("{reason} `{support}` says"))
+    }
+
+    fn for_information(self, reason: &str) -> Self {
+        let because = format!(
+            "{} Reported as information, {reason}; add its file to `include` if it is production code.",
+            self.because
+        );
+        Self { most: self.most.max(Level::Information), because, ..self }
+    }
+
+    /// The values on the lines that its last call ran. The first use replays the sequence.
+    pub fn line_values(&self) -> &[LineValues] {
+        self.line_values.get_or_init(|| match self.sequence.transactions.is_empty() {
+            true => Vec::new(),
+            false => line_values(&self.harness, &self.sequence),
+        })
+    }
+
+    /// The title and the calls that reproduce it.
+    pub fn told(&self, separator: &str) -> String {
+        // A layout change without a proving call lists no calls.
+        let is_shown = !self.summary.steps.is_empty();
+        let calls = if is_shown { format!(": {}", self.summary.calls(separator)) } else { String::new() };
+        format!("{}{calls}", self.what)
+    }
+
+    /// Whether the finding fails a build: an unsuppressed warning or error.
+    pub fn is_serious(&self) -> bool {
+        self.level <= Level::Warning && self.ignored.is_none()
+    }
+
+    /// The SWC entry of its oracle.
+    pub fn swc(&self) -> &'static str {
+        OracleMeta::of(self.violation.oracle).map_or("", |oracle| oracle.swc)
+    }
+}

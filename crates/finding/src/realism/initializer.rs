@@ -1,0 +1,145 @@
+//! Calls that come before a contract's initializer. They are possible only if the project deploys and initializes it in
+//! separate transactions.
+
+use super::{
+    case::{Case, Executed, Suspicion, succeeds},
+    deployers::{creators, is_called_by_factory, script_that_postpones},
+    implementation::{is_destroyed, is_upgradeable, on_implementation},
+};
+use crate::model::Finding;
+use bellwether_evm::evm::CallKind;
+use bellwether_oracle::{
+    oracle::{OracleSet, traits},
+    witness::Assumption,
+};
+use bellwether_source::names::is_called_initializer;
+use bellwether_world::{
+    harness::Harness,
+    input::{CallId, FunctionId, FunctionKind, Origin, Setup, SetupStep},
+};
+
+/// The setup lacks an initializer that the planned one calls. The controls restore it.
+pub(super) fn left_out(case: &Case, oracles: &mut OracleSet) -> Option<Suspicion> {
+    let Finding { harness, sequence, violation, .. } = &case.finding;
+    let planned = harness.planned_setup(&sequence.setup);
+    if harness.has_fixed_setup() || sequence.setup == *planned {
+        return None;
+    }
+    let is_attack = traits(violation.oracle).is_unauthorised || traits(violation.oracle).is_sampled;
+    let (mut restored, mut assumptions) = (sequence.setup.steps().to_vec(), Vec::new());
+    for (at, initializer) in planned_initializers(harness, planned) {
+        let address = harness.calls.instance(initializer.target).address;
+        let mut used = case.transactions().iter().filter(|it| it.succeeded).chain(case.steps().last());
+        let Some(first) = used.find(|it| it.reaches(address)) else { continue };
+        // Unless the attacker gains by it, a first call of the initializer is a deployment with other arguments.
+        if first.call.call == initializer && !is_attack || case.setup().iter().any(|it| runs(harness, it, initializer))
+        {
+            continue;
+        }
+        assumptions.extend(before(&case.finding, initializer, oracles));
+        let step = planned.steps()[at].clone();
+        let deploys = |it: &SetupStep| matches!(it, SetupStep::Deploy(it) if it.instance == initializer.target);
+        match restored.iter().position(deploys).filter(|_| deploys(&step)) {
+            Some(own) => restored[own] = step,
+            None => restored.push(step),
+        }
+    }
+    let controls = Setup::new(restored).into_iter().chain([planned.clone()]).map(|it| case.after(it)).collect();
+    Some(Suspicion { assumption: assumptions.into_iter().max_by_key(Assumption::cap)?, controls })
+}
+
+/// The attack begins with a call that works only once.
+pub(super) fn front_run(case: &Case, oracles: &mut OracleSet) -> Option<Suspicion> {
+    let assumption = before(&case.finding, case.finding.witness.initializer?, oracles)?;
+    Some(Suspicion { assumption, controls: Vec::new() })
+}
+
+/// The initializer of a test's own instance reverts, because the fuzzer has put calls between the deployment and it.
+pub(super) fn delayed(case: &Case, _: &mut OracleSet) -> Option<Suspicion> {
+    let Finding { harness, sequence, .. } = &case.finding;
+    let (last, earlier) = sequence.transactions.split_last()?;
+    harness.repeated_test(&sequence.setup).filter(|_| harness.calls.is_created(last.call.target))?;
+    // A proxy takes the call in its fallback function.
+    let (data, mut functions) =
+        (last.calldata(&harness.calls), harness.build.contracts.iter().flat_map(|it| it.abi.functions()));
+    let name = &functions.find(|it| is_called_initializer(&it.name) && data.starts_with(&it.selector()[..]))?.name;
+    let is_delayed = !case.steps().last()?.succeeded && case.setup().last()?.after.has_code(last.at?);
+    is_delayed.then(|| case.suspect(&Vec::from_iter(0..earlier.len()), Assumption::Uninitialized(name.clone())))?
+}
+
+/// What a finding assumes that comes before this initializer. `None` if an attacker can bring that about.
+fn before(finding: &Finding, initializer: CallId, oracles: &mut OracleSet) -> Option<Assumption> {
+    let Finding { harness, sequence, violation, .. } = finding;
+    let (target, name) = (initializer.target, harness.calls.function(initializer).name.clone());
+    let (instance, products) = (harness.calls.instance(target), oracles.products.clone());
+    let has_factory = is_called_by_factory(harness, &products, initializer);
+    // A test may initialize its contract in its next step, or leave it open in order to test the initializer.
+    let is_of_test = match harness.calls.is_created(target) {
+        true => harness.repeated_test(&sequence.setup).is_some(),
+        false => harness.has_fixed_setup() && !harness.is_scripted() && has_factory,
+    };
+    if !is_of_test && (harness.has_fixed_setup() || instance.origin == Origin::Created) {
+        // A recorded fixture may end before its tests initialize the contract.
+        return harness.recorded().filter(|_| !harness.is_scripted()).map(|_| Assumption::OpenInitializer(name));
+    }
+    let is_proxy = instance.interface.functions.iter().any(|it| it.kind == FunctionKind::Fallback);
+    if is_proxy && traits(violation.oracle).chooses_code && !has_factory && !is_of_test {
+        return Some(Assumption::OpenInitializer(name));
+    }
+    // A factory that uses `new` leaves no implementation behind.
+    let is_copied =
+        has_factory && harness.contract_of(target).is_some_and(|it| !creators(harness, &products, it).is_empty());
+    if !is_copied && is_destroyed(finding, target) {
+        let is_proved = !traits(violation.oracle).chooses_code && !is_of_test;
+        return (!is_proved && (has_factory || is_of_test)).then_some(Assumption::OpenInitializer(name));
+    }
+    let is_behind_proxy = matches!(instance.origin, Origin::Proxy(_))
+        && (is_called_initializer(&name)
+            || planned_initializers(harness, &sequence.setup).iter().any(|it| it.1 == initializer));
+    let is_takeover = traits(violation.oracle).takes_control;
+    if !(is_behind_proxy || has_factory || is_of_test) {
+        let is_doubtful = is_takeover || is_upgradeable(harness, target) && is_called_initializer(&name);
+        return is_doubtful.then_some(Assumption::OpenInitializer(name));
+    }
+    let script = oracles.scripts.entry(initializer).or_insert_with(|| script_that_postpones(harness, initializer));
+    Some(match script.clone() {
+        Some(script) => Assumption::LateInitializer { initializer: name, script },
+        None if is_takeover && is_open_on_implementation(finding, initializer) => Assumption::OpenInitializer(name),
+        None => Assumption::Uninitialized(name),
+    })
+}
+
+fn is_open_on_implementation(finding: &Finding, initializer: CallId) -> bool {
+    on_implementation(finding, initializer.target).is_some_and(|sequence| {
+        let mut steps = Executed::all(&finding.harness, &sequence).into_iter().skip(sequence.setup.steps().len());
+        steps.all(|it| it.succeeded)
+    })
+}
+
+/// The initializers of the planned setup, each with the index of its step: the call in a proxy's constructor, or a
+/// call that succeeds only once. After an instance's first, the name must say so too.
+fn planned_initializers(harness: &Harness, setup: &Setup) -> Vec<(usize, CallId)> {
+    let mut found: Vec<(usize, CallId)> = Vec::new();
+    for (at, step) in Executed::planned(harness, setup).iter().enumerate().filter(|(_, it)| it.succeeded) {
+        let call = step.call.call;
+        if call.function == FunctionId::CONSTRUCTOR {
+            let interface = &harness.calls.instance(call.target).interface;
+            let delegated = step.nodes.iter().find(|it| it.kind == CallKind::Delegate && it.depth == 1);
+            let function = delegated.and_then(|it| interface.by_selector(it.selector()?));
+            found.extend(function.map(|it| (at, CallId { function: it.id, ..call })));
+        } else if harness.contract_of(call.target).is_some()
+            && (found.iter().all(|it| it.1.target != call.target)
+                || is_called_initializer(&harness.calls.function(call).name))
+            && !succeeds(harness, &step.call, &step.after)
+        {
+            found.push((at, call));
+        }
+    }
+    found
+}
+
+/// Whether a step runs a function, directly or through another contract.
+fn runs(harness: &Harness, step: &Executed, call: CallId) -> bool {
+    let wanted = (harness.calls.instance(call.target).address, harness.calls.function(call).selector);
+    step.succeeded && step.nodes.iter().any(|it| it.success && (it.target, it.selector()) == wanted)
+}

@@ -1,0 +1,148 @@
+//! Accounts in the roles of contracts. An account does whatever the fuzzer likes, and the real contract does not.
+
+use super::{
+    case::{Case, Executed, Suspicion, callee},
+    deployers::{creators, has_selector},
+};
+use crate::model::Finding;
+use alloy_primitives::{Address, U256};
+use bellwether_oracle::{
+    oracle::{OracleSet, is_stated, traits},
+    witness::Assumption,
+};
+use bellwether_source::{names::is_called_initializer, project::Products};
+use bellwether_world::{
+    harness::{Action, Harness, WorldSource},
+    input::{Function, FunctionId, Origin, Sequence, Transaction, Type},
+    world::{is_deployer, replace_codeless},
+};
+
+/// The setup or a privileged call passes an account for a contract, and the account then acts. The controls pass an
+/// instance.
+pub(super) fn trusted_contract(case: &Case, _: &mut OracleSet) -> Option<Suspicion> {
+    let Finding { harness, sequence, violation, .. } = &case.finding;
+    if traits(violation.oracle).needs_only_failing_callee {
+        return None;
+    }
+    let (table, planned, senders) = (&harness.calls, harness.planned_setup(&sequence.setup), harness.senders());
+    let (mut calls, planned_calls) =
+        ([sequence.setup.as_calls(), sequence.transactions.clone()].concat(), planned.as_calls());
+    let (start, mut suspects, mut has_contract) = (sequence.setup.steps().len(), Vec::new(), false);
+    let first = if harness.has_fixed_setup() { start } else { 0 };
+    for (at, call) in calls.iter().enumerate().take(calls.len().saturating_sub(1)).skip(first) {
+        for (field, word) in call.words(table) {
+            let Some(Type::Contract { name, .. }) = field.leaf(table.function(call.call)) else { continue };
+            let account = Address::from_word(word.into());
+            let is_planned = |it: &Transaction| {
+                it.call == call.call
+                    && it.word(&field).is_some_and(|it| senders.contains(&Address::from_word(it.into())))
+            };
+            if !senders.contains(&account) || table.at(account).is_some() || planned_calls.iter().any(is_planned) {
+                continue;
+            }
+            let (step, later) = case.steps().get(at..)?.split_first()?;
+            let is_trusted =
+                at < start && step.succeeded || at >= start && is_deployer(call.sender) && step.is_restricted(harness);
+            if is_trusted && later.iter().any(|it| acts_as_contract(harness, it, account)) {
+                let mut fitting = table.fitting().get(name).into_iter().flatten().filter_map(|it| table.at(*it));
+                has_contract |= fitting.any(|id| table.instance(id).origin != Origin::StandIn);
+                suspects.push(at);
+            }
+        }
+    }
+    // A user's check must hold for any behaviour of an unknown contract, as it must for a stand-in.
+    if suspects.is_empty() || !has_contract && is_stated(violation.oracle) {
+        return None;
+    }
+    suspects.iter().for_each(|at| replace_codeless(&mut calls[*at], table));
+    let replaced = Sequence { transactions: calls.split_off(start), setup: sequence.setup.with_words_of(&calls) };
+    let mut dropped = case.without(&Vec::from_iter(suspects.iter().filter_map(|at| at.checked_sub(start))));
+    if suspects[0] < start {
+        dropped.setup = planned.clone();
+    }
+    let assumption = if has_contract { Assumption::AccountAsContract } else { Assumption::UnknownContract };
+    Some(Suspicion { assumption, controls: vec![replaced, dropped] })
+}
+
+/// Whether a function is called on an account, or the account passes a check of its address.
+fn acts_as_contract(harness: &Harness, step: &Executed, account: Address) -> bool {
+    step.nodes.iter().any(|it| it.depth > 0 && it.target == account && it.selector().is_some())
+        || step.call.sender == account && passes_sender_check(harness, step)
+}
+
+/// The account that deployed a contract in place of its factory uses the factory's role. Its first call stands for the
+/// factory's own.
+pub(super) fn factory(case: &Case, oracles: &mut OracleSet) -> Option<Suspicion> {
+    let Finding { harness, sequence, .. } = &case.finding;
+    if harness.is_scripted() || harness.source() == WorldSource::Stated {
+        return None;
+    }
+    let is_suspect = |index: &usize| uses_factory_role(case, &oracles.products, *index) == Some(true);
+    case.suspect(&Vec::from_iter((0..sequence.transactions.len()).filter(is_suspect)), Assumption::AccountAsFactory)
+}
+
+fn uses_factory_role(case: &Case, products: &Products, index: usize) -> Option<bool> {
+    let Finding { harness, sequence, .. } = &case.finding;
+    let call = sequence.transactions.get(index).filter(|it| is_deployer(it.sender))?;
+    let factories = creators(harness, products, harness.contract_of(call.call.target)?);
+    factories.first()?;
+    let (address, function) = (callee(harness, call), harness.calls.function(call.call));
+    let deployment = case.setup().iter().find(|it| it.after.has_code(address))?;
+    deployment.nodes.iter().find(|it| it.target == address).filter(|it| it.caller == call.sender)?;
+
+    let has_sender = |bytes: &[u8]| bytes.windows(20).any(|it| it == call.sender.as_slice());
+    let is_immutable = has_sender(&deployment.after.code(address));
+    let is_stored = deployment.after.words(address).any(|it| has_sender(&it.to_be_bytes::<32>()));
+    let is_called = |it: &Function| factories.iter().any(|factory| has_selector(factory, it));
+    let hands_over = harness.calls.instance(call.call.target).interface.functions.iter().any(|it| {
+        let takes_account = it.can_change_state() && it.signature.ends_with("(address)");
+        takes_account && it.id != function.id && !is_called_initializer(&it.name) && is_called(it)
+    });
+    // An address among the constructor's arguments may be a user's.
+    let is_of_creator =
+        deployment.call.call.function == FunctionId::CONSTRUCTOR && !deployment.call.names(call.sender, &harness.calls);
+    let is_factorys = match is_called(function) {
+        true => {
+            let (setup, earlier) = (case.setup().iter(), case.transactions().get(..index)?);
+            let mut in_setup = setup.flat_map(|it| &it.nodes).filter(|it| it.success && it.target == address);
+            let is_late = in_setup.any(|it| it.selector() == function.selector)
+                || earlier.iter().any(|it| it.succeeded && it.reaches(address));
+            is_late && (is_immutable || is_stored && !hands_over)
+        }
+        false => is_immutable && is_of_creator,
+    };
+    Some(is_factorys && passes_sender_check(harness, case.transactions().get(index)?))
+}
+
+/// Whether a call finds its sender equal to an address that it does not pass itself.
+fn passes_sender_check(harness: &Harness, step: &Executed) -> bool {
+    if step.call.call.function == FunctionId::CONSTRUCTOR {
+        return false;
+    }
+    let (mut executor, sender) = (harness.executor(), step.call.sender);
+    executor.set_detailed(true);
+    let mut compares_sender = |call: &Transaction| {
+        harness.world.act(&mut executor, &harness.calls, Action::Call(call), &step.before);
+        let word = U256::from_be_slice(sender.as_slice());
+        executor.observation().branches.iter().any(|branch| [branch.left, branch.right] == [word; 2])
+    };
+    if !compares_sender(&step.call) {
+        return false;
+    }
+    let unnumbered = step.call.without_number(sender, &harness.calls);
+    !step.call.names(sender, &harness.calls)
+        || step.is_restricted(harness)
+        || unnumbered.is_some_and(|call| !call.names(sender, &harness.calls) && compares_sender(&call))
+}
+
+/// A stand-in sends a call, which no attacker can do.
+pub(super) fn stand_in_sender(case: &Case, _: &mut OracleSet) -> Option<Suspicion> {
+    let Finding { harness, sequence, violation, .. } = &case.finding;
+    let is_suspect =
+        |at: &usize| !is_stated(violation.oracle) && is_sent_by_stand_in(harness, &sequence.transactions[*at]);
+    case.suspect(&Vec::from_iter((0..sequence.transactions.len()).filter(is_suspect)), Assumption::UnknownContract)
+}
+
+pub(super) fn is_sent_by_stand_in(Harness { calls, .. }: &Harness, call: &Transaction) -> bool {
+    calls.at(call.sender).is_some_and(|id| calls.instance(id).origin == Origin::StandIn)
+}

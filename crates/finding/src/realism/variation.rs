@@ -1,0 +1,69 @@
+//! What a finding needs of the planner's guesses and of the fuzzer's variations.
+
+use super::{
+    case::{Case, Suspicion},
+    roles::is_sent_by_stand_in,
+};
+use crate::model::Finding;
+use bellwether_oracle::{
+    oracle::{OracleSet, UserCheck, is_harness, traits},
+    witness::Assumption,
+};
+use bellwether_world::{
+    input::{FunctionKind, Sequence},
+    world::World,
+};
+
+/// A call that always reverts is a fact about the world, unless the project's own code created the callee and gave it
+/// none of the planner's values.
+pub(super) fn inferred_callee(case: &Case, _: &mut OracleSet) -> Option<Suspicion> {
+    let Finding { harness, violation, .. } = &case.finding;
+    if !traits(violation.oracle).depends_on_callee || harness.has_fixed_setup() {
+        return None;
+    }
+    let last = case.steps().last()?;
+    let callee = last.nodes.iter().rfind(|it| !it.success)?.target;
+    let creation = case.steps().iter().find(|it| it.after.has_code(callee));
+    let is_inferred = creation.is_some_and(|step| {
+        // The callee reads no storage, so only its immutables can matter.
+        let code = step.after.code(callee);
+        let is_constant = harness.build.contracts.iter().any(|it| it.runtime.code == code);
+        step.nodes.first().is_some_and(|it| it.target == callee) || !is_constant && !step.call.arguments.is_empty()
+    });
+    is_inferred.then(|| Suspicion { assumption: Assumption::InferredCallee, controls: Vec::new() })
+}
+
+/// A harness checks contracts at hard-coded addresses, which the planner filled in place of the harness's own tool.
+pub(super) fn guessed_deployment(case: &Case, _: &mut OracleSet) -> Option<Suspicion> {
+    let harness = &case.finding.harness;
+    if harness.source().is_real() || !is_harness(harness) {
+        return None;
+    }
+    let mut called = case.steps().last()?.nodes.iter().filter_map(|it| harness.calls.at(it.target));
+    called
+        .any(|id| World::is_at_fixed_address(id, &harness.calls))
+        .then(|| Suspicion { assumption: Assumption::GuessedDeployment, controls: Vec::new() })
+}
+
+/// The variations that a finding needs and that a real deployment may have too.
+pub(super) fn plausible(finding: &Finding, mut shows: impl FnMut(&Sequence) -> bool) -> Vec<Assumption> {
+    let Finding { harness, sequence, violation, .. } = finding;
+    let (planned, mut needed) = (harness.planned_setup(&sequence.setup), Vec::new());
+    if harness.has_fixed_setup() {
+        return needed;
+    }
+    if sequence.setup != *planned && !shows(&Sequence { setup: planned.clone(), ..sequence.clone() }) {
+        let fails_at_once = sequence.transactions.is_empty()
+            || traits(violation.oracle).user_check == Some(UserCheck::Annotation)
+                && shows(&Sequence { setup: sequence.setup.clone(), transactions: Vec::new() });
+        needed.push(if fails_at_once { Assumption::FailingSetup } else { Assumption::OtherSetup });
+    }
+    let mut silent = sequence.clone();
+    silent
+        .transactions
+        .retain(|it| harness.calls.function(it.call).kind != FunctionKind::Answer && !is_sent_by_stand_in(harness, it));
+    if silent != *sequence && !shows(&silent) {
+        needed.push(Assumption::StandIn);
+    }
+    needed
+}

@@ -1,0 +1,38 @@
+//! The check that a call does not use the transient slot of a variable for another value.
+
+use super::values::{bytes32, number};
+use crate::{
+    model::Finding,
+    overwritten::owner,
+    regression::{
+        error::RegressionError,
+        model::{Check, Claim, Ending, Statement, simple},
+        sign::{Effect, Transient},
+        write::Writer,
+    },
+};
+use bellwether_oracle::oracle::Cause;
+
+pub(super) fn check(writer: &Writer<'_>, finding: &Finding, sign: Transient) -> Result<Check, RegressionError> {
+    let Cause::Collision(declaration, _) = finding.violation.cause else { return Err(RegressionError::Gone) };
+    let (account, [at, marker, left]) =
+        (writer.address(sign.account), ["slot", "marker", "left"].map(|it| writer.local(it)));
+    let mut before = vec![
+        Statement::Comment(format!("The transient slot of {}.", owner(writer.harness, declaration))),
+        Statement::comment("Update it if your fix moves that variable."),
+        simple!("bytes32 {at} = {}", bytes32(sign.slot)),
+    ];
+    if sign.effect != Effect::Leaves {
+        before.push(simple!("uint256 {marker} = 1 << {}", sign.word.trailing_zeros()));
+        before.push(simple!("_swapTransient({account}, {at}, {marker})"));
+    }
+    let condition = match sign.effect {
+        Effect::Overwrites => Some(format!("{left} & {marker} != 0")),
+        Effect::Leaves => Some(format!("{left} != {}", number(sign.word))),
+        Effect::Rejects | Effect::Reads => None,
+    };
+    let read = condition.iter().map(|_| simple!("uint256 {left} = _swapTransient({account}, {at}, 0)"));
+    let claim = condition.as_ref().map_or_else(|| "success".to_owned(), |it| format!("success && {it}"));
+    let after = read.chain([Statement::Assert(Claim::True(claim))]).collect();
+    Ok(Check { before, ending: Ending::Captured { success: true, output: false }, after, ..Check::default() })
+}

@@ -1,0 +1,131 @@
+//! A [`Framework`] is what a generated test inherits from the project's forge-std, of whichever version: assertions, helpers and
+//! cheatcodes. The test declares the cheatcodes that are missing.
+
+use bellwether_source::{
+    compile::{Build, Contract},
+    project::{Project, read_text},
+    syntax::tokens::{pragmas, tokens},
+};
+use foundry_compilers::resolver::parse::SolData;
+use semver::Version;
+use std::collections::BTreeSet;
+
+/// The files of forge-std that declare what tests use, `Test.sol` first.
+const FILES: [&str; 5] =
+    ["src/Test.sol", "src/Vm.sol", "src/StdAssertions.sol", "src/StdCheats.sol", "src/StdError.sol"];
+
+/// The cheatcodes that generated tests call.
+pub(super) const CHEATCODES: [&str; 35] = [
+    "accesses(address account) external returns (bytes32[] memory reads, bytes32[] memory writes)",
+    "chainId(uint256 id) external",
+    "clearMockedCalls() external",
+    "cloneAccount(address source, address target) external",
+    "coinbase(address account) external",
+    "computeCreateAddress(address deployer, uint256 nonce) external pure returns (address)",
+    "deal(address account, uint256 balance) external",
+    "etch(address account, bytes calldata code) external",
+    "expectEmit(bool topic1, bool topic2, bool topic3, bool data) external",
+    "expectRevert() external",
+    "fee(uint256 amount) external",
+    "getCode(string calldata artifact) external view returns (bytes memory code)",
+    "getDeployedCode(string calldata artifact) external view returns (bytes memory code)",
+    "getNonce(address account) external view returns (uint64)",
+    "load(address account, bytes32 slot) external view returns (bytes32)",
+    "mockCall(address callee, bytes calldata data, bytes calldata result) external",
+    "mockCall(address callee, uint256 value, bytes calldata data, bytes calldata result) external",
+    "mockCallRevert(address callee, bytes calldata data, bytes calldata result) external",
+    "prank(address sender) external",
+    "prank(address sender, address origin) external",
+    "prevrandao(bytes32 word) external",
+    "record() external",
+    "recordLogs() external",
+    "revertToState(uint256 id) external returns (bool)",
+    "roll(uint256 number) external",
+    "setNonceUnsafe(address account, uint64 nonce) external",
+    "snapshotState() external returns (uint256)",
+    "startPrank(address sender) external",
+    "startPrank(address sender, address origin) external",
+    "startStateDiffRecording() external",
+    "stopBroadcast() external",
+    "stopPrank() external",
+    "store(address account, bytes32 slot, bytes32 value) external",
+    "txGasPrice(uint256 price) external",
+    "warp(uint256 timestamp) external",
+];
+
+/// The names that a test contract inherits.
+#[derive(Debug, Default)]
+pub(super) struct Framework {
+    helpers: BTreeSet<String>,
+    /// The functions of the inherited `vm`; empty if there is none.
+    cheatcodes: BTreeSet<String>,
+    /// Whether ds-test is so old that a failure only sets a variable, which forge does not read.
+    fails_silently: bool,
+}
+
+impl Framework {
+    /// What a new contract gets from the `Test` of the project's forge-std; nothing if that is missing or needs another compiler.
+    pub(super) fn of_project(project: &Project, solc: &Version) -> Self {
+        let accepts = |pragma: &&str| SolData::parse_version_req(pragma).is_ok_and(|it| it.matches(solc));
+        let installed = project.libraries.iter().map(|folder| folder.join("forge-std")).find_map(|folder| {
+            let test = read_text(&folder.join(FILES[0])).ok().filter(|text| pragmas(text).iter().all(accepts))?;
+            // The copy of another dependency may take the place of forge-std's own.
+            let remapped = project.remappings.iter().find(|it| it.name == "ds-test/" && it.context.is_none());
+            let ds_test = remapped.map_or_else(|| folder.join("lib/ds-test/src"), |it| project.root.join(&it.path));
+            let others = FILES[1..].iter().map(move |file| folder.join(file)).chain([ds_test.join("test.sol")]);
+            Some((test, others.filter_map(|file| read_text(&file).ok())))
+        });
+        let mut framework = Self::default();
+        if let Some((test, others)) = installed {
+            std::iter::once(test).chain(others).for_each(|text| framework.read(&text));
+        }
+        framework
+    }
+
+    /// What a test contract of the project inherits from its dependencies.
+    pub(super) fn of_contract(build: &Build, contract: &Contract) -> Self {
+        let (mut framework, bases) = (Self::default(), build.semantics().bases_of(contract));
+        let inherited = Vec::from_iter(bases.iter().map(|(source, _)| *source).filter(|id| build.source(*id).foreign));
+        let has_vm = inherited.iter().any(|id| build.source(*id).text.contains(" vm = Vm("));
+        for id in build.imported_by(contract.source) {
+            let source = build.source(id);
+            let is_used = |file: &str| has_vm && source.foreign && source.name.ends_with(file);
+            if inherited.contains(&id) || is_used("/Vm.sol") || is_used("/StdError.sol") {
+                framework.read(&source.text);
+            }
+        }
+        framework
+    }
+
+    fn read(&mut self, text: &str) {
+        self.fails_silently |= text.contains("contract DSTest {") && !text.contains("\"failed\"");
+        let names = if text.contains("interface Vm") { &mut self.cheatcodes } else { &mut self.helpers };
+        let tokens = tokens(text);
+        let declared = tokens.windows(2).filter(|pair| matches!(pair[0].text, "function" | "library"));
+        names.extend(declared.map(|pair| pair[1].text.to_owned()));
+    }
+
+    /// Whether this assertion, helper or library exists, and works.
+    pub(super) fn has(&self, name: &str) -> bool {
+        let is_silent = self.fails_silently && name.starts_with("assert") && !self.has_cheatcode("assertNotEq");
+        self.helpers.contains(name) && !is_silent
+    }
+
+    pub(super) fn has_vm(&self) -> bool {
+        !self.cheatcodes.is_empty()
+    }
+
+    pub(super) fn has_cheatcode(&self, name: &str) -> bool {
+        self.cheatcodes.contains(name)
+    }
+
+    /// Whether assertions are cheatcodes, as from forge-std 1.8 on. They then take `bytes`, and write no state.
+    pub(super) fn has_native_assertions(&self) -> bool {
+        self.has_cheatcode("assertNotEq") && self.has("assertNotEq")
+    }
+
+    /// The inherited names, which a variable must not shadow.
+    pub(super) fn names(&self) -> impl Iterator<Item = &String> {
+        self.helpers.iter()
+    }
+}

@@ -1,0 +1,146 @@
+//! The model of a generated test: [`Step`]s that arrange and act, and a [`Check`] that asserts. It holds Solidity expressions, but no
+//! layout, and does not know which test framework the project has.
+
+use bellwether_source::syntax::tokens::tokens;
+
+/// A statement of a test.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum Statement {
+    Blank,
+    Comment(String),
+    /// A call, a declaration or an assignment, without its semicolon.
+    Simple(String),
+    Assert(Claim),
+    /// A loop with its head, or a scope with an empty one.
+    Block(String, Vec<Statement>),
+    Try(Box<Try>),
+}
+
+/// A `try` statement.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(super) struct Try {
+    pub(super) call: String,
+    /// The declaration of the result.
+    pub(super) returns: Option<String>,
+    pub(super) body: Vec<Statement>,
+    /// The panic code that must not occur.
+    pub(super) rejected_panic: Option<u64>,
+    /// Whether a revert would be a fix, which a comment then says.
+    pub(super) may_be_fix: bool,
+}
+
+/// What an assertion requires.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum Claim {
+    True(String),
+    False(String),
+    /// Two values of one type, and a comparison operator.
+    Compare(String, &'static str, String),
+    /// Two equal values of type `bytes`.
+    SameBytes(String, String),
+}
+
+/// One call or deployment.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(super) struct Step {
+    /// Statements that must not consume the prank.
+    pub(super) prepare: Vec<Statement>,
+    /// The arguments of the prank; `None` if the test contract is the sender.
+    pub(super) prank: Option<String>,
+    pub(super) act: Vec<Statement>,
+    /// Whether `act` makes more calls than one `vm.prank` covers.
+    pub(super) has_several_calls: bool,
+    /// Statements that follow the prank.
+    pub(super) then: Vec<Statement>,
+}
+
+/// The assertion of a test, around its last call.
+#[derive(Debug, Default)]
+pub(super) struct Check {
+    pub(super) before: Vec<Statement>,
+    pub(super) ending: Ending,
+    /// Statements after which the last call is made a second time.
+    pub(super) again: Option<Vec<Statement>>,
+    pub(super) after: Vec<Statement>,
+    /// The gas limit of the last call.
+    pub(super) gas: Option<&'static str>,
+    /// The callee and the calldata of a view that the attacker reads in place of its first callback.
+    pub(super) read_in_callback: Option<(String, String)>,
+}
+
+/// How the last call must end. A type is that of a variable `result`, which holds the first return value.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(super) enum Ending {
+    Succeeds(Option<String>),
+    Reverts,
+    /// In any way but with this panic code.
+    NoPanic(u64),
+    /// In any way.
+    #[default]
+    Any,
+    /// In any way, and the assertions apply only after a success.
+    IfSucceeds(Option<String>),
+    /// In any way, and the assertions read these variables.
+    Captured {
+        success: bool,
+        output: bool,
+    },
+}
+
+/// A named piece of Solidity: a member of a contract, or a declaration in a file. Its text ends with a line break.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Item {
+    pub(super) name: String,
+    pub(super) text: String,
+}
+
+impl Statement {
+    pub(super) fn comment(text: &str) -> Self {
+        Self::Comment(text.to_owned())
+    }
+
+    /// The statement with each piece of code changed.
+    pub(super) fn map(&self, change: &impl Fn(&str) -> String) -> Self {
+        let all = |statements: &[Self]| statements.iter().map(|it| it.map(change)).collect();
+        match self {
+            Self::Blank | Self::Comment(_) => self.clone(),
+            Self::Assert(claim) => Self::Assert(match claim {
+                Claim::True(code) => Claim::True(change(code)),
+                Claim::False(code) => Claim::False(change(code)),
+                Claim::Compare(left, operator, right) => Claim::Compare(change(left), operator, change(right)),
+                Claim::SameBytes(left, right) => Claim::SameBytes(change(left), change(right)),
+            }),
+            Self::Simple(code) => Self::Simple(change(code)),
+            Self::Block(head, body) => Self::Block(change(head), all(body)),
+            Self::Try(it) => Self::Try(Box::new(Try { call: change(&it.call), body: all(&it.body), ..*it.clone() })),
+        }
+    }
+
+    /// All code of the statement, for a search.
+    fn code(&self) -> String {
+        match self {
+            Self::Blank | Self::Comment(_) => String::new(),
+            Self::Simple(code) | Self::Assert(Claim::True(code) | Claim::False(code)) => code.clone(),
+            Self::Assert(Claim::Compare(left, _, right) | Claim::SameBytes(left, right)) => format!("{left}, {right}"),
+            Self::Block(head, body) => format!("{head} {}", code_of(body)),
+            Self::Try(it) => format!("{} {}", it.call, code_of(&it.body)),
+        }
+    }
+}
+
+/// A [`Statement::Simple`] from a format string.
+macro_rules! simple {
+    ($($format:tt)*) => { $crate::regression::model::Statement::Simple(format!($($format)*)) };
+}
+pub(super) use simple;
+
+/// All code of these statements, for a search.
+pub(super) fn code_of(statements: &[Statement]) -> String {
+    Vec::from_iter(statements.iter().map(Statement::code)).join(";")
+}
+
+/// Whether code uses this identifier, other than as a member of something or as the name of an argument.
+pub(super) fn uses(code: &str, name: &str) -> bool {
+    let is_label = |end: usize| code[end..].starts_with(':');
+    tokens(code).iter().any(|it| it.text == name && !code[..it.start].ends_with('.') && !is_label(it.end()))
+}

@@ -1,0 +1,368 @@
+//! A [`Plan`] is the content of a test before it is written: a shrunk script, and what its last call must not do.
+
+use super::{
+    assertion::Assertion,
+    check,
+    draft::{Draft, Functions, Target},
+    effects::Effects,
+    error::RegressionError,
+    inheriting,
+    model::{Check, Statement, Step, code_of, simple, uses},
+    observed::Observed,
+    replay::Replayed,
+    script::{Needs, Script, is_hard_coded, transaction},
+    shrink::{Freedom, shrink},
+    sign::Sign,
+    write::{Writer, pranks},
+};
+use crate::model::Finding;
+use alloy_primitives::{Address, U256};
+use bellwether_evm::evm::Status;
+use bellwether_oracle::{
+    experiment::Law,
+    oracle::{Cause, Evidence, Expected, Grounds, TOKENS_TAKEN, is_attack, is_stated, traits},
+};
+use bellwether_source::project::Project;
+use bellwether_world::{
+    harness::Harness,
+    input::{Sequence, SetupStep},
+    world::users,
+};
+use heck::ToUpperCamelCase;
+use std::collections::BTreeSet;
+
+/// The message with which a test that pins a behaviour fails.
+pub(super) const PIN_MESSAGE: &str = "the pinned behaviour changed";
+
+/// A test that is decided, apart from its style.
+pub(super) struct Plan<'a> {
+    harness: &'a Harness,
+    script: Script,
+    needs: Needs,
+    replay: Replayed<'a>,
+    purpose: Purpose<'a>,
+    name: String,
+    comment: Vec<String>,
+}
+
+#[derive(Clone, Copy)]
+enum Purpose<'a> {
+    Finding(&'a Finding, Sign),
+    Pin(&'a [Assertion]),
+}
+
+impl<'a> Plan<'a> {
+    /// The test of a finding, in all of the fuzzer's world.
+    pub(super) fn new(finding: &'a Finding) -> Result<Self, RegressionError> {
+        let (harness, sequence) = calls(finding);
+        if harness.build.source(harness.compiled().source).is_generated_test() {
+            return Err(RegressionError::NotVisible {
+                why: "it is the failure of a generated test, which needs no other",
+            });
+        }
+        let replay = Replayed::of(harness, Some(finding.violation.oracle), &sequence).ok_or(RegressionError::Gone)?;
+        let sign = replay.sign(finding)?;
+        let title =
+            format!("Bellwether finding {}: {}, {}:{}.", finding.id, finding.what, finding.file, finding.lines.line);
+        let fork = finding.witness.fork.iter().map(|block| match harness.world.genesis.forked_block() {
+            Some(first) => {
+                format!(
+                    "Found on a fork of {block}. Run it with `--fork-url <URL> --fork-block-number {}`.",
+                    first.number
+                )
+            }
+            None => format!("Found on a fork of {block}."),
+        });
+        // An isolated call starts with empty transient storage.
+        let config = matches!(sign, Sign::Transient(_)).then(|| "forge-config: default.isolate = false".to_owned());
+        let titles =
+            (name(finding, (harness, &sequence), sign), std::iter::once(title).chain(fork).chain(config).collect());
+        Ok(Self::of(&sequence, replay, Purpose::Finding(finding, sign), titles))
+    }
+
+    /// A test that pins what the last call of a sequence does.
+    pub(super) fn pinning(
+        (harness, sequence): (&'a Harness, &Sequence),
+        (name, expected): (String, String),
+        assertions: &'a [Assertion],
+    ) -> Result<Self, RegressionError> {
+        let replay = Replayed::of(harness, None, sequence).ok_or(RegressionError::Gone)?;
+        Ok(Self::of(
+            sequence,
+            replay,
+            Purpose::Pin(assertions),
+            (name, vec![format!("Pins this behaviour: {expected}.")]),
+        ))
+    }
+
+    fn of(
+        sequence: &Sequence,
+        replay: Replayed<'a>,
+        purpose: Purpose<'a>,
+        (name, comment): (String, Vec<String>),
+    ) -> Self {
+        let harness = replay.last.harness;
+        let script = Script::of(harness, sequence);
+        let needs = Needs::everything(harness, &script, replay.before(script.inherited));
+        Self { harness, script, needs, replay, purpose, name, comment }
+    }
+
+    /// The same plan, or one that checks the effects of the last call if a test cannot state the broken annotation.
+    pub(super) fn or_by_effects(self, target: Target<'_>) -> Self {
+        match self.purpose {
+            Purpose::Finding(finding, _) if finding.witness.annotation.is_some() && self.write(target).is_err() => {
+                Self { purpose: Purpose::Finding(finding, Sign::Repeats), ..self }
+            }
+            _ => self,
+        }
+    }
+
+    /// Writes the test without what it does not need.
+    pub(super) fn shrunk_draft(&self, target: Target<'_>) -> Result<Draft, RegressionError> {
+        let has_keys = match self.purpose {
+            Purpose::Finding(finding, _) => finding.witness.old_slot.as_ref().is_some_and(|it| it.has_keys),
+            Purpose::Pin(_) => false,
+        };
+        let is_fixed = has_keys || self.effects().is_some_and(|it| it.has_hashed_slot());
+        let mut kept =
+            Needs { deployer: is_fixed, account_addresses: is_fixed, contract_addresses: is_fixed, ..Needs::default() };
+        while let Some(plan) = self.shrunk(target.project, &kept) {
+            let (draft, code) = plan.write(target)?;
+            // An address that could only be written as a literal must stay what it is, which takes new rehearsals.
+            match pinned(self.harness, (&plan.script, &plan.needs), &plan.replay, &code) {
+                Some(needs) => kept = needs,
+                None => return Ok(draft),
+            }
+        }
+        self.draft(target)
+    }
+
+    /// The plan without what its test does not need, but with the addresses of `kept`; `None` if a rehearsal cannot tell.
+    fn shrunk(&self, project: &Project, kept: &Needs) -> Option<Self> {
+        let (harness, last, effects) = (self.harness, &self.replay.last, self.effects());
+        let (observed, oracle, needs_world) = match self.purpose {
+            Purpose::Pin(_) if last.after.forked_block().is_some() => return None,
+            Purpose::Pin(assertions) => (Observed::Pins(assertions), None, last.outcome.status != Status::Success),
+            Purpose::Finding(finding, sign) => {
+                let mut operands = finding.witness.annotation.iter().flat_map(|it| &it.operands);
+                // Other addresses have other state on a fork, and a comparison of two blocks or with a block's value needs that very
+                // block.
+                if finding.witness.fork.is_some()
+                    || matches!(sign, Sign::Evidence(Evidence::Moved { .. }) | Sign::Random(_))
+                    || operands.any(|(operand, _)| operand.text.starts_with("block."))
+                {
+                    return None;
+                }
+                let may_fail = matches!(sign, Sign::Evidence(Evidence::Reverts(_) | Evidence::Burns));
+                let observed = match &effects {
+                    Some(effects) => Observed::Effects(&effects.slots),
+                    None => Observed::Finding(finding.witness.law.as_ref(), sign),
+                };
+                // The rehearsal does not write the shared slot, so its call takes another path than the test's.
+                let needs_world = last.outcome.status != Status::Success && !may_fail || sign == Sign::SharesSlot;
+                (observed, Some(finding.violation.oracle), needs_world)
+            }
+        };
+        let waits = self.script.own().iter().filter_map(transaction).any(|it| it.env.seconds > 0 || it.env.blocks > 0);
+        // A pin is run on its mutant, and replaced if it has lost too much.
+        let world = !needs_world || matches!(self.purpose, Purpose::Pin(_));
+        let freedom = Freedom { world, steps: !needs_world, clock: !(project.compiler.via_ir && waits), kept };
+        let (whole, start) = ((self.script.clone(), self.needs.clone()), self.replay.before(self.script.inherited));
+        let (script, needs) = shrink(harness, whole, start, observed, freedom);
+        let replay = match script == self.script {
+            true => self.replay.clone(),
+            false => Replayed::of(harness, oracle, &script.sequence()?)?,
+        };
+        Some(Self { script, needs, replay, name: self.name.clone(), comment: self.comment.clone(), ..*self })
+    }
+
+    /// What the test compares, if it checks the effects of its last call.
+    fn effects(&self) -> Option<Effects> {
+        let Purpose::Finding(finding, Sign::Repeats) = self.purpose else { return None };
+        Some(Effects::of(finding, &self.replay.last))
+    }
+
+    /// Writes the test.
+    pub(super) fn draft(&self, target: Target<'_>) -> Result<Draft, RegressionError> {
+        Ok(self.write(target)?.0)
+    }
+
+    /// The test, and the code of its functions.
+    fn write(&self, target: Target<'_>) -> Result<(Draft, String), RegressionError> {
+        let frame = target.frame(self.harness, &self.script)?;
+        let context = (self.harness, target.project, &frame.framework);
+        let mut writer = Writer::new(context, (&self.script, &self.needs), frame.types(self.harness), self.attacker());
+        writer.has_signatures = self.replay.steps.iter().any(|it| !it.signatures.is_empty());
+        writer.wrapper_path = frame.wrapper_path(self.harness);
+        let (set_up, test) = self.bodies(&mut writer)?;
+        let code = format!("{};{}", code_of(&set_up), code_of(&test));
+        let (finding, message) = match self.purpose {
+            Purpose::Finding(finding, _) => (Some(finding.id.clone()), &*finding.what),
+            Purpose::Pin(_) => (None, PIN_MESSAGE),
+        };
+        let test = Some((self.name.as_str(), &self.comment[..], test));
+        Ok((Draft { finding, ..frame.draft(&writer, &self.script, Functions { set_up, test, message }) }, code))
+    }
+
+    /// The statements of `setUp()` and of the test function.
+    fn bodies(&self, writer: &mut Writer<'_>) -> Result<(Vec<Statement>, Vec<Statement>), RegressionError> {
+        let (script, is_hosted) = (&self.script, inheriting::parent(self.harness).is_some());
+        let Some(last) = script.own().last() else {
+            return Ok((
+                Vec::new(),
+                vec![Statement::comment("setUp() fails until the bug is fixed, and this test with it.")],
+            ));
+        };
+        // This check needs a recording of every step.
+        let records_all = matches!(self.purpose, Purpose::Finding(_, Sign::Evidence(Evidence::Shares(..))));
+        let split = if is_hosted || records_all { script.inherited } else { script.first_call() };
+        if is_hosted {
+            writer.enter(self.replay.before(script.inherited));
+        }
+        writer.is_set_up = true;
+        let set_up = pranks::statements(&self.steps(writer, script.inherited..split), false);
+        writer.is_set_up = false;
+        let mut steps = self.steps(writer, split..script.steps.len() - 1);
+        let (replayed, check) = (&self.replay.steps[script.steps.len() - 1], |it: &Writer<'_>| self.check(it));
+        let mut step = match last {
+            SetupStep::Deploy(deployment) => writer.last_deployment(deployment, replayed, check)?,
+            SetupStep::Call(call) => writer.last_call(call, replayed, check)?,
+        };
+        step.prepare.splice(..0, (!steps.is_empty()).then_some(Statement::Blank));
+        let pranks_again = ["_revertsInside", "_paysOut"].iter().any(|it| uses(&code_of(&step.then), it));
+        steps.push(step);
+        let test = pranks::statements(&steps, !pranks_again);
+
+        let (in_set_up, in_test) = (code_of(&set_up), code_of(&test));
+        let start = if is_hosted { Vec::new() } else { writer.start() };
+        let set_up = [start, writer.fund(|name| uses(&in_set_up, name)), set_up].concat();
+        let funds = writer.fund(|name| !uses(&in_set_up, name) && (uses(&in_test, name) || name.contains('(')));
+        let opening = Vec::from_iter(records_all.then(|| simple!("vm.startStateDiffRecording()")));
+        Ok((set_up, [opening, funds, test].concat()))
+    }
+
+    /// The steps for a range of the script.
+    fn steps(&self, writer: &mut Writer<'_>, range: std::ops::Range<usize>) -> Vec<Step> {
+        let all = range.map(|at| (&self.script.steps[at], &self.replay.steps[at], self.may_be_rejected(at)));
+        writer.steps(&Vec::from_iter(all))
+    }
+
+    fn check(&self, writer: &Writer<'_>) -> Result<Check, RegressionError> {
+        match self.purpose {
+            Purpose::Finding(finding, sign) => check::of_finding(writer, (finding, sign), &self.replay.last),
+            Purpose::Pin(assertions) => Ok(check::of_pins(writer, assertions)),
+        }
+    }
+
+    /// Whether a fix may make a preparing step revert, as it may the steps of an attack.
+    fn may_be_rejected(&self, at: usize) -> bool {
+        let Script { steps, calls, .. } = &self.script;
+        let (Some(position), Some(call)) = ((at + calls).checked_sub(steps.len()), transaction(&steps[at])) else {
+            return false;
+        };
+        // A pinned call may follow calls that only one build accepts.
+        let finding = match self.purpose {
+            Purpose::Finding(finding, _) => finding,
+            Purpose::Pin(assertions) => return !assertions.contains(&Assertion::Prepared),
+        };
+        if let Some(blame) = &finding.witness.blame {
+            return position >= blame.from;
+        }
+        if matches!(finding.witness.values, Grounds::Wraps(_)) && self.replay.steps[at].wraps {
+            return true;
+        }
+        let is_test = self.harness.calls.instance(call.call.target).address == self.harness.test_address();
+        let is_attackers = steps.last().and_then(transaction).is_some_and(|last| last.sender == call.sender);
+        let is_deposit = !call.value.is_zero() && call.arguments.is_empty();
+        is_exploit(finding) && !is_test && (is_attackers && !is_deposit || call.reaction.is_some())
+    }
+
+    /// The unprivileged account that makes an exploit.
+    fn attacker(&self) -> Option<Address> {
+        let (Purpose::Finding(finding, _), Some(SetupStep::Call(last))) = (self.purpose, self.script.steps.last())
+        else {
+            return None;
+        };
+        let account = last.reaction.as_ref().map_or(last.sender, |it| it.account);
+        let is_attack = last.reaction.is_some() || is_attack(finding.violation.oracle);
+        Some(account).filter(|it| is_attack && users().any(|user| user == *it))
+    }
+}
+
+fn is_exploit(finding: &Finding) -> bool {
+    matches!(finding.violation.cause, Cause::Other(_)) && !is_stated(finding.violation.oracle)
+}
+
+/// The needs of a test whose `code` holds the address of an account or a contract that it would move; `None` if it holds none.
+pub(super) fn pinned(
+    harness: &Harness,
+    (script, needs): (&Script, &Needs),
+    replay: &Replayed<'_>,
+    code: &str,
+) -> Option<Needs> {
+    let (code, start) = (code.to_lowercase(), replay.before(script.inherited));
+    let numbers =
+        BTreeSet::from_iter(code.split(|it: char| !it.is_alphanumeric() && it != '_').map(|it| it.replace('_', "")));
+    let is_literal = |address: &Address| {
+        code.contains(&format!("{address:x}")) || numbers.contains(&U256::from_be_slice(address.as_slice()).to_string())
+    };
+    let deployed = script.own().iter().filter_map(|step| match step {
+        SetupStep::Deploy(it) if !is_hard_coded(harness, it.instance) => {
+            Some(harness.calls.instance(it.instance).address)
+        }
+        _ => None,
+    });
+    let mut contracts = deployed.chain(replay.last.after.created().filter(|it| !start.has_code(*it)));
+    if !needs.contract_addresses && contracts.any(|it| is_literal(&it)) {
+        return Some(Needs { contract_addresses: true, account_addresses: true, deployer: true, ..needs.clone() });
+    }
+    let deployer = needs.deployer || script.deployer().as_ref().is_some_and(is_literal);
+    let account_addresses = needs.account_addresses || script.accounts(harness).iter().any(is_literal);
+    let is_changed = (deployer, account_addresses) != (needs.deployer, needs.account_addresses);
+    is_changed.then(|| Needs { deployer, account_addresses, ..needs.clone() })
+}
+
+/// The world and the calls of a finding's test. Those of a shared slot call the implementation, and not its proxy.
+pub(super) fn calls(finding: &Finding) -> (&Harness, Sequence) {
+    match (&finding.witness.shared_slot, &finding.witness.old_slot) {
+        (Some(it), _) => {
+            (&it.harness, Sequence { setup: it.harness.setup.clone(), transactions: vec![it.call.clone()] })
+        }
+        (_, Some(it)) => (&finding.harness, it.sequence.clone()),
+        _ => (&finding.harness, inheriting::sequence(finding)),
+    }
+}
+
+/// `test_`, the function of the last call, and what it is expected to do.
+fn name(finding: &Finding, (harness, sequence): (&Harness, &Sequence), sign: Sign) -> String {
+    let function = sequence.last_call().map_or("constructor", |call| &harness.calls.function(call.call).name);
+    let expectation = expectation(finding, sign);
+    let function = function
+        .strip_prefix("test")
+        .or_else(|| function.strip_prefix("exposed"))
+        .map_or(function, |it| it.trim_start_matches('_'));
+    format!("test_{function}_{expectation}")
+}
+
+fn expectation(finding: &Finding, sign: Sign) -> String {
+    let (oracle, traits) = (finding.violation.oracle, traits(finding.violation.oracle));
+    let has_own_rule = traits.user_check.is_some() || traits.checks_conformance || traits.only_reverts;
+    if let Some(expectation) = traits.expectation.filter(|_| has_own_rule) {
+        return expectation.to_owned();
+    }
+    let observed = match (&finding.witness.law, sign.evidence()) {
+        (Some(Law::Reverts), _) if is_attack(oracle) => Some("revertsForAttacker"),
+        (Some(Law::Reverts), _) | (_, Some(Evidence::Unnoticed(_) | Evidence::Broken(Expected::Revert))) => {
+            Some("reverts")
+        }
+        (Some(Law::Succeeds | Law::SurvivesGift(_)), _) | (_, Some(Evidence::Refused)) => Some("succeeds"),
+        (_, Some(Evidence::Reverts(_) | Evidence::RevertsInside(_) | Evidence::Burns | Evidence::Logs)) => {
+            Some("doesNotPanic")
+        }
+        (_, Some(Evidence::Moved { .. })) => Some("ignoresBlock"),
+        _ if matches!(sign, Sign::Random(_)) => Some("ignoresBlock"),
+        _ if finding.violation.cause == Cause::Other(TOKENS_TAKEN) => Some("noTokenTheft"),
+        _ => traits.expectation,
+    };
+    observed.map_or_else(|| format!("no{}", oracle.to_upper_camel_case()), str::to_owned)
+}

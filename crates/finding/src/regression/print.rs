@@ -1,0 +1,149 @@
+//! The [`Printer`] writes the statements of a test as `forge fmt` would, with the assertions that the project's framework has.
+
+pub(super) mod wrap;
+
+use super::{
+    framework::Framework,
+    model::{Claim, Statement, Try},
+};
+use bellwether_world::input::print::solidity_string;
+use wrap::{INDENT, WIDTH};
+
+const VALID_FIX: &str = "// Reverting is a valid fix.";
+
+/// The members of forge-std's `stdError`, by panic code.
+const PANICS: [(u64, &str); 9] = [
+    (0x01, "assertionError"),
+    (0x11, "arithmeticError"),
+    (0x12, "divisionError"),
+    (0x21, "enumConversionError"),
+    (0x22, "encodeStorageError"),
+    (0x31, "popError"),
+    (0x32, "indexOOBError"),
+    (0x41, "memOverflowError"),
+    (0x51, "zeroVarError"),
+];
+
+/// Prints the functions of one test.
+pub(super) struct Printer<'a> {
+    pub(super) framework: &'a Framework,
+    /// The message of failing assertions.
+    pub(super) message: &'a str,
+    /// Whether the compiler knows `catch Panic`.
+    pub(super) catches_panics: bool,
+    /// Rewrites code before it is laid out.
+    pub(super) rewrite: &'a dyn Fn(&str) -> String,
+}
+
+impl Printer<'_> {
+    /// A function of a contract, given its head without the brace.
+    pub(super) fn function(&self, head: &str, body: &[Statement]) -> String {
+        let lines = self.block(4, format!("{head} {{"), body);
+        String::from_iter(
+            lines.iter().map(|it| if it.is_empty() { "\n".to_owned() } else { format!("{INDENT}{it}\n") }),
+        )
+    }
+
+    fn block(&self, column: usize, head: String, body: &[Statement]) -> Vec<String> {
+        [vec![head], self.indented(column, body), vec!["}".to_owned()]].concat()
+    }
+
+    /// Statements one level deeper than `column`, without blank lines at the ends or in a row.
+    fn indented(&self, column: usize, statements: &[Statement]) -> Vec<String> {
+        let mut lines: Vec<String> = Vec::new();
+        for line in statements.iter().flat_map(|it| self.lines(column + 4, it)) {
+            if !line.is_empty() {
+                lines.push(format!("{INDENT}{line}"));
+            } else if lines.last().is_some_and(|last| !last.is_empty()) {
+                lines.push(line);
+            }
+        }
+        lines.pop_if(|last| last.is_empty());
+        lines
+    }
+
+    fn lines(&self, column: usize, statement: &Statement) -> Vec<String> {
+        match statement {
+            Statement::Blank => vec![String::new()],
+            Statement::Comment(text) => vec![format!("//{}", wrap::comment_line(text))],
+            Statement::Simple(code) => wrap::statement(column, &(self.rewrite)(code)),
+            Statement::Assert(claim) => wrap::statement(column, &(self.rewrite)(&self.assertion(claim))),
+            Statement::Block(head, body) => {
+                self.block(column, format!("{} {{", (self.rewrite)(head)).trim_start().to_owned(), body)
+            }
+            Statement::Try(statement) => self.attempt(column, statement),
+        }
+    }
+
+    fn assertion(&self, claim: &Claim) -> String {
+        let (framework, message) = (self.framework, solidity_string(self.message));
+        let condition = match claim {
+            Claim::True(condition) => condition.clone(),
+            Claim::False(condition) if framework.has("assertFalse") => {
+                return format!("assertFalse({condition}, {message})");
+            }
+            Claim::False(condition) => format!("!{condition}"),
+            Claim::Compare(left, operator, right) => {
+                let name = match *operator {
+                    "==" => "assertEq",
+                    "!=" => "assertNotEq",
+                    "<" => "assertLt",
+                    "<=" => "assertLe",
+                    ">" => "assertGt",
+                    _ => "assertGe",
+                };
+                if framework.has(name) {
+                    return format!("{name}({left}, {right}, {message})");
+                }
+                format!("{left} {operator} {right}")
+            }
+            Claim::SameBytes(left, right) if framework.has_native_assertions() => {
+                return format!("assertEq({left}, {right}, {message})");
+            }
+            Claim::SameBytes(left, right) => format!("keccak256({left}) == keccak256({right})"),
+        };
+        format!("{}({condition}, {message})", if framework.has("assertTrue") { "assertTrue" } else { "require" })
+    }
+
+    /// A `try` statement. `forge fmt` indents a `catch` that is empty, or alone after a broken head, and so does this.
+    fn attempt(&self, column: usize, statement: &Try) -> Vec<String> {
+        let Try { call, returns, body, rejected_panic, may_be_fix } = statement;
+        let returns = returns.as_ref().map(|it| format!(" returns ({it})")).unwrap_or_default();
+        let tail = format!("{returns} {}", if body.is_empty() { "{}" } else { "{" });
+        let mut lines = wrap::call(column, "try ", &(self.rewrite)(call), &tail);
+        let other = ["} catch {".to_owned(), format!("{INDENT}{VALID_FIX}"), "}".to_owned()];
+        if !body.is_empty() {
+            return [lines, self.indented(column, body), other.into()].concat();
+        }
+        let Some(code) = rejected_panic else {
+            let whole = format!("{} catch {{}}", lines[0]);
+            if lines.len() > 1 || column + whole.len() > WIDTH {
+                return [lines, vec![format!("{INDENT}catch {{}}")]].concat();
+            }
+            return vec![if *may_be_fix { format!("{whole} {VALID_FIX}") } else { whole }];
+        };
+        let known = PANICS.iter().find(|(known, _)| known == code);
+        let known = known.filter(|_| self.framework.has_native_assertions() && self.framework.has("stdError"));
+        let (clause, claim) = match known {
+            Some((_, name)) => {
+                ("(bytes memory reason)", Claim::Compare("reason".into(), "!=", format!("stdError.{name}")))
+            }
+            None if self.catches_panics => {
+                ("Panic(uint256 code)", Claim::Compare("code".into(), "!=", format!("{code:#04x}")))
+            }
+            None => ("(bytes memory reason)", is_not_panic("reason", *code)),
+        };
+        let is_only = !clause.starts_with("Panic");
+        let indent = if is_only && lines.len() > 1 { INDENT } else { "" };
+        lines.push(format!("{indent}catch {clause} {{"));
+        lines.extend(self.indented(column, &[Statement::Assert(claim)]));
+        lines.extend(if is_only { &other[2..] } else { &other[..] }.iter().cloned());
+        lines
+    }
+}
+
+/// The claim that a variable with revert data does not hold this panic.
+pub(super) fn is_not_panic(variable: &str, code: u64) -> Claim {
+    let panic = format!("keccak256(abi.encodeWithSignature(\"Panic(uint256)\", {code:#04x}))");
+    Claim::Compare(format!("keccak256({variable})"), "!=", panic)
+}

@@ -1,0 +1,164 @@
+//! A [`Replayed`] finding was replayed in detail, so that its oracle can decide how a test detects the bug.
+
+use super::{
+    error::RegressionError,
+    sign::{Sign, TransientAccess},
+};
+use crate::model::Finding;
+use alloy_primitives::{Address, U256};
+use bellwether_evm::evm::{
+    CallEvent, CallKind, CallTree, FailureKind, Instruments, Snapshot, Status, signatures::Signature,
+};
+use bellwether_oracle::oracle::{self, Evidence, Replay};
+use bellwether_world::{
+    harness::Harness,
+    input::{InstanceId, Sequence},
+};
+use revm::bytecode::opcode;
+use std::{collections::BTreeSet, rc::Rc};
+
+/// A finding, replayed in detail.
+#[derive(Clone)]
+pub(super) struct Replayed<'a> {
+    /// All steps, starting with the setup.
+    pub(super) steps: Vec<ReplayedStep>,
+    /// The last call.
+    pub(super) last: Rc<Replay<'a>>,
+    transients: Vec<TransientAccess>,
+}
+
+/// One replayed step.
+#[derive(Clone)]
+pub(super) struct ReplayedStep {
+    pub(super) before: Snapshot,
+    pub(super) after: Snapshot,
+    pub(super) succeeded: bool,
+    /// Whether code that ran reads `msg.sender`.
+    pub(super) reads_sender: bool,
+    /// Whether it reads `tx.origin`.
+    pub(super) reads_origin: bool,
+    /// Whether unchecked arithmetic wraps around in it.
+    pub(super) wraps: bool,
+    pub(super) signatures: Vec<Signature>,
+    pub(super) created: Option<CreatedContract>,
+}
+
+/// A contract that a call created and returned.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct CreatedContract {
+    pub(super) address: Address,
+    /// The instance that represents created contracts with this code.
+    pub(super) kind: Option<InstanceId>,
+}
+
+impl<'a> Replayed<'a> {
+    /// Replays the finding's sequence from a clean world; `None` if its last call is not reached.
+    pub(super) fn of(harness: &'a Harness, oracle: Option<&str>, sequence: &Sequence) -> Option<Self> {
+        let mut executor = harness.executor();
+        executor.set_detailed(true);
+        let (build, programs) = (&harness.build, &harness.programs);
+        let arithmetic = Some(programs.arithmetic(build).clone());
+        let mut instruments = Instruments { arithmetic, ..Instruments::ALL };
+        if let Some(oracle) = oracle.and_then(oracle::find) {
+            instruments.add(oracle.needs_on(build, programs).instruments);
+        }
+        executor.set_instruments(&instruments);
+        let (mut steps, mut last, mut transients) = (Vec::new(), None, Vec::new());
+        let mut own_slots = BTreeSet::new();
+        // An inherited `setUp()` runs before the test starts recording.
+        let recorded = harness.suite().map_or(usize::MAX, |_| sequence.transactions.len());
+        harness.run(&mut executor, sequence, |step| {
+            let observation = step.executor.observation();
+            let runs = |opcode: u8| {
+                observation.blocks.iter().any(|visit| {
+                    let program = programs.get(visit.program);
+                    program.instructions_of(program.block(visit.block)).iter().any(|it| it.opcode == opcode)
+                })
+            };
+            if step.left < recorded {
+                own_slots.extend(used_by_own_code(&observation.calls));
+            }
+            let returned = step.outcome.output.first_chunk::<32>().map(|word| Address::from_word((*word).into()));
+            let is_new = |at: &Address| step.after.created().any(|new| new == *at) && !step.before.has_code(*at);
+            let returned = returned.filter(|at| step.action.transaction().is_some() && is_new(at));
+            let created =
+                returned.map(|address| CreatedContract { address, kind: harness.kind_at(step.after, address) });
+            steps.push(ReplayedStep {
+                before: step.before.clone(),
+                after: step.after.clone(),
+                reads_sender: runs(opcode::CALLER),
+                reads_origin: runs(opcode::ORIGIN),
+                wraps: observation.failures.iter().any(|it| matches!(it.kind, FailureKind::Wrap(_))),
+                succeeded: step.outcome.status == Status::Success,
+                signatures: step.executor.signatures().to_vec(),
+                created,
+            });
+            if step.left == 0 {
+                for visit in &observation.blocks {
+                    let program = programs.get(visit.program);
+                    let instructions = program.instructions_of(program.block(visit.block)).iter();
+                    let accesses = instructions.filter(|it| matches!(it.opcode, opcode::TLOAD | opcode::TSTORE));
+                    transients.extend(accesses.filter_map(|it| {
+                        Some(TransientAccess { stores: it.opcode == opcode::TSTORE, range: program.range(it.pc)? })
+                    }));
+                }
+                last = Some(Replay {
+                    harness,
+                    is_deployment: step.action.transaction().is_none(),
+                    outcome: step.outcome.clone(),
+                    calls: observation.calls.nodes().to_vec(),
+                    failures: observation.failures.clone(),
+                    writes: observation.writes.clone(),
+                    before: step.before.clone(),
+                    after: step.after.clone(),
+                    call: harness.call(step.action, step.before.moment()),
+                    transaction: step.action.transaction().cloned(),
+                    own_slots: std::mem::take(&mut own_slots),
+                });
+            }
+        });
+        Some(Self { steps, last: Rc::new(last?), transients })
+    }
+
+    /// The state before the step at an index, or after the last one.
+    pub(super) fn before(&self, at: usize) -> &Snapshot {
+        self.steps.get(at).map_or(&self.last.after, |step| &step.before)
+    }
+
+    /// The way in which a test detects the bug.
+    ///
+    /// # Errors
+    ///
+    /// If no test can detect it.
+    pub(super) fn sign(&self, finding: &Finding) -> Result<Sign, RegressionError> {
+        if let Some(old) = &finding.witness.old_slot {
+            return Ok(Sign::MovesSlot(old.used));
+        }
+        if finding.witness.shared_slot.is_some() {
+            return Ok(Sign::SharesSlot);
+        }
+        if let Some(evidence) = finding.stored.map(Evidence::Reads).or_else(|| finding.witness.evidence(&self.last)) {
+            return Ok(Sign::Evidence(evidence));
+        }
+        let violation = &finding.violation;
+        let oracle = oracle::find(violation.oracle).ok_or(RegressionError::Gone)?;
+        let evidence = oracle.evidence(violation, &self.last).map(Sign::Evidence);
+        evidence.or_else(|why| {
+            Sign::fallback(finding, &self.last, &self.transients).ok_or(RegressionError::NotVisible { why })
+        })
+    }
+}
+
+/// The slots, each with its account, that a contract's own code accesses before its first external call.
+fn used_by_own_code(calls: &CallTree) -> impl Iterator<Item = (Address, U256)> + '_ {
+    let frames = calls.nodes().iter().zip(calls.events());
+    let own = frames.filter(|(node, _)| !matches!(node.kind, CallKind::Delegate | CallKind::CallCode));
+    own.flat_map(|(node, events)| {
+        let before_calls = events.into_iter().take_while(|event| !matches!(event, CallEvent::Call(_)));
+        let accesses = before_calls.filter_map(|event| match event {
+            CallEvent::Storage(at) => node.storage.get(at),
+            _ => None,
+        });
+        accesses.map(|access| (node.target, access.slot))
+    })
+}

@@ -1,0 +1,335 @@
+//! Writes transactions as calls: typed where the test can name the function, and otherwise low-level.
+
+use super::{
+    THIS, Writer,
+    endings::{Form, Role, prepared},
+    time::Rounds,
+};
+use crate::{
+    loops::Loop,
+    regression::{
+        inheriting,
+        model::{Check, Ending, Statement, Step, code_of, simple, uses},
+        print::wrap::grouped,
+        replay::{CreatedContract, ReplayedStep},
+        script::{mentions, transaction},
+        source_types::abi_entry,
+        write::pranks,
+    },
+};
+use alloy_json_abi::InternalType;
+use alloy_primitives::{Address, U256, hex};
+use bellwether_evm::evm::{CHEATCODE_ADDRESS, DEFAULT_SENDER};
+use bellwether_world::{
+    harness::Action,
+    input::{Deed, FunctionKind, InstanceId, SetupStep, Transaction, encode::decode, print::amount},
+};
+
+/// The number of local variables from which the arguments of a call get a scope of their own, to spare the stack.
+const MAX_LOCALS: usize = 5;
+
+impl Writer<'_> {
+    /// The steps that prepare the last one. Each comes with its replay, and with whether a fix may make it revert.
+    pub(crate) fn steps(&mut self, steps: &[(&SetupStep, &ReplayedStep, bool)]) -> Vec<Step> {
+        let mut written = Vec::new();
+        for run in steps.chunk_by(|one, next| transaction(one.0).and(transaction(next.0)).is_some()) {
+            let calls = run
+                .iter()
+                .filter_map(|(step, replayed, may_revert)| Some((transaction(step)?, *replayed, *may_revert)));
+            match run[0] {
+                (SetupStep::Deploy(deployment), replayed, _) => written.push(self.deploy(deployment, replayed)),
+                _ => written.extend(self.calls(&Vec::from_iter(calls))),
+            }
+        }
+        written
+    }
+
+    /// Repeated calls become a loop.
+    fn calls(&mut self, calls: &[(&Transaction, &ReplayedStep, bool)]) -> Vec<Step> {
+        let loops = Loop::split(calls, |(call, step, may_revert), (next, next_step, next_may_revert)| {
+            // A signature differs in each round, and a prank is stopped only once.
+            (call, step.succeeded, may_revert) == (next, next_step.succeeded, next_may_revert)
+                && step.signatures.is_empty()
+                && step.before.stop_cheatcode().is_none()
+        });
+        let mut steps = Vec::new();
+        for of in loops {
+            let last = of.range().end - of.period..of.range().end;
+            let rounds = (of.rounds > 1).then(|| {
+                let [earlier, later] = [last.start - of.period, last.start].map(|at| calls[at].1.before.moment());
+                let (seconds, blocks) =
+                    (later.timestamp.saturating_sub(earlier.timestamp), later.number.saturating_sub(earlier.number));
+                Rounds { count: of.rounds as u64, seconds, blocks }
+            });
+            let round = Vec::from_iter(calls[last].iter().map(|(call, step, may_revert)| {
+                let role = if *may_revert || !step.succeeded { Role::MayRevert } else { Role::Prepares };
+                self.call(call, step, role, rounds)
+            }));
+            match rounds {
+                Some(Rounds { count, .. }) => {
+                    let head = format!("for (uint256 i = 0; i < {count}; i++)");
+                    let act = vec![Statement::Block(head, pranks::statements(&round, false))];
+                    steps.push(Step { act, ..Step::default() });
+                }
+                None => steps.extend(round),
+            }
+        }
+        steps
+    }
+
+    /// The last call, with the check that `check` makes from the names that exist by then.
+    pub(crate) fn last_call<E>(
+        &mut self,
+        call: &Transaction,
+        replayed: &ReplayedStep,
+        check: impl FnOnce(&Self) -> Result<Check, E>,
+    ) -> Result<Step, E> {
+        self.inherit(&replayed.before);
+        let contracts = self.name_contracts(&replayed.before, |_| true);
+        let check = check(self)?;
+        let mut step = self.call(call, replayed, Role::Checked(&check), None);
+        for (name, declaration) in contracts.into_iter().rev() {
+            let code = [&step.prepare, &step.act, &step.then].map(|it| code_of(it)).join(";");
+            if uses(&code, &name) || step.prank.as_ref().is_some_and(|it| uses(it, &name)) {
+                step.prepare.splice(..0, declaration);
+            }
+        }
+        Ok(step)
+    }
+
+    fn call(&mut self, call: &Transaction, replayed: &ReplayedStep, role: Role<'_>, rounds: Option<Rounds>) -> Step {
+        self.inherit(&replayed.before);
+        let now = replayed.before.moment();
+        let mut step = Step::default();
+        let is_test = inheriting::parent(self.harness).is_some()
+            && self.callee(call) == self.harness.test_address()
+            && (call.sender == DEFAULT_SENDER || self.harness.suite().is_some());
+        let stop = replayed.before.stop_cheatcode().filter(|_| self.may_prank);
+        self.may_prank = is_test;
+        step.prepare.extend(stop.filter(|_| !is_test).map(|it| simple!("vm.{it}()")));
+        step.prepare.extend(self.wait(now, self.harness.call(Action::Call(call), now).moment, rounds));
+        let changes_state = self.harness.calls.function(call.call).can_change_state();
+        self.changes_state |= changes_state && !self.is_set_up;
+        if self.cheat(call, replayed, &mut step) {
+            self.predict(&mut step);
+            return step;
+        }
+        // A variable of a loop's body would be out of scope afterwards.
+        let (harness, own) = (self.harness, SetupStep::Call(call.clone()));
+        let contracts = self.name_contracts(&replayed.before, |it| rounds.is_none() && mentions(harness, &own, it));
+        let mut opening = Vec::from_iter(contracts.into_iter().flat_map(|(_, declaration)| declaration));
+        let call = &self.signed(call, replayed, &mut opening);
+        let locals = self.types.borrow().locals;
+        self.attacker(call, role, &mut step);
+        if !is_test && (changes_state || replayed.reads_sender || replayed.reads_origin) {
+            step.prank = self.prank(call.sender, replayed);
+        }
+        let form = match is_test {
+            true => self.test_function(call, role, stop.is_some()),
+            false => self.form(call, replayed, role),
+        };
+        let arguments = self.take_statements();
+        let created = replayed.created.filter(|_| rounds.is_none() && !matches!(role, Role::Checked(_)));
+        match created {
+            Some(created) => self.create(call, form, created, &mut step),
+            None => form.write(role, &mut step),
+        }
+        let is_crowded = self.is_set_up || locals >= MAX_LOCALS && created.is_none();
+        match !arguments.is_empty() && is_crowded && call.reaction.is_none() && !matches!(role, Role::Checked(_)) {
+            true => step.act = vec![Statement::Block(String::new(), [arguments, step.act].concat())],
+            false => step.prepare = [arguments, step.prepare].concat(),
+        }
+        step.prepare.splice(..0, opening);
+        self.predict(&mut step);
+        step.then.extend(self.name_main(replayed));
+        step
+    }
+
+    /// The arguments of the prank for a sender.
+    pub(super) fn prank(&self, sender: Address, replayed: &ReplayedStep) -> Option<String> {
+        let sender = self.address(sender);
+        match replayed.reads_origin && self.may_set_origin {
+            true => Some(format!("{sender}, {sender}")),
+            false => Some(sender).filter(|it| it != THIS),
+        }
+    }
+
+    fn callee(&self, call: &Transaction) -> Address {
+        call.at.unwrap_or(self.harness.calls.instance(call.call.target).address)
+    }
+
+    /// The call with finished signatures in place of their placeholders.
+    fn signed(&self, call: &Transaction, replayed: &ReplayedStep, comments: &mut Vec<Statement>) -> Transaction {
+        let (calls, mut data) = (&self.harness.calls, call.calldata(&self.harness.calls));
+        let signers = Vec::from_iter(replayed.signatures.iter().map(|it| it.signer.name));
+        if signers.is_empty() || calls.function(call.call).kind != FunctionKind::Function {
+            return call.clone();
+        }
+        replayed.signatures.iter().for_each(|it| it.write(&mut data));
+        comments.push(Statement::Comment(format!("Signed by {}.", signers.join(" and "))));
+        Transaction { arguments: decode(&calls.function(call.call).inputs, &data[4..]), ..call.clone() }
+    }
+
+    fn form(&self, call: &Transaction, replayed: &ReplayedStep, role: Role<'_>) -> Form {
+        let (callee, check) = (self.callee(call), if let Role::Checked(check) = role { Some(check) } else { None });
+        let limit = call.gas_limit().map(|gas| grouped(&gas.to_string()));
+        let gas = limit.as_deref().or(check.and_then(|check| check.gas));
+        let (address, options) = (self.address(callee), options(call.value, gas));
+        let result = match check.map(|it| &it.ending) {
+            Some(Ending::Succeeds(ty) | Ending::IfSucceeds(ty)) => ty.as_deref(),
+            _ => replayed.created.filter(|_| check.is_none()).map(|_| "address"),
+        };
+        // Any call makes the attacker's contract act.
+        if call.reaction.as_ref().is_some_and(|it| it.account == callee) {
+            return Form::LowLevel(format!("{address}.call{options}(\"\")"));
+        }
+        let may_be_typed = replayed.before.has_code(callee)
+            && callee != CHEATCODE_ADDRESS
+            && check.is_none_or(|it| !matches!(it.ending, Ending::Captured { .. }));
+        match may_be_typed.then(|| self.typed(call, &address, result)).flatten() {
+            Some((function, arguments)) => Form::Typed(format!("{function}{options}({})", arguments.join(", "))),
+            None => Form::LowLevel(format!("{address}.call{options}({})", self.data(call))),
+        }
+    }
+
+    /// The function with its receiver, and the arguments. If `result` is set, the function must return only that ABI type.
+    fn typed(&self, call: &Transaction, address: &str, result: Option<&str>) -> Option<(String, Vec<String>)> {
+        let calls = &self.harness.calls;
+        let (instance, function) = (calls.instance(call.call.target), calls.function(call.call));
+        (function.is_payable() || call.value.is_zero()).then_some(())?;
+        let fits = result
+            .is_none_or(|ty| self.output(call).is_some_and(|it| it.ty == ty && (ty == "address" || source_is(it, ty))));
+        let imported = fits.then(|| self.with_types(|types, names| types.call(call, address, names))).flatten();
+        let declared = || {
+            let names = |address| self.name(address);
+            self.abi.borrow_mut().call((instance, function), &call.arguments, (address, result), &names)
+        };
+        let (receiver, arguments) = imported.or_else(declared)?;
+        Some((format!("{receiver}.{}", function.name), arguments))
+    }
+
+    /// The only return value of a called function.
+    fn output(&self, call: &Transaction) -> Option<&alloy_json_abi::Param> {
+        let contract = self.harness.build.contract(self.harness.contract_of(call.call.target)?);
+        let declared = abi_entry(&contract.abi, self.harness.calls.function(call.call))?;
+        if let [only] = &declared.outputs[..] { Some(only) } else { None }
+    }
+
+    /// Makes a call that returns a new contract, and names that.
+    fn create(&mut self, call: &Transaction, form: Form, created: CreatedContract, step: &mut Step) {
+        let (value, contract) = match form {
+            Form::Typed(code) | Form::Internal(code) => {
+                let declared = self.output(call).and_then(|it| it.internal_type.as_ref()?.as_contract());
+                (code, declared.map(ToOwned::to_owned))
+            }
+            Form::LowLevel(code) => {
+                step.act.extend([simple!("(ok, returned) = {code}"), prepared()]);
+                ("abi.decode(returned, (address))".to_owned(), None)
+            }
+        };
+        let is_main = created.address == self.harness.calls.main().address;
+        let kind = if is_main { Some(InstanceId::MAIN) } else { created.kind };
+        let name = match kind {
+            Some(id) if is_main && self.names.contains_key(&id) => self.names[&id].clone(),
+            _ => self.local(kind.map_or("created", |id| &self.harness.calls.instance(id).contract)),
+        };
+        let address = contract.as_ref().map_or_else(|| value.clone(), |_| format!("address({value})"));
+        let (value, contract) = match self.move_main(&address).filter(|_| is_main) {
+            Some(statements) => {
+                step.act.extend(statements);
+                (created.address.to_string(), None)
+            }
+            None => (value, contract),
+        };
+        let (ty, value) = self.with_types(|types, _| types.convert(kind, &value, contract.as_deref()));
+        self.kinds.extend(kind.map(|id| (created.address, id)));
+        let variable = self.declare(created.address, &name, ty.as_deref());
+        step.act.push(simple!("{variable} = {value}"));
+    }
+
+    /// The call of an inherited test function. Only an internal call stays under a prank that `setUp()` left open.
+    fn test_function(&self, call: &Transaction, role: Role<'_>, is_pranked: bool) -> Form {
+        let function = self.harness.calls.function(call.call);
+        let must_succeed = match role {
+            Role::Prepares | Role::Checked(Check { ending: Ending::Succeeds(None), .. }) => true,
+            // Once the assertion is fixed, a fuzz test may go on to reject its arguments.
+            Role::Checked(Check { ending: Ending::NoPanic(_), .. }) => function.inputs.is_empty() || is_pranked,
+            Role::MayRevert | Role::Checked(_) => false,
+        };
+        let parent = inheriting::parent_id(self.harness);
+        let arguments = || self.with_types(|types, names| types.inherited(parent?, call, names));
+        let receiver = match inheriting::is_public(self.harness, call.call) {
+            true => Some(""),
+            false => (!is_pranked && !inheriting::reads_sender(self.harness)).then_some("this."),
+        };
+        if let Some((receiver, arguments)) = receiver.filter(|_| must_succeed).and_then(|it| Some((it, arguments()?))) {
+            return Form::Internal(format!("{receiver}{}({})", function.name, arguments.join(", ")));
+        }
+        let overloads = inheriting::parent(self.harness).and_then(|it| it.abi.function(&function.name));
+        let data = match overloads.is_some_and(|it| it.len() == 1).then(arguments).flatten() {
+            Some(arguments) => self.types.borrow().encoding(&format!("this.{}", function.name), &arguments),
+            None => self.untyped_data(call),
+        };
+        // A delegatecall keeps `msg.sender`.
+        Form::LowLevel(format!("{THIS}.delegatecall({data})"))
+    }
+
+    /// The calldata, readable where the arguments can be written as expressions.
+    fn data(&self, call: &Transaction) -> String {
+        let callee = self.address(self.callee(call));
+        self.with_types(|types, names| types.encoded(call, &callee, names)).unwrap_or_else(|| self.untyped_data(call))
+    }
+
+    fn untyped_data(&self, call: &Transaction) -> String {
+        let function = self.harness.calls.function(call.call);
+        let literals =
+            (function.kind == FunctionKind::Function).then(|| self.literals(&call.arguments, &function.inputs));
+        match (literals.flatten(), call.calldata(&self.harness.calls)) {
+            (Some(literals), _) => {
+                let arguments = [vec![format!("\"{}\"", function.signature)], literals].concat();
+                format!("abi.encodeWithSignature({})", arguments.join(", "))
+            }
+            (None, data) if data.is_empty() => "\"\"".to_owned(),
+            (None, data) => format!("hex\"{}\"", hex::encode(data)),
+        }
+    }
+
+    /// Turns an account into the attacker's contract, if the call has a callback.
+    fn attacker(&self, call: &Transaction, role: Role<'_>, step: &mut Step) {
+        let Some(reaction) = call.callback() else { return };
+        let (contract, callbacks) = match &reaction.deed {
+            Deed::Refuse => ("Rejecter", Vec::new()),
+            Deed::BurnGas => ("GasBurner", Vec::new()),
+            Deed::Bomb => ("ReturnBomb", Vec::new()),
+            Deed::Answer => ("Attacker", Vec::new()),
+            Deed::Repeat => ("Attacker", vec![call]),
+            Deed::Call(_) => ("Attacker", call.callback_calls().collect()),
+        };
+        let account = self.address(reaction.account);
+        step.prepare.push(simple!("vm.etch({account}, type({contract}).runtimeCode)"));
+        let attacker = format!("Attacker(payable({account}))");
+        let read = if let Role::Checked(check) = role { check.read_in_callback.as_ref() } else { None };
+        step.prepare.extend(read.map(|(callee, data)| simple!("{attacker}.readInCallback({callee}, {data})")));
+        for callback in callbacks.into_iter().skip(usize::from(read.is_some())) {
+            let (callee, value) = (self.address(self.callee(callback)), amount(callback.value));
+            step.prepare.push(simple!("{attacker}.callBack({callee}, {value}, {})", self.data(callback)));
+        }
+        let answer = reaction.answer.filter(|_| contract == "Attacker");
+        step.prepare.extend(answer.map(|word| simple!("{attacker}.answerWith({word:#066x})")));
+    }
+}
+
+/// Whether a value is declared with its ABI type, and not as an enum or a user-defined type.
+fn source_is(value: &alloy_json_abi::Param, ty: &str) -> bool {
+    value
+        .internal_type
+        .as_ref()
+        .is_none_or(|it| matches!(it, InternalType::Other { contract: None, ty: own } if own == ty))
+}
+
+/// Call options such as `{value: 1 ether}`, or nothing.
+pub(super) fn options(value: U256, gas: Option<&str>) -> String {
+    let value = (!value.is_zero()).then(|| format!("value: {}", amount(value)));
+    let options: Vec<String> = value.into_iter().chain(gas.map(|gas| format!("gas: {gas}"))).collect();
+    if options.is_empty() { String::new() } else { format!("{{{}}}", options.join(", ")) }
+}

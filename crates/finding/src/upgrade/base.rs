@@ -1,0 +1,67 @@
+//! Compares a contract's storage layout with that of its predecessor in an older build.
+
+use super::{changes, report};
+use crate::model::{Discovery, Finding};
+use bellwether_evm::code::{Programs, predecessors, upgrade_layouts};
+use bellwether_oracle::witness::{Checked, Skip};
+use bellwether_source::{
+    compile::{Build, ContractId},
+    project::Config,
+};
+use bellwether_world::harness::Harness;
+use std::sync::Arc;
+
+pub(super) const NOT_COMPARED: &str = "storage layout not compared";
+
+/// `NotApplicable` if the contract is new. `since` names the older build.
+pub(super) fn compare(
+    (build, programs, since): (&Arc<Build>, &Arc<Programs>, &str),
+    after: &Arc<Harness>,
+    config: &Config,
+    discovery: Discovery,
+) -> Checked<(), Vec<Finding>> {
+    if build.id == after.build.id {
+        return Checked::Held(());
+    }
+    let old = match predecessor(build, after, since) {
+        Ok(Some(old)) => old,
+        Ok(None) => return Checked::NotApplicable,
+        Err(skip) => return Checked::Skipped(skip),
+    };
+    let layouts = upgrade_layouts([(&**build, &**programs, old), (&*after.build, &*after.programs, after.contract)]);
+    if layouts.is_none() && build.contract(old).runtime.code != after.compiled().runtime.code {
+        return Checked::Skipped(no_layout(after, since));
+    }
+    let mut doubt = None;
+    let before = || {
+        let planned = Harness::with_config(build.clone(), programs.clone(), old, config).ok();
+        doubt = planned.is_none().then_some("the old version cannot be deployed. Describe its deployment in `[world]`");
+        planned
+    };
+    let found = changes::findings(layouts, before, after, since, discovery);
+    let found = Vec::from_iter(found.into_iter().map(|it| doubt.into_iter().fold(it, report::doubtful).under(config)));
+    if found.is_empty() { Checked::Held(()) } else { Checked::Violated(found) }
+}
+
+pub(super) fn no_layout(after: &Harness, since: &str) -> Skip {
+    let name = &after.compiled().name;
+    let reason = format!("the compiler gave no usable layout for `{name}`, now or in {since}");
+    Skip::new(NOT_COMPARED, reason, "compile with solc 0.5.13 or newer, or compare the variables yourself")
+}
+
+fn predecessor(before: &Build, after: &Harness, since: &str) -> Result<Option<ContractId>, Skip> {
+    let (file, name) = after.build.qualified_name(after.contract);
+    let candidates = predecessors(before, &after.build, after.contract);
+    // Without a namesake, the predecessor may be in any file that failed.
+    let has_namesake = candidates.iter().any(|id| before.contract(*id).name == name);
+    if let Some(failed) = before.failed.get(file).or(before.failed.first().filter(|_| !has_namesake)) {
+        let reason = format!("{failed} does not compile in {since}, so the old layout of `{name}` is unknown");
+        return Err(Skip::new(NOT_COMPARED, reason, "fetch that revision's submodules, or choose another base"));
+    }
+    if candidates.len() > 1 {
+        let names = candidates.iter().map(|id| before.qualified_name(*id)).map(|(file, name)| format!("{file}:{name}"));
+        let reason = format!("`{name}` may have been {} in {since}", Vec::from_iter(names).join(" or "));
+        return Err(Skip::new(NOT_COMPARED, reason, "commit the move or rename apart from other edits"));
+    }
+    Ok(candidates.first().copied())
+}

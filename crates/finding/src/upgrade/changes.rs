@@ -1,0 +1,251 @@
+//! Reports the variables whose storage layout is incompatible with an older build's. A finding is proved by running the
+//! new code on the old storage; without a proof it is only a warning.
+
+use super::{
+    old_slot,
+    proof::{Proof, Upgrade},
+    report,
+};
+use crate::model::{Discovery, Finding};
+use bellwether_evm::code::{ChangeKind, Clash, Layout, LayoutChange, upgrade_layouts};
+use bellwether_oracle::{oracle::layout_change, witness::Witness};
+use bellwether_source::{compile::SourceRange, project::Level};
+use bellwether_world::harness::Harness;
+use std::{borrow::Borrow, sync::Arc};
+
+/// The maximum number of additional variables named in a finding. Heuristic.
+const MAX_OTHERS: usize = 6;
+
+/// The name of the default baseline in messages.
+pub const LAST_COMMIT: &str = "the last commit";
+
+/// The findings of an upgrade from `before` to `after`. `since` names the older build, as in "the last commit". Empty
+/// if either has no layout, or if the layouts are compatible.
+pub fn upgrade_findings(
+    before: &Harness,
+    after: &Arc<Harness>,
+    since: &str,
+    level: Level,
+    discovery: Discovery,
+) -> Vec<Finding> {
+    let found = findings(layouts(before, after), || Some(before), after, since, discovery);
+    found.into_iter().map(|finding| Finding { level: level.max(finding.most), ..finding }).collect()
+}
+
+fn layouts(before: &Harness, after: &Harness) -> Option<[Layout; 2]> {
+    upgrade_layouts([before, after].map(|it| (&*it.build, &*it.programs, it.contract)))
+}
+
+/// The findings of an upgrade from one layout to another. `before` gives the old code, if there is any, and is called only if the layouts conflict.
+pub(super) fn findings<H: Borrow<Harness>>(
+    layouts: Option<[Layout; 2]>,
+    before: impl FnOnce() -> Option<H>,
+    after: &Arc<Harness>,
+    since: &str,
+    discovery: Discovery,
+) -> Vec<Finding> {
+    let Some([old, new]) = layouts else { return Vec::new() };
+    let comparison = LayoutComparison { old, new, after, since, discovery };
+    let changes = comparison.old.changes_to(&comparison.new);
+    if changes.is_empty() {
+        return Vec::new();
+    }
+    let before = before();
+    let mut upgrade = Upgrade::of(before.as_ref().map(Borrow::borrow), after);
+    let changes =
+        changes.into_iter().filter(|change| !upgrade.as_mut().is_some_and(|it| comparison.is_harmless(change, it)));
+    grouped(changes.collect()).iter().map(|group| comparison.finding(group, upgrade.as_mut())).collect()
+}
+
+/// Groups each change with the moves that follow it: an inserted variable shifts all later ones.
+fn grouped(changes: Vec<LayoutChange>) -> Vec<Vec<LayoutChange>> {
+    let mut groups: Vec<Vec<LayoutChange>> = Vec::new();
+    for change in changes {
+        match groups.last_mut() {
+            Some(group) if change.kind == ChangeKind::Moved && group[0].namespace == change.namespace => {
+                group.push(change);
+            }
+            _ => groups.push(vec![change]),
+        }
+    }
+    groups
+}
+
+/// The location, title and proof for one group of changes.
+struct Claim {
+    at: Option<SourceRange>,
+    what: String,
+    proof: Option<Proof>,
+    /// Whether one variable reads another's data.
+    is_other_variable: bool,
+}
+
+/// Two layouts of one contract, and the context shared by their findings.
+struct LayoutComparison<'a> {
+    old: Layout,
+    new: Layout,
+    after: &'a Arc<Harness>,
+    since: &'a str,
+    discovery: Discovery,
+}
+
+impl LayoutComparison<'_> {
+    fn finding(&self, group: &[LayoutChange], upgrade: Option<&mut Upgrade<'_>>) -> Finding {
+        let clashes: Vec<Clash> = group.iter().flat_map(|change| self.old.clashes(&self.new, change)).collect();
+        let clashes: Vec<Clash> = clashes.into_iter().filter(is_other).collect();
+        let kept: Vec<Clash> = group.iter().flat_map(|change| self.old.kept(&self.new, change)).collect();
+        let claim = self.claim(group, &clashes, &kept, upgrade);
+        let is_only_a_name = group[0].kind == ChangeKind::Renamed && self.is_new_name(&group[0]);
+        let most = match &claim.proof {
+            Some(_) if !is_only_a_name => Level::Error,
+            _ => Level::Warning,
+        };
+        let harness = self.after;
+        let own = (harness.compiled().source, harness.build.name_span(harness.contract));
+        let violation = layout_change(claim.at.unwrap_or(own));
+        let because = self.because(group, &claim, &clashes);
+        let finding = report::finding(harness, violation, most, claim.what, because, claim.proof, self.discovery);
+        let old_slot = finding.stored.is_none().then(|| old_slot::find(harness, &kept, &clashes)).flatten();
+        Finding { witness: Arc::new(Witness { old_slot, ..Witness::default() }), ..finding }
+    }
+
+    /// Whether running both builds shows that a retyped variable keeps its value, as an integer widened into spare
+    /// bytes does.
+    fn is_harmless(&self, change: &LayoutChange, upgrade: &mut Upgrade<'_>) -> bool {
+        let (kept, old) = (self.old.kept(&self.new, change), self.old.fields_of(change.namespace.as_deref()));
+        change.kind == ChangeKind::Retyped
+            && change.before.is_some_and(|at| old[at].is_value())
+            && !self.old.clashes(&self.new, change).iter().any(is_other)
+            && !kept.is_empty()
+            && kept.iter().all(|it| upgrade.survives(it))
+    }
+
+    /// The first candidate finding that execution proves, or else the first unproved candidate.
+    fn claim(
+        &self,
+        group: &[LayoutChange],
+        clashes: &[Clash],
+        kept: &[Clash],
+        mut upgrade: Option<&mut Upgrade<'_>>,
+    ) -> Claim {
+        let place = self.place(&group[0], clashes);
+        for clash in clashes {
+            if let Some(proof) = upgrade.as_mut().and_then(|upgrade| upgrade.reads(clash)) {
+                let at = clash.after.declaration;
+                return Claim { at, what: reads(clash), proof: Some(proof), is_other_variable: true };
+            }
+        }
+        for clash in kept {
+            if let Some(proof) = upgrade.as_mut().and_then(|upgrade| upgrade.differs(clash)) {
+                let what = format!("`{}` does not return what it stored before the upgrade", clash.before.name);
+                let at = clash.after.declaration;
+                return Claim { at, what, proof: Some(proof), is_other_variable: false };
+            }
+        }
+        let what = clashes.first().map_or_else(|| self.change(&group[0]), reads);
+        Claim { at: place, what, proof: None, is_other_variable: !clashes.is_empty() }
+    }
+
+    /// The declaration to report: the new or changed variable, or else the one that now occupies the old slot.
+    fn place(&self, change: &LayoutChange, clashes: &[Clash]) -> Option<SourceRange> {
+        let fields = self.new.fields_of(change.namespace.as_deref());
+        let of_field = change.after.and_then(|at| fields[at].declaration);
+        of_field.or_else(|| clashes.first().and_then(|clash| clash.after.declaration))
+    }
+
+    /// Whether a rename introduces a new name and removes the old one.
+    fn is_new_name(&self, change: &LayoutChange) -> bool {
+        let namespace = change.namespace.as_deref();
+        let (old, new) = (self.old.fields_of(namespace), self.new.fields_of(namespace));
+        let (Some(i), Some(j)) = (change.before, change.after) else { return false };
+        !new.iter().any(|field| field.name == old[i].name) && !old.iter().any(|field| field.name == new[j].name)
+    }
+
+    /// Describes a layout change.
+    fn change(&self, change: &LayoutChange) -> String {
+        let namespace = change.namespace.as_deref();
+        let before = change.before.map(|at| &self.old.fields_of(namespace)[at]);
+        let after = change.after.map(|at| &self.new.fields_of(namespace)[at]);
+        match (change.kind, before, after) {
+            (ChangeKind::NamespaceDeleted, ..) => {
+                format!("nothing reads the namespace `{}` any more", namespace.unwrap_or_default())
+            }
+            (ChangeKind::Moved, _, Some(field)) => format!("`{}` is not where it was", field.name),
+            (ChangeKind::Retyped, Some(before), Some(field)) if before.type_name != field.type_name => {
+                format!("`{}` is read as `{}`, but was written as `{}`", field.name, field.type_name, before.type_name)
+            }
+            (ChangeKind::Retyped, _, Some(field)) => {
+                format!("the parts of `{}` (`{}`) are not what was written", field.name, field.type_name)
+            }
+            (_, Some(before), Some(field)) => format!("`{}` is where `{}` was", field.name, before.name),
+            (_, None, Some(field)) => format!("`{}` was put among variables that are stored", field.name),
+            (_, Some(before), None) => format!("`{}` is gone, and what it stored stays", before.name),
+            (_, None, None) => "the layout changed".to_owned(),
+        }
+    }
+
+    fn because(&self, group: &[LayoutChange], claim: &Claim, clashes: &[Clash]) -> String {
+        let since = self.since;
+        let mut text = match &claim.proof {
+            Some(proof) if claim.is_other_variable => {
+                format!("Run on what {since} stored, {}: the two runs differ in nothing else.", proof.description)
+            }
+            Some(proof) => format!("Run on what {since} stored, {}.", proof.description),
+            None => format!(
+                "The layout of {since} differs; no function was found that returns the stored word, so nothing was run to prove it."
+            ),
+        };
+        let others: Vec<String> =
+            clashes.iter().map(reads).filter(|other| *other != claim.what).take(MAX_OTHERS).collect();
+        if !others.is_empty() {
+            text += &format!(" Also: {}.", others.join(", "));
+        }
+        text + " " + &self.remedy(&group[0])
+    }
+
+    /// Whether a retyped variable keeps its size, so that an annotation can mark the change as intended.
+    fn has_same_size(&self, change: &LayoutChange) -> bool {
+        let namespace = change.namespace.as_deref();
+        let (Some(i), Some(j)) = (change.before, change.after) else { return false };
+        let (before, after) = (&self.old.fields_of(namespace)[i], &self.new.fields_of(namespace)[j]);
+        before.is_value() && after.is_value() && before.end == after.end
+    }
+
+    fn remedy(&self, change: &LayoutChange) -> String {
+        let before = change.before.map(|at| &self.old.fields_of(change.namespace.as_deref())[at]);
+        match (change.kind, before) {
+            (ChangeKind::Renamed, Some(before)) => {
+                format!(
+                    "If the new name is intended, add this above it: `/// @custom:oz-renamed-from {}`.",
+                    before.name
+                )
+            }
+            (ChangeKind::Retyped, Some(before)) if self.has_same_size(change) => {
+                let name = &before.type_name;
+                format!(
+                    "If the new type reads what was written, add this above it: `/// @custom:oz-retyped-from {name}`."
+                )
+            }
+            (ChangeKind::Retyped, _) => {
+                "Keep the variable's type. Members can be appended to enums, and to structs with free slots after them."
+                    .to_owned()
+            }
+            (ChangeKind::Moved, _) if change.namespace.is_some() && change.after == Some(0) => {
+                "Keep the slot at which this data begins.".to_owned()
+            }
+            (ChangeKind::Deleted | ChangeKind::NamespaceDeleted, _) => {
+                "Keep the existing variables in their order and with their types.".to_owned()
+            }
+            _ => "Add new variables after all others, or take their slots from the end of a gap.".to_owned(),
+        }
+    }
+}
+
+fn reads(clash: &Clash) -> String {
+    format!("`{}` now reads what `{}` wrote", clash.after.name, clash.before.name)
+}
+
+/// Whether a collision involves two different variables or members, rather than one retyped variable.
+fn is_other(clash: &Clash) -> bool {
+    clash.after.name != clash.before.name
+}

@@ -1,0 +1,47 @@
+//! Compares the variables of a facet with those of the other facets of its diamond, which run on the same storage.
+
+use super::{proof::Running, report, sharing::Sharing};
+use crate::model::{Discovery, Finding};
+use bellwether_evm::code::{Clash, Delegates};
+use bellwether_oracle::oracle::proxy_overlap;
+use bellwether_source::project::Level;
+use bellwether_world::harness::Harness;
+use std::{collections::BTreeSet, sync::Arc};
+
+/// At most one finding for each variable of the facet.
+pub(super) fn findings(facet: &Arc<Harness>, delegates: &Delegates, discovery: Discovery) -> Vec<Finding> {
+    let Harness { build, programs, contract, .. } = &**facet;
+    let (mut found, mut reported, mut running) = (Vec::new(), BTreeSet::new(), None);
+    for diamond in delegates.diamonds.iter().filter(|diamond| diamond.facets.contains(contract)) {
+        for other in diamond.facets.iter().filter(|other| *other != contract) {
+            let layouts = programs.layout(build, *other).zip(programs.layout(build, *contract));
+            for overlap @ Clash { before, after } in
+                &layouts.map(|(other, own)| other.overlaps(&own)).unwrap_or_default()
+            {
+                let Some(place) = after.declaration.filter(|it| !build.source(it.0).foreign && !reported.contains(it))
+                else {
+                    continue;
+                };
+                let running = running.get_or_insert_with(|| Running::of(facet)).as_mut();
+                let Some(sharing) = running.and_then(|it| Sharing::of((facet, it), *other, overlap)) else { continue };
+                let effect = &sharing.effect;
+                reported.insert(place);
+                let [name, other, router] = [*contract, *other, diamond.router].map(|id| &build.contract(id).name);
+                let what = format!("`{}` of {name} shares storage with `{}` of {other}", after.name, before.name);
+                let because = format!(
+                    "Both are facets of {router}, where {name}'s {effect}. Give each facet a namespace, or declare the same variables in all."
+                );
+                let doubt = match diamond.is_certain {
+                    true => {
+                        overlap.may_be_alias().then_some("both have the same type, and may be meant as one variable")
+                    }
+                    false => Some("the contracts are deployed with the diamond, which may not route to both"),
+                };
+                let finding =
+                    report::finding(facet, proxy_overlap(place), Level::Error, what, because, None, discovery);
+                found.push(doubt.into_iter().fold(sharing.prove(finding), report::doubtful));
+            }
+        }
+    }
+    found
+}

@@ -1,0 +1,121 @@
+//! A [`Guard`] is a check at which calls leave their path. [`Guards`] remembers what each depends on, and which
+//! [`Fix`] got calls past it, so that a known guard costs about one more run, and a hopeless one none.
+
+use super::{
+    place::Variable,
+    trace::{Comparison, Trace},
+};
+use alloy_primitives::map::HashMap;
+use bellwether_evm::evm::{Branch, Edge, spread};
+use bellwether_world::input::{CallId, Field};
+use rand::{Rng, RngExt};
+use std::collections::BTreeSet;
+
+/// The most guards that are remembered. Heuristic.
+const MAX_GUARDS: usize = 4_096;
+/// The number of edges before a guard that tell it from another use of the same code. Heuristic.
+const CONTEXT: usize = 6;
+/// A fix is always tried while it works at least once in this many tries, and otherwise less and less often. Heuristic.
+const PATIENCE: u32 = 4;
+
+/// A way to get past a guard. At a new guard, they are tried in this order.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Fix {
+    /// The input that is one operand of the comparison becomes the other operand.
+    Operand,
+    /// The call refers to what an earlier call created.
+    EarlierResult,
+    /// The traced condition is solved.
+    Inversion,
+    /// A key gets a value that may be unused.
+    NewKey,
+    Sender,
+    /// The secant method finds an input, through arithmetic that the trace does not model.
+    Prediction,
+}
+
+impl Fix {
+    const ALL: [Self; 6] =
+        [Self::Operand, Self::EarlierResult, Self::Inversion, Self::NewKey, Self::Sender, Self::Prediction];
+}
+
+#[derive(Debug, Clone, Default)]
+pub(super) struct Guard {
+    /// The side that blocks, if the check is in the build's code.
+    pub(super) blocking: Option<Edge>,
+    pub(super) operands: Vec<Field>,
+    pub(super) keys: Vec<Field>,
+    pub(super) variables: Vec<Variable>,
+    scores: [Score; Fix::ALL.len()],
+}
+
+#[derive(Debug, Clone, Copy, Default)]
+struct Score {
+    tries: u32,
+    passes: u32,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub struct GuardId(CallId, u64);
+
+#[derive(Debug, Clone, Default)]
+pub struct Guards {
+    known: HashMap<GuardId, Guard>,
+    /// The fields that choose storage, for each function that was traced.
+    keys: HashMap<CallId, BTreeSet<Field>>,
+}
+
+impl GuardId {
+    /// The guard at the end of these branches.
+    pub(super) fn of(function: CallId, branches: &[Branch]) -> Self {
+        let last = branches.iter().rev().take(CONTEXT);
+        let last_in_source = branches.iter().rev().filter(|branch| branch.in_source).take(CONTEXT);
+        Self(function, last.chain(last_in_source).fold(0, |hash, branch| spread(hash ^ Edge::of(branch).number())))
+    }
+}
+
+impl Guard {
+    /// The fixes to try, the most successful first.
+    pub(super) fn fixes(&self, rng: &mut impl Rng) -> Vec<Fix> {
+        let score = |fix: &Fix| self.scores[*fix as usize];
+        let mut fixes = Fix::ALL.to_vec();
+        fixes.retain(|fix| rng.random_range(0..=score(fix).tries) < PATIENCE * score(fix).passes + 2);
+        fixes.sort_by_key(|fix| 64 * (score(fix).tries + 2) / (score(fix).passes + 1));
+        fixes
+    }
+}
+
+impl Guards {
+    pub(super) fn get(&self, id: GuardId) -> Option<&Guard> {
+        self.known.get(&id)
+    }
+
+    pub(super) fn insert(&mut self, id: GuardId, comparison: Comparison) -> &Guard {
+        if self.known.len() >= MAX_GUARDS {
+            self.known.clear();
+        }
+        let Comparison { taken, operands, keys, places, .. } = comparison;
+        let variables = BTreeSet::from_iter(places.iter().map(|place| place.variable)).into_iter().collect();
+        self.known.entry(id).or_insert(Guard { blocking: taken, operands, keys, variables, ..Guard::default() })
+    }
+
+    pub(super) fn count(&mut self, id: GuardId, fix: Fix, has_passed: bool) {
+        let Some(guard) = self.known.get_mut(&id) else { return };
+        let score = &mut guard.scores[fix as usize];
+        score.tries += 1;
+        score.passes += u32::from(has_passed);
+        if score.tries >= 1 << 10 {
+            *score = Score { tries: score.tries / 2, passes: score.passes / 2 };
+        }
+    }
+
+    /// Adds the keys that a traced call of a function used.
+    pub fn learn_keys(&mut self, function: CallId, trace: &Trace) {
+        self.keys.entry(function).or_default().extend(trace.keys());
+    }
+
+    /// Whether a field may choose storage, as an id or an account does. Any may, until its function has been traced.
+    pub fn may_be_key(&self, function: CallId, field: &Field) -> bool {
+        self.keys.get(&function).is_none_or(|keys| keys.contains(field))
+    }
+}

@@ -1,0 +1,211 @@
+//! The loop of [`repair`]: run the call, find the guards at which it leaves its path, and try fixes until one passes.
+
+use super::{
+    fix::{Obstacle, propose, traced},
+    guard::{Fix, GuardId},
+    path::Path,
+    place::Place,
+    runner::{Runner, RunnerParts},
+    trace::{Goal, Trace},
+};
+use alloy_primitives::U256;
+use bellwether_evm::evm::{Edge, Observation, SlotAccess, formula::BALANCE_SLOT};
+use bellwether_world::input::{Field, Transaction};
+
+/// The most variants of a call that one repair runs. Heuristic.
+const MAX_VARIANTS: usize = 10;
+/// The most branches off the path that are looked at in one run. Heuristic.
+const MAX_DEPARTURES: usize = 2;
+/// The number of reads, from the last one, among which a guard's storage is sought. Heuristic.
+const MAX_READS: usize = 48;
+/// The number of reads that a blocked call reports. Heuristic.
+const LAST_READS: usize = 3;
+/// A call with more branches takes too long to trace. Heuristic.
+const MAX_LENGTH: u64 = 4_096;
+
+/// A call that did not get to the end of its path.
+#[derive(Debug)]
+pub struct Blocked {
+    /// The variant that got furthest.
+    pub call: Transaction,
+    /// The guard that stopped it, and its branch distance.
+    pub guard: Option<GuardId>,
+    pub distance: U256,
+    /// The storage that has to change.
+    pub places: Vec<Place>,
+    /// The storage that it read last, which may decide an alternative such as `a` in `a || b`.
+    pub last_reads: Vec<Place>,
+    /// The fields that chose the storage which has to change.
+    pub keys: Vec<Field>,
+}
+
+/// Runs a call, and then variants of it until one takes `path`. They keep the `pinned` fields. If none takes all of the path,
+/// the result is the last one that got to its end.
+///
+/// # Errors
+///
+/// If no variant got to the end of the path.
+pub fn repair<R: Runner>(
+    runner: &mut R,
+    call: Transaction,
+    path: &Path,
+    pinned: &[Field],
+) -> Result<R::Run, Box<Blocked>> {
+    let mut blocked = Blocked {
+        call,
+        guard: None,
+        distance: U256::MAX,
+        places: Vec::new(),
+        last_reads: Vec::new(),
+        keys: Vec::new(),
+    };
+    let (mut completed, mut tried) = (None, Vec::new());
+    let mut next = runner.run(&blocked.call);
+    while let Some((succeeded, run)) = next.take() {
+        let observation = runner.parts().executor.observation();
+        let (is_completed, length) = (path.is_completed(observation, succeeded), observation.length);
+        let goals = goals(observation, path, !is_completed && !succeeded);
+        if is_completed {
+            completed = Some(run);
+        }
+        let mut trace = None;
+        let obstacles =
+            Vec::from_iter(goals.into_iter().filter_map(|goal| obstacle(runner, &blocked.call, goal, &mut trace)));
+        if !is_completed {
+            blocked.describe(&obstacles, runner.parts().executor.observation());
+        }
+        let mut attempt = Attempt { call: &blocked.call, pinned, length, trace, tried: &mut tried };
+        if let Some((call, ran)) = obstacles.iter().find_map(|obstacle| attempt.pass(runner, obstacle)) {
+            (blocked.call, next) = (call, Some(ran));
+        }
+    }
+    completed.ok_or_else(|| Box::new(blocked))
+}
+
+impl Blocked {
+    fn describe(&mut self, obstacles: &[Obstacle], observation: &Observation) {
+        self.guard = obstacles.first().map(|obstacle| obstacle.id);
+        self.distance =
+            obstacles.first().and_then(|obstacle| obstacle.branch).map_or(U256::MAX, |(_, branch)| branch.cost());
+        self.places = match (observation.unpaid, obstacles.iter().find(|obstacle| !obstacle.places.is_empty())) {
+            (Some(unpaid), _) => vec![Place::of(SlotAccess { address: unpaid.payer, slot: BALANCE_SLOT }, &[])],
+            (None, Some(obstacle)) => obstacle.places.clone(),
+            (None, None) => Vec::new(),
+        };
+        self.last_reads = last_reads(observation).take(LAST_READS).collect();
+        self.keys = obstacles.first().map(|obstacle| obstacle.guard.keys.clone()).unwrap_or_default();
+    }
+}
+
+/// What should go otherwise in a run. After a revert, the checks nearest to it come first.
+fn goals(observation: &Observation, path: &Path, has_reverted: bool) -> Vec<Goal> {
+    if observation.length > MAX_LENGTH {
+        return Vec::new();
+    }
+    let branches = &observation.branches;
+    let departures = (0..branches.len()).filter(|index| path.is_left_at(&branches[*index])).map(Goal::Branch);
+    if has_reverted {
+        std::iter::once(Goal::LastCheck).chain(departures.rev().take(MAX_DEPARTURES)).collect()
+    } else {
+        departures.take(MAX_DEPARTURES).collect()
+    }
+}
+
+/// The guard of a goal in the last run. A new one is traced, which leaves the same observation.
+fn obstacle(runner: &mut impl Runner, call: &Transaction, goal: Goal, trace: &mut Option<Trace>) -> Option<Obstacle> {
+    let RunnerParts { executor, guards, .. } = runner.parts();
+    let branches = &executor.observation().branches;
+    let end = if let Goal::Branch(index) = goal { index + 1 } else { branches.len() };
+    let id = GuardId::of(call.call, branches.get(..end)?);
+    let guard = match guards.get(id) {
+        Some(known) => known.clone(),
+        None => {
+            let trace = traced(runner, call, trace)?;
+            let RunnerParts { executor, guards, .. } = runner.parts();
+            guards.insert(id, trace.comparison(goal, executor.observation()).unwrap_or_default()).clone()
+        }
+    };
+    let RunnerParts { harness, executor, .. } = runner.parts();
+    let observation = executor.observation();
+    let branch = observation
+        .branches
+        .get(..end)?
+        .iter()
+        .copied()
+        .enumerate()
+        .rfind(|(_, branch)| Some(Edge::of(branch)) == guard.blocking);
+    let callee = call.at.unwrap_or(harness.calls.instance(call.call.target).address);
+    let balance = Place::of(SlotAccess { address: callee, slot: BALANCE_SLOT }, &[]);
+    let mut places: Vec<Place> = Vec::new();
+    for place in last_reads(observation).chain([balance]) {
+        if places.len() == guard.variables.len() {
+            break;
+        }
+        if guard.variables.contains(&place.variable) && places.iter().all(|known| known.variable != place.variable) {
+            places.push(place);
+        }
+    }
+    Some(Obstacle { id, guard, goal, branch, places })
+}
+
+fn last_reads(observation: &Observation) -> impl Iterator<Item = Place> {
+    observation.reads.iter().rev().take(MAX_READS).map(|read| Place::of(*read, &observation.preimages))
+}
+
+/// The search for a variant that gets further than one run.
+struct Attempt<'a> {
+    call: &'a Transaction,
+    pinned: &'a [Field],
+    /// The number of branches of that run.
+    length: u64,
+    trace: Option<Trace>,
+    /// The variants that the whole repair has run.
+    tried: &'a mut Vec<Transaction>,
+}
+
+impl Attempt<'_> {
+    /// A variant that passes the obstacle, with its run.
+    fn pass<R: Runner>(&mut self, runner: &mut R, obstacle: &Obstacle) -> Option<(Transaction, (bool, R::Run))> {
+        for fix in obstacle.guard.fixes(runner.parts().rng) {
+            if self.tried.len() == MAX_VARIANTS {
+                return None;
+            }
+            let Some(variant) =
+                propose(fix, runner, self.call, obstacle, &mut self.trace).filter(|variant| self.allows(variant))
+            else {
+                // The other fixes have cost no run so far.
+                if matches!(fix, Fix::Inversion | Fix::Prediction) {
+                    runner.parts().guards.count(obstacle.id, fix, false);
+                }
+                continue;
+            };
+            self.tried.push(variant.clone());
+            let (succeeded, run) = runner.run(&variant)?;
+            let RunnerParts { executor, guards, .. } = runner.parts();
+            let has_passed = self.has_passed(obstacle, executor.observation(), succeeded);
+            guards.count(obstacle.id, fix, has_passed);
+            if has_passed {
+                return Some((variant, (succeeded, run)));
+            }
+        }
+        None
+    }
+
+    fn allows(&self, variant: &Transaction) -> bool {
+        variant != self.call
+            && !self.tried.contains(variant)
+            && self.pinned.iter().all(|field| variant.word(field) == self.call.word(field))
+    }
+
+    fn has_passed(&self, obstacle: &Obstacle, observation: &Observation, succeeded: bool) -> bool {
+        let is_revert = obstacle.goal == Goal::LastCheck;
+        if is_revert && succeeded {
+            return true;
+        }
+        let Some((index, blocking)) = obstacle.branch else { return is_revert && observation.length > self.length };
+        // The compiler shares its checks, so an earlier use of one does not count.
+        let mut later = observation.branches.iter().skip(if blocking.in_source { 0 } else { index });
+        later.any(|branch| Edge::of(branch) == Edge::of(&blocking).other())
+            && (!is_revert || GuardId::of(self.call.call, &observation.branches) != obstacle.id)
+    }
+}

@@ -1,0 +1,353 @@
+//! A [`Trace`] runs consecutive calls with their arguments, ether and delays as the symbolic inputs of one formula. It
+//! solves for a [`Goal`] in the last call, and shows the inputs and the storage on which that depends.
+
+use super::{
+    distance::Distance,
+    place::{Place, Variable},
+    step::MAX_WRITES,
+};
+use alloy_primitives::U256;
+use bellwether_analysis::solve::{MAX_INPUTS, climb, propagate};
+use bellwether_evm::evm::{
+    Branch, CallTarget, Edge, Executor, Message, Moment, Observation, Shadow, SlotAccess, Snapshot,
+    formula::{Condition, Expression, NodeId, Opaque},
+};
+use bellwether_world::{
+    harness::{Action, Harness},
+    input::{EnvStep, Field, Generator, Transaction, Type, encode::encode},
+};
+use rand::{Rng, RngExt};
+use revm::bytecode::opcode;
+
+/// The maximum number of symbolic inputs per call. Heuristic.
+const CALL_INPUTS: usize = 18;
+/// The number of first conditions among which the limits of an argument are sought. Heuristic.
+const MAX_LIMITS: usize = 32;
+/// The bits of the largest `msg.value` that an account can pay.
+const VALUE_BITS: usize = 80;
+/// The bits of the longest delay that is solved for, in seconds and in blocks: less than the ten years of one step.
+const SECONDS_BITS: usize = 28;
+const BLOCKS_BITS: usize = 24;
+
+/// What should go otherwise in the last call.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub enum Goal {
+    /// It takes this edge, where it came nearest to it.
+    Edge(Edge),
+    /// It takes the other side of the branch with this index.
+    Branch(usize),
+    /// It passes the last check before its revert.
+    LastCheck,
+    /// It passes `vm.assume`.
+    Assumption,
+    /// The verdict with this index changes: an assertion of forge, or the returned `bool`.
+    Verdict(usize),
+    /// The comparison whose result it stores in this variable has the other result.
+    Flag(Variable),
+}
+
+#[derive(Debug, Default)]
+pub struct Trace {
+    shadow: Box<Shadow>,
+    /// The call and field of each input.
+    inputs: Vec<(usize, Field)>,
+    /// The branches of the last call, and the index of its first condition.
+    branches: Vec<Branch>,
+    first_condition: usize,
+    /// The writes of the last call, from the last one back.
+    writes: Vec<Place>,
+}
+
+/// The comparison that decides a goal.
+#[derive(Debug, Default)]
+pub struct Comparison {
+    /// The side that the run took, if the comparison decides a branch in the build's code.
+    pub taken: Option<Edge>,
+    pub distance: Distance,
+    /// The fields that it is computed from, and those that choose the storage that it reads.
+    pub operands: Vec<Field>,
+    pub keys: Vec<Field>,
+    pub places: Vec<Place>,
+}
+
+impl Trace {
+    /// A slower trace, which also follows addresses, stored words and hashes.
+    pub fn with_state() -> Self {
+        let mut trace = Self::default();
+        trace.shadow.tracks_state = true;
+        trace
+    }
+
+    /// A trace of one call, with its state.
+    pub fn of_call(harness: &Harness, executor: &mut Executor, state: &Snapshot, call: &Transaction) -> Self {
+        let mut trace = Self::with_state();
+        trace.run(harness, executor, state, Action::Call(call), Some((0, call)));
+        trace
+    }
+
+    /// Runs an action. If `words` gives its index and transaction, that transaction's fields become symbolic inputs.
+    pub fn run(
+        &mut self,
+        harness: &Harness,
+        executor: &mut Executor,
+        state: &Snapshot,
+        action: Action<'_>,
+        words: Option<(usize, &Transaction)>,
+    ) {
+        let call = harness.call(action, state.moment());
+        let (CallTarget::Account(_, data) | CallTarget::Create(_, data)) = &call.target;
+        let message = words.map(|(index, words)| self.declare(harness, index, words, data.len()));
+        if let (Action::Call(_), Some((index, words))) = (action, words) {
+            self.advance_clock(harness, index, words, state.moment());
+        }
+        self.shadow.begin(message.unwrap_or_default());
+        self.first_condition = self.shadow.formula.conditions.len();
+        executor.keep_preimages(self.shadow.tracks_state);
+        self.shadow = executor.trace(state, &call, std::mem::take(&mut self.shadow));
+        executor.keep_preimages(false);
+        let Observation { branches, writes, preimages, .. } = executor.observation();
+        self.branches.clone_from(branches);
+        let slots =
+            writes.iter().rev().take(MAX_WRITES).map(|write| SlotAccess { address: write.address, slot: write.slot });
+        self.writes = slots.map(|slot| Place::of(slot, preimages)).collect();
+    }
+
+    /// Changes the traced calls so that the last one reaches the goal. Returns whether a solution was found within
+    /// `work` evaluations.
+    pub fn solve(
+        &self,
+        goal: Goal,
+        calls: &mut [Transaction],
+        generator: &Generator,
+        rng: &mut impl Rng,
+        work: usize,
+    ) -> bool {
+        let mut conditions = self.shadow.formula.conditions.clone();
+        if goal != Goal::Assumption {
+            let Some((earlier, deciding)) = self.condition(goal) else { return false };
+            conditions.truncate(earlier);
+            conditions.push(Condition { holds: !deciding.holds, ..deciding });
+        }
+        let is_delay = |input: &usize| matches!(self.inputs[*input].1, Field::Seconds | Field::Blocks);
+        let delays = Vec::from_iter((0..self.inputs.len()).filter(is_delay));
+        self.assign(
+            propagate(&self.shadow.formula, &conditions, &delays, rng, work).unwrap_or_default(),
+            calls,
+            generator,
+        )
+    }
+
+    /// Like `solve`, but only brings the goal nearer.
+    pub fn approach(
+        &self,
+        goal: Goal,
+        calls: &mut [Transaction],
+        generator: &Generator,
+        rng: &mut impl Rng,
+        work: usize,
+    ) -> bool {
+        let formula = &self.shadow.formula;
+        let Some((earlier, deciding)) = self.condition(goal) else { return false };
+        let Expression::Apply(operator, operands) = formula.nodes[formula.without_negations(deciding.node)].expression
+        else {
+            return false;
+        };
+        let is_large =
+            Distance::between(formula.nodes[operands[0]].value, formula.nodes[operands[1]].value).relative().is_some();
+        let distance = match operator {
+            // Packed fields and flags become equal bit by bit.
+            opcode::EQ | opcode::SUB | opcode::XOR if rng.random() => |left, right| left ^ right,
+            opcode::LT | opcode::GT if is_large && rng.random() => {
+                |left, right| Distance::between(left, right).relative().unwrap_or(U256::MAX)
+            }
+            opcode::LT..=opcode::EQ | opcode::SUB | opcode::XOR => {
+                |left, right| Distance::between(left, right).absolute
+            }
+            _ => return false,
+        };
+        self.assign(climb(formula, &formula.conditions[..earlier], operands, distance, rng, work), calls, generator)
+    }
+
+    /// Writes new values of inputs into the calls. Returns whether any has changed.
+    fn assign(&self, values: Vec<(usize, U256)>, calls: &mut [Transaction], generator: &Generator) -> bool {
+        let mut is_changed = false;
+        for (input, word) in values {
+            let (index, field) = &self.inputs[input];
+            let call = &mut calls[*index];
+            let word = if *field == Field::Value { word.min(generator.max_value) } else { word };
+            is_changed |= generator.set_word(call, field, word);
+            if *field == Field::Seconds && !generator.calls.block_reads.number {
+                call.env.blocks = EnvStep::of_seconds(call.env.seconds).blocks;
+            }
+        }
+        is_changed
+    }
+
+    /// `None` if the goal depends on neither inputs nor state. `observation` is that of the last call.
+    pub fn comparison(&self, goal: Goal, observation: &Observation) -> Option<Comparison> {
+        let (formula, (_, condition)) = (&self.shadow.formula, self.condition(goal)?);
+        let dependencies = formula.dependencies(&[condition.node]);
+        let tested = formula.nodes[formula.without_negations(condition.node)];
+        let distance = match tested.expression {
+            Expression::Apply(opcode::LT..=opcode::EQ | opcode::SUB, [left, right]) => {
+                Distance::between(formula.nodes[left].value, formula.nodes[right].value)
+            }
+            _ => Distance::between(tested.value, U256::ZERO),
+        };
+        Some(Comparison {
+            taken: self.branch_of(&condition).map(Edge::of),
+            distance,
+            operands: self.fields(dependencies.inputs),
+            keys: self.fields(dependencies.keys),
+            places: dependencies.slots.into_iter().map(|slot| Place::of(slot, &observation.preimages)).collect(),
+        })
+    }
+
+    /// The other storage from which the last call computed the word that it left in a place, or which limited that word.
+    pub fn sources(&self, written: &Place, observation: &Observation) -> Vec<Place> {
+        let dependencies = self.shadow.formula.dependencies(self.shadow.stored(written.slot).as_slice());
+        let places = dependencies.slots.into_iter().map(|slot| Place::of(slot, &observation.preimages));
+        let mut sources = Vec::from_iter(places.filter(|place| place.variable != written.variable));
+        if sources.is_empty() {
+            sources = self.limits(&self.fields(dependencies.inputs), observation);
+            sources.retain(|place| place.slot != written.slot);
+        }
+        sources
+    }
+
+    /// The storage that the last call compared with these arguments, such as the balance that limits an amount.
+    pub fn limits(&self, fields: &[Field], observation: &Observation) -> Vec<Place> {
+        let formula = &self.shadow.formula;
+        let is_given = |input: &usize| {
+            let field = &self.inputs[*input].1;
+            matches!(field, Field::Argument { .. }) && fields.contains(field)
+        };
+        let checks =
+            formula.conditions[self.first_condition..].iter().filter(|condition| !condition.is_pin).take(MAX_LIMITS);
+        let compared = checks
+            .map(|check| formula.dependencies(&[check.node]))
+            .filter(|compared| compared.inputs.iter().any(is_given));
+        compared.flat_map(|compared| compared.slots).map(|slot| Place::of(slot, &observation.preimages)).collect()
+    }
+
+    /// The number of verdicts in the last call.
+    pub fn verdicts(&self) -> usize {
+        self.shadow.verdicts.len()
+    }
+
+    /// The fields that choose any storage that the last call accessed.
+    pub(super) fn keys(&self) -> Vec<Field> {
+        let dependencies = self.shadow.formula.dependencies(&self.shadow.addresses);
+        self.fields([dependencies.inputs, dependencies.keys].concat())
+    }
+
+    fn fields(&self, inputs: Vec<usize>) -> Vec<Field> {
+        inputs.into_iter().map(|input| self.inputs[input].1.clone()).collect()
+    }
+
+    fn branch_of(&self, condition: &Condition) -> Option<&Branch> {
+        self.branches.get(condition.branch?)
+    }
+
+    /// The condition that decides a goal, and the number of conditions before it.
+    fn condition(&self, goal: Goal) -> Option<(usize, Condition)> {
+        let formula = &self.shadow.formula;
+        let checks = || {
+            formula
+                .conditions
+                .iter()
+                .copied()
+                .enumerate()
+                .skip(self.first_condition)
+                .filter(|(_, condition)| !condition.is_pin)
+        };
+        let unbranched = |node: NodeId| {
+            let holds = !formula.nodes[node].value.is_zero();
+            (formula.conditions.len(), Condition { node, holds, branch: None, is_pin: false })
+        };
+        let found = match goal {
+            Goal::Edge(edge) => {
+                let distance = |condition: &Condition| {
+                    self.branch_of(condition).filter(|branch| Edge::of(branch) == edge.other()).map(Branch::cost)
+                };
+                checks()
+                    .filter(|(_, condition)| distance(condition).is_some())
+                    .min_by_key(|(_, condition)| distance(condition))?
+            }
+            Goal::Branch(index) => checks().find(|(_, condition)| condition.branch == Some(index))?,
+            Goal::LastCheck | Goal::Assumption => checks().next_back()?,
+            Goal::Verdict(index) => unbranched(*self.shadow.verdicts.get(index)?),
+            Goal::Flag(variable) => {
+                let written = self.writes.iter().find(|place| place.variable == variable)?;
+                unbranched(formula.last_comparison(self.shadow.stored(written.slot)?)?)
+            }
+        };
+        // When `a && b` stops at `a`, the code branches on `a` twice.
+        let tested = formula.without_negations(found.1.node);
+        Some(checks().find(|(_, condition)| formula.without_negations(condition.node) == tested).unwrap_or(found))
+    }
+
+    /// A new input, or a constant once there are too many.
+    fn input(&mut self, index: usize, field: Field, word: U256, bits: usize) -> NodeId {
+        if self.inputs.len() == MAX_INPUTS {
+            return self.shadow.formula.constant(word);
+        }
+        self.inputs.push((index, field));
+        self.shadow.formula.input(self.inputs.len() - 1, word, bits.max(word.bit_len()))
+    }
+
+    fn advance_clock(&mut self, harness: &Harness, index: usize, call: &Transaction, before: Moment) {
+        if harness.calls.property(call.call).is_some() || harness.calls.rules().bare.is_some() {
+            return;
+        }
+        let reads = harness.calls.block_reads;
+        let hands = [
+            (reads.timestamp, Field::Seconds, before.timestamp, call.env.seconds, SECONDS_BITS),
+            (reads.number, Field::Blocks, before.number, call.env.blocks, BLOCKS_BITS),
+        ];
+        for (hand, (is_read, field, now, delay, bits)) in hands.into_iter().enumerate() {
+            if is_read {
+                let now = self.shadow.clock[hand].unwrap_or_else(|| self.shadow.formula.constant(U256::from(now)));
+                let delay = self.input(index, field, U256::from(delay), bits);
+                self.shadow.clock[hand] = self.shadow.formula.apply(opcode::ADD, [now, delay]);
+            }
+        }
+    }
+
+    /// Makes inputs of a call's words. Its calldata or init code has `length` bytes.
+    fn declare(&mut self, harness: &Harness, index: usize, call: &Transaction, length: usize) -> Message {
+        let (function, mut message) = (harness.calls.function(call.call), Message::default());
+        let encoded = |call: &Transaction| {
+            let mut bytes = Vec::new();
+            encode(&call.arguments, &mut bytes);
+            bytes
+        };
+        let (original, tracks_state) = (encoded(call), self.shadow.tracks_state);
+        let numbers = call.words(&harness.calls).into_iter().filter_map(|(field, word)| match field.leaf(function) {
+            Some(Type::Uint(bits)) => Some((field, word, *bits)),
+            Some(Type::Int(_) | Type::FixedBytes(32)) => Some((field, word, 256)),
+            Some(Type::Bool) => Some((field, word, 1)),
+            Some(Type::Enum { .. }) => Some((field, word, 8)),
+            Some(ty) if ty.is_address() && tracks_state => Some((field, word, 160)),
+            _ => (field == Field::Value).then_some((field, word, VALUE_BITS)),
+        });
+        for (field, word, bits) in numbers.take(CALL_INPUTS) {
+            let node = self.input(index, field.clone(), word, bits);
+            // Find the argument's calldata offset: flipping its lowest bit changes the last byte of its word.
+            let mut changed = call.clone();
+            changed.set_word(function, &field, word ^ U256::ONE);
+            if field == Field::Value {
+                message.value = Some(node);
+            } else if let Some(last) = encoded(&changed).iter().zip(&original).position(|(new, old)| new != old) {
+                message.data.insert(length - original.len() + last - 31, node);
+            }
+        }
+        if tracks_state {
+            // Only a few accounts can send, so the solver must not choose one.
+            let sender = call.sender.into_word().into();
+            let keys = vec![self.input(index, Field::Sender, sender, 160)];
+            message.sender = Some(self.shadow.formula.opaque(sender, Opaque { slot: None, keys }));
+        }
+        message
+    }
+}
