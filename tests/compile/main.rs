@@ -12,3 +12,4 @@ mod parsers;
 mod processes;
 mod projects;
 mod random_edits;
+mod semantics;

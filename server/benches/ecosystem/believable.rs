@@ -1,4 +1,4 @@
-//! The parts `sabotage` and `indifference`: the checks of `tests/metamorphic/` on a real project.
+//! The parts `sabotage`, `indifference` and `rewrites`: the checks of `tests/metamorphic/` on a real project.
 
 use crate::{
     Arguments, Subject,
@@ -8,7 +8,7 @@ use crate::{
     metamorphic::{
         indifference,
         plan::{Plan, Tally},
-        sabotage,
+        rewrites, sabotage,
     },
     process::processor_time,
     results::{Column, Measured},
@@ -23,6 +23,7 @@ const CPU: Column = Column::new("CPU (s)", 0);
 
 pub(crate) static SABOTAGE: LazyLock<Vec<Column>> = LazyLock::new(|| columns(&sabotage::KINDS));
 pub(crate) static INDIFFERENCE: LazyLock<Vec<Column>> = LazyLock::new(|| columns(&indifference::KINDS));
+pub(crate) static REWRITES: LazyLock<Vec<Column>> = LazyLock::new(|| columns(&rewrites::KINDS));
 
 pub(crate) fn measure_sabotage(subject: &Subject, arguments: &Arguments, measured: &mut Measured) {
     let forge = Forge::new(subject, arguments);
@@ -38,6 +39,10 @@ pub(crate) fn measure_sabotage(subject: &Subject, arguments: &Arguments, measure
 
 pub(crate) fn measure_indifference(subject: &Subject, arguments: &Arguments, measured: &mut Measured) {
     measure(measured, |tally| indifference::check(&plan(subject, arguments, arguments.changes), tally));
+}
+
+pub(crate) fn measure_rewrites(subject: &Subject, arguments: &Arguments, measured: &mut Measured) {
+    measure(measured, |tally| rewrites::check(&plan(subject, arguments, arguments.rewrites), tally));
 }
 
 fn columns(kinds: &[&'static str]) -> Vec<Column> {

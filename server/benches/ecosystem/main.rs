@@ -79,6 +79,9 @@ struct Arguments {
     /// Indifferent changes per project.
     #[arg(long, default_value_t = 10)]
     changes: usize,
+    /// The number of rewrites for each project
+    #[arg(long, default_value_t = 7)]
+    rewrites: usize,
     /// Seeds both fuzzers, and the choice of sabotages and changes.
     #[arg(long, default_value_t = 1)]
     seed: u64,
@@ -116,6 +119,8 @@ enum Part {
     Sabotage,
     /// Changes that must change no verdict.
     Indifference,
+    /// Rewrites of the code that must change no finding.
+    Rewrites,
     /// Test verdicts against forge's.
     Forge,
 }
@@ -128,6 +133,7 @@ impl Part {
             Self::Editor => editor::COLUMNS,
             Self::Sabotage => &believable::SABOTAGE,
             Self::Indifference => &believable::INDIFFERENCE,
+            Self::Rewrites => &believable::REWRITES,
             Self::Forge => verdicts::COLUMNS,
         }
     }
@@ -140,6 +146,7 @@ impl Part {
             Self::Editor => editor::measure,
             Self::Sabotage => believable::measure_sabotage,
             Self::Indifference => believable::measure_indifference,
+            Self::Rewrites => believable::measure_rewrites,
             Self::Forge => verdicts::measure,
         };
         // The editor client panics when the server dies or breaks the protocol.

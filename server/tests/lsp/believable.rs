@@ -1,20 +1,22 @@
-//! The sabotage and indifference checks, with one case of each kind.
+//! The sabotage, indifference and rewrite checks, with one case of each kind.
 
 use crate::{
     client::{PATIENCE, project::newest_compiler},
     metamorphic::{
         indifference,
         plan::{Plan, Tally},
-        sabotage,
+        rewrites, sabotage,
         titles::Shown,
     },
     support::forge::forge_test,
 };
 use std::{path::Path, time::Duration};
 
-fn check(kinds: &[&'static str], run: impl FnOnce(&Plan<'_>, &mut Tally)) {
+const PROJECT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/metamorphic/project");
+
+fn check(project: &str, kinds: &[&'static str], run: impl FnOnce(&Plan<'_>, &mut Tally)) {
     let plan = Plan {
-        project: Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/metamorphic/project")),
+        project: Path::new(project),
         binary: Path::new(env!("CARGO_BIN_EXE_bellwether")),
         seed: 1,
         count: kinds.len(),
@@ -37,13 +39,19 @@ fn every_sabotage_changes_a_verdict() {
         }
         Ok(outcome.failed.into_iter().map(|(test, _)| test).collect())
     };
-    check(&sabotage::KINDS, |plan, tally| sabotage::check(plan, &forge, tally));
+    check(PROJECT, &sabotage::KINDS, |plan, tally| sabotage::check(plan, &forge, tally));
 }
 
 #[test]
 #[ignore = "a long run of random changes"]
 fn indifferent_changes_keep_verdicts_and_findings() {
-    check(&indifference::KINDS, indifference::check);
+    check(PROJECT, &indifference::KINDS, indifference::check);
+}
+
+#[test]
+#[ignore = "a long run of random changes"]
+fn rewrites_that_keep_the_meaning_keep_the_findings() {
+    check(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/metamorphic/rewritten"), &rewrites::KINDS, rewrites::check);
 }
 
 #[test]

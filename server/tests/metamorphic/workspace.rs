@@ -5,6 +5,7 @@ use crate::{
     client::project::{Project, copy},
     support::cache::solc_outputs,
 };
+use bellwether::compile::{Build, Compiler};
 use serde_json::Value;
 use std::{
     fs,
@@ -60,6 +61,25 @@ impl<'a> Workspace<'a> {
         }
         let text = [output.stderr, output.stdout].concat();
         Err(format!("`bellwether {}` has {}: {}", arguments.join(" "), output.status, String::from_utf8_lossy(&text)))
+    }
+
+    /// The findings of `bellwether fuzz` on a file, or on the project if `file` is empty. An error if a file does not compile.
+    pub(super) fn fuzz(&self, file: &str, executions: u64) -> Result<Vec<Value>, String> {
+        let mut command = self.executable();
+        command.arg("fuzz").arg(self.root().join(file)).arg("--corpus").arg(self.project.cache());
+        command.args(["--trust", "--format=json", "--workers=1"]);
+        let output = command.args([format!("--seed={}", self.plan.seed), format!("--executions={executions}")]).output().unwrap();
+        let log = String::from_utf8_lossy(&output.stderr);
+        let report: Value = serde_json::from_slice(&output.stdout).map_err(|_| format!("no report: {log}"))?;
+        match report["errors"].as_array().and_then(|errors| errors.first()) {
+            Some(error) => Err(error.to_string()),
+            None => Ok(report["findings"].as_array().cloned().unwrap_or_default()),
+        }
+    }
+
+    pub(super) fn build(&self) -> Build {
+        let project = bellwether::project::Project::load(&self.root()).unwrap();
+        Compiler::new(&self.project.cache(), &project.root, true).build_linked(&project)
     }
 
     /// Succeeds if the finding still fails in the project at `root`.
