@@ -68,7 +68,10 @@ impl<'a> Workspace<'a> {
         let mut command = self.executable();
         command.arg("fuzz").arg(self.root().join(file)).arg("--corpus").arg(self.project.cache());
         command.args(["--trust", "--format=json", "--workers=1"]);
-        let output = command.args([format!("--seed={}", self.plan.seed), format!("--executions={executions}")]).output().unwrap();
+        let output = command
+            .args([format!("--seed={}", self.plan.seed), format!("--executions={executions}")])
+            .output()
+            .unwrap();
         let log = String::from_utf8_lossy(&output.stderr);
         let report: Value = serde_json::from_slice(&output.stdout).map_err(|_| format!("no report: {log}"))?;
         match report["errors"].as_array().and_then(|errors| errors.first()) {

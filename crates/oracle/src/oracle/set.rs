@@ -6,6 +6,7 @@ use super::{
     interface::{Oracle, Trial, WriteGoal},
     place::Places,
     property::called_property,
+    registry::{SAMPLED, sample_index},
     traits::{Traits, UserCheck},
     violations::Violations,
 };
@@ -28,9 +29,6 @@ use bellwether_world::{
     input::{CallId, CallTable, MadeCalls, Sequence, Transaction},
 };
 use std::{collections::BTreeMap, sync::Arc};
-
-/// The number of sampled oracles.
-pub const SAMPLED: usize = 5;
 
 /// The enabled oracles.
 #[derive(Debug)]
@@ -80,7 +78,7 @@ impl OracleSet {
                 let sites = programs.arithmetic(&build);
                 instruments.arithmetic = (!sites.is_empty()).then(|| sites.clone());
             }
-            (oracle, needs.every_transaction, super::sample_index(oracle.meta().id))
+            (oracle, needs.every_transaction, sample_index(oracle.meta().id))
         });
         let oracles = oracles.collect();
         Self {

@@ -43,7 +43,8 @@ pub(crate) fn check(plan: &Plan<'_>, tally: &mut Tally) {
     };
     let build = original.workspace.build();
     original.workspace.save_cache();
-    let contracts = Vec::from_iter(build.contracts.iter().filter(|contract| original.has_finding(&build, contract, &findings)));
+    let contracts =
+        Vec::from_iter(build.contracts.iter().filter(|contract| original.has_finding(&build, contract, &findings)));
     let (mut baselines, mut failures) = (BTreeMap::new(), 0);
     let first_kind = *Vec::from_iter(0..KINDS.len()).choose(&mut random).unwrap();
     for (kind, rewriter) in KINDS.into_iter().zip(REWRITES).cycle().skip(first_kind) {
@@ -52,7 +53,8 @@ pub(crate) fn check(plan: &Plan<'_>, tally: &mut Tally) {
         }
         failures += 1;
         let mut candidates = contracts.sample(&mut random, contracts.len()).collect::<Vec<_>>().into_iter();
-        let found = candidates.find_map(|contract| Some((contract, rewriter(&original.site(&build, contract), &mut random)?)));
+        let found =
+            candidates.find_map(|contract| Some((contract, rewriter(&original.site(&build, contract), &mut random)?)));
         let Some((contract, rewrite)) = found else { continue };
         let (file, started) = (&build.source(contract.source).name, Instant::now());
         let before = baselines.entry(file).or_insert_with(|| {
@@ -61,7 +63,9 @@ pub(crate) fn check(plan: &Plan<'_>, tally: &mut Tally) {
         });
         let case = format!("{file}:{}, {}", contract.name, rewrite.description);
         match original.differences(file, before, &rewrite) {
-            Ok(differences) if differences.is_empty() => tally.record(kind, case, started, Ok(format!("{} findings", before.len()))),
+            Ok(differences) if differences.is_empty() => {
+                tally.record(kind, case, started, Ok(format!("{} findings", before.len())));
+            }
             Ok(differences) => tally.record(kind, case, started, Err(differences.join("; "))),
             Err(why) => {
                 tally.skip(format!("{kind}: {case}: {why}"));
@@ -76,8 +80,13 @@ impl Original<'_> {
     fn has_finding(&self, build: &Build, contract: &Contract, findings: &[Value]) -> bool {
         let source = build.source(contract.source);
         let lines = source.lines.line(contract.span.start)..=source.lines.line(contract.span.end);
-        let is_in_it = |finding: &Value| finding["file"] == source.name && lines.contains(&(finding["line"].as_u64().unwrap() as u32));
-        contract.is_deployable() && !source.is_test && self.sources.contains_key(&source.name) && findings.iter().any(is_in_it)
+        let is_in_it = |finding: &Value| {
+            finding["file"] == source.name && lines.contains(&(finding["line"].as_u64().unwrap() as u32))
+        };
+        contract.is_deployable()
+            && !source.is_test
+            && self.sources.contains_key(&source.name)
+            && findings.iter().any(is_in_it)
     }
 
     fn site<'a>(&'a self, build: &'a Build, contract: &Contract) -> Site<'a> {
@@ -107,16 +116,23 @@ impl Original<'_> {
             lost = without(&lost, &known);
         }
         // A documented name may decide a finding's level, if the report says so.
-        let is_by_name = |finding: &Value| !rewrite.old_names.is_empty() && finding["because"].as_str().is_some_and(|why| why.contains(" name"));
+        let is_by_name = |finding: &Value| {
+            !rewrite.old_names.is_empty() && finding["because"].as_str().is_some_and(|why| why.contains(" name"))
+        };
         for finding in lost.extract_if(.., |finding| is_by_name(finding)).collect::<Vec<_>>() {
             added.retain(|other| other["oracle"] != finding["oracle"] || other["line"] != finding["line"]);
         }
         let describe = |change: &str, finding: &Value| {
             let Value::Object(fields) = finding else { unreachable!("a finding is an object") };
-            let [severity, oracle, file, line, message, because] = ["severity", "oracle", "file", "line", "message", "because"].map(|key| &fields[key]);
+            let [severity, oracle, file, line, message, because] =
+                ["severity", "oracle", "file", "line", "message", "because"].map(|key| &fields[key]);
             format!("{change} {severity} {oracle} at {file}:{line}, {message} {because}").replace('"', "")
         };
-        Ok(lost.iter().map(|finding| describe("lost", finding)).chain(added.iter().map(|finding| describe("added", finding))).collect())
+        Ok(lost
+            .iter()
+            .map(|finding| describe("lost", finding))
+            .chain(added.iter().map(|finding| describe("added", finding)))
+            .collect())
     }
 }
 

@@ -31,17 +31,23 @@ fn moved(site: &Site<'_>, random: &mut ChaCha8Rng, qualifier: &str, visibility: 
         return None;
     }
     let (mut rewrite, mut functions, mut count) = (Rewrite::default(), String::new(), 0);
-    let code = site.contract.definitions().filter(|member| member.body().exists()).flat_map(|member| member.body().descendants());
+    let code = site
+        .contract
+        .definitions()
+        .filter(|member| member.body().exists())
+        .flat_map(|member| member.body().descendants());
     for operation in code.filter(|node| is_movable(*node) && random.random_bool(0.5)) {
         let Syntax::Binary { operator, left, right } = operation.syntax() else { continue };
         let assertion = operation.parent().as_call().filter(|call| call.callee.name() == "assert");
-        let (whole, left_span, right_span) = (assertion.map_or(operation, |call| call.node).span()?, left.span()?, right.span()?);
+        let (whole, left_span, right_span) =
+            (assertion.map_or(operation, |call| call.node).span()?, left.span()?, right.span()?);
         count += 1;
         let file = &site.source().name;
         rewrite.replace(file, Span::new(whole.start, left_span.start), format!("{qualifier}step{count}("));
         rewrite.replace(file, Span::new(left_span.end, right_span.start), ", ");
         rewrite.replace(file, Span::new(right_span.end, whole.end), ")");
-        let ty = |side: Tree<'_>, other: Tree<'_>| if is_value_type(side.ty()) { side.ty() } else { other.ty() }.to_owned();
+        let ty =
+            |side: Tree<'_>, other: Tree<'_>| if is_value_type(side.ty()) { side.ty() } else { other.ty() }.to_owned();
         let head = format!("function step{count}({} a, {} b) {visibility} pure", ty(left, right), ty(right, left));
         functions += &match assertion {
             Some(_) => format!("{head} {{ assert(a {operator} b); }}\n"),

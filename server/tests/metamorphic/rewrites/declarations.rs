@@ -17,7 +17,8 @@ pub(super) fn alias(site: &Site<'_>, _: &mut ChaCha8Rng) -> Option<Rewrite> {
     let is_shadowed = |name: &str| site.contract.descendants().any(|node| node.id().is_some() && node.name() == name);
     let is_file_level = |name: &str| {
         let definitions = site.semantics.lookup(site.contract, name);
-        definitions.first().is_some_and(|definition| !definition.parent().enclosing_contract().exists()) && !is_shadowed(name)
+        definitions.first().is_some_and(|definition| !definition.parent().enclosing_contract().exists())
+            && !is_shadowed(name)
     };
     let uses = words.windows(2).filter(|pair| pair[0].text != "." && pair[1].is_word() && is_file_level(pair[1].text));
     let (mut rewrite, mut names) = (Rewrite::default(), BTreeSet::new());
@@ -27,7 +28,11 @@ pub(super) fn alias(site: &Site<'_>, _: &mut ChaCha8Rng) -> Option<Rewrite> {
     }
     let file = source.name.rsplit('/').next()?;
     for name in &names {
-        rewrite.insert(&source.name, site.after_imports(), format!(" import {{{name} as {name}Aliased}} from \"./{file}\";"));
+        rewrite.insert(
+            &source.name,
+            site.after_imports(),
+            format!(" import {{{name} as {name}Aliased}} from \"./{file}\";"),
+        );
     }
     rewrite.description = format!("aliases for {names:?}");
     (!names.is_empty()).then_some(rewrite)
@@ -48,7 +53,11 @@ pub(super) fn namesake(site: &Site<'_>, random: &mut ChaCha8Rng) -> Option<Rewri
     rewrite.insert(&source.name, at, format!(" import {{{name} as Namesake}} from \"./Namesake.sol\";"));
     match header.base_specifiers().get(0).span() {
         Some(first) => rewrite.insert(&source.name, first.start, "Namesake, "),
-        None => rewrite.insert(&source.name, source.name_in(site.contract.span()?, site.contract.name()).end, " is Namesake"),
+        None => rewrite.insert(
+            &source.name,
+            source.name_in(site.contract.span()?, site.contract.name()).end,
+            " is Namesake",
+        ),
     }
     Some(rewrite)
 }
@@ -59,7 +68,10 @@ pub(super) fn base(site: &Site<'_>, _: &mut ChaCha8Rng) -> Option<Rewrite> {
     if site.solc < (7, 0) {
         return None;
     }
-    let constructor = site.contract.definitions().find(|member| member.as_function().is_some_and(|function| function.is_constructor()));
+    let constructor = site
+        .contract
+        .definitions()
+        .find(|member| member.as_function().is_some_and(|function| function.is_constructor()));
     let forwarding = constructor.and_then(|constructor| {
         let parameters = constructor.as_function()?.parameters();
         let declared = Vec::from_iter(parameters.iter().map(|parameter| site.text(parameter))).join(", ");
@@ -73,13 +85,18 @@ pub(super) fn base(site: &Site<'_>, _: &mut ChaCha8Rng) -> Option<Rewrite> {
     let mut rewrite = Rewrite::new(format!("the code of {name} in a base"));
     rewrite.insert(&source.name, span.start, "abstract ");
     rewrite.insert(&source.name, source.name_in(span, name).start, "Core");
-    rewrite.insert(&source.name, span.end, format!(" {comment}contract {name} is Core{name} {{ {} }}", forwarding.unwrap_or_default()));
+    rewrite.insert(
+        &source.name,
+        span.end,
+        format!(" {comment}contract {name} is Core{name} {{ {} }}", forwarding.unwrap_or_default()),
+    );
     Some(rewrite)
 }
 
 /// Renames identifiers that no ABI has, in all files and in their annotations.
 pub(super) fn rename(site: &Site<'_>, random: &mut ChaCha8Rng) -> Option<Rewrite> {
-    let declared = site.contract.descendants().filter(|node| node.as_variable().is_some() || node.as_function().is_some());
+    let declared =
+        site.contract.descendants().filter(|node| node.as_variable().is_some() || node.as_function().is_some());
     let mut names = BTreeSet::from_iter(declared.map(Tree::name).filter(|name| name.len() > 1));
     for (id, source) in (0..).map(SourceId).zip(&site.build.sources) {
         let is_own = site.sources.contains_key(&source.name);
@@ -97,12 +114,16 @@ pub(super) fn rename(site: &Site<'_>, random: &mut ChaCha8Rng) -> Option<Rewrite
     let names = names.into_iter().sample(random, MAX_NAMES);
     let mut rewrite = Rewrite::new(format!("other names for {names:?}"));
     for (file, text) in site.sources {
-        let strings = Vec::from_iter(tokens(text).into_iter().filter(|token| token.is_string()).map(|token| token.start..token.end()));
+        let strings = Vec::from_iter(
+            tokens(text).into_iter().filter(|token| token.is_string()).map(|token| token.start..token.end()),
+        );
         let is_letter = |letter: char| letter.is_alphanumeric() || "_$".contains(letter);
         for (number, name) in names.iter().enumerate() {
             for (start, _) in text.match_indices(name) {
                 let end = start + name.len();
-                let is_word = !text[..start].ends_with(is_letter) && !text[..start].ends_with('@') && !text[end..].starts_with(is_letter);
+                let is_word = !text[..start].ends_with(is_letter)
+                    && !text[..start].ends_with('@')
+                    && !text[end..].starts_with(is_letter);
                 if is_word && !strings.iter().any(|string| string.contains(&start)) {
                     rewrite.replace(file, Span::new(start as u32, end as u32), format!("q{number}z"));
                 }

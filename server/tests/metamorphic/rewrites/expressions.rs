@@ -56,7 +56,8 @@ fn is_only_used_here(site: &Site<'_>, variable: Tree<'_>) -> bool {
     };
     let is_letter = |letter: char| letter.is_alphanumeric() || "_$".contains(letter);
     let code = site.sources.values().flat_map(|text| text.lines()).filter(|line| !is_prose(line));
-    let mentions = code.flat_map(|line| line.split(|letter| !is_letter(letter))).filter(|word| *word == variable.name());
+    let mentions =
+        code.flat_map(|line| line.split(|letter| !is_letter(letter))).filter(|word| *word == variable.name());
     uses.iter().all(is_plain) && mentions.count() == uses.len() + 1
 }
 
@@ -71,6 +72,7 @@ pub(super) fn is_value_type(ty: &str) -> bool {
 }
 
 pub(super) fn is_without_effects(expression: Tree<'_>) -> bool {
-    let has_effect = |node: Tree<'_>| !node.written().is_empty() || node.as_call().is_some_and(|call| call.may_change_state());
+    let has_effect =
+        |node: Tree<'_>| !node.written().is_empty() || node.as_call().is_some_and(|call| call.may_change_state());
     !expression.descendants().any(has_effect)
 }

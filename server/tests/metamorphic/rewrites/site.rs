@@ -39,7 +39,8 @@ impl<'a> Site<'a> {
 
     /// The end of the file's last pragma or import, where an import may follow.
     pub(super) fn after_imports(&self) -> u32 {
-        let is_header = |node: &Tree<'_>| ["pragma", "import"].iter().any(|keyword| self.text(*node).starts_with(keyword));
+        let is_header =
+            |node: &Tree<'_>| ["pragma", "import"].iter().any(|keyword| self.text(*node).starts_with(keyword));
         self.file().definitions().take_while(is_header).filter_map(Tree::span).last().map_or(0, |span| span.end)
     }
 

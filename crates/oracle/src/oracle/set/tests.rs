@@ -140,3 +140,17 @@ fn block_oracles_apply_only_if_their_fields_are_read() {
     assert_eq!(asked(BlockReads { number: true, ..nothing }), ["block-number"]);
     assert_eq!(asked(BlockReads { prevrandao: true, ..nothing }), ["block-number"]);
 }
+
+#[test]
+fn only_enabled_oracles_add_instrumentation() {
+    let build = Arc::new(Build::default());
+    let programs = Arc::new(Programs::of(&build));
+    let instruments = |level| {
+        let oracles = [("arbitrary-write".to_owned(), level)].into();
+        let config = Config { oracles, ..Config::default() };
+        OracleSet::new(build.clone(), programs.clone(), crate::oracle::registry::enabled(&config)).instruments().clone()
+    };
+    let (on, off) = (instruments(Level::Hint), instruments(Level::Off));
+    assert_eq!((on.watches.len(), off.watches.len()), (1, 0));
+    assert!([on, off].iter().all(|asked| !asked.calls && !asked.storage && !asked.logs && asked.arithmetic.is_none()));
+}

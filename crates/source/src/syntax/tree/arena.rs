@@ -250,7 +250,10 @@ impl<'a> Converter<'a> {
                     self.add_children(key, items, origin);
                 }
             }
-            ("id", _) if kind.ends_with("Definition") || matches!(kind, "VariableDeclaration" | "EnumValue") => {
+            ("id", _)
+                if kind.ends_with("Definition")
+                    || matches!(kind, "SourceUnit" | "VariableDeclaration" | "EnumValue") =>
+            {
                 self.add_attribute(key, value);
             }
             _ if ATTRIBUTES.binary_search(&key).is_ok() => self.add_attribute(key, value),
