@@ -122,8 +122,8 @@ impl Inlining {
         self.reach([file], |_| true).iter().any(|file| self.names[*file].has_tests)
     }
 
-    /// Whether the project's own code in a file's bytecode reads the remaining gas.
-    pub(super) fn measures_gas(&self, graph: &Graph, file: FileId) -> bool {
+    /// Whether the project's own code that a file may inline mentions `gasleft`.
+    pub(super) fn mentions_gas(&self, graph: &Graph, file: FileId) -> bool {
         self.inputs(file)
             .inlined
             .iter()

@@ -6,6 +6,7 @@ use super::{
     closures::FileId,
     compilation::{Compilation, Incremental, PendingFile},
     compiler::Compiler,
+    gas_reads::linked_gas_readers,
     graph::Graph,
     inlining::Inlining,
     link,
@@ -43,14 +44,15 @@ impl Compiler {
         let mut unlinkable = BTreeSet::new();
         loop {
             let (mut compilation, units) = self.begin(project, graph);
-            // No later build could confirm the gas that a linked test measures.
-            let (inlining, _) = link_tests(graph, names.clone(), &units, &|inlining, test| {
-                !unlinkable.contains(graph.closures.name(test)) && !inlining.measures_gas(graph, test)
-            });
+            let (inlining, tests) =
+                link_tests(graph, names.clone(), &units, &|test| !unlinkable.contains(graph.closures.name(test)));
             let incremental =
                 Incremental { inlining: &inlining, is_cancelled: &|| false, only_cached: false, is_last: true };
             self.compile(&mut compilation, units, Some(incremental));
-            let (build, failed) = self.finish_linked(compilation);
+            let (build, mut failed) = self.finish_linked(compilation);
+            // No later build could confirm the gas that a linked test measures.
+            let gas_readers = linked_gas_readers(&build, graph, &inlining, &tests);
+            failed.extend(gas_readers.into_iter().map(|test| build.source(test).name.clone()));
             if failed.iter().all(|file| unlinkable.contains(file)) {
                 return build;
             }
@@ -74,13 +76,13 @@ pub(super) fn link_tests(
     graph: &Graph,
     names: Vec<Arc<Names>>,
     units: &[PendingFile],
-    may_link: &dyn Fn(&Inlining, FileId) -> bool,
+    may_link: &dyn Fn(FileId) -> bool,
 ) -> (Arc<Inlining>, BTreeSet<FileId>) {
     let mut inlining = Inlining::of(graph, names);
     let tests = tests(graph, &inlining, units);
     let versions = BTreeMap::from_iter(units.iter().map(|unit| (unit.id, (unit.candidates.front(), unit.profile))));
     for test in &tests {
-        if may_link(&inlining, *test) {
+        if may_link(*test) {
             inlining.link(graph, *test, |file| versions.get(&file) == versions.get(test));
         }
     }

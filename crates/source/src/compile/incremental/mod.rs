@@ -15,18 +15,17 @@ mod jobs;
 
 use super::{
     batch::Batch,
-    build::Build,
+    build::{Build, SourceId},
     closures::FileId,
     compilation::{Compilation, Incremental, PendingFile, Uncached, and_others},
     compiler::Compiler,
-    gas_reads::reads_gas,
+    gas_reads::linked_gas_readers,
     graph::Graph,
     inlining::Inlining,
     linked::link_tests,
     names::Names,
     side_by_side::most_compilers,
     standard_json::CodeGeneration,
-    stub::Stub,
 };
 use crate::project::{Project, read_text};
 use background::{Finished, Job, Notify};
@@ -276,8 +275,7 @@ impl IncrementalCompiler {
         build.diagnostics.retain(|it| {
             !(fast.contains(&it.file) && it.code.as_deref().is_some_and(|code| SIZE_WARNINGS.contains(&code)))
         });
-        let measuring = tests.iter().filter(|id| inlining.measures_gas(graph, **id)).map(|id| &graph.file(*id).path);
-        self.mark_provisional(&build, &fast, &measuring.collect());
+        self.mark_provisional(&build, &fast, linked_gas_readers(&build, graph, &inlining, &tests));
         // Keep the background jobs while a file has errors: their output is probably needed after the fix.
         if !(build.has_errors() && backlog.urgent().is_empty() && self.background.count() > 0) {
             self.schedule(project, graph, &inlining, &backlog);
@@ -285,12 +283,9 @@ impl IncrementalCompiler {
         (build, unlinkable)
     }
 
-    /// Marks the `fast` files as provisional, and the tests `measuring` gas that hold a stub: copying a stub costs other
-    /// gas than copying the code.
-    fn mark_provisional(&mut self, build: &Build, fast: &BTreeSet<&PathBuf>, measuring: &BTreeSet<&PathBuf>) {
-        let mut sources = BTreeSet::from_iter(measuring.difference(fast).filter_map(|path| build.source_at(path)));
-        sources.retain(|id| build.contracts_in(*id).any(|it| Stub::all_in(&it.creation.code).next().is_some()));
-        sources.retain(|id| build.contracts_in(*id).any(|contract| reads_gas(build, contract)));
+    /// Marks the `fast` files and the linked tests that measure gas as provisional.
+    fn mark_provisional(&mut self, build: &Build, fast: &BTreeSet<&PathBuf>, mut sources: BTreeSet<SourceId>) {
+        sources.retain(|id| !fast.contains(&build.source(*id).path));
         self.linked = sources.iter().map(|id| build.source(*id).name.clone()).collect();
         sources.extend(fast.iter().filter_map(|path| build.source_at(path)));
         build.set_provisional(sources);
@@ -303,7 +298,7 @@ impl IncrementalCompiler {
         names: Vec<Arc<Names>>,
         units: &[PendingFile],
     ) -> (Arc<Inlining>, BTreeSet<FileId>) {
-        link_tests(graph, names, units, &|_, test| !self.unlinkable.contains(graph.closures.name(test)))
+        link_tests(graph, names, units, &|test| !self.unlinkable.contains(graph.closures.name(test)))
     }
 
     /// The job for some files that share a compiler and its settings.
