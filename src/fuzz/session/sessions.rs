@@ -28,7 +28,22 @@ pub(crate) fn is_product(build: &Build, products: &Products, id: ContractId) -> 
 impl Session {
     /// The oracles that are off for the contract, if that leaves production code unchecked.
     pub(crate) fn skipped_oracles(&self) -> Option<Skip> {
-        self.oracles_off_for_wrapper().or_else(|| self.oracles_off_for_mock())
+        self.oracles_off_without_ast()
+            .or_else(|| self.oracles_off_for_wrapper())
+            .or_else(|| self.oracles_off_for_mock())
+    }
+
+    fn oracles_off_without_ast(&self) -> Option<Skip> {
+        let contract = self.harness.compiled();
+        if self.harness.build.semantics().definition_of(contract).exists() {
+            return None;
+        }
+        let (major, minor, patch) = (contract.solc.major, contract.solc.minor, contract.solc.patch);
+        let reason = format!(
+            "solc {major}.{minor}.{patch} gives no syntax tree, so overflows, storage collisions and annotations were not checked, and \
+             a failed `assert` may not be told from the compiler's checks"
+        );
+        Some(Skip::new("not fully checked", reason, "compile it with solc 0.4.12 or later"))
     }
 
     fn oracles_off_for_wrapper(&self) -> Option<Skip> {
