@@ -1,6 +1,9 @@
 //! Static reachability and arithmetic that guide the search.
 //!
-//! An inner crate of `bellwether`, with no stable API of its own.
+//! [`lookahead`] finds which targets a path can still reach. [`solve`] predicts the input that flips a comparison. Neither
+//! executes a transaction.
+//!
+//! This is an inner crate of `bellwether`, with no stable API of its own.
 
 mod compat;
 pub mod lookahead;

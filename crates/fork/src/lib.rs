@@ -1,6 +1,9 @@
 //! A live chain's state for fork tests, and the budget that bounds each wait and transaction.
 //!
-//! An inner crate of `bellwether`, with no stable API of its own.
+//! [`fork`] answers reads of accounts and slots from caches, and fetches what they lack from a node on its own threads.
+//! [`budget`] has the deadlines and cancellation that all longer work checks.
+//!
+//! This is an inner crate of `bellwether`, with no stable API of its own.
 
 pub mod budget;
 pub mod fork;

@@ -1,6 +1,9 @@
-//! The oracles, with their attacks, experiments and judges.
+//! Decides whether a sequence of calls shows a bug.
 //!
-//! An inner crate of `bellwether`, with no stable API of its own.
+//! An [`oracle`] looks at each transaction and names candidates. To triage one, it builds an [`attack`] around the sequence, runs
+//! an [`experiment`] with and without an intervention, and lets a [`judge`] compare the effects. The result is a [`witness`].
+//!
+//! This is an inner crate of `bellwether`, with no stable API of its own.
 
 pub mod attack;
 mod compat;

@@ -1,6 +1,10 @@
-//! Projects, Solidity syntax, annotations and compilation.
+//! From a folder of Solidity to a build.
 //!
-//! An inner crate of `bellwether`, with no stable API of its own.
+//! [`project`] reads the layout and the settings. [`compile`] finds solc, caches its output, and assembles a
+//! [`Build`](compile::Build). Ask [`Semantics`](compile::Semantics) what compiled code means; it returns the trees of [`syntax`].
+//! [`spec`] turns annotations into code, and [`names`] lists the words from which an author's intent is guessed.
+//!
+//! This is an inner crate of `bellwether`, with no stable API of its own.
 
 pub mod compile;
 pub mod names;

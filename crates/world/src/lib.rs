@@ -1,6 +1,9 @@
 //! Call sequences, and the deployments that they run on.
 //!
-//! An inner crate of `bellwether`, with no stable API of its own.
+//! [`input`] generates, mutates and encodes calls. [`world`] plans how a contract is deployed: from a test's `setUp()`, from a
+//! [`recording`], from settings, or by inference. A [`Harness`](harness::Harness) joins a contract with its world, and runs sequences.
+//!
+//! This is an inner crate of `bellwether`, with no stable API of its own.
 
 mod compat;
 pub mod harness;
