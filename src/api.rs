@@ -16,6 +16,18 @@ pub mod code {
 }
 
 /// Compiler selection, builds and their cache.
+///
+/// ```
+/// use bellwether::{compile::{Compiler, default_cache}, project::Project};
+///
+/// let project = Project::load(&std::path::Path::new("fixtures/vault").canonicalize()?)?;
+/// let build = Compiler::new(&default_cache(), &project.root, false).build(&project);
+/// assert!(!build.has_errors());
+///
+/// let vault = build.find_contract("src/Vault.sol", "Vault").ok_or("no such contract")?;
+/// assert!(build.contract(vault).abi.function("deposit").is_some());
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 pub mod compile {
     #[doc(hidden)]
     pub use bellwether_source::compile::folder_of_spelling;
@@ -54,10 +66,10 @@ pub mod finding {
     pub use bellwether_finding::{
         BEHAVIOUR, Change, ComparedValue, Comparison, Discovery, Finding, FindingError, IgnoreComment, IgnoreMistake,
         Ignored, IgnoredBy, LAST_COMMIT, LayoutChecks, LineValues, Pattern, RegressionError, RegressionTest, Saved,
-        Shrinker, Step, Story, TestChange, TextRange, TurningPoint, Unproven, Verified, VerifyError, describe,
-        distinct, escape_markdown, escape_terminal, ignore_comments, ignore_mistakes, ignored_lines, last_violations,
-        patterns, regression_path, regression_test, regression_test_at, scaffold, shows, shows_while, shrink, tell,
-        told_setup_calls, trace, upgrade_findings,
+        Shrinker, Story, StoryStep as Step, TestChange, TextRange, TurningPoint, Unproven, Verified, VerifyError,
+        describe, distinct, escape_markdown, escape_terminal, ignore_comments, ignore_mistakes, ignored_lines,
+        last_violations, patterns, regression_path, regression_test, regression_test_at, scaffold, shows, shows_while,
+        shrink, tell, told_setup_calls, trace, upgrade_findings,
     };
     #[doc(hidden)]
     pub use bellwether_finding::{FileChange, GeneratedTest, MUTANT, TestFiles, host_path};
@@ -71,7 +83,7 @@ pub mod fork {
 
 /// A contract and its world, ready to run.
 pub mod harness {
-    pub use bellwether_world::harness::{Action, Checkpoints, Harness, HarnessKind, Key, Member, Step};
+    pub use bellwether_world::harness::{Action, Checkpoints, ExecutedStep as Step, Harness, HarnessKind, Key, Member};
 }
 
 /// Generation, mutation and encoding of calls and sequences.
@@ -107,6 +119,15 @@ pub mod oracle {
 }
 
 /// A project's layout and settings, and the configuration of its other tools.
+///
+/// ```
+/// use bellwether::project::{Config, Level, Project};
+///
+/// let mut project = Project::load(&std::path::Path::new("fixtures/vault").canonicalize()?)?;
+/// project.configure(Config { oracles: [("overflow".to_owned(), Level::Off)].into(), ..Config::default() });
+/// assert!(project.config.looks_for("assertion") && !project.config.looks_for("overflow"));
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 pub mod project {
     pub use crate::compat::project::*;
     pub use bellwether_source::project::{

@@ -19,8 +19,8 @@ pub mod archive {
 pub mod subject {
     #[deprecated(note = "use `harness::Harness`")]
     pub type Subject = bellwether_world::harness::Harness;
-    #[deprecated(note = "use `harness::Step`")]
-    pub type Step<'a> = bellwether_world::harness::Step<'a>;
+    #[deprecated(note = "use `harness::ExecutedStep`")]
+    pub type Step<'a> = bellwether_world::harness::ExecutedStep<'a>;
 }
 
 pub mod code {

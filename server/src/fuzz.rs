@@ -33,7 +33,7 @@ use bellwether::{
 };
 use budget::Budget;
 use known::{Baseline, known};
-use prepared::{Prepared, Run};
+use prepared::{FuzzRun, Prepared};
 use std::{
     path::{Path, PathBuf},
     process::ExitCode,
@@ -89,7 +89,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     let mut budget = Budget { executions: arguments.executions, time: arguments.time(start.elapsed()) };
     for (prepared, old) in prepared.iter_mut().zip(&old).filter(|(prepared, _)| prepared.contracts > 0) {
         let known = |finding: &Finding| known(baseline.as_ref(), old.as_ref(), finding);
-        let run = Run { arguments, seed, interrupted: &interrupted, known: &known, joined: joined.as_ref() };
+        let run = FuzzRun { arguments, seed, interrupted: &interrupted, known: &known, joined: joined.as_ref() };
         if let Some(why) = run.why_ended(&report) {
             prepared.skip(arguments, why, &mut report)?;
             continue;

@@ -5,7 +5,7 @@ mod label;
 mod preload;
 mod process;
 
-use self::{label::Label, process::Ending};
+use self::{label::Label, process::CommandEnd};
 use crate::output;
 use anyhow::{Context, Result, bail, ensure};
 use bellwether::{
@@ -49,7 +49,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     let ending = process::run(&arguments.command, logs.path(), timeout, arguments.supervised)?;
     let mut capture = Capture::read(logs.path(), &project).context("cannot read the recorded transactions")?;
     let recording = &mut capture.recording;
-    (recording.command, recording.complete) = (command, ending == Ending::Succeeded);
+    (recording.command, recording.complete) = (command, ending == CommandEnd::Succeeded);
     recording.left_out.extend(ending.omission());
     recording.left_out.iter().for_each(|sentence| output::note(&format!("warning: {sentence}")));
     if recording.segments.is_empty() {
@@ -65,15 +65,15 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
         ));
     }
     store(&capture, &folder, name, ending).with_context(|| format!("cannot write to {}", folder.display()))?;
-    Ok(if ending == Ending::Succeeded { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+    Ok(if ending == CommandEnd::Succeeded { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-fn store(capture: &Capture, folder: &Path, name: &str, ending: Ending) -> Result<()> {
+fn store(capture: &Capture, folder: &Path, name: &str, ending: CommandEnd) -> Result<()> {
     let new = &capture.recording;
     let [good, partial] = ["json", "partial.json"].map(|extension| format!("{name}.{extension}"));
     let file = if new.complete { &good } else { &partial };
     let steps = |recording: &Recording| recording.segments.iter().map(|it| it.steps.len()).sum::<usize>();
-    let was_stopped = matches!(ending, Ending::TimedOut(_) | Ending::Interrupted);
+    let was_stopped = matches!(ending, CommandEnd::TimedOut(_) | CommandEnd::Interrupted);
     output::note(&match Recording::read(&folder.join(file)) {
         Ok(old) if capture.repeats(&old) => format!("{FOLDER}/{file} is up to date."),
         Ok(old) if was_stopped && steps(&old) > steps(new) => format!("Kept {FOLDER}/{file}, which has more steps."),

@@ -5,7 +5,7 @@ use super::{
     memory::{self, MemoryAccount, MemoryCharge},
 };
 use bellwether_evm::evm::Snapshot;
-use bellwether_repair::Step;
+use bellwether_repair::KnownCall;
 use bellwether_world::input::{Sequence, Setup, Transaction};
 use std::sync::Arc;
 
@@ -23,7 +23,7 @@ pub struct State {
     /// The number of transactions that led here.
     pub depth: usize,
     /// The last call that succeeded on the way here, linked to the earlier ones. These may have moved into the setup.
-    pub(crate) last_step: Option<Arc<Step>>,
+    pub(crate) last_step: Option<Arc<KnownCall>>,
     /// Like `depth`, but with the calls of a test that are in the setup.
     pub(crate) length: usize,
     /// Whether it follows a step that no finding may need, such as one of a test that no transaction can make.
@@ -84,20 +84,20 @@ impl State {
     }
 
     /// Adds the record of the transaction that led here.
-    pub(crate) fn with_step(self, step: Step, meter: &Arc<MemoryAccount>) -> Self {
+    pub(crate) fn with_step(self, step: KnownCall, meter: &Arc<MemoryAccount>) -> Self {
         let charge = meter.charge(self.charge.bytes() + step.bytes() + memory::of_transaction(&step.call));
         Self { last_step: Some(Arc::new(step)), charge, ..self }
     }
 
     /// The steps after the setup, in order, each with the state before it.
-    pub(crate) fn steps(&self) -> Vec<(Arc<Self>, Arc<Step>)> {
+    pub(crate) fn steps(&self) -> Vec<(Arc<Self>, Arc<KnownCall>)> {
         let mut steps = Vec::from_iter(self.ancestors().filter_map(Self::own_step));
         steps.reverse();
         steps
     }
 
     /// The step that led here, with the state before it. `None` after a setup, a test or a mere delay.
-    pub(crate) fn own_step(&self) -> Option<(Arc<Self>, Arc<Step>)> {
+    pub(crate) fn own_step(&self) -> Option<(Arc<Self>, Arc<KnownCall>)> {
         let ((before, _), step) = (self.from.as_ref()?, self.last_step.as_ref()?);
         let is_inherited = before.last_step.as_ref().is_some_and(|earlier| Arc::ptr_eq(earlier, step));
         (!is_inherited).then(|| (before.clone(), step.clone()))

@@ -1,11 +1,11 @@
 //! Finds the call to production code that makes a test behave differently.
 
-use super::lockstep::{Lockstep, Step};
+use super::lockstep::{Lockstep, PairedCall};
 use bellwether_evm::evm::{CHEATCODE_ADDRESS, CallKind, CallNode};
 use bellwether_finding::{Signatures, account_name};
 
 /// Describes a test's first differing call on each build, baseline first: `vault.quote(5) returns 10`.
-pub(super) fn differing_call(lockstep: &mut Lockstep<'_>, step: &Step) -> Option<[String; 2]> {
+pub(super) fn differing_call(lockstep: &mut Lockstep<'_>, step: &PairedCall) -> Option<[String; 2]> {
     let [old, new] = lockstep.inner_calls(step);
     let harness = lockstep.harness;
     let scaffolding = [harness.test_address(), CHEATCODE_ADDRESS];

@@ -5,7 +5,7 @@ use super::{
     change::{Change, ChangeKind},
     edits::EditId,
     effects::gains,
-    lockstep::{Lockstep, Prefixes, Step},
+    lockstep::{Lockstep, PairedCall, Prefixes},
     risk, rules,
 };
 use bellwether_finding::{BEHAVIOUR, ignored_at, summarise};
@@ -27,7 +27,7 @@ pub(super) struct Group {
 
 impl Group {
     /// The group of the difference in step number `at`, if it has one.
-    pub(super) fn of(harness: &Harness, sequence: &Sequence, at: usize, step: &Step) -> Option<Self> {
+    pub(super) fn of(harness: &Harness, sequence: &Sequence, at: usize, step: &PairedCall) -> Option<Self> {
         let (kind, edit) = (*step.kinds.first()?, *step.edits.first()?);
         let action = action(sequence, at);
         let is_test = harness.kind() == HarnessKind::Test
@@ -36,7 +36,7 @@ impl Group {
     }
 
     /// The group of an asset gain, derived from the first call that differs.
-    pub(super) fn of_gain(harness: &Harness, sequence: &Sequence, steps: &[Arc<Step>]) -> Option<(Self, usize)> {
+    pub(super) fn of_gain(harness: &Harness, sequence: &Sequence, steps: &[Arc<PairedCall>]) -> Option<(Self, usize)> {
         let mut calls = steps.iter().enumerate().skip(sequence.setup.steps().len());
         let (first, at) = calls.find_map(|(at, step)| Some((Self::of(harness, sequence, at, step)?, at)))?;
         let can_pay = matches!(first.kind, ChangeKind::NowSucceeds | ChangeKind::Assets | ChangeKind::Storage);
@@ -49,7 +49,7 @@ impl Group {
         &self,
         lockstep: &mut Lockstep<'_>,
         sequence: &Sequence,
-        steps: &[Arc<Step>],
+        steps: &[Arc<PairedCall>],
     ) -> Option<usize> {
         let (harness, last) = (lockstep.harness, sequence.len() - 1);
         let group = |at: usize| Self::of(harness, sequence, at, steps.get(at)?);

@@ -3,7 +3,7 @@
 
 use super::{
     change::ChangeKind,
-    lockstep::{Lockstep, Prefixes, Step},
+    lockstep::{Lockstep, PairedCall, Prefixes},
     ordinary::is_ordinary,
     preparation::prepared,
     report::Diff,
@@ -78,7 +78,7 @@ impl Distinction {
         }
     }
 
-    fn of(lockstep: &Lockstep<'_>, sequence: &Sequence, last: &Step) -> Option<Self> {
+    fn of(lockstep: &Lockstep<'_>, sequence: &Sequence, last: &PairedCall) -> Option<Self> {
         let (harness, comparison) = (lockstep.harness, lockstep.comparison(&last.call, last.sides.each_ref()));
         let function = sequence.last_call().map(|it| harness.calls.function(it.call));
         let [others, logs] = last.sides.each_ref().map(|it| &it.outcome.logs);
@@ -240,7 +240,12 @@ fn examine(lockstep: &mut Lockstep<'_>, world: &Starts<'_>, sequence: &Sequence,
 
 /// The calls that may show what a sequence has stored: views with the values that occur in it, its own calls again, and calls of the
 /// corpus.
-fn follow_ups(world: &Starts<'_>, sequence: &Sequence, steps: &[Arc<Step>], rng: &mut ChaCha8Rng) -> Vec<Transaction> {
+fn follow_ups(
+    world: &Starts<'_>,
+    sequence: &Sequence,
+    steps: &[Arc<PairedCall>],
+    rng: &mut ChaCha8Rng,
+) -> Vec<Transaction> {
     let calls = &world.harness.calls;
     let (mut words, mut accounts) = (vec![U256::ZERO, U256::ONE], vec![calls.main().address]);
     let mut values = Vec::from_iter(sequence.transactions.iter().flat_map(|it| it.arguments.clone()));

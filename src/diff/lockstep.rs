@@ -33,7 +33,7 @@ const MAX_GAS: u64 = 9_000_000;
 
 /// One call on both builds. Pairs have the baseline first.
 #[derive(Debug)]
-pub(super) struct Step {
+pub(super) struct PairedCall {
     pub(super) call: Call,
     pub(super) sides: [Effects; 2],
     /// The edits that the call ran.
@@ -55,8 +55,8 @@ pub(super) struct Prefixes {
     /// Whether the baseline continues from the current build's state after a difference. Then one edit does not hide the next.
     realigns: bool,
     /// The cached setups with their steps, most recently used first.
-    setups: Vec<(Setup, Vec<Arc<Step>>)>,
-    calls: Vec<(Transaction, Arc<Step>)>,
+    setups: Vec<(Setup, Vec<Arc<PairedCall>>)>,
+    calls: Vec<(Transaction, Arc<PairedCall>)>,
 }
 
 impl Prefixes {
@@ -107,7 +107,7 @@ impl<'a> Lockstep<'a> {
     }
 
     /// The calls that a step makes on each side.
-    pub(super) fn inner_calls(&mut self, step: &Step) -> [Vec<CallNode>; 2] {
+    pub(super) fn inner_calls(&mut self, step: &PairedCall) -> [Vec<CallNode>; 2] {
         self.name_slots(true);
         let calls = [0, 1].map(|side| {
             self.effects(side, &step.sides[side].before, &step.call);
@@ -124,7 +124,7 @@ impl<'a> Lockstep<'a> {
     }
 
     /// The steps of a sequence, its setup first, as far as they can be compared.
-    pub(super) fn run(&mut self, sequence: &Sequence, known: &mut Prefixes) -> Vec<Arc<Step>> {
+    pub(super) fn run(&mut self, sequence: &Sequence, known: &mut Prefixes) -> Vec<Arc<PairedCall>> {
         let at = known.setups.iter().position(|(setup, _)| *setup == sequence.setup);
         if at != Some(0) {
             let set_up = at.map(|at| known.setups.remove(at));
@@ -150,7 +150,7 @@ impl<'a> Lockstep<'a> {
         steps
     }
 
-    fn set_up(&mut self, setup: &Setup, realigns: bool) -> Vec<Arc<Step>> {
+    fn set_up(&mut self, setup: &Setup, realigns: bool) -> Vec<Arc<PairedCall>> {
         let (mut steps, mut states) = (Vec::new(), Some(self.genesis.clone()));
         for action in setup.steps().iter().map(Action::of) {
             let Some(before) = &states else { break };
@@ -205,7 +205,7 @@ impl<'a> Lockstep<'a> {
             || self.harness.is_test_call(transaction.call) && !baseline.suits_tests()
     }
 
-    fn step(&mut self, action: Action<'_>, states: &[Snapshot; 2], realigns: bool, on_miss: OnMiss) -> Step {
+    fn step(&mut self, action: Action<'_>, states: &[Snapshot; 2], realigns: bool, on_miss: OnMiss) -> PairedCall {
         let call = self.harness.call(action, states[1].moment());
         let (sides, missing) = reads::with_last_miss(|| {
             let (old, _) = reads::with_policy(on_miss, || self.effects(0, &states[0], &call));
@@ -222,7 +222,7 @@ impl<'a> Lockstep<'a> {
                 self.tally.skipped.extend(is_lasting.then_some(skip));
             }
             let (edits, kinds, branches, changed) = Default::default();
-            return Step { call, sides, edits, kinds, branches, changed, path: 0, next: None };
+            return PairedCall { call, sides, edits, kinds, branches, changed, path: 0, next: None };
         }
         let succeeded = self.builds.kept(self.executors[1].kept_blocks(), &mut kept);
         let mut changed = self.evaluations(&edits, !succeeded.is_empty());
@@ -269,7 +269,7 @@ impl<'a> Lockstep<'a> {
             true => self.is_aligned.then(|| [self.with_code_of(&new, &old), new]),
             false => Some([old, new]),
         };
-        Step { call, sides, edits, kinds, branches, changed, path, next }
+        PairedCall { call, sides, edits, kinds, branches, changed, path, next }
     }
 
     /// The conditions that the last call evaluated on both builds, if it ran an edit.

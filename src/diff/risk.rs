@@ -2,7 +2,7 @@
 
 use super::{
     change::ChangeKind,
-    lockstep::{Lockstep, Step},
+    lockstep::{Lockstep, PairedCall},
 };
 use alloy_primitives::{Address, address};
 use bellwether_evm::evm::{Call, TEST_ADDRESS};
@@ -22,8 +22,8 @@ const MAX_CANDIDATES: usize = 16;
 /// Whether the baseline allows this call only to a privileged account, and the current build allows it to anyone.
 pub(super) fn opens_access(
     lockstep: &mut Lockstep<'_>,
-    earlier: &[Arc<Step>],
-    step: &Step,
+    earlier: &[Arc<PairedCall>],
+    step: &PairedCall,
     transaction: &Transaction,
 ) -> bool {
     let harness = lockstep.harness;
@@ -69,10 +69,11 @@ pub(super) fn ends_unprivileged(harness: &Harness, sequence: &Sequence) -> bool 
 
 /// Both builds' ledgers for these calls, if the last sender ends with more of one asset than on the baseline and no
 /// less of any other. Funds kept because a deposit reverted are not a gain.
-pub(super) fn gain(harness: &Harness, calls: &[Arc<Step>]) -> Option<[Ledger; 2]> {
+pub(super) fn gain(harness: &Harness, calls: &[Arc<PairedCall>]) -> Option<[Ledger; 2]> {
     let (first, last) = (calls.first()?, calls.last()?);
-    let is_own =
-        |step: &Arc<Step>| step.sides[1].succeeded() && (step.kinds.is_empty() || step.call.sender == last.call.sender);
+    let is_own = |step: &Arc<PairedCall>| {
+        step.sides[1].succeeded() && (step.kinds.is_empty() || step.call.sender == last.call.sender)
+    };
     if last.kinds.is_empty() || !calls.iter().all(is_own) {
         return None;
     }

@@ -2,7 +2,7 @@
 
 use super::{
     effects::Effects,
-    lockstep::{Lockstep, Prefixes, Step},
+    lockstep::{Lockstep, PairedCall, Prefixes},
 };
 use bellwether_oracle::experiment::{AccountingLayout, Balances, Movement, Rule};
 use bellwether_world::{
@@ -16,7 +16,7 @@ const MAX_REFUTERS: usize = 64;
 
 /// An accounting rule that holds on the baseline throughout `steps` and `others`, but is false after `steps` on the
 /// current build. The steps must have recorded hash preimages.
-pub(super) fn broken(lockstep: &mut Lockstep<'_>, steps: &[Arc<Step>], others: &[Sequence]) -> Option<Rule> {
+pub(super) fn broken(lockstep: &mut Lockstep<'_>, steps: &[Arc<PairedCall>], others: &[Sequence]) -> Option<Rule> {
     let (builds, harness) = (lockstep.builds, &**lockstep.harness);
     let replaced =
         builds.baseline.contracts.get(&harness.contract).filter(|_| harness.kind() == HarnessKind::Contract)?;
@@ -38,7 +38,12 @@ pub(super) fn broken(lockstep: &mut Lockstep<'_>, steps: &[Arc<Step>], others: &
 }
 
 /// The values after each step on one side; `None` if the last step wrote a slot of an unknown variable.
-fn values(harness: &Harness, accounting: &AccountingLayout, steps: &[Arc<Step>], side: usize) -> Option<Vec<Movement>> {
+fn values(
+    harness: &Harness,
+    accounting: &AccountingLayout,
+    steps: &[Arc<PairedCall>],
+    side: usize,
+) -> Option<Vec<Movement>> {
     let (mut balances, mut total, mut is_known) = (Balances::default(), Movement::default(), false);
     let values = Vec::from_iter(steps.iter().map(|step| {
         let Effects { before, after, outcome, preimages, .. } = &step.sides[side];

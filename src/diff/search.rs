@@ -6,7 +6,7 @@ use super::{
     change::ChangeKind,
     conditions::ConditionId,
     confirm::{Group, confirm},
-    lockstep::{Lockstep, Prefixes, Step},
+    lockstep::{Lockstep, PairedCall, Prefixes},
     needs::{Matched, Need},
     report::Diff,
 };
@@ -187,7 +187,7 @@ impl DiffSearch {
     }
 
     /// Keeps a sequence whose last call comes at least as close as any to the other outcome of a changed condition.
-    fn record_conditions(&mut self, step: &Step, sequence: impl Fn() -> Sequence) {
+    fn record_conditions(&mut self, step: &PairedCall, sequence: impl Fn() -> Sequence) {
         for &Matched { condition, branch, .. } in &step.changed {
             let (taken, distance) = (branch.taken, branch.left.abs_diff(branch.right).bit_len());
             let approach = || Some(Approach { taken, distance, sequence: sequence() });
@@ -212,7 +212,7 @@ impl DiffSearch {
     }
 
     /// Runs a sequence on both builds and reports its differences. Returns its last step, if that was compared.
-    fn compare(&mut self, lockstep: &mut Lockstep<'_>, sequence: &Sequence) -> Option<Arc<Step>> {
+    fn compare(&mut self, lockstep: &mut Lockstep<'_>, sequence: &Sequence) -> Option<Arc<PairedCall>> {
         let sequence = &*lockstep.comparable(sequence);
         let (steps, setup) = (lockstep.run(sequence, &mut self.realigned), sequence.setup.steps().len());
         for (at, step) in steps.iter().enumerate().filter(|(_, step)| !step.edits.is_empty()) {
@@ -245,7 +245,7 @@ impl DiffSearch {
         steps.get(sequence.len() - 1).cloned()
     }
 
-    fn report(&mut self, lockstep: &mut Lockstep<'_>, group: Group, sequence: Sequence, steps: &[Arc<Step>]) {
+    fn report(&mut self, lockstep: &mut Lockstep<'_>, group: Group, sequence: Sequence, steps: &[Arc<PairedCall>]) {
         let attempts = self.attempts.entry(group.clone()).or_default();
         if *attempts >= MAX_ATTEMPTS || group.shown_by(lockstep, &sequence, steps).is_none() {
             return;
@@ -274,7 +274,9 @@ impl DiffSearch {
             if candidate.transactions.is_empty() || setup.steps().len() > SHORT_SETUP && candidate.setup != setup {
                 return Some(false);
             }
-            (!is_over(lockstep)).then_some(())?;
+            if is_over(lockstep) {
+                return None;
+            }
             let mut shows = |prefixes| {
                 let steps = lockstep.run(candidate, prefixes);
                 group.shown_by(lockstep, candidate, &steps).is_some()
@@ -321,7 +323,9 @@ impl DiffSearch {
         match rng.random_range(0..if is_test(&last) { 1 } else { 13 }) {
             0..=3 => {
                 let field = self.generator.mutate_transaction(rng, calls.last_mut()?)?;
-                (!is_test(&last) || matches!(field, Field::Argument { .. })).then_some(())?;
+                if is_test(&last) && !matches!(field, Field::Argument { .. }) {
+                    return None;
+                }
             }
             4 if !is_test(&calls[at]) => drop(self.generator.mutate_transaction(rng, &mut calls[at])?),
             5 => calls.last_mut()?.sender = *self.generator.senders.choose(rng)?,
@@ -382,7 +386,7 @@ impl DiffSearch {
         let comparisons = step.changed.iter().filter(|it| !builds.conditions.all[it.condition].is_branch);
         weighted.extend(comparisons.map(|it| (side_of(it), it.branch, if it.need == Need::Boundary { 16 } else { 4 })));
         let (side, branch, _) = *weighted.choose_weighted(&mut self.rng, |(.., weight)| *weight).ok()?;
-        let visits = |step: &Step| {
+        let visits = |step: &PairedCall| {
             let comparisons =
                 step.changed.iter().filter(|it| side_of(it) == side && !builds.conditions.all[it.condition].is_branch);
             let all = step.branches[side].iter().copied().chain(comparisons.map(|it| it.branch));
@@ -400,7 +404,9 @@ impl DiffSearch {
         };
         let (field, start) = words.choose_weighted(&mut self.rng, weight).ok()?;
         boundary::approach(*start, branch, |word| {
-            (!stop() && self.generator.set_word(&mut sequence.transactions[at], field, word)).then_some(())?;
+            if stop() || !self.generator.set_word(&mut sequence.transactions[at], field, word) {
+                return None;
+            }
             visits(&*self.compare(lockstep, &sequence)?).get(visit).copied()
         });
         Some(())

@@ -3,7 +3,7 @@
 
 use super::{
     change::ChangeKind,
-    lockstep::{Lockstep, Prefixes, Step},
+    lockstep::{Lockstep, PairedCall, Prefixes},
 };
 use alloy_primitives::U256;
 use bellwether_world::input::{Field, Sequence, Setup};
@@ -13,7 +13,7 @@ use std::{collections::BTreeSet, sync::Arc};
 const MAX_WORDS: usize = 16;
 
 /// A setup that ends with a step which succeeds on one build only, and that step.
-pub(super) fn differing(lockstep: &mut Lockstep<'_>, stop: &dyn Fn() -> bool) -> Option<(Sequence, Arc<Step>)> {
+pub(super) fn differing(lockstep: &mut Lockstep<'_>, stop: &dyn Fn() -> bool) -> Option<(Sequence, Arc<PairedCall>)> {
     let (harness, prefixes) = (lockstep.harness, &mut Prefixes::default());
     let planned = lockstep.run(&Sequence { setup: harness.setup.clone(), transactions: Vec::new() }, prefixes);
     for (at, step) in planned.iter().enumerate().filter(|(_, step)| !step.edits.is_empty()) {

@@ -7,7 +7,7 @@ use super::{
     context::{Context, Stage, visible_sources},
     mutant::Mutant,
     outcome::{Outcome, Search},
-    runner::{Ending, Runner},
+    runner::{Runner, TestEnd},
     schema::{Rejection, Schema, Texts, errors, first_line},
     suite::{Case, MAX_BLOCKS, Suite},
 };
@@ -255,11 +255,11 @@ impl Testing<'_> {
             // Planning runs the setup.
             let ported = budget::within(2 * limit(suite.setup_blocks), || self.port(suite, &build, &programs));
             budget::check();
-            let harness = match ported.map_err(|_| Ending::Loops)? {
+            let harness = match ported.map_err(|_| TestEnd::Loops)? {
                 Some(Ok(harness)) => harness,
-                Some(Err(WorldError::SetUp { .. })) => return Err(Ending::Failed(None)),
-                Some(Err(why)) => return Err(Ending::Unsupported(why.to_string())),
-                None => return Err(Ending::Unsupported("its contract was not compiled".to_owned())),
+                Some(Err(WorldError::SetUp { .. })) => return Err(TestEnd::Failed(None)),
+                Some(Err(why)) => return Err(TestEnd::Unsupported(why.to_string())),
+                None => return Err(TestEnd::Unsupported("its contract was not compiled".to_owned())),
             };
             let port = ports.entry(at).or_insert_with(|| Port::new(suite, harness, &baseline.excused));
             port.runner.set_up(limit(suite.setup_blocks))
@@ -281,7 +281,7 @@ impl Control {
             control.start = port.runner.set_up(MAX_BLOCKS).ok().map(|state| (harness, state));
             control.setup_sites = port.runner.reached();
             for (case, (_, start)) in control.suite.cases.iter().zip(control.start.iter().cycle()) {
-                if !matches!(port.run(start, case), Ending::Passed | Ending::Rejected) {
+                if !matches!(port.run(start, case), TestEnd::Passed | TestEnd::Rejected) {
                     control.fragile.insert(case.test);
                 }
                 control.sites.push(port.runner.reached());
@@ -306,7 +306,7 @@ impl Baseline {
             Vec::from_iter(self.order.iter().copied().filter(|(at, case)| self.controls[*at].reaches(*case, site)));
         let start = |ports: &mut BTreeMap<usize, Port>, at: usize| {
             let Control { suite, start, setup_sites, .. } = &self.controls[at];
-            let (harness, state) = start.as_ref().ok_or(Ending::Rejected)?;
+            let (harness, state) = start.as_ref().ok_or(TestEnd::Rejected)?;
             let port = ports.entry(at).or_insert_with(|| Port::new(suite, harness.clone(), &self.excused));
             port.runner.select(Some(selection));
             if setup_sites.contains(&site) { port.runner.set_up(limit(suite.setup_blocks)) } else { Ok(state.clone()) }
@@ -330,7 +330,7 @@ impl Baseline {
         &self,
         order: &[(usize, usize)],
         ports: &mut BTreeMap<usize, Port>,
-        mut start: impl FnMut(&mut BTreeMap<usize, Port>, usize) -> Result<Snapshot, Ending>,
+        mut start: impl FnMut(&mut BTreeMap<usize, Port>, usize) -> Result<Snapshot, TestEnd>,
     ) -> Option<Outcome> {
         let (mut starts, mut loops, mut undecided) = (BTreeMap::new(), 0, None);
         for (at, case) in order {
@@ -344,22 +344,22 @@ impl Baseline {
             let contract = suite.harness.compiled();
             let file = &suite.harness.build.source(contract.source).name;
             let by = match ending {
-                Ending::Passed | Ending::Rejected => continue,
+                TestEnd::Passed | TestEnd::Rejected => continue,
                 // The deployment of an inferred world is no test.
-                Ending::Failed(None) if suite.harness.kind() == HarnessKind::Contract => continue,
-                Ending::Failed(None) => format!("{}.setUp", contract.name),
-                Ending::Failed(Some(call)) => {
+                TestEnd::Failed(None) if suite.harness.kind() == HarnessKind::Contract => continue,
+                TestEnd::Failed(None) => format!("{}.setUp", contract.name),
+                TestEnd::Failed(Some(call)) => {
                     format!("{}.{}", contract.name, ports[at].runner.harness.calls.function(call).name)
                 }
-                Ending::Broke(id) => annotation_name(&suite.harness.build, id),
-                Ending::Unsupported(why) => {
+                TestEnd::Broke(id) => annotation_name(&suite.harness.build, id),
+                TestEnd::Unsupported(why) => {
                     undecided.get_or_insert(Outcome::LeftOut(format!(
                         "{} cannot run with it: {why}",
                         suite.name(case.test)
                     )));
                     continue;
                 }
-                Ending::Loops => {
+                TestEnd::Loops => {
                     (loops, undecided) = (loops + 1, Some(Outcome::Loops(suite.name(case.test))));
                     if loops == MAX_LOOPS {
                         break;
@@ -379,7 +379,7 @@ impl Port {
         Self { runner: Runner::new(harness, excused.clone()), adaptation }
     }
 
-    fn run(&mut self, start: &Snapshot, case: &Case) -> Ending {
+    fn run(&mut self, start: &Snapshot, case: &Case) -> TestEnd {
         let calls = Vec::from_iter(case.calls.iter().filter_map(|it| self.adaptation.transaction(it)));
         self.runner.run(start, &calls, limit(case.blocks), case.steady_gas)
     }

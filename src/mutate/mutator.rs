@@ -167,7 +167,9 @@ impl Mutator<'_> {
             StmtKind::Revert(..) => self.add(Edit::new(MutantKind::DropCheck, span, nothing), site),
             StmtKind::Emit(_, arguments) => {
                 self.add(Edit::new(MutantKind::DropEvent, span, nothing), site);
-                self.scope.swaps("", arguments).into_iter().for_each(|edit| self.add(edit, site));
+                for edit in self.scope.swaps("", arguments) {
+                    self.add(edit, site);
+                }
             }
             StmtKind::Expr(expression) => self.expression_statement(expression, span, nothing),
             _ => {}

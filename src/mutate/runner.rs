@@ -22,7 +22,7 @@ use std::{
 
 /// How a run ends.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Ending {
+pub(super) enum TestEnd {
     Passed,
     /// `vm.assume` or `vm.skip` rejected it.
     Rejected,
@@ -101,7 +101,7 @@ impl Runner {
     }
 
     /// Deploys the contract and calls its `setUp()`, within a number of basic blocks.
-    pub(super) fn set_up(&mut self, blocks: u64) -> Result<Snapshot, Ending> {
+    pub(super) fn set_up(&mut self, blocks: u64) -> Result<Snapshot, TestEnd> {
         let harness = self.harness.clone();
         self.bounded(blocks, false, |this| {
             harness.setup.steps().iter().try_fold(harness.world.genesis.clone(), |state, step| {
@@ -109,8 +109,8 @@ impl Runner {
                 let outcome = this.act(action, &state)?;
                 let is_required = harness.has_fixed_setup() || action.transaction().is_none();
                 match outcome.status {
-                    _ if outcome.is_given_up() => Err(Ending::Rejected),
-                    Status::Revert | Status::Halt(_) | Status::Refused if is_required => Err(Ending::Failed(None)),
+                    _ if outcome.is_given_up() => Err(TestEnd::Rejected),
+                    Status::Revert | Status::Halt(_) | Status::Refused if is_required => Err(TestEnd::Failed(None)),
                     _ => this.check_annotations().map(|()| this.executor.commit()),
                 }
             })
@@ -118,18 +118,18 @@ impl Runner {
     }
 
     /// Runs calls in turn, within a number of basic blocks. With `steady_gas`, `gasleft()` is a constant.
-    pub(super) fn run(&mut self, start: &Snapshot, calls: &[Transaction], blocks: u64, steady_gas: bool) -> Ending {
+    pub(super) fn run(&mut self, start: &Snapshot, calls: &[Transaction], blocks: u64, steady_gas: bool) -> TestEnd {
         let harness = self.harness.clone();
         let ended = self.bounded(blocks, steady_gas, |this| {
             let mut state = start.clone();
             for (number, call) in (1..).zip(calls) {
                 let (outcome, kind) = (this.act(Action::Call(call), &state)?, harness.calls.property(call.call));
                 if this.fails(&outcome, kind) {
-                    return Err(Ending::Failed(Some(call.call)));
+                    return Err(TestEnd::Failed(Some(call.call)));
                 }
                 let is_test = kind.is_some_and(|it| !it.holds_in_all_states());
                 if is_test && outcome.is_given_up() {
-                    return Err(Ending::Rejected);
+                    return Err(TestEnd::Rejected);
                 }
                 this.check_annotations()?;
                 if number < calls.len() && (is_test || kind.is_none()) {
@@ -138,15 +138,15 @@ impl Runner {
             }
             Ok(())
         });
-        ended.err().unwrap_or(Ending::Passed)
+        ended.err().unwrap_or(TestEnd::Passed)
     }
 
     fn bounded<T>(
         &mut self,
         blocks: u64,
         steady_gas: bool,
-        work: impl FnOnce(&mut Self) -> Result<T, Ending>,
-    ) -> Result<T, Ending> {
+        work: impl FnOnce(&mut Self) -> Result<T, TestEnd>,
+    ) -> Result<T, TestEnd> {
         self.executor.set_instruments(self.oracles.instruments());
         self.executor.set_steady_gas(steady_gas);
         let switch = self.executor.switch();
@@ -154,21 +154,21 @@ impl Runner {
         budget::within(blocks, || work(self)).unwrap_or_else(|_| {
             self.executor = self.harness.executor();
             budget::check();
-            Err(Ending::Loops)
+            Err(TestEnd::Loops)
         })
     }
 
-    fn act(&mut self, action: Action<'_>, state: &Snapshot) -> Result<Outcome, Ending> {
+    fn act(&mut self, action: Action<'_>, state: &Snapshot) -> Result<Outcome, TestEnd> {
         let outcome = self.executor.run(state, &self.harness.call(action, state.moment()));
         if let Some(tracer) = &mut self.tracer {
             tracer.record(&self.harness, &self.executor);
         }
         if outcome.is_void() {
-            return Err(Ending::Unsupported(String::from_utf8_lossy(&outcome.output).into_owned()));
+            return Err(TestEnd::Unsupported(String::from_utf8_lossy(&outcome.output).into_owned()));
         }
         for failure in &self.executor.observation().failures {
             if let FailureKind::Cheatcode { name, .. } = failure.kind {
-                return Err(Ending::Unsupported(format!("it calls `vm.{name}`, which is not available here")));
+                return Err(TestEnd::Unsupported(format!("it calls `vm.{name}`, which is not available here")));
             }
         }
         Ok(outcome)
@@ -187,13 +187,13 @@ impl Runner {
         !(has_passed && kind.is_some_and(PropertyKind::holds_without_revert))
     }
 
-    fn check_annotations(&mut self) -> Result<(), Ending> {
+    fn check_annotations(&mut self) -> Result<(), TestEnd> {
         let broken = self.executor.checks().iter().filter(|it| matches!(it.result, CheckResult::Broken { .. }));
         let mut broken = broken.map(|it| it.id).filter(|id| !self.excused.contains(id));
         if let Some(tracer) = &mut self.tracer {
             tracer.trace.broken.extend(&mut broken);
         }
-        broken.next().map_or(Ok(()), |id| Err(Ending::Broke(id)))
+        broken.next().map_or(Ok(()), |id| Err(TestEnd::Broke(id)))
     }
 }
 

@@ -1,7 +1,7 @@
 //! A [`Suite`] is a contract with tests, invariants or annotations, and the [`Case`]s on which they pass without a mutant. Every
 //! mutant gets the same inputs, so a failure is the mutant's doing.
 
-use super::runner::{Ending, GasUse, Runner};
+use super::runner::{GasUse, Runner, TestEnd};
 use crate::{fuzz::dictionary_of, tuning::overrides::search_rng};
 use bellwether_evm::evm::{DEFAULT_SENDER, Snapshot};
 use bellwether_fork::budget;
@@ -99,7 +99,7 @@ impl Suite {
         for (function, omission) in harness.calls.test_rules().iter().flat_map(|it| &it.omitted) {
             if let Omission::Invalid(why) = omission {
                 let name = recorder.suite.name(Some(CallId::main(*function)));
-                recorder.suite.leave_out(&name, &Ending::Unsupported(why.clone()));
+                recorder.suite.leave_out(&name, &TestEnd::Unsupported(why.clone()));
             }
         }
         recorder.suite
@@ -114,13 +114,13 @@ impl Suite {
         }
     }
 
-    fn leave_out(&mut self, name: &str, ending: &Ending) {
+    fn leave_out(&mut self, name: &str, ending: &TestEnd) {
         let why = match ending {
-            Ending::Passed | Ending::Rejected => "it is skipped, or rejects every input",
-            Ending::Failed(None) => "its setup fails before any mutation; run `bellwether fuzz` for the reason",
-            Ending::Failed(_) | Ending::Broke(_) => "it fails before any mutation; fix it",
-            Ending::Unsupported(why) => why,
-            Ending::Loops => "it runs too long; split it",
+            TestEnd::Passed | TestEnd::Rejected => "it is skipped, or rejects every input",
+            TestEnd::Failed(None) => "its setup fails before any mutation; run `bellwether fuzz` for the reason",
+            TestEnd::Failed(_) | TestEnd::Broke(_) => "it fails before any mutation; fix it",
+            TestEnd::Unsupported(why) => why,
+            TestEnd::Loops => "it runs too long; split it",
         };
         self.notes.push(format!("{name} is left out: {why}"));
     }
@@ -156,7 +156,7 @@ impl Recorder {
             }
             match self.case(Some(test), [calls.prelude(&call), vec![call]].concat(), cases.len()) {
                 Ok(case) => cases.push(case),
-                Err(Ending::Rejected) => {}
+                Err(TestEnd::Rejected) => {}
                 Err(ending) => return self.suite.leave_out(&name, &ending),
             }
             if cases.len() as u64 == runs || budget::used() - began > BLOCKS_PER_TEST {
@@ -167,7 +167,7 @@ impl Recorder {
             self.add_known_addresses(test, &mut cases);
         }
         if cases.is_empty() {
-            self.suite.leave_out(&name, &Ending::Rejected);
+            self.suite.leave_out(&name, &TestEnd::Rejected);
         } else if cases.iter().any(|it| it.steady_gas) {
             self.suite
                 .notes
@@ -207,7 +207,7 @@ impl Recorder {
             }
             match self.case(None, calls, cases.len()) {
                 Ok(case) => cases.push(case),
-                Err(ending @ Ending::Failed(Some(failed))) if invariants.iter().any(|it| it.call == failed) => {
+                Err(ending @ TestEnd::Failed(Some(failed))) if invariants.iter().any(|it| it.call == failed) => {
                     self.suite.leave_out(&self.suite.name(Some(failed)), &ending);
                     invariants.retain(|it| it.call != failed);
                     cases.clear();
@@ -218,12 +218,12 @@ impl Recorder {
         self.suite.cases.extend(cases);
     }
 
-    fn case(&mut self, test: Option<CallId>, calls: Vec<Transaction>, ordinal: usize) -> Result<Case, Ending> {
+    fn case(&mut self, test: Option<CallId>, calls: Vec<Transaction>, ordinal: usize) -> Result<Case, TestEnd> {
         let began = budget::used();
         let ending = self.runner.run(&self.start, &calls, MAX_BLOCKS, false);
         let (blocks, trace) = (budget::used() - began, self.runner.take_trace());
         self.suite.broken.extend(trace.broken);
-        if ending != Ending::Passed {
+        if ending != TestEnd::Passed {
             return Err(ending);
         }
         let steady_gas = trace.gas == GasUse::Gasleft;
@@ -231,7 +231,7 @@ impl Recorder {
             || steady_gas && self.runner.run(&self.start, &calls, MAX_BLOCKS, true) != ending
         {
             self.runner.take_trace();
-            return Err(Ending::Unsupported(
+            return Err(TestEnd::Unsupported(
                 "it depends on gas; move its other assertions to a test of their own".into(),
             ));
         }

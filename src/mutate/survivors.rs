@@ -175,7 +175,9 @@ fn reach(Explored { harness, sequences }: &Explored) -> BTreeMap<Line, BTreeSet<
     }
     let (lines, mut reach) = (Lines::of(&harness.build, &harness.programs), BTreeMap::<_, BTreeSet<_>>::new());
     for ((program, block, _), kept) in blocks {
-        lines.of_block(program, block).into_iter().for_each(|line| reach.entry(line).or_default().extend(&kept));
+        for line in lines.of_block(program, block) {
+            reach.entry(line).or_default().extend(&kept);
+        }
     }
     reach
 }

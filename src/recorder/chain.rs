@@ -5,7 +5,7 @@ use super::{
     log::{Event, MAX_REPEATS, Omission, Test, Transaction},
 };
 use alloy_primitives::{Address, B256, Bytes, hex};
-use bellwether_world::recording::{Action, Call, Code, Create2, Deploy, Segment, Step};
+use bellwether_world::recording::{Action, Call, Code, Create2, Deploy, RecordedStep, Segment};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The chains of all logs. Events apply to the last one.
@@ -144,7 +144,12 @@ impl Chain {
             return Err(Omission::Repeats(part.segment.name.clone()));
         }
         part.travels.push(is_transaction(&action) && std::mem::take(&mut self.head.has_travelled));
-        part.segment.steps.push(Step { action, block: self.head.block, time: self.head.time, created: Vec::new() });
+        part.segment.steps.push(RecordedStep {
+            action,
+            block: self.head.block,
+            time: self.head.time,
+            created: Vec::new(),
+        });
         Ok(())
     }
 

@@ -4,7 +4,7 @@
 //! calldata depend on them. So that recording again causes no diff, a file is replaced only if more has changed.
 
 use alloy_primitives::U256;
-use bellwether_world::recording::{Action, Recording, Step};
+use bellwether_world::recording::{Action, RecordedStep, Recording};
 
 /// By how many seconds the same time travel may differ between two runs. Heuristic.
 const JITTER: u64 = 2;
@@ -31,7 +31,7 @@ pub(super) fn is_same_run(old: &Recording, new: &Recording, travels: &[Vec<bool>
 }
 
 /// Gives `step` the time of `model`, also in the arguments that have moved with the clock.
-fn retime(step: &mut Step, model: &Step) {
+fn retime(step: &mut RecordedStep, model: &RecordedStep) {
     let (time, model_time) = (U256::from(step.time), U256::from(model.time));
     step.time = model.time;
     let input = match &mut step.action {
@@ -60,7 +60,7 @@ mod tests {
     fn run(start: u64, deadline: u64, wait: u64, amount: u64) -> Recording {
         let steps = [(start, start + deadline), (start + wait, amount)].map(|(time, argument)| {
             let call = Call { data: U256::from(argument).to_be_bytes_vec().into(), ..Call::default() };
-            Step { action: Action::Call(call), block: 1, time, created: Vec::new() }
+            RecordedStep { action: Action::Call(call), block: 1, time, created: Vec::new() }
         });
         Recording { segments: vec![Segment { steps: steps.into(), ..Segment::default() }], ..Recording::default() }
     }

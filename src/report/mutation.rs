@@ -170,7 +170,9 @@ impl MutationOutput<'_> {
             }
             let file = files.entry(path(self.project, &source.name));
             let file = file.or_insert_with(|| json!({ "language": "solidity", "source": *source.text, "mutants": [] }));
-            file["mutants"].as_array_mut().into_iter().for_each(|mutants| mutants.push(entry.take()));
+            if let Some(mutants) = file["mutants"].as_array_mut() {
+                mutants.push(entry.take());
+            }
         }
         let tests = tests.into_iter().map(|(file, names)| {
             let tests = names.into_iter().map(|name| json!({ "id": format!("{file}:{name}"), "name": name }));

@@ -79,7 +79,9 @@ pub(super) fn candidates(terms: &[Term], limits: &BTreeSet<Limit>, lowered: &BTr
         || paired.iter().enumerate().flat_map(|(at, one)| paired[at + 1..].iter().map(move |other| (*one, *other)));
     for sum in of(&[Sort::Sum]) {
         booked.iter().filter(|it| **it != sum).for_each(|total| add(Relation::Total, &[sum, *total]));
-        of(&[Sort::Number]).into_iter().for_each(|total| add(Relation::PartOf, &[sum, total]));
+        for total in of(&[Sort::Number]) {
+            add(Relation::PartOf, &[sum, total]);
+        }
     }
     for asset in of(&[Sort::Asset]) {
         pairs().for_each(|(one, other)| add(Relation::Covers, &[asset, one, other]));
@@ -93,7 +95,9 @@ pub(super) fn candidates(terms: &[Term], limits: &BTreeSet<Limit>, lowered: &BTr
         .for_each(|it| add(Relation::Rises, &[it]));
     limits.iter().for_each(|it| add(Relation::AtMost, &[it.number, it.most]));
     for changed in of(&[Sort::Account, Sort::Setting, Sort::Number]) {
-        of(&[Sort::Account]).into_iter().for_each(|account| add(Relation::ChangedBy, &[changed, account]));
+        for account in of(&[Sort::Account]) {
+            add(Relation::ChangedBy, &[changed, account]);
+        }
     }
     all.sort_by_key(|it| it.relation);
     all

@@ -79,7 +79,9 @@ impl Suggestions {
         };
         let of_contract = strongest(&left.candidates, &terms).into_iter().filter_map(|it| {
             let (kind, keyword, condition) = it.text(&terms);
-            is_new(&names.bases, &condition).then_some(())?;
+            if !is_new(&names.bases, &condition) {
+                return None;
+            }
             Suggestion::new(
                 build,
                 (contract.source, contract.span),

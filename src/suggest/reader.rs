@@ -91,8 +91,10 @@ impl<'a> Reader<'a> {
             Origin::Token(name) => {
                 let calls = &self.harness.calls;
                 let token = name.address(self.harness, &mut self.executor, snapshot)?;
-                (snapshot.has_code(token) && calls.at(token).is_none_or(|it| calls.instance(it).origin != StandIn))
-                    .then_some(())?;
+                let is_stub = calls.at(token).is_some_and(|id| calls.instance(id).origin == StandIn);
+                if !snapshot.has_code(token) || is_stub {
+                    return None;
+                }
                 let data = [&keccak256("balanceOf(address)")[..4], &account.into_word()[..]].concat();
                 self.view(snapshot, moment, token, data.into())?
             }

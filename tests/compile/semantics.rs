@@ -30,13 +30,19 @@ const IMPORTS: &str = "import {Base as Root, Side, Account, Price, Token, twice 
 
 fn build(solc: &str, library: &str, main: &str) -> Arc<Build> {
     let pragma = format!("pragma solidity {solc};");
-    let build = Sandbox::new(&format!("//- foundry.toml\n//- src/L.sol\n{pragma}{library}\n//- src/M.sol\n{pragma}{main}")).build();
+    let build =
+        Sandbox::new(&format!("//- foundry.toml\n//- src/L.sol\n{pragma}{library}\n//- src/M.sol\n{pragma}{main}"))
+            .build();
     assert!(!build.has_errors(), "{:?}", build.diagnostics);
     build
 }
 
 fn with_members(members: &str) -> Arc<Build> {
-    build("^0.8.20", LIBRARY, &format!("{IMPORTS} contract Main is Root {{ using L.Math for uint256; using L.Other for int256; {members} }}"))
+    build(
+        "^0.8.20",
+        LIBRARY,
+        &format!("{IMPORTS} contract Main is Root {{ using L.Math for uint256; using L.Other for int256; {members} }}"),
+    )
 }
 
 fn function<'a>(build: &'a Build, name: &str) -> Tree<'a> {
@@ -69,7 +75,9 @@ fn references_are_followed_through_aliases_bases_and_using() {
         ("Token(msg.sender).pay(1);", vec![".Token", "Token.pay(uint256)"]),
         ("assembly { sstore(total.slot, MOST) }", vec![".LIMIT", "Base.total"]),
     ];
-    let build = with_members(&String::from_iter(cases.iter().enumerate().map(|(number, (code, _))| format!("function f{number}() public {{ {code} }}"))));
+    let build = with_members(&String::from_iter(
+        cases.iter().enumerate().map(|(number, (code, _))| format!("function f{number}() public {{ {code} }}")),
+    ));
     for (number, (code, expected)) in cases.iter().enumerate() {
         let references = build.semantics().references(function(&build, &format!("f{number}")));
         let foreign = references.iter().filter(|reference| reference.definition.source() == SourceId(0));
@@ -101,7 +109,9 @@ fn calls_are_followed_before_0_6() {
     let build = build("^0.4.24", library, main);
     assert_eq!(reachable(&build, "run"), ["Main.hook()"]);
     let accesses = build.semantics().accesses(function(&build, "hook"));
-    assert!(matches!(&accesses[..], [access] if access.variable.map(describe).unwrap() == "Base.total" && access.write.is_some()));
+    assert!(
+        matches!(&accesses[..], [access] if access.variable.map(describe).unwrap() == "Base.total" && access.write.is_some())
+    );
 }
 
 #[test]
@@ -117,7 +127,11 @@ fn reads_and_writes_name_their_variables() {
     let semantics = build.semantics();
     let describe = |access: &bellwether_source::compile::Access<'_>| {
         let path = access.steps.last().map_or("", |last| semantics.text(*last));
-        format!("{} {} {path}", if access.write.is_some() { "write" } else { "read" }, access.variable.map_or("pointer", Tree::name))
+        format!(
+            "{} {} {path}",
+            if access.write.is_some() { "write" } else { "read" },
+            access.variable.map_or("pointer", Tree::name)
+        )
     };
     let mut found = Vec::from_iter(semantics.accesses(function(&build, "f")).iter().map(describe));
     found.sort();
@@ -135,8 +149,19 @@ fn a_comparison_has_the_types_of_its_operands() {
     let (semantics, function) = (build.semantics(), function(&build, "f"));
     let assertions = function.descendants().filter_map(Tree::as_call).filter(|call| call.callee.name() == "assert");
     let comparisons = assertions.map(|call| semantics.comparison(call.arguments.get(0).range().unwrap()));
-    let found = Vec::from_iter(comparisons.map(|found| found.map(|found| (found.left, found.is_signed, found.compares_accounts))));
-    assert_eq!(found, [Some(("accounts[a].delta", true, false)), Some(("a.half()", false, false)), Some(("address(token)", false, true)), None, None]);
+    let found = Vec::from_iter(
+        comparisons.map(|found| found.map(|found| (found.left, found.is_signed, found.compares_accounts))),
+    );
+    assert_eq!(
+        found,
+        [
+            Some(("accounts[a].delta", true, false)),
+            Some(("a.half()", false, false)),
+            Some(("address(token)", false, true)),
+            None,
+            None
+        ]
+    );
 }
 
 #[test]
@@ -153,7 +178,10 @@ fn only_constructs_that_depend_on_the_build_are_hazards() {
         ("assert(take(a + total) == 1); total += take(1); a = doubled(a) + total;", None),
         ("for (uint256 i; i < a; i++) { accounts[i].debt = bytes('assembly').length; }", None),
     ];
-    let functions = cases.iter().enumerate().map(|(number, (code, _))| format!("function f{number}(uint256 a) public {{ {code} }}"));
+    let functions = cases
+        .iter()
+        .enumerate()
+        .map(|(number, (code, _))| format!("function f{number}(uint256 a) public {{ {code} }}"));
     let others = "function take(uint256) internal returns (uint256) { return total = 1; } modifier repeated() { _; _; } modifier once() { _; }";
     let build = with_members(&(String::from_iter(functions) + others));
     let first = |name: &str| hazards::of(function(&build, name)).first().map(|(_, hazard)| *hazard);
@@ -165,7 +193,10 @@ fn only_constructs_that_depend_on_the_build_are_hazards() {
 
 #[test]
 fn a_very_deep_expression_is_read() {
-    let build = with_members(&format!("function f() public view returns (uint256) {{ return total{}; }}", " + total".repeat(300)));
+    let build = with_members(&format!(
+        "function f() public view returns (uint256) {{ return total{}; }}",
+        " + total".repeat(300)
+    ));
     let function = function(&build, "f");
     assert_eq!(build.semantics().accesses(function).len(), 301);
     assert_eq!(function.descendants().filter(|node| matches!(node.syntax(), Syntax::Binary { .. })).count(), 300);

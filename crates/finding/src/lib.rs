@@ -1,6 +1,10 @@
 //! A [`Finding`] is a confirmed bug: a violation, a sequence that reproduces it, and a readable form of that sequence.
 //! It exists only after a replay from a clean world on the build that it is shown for. It starts with the first
 //! sequence found, which a shrunk one later replaces.
+//!
+//! [`Shrinker`] shortens the sequence, [`Story`] and [`trace()`] explain it, and [`regression_test`] writes it as a test for forge.
+//!
+//! This is an inner crate of `bellwether`, with no stable API of its own.
 
 mod annotation;
 mod call_site;
@@ -72,7 +76,7 @@ pub use regression::{
 pub use replay::{NOT_REPLAYED, RESTORE_WORLD};
 pub use saved::{FindingError, Saved};
 pub use shrink::{Shrinker, shrink};
-pub use story::{Change, Step, Story, tell, told_setup_calls};
+pub use story::{Change, Story, StoryStep, tell, told_setup_calls};
 pub use story::{ending, format_call};
 pub use trace::{trace, trace_of_calls};
 pub use turning_point::TurningPoint;

@@ -13,7 +13,7 @@ use bellwether_source::{
     syntax::hazards::{self, Hazard},
 };
 use bellwether_world::{
-    harness::{Harness, Step},
+    harness::{ExecutedStep, Harness},
     input::Sequence,
 };
 use revm::context::result::HaltReason;
@@ -48,7 +48,7 @@ pub(super) struct Executed {
 }
 
 impl Executed {
-    pub(super) fn record(&mut self, harness: &Harness, step: &Step<'_>) {
+    pub(super) fn record(&mut self, harness: &Harness, step: &ExecutedStep<'_>) {
         if !harness.build.provisional().is_empty() {
             self.blocks.add(&step.executor.observation().blocks);
             self.is_out_of_gas |= matches!(step.outcome.status, Status::Halt(HaltReason::OutOfGas(_)));

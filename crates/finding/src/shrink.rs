@@ -26,7 +26,7 @@ use super::loops::Loop;
 use attempt::{Attempt, MAX_TRIES};
 use bellwether_repair::SequenceRepair;
 use bellwether_world::{harness::Harness, input::Sequence};
-use passes::Step;
+use passes::ShrinkUnit;
 pub(super) use repeats::merged_repeats;
 use rounds::{long_loop, resized};
 
@@ -44,7 +44,7 @@ pub struct Shrinker {
     best: Sequence,
     /// The smallest sequence at the beginning of this round: a round that changes nothing is the last one.
     before: Sequence,
-    step: Step,
+    step: ShrinkUnit,
     /// Whether each candidate of this step failed, in the order of trying.
     answers: Vec<bool>,
     /// Candidates tried so far, in all steps.
@@ -58,7 +58,7 @@ impl Shrinker {
         Self {
             before: sequence.clone(),
             best: sequence,
-            step: Step::FIRST,
+            step: ShrinkUnit::FIRST,
             answers: Vec::new(),
             tries: 0,
             repair: SequenceRepair::default(),
@@ -103,7 +103,7 @@ impl Shrinker {
             let Some(next) = self.step.next(&best, self.best != self.before).filter(|_| self.tries < MAX_TRIES) else {
                 return true;
             };
-            if next == Step::FIRST {
+            if next == ShrinkUnit::FIRST {
                 self.before = self.best.clone();
             }
             self.step = next;

@@ -42,7 +42,7 @@ pub struct Change {
 
 /// One call.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Step {
+pub struct StoryStep {
     /// The call in readable form: `deposit{value: 1 ether}(5)`.
     pub call: String,
     /// The name of the sender.
@@ -67,10 +67,10 @@ pub struct Step {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Story {
     /// The deployment, then each transaction.
-    pub steps: Vec<Step>,
+    pub steps: Vec<StoryStep>,
 }
 
-impl Step {
+impl StoryStep {
     /// The changes that it made, a line each: `total: 0 → 1`, `before the revert, total: 1 → 0`.
     pub fn told_changes(&self) -> impl Iterator<Item = String> {
         let describe = |Change { name, before, after }: &Change| format!("{}{name}: {before} → {after}", self.until());
@@ -114,12 +114,12 @@ impl Step {
 impl Story {
     /// The steps, with each loop as one.
     #[doc(hidden)]
-    pub fn folded(&self) -> Vec<Step> {
+    pub fn folded(&self) -> Vec<StoryStep> {
         let step = |of: Loop| match &self.steps[of.range()] {
             [only] => only.clone(),
-            steps => Step::of_rounds(steps, of.period),
+            steps => StoryStep::of_rounds(steps, of.period),
         };
-        Loop::split(&self.steps, Step::repeats).into_iter().map(step).collect()
+        Loop::split(&self.steps, StoryStep::repeats).into_iter().map(step).collect()
     }
 
     /// The calls after the setup, on one line. Without such calls, the last setup step.
@@ -149,7 +149,7 @@ impl Story {
 
     /// Like `to_markdown`, with each call linked to the URL that `link` returns.
     #[doc(hidden)]
-    pub fn to_linked_markdown(&self, link: impl Fn(&Step) -> Option<String>) -> String {
+    pub fn to_linked_markdown(&self, link: impl Fn(&StoryStep) -> Option<String>) -> String {
         let mut text = String::new();
         for (number, step) in self.folded().iter().enumerate() {
             let wait = if step.wait.is_empty() { String::new() } else { format!("*{} later*, ", step.wait) };
@@ -201,7 +201,7 @@ pub(super) fn describe_steps(
     harness: &Harness,
     sequence: &Sequence,
     executor: &mut Executor,
-    mut each: impl FnMut(&harness::Step<'_>, Vec<Option<SlotAccess>>, Names<'_>),
+    mut each: impl FnMut(&harness::ExecutedStep<'_>, Vec<Option<SlotAccess>>, Names<'_>),
 ) -> Story {
     executor.set_detailed(true);
     let mut story = Story::default();
@@ -213,7 +213,7 @@ pub(super) fn describe_steps(
         created.borrow_mut().record(harness, step.after);
         let (slots, changes) = changes(harness, &preimages, step, &created.borrow(), &name).into_iter().unzip();
         each(step, slots, &name);
-        story.steps.push(Step {
+        story.steps.push(StoryStep {
             call: match step.action {
                 Action::Deploy(deployment) => creation(harness, deployment, &name),
                 Action::Call(call) => self::call(harness, call, &name),
@@ -235,7 +235,7 @@ pub(super) fn describe_steps(
 type SlotChange = (Address, U256, U256, U256);
 
 /// The slots that a step changed. For a failed step, the changes before the revert.
-fn changed_slots(step: &harness::Step<'_>) -> Vec<SlotChange> {
+fn changed_slots(step: &harness::ExecutedStep<'_>) -> Vec<SlotChange> {
     if step.outcome.status == Status::Success {
         return step.before.changes(step.after);
     }
@@ -251,7 +251,7 @@ fn changed_slots(step: &harness::Step<'_>) -> Vec<SlotChange> {
 fn changes(
     harness: &Harness,
     preimages: &[Preimage],
-    step: &harness::Step<'_>,
+    step: &harness::ExecutedStep<'_>,
     created: &CreatedNames,
     name: &dyn Fn(Address) -> Option<String>,
 ) -> Vec<(Option<SlotAccess>, Change)> {
@@ -397,7 +397,7 @@ pub fn ending(harness: &Harness, outcome: &Outcome) -> String {
 }
 
 /// The result of a step for display. A boolean property fails by returning false.
-pub(super) fn step_ending(harness: &Harness, step: &harness::Step<'_>) -> String {
+pub(super) fn step_ending(harness: &Harness, step: &harness::ExecutedStep<'_>) -> String {
     let is_property = step.action.transaction().is_some_and(|call| {
         let returns_bool = matches!(&harness.calls.function(call.call).outputs[..], [only] if only.ty == Type::Bool);
         returns_bool && harness.calls.property(call.call).is_some()

@@ -1,7 +1,7 @@
 //! Abridges a counterexample for hovers and terminals: the setup takes one line, repeated calls appear once, and only
 //! state that the failing call depends on is shown. The trace has the rest.
 
-use super::story::{Change, MAX_CHANGES, Step, Story, ending, sender};
+use super::story::{Change, MAX_CHANGES, Story, StoryStep, ending, sender};
 use alloy_dyn_abi::DynSolType;
 use alloy_primitives::{Log, keccak256};
 use bellwether_evm::evm::{CHEATCODE_ADDRESS, CallKind, CallNode, Outcome, SlotAccess, Status};
@@ -47,7 +47,7 @@ impl Summary {
     pub(super) fn record(
         &mut self,
         harness: &Harness,
-        step: &harness::Step<'_>,
+        step: &harness::ExecutedStep<'_>,
         slots: Vec<Option<SlotAccess>>,
         names: Names<'_>,
     ) {
@@ -67,8 +67,8 @@ impl Summary {
 
     pub(super) fn of(self, harness: &Harness, sequence: &Sequence, story: &Story) -> Story {
         let steps = story.steps.iter().zip(&self.slots);
-        let mut steps: Vec<Step> =
-            steps.map(|(step, slots)| Step { changes: self.relevant(step, slots), ..step.clone() }).collect();
+        let mut steps: Vec<StoryStep> =
+            steps.map(|(step, slots)| StoryStep { changes: self.relevant(step, slots), ..step.clone() }).collect();
         if let Some((last, reason)) = steps.last_mut().zip(self.reason) {
             last.ending = reason;
         }
@@ -84,14 +84,14 @@ impl Summary {
         }
         let (setup, calls) = steps.split_at(steps.iter().filter(|step| step.is_setup).count());
         let calls = Story { steps: calls.to_vec() }.folded();
-        let calls = calls.chunk_by(Step::repeats).flat_map(folded);
+        let calls = calls.chunk_by(StoryStep::repeats).flat_map(folded);
         let repeated = harness.test_steps(&sequence.setup);
         let (setup, of_test) = setup.split_at(setup.len().saturating_sub(repeated.len()));
         let of_test = of_test.iter().zip(repeated).filter(|(_, step)| !harness.is_mark(step)).map(|(it, _)| it.clone());
         Story { steps: setup_line(harness, sequence, setup).into_iter().chain(of_test).chain(calls).collect() }
     }
 
-    fn relevant(&self, step: &Step, slots: &[Option<SlotAccess>]) -> Vec<Change> {
+    fn relevant(&self, step: &StoryStep, slots: &[Option<SlotAccess>]) -> Vec<Change> {
         if step.is_setup {
             return Vec::new();
         }
@@ -108,17 +108,17 @@ impl Summary {
 }
 
 /// The step that represents the setup: the failing step, `setUp()`, or the contract's deployment.
-fn setup_line(harness: &Harness, sequence: &Sequence, setup: &[Step]) -> Option<Step> {
+fn setup_line(harness: &Harness, sequence: &Sequence, setup: &[StoryStep]) -> Option<StoryStep> {
     let last = setup.last()?;
     if harness.kind() == HarnessKind::Test && setup.len() > 1 {
-        return Some(Step { call: format!("{}.{}", harness.compiled().name, last.call), ..last.clone() });
+        return Some(StoryStep { call: format!("{}.{}", harness.compiled().name, last.call), ..last.clone() });
     }
     if let Some(file) = harness.recorded().filter(|_| !sequence.transactions.is_empty()).map(|it| &it.history.file) {
         let steps = sequence.setup.steps().iter().zip(setup).filter(|(step, _)| !harness.is_mark(step));
         let (call, count) = (format!("a fixture of {file}"), steps.clone().count());
         let ending = format!("{} ({count} step{})", last.ending, if count == 1 { "" } else { "s" });
         let sender = steps.last().map_or(last, |(_, it)| it).sender.clone();
-        return Some(Step { call, ending, sender, ..last.clone() });
+        return Some(StoryStep { call, ending, sender, ..last.clone() });
     }
     if harness.has_fixed_setup() || sequence.transactions.is_empty() || setup.len() == 1 {
         return Some(last.clone());
@@ -126,16 +126,16 @@ fn setup_line(harness: &Harness, sequence: &Sequence, setup: &[Step]) -> Option<
     let is_main = |step: &SetupStep| matches!(step, SetupStep::Deploy(it) if it.instance == InstanceId::MAIN);
     let main = sequence.setup.steps().iter().position(is_main).and_then(|at| setup.get(at)).unwrap_or(last);
     let (others, plural) = (setup.len() - 1, if setup.len() == 2 { "" } else { "s" });
-    Some(Step { ending: format!("{} (and {others} more setup step{plural})", main.ending), ..main.clone() })
+    Some(StoryStep { ending: format!("{} (and {others} more setup step{plural})", main.ending), ..main.clone() })
 }
 
 /// A run of identical calls as one step with their combined changes.
-fn folded(run: &[Step]) -> Vec<Step> {
-    if run.len() < MIN_REPEATS { run.to_vec() } else { vec![Step::of_rounds(run, 1)] }
+fn folded(run: &[StoryStep]) -> Vec<StoryStep> {
+    if run.len() < MIN_REPEATS { run.to_vec() } else { vec![StoryStep::of_rounds(run, 1)] }
 }
 
 /// Why a test failed: the assertion that ds-test logged, or the call whose revert bubbled up.
-fn reason(harness: &Harness, step: &harness::Step<'_>, names: Names<'_>) -> Option<String> {
+fn reason(harness: &Harness, step: &harness::ExecutedStep<'_>, names: Names<'_>) -> Option<String> {
     if step.outcome.status == Status::Success {
         let logged = step.outcome.logs.iter().find_map(logged_error).map(|error| format!(": {error:?}"));
         // ds-test's flag stays set for all later calls.

@@ -16,7 +16,7 @@ use bellwether_evm::evm::{
 };
 use bellwether_oracle::oracle::{MergedCode, TracedFrames};
 use bellwether_world::{
-    harness::{Action, Harness, Step},
+    harness::{Action, ExecutedStep, Harness},
     input::{
         Sequence,
         brief::short,
@@ -104,7 +104,7 @@ fn account(harness: &Harness, created: &CreatedNames, address: Address) -> Optio
 }
 
 /// The sender, call and result of a step.
-fn headline(harness: &Harness, step: &Step<'_>, names: Names<'_>) -> String {
+fn headline(harness: &Harness, step: &ExecutedStep<'_>, names: Names<'_>) -> String {
     let call = match step.action {
         Action::Deploy(deployment) => creation(harness, deployment, names),
         Action::Call(call) => story::call(harness, call, names),

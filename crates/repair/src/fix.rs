@@ -4,7 +4,7 @@ use super::{
     guard::{Fix, Guard, GuardId},
     place::Place,
     runner::{Runner, RunnerParts},
-    step::Step,
+    step::KnownCall,
     trace::{Goal, Trace},
 };
 use alloy_primitives::U256;
@@ -110,7 +110,7 @@ fn with_earlier_result(parts: RunnerParts<'_>, call: &Transaction, obstacle: &Ob
         return None;
     }
     // The entries of the same mapping or array that earlier calls wrote, apart from those that are like the blocking one.
-    let mut entries: Vec<(&Arc<Step>, &Place, &Place)> = Vec::new();
+    let mut entries: Vec<(&Arc<KnownCall>, &Place, &Place)> = Vec::new();
     for step in last_step?.history() {
         for read in &obstacle.places {
             let is_other = |written: &&Place| {

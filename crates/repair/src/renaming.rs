@@ -3,7 +3,7 @@
 
 use super::{
     guard::Guards,
-    step::{Origin, Step},
+    step::{KnownCall, Origin},
 };
 use alloy_primitives::{Address, U256};
 use bellwether_world::input::{Field, Generator, Transaction, Type, generate::MAX_SECONDS};
@@ -24,7 +24,7 @@ impl Renaming {
     }
 
     /// Pairs the results and arguments of a step with those of its repetition.
-    pub fn learn(&mut self, original: &Step, repeated: &Step, generator: &Generator, guards: &Guards) {
+    pub fn learn(&mut self, original: &KnownCall, repeated: &KnownCall, generator: &Generator, guards: &Guards) {
         let mut unpaired = repeated.results.to_vec();
         for &(origin, old) in &original.results {
             let Some(at) = unpaired.iter().position(|(other, _)| *other == origin) else { continue };
@@ -69,7 +69,7 @@ impl Renaming {
     }
 
     /// The call of a step, for a chain whose time is `now`. A date that lay ahead of the step lies as far ahead again.
-    pub fn call_of(&self, step: &Step, now: u64, generator: &Generator, guards: &Guards) -> Transaction {
+    pub fn call_of(&self, step: &KnownCall, now: u64, generator: &Generator, guards: &Guards) -> Transaction {
         let mut call = self.apply(&step.call, generator, guards);
         let then = step.timestamp.saturating_sub(step.call.env.seconds);
         if now == then || then < FIRST_DATE || !generator.calls.block_reads.timestamp {

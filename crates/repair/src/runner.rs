@@ -1,6 +1,6 @@
 //! A [`Runner`] runs the variants of a call that repair tries, all on one state. The fuzzer's shows them to the oracles.
 
-use super::{guard::Guards, step::Step};
+use super::{guard::Guards, step::KnownCall};
 use bellwether_evm::evm::{Executor, Snapshot};
 use bellwether_world::{
     harness::Harness,
@@ -31,5 +31,5 @@ pub struct RunnerParts<'a> {
     pub guards: &'a mut Guards,
     /// The state on which the call runs, and the last step before it.
     pub state: &'a Snapshot,
-    pub last_step: Option<&'a Arc<Step>>,
+    pub last_step: Option<&'a Arc<KnownCall>>,
 }

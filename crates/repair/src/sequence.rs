@@ -7,7 +7,7 @@ use super::{
     path::Path,
     renaming::Renaming,
     runner::{Runner, RunnerParts},
-    step::Step,
+    step::KnownCall,
 };
 use bellwether_evm::evm::{Executor, Snapshot, Status};
 use bellwether_fork::budget::{Interrupted, catch};
@@ -59,7 +59,7 @@ struct Replay<'a> {
     rng: ChaCha8Rng,
     guards: Guards,
     state: Snapshot,
-    last_step: Option<Arc<Step>>,
+    last_step: Option<Arc<KnownCall>>,
 }
 
 impl Replay<'_> {
@@ -93,7 +93,7 @@ impl Replay<'_> {
     }
 
     /// Makes a call as it is. The path of one that reverts ends at its last branch in the source.
-    fn make(&mut self, call: &Transaction) -> Option<(Arc<Step>, Path)> {
+    fn make(&mut self, call: &Transaction) -> Option<(Arc<KnownCall>, Path)> {
         let (succeeded, (step, state)) = self.run(call)?;
         let branches = &self.executor.observation().branches;
         let end = branches.iter().rposition(|branch| branch.in_source).filter(|_| !succeeded);
@@ -104,13 +104,13 @@ impl Replay<'_> {
 }
 
 impl Runner for Replay<'_> {
-    type Run = (Arc<Step>, Snapshot);
+    type Run = (Arc<KnownCall>, Snapshot);
 
     fn run(&mut self, call: &Transaction) -> Option<(bool, Self::Run)> {
         let Self { harness, executor, state, .. } = self;
         executor.keep_preimages(true);
         let (outcome, after) = harness.world.act(executor, &harness.calls, Action::Call(call), state);
-        let step = Step::new(call.clone(), self.last_step.clone(), executor, &outcome, [state, &after]);
+        let step = KnownCall::new(call.clone(), self.last_step.clone(), executor, &outcome, [state, &after]);
         (outcome.status != Status::Refused).then(|| (outcome.status == Status::Success, (Arc::new(step), after)))
     }
 

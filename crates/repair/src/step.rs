@@ -1,4 +1,4 @@
-//! A [`Step`] is a call that succeeded, with all that is needed to repeat it elsewhere: its path, the storage that it used,
+//! A [`KnownCall`] is a call that succeeded, with all that is needed to repeat it elsewhere: its path, the storage that it used,
 //! and the results to which later calls may refer. Each step links to the one before it, and holds no state.
 
 use super::{
@@ -19,9 +19,9 @@ const MAX_WORDS: usize = 4;
 const MAX_HISTORY: usize = 64;
 
 #[derive(Debug)]
-pub struct Step {
+pub struct KnownCall {
     pub call: Transaction,
-    previous: Option<Arc<Step>>,
+    previous: Option<Arc<KnownCall>>,
     /// `block.timestamp` during the call.
     pub timestamp: u64,
     pub path: Path,
@@ -47,7 +47,7 @@ pub(super) enum Origin {
     Counted(Variable),
 }
 
-impl Step {
+impl KnownCall {
     /// The executor's last call, which kept its hash preimages and led from `before` to `after`.
     pub fn new(
         call: Transaction,
@@ -152,7 +152,7 @@ fn written_places(executor: &Executor, before: &Snapshot, after: &Snapshot) -> V
     places
 }
 
-fn causes<'a>(history: impl Iterator<Item = &'a Arc<Step>>, reads: Vec<u64>) -> Vec<Arc<Step>> {
+fn causes<'a>(history: impl Iterator<Item = &'a Arc<KnownCall>>, reads: Vec<u64>) -> Vec<Arc<KnownCall>> {
     let (mut needed, mut causes) = (HashSet::<u64>::from_iter(reads), Vec::new());
     for earlier in history {
         if earlier.writes.iter().any(|place| needed.contains(&slot_hash(place.slot))) {

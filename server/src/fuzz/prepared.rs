@@ -57,7 +57,7 @@ pub(super) struct Prepared {
 }
 
 /// The state shared by all projects of a run.
-pub(super) struct Run<'a> {
+pub(super) struct FuzzRun<'a> {
     pub(super) arguments: &'a Arguments,
     pub(super) seed: u64,
     pub(super) interrupted: &'a Arc<AtomicBool>,
@@ -67,7 +67,7 @@ pub(super) struct Run<'a> {
     pub(super) joined: Option<&'a Joined>,
 }
 
-impl Run<'_> {
+impl FuzzRun<'_> {
     /// The time until the fleet reaches `--max-cost`, if that is set.
     pub(super) fn affordable(&self) -> Option<Duration> {
         let (limit, account) = (self.arguments.max_cost?, self.joined?.account()?);
@@ -172,12 +172,12 @@ impl Prepared {
     /// Fuzzes until the budget `share` is exhausted. Returns the transactions and time used.
     pub(super) fn fuzz(
         &mut self,
-        run: &Run<'_>,
+        run: &FuzzRun<'_>,
         share: &Budget,
         fleet_status: &mut FleetStatus,
         report: &mut Report,
     ) -> Result<(u64, Duration)> {
-        let Run { arguments, seed, interrupted, known, .. } = *run;
+        let FuzzRun { arguments, seed, interrupted, known, .. } = *run;
         let (send, events) = mpsc::channel();
         let listener = Arc::new(move |event| {
             // The receiver is gone once the run is over.

@@ -107,7 +107,7 @@ impl<'a> File<'a> {
         let is_inconclusive = verdict.skip().is_some();
         let is_searching =
             contract.functions.iter().any(|function| contract.is_searching_assertion(function.definition));
-        let verdict = words::unless_searching(verdict, is_searching);
+        let verdict = verdict.unless_searching(is_searching);
         let counts: TestCounts = own_tests.iter().map(|test| state(test)).collect();
         let subject = if harness.build.is_wrapper(harness.contract) { span } else { harness.compiled().span };
         let lens =
@@ -155,7 +155,7 @@ impl<'a> File<'a> {
                 best_covered(span, source, surveys).filter(|_| !source.is_test || here.first.is_some())?;
             let verdict = contract.function_verdict(function, here.serious, &self.measured.tests);
             let is_inconclusive = verdict.skip().is_some();
-            let verdict = words::unless_searching(verdict, contract.is_searching_assertion(function.definition));
+            let verdict = verdict.unless_searching(contract.is_searching_assertion(function.definition));
             let title = words::of_function(function, &verdict, here.minor, &contract.evaluations(function.definition));
             let finding = here.first.or_else(|| self.broken_test(contract, function));
             Some(Lens { finding, is_inconclusive, ..Lens::above(source, span, title, words::explanation(&verdict)) })
@@ -176,8 +176,7 @@ impl<'a> File<'a> {
                     self.findings.iter().filter(|it| it.path == self.path && span.contains(it.span)).copied(),
                 );
                 let is_inconclusive = found.serious == 0 && annotation.verdict.skip().is_some();
-                annotation.verdict =
-                    words::unless_searching(annotation.verdict, contract.is_searching(annotation.range));
+                annotation.verdict = annotation.verdict.unless_searching(contract.is_searching(annotation.range));
                 let (title, explanation) = words::of_annotation(&annotation, found.serious);
                 // The lens becomes stale once the annotated function or contract is edited.
                 let code =

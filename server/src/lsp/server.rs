@@ -158,7 +158,9 @@ impl Server {
             let Ok(checked) = result.await else { return };
             if let Ok(Some(view)) = tokio::time::timeout(APPLY_LIMIT, views.when(|view| checked.is_applied(view))).await
             {
-                checked.messages(&view).into_iter().for_each(|message| outbox.send(message));
+                for message in checked.messages(&view) {
+                    outbox.send(message);
+                }
             }
         });
     }

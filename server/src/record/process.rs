@@ -15,14 +15,14 @@ const POLL: Duration = Duration::from_millis(20);
 
 /// How the command ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Ending {
+pub(super) enum CommandEnd {
     Succeeded,
     Failed(ExitStatus),
     TimedOut(Duration),
     Interrupted,
 }
 
-impl Ending {
+impl CommandEnd {
     /// A sentence on why transactions may be missing.
     pub(super) fn omission(self) -> Option<String> {
         let (event, remedy) = match self {
@@ -36,7 +36,7 @@ impl Ending {
 }
 
 /// Runs a program with its arguments. The hook writes to the folder `logs`.
-pub(super) fn run(words: &[OsString], logs: &Path, timeout: Duration, is_supervised: bool) -> Result<Ending> {
+pub(super) fn run(words: &[OsString], logs: &Path, timeout: Duration, is_supervised: bool) -> Result<CommandEnd> {
     let (program, arguments) = words.split_first().context("no command was given")?;
     let mut command = in_own_group(program);
     let _hook = preload::install(&mut command).context("cannot write the hook to a temporary folder")?;
@@ -62,10 +62,10 @@ pub(super) fn run(words: &[OsString], logs: &Path, timeout: Duration, is_supervi
     let start = Instant::now();
     let ending = loop {
         match child.try_wait()? {
-            Some(status) if status.success() => break Ending::Succeeded,
-            Some(status) => break Ending::Failed(status),
-            None if start.elapsed() >= timeout => break Ending::TimedOut(timeout),
-            None if interrupts.recv_timeout(POLL).is_ok() => break Ending::Interrupted,
+            Some(status) if status.success() => break CommandEnd::Succeeded,
+            Some(status) => break CommandEnd::Failed(status),
+            None if start.elapsed() >= timeout => break CommandEnd::TimedOut(timeout),
+            None if interrupts.recv_timeout(POLL).is_ok() => break CommandEnd::Interrupted,
             None => {}
         }
     };

@@ -317,7 +317,9 @@ impl Store {
 
     fn clear(&mut self) {
         self.known.clear();
-        self.files().into_iter().for_each(|file| remove(&file.path));
+        for file in self.files() {
+            remove(&file.path);
+        }
         self.remove_empty();
     }
 

@@ -13,7 +13,7 @@ use crate::{
 use alloy_primitives::{Address, Bytes, U256};
 use bellwether_evm::evm::{Call, CallTarget, DRAWN_CONSTRUCTOR_GAS, Executor, Outcome, Snapshot, Status};
 use bellwether_world::{
-    harness::{HarnessKind, Step},
+    harness::{ExecutedStep, HarnessKind},
     input::{Deployment, Generator, Instance, InstanceId, Sequence, Setup, SetupStep},
     world::{World, replace_codeless},
 };
@@ -39,7 +39,7 @@ const VARIED: usize = 2;
 const MAX_ACCOUNTS: usize = 24;
 
 /// Adds the mapping keys that a setup step wrote under to the dictionary or to the known accounts.
-fn learn_keys(generator: &mut Generator, step: &Step<'_>) {
+fn learn_keys(generator: &mut Generator, step: &ExecutedStep<'_>) {
     let observation = step.executor.observation();
     let hashes = observation.preimages.iter().filter(|preimage| preimage.bytes.len() == 64);
     // A struct's members follow its hash, and an inner mapping hashes it again.

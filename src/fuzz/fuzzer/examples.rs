@@ -7,7 +7,7 @@ use alloy_primitives::{
     map::{HashMap, HashSet},
 };
 use bellwether_evm::evm::spread;
-use bellwether_repair::{Place, Step, Variable};
+use bellwether_repair::{KnownCall, Place, Variable};
 use bellwether_world::input::CallId;
 use rand::{
     Rng, RngExt,
@@ -30,7 +30,7 @@ const TURNOVER: u32 = 16;
 #[derive(Clone)]
 pub(super) struct Example {
     pub(super) before: Arc<State>,
-    pub(super) step: Arc<Step>,
+    pub(super) step: Arc<KnownCall>,
     pub(super) after: Arc<State>,
     /// A hash of its path, and of the direction in which it moved each variable.
     effect: u64,
@@ -124,7 +124,7 @@ impl Examples {
     }
 }
 
-fn effect(before: &State, step: &Step, after: &State) -> u64 {
+fn effect(before: &State, step: &KnownCall, after: &State) -> u64 {
     let mut hasher = DefaultHasher::new();
     (&step.path, step.call.gas_limit().is_some()).hash(&mut hasher);
     step.writes.iter().fold(hasher.finish(), |hash, place| {

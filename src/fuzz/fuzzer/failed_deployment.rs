@@ -33,14 +33,19 @@ pub(super) struct FailedDeployment {
     reason: String,
     /// Whether an argument is a precompile, which can be called although its address has no code.
     names_precompile: bool,
-    run: Run,
+    run: DeploymentProgress,
 }
 
 impl FailedDeployment {
     /// The failed deployment that the executor has just run.
     pub(super) fn new(harness: &Harness, deployment: Deployment, outcome: &Outcome, executor: &Executor) -> Self {
         let names_precompile = places(harness, &deployment).iter().any(|place| place.address <= LAST_PRECOMPILE);
-        Self { reason: reason(harness, outcome), deployment, names_precompile, run: Run::new(outcome, executor) }
+        Self {
+            reason: reason(harness, outcome),
+            deployment,
+            names_precompile,
+            run: DeploymentProgress::new(outcome, executor),
+        }
     }
 
     /// Whether this deployment got further than `other`, and so gives a better explanation.
@@ -179,7 +184,7 @@ fn fresh_address(number: usize) -> Address {
 
 /// A summary of a run, for comparing how far two runs got.
 #[derive(Debug)]
-struct Run {
+struct DeploymentProgress {
     success: bool,
     /// The last branch, which decided how the run ended.
     last: Option<Branch>,
@@ -188,7 +193,7 @@ struct Run {
     called: Vec<(Address, Option<[u8; 4]>)>,
 }
 
-impl Run {
+impl DeploymentProgress {
     /// The run that the executor has just finished.
     fn new(outcome: &Outcome, executor: &Executor) -> Self {
         let observation = executor.observation();
@@ -271,7 +276,11 @@ impl Experiment<'_> {
 
     /// The addresses that need code to pass the check at which a run `failed`, the `known` ones included, and the stub
     /// that works. `None` if no stub helps.
-    fn needed(&mut self, known: &BTreeSet<usize>, failed: &Run) -> Option<(BTreeSet<usize>, &'static [u8])> {
+    fn needed(
+        &mut self,
+        known: &BTreeSet<usize>,
+        failed: &DeploymentProgress,
+    ) -> Option<(BTreeSet<usize>, &'static [u8])> {
         let all: BTreeSet<usize> = (0..self.places.len()).collect();
         let stub = STUBS.into_iter().find(|code| self.run(&all, code).passes(failed))?;
         let mut needed = all;
@@ -287,17 +296,17 @@ impl Experiment<'_> {
     }
 
     /// Deploys with `code` at the addresses with these indices.
-    fn run(&mut self, with_code: &BTreeSet<usize>, code: &'static [u8]) -> Run {
+    fn run(&mut self, with_code: &BTreeSet<usize>, code: &'static [u8]) -> DeploymentProgress {
         let mut state = self.harness.world.genesis.clone();
         for at in with_code {
             state = state.with_code(self.places[*at].address, Bytes::from_static(code));
         }
         let outcome = self.executor.run(&state, &self.harness.call(Action::Deploy(&self.deployment), state.moment()));
-        Run::new(&outcome, &self.executor)
+        DeploymentProgress::new(&outcome, &self.executor)
     }
 
     /// The parameter with this index, and the functions that a run called on it.
-    fn needed_contract(&self, place: usize, run: &Run) -> Needed {
+    fn needed_contract(&self, place: usize, run: &DeploymentProgress) -> Needed {
         let AddressArgument { name, address, .. } = &self.places[place];
         let contracts = &self.harness.build.contracts;
         let mut names: Vec<String> = Vec::new();

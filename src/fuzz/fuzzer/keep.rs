@@ -12,7 +12,7 @@ use crate::{
 };
 use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::{Executor, Outcome, SlotWrite, Status};
-use bellwether_repair::Step;
+use bellwether_repair::KnownCall;
 use bellwether_world::{
     input::{Origin, Transaction, Type},
     world::is_deployer,
@@ -127,8 +127,13 @@ impl Context {
             self.oracles.record_made(&transaction, calls);
             keys = keys.with_returned(keys::returned(&transaction, calls, &outcome));
         }
-        let step =
-            Step::new(transaction.clone(), state.last_step.clone(), executor, &outcome, [&state.snapshot, &snapshot]);
+        let step = KnownCall::new(
+            transaction.clone(),
+            state.last_step.clone(),
+            executor,
+            &outcome,
+            [&state.snapshot, &snapshot],
+        );
         let meter = &self.session.meter;
         let is_miswired = self.passes_account_for_contract(&transaction);
         let mut next = State::after(state, transaction, keys, snapshot, meter).with_step(step, meter);

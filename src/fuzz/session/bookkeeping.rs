@@ -46,7 +46,9 @@ impl Bookkeeping {
     /// The contract's quantities, if this call should be sampled.
     pub(super) fn sample(&mut self, harness: &Harness, key: (CallId, bool)) -> Option<Arc<AccountingLayout>> {
         let find = || {
-            (harness.kind() == HarnessKind::Contract && !harness.build.is_wrapper(harness.contract)).then_some(())?;
+            if harness.kind() != HarnessKind::Contract || harness.build.is_wrapper(harness.contract) {
+                return None;
+            }
             AccountingLayout::of(&harness.build, harness.contract, harness.calls.main().address).map(Arc::new)
         };
         let accounting = self.accounting.get_or_insert_with(find).clone();

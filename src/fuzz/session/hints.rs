@@ -8,7 +8,7 @@ use bellwether_finding::{HINT, ignored_at, tell};
 use bellwether_oracle::experiment::{Balances, Movement, StateNames, TokenName};
 use bellwether_source::spec::{Expression, parse_expression};
 use bellwether_world::{
-    harness::{Action, Harness, Step},
+    harness::{Action, ExecutedStep, Harness},
     input::{CallId, InstanceId, Sequence, Transaction},
 };
 use std::collections::BTreeMap;
@@ -21,20 +21,24 @@ impl Session {
     pub(crate) fn sample_accounting(&self, state: &State, transaction: &Transaction, is_new_path: bool) -> Option<()> {
         let harness = &*self.harness;
         let is_plain = transaction.call.target == InstanceId::MAIN && transaction.reaction.is_none();
-        (is_plain && !self.is_support()).then_some(())?;
+        if !is_plain || self.is_support() {
+            return None;
+        }
         let accounting = self.shared.bookkeeping().sample(harness, (transaction.call, is_new_path))?;
 
         let (mut executor, mut balances) = (harness.executor(), Balances::default());
         executor.set_detailed(true);
-        let mut read = |step: &Step<'_>| {
+        let mut read = |step: &ExecutedStep<'_>| {
             let ledger = balances.ledger(harness, step.before, step.after, &step.outcome.logs);
             accounting.movement(harness, [step.before, step.after], &step.executor.observation().preimages, &ledger)
         };
         let (action, before) = (Action::Call(transaction), &state.snapshot);
         let outcome = &executor.run(before, &harness.call(action, before.moment()));
-        let step = Step { action, outcome, before, after: executor.after(), executor: &executor, left: 0 };
+        let step = ExecutedStep { action, outcome, before, after: executor.after(), executor: &executor, left: 0 };
         let (movement, is_complete) = read(&step);
-        (is_complete && !movement.is_empty()).then_some(())?;
+        if !is_complete || movement.is_empty() {
+            return None;
+        }
 
         let (key, rule, sequence) = {
             let mut all = self.shared.bookkeeping();

@@ -4,7 +4,7 @@
 use super::recording::{RecordedCall, Recording};
 use bellwether_evm::evm::{Executor, Snapshot, Status};
 use bellwether_world::{
-    harness::{Action, Harness, Key, RecordedRun, Step},
+    harness::{Action, ExecutedStep, Harness, Key, RecordedRun},
     input::{Generator, InstanceId, Property, PropertyKind, Transaction},
     world::{World, foundry::as_forge_calls},
 };
@@ -120,7 +120,7 @@ impl Suite {
             // Not `get_or_init`: a long setup yields to other fuzzers on this thread, which may want it too.
             if harness.recorded_setup.get().is_none() {
                 let mut runs = Vec::new();
-                let record = |step: &Step<'_>| runs.push(RecordedRun::of(step.executor, step.after.clone()));
+                let record = |step: &ExecutedStep<'_>| runs.push(RecordedRun::of(step.executor, step.after.clone()));
                 let (_, state) = harness.set_up(executor, &harness.setup, record);
                 let _ = harness.recorded_setup.set(state.map(|_| runs));
             }

@@ -202,7 +202,7 @@ impl Blame<'_> {
             Some(blamed(label, names(&run)))
         } else if !pending.is_empty() {
             let is_searching = self.functions.iter().any(|function| self.contract.is_searching_assertion(*function));
-            let prefix = if is_searching { "searching · " } else { "" };
+            let prefix = if is_searching { format!("{} · ", Skip::searching().label) } else { String::new() };
             let label = format!("{prefix}waiting for {}", counted(pending.len() as u64, "test"));
             Some(Verdict::skipped(label, format!("{} last passed before the edit", names(&pending)), ""))
         } else if let Some((_, why)) = self.contract.fork_gaps.iter().find(|it| self.functions.contains(it.0)) {

@@ -4,7 +4,7 @@ use super::{
     super::{Report, ReportedFinding, count::counted, path::path},
     text::with_code,
 };
-use bellwether_finding::{Discovery, Finding, Step};
+use bellwether_finding::{Discovery, Finding, StoryStep};
 use bellwether_oracle::oracle::OracleMeta;
 use bellwether_source::syntax::LineIndex;
 use maud::{Markup, html};
@@ -104,7 +104,7 @@ fn facts(finding: &Finding) -> Markup {
 }
 
 /// One call, with its state changes.
-fn step(step: &Step) -> Markup {
+fn step(step: &StoryStep) -> Markup {
     let class = step.failed.then_some("failed").or(step.is_setup.then_some("setup"));
     let changes: Vec<_> = step.told_changes().collect();
     html! {

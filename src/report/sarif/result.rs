@@ -5,7 +5,7 @@ use super::{
     location::{of_finding, of_line, of_range},
     rule::level_of,
 };
-use bellwether_finding::{Finding, IgnoredBy, Step, escape_markdown};
+use bellwether_finding::{Finding, IgnoredBy, StoryStep, escape_markdown};
 use bellwether_oracle::oracle::OracleMeta;
 use bellwether_source::{compile::SourceRange, project::CONFIG_FILE};
 use serde_json::{Value, json};
@@ -82,7 +82,7 @@ fn code_flow(project: &str, finding: &Finding) -> Value {
     })
 }
 
-fn flow_location(project: &str, finding: &Finding, index: usize, step: &Step, outer: SourceRange) -> Value {
+fn flow_location(project: &str, finding: &Finding, index: usize, step: &StoryStep, outer: SourceRange) -> Value {
     let wait = if step.wait.is_empty() { String::new() } else { format!("after {}, ", step.wait) };
     let step_text = format!("{}. {wait}{}: {} \u{2192} {}", index + 1, step.sender, step.call, step.ending);
     let mut location = json!({

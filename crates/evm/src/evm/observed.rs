@@ -3,7 +3,7 @@
 use super::{
     annotations::{self, Running},
     call_tree::{CallKind, CallNode},
-    cheatcodes::{self, Ending, MissingCheatcode, Opened},
+    cheatcodes::{self, EndingCall, MissingCheatcode, Opened},
     creation::Substitute,
     frame::selector_of,
     hooks::Machine,
@@ -110,7 +110,7 @@ impl Observed {
         &mut self,
         init: FrameInit,
         answer: Option<FrameResult>,
-        ending: Option<Ending>,
+        ending: Option<EndingCall>,
     ) -> Result<FrameInitResult<'_, EthFrame<EthInterpreter>>, ContextError<Infallible>> {
         let depth = init.depth;
         let started = match answer {
@@ -175,7 +175,7 @@ impl Observed {
     }
 
     /// Runs the cheatcode hook at the end of a call. It may change `result`.
-    fn close(&mut self, ending: Ending, checkpoint: Option<JournalCheckpoint>, result: &mut FrameResult) {
+    fn close(&mut self, ending: EndingCall, checkpoint: Option<JournalCheckpoint>, result: &mut FrameResult) {
         let succeeded = result.interpreter_result().result.is_ok();
         cheatcodes::close(&mut self.inner.ctx, ending, result);
         if let Some(checkpoint) = checkpoint
@@ -232,7 +232,7 @@ impl EvmTr for Observed {
         if let (FrameInput::Create(create), Some(substitute)) = (&mut init.frame_input, &self.substitute) {
             substitute(create.init_code()).apply(create);
         }
-        let ending = cheats.then(|| Ending::of(&init.frame_input, init.depth));
+        let ending = cheats.then(|| EndingCall::of(&init.frame_input, init.depth));
         if !self.instruments {
             return self.start(init, answer, ending);
         }
@@ -309,7 +309,7 @@ impl EvmTr for Observed {
                 self.inner.ctx.chain.recorder.leave(end, &ended.output, selector_of(&frame.interpreter));
             }
             if self.inner.ctx.chain.cheats.is_some() {
-                let ending = Ending::of(&frame.input, frame.depth);
+                let ending = EndingCall::of(&frame.input, frame.depth);
                 let checkpoint = (frame.depth == 0).then_some(frame.checkpoint);
                 self.close(ending, checkpoint, &mut result);
             }

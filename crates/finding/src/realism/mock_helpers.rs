@@ -15,7 +15,7 @@ use bellwether_source::{
     project::{Level, Products},
 };
 use bellwether_world::{
-    harness::{Harness, HarnessKind, Step},
+    harness::{ExecutedStep, Harness, HarnessKind},
     input::{InstanceId, Transaction, Value},
 };
 
@@ -69,7 +69,13 @@ impl MockCalls {
         found
     }
 
-    fn add(&mut self, harness: &Harness, reader: &mut Executor, step: &Step<'_>, (index, call): (usize, &Transaction)) {
+    fn add(
+        &mut self,
+        harness: &Harness,
+        reader: &mut Executor,
+        step: &ExecutedStep<'_>,
+        (index, call): (usize, &Transaction),
+    ) {
         let token = call.at.unwrap_or(harness.calls.instance(call.call.target).address);
         let address = |value: &Value| if let Value::Address(address) = value { Some(*address) } else { None };
         let accounts: Vec<Address> = call.arguments.iter().filter_map(address).chain([call.sender]).collect();

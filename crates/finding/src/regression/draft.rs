@@ -166,7 +166,9 @@ impl Frame<'_> {
         taken.extend(inherited.iter().map(|(name, _)| (*name).to_owned()));
         let mut types = SourceTypes::new(harness, &self.solc, self.target.imports_types, taken);
         for (name, ty) in inherited {
-            ty.strip_prefix("contract ").into_iter().for_each(|contract| types.know(name, contract));
+            if let Some(contract) = ty.strip_prefix("contract ") {
+                types.know(name, contract);
+            }
         }
         types
     }

@@ -1,4 +1,4 @@
-//! The model of a generated test: [`Step`]s that arrange and act, and a [`Check`] that asserts. It holds Solidity expressions, but no
+//! The model of a generated test: [`TestStep`]s that arrange and act, and a [`Check`] that asserts. It holds Solidity expressions, but no
 //! layout, and does not know which test framework the project has.
 
 use bellwether_source::syntax::tokens::tokens;
@@ -42,7 +42,7 @@ pub(super) enum Claim {
 
 /// One call or deployment.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(super) struct Step {
+pub(super) struct TestStep {
     /// Statements that must not consume the prank.
     pub(super) prepare: Vec<Statement>,
     /// The arguments of the prank; `None` if the test contract is the sender.
@@ -58,7 +58,7 @@ pub(super) struct Step {
 #[derive(Debug, Default)]
 pub(super) struct Check {
     pub(super) before: Vec<Statement>,
-    pub(super) ending: Ending,
+    pub(super) ending: ExpectedEnd,
     /// Statements after which the last call is made a second time.
     pub(super) again: Option<Vec<Statement>>,
     pub(super) after: Vec<Statement>,
@@ -70,7 +70,7 @@ pub(super) struct Check {
 
 /// How the last call must end. A type is that of a variable `result`, which holds the first return value.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(super) enum Ending {
+pub(super) enum ExpectedEnd {
     Succeeds(Option<String>),
     Reverts,
     /// In any way but with this panic code.

@@ -7,7 +7,7 @@ use super::{
     effects::Effects,
     error::RegressionError,
     inheriting,
-    model::{Check, Statement, Step, code_of, simple, uses},
+    model::{Check, Statement, TestStep, code_of, simple, uses},
     observed::Observed,
     replay::Replayed,
     script::{Needs, Script, is_hard_coded, transaction},
@@ -242,7 +242,7 @@ impl<'a> Plan<'a> {
     }
 
     /// The steps for a range of the script.
-    fn steps(&self, writer: &mut Writer<'_>, range: std::ops::Range<usize>) -> Vec<Step> {
+    fn steps(&self, writer: &mut Writer<'_>, range: std::ops::Range<usize>) -> Vec<TestStep> {
         let all = range.map(|at| (&self.script.steps[at], &self.replay.steps[at], self.may_be_rejected(at)));
         writer.steps(&Vec::from_iter(all))
     }

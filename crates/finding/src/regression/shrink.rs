@@ -13,7 +13,7 @@ use bellwether_world::{
     harness::Harness,
     input::{Deed, EnvStep, InstanceId, SetupStep},
 };
-use rehearsal::{Rehearsal, Run};
+use rehearsal::{Rehearsal, RehearsalResult};
 
 /// The gas after which no further step or wait is tried. It takes about a third of a second.
 const GAS_BUDGET: u64 = 150_000_000;
@@ -39,7 +39,7 @@ struct Shrinker<'a> {
     script: Script,
     needs: Needs,
     /// The run of the finding, and the contracts that each of its steps creates.
-    expected: Run,
+    expected: RehearsalResult,
     created: Vec<Vec<Address>>,
 }
 

@@ -215,8 +215,12 @@ impl<'a> SourceTypes<'a> {
             let [output] = &function.outputs[..] else { return None };
             let returned = output.internal_type.as_ref().and_then(InternalType::as_contract).map(ToOwned::to_owned);
             let is_view = matches!(function.state_mutability, StateMutability::View | StateMutability::Pure);
-            (is_view && overloads.count() == 1).then_some(())?;
-            (returned.is_some() || is_plain(output)).then_some(())?;
+            if !is_view || overloads.count() != 1 {
+                return None;
+            }
+            if returned.is_none() && !is_plain(output) {
+                return None;
+            }
             let argument = |(input, code): (&Param, &String)| match &input.internal_type {
                 Some(InternalType::Contract(ty)) => types.cast_to_declared(contract, ty, code),
                 _ => is_plain(input).then(|| code.clone()),

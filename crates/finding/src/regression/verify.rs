@@ -79,7 +79,7 @@ impl VerifyError {
 }
 
 /// How a test ends in Bellwether's EVM.
-enum Ending {
+enum VerifiedEnd {
     Passed,
     /// With the selector of the test's last call, if that failed.
     Failed(Outcome, Option<[u8; 4]>),
@@ -96,10 +96,10 @@ pub(super) fn verify(
 ) -> Result<Verified, VerifyError> {
     let (harness, sequence) = calls(finding);
     match compile_and_run((harness, &sequence), project, compiler, files, name)? {
-        Ending::Passed => Err(VerifyError::Green),
-        Ending::Failed(outcome, call) if is_the_finding(finding, &outcome, call) => Ok(Verified::Red),
-        Ending::Failed(outcome, _) => Err(VerifyError::OtherFailure(ending(&finding.harness, &outcome))),
-        Ending::NotRun(why) => Ok(Verified::NotRun(why)),
+        VerifiedEnd::Passed => Err(VerifyError::Green),
+        VerifiedEnd::Failed(outcome, call) if is_the_finding(finding, &outcome, call) => Ok(Verified::Red),
+        VerifiedEnd::Failed(outcome, _) => Err(VerifyError::OtherFailure(ending(&finding.harness, &outcome))),
+        VerifiedEnd::NotRun(why) => Ok(Verified::NotRun(why)),
     }
 }
 
@@ -113,11 +113,13 @@ pub fn verify_pin(
     is_current: bool,
 ) -> Result<Verified, VerifyError> {
     match compile_and_run(calls, project, compiler, &[file], name)? {
-        Ending::Passed if is_current => Ok(Verified::Green),
-        Ending::Passed => Err(VerifyError::NotPinned("passes too".to_owned())),
-        Ending::Failed(outcome, _) if !is_current && has_message(&outcome, PIN_MESSAGE) => Ok(Verified::Red),
-        Ending::Failed(outcome, _) => Err(VerifyError::NotPinned(format!("fails ({})", ending(calls.0, &outcome)))),
-        Ending::NotRun(why) => Ok(Verified::NotRun(why)),
+        VerifiedEnd::Passed if is_current => Ok(Verified::Green),
+        VerifiedEnd::Passed => Err(VerifyError::NotPinned("passes too".to_owned())),
+        VerifiedEnd::Failed(outcome, _) if !is_current && has_message(&outcome, PIN_MESSAGE) => Ok(Verified::Red),
+        VerifiedEnd::Failed(outcome, _) => {
+            Err(VerifyError::NotPinned(format!("fails ({})", ending(calls.0, &outcome))))
+        }
+        VerifiedEnd::NotRun(why) => Ok(Verified::NotRun(why)),
     }
 }
 
@@ -127,7 +129,7 @@ fn compile_and_run(
     compiler: &mut Compiler,
     files: &[(&Path, &str)],
     name: &str,
-) -> Result<Ending, VerifyError> {
+) -> Result<VerifiedEnd, VerifyError> {
     // `vm.getCode` reads the finding's build, except for code that must be linked to the libraries of this run.
     let deployed = sequence.setup.deployments().filter_map(|it| harness.deployed_contract(it.instance));
     let is_linked = |id: &ContractId| {
@@ -171,9 +173,9 @@ fn settings(harness: &Harness, project: &Project) -> Project {
     project
 }
 
-fn not_compiled(build: &Build, project: &Project) -> Result<Ending, VerifyError> {
+fn not_compiled(build: &Build, project: &Project) -> Result<VerifiedEnd, VerifyError> {
     let error = build.diagnostics.iter().find(|diagnostic| diagnostic.severity == Severity::Error);
-    let Some(error) = error else { return Ok(Ending::NotRun("its compiler is not installed".to_owned())) };
+    let Some(error) = error else { return Ok(VerifiedEnd::NotRun("its compiler is not installed".to_owned())) };
     Err(VerifyError::Compile(format!("{}: {}", project.relative(&error.file), error.message)))
 }
 
@@ -184,7 +186,7 @@ fn run(
     test: ContractId,
     blueprints: &[Blueprint],
     name: &str,
-) -> Result<Ending, VerifyError> {
+) -> Result<VerifiedEnd, VerifyError> {
     let programs = Arc::new(Programs::of(build));
     let mut chain = build.tools().chain.clone();
     chain.fork = harness.world.genesis.chain().and_then(|it| it.fork.clone());
@@ -207,17 +209,20 @@ fn run(
         state = executor.commit();
         match TestResult::of(&outcome, executor.observation(), state.has_failed()) {
             TestResult::Passed => {}
-            TestResult::NotRun(why) if outcome.is_void() => return Ok(Ending::NotRun(why)),
+            TestResult::NotRun(why) if outcome.is_void() => return Ok(VerifiedEnd::NotRun(why)),
             TestResult::NeedsCheatcode(name) => {
-                return Ok(Ending::NotRun(format!("it compiles, but needs `vm.{name}`, which only forge has")));
+                return Ok(VerifiedEnd::NotRun(format!("it compiles, but needs `vm.{name}`, which only forge has")));
             }
             TestResult::Failed | TestResult::Rejected | TestResult::NotRun(_) => {
                 let last = executor.observation().calls.nodes().iter().rfind(|call| call.depth == 1);
-                return Ok(Ending::Failed(outcome, last.filter(|call| !call.success).and_then(CallNode::selector)));
+                return Ok(VerifiedEnd::Failed(
+                    outcome,
+                    last.filter(|call| !call.success).and_then(CallNode::selector),
+                ));
             }
         }
     }
-    Ok(Ending::Passed)
+    Ok(VerifiedEnd::Passed)
 }
 
 /// Whether a test reverts with a message, or logs it as the assertions of ds-test do.

@@ -6,7 +6,7 @@ use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::{CallKind, Instruments, Status};
 use bellwether_oracle::witness::Skip;
 use bellwether_world::{
-    harness::{Checkpoints, Harness, Step},
+    harness::{Checkpoints, ExecutedStep, Harness},
     input::{CallId, Deployment, FunctionId, InstanceId, Origin, Sequence, Setup, SetupStep, Transaction},
     world::World,
 };
@@ -28,7 +28,7 @@ impl Obstacle {
     /// The first obstacle in a run of the sequence.
     pub(super) fn first(saved: &Saved, harness: &Harness, sequence: &Sequence) -> Option<Self> {
         let calls = [sequence.setup.as_calls(), sequence.transactions.clone()].concat();
-        let mut run = Run { saved, harness, sequence, calls, created: Vec::new() };
+        let mut run = SavedReplay { saved, harness, sequence, calls, created: Vec::new() };
         let (mut executor, mut found) = (harness.executor(), None);
         executor.set_instruments(&Instruments { calls: true, calls_out: true, ..Instruments::default() });
         let _ = harness.run_while(&mut executor, sequence, &mut Checkpoints::default(), |step| {
@@ -42,7 +42,7 @@ impl Obstacle {
     }
 }
 
-struct Run<'a> {
+struct SavedReplay<'a> {
     saved: &'a Saved,
     harness: &'a Harness,
     sequence: &'a Sequence,
@@ -52,9 +52,9 @@ struct Run<'a> {
     created: Vec<Address>,
 }
 
-impl Run<'_> {
+impl SavedReplay<'_> {
     /// Breaks at an obstacle, or without one where the code rejects the finding's input.
-    fn inspect(&mut self, step: &Step<'_>) -> ControlFlow<Option<Obstacle>> {
+    fn inspect(&mut self, step: &ExecutedStep<'_>) -> ControlFlow<Option<Obstacle>> {
         let Self { harness, sequence, saved, .. } = *self;
         let at = self.calls.len() - 1 - step.left;
         let (call, observation) = (self.calls[at].call, step.executor.observation());
@@ -90,7 +90,7 @@ impl Run<'_> {
     }
 
     /// A call of an address without code. The address of a created contract may depend on its code.
-    fn missing_target(&self, step: &Step<'_>, at: usize) -> Option<Obstacle> {
+    fn missing_target(&self, step: &ExecutedStep<'_>, at: usize) -> Option<Obstacle> {
         let (harness, call) = (self.harness, step.action.transaction()?);
         let target = call.call.target;
         let address = call.at.unwrap_or(harness.calls.instance(target).address);
@@ -111,7 +111,7 @@ impl Run<'_> {
     }
 
     /// An inner call of a dependency that the setup does not deploy.
-    fn missing_dependency(&self, step: &Step<'_>, at: usize) -> Option<Obstacle> {
+    fn missing_dependency(&self, step: &ExecutedStep<'_>, at: usize) -> Option<Obstacle> {
         step.executor.observation().codeless.iter().find_map(|address| {
             let repaired =
                 self.with_deployment(self.harness.calls.at(*address).filter(|id| self.is_left_out(*id))?, at);

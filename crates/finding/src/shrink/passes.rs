@@ -38,14 +38,14 @@ const PASSES: [Pass; 20] = [
 
 /// The work that is repeated from its beginning after an interruption.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Step {
+pub(super) enum ShrinkUnit {
     /// The index of a pass, and the index of its current call.
     Pass(usize, usize),
     /// Large numbers are rounded after the last round.
     Rounding,
 }
 
-impl Step {
+impl ShrinkUnit {
     pub(super) const FIRST: Self = Self::Pass(0, 0);
 
     /// Whether the step sees one round of a long loop, and so changes all rounds alike.

@@ -19,7 +19,7 @@ use std::collections::BTreeSet;
 const MAX_KEYS: usize = 3;
 
 /// The start of the setup, or one call after it.
-struct Run {
+struct CheckedState {
     sequence: Sequence,
     after: Snapshot,
     accessed: BTreeSet<U256>,
@@ -48,7 +48,7 @@ pub(super) fn find(harness: &Harness, kept: &[Clash], clashes: &[Clash]) -> Opti
     // A test cannot end in a `setUp()` that it inherits.
     let steps = states.into_iter().enumerate().filter(|_| harness.suite().is_none()).filter_map(|(at, after)| {
         let setup = Setup::new(harness.setup.steps().get(..=at)?.to_vec())?;
-        Some(Run { sequence: Sequence { setup, transactions: Vec::new() }, after, accessed: BTreeSet::new() })
+        Some(CheckedState { sequence: Sequence { setup, transactions: Vec::new() }, after, accessed: BTreeSet::new() })
     });
     let runs = Vec::from_iter(steps.chain(search.calls()));
     let [moves, takeovers] = [kept, clashes].map(|all| Vec::from_iter(all.iter().flat_map(Move::all)));
@@ -97,7 +97,7 @@ impl<'a> Move<'a> {
 
 impl Search<'_> {
     /// Each function as the deployer and as a user.
-    fn calls(&mut self) -> Vec<Run> {
+    fn calls(&mut self) -> Vec<CheckedState> {
         let mut runs = Vec::new();
         for function in self.harness.interface().functions.iter().filter(|it| it.kind == FunctionKind::Function) {
             for sender in [World::owner(), ACTORS[1].address] {
@@ -105,7 +105,7 @@ impl Search<'_> {
                 let after = self.run(&self.start.clone(), &call);
                 let accessed = accessed_slots(&self.executor, self.main).collect();
                 let sequence = Sequence { setup: self.harness.setup.clone(), transactions: vec![call] };
-                runs.push(Run { sequence, after, accessed });
+                runs.push(CheckedState { sequence, after, accessed });
             }
         }
         runs
@@ -117,7 +117,11 @@ impl Search<'_> {
     }
 
     /// The value that a run leaves in a variable, if its old place then holds another.
-    fn stores(&mut self, run: &Run, Move { clash: Clash { before, after }, old, new }: &Move<'_>) -> Option<SlotUsage> {
+    fn stores(
+        &mut self,
+        run: &CheckedState,
+        Move { clash: Clash { before, after }, old, new }: &Move<'_>,
+    ) -> Option<SlotUsage> {
         let main = self.main;
         let read = |state: &Snapshot, slot: &U256, leaf: &Leaf| {
             (state.slot(main, *slot) & leaf.mask()) >> leaf.mask().trailing_zeros()

@@ -82,7 +82,9 @@ impl<'a> Lab<'a> {
         let creation = &scenario.calls[at];
         let is_own =
             creation.call.target == InstanceId::MAIN || harness.contract_of(found.id) == Some(harness.contract);
-        (is_own && is_plain(table, creation)).then_some(())?;
+        if !is_own || !is_plain(table, creation) {
+            return None;
+        }
 
         let (start, calls) = (scenario.start.clone(), self.take_creation(&mut scenario, at)?);
         let state = self.success(&Scenario::new(start.clone(), calls.clone()), &[])?.end().clone();
@@ -120,7 +122,9 @@ impl<'a> Lab<'a> {
     }
 
     fn adopt(&mut self, subject: Subject<'a>, mut scenario: Scenario) -> Option<()> {
-        self.is_initialized(subject, &scenario).then_some(())?;
+        if !self.is_initialized(subject, &scenario) {
+            return None;
+        }
         // Created instances of one contract share an id, and a trade between two of them is no round trip.
         scenario.calls.retain(|it| it.call.target != subject.id || it.at == subject.route(it.call));
         (self.subject, self.start, self.focused_calls) = (subject, Some(scenario.start), Some(scenario.calls));

@@ -122,7 +122,9 @@ impl Ordinary {
         })?;
         let deposit = &self.scenario.calls[at];
         let copy = Replace(0, vec![own(table, deposit, self.attacker)]);
-        lab.success(&self.run.records[at].scenario(), &[copy]).is_none().then_some(())?;
+        if lab.success(&self.run.records[at].scenario(), &[copy]).is_some() {
+            return None;
+        }
         let spender = vec![lab.subject.address.into(), U256::MAX.into()];
         let approval = lab.call_of((self.attacker, asset.token()?), "approve(address,uint256)", spender)?;
         let shares = [(amount, deposit.clone()), (amount >> 1, sized(lab, deposit, amount >> 1))].into_iter().map(

@@ -70,7 +70,9 @@ fn prove(build: &Build, programs: &Programs, program: &Program, selector: [u8; 4
     if program.stage != Stage::Runtime || !is_declared || !is_own(build, id) || is_template(build, id) {
         return None;
     }
-    program.may_always_fail(selector, || fails_on_zeros(build, program, selector).is_some()).then_some(())?;
+    if !program.may_always_fail(selector, || fails_on_zeros(build, program, selector).is_some()) {
+        return None;
+    }
     let terms = &mut Terms::new(build);
     let paths = Paths::of(program, Some(selector), &Bits::new(), terms)?;
     if !paths.may_succeed {

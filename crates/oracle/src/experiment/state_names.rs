@@ -41,7 +41,9 @@ impl StateNames {
             let is_public = build.source(source).ast.function_at(span).is_some();
             let mut named = StorageField::clone(field);
             if namesakes.len() > 1 || !is_public && functions.contains(&&*field.name) {
-                (namesakes.iter().filter(|it| **it == owner(field)).count() == 1).then_some(())?;
+                if namesakes.iter().filter(|it| **it == owner(field)).count() != 1 {
+                    return None;
+                }
                 named.name = format!("{}.{}", owner(field)?, field.name);
             }
             Some(named)

@@ -90,9 +90,13 @@ fn lost_deposit(lab: &mut Lab<'_>, found: &Interference) -> Option<(Law, &'stati
 /// the end of a sale or a round.
 fn shutdown(lab: &mut Lab<'_>, scenario: &Scenario, found: &Interference) -> Option<(Law, &'static str, String)> {
     let (table, call) = (&lab.harness.calls, scenario.calls.last()?);
-    (!found.run.succeeded() && lab.moves_assets(found.honest.last())).then_some(())?;
+    if found.run.succeeded() || !lab.moves_assets(found.honest.last()) {
+        return None;
+    }
     let fresh = lab.runner.run(&lab.vary(scenario, &[Drop(Select::NotSentBy(found.attacker))]))?;
-    fresh.records.iter().all(|it| has_effect(it) && it.transaction.call != call.call).then_some(())?;
+    if !fresh.records.iter().all(|it| has_effect(it) && it.transaction.call != call.call) {
+        return None;
+    }
     let others = users().map(|user| sent_by(table, call, user)).chain(variants(table, call)).chain([sized(
         lab,
         call,
@@ -188,7 +192,9 @@ fn donation(lab: &mut Lab<'_>, scenario: &Scenario, found: &Interference) -> Jud
             asset.text(lab.harness, amount),
             lab.name(found.victim)
         );
-        is_gift.then_some(())?;
+        if !is_gift {
+            return None;
+        }
         (!found.run.succeeded() && is_final(lab, scenario, &found.run, &found.honest))
             .then(|| Violated(Witness::new(scenario.clone(), Law::Succeeds, DONATION, loss, NO_EXACT_BALANCE)))
             .or(HELD)

@@ -52,7 +52,9 @@ fn unasked(lab: &mut Lab<'_>, run: &Run, victim: Address, gives: impl Fn(&Record
 /// The minimal scenario in which a condition holds, if it also holds for an unfunded account that no call mentions.
 fn open_to_all(lab: &mut Lab<'_>, scenario: Scenario, holds: impl Fn(&mut Lab<'_>, &Run) -> bool) -> Option<Scenario> {
     let shows = |lab: &mut Lab<'_>, it: &Scenario| lab.success(it, &[]).is_some_and(|run| holds(lab, &run));
-    (shows(lab, &by_outsider(lab, &scenario)) && shows(lab, &scenario)).then_some(())?;
+    if !shows(lab, &by_outsider(lab, &scenario)) || !shows(lab, &scenario) {
+        return None;
+    }
     let scenario = scenario.minimized(|it| shows(lab, it));
     let is_unprivileged = !is_named(&lab.harness.calls, &scenario, scenario.calls.last()?.sender);
     (is_unprivileged && shows(lab, &by_outsider(lab, &scenario))).then_some(scenario)
@@ -97,7 +99,9 @@ fn deposits<'r>(lab: &mut Lab<'_>, run: &'r Run) -> Vec<Deposit<'r>> {
 fn claim(lab: &mut Lab<'_>, run: &Run, Deposit { victim, asset, credits, record }: Deposit<'_>) -> Judgement {
     judged(lab, |lab| {
         let (table, call) = (&lab.harness.calls, &run.last().transaction);
-        (is_plain(table, call) && !credits.is_empty()).then_some(())?;
+        if !is_plain(table, call) || credits.is_empty() {
+            return None;
+        }
         let debited = credits.iter().filter(|it| run.end().slot(it.0, it.1) < run.last().before.slot(it.0, it.1));
         let debited = debited
             .max_by_key(|it| account_storage::is_keyed_by(victim, it.1, &run.preimages))
@@ -249,7 +253,9 @@ fn drained(lab: &mut Lab<'_>, scenario: Scenario, victim: Address) -> Judgement 
         if loses(lab, &by_outsider(lab, &scenario)).is_none() {
             return HELD;
         }
-        is_unasked.then_some(())?;
+        if !is_unasked {
+            return None;
+        }
         let law = keeps(asset, victim)?;
         let loss = format!(
             "{} pays a fee of {} for a loan that {} asked for.",
@@ -293,7 +299,9 @@ pub(crate) fn forced_approval(lab: &mut Lab<'_>, scenario: &Scenario, last: &Run
             .calls
             .iter()
             .all(|it| is_plain(table, it) && (it.sender == call.sender || lab.subject.is_of_other_token(it.call)));
-        is_alone.then_some(())?;
+        if !is_alone {
+            return None;
+        }
         let works_for_all = ACTORS.iter().all(|actor| {
             let mut other = scenario.clone();
             other.calls.iter_mut().filter(|it| it.sender == call.sender).for_each(|it| it.sender = actor.address);

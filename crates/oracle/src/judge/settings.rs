@@ -86,7 +86,9 @@ pub(crate) fn unguarded_twin(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) 
         let (twin, (contract, slot)) = earlier.iter().rev().find_map(|twin| {
             let call = &twin.transaction;
             let overlaps = written.iter().any(|it| twin.before.slot(it.0, it.1) != twin.after.slot(it.0, it.1));
-            (overlaps && is_deployer(call.sender) && call.call != last.transaction.call).then_some(())?;
+            if !overlaps || !is_deployer(call.sender) || call.call == last.transaction.call {
+                return None;
+            }
             let denied = Transaction { sender: attacker, ..call.clone() };
             guard(lab, &twin.scenario().start, &denied).filter(|_| lab.after(run, &denied).is_none())?;
             // A restricted function that only resets the slot is not a setter.

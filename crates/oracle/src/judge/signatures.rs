@@ -250,7 +250,9 @@ pub(crate) fn any_signer(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
         let is_used = compared.any(|it| it.contains(&word) && !it.contains(&U256::ZERO) && it[0] != it[1])
             || data.chain([&outcome.output[..]]).any(|it| has_part(it, &signer[..]));
         let takes_other_path = run.branches.iter().map(Edge::of).ne(real.branches.iter().map(Edge::of));
-        (!is_used || takes_other_path).then_some(())?;
+        if is_used && !takes_other_path {
+            return None;
+        }
 
         let by_outsider = Transaction { sender: OUTSIDER, value: U256::ZERO, ..other.clone() };
         let mut instead = |call| lab.success(scenario, &[Replace(scenario.last(), vec![call])]).filter(is_same);

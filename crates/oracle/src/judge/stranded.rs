@@ -33,11 +33,15 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Judgem
     judged(lab, |lab| {
         let (table, last) = (&lab.harness.calls, run.last());
         let (call, contract) = (&last.transaction, lab.subject.address);
-        (call.call.target == lab.subject.id && is_plain(table, call)).then_some(())?;
+        if call.call.target != lab.subject.id || !is_plain(table, call) {
+            return None;
+        }
         let ledger = lab.runner.ledger(last);
         let (asset, paid) = spent(ledger, call.sender)?;
         let kept = magnitude(Some(ledger.change(asset, contract)).filter(|it| it.is_positive())?);
-        (kept > dust(paid) && kept < paid).then_some(())?;
+        if kept <= dust(paid) || kept >= paid {
+            return None;
+        }
         let (after, before) = match asset {
             Asset::Ether => (Term::Ether(contract), Term::Number(last.before.balance(contract))),
             Asset::Erc20(token) if token != contract && only_transfers(run, contract) => {
@@ -65,7 +69,9 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Judgem
         };
         // A constructor may have approved a spender.
         let constructor = lab.harness.programs.id(lab.harness.contract_of(lab.subject.id)?, Stage::Creation);
-        (asset == Asset::Ether || senders(constructor, BlockId(0))?.is_empty()).then_some(())?;
+        if asset != Asset::Ether && !senders(constructor, BlockId(0))?.is_empty() {
+            return None;
+        }
         let target = lab.subject.id;
         for function in
             table.instance(target).interface.state_changing().iter().map(|&function| CallId { target, function })
@@ -74,7 +80,9 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Judgem
             let is_known = |it: &BlockId| {
                 function == call.call && visited.iter().any(|seen| (seen.program, seen.block) == (program, *it))
             };
-            senders(program, block)?.iter().all(is_known).then_some(())?;
+            if !senders(program, block)?.iter().all(is_known) {
+                return None;
+            }
         }
         let law = Law::AtMost(after, Term::Sum(vec![before, Term::Number(dust(paid))]));
         let [kept, paid] = [kept, paid].map(|it| asset.text(lab.harness, it));

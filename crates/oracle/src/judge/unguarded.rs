@@ -39,7 +39,9 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Judgem
             .calls
             .iter()
             .any(|it| it.kind == CallKind::Static && is_actor(it.target) && run.end().has_code(it.target));
-        (is_free && !asks_wallet && has_effect(run.last()) && ignores_value(lab, run)).then_some(())?;
+        if !is_free || asks_wallet || !has_effect(run.last()) || !ignores_value(lab, run) {
+            return None;
+        }
         let judgement = match lab.moves_assets(run.last()) {
             true => mint(lab, run),
             false if ignores_sender(lab, run) => {

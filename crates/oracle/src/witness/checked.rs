@@ -72,6 +72,11 @@ impl Skip {
         self.kind == SkipKind::GivenUp
     }
 
+    /// A new or edited check that has not had its share of the search.
+    pub fn searching() -> Self {
+        Self::new("searching", "a check is new or edited, and the fuzzer is still trying to break it", "")
+    }
+
     /// A check that only needs more time.
     pub fn pending(reason: impl Into<String>, remedy: &'static str) -> Self {
         Self::new("pending", reason, remedy).of_kind(SkipKind::Pending)
@@ -87,6 +92,15 @@ impl fmt::Display for Skip {
 }
 
 impl<E, V> Checked<E, V> {
+    /// Withholds a verdict without a failure while the search goes on.
+    #[must_use]
+    pub fn unless_searching(self, is_searching: bool) -> Self {
+        match self {
+            Self::Held(_) | Self::NotApplicable if is_searching => Self::Skipped(Skip::searching()),
+            verdict => verdict,
+        }
+    }
+
     /// An inconclusive result.
     pub fn skipped(label: impl Into<String>, reason: impl Into<String>, remedy: &'static str) -> Self {
         Self::Skipped(Skip::new(label, reason, remedy))

@@ -27,14 +27,14 @@ pub(super) const ENTRIES: &str = "annotationEntries";
 const MAX_ROUNDS: usize = 24;
 
 /// One run of the compiler.
-pub(super) type Run<'a> = dyn Fn(&Value) -> Result<Value, SolcError> + 'a;
+pub(super) type RunSolc<'a> = dyn Fn(&Value) -> Result<Value, SolcError> + 'a;
 
 /// The compiler's output for `input`, and the results by file. Without annotations this is one plain run.
 pub(super) fn compile(
     graph: &Graph,
     (request, input): (&Request<'_>, &Value),
     solc: &Version,
-    run: &Run<'_>,
+    run: &RunSolc<'_>,
 ) -> Result<(Value, BTreeMap<String, Results>), SolcError> {
     let ids = || request.sources.iter().filter_map(|name| graph.closures.id(name));
     let annotated = Vec::from_iter(ids().filter(|id| !graph.file(*id).annotations.is_empty()));
@@ -91,7 +91,7 @@ fn instrumented<'a>(
     input: &Value,
     files: &[SourceFile<'_>],
     instrumenter: &mut Instrumenter<'a>,
-    run: &Run<'_>,
+    run: &RunSolc<'_>,
 ) -> Result<(Value, BTreeMap<&'a str, Rewritten>), SolcError> {
     let (mut rounds, mut scopes) = (0, BTreeMap::new());
     loop {
@@ -103,7 +103,9 @@ fn instrumented<'a>(
         if !probed.is_empty() {
             let needed = graph.closures.union(probed.iter().filter_map(|name| graph.closures.id(name)));
             let is_needed = |name: &str| graph.closures.id(name).is_some_and(|id| needed.contains(id));
-            next["sources"].as_object_mut().into_iter().for_each(|sources| sources.retain(|name, _| is_needed(name)));
+            if let Some(sources) = next["sources"].as_object_mut() {
+                sources.retain(|name, _| is_needed(name));
+            }
             next["settings"]["outputSelection"] = probed.iter().map(|name| (*name, json!({ "": ["ast"] }))).collect();
         }
         let output = match run(&next) {

@@ -67,7 +67,9 @@ impl Annotations {
                 let known = found.all.get_mut(id).map(|it| &mut it.operands);
                 let is_superseded =
                     |known: &&mut Result<Vec<_>, _>| known.as_ref().is_ok_and(|it| it.is_empty() || result.is_err());
-                known.filter(is_superseded).into_iter().for_each(|known| known.clone_from(result));
+                if let Some(known) = known.filter(is_superseded) {
+                    known.clone_from(result);
+                }
             }
             found.entries.extend(output.file.contracts.iter().filter_map(|(name, json)| {
                 let entries = serde_json::from_value(json.get(ENTRIES)?.clone()).ok()?;

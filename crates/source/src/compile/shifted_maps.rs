@@ -2,7 +2,7 @@
 //! bytecode is fixed by then, but the source maps are not, so they no longer fit it. Such maps are requested again.
 
 use super::{
-    annotated::Run,
+    annotated::RunSolc,
     build::{Jump, SourceElement},
     solc::SolcError,
     standard_json::{decode, read_source_map},
@@ -16,7 +16,7 @@ const OBJECTS: [&str; 2] = ["bytecode", "deployedBytecode"];
 const JUMP: u8 = 0x56;
 
 /// Runs solc, and repairs the shifted maps in its output.
-pub(super) fn compile(input: &Value, solc: &Version, run: &Run<'_>) -> Result<Value, SolcError> {
+pub(super) fn compile(input: &Value, solc: &Version, run: &RunSolc<'_>) -> Result<Value, SolcError> {
     let mut output = run(input)?;
     if *solc >= FIXED_IN {
         return Ok(output);

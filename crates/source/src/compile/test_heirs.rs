@@ -16,7 +16,7 @@ impl Build {
     /// Whether a contract of a test file is fuzzed in place of an abstract contract.
     #[doc(hidden)]
     pub fn is_test_heir(&self, id: ContractId) -> bool {
-        !self.stood_in_for(id).is_empty()
+        self.source(self.contract(id).source).is_test && self.test_heirs().values().any(|heirs| heirs.contains(&id))
     }
 
     /// The abstract contracts in whose place a contract of a test file is fuzzed.

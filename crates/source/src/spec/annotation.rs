@@ -34,7 +34,8 @@ impl Annotation {
     /// The names that a macro gives to parameters, and `#if_assigned` to indices.
     pub fn bound_names(&self) -> impl Iterator<Item = &str> {
         let path = if let Kind::IfAssigned(path, _) = &self.kind { &path[..] } else { &[] };
-        let indices = path.iter().filter_map(|step| if let Step::Index(name) = step { Some(name) } else { None });
+        let indices =
+            path.iter().filter_map(|step| if let AssignedStep::Index(name) = step { Some(name) } else { None });
         self.member.iter().flat_map(|it| it.parameters.iter().flatten()).chain(indices).map(String::as_str)
     }
 }
@@ -53,10 +54,10 @@ pub enum Kind {
     Invariant(Expression),
     IfSucceeds(Expression),
     IfUpdated(Expression),
-    IfAssigned(Vec<Step>, Expression),
+    IfAssigned(Vec<AssignedStep>, Expression),
     Assert(Expression),
     /// How a call must end, by a condition on entry.
-    Outcome(Ending, Expression),
+    Outcome(RevertKeyword, Expression),
     Require(Expression),
     Try(Vec<Expression>),
     Let(String, Expression),
@@ -79,7 +80,7 @@ pub enum Kind {
 
 /// The keyword of an annotation on reverts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Ending {
+pub enum RevertKeyword {
     SucceedsIf,
     RevertsIf,
     RevertsIff,
@@ -87,7 +88,7 @@ pub enum Ending {
 
 /// A step in the path of `#if_assigned`.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Step {
+pub enum AssignedStep {
     /// `[name]`, which binds the index.
     Index(String),
     Member(String),

@@ -104,7 +104,9 @@ fn parsed(comment: &str, start: usize, is_first: bool) -> Option<Parsed> {
     let (before, text) = (&comment[..start], window(comment, start));
     let word = text[1..].split(|it| !is_word(it)).next().unwrap_or_default();
     let is_tagged = before.trim_end().ends_with(TAG);
-    (is_tagged || is_keyword(word) && (is_first || before.ends_with(char::is_whitespace))).then_some(())?;
+    if !is_tagged && (!is_keyword(word) || !is_first && !before.ends_with(char::is_whitespace)) {
+        return None;
+    }
     if tokens(text, 1).take_while(|it| !matches!(it.text, ";" | "#")).any(|it| it.text.len() > MAX_TOKEN) {
         return Some(Parsed { kind: too_long(), message: None, end: 1 + word.len() });
     }

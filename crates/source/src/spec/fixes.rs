@@ -60,7 +60,9 @@ impl AnnotationFix {
                 _ if slashes == "///" => edits.push((opening, "/**".to_owned())),
                 _ => {
                     // Only line comments can hold an annotation here, so it moves out of the block comment.
-                    comment.contains(span).then_some(())?;
+                    if !comment.contains(span) {
+                        return None;
+                    }
                     let words = Vec::from_iter(lines(&block.plain[miss.head.end..miss.end]).map(|(_, it)| it.trim()));
                     let end = if miss.lacks_semicolon { ";" } else { "" };
                     let moved =

@@ -19,7 +19,7 @@ mod types;
 pub(crate) mod unknown_name;
 mod visible;
 
-pub use annotation::{Annotation, AnnotationId, Ending, Kind};
+pub use annotation::{Annotation, AnnotationId, Kind, RevertKeyword};
 pub(crate) use comments::read;
 pub use completion::annotation_completions;
 pub use expression::{Expression, Quantifier};

@@ -1,7 +1,7 @@
 //! Parses one annotation, from its `#` to its `;`.
 
 use super::{
-    annotation::{Ending, Kind, Step},
+    annotation::{AssignedStep, Kind, RevertKeyword},
     expression::{Expression, OPERATORS, Quantifier},
     lexer::{Token, tokens},
 };
@@ -72,9 +72,9 @@ impl<'a> Parser<'a> {
             "if_updated" => Kind::IfUpdated(self.expression()?),
             "if_assigned" => Kind::IfAssigned(path, self.expression()?),
             "assert" => Kind::Assert(self.expression()?),
-            "succeeds_if" => Kind::Outcome(Ending::SucceedsIf, self.expression()?),
-            "reverts_if" => Kind::Outcome(Ending::RevertsIf, self.expression()?),
-            "reverts_iff" => Kind::Outcome(Ending::RevertsIff, self.expression()?),
+            "succeeds_if" => Kind::Outcome(RevertKeyword::SucceedsIf, self.expression()?),
+            "reverts_if" => Kind::Outcome(RevertKeyword::RevertsIf, self.expression()?),
+            "reverts_iff" => Kind::Outcome(RevertKeyword::RevertsIff, self.expression()?),
             "require" => Kind::Require(self.expression()?),
             "try" => Kind::Try(self.separated(Self::expression)?),
             "let" => Kind::Let(self.name()?, self.expect(":=")?.expression()?),
@@ -97,13 +97,13 @@ impl<'a> Parser<'a> {
         Ok(Parsed { kind, message, end: self.end })
     }
 
-    fn path(&mut self) -> Result<Vec<Step>> {
+    fn path(&mut self) -> Result<Vec<AssignedStep>> {
         let mut path = Vec::new();
         loop {
             if self.eat(".") {
-                path.push(Step::Member(self.name()?));
+                path.push(AssignedStep::Member(self.name()?));
             } else if self.eat("[") {
-                path.push(Step::Index(self.name()?));
+                path.push(AssignedStep::Index(self.name()?));
                 self.expect("]")?;
             } else {
                 return Ok(path);

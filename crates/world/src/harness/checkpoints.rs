@@ -1,6 +1,6 @@
 //! [`Checkpoints`] cache the state after each step of a run. A run with a common prefix resumes after that prefix.
 
-use super::step::Step;
+use super::step::ExecutedStep;
 use crate::{
     input::{Setup, SetupStep},
     world::Action,
@@ -44,7 +44,7 @@ impl Checkpoints {
     }
 
     /// Appends a step, unless it is a failed deployment.
-    pub(super) fn push(&mut self, step: &Step<'_>) {
+    pub(super) fn push(&mut self, step: &ExecutedStep<'_>) {
         let known = match step.action {
             Action::Deploy(_) if step.outcome.status != Status::Success => return,
             Action::Deploy(deployment) => SetupStep::Deploy(deployment.clone()),

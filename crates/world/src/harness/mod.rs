@@ -17,7 +17,7 @@ pub use checkpoints::Checkpoints;
 pub use members::Member;
 pub use recorded::RecordedRun;
 pub use source::WorldSource;
-pub use step::Step;
+pub use step::ExecutedStep;
 
 pub use crate::world::Action;
 use crate::{
@@ -424,7 +424,7 @@ impl Harness {
         &self,
         executor: &mut Executor,
         setup: &Setup,
-        each: impl FnMut(&Step<'_>),
+        each: impl FnMut(&ExecutedStep<'_>),
     ) -> (Outcome, Option<Snapshot>) {
         self.set_up_from(executor, setup, &mut Checkpoints::default(), each)
     }
@@ -435,7 +435,7 @@ impl Harness {
         executor: &mut Executor,
         setup: &Setup,
         checkpoints: &mut Checkpoints,
-        mut each: impl FnMut(&Step<'_>),
+        mut each: impl FnMut(&ExecutedStep<'_>),
     ) -> (Outcome, Option<Snapshot>) {
         let actions: Vec<Action<'_>> = setup.steps().iter().map(Action::of).collect();
         let (common, before) = checkpoints.resume(&self.world.genesis, &actions);
@@ -484,11 +484,11 @@ impl Harness {
         executor: &mut Executor,
         mut state: Snapshot,
         actions: &[Action<'_>],
-        mut each: impl FnMut(&Step<'_>) -> ControlFlow<()>,
+        mut each: impl FnMut(&ExecutedStep<'_>) -> ControlFlow<()>,
     ) -> ControlFlow<(), Option<Snapshot>> {
         for (action, left) in actions.iter().copied().zip((0..actions.len()).rev()) {
             let (outcome, after) = self.world.act(executor, &self.calls, action, &state);
-            each(&Step { action, outcome: &outcome, before: &state, after: &after, executor, left })?;
+            each(&ExecutedStep { action, outcome: &outcome, before: &state, after: &after, executor, left })?;
             let is_required = matches!(action, Action::Deploy(_)) || self.world.setup_failure.is_some();
             if outcome.status != Status::Success && is_required {
                 return ControlFlow::Continue(None);
@@ -500,7 +500,7 @@ impl Harness {
 
     /// Runs a whole sequence from the start and passes every step to `each`. A transaction that fails changes nothing but
     /// the time. Ends early if the contract cannot be deployed.
-    pub fn run(&self, executor: &mut Executor, sequence: &Sequence, mut each: impl FnMut(&Step<'_>)) {
+    pub fn run(&self, executor: &mut Executor, sequence: &Sequence, mut each: impl FnMut(&ExecutedStep<'_>)) {
         let _ = self.run_while(executor, sequence, &mut Checkpoints::default(), |step| {
             each(step);
             ControlFlow::Continue(())
@@ -514,7 +514,7 @@ impl Harness {
         executor: &mut Executor,
         sequence: &Sequence,
         checkpoints: &mut Checkpoints,
-        mut each: impl FnMut(&Step<'_>) -> ControlFlow<()>,
+        mut each: impl FnMut(&ExecutedStep<'_>) -> ControlFlow<()>,
     ) -> ControlFlow<()> {
         let setup = sequence.setup.steps().iter().map(Action::of);
         let actions: Vec<Action<'_>> = setup.chain(sequence.transactions.iter().map(Action::Call)).collect();

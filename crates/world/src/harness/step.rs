@@ -1,11 +1,11 @@
-//! A [`Step`] is one executed setup step or transaction of a sequence.
+//! A [`ExecutedStep`] is one executed setup step or transaction of a sequence.
 
 use crate::world::Action;
 use bellwether_evm::evm::{Executor, Outcome, Snapshot};
 
 /// One executed step.
 #[derive(Debug)]
-pub struct Step<'a> {
+pub struct ExecutedStep<'a> {
     /// The action.
     pub action: Action<'a>,
     /// The execution result.

@@ -51,7 +51,9 @@ pub(super) fn sign<R: Rng + ?Sized>(rng: &mut R, parameters: &[Parameter], value
     if fill(rng, parameters, values, 0) && rng.random_ratio(2, 3) {
         let mut addresses: Vec<_> = values.iter_mut().flat_map(addresses_mut).collect();
         let at = if rng.random() { 0 } else { rng.random_range(0..addresses.len().max(1)) };
-        addresses.get_mut(at).into_iter().for_each(|address| **address = SIGNERS[0].address);
+        if let Some(address) = addresses.get_mut(at) {
+            **address = SIGNERS[0].address;
+        }
     }
 }
 

@@ -72,12 +72,12 @@ pub struct Segment {
     #[serde(default)]
     pub fixture: bool,
     /// Never empty.
-    pub steps: Vec<Step>,
+    pub steps: Vec<RecordedStep>,
 }
 
 /// An action and its block. Time travel shows as a gap between two steps.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Step {
+pub struct RecordedStep {
     /// The change to the chain.
     #[serde(flatten)]
     pub action: Action,

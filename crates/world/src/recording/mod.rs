@@ -6,5 +6,8 @@ mod format;
 
 pub use self::{
     files::{FOLDER, RecordingError, files, is_recording},
-    format::{Action, Call, Code, Create2, Deploy, FORMAT, Recording, Segment, Step},
+    format::{Action, Call, Code, Create2, Deploy, FORMAT, RecordedStep, Recording, Segment},
 };
+
+/// The released name.
+pub type Step = RecordedStep;

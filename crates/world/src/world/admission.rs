@@ -25,7 +25,9 @@ impl Draft<'_> {
         steps: &[SetupStep],
         state: &Snapshot,
     ) -> Option<(Vec<SetupStep>, Snapshot)> {
-        self.has_no_other_way(id).then_some(())?;
+        if !self.has_no_other_way(id) {
+            return None;
+        }
         let deployment = SetupStep::Deploy(self.first_deployment(id));
         let (called, keys) = self.observe(Action::of(&deployment), state, |seen| {
             (Vec::from_iter(seen.calls.nodes().iter().map(|it| it.target)), looked_up_keys(seen))

@@ -77,7 +77,9 @@ impl KeptPlan {
         world.genesis = world.genesis.clone().with_chain_id(old.genesis.chain_id());
         (world.seeds, world.declared_setup) = (old.seeds, old.declared_setup);
         for (instance, blueprint) in calls.instances_mut().iter_mut().zip(&*blueprints) {
-            blueprint.contract().into_iter().for_each(|id| instance.layout = named_layout(build, id));
+            if let Some(id) = blueprint.contract() {
+                instance.layout = named_layout(build, id);
+            }
         }
         let is_same = world.creations == old.creations && world.genesis == old.genesis;
         (is_same || !self.worked || self.plan.sets_up(programs)).then_some(self)

@@ -76,7 +76,9 @@ impl Permissions {
     pub(super) fn next_setup(&mut self, plan: &Plan, attempts: &Attempts) -> Option<Setup> {
         let mut states = vec![plan.world.genesis.clone()];
         for (call, state) in attempts.blocked() {
-            self.has_budget().then_some(())?;
+            if !self.has_budget() {
+                return None;
+            }
             self.act(plan, Action::Call(call), state);
             let Some(denial) = Denial::of(self.executor.observation(), plan) else { continue };
             if !self.examined.insert((denial.call.caller, denial.call.target, denial.call.selector())) {
@@ -227,7 +229,9 @@ impl Permissions {
 
     /// The state after an action, if it succeeds within the budget.
     fn act(&mut self, plan: &Plan, action: Action<'_>, state: &Snapshot) -> Option<Snapshot> {
-        self.has_budget().then_some(())?;
+        if !self.has_budget() {
+            return None;
+        }
         let (outcome, after) = plan.world.act(&mut self.executor, &plan.calls, action, state);
         self.gas += outcome.gas;
         (outcome.status == Status::Success).then_some(after)

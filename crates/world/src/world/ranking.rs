@@ -111,8 +111,11 @@ impl Ranking<'_> {
         }
         if winner.permitted != winner.drafted {
             let drafted = mem::replace(&mut plan.setup, winner.permitted.clone());
-            (drafted == winner.drafted && self.is_allowed(&plan, &plan.setup) && plan.sets_up(self.programs))
-                .then_some(())?;
+            let is_repeatable =
+                drafted == winner.drafted && self.is_allowed(&plan, &plan.setup) && plan.sets_up(self.programs);
+            if !is_repeatable {
+                return None;
+            }
         }
         plan.setup = winner.grants.added_to(&plan);
         let Rehearsal { score, full_score, .. } = winner.rehearsal;

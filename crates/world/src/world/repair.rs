@@ -101,7 +101,7 @@ struct Rejected {
 }
 
 /// Runs with some numbers, unless their types cannot hold them. Breaks when the repair is over.
-type Run<'a, T> = dyn FnMut(Vec<U256>) -> ControlFlow<T, Option<Rejected>> + 'a;
+type TryNumbers<'a, T> = dyn FnMut(Vec<U256>) -> ControlFlow<T, Option<Rejected>> + 'a;
 
 impl Rejected {
     fn with(&self, at: usize, number: U256) -> Vec<U256> {
@@ -116,7 +116,7 @@ impl Rejected {
     }
 }
 
-fn climb<T>(numbers: Vec<U256>, run: &mut Run<'_, T>) -> ControlFlow<T> {
+fn climb<T>(numbers: Vec<U256>, run: &mut TryNumbers<'_, T>) -> ControlFlow<T> {
     let mut next = run(numbers)?;
     'climb: while let Some(best) = next {
         // A sum of several numbers passes its check only after each is reduced.
@@ -147,7 +147,12 @@ fn common_changes(from: &Rejected) -> Vec<Vec<U256>> {
 
 /// Moves a number to the bound of a failed check, to get deeper than `goal`. If that breaks an earlier check, the
 /// number is pinned and that check is solved with the others.
-fn solve<T>(from: &Rejected, goal: u64, pinned: &[usize], run: &mut Run<'_, T>) -> ControlFlow<T, Option<Rejected>> {
+fn solve<T>(
+    from: &Rejected,
+    goal: u64,
+    pinned: &[usize],
+    run: &mut TryNumbers<'_, T>,
+) -> ControlFlow<T, Option<Rejected>> {
     let mut setbacks = Vec::new();
     for at in (0..from.numbers.len()).filter(|at| !pinned.contains(at)) {
         let Some((check, bound)) = bound(from, at, run)? else { continue };
@@ -178,7 +183,7 @@ fn flips(check: &Branch, old: U256, new: U256) -> bool {
 
 /// The value of one number at which the operands of the failed check are equal. The number is an operand, or an
 /// operand is linear in it.
-fn bound<T>(from: &Rejected, at: usize, run: &mut Run<'_, T>) -> ControlFlow<T, Option<(Branch, U256)>> {
+fn bound<T>(from: &Rejected, at: usize, run: &mut TryNumbers<'_, T>) -> ControlFlow<T, Option<(Branch, U256)>> {
     let number = from.numbers[at];
     // `a && b` branches on its boolean result after the comparison that decided it.
     let Some(nth) = from.checks.iter().position(|it| it.left.max(it.right) > U256::ONE || number <= U256::ONE) else {

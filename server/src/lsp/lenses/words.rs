@@ -65,16 +65,6 @@ pub(super) fn never_succeeded(functions: &[NeverSucceeded]) -> Option<String> {
     Some(format!("{first}{more}: {}", NeverSucceeded::REMEDY).replace('`', ""))
 }
 
-/// Withholds a verdict without a failure while a new or edited check has not had its share of the search.
-pub(super) fn unless_searching(verdict: Verdict, is_searching: bool) -> Verdict {
-    match verdict {
-        Verdict::Held(_) | Verdict::NotApplicable if is_searching => {
-            Verdict::skipped("searching", "a check is new or edited, and the fuzzer is still trying to break it", "")
-        }
-        verdict => verdict,
-    }
-}
-
 /// The title for a function. `minor` counts its findings below warning level, and `evaluations` those of each assertion.
 pub(super) fn of_function(function: &FunctionSurvey, verdict: &Verdict, minor: usize, evaluations: &[u64]) -> String {
     let evaluated = evaluated(evaluations).filter(|_| verdict.is_held());

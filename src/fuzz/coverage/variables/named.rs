@@ -110,7 +110,9 @@ impl<'a, 'b> Named<'a, 'b> {
             other => {
                 self.reads_more |=
                     matches!(other, Expression::Call(callee, _) if !callee.is_conversion() && other.summed().is_none());
-                other.parts().into_iter().for_each(|it| self.visit(it, &[], bound));
+                for it in other.parts() {
+                    self.visit(it, &[], bound);
+                }
             }
         }
     }

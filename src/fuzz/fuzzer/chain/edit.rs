@@ -2,7 +2,7 @@
 
 use super::model::Chain;
 use alloy_primitives::U256;
-use bellwether_repair::{Path, Renaming, Step};
+use bellwether_repair::{KnownCall, Path, Renaming};
 use bellwether_world::input::Field;
 use rand::{
     RngExt,
@@ -15,14 +15,14 @@ const MAX_RUN: usize = 4;
 
 impl Chain<'_, '_> {
     /// Goes back to before a random step, more likely a late one. Returns the steps from that one on.
-    pub(crate) fn rewind(&mut self) -> Vec<Arc<Step>> {
+    pub(crate) fn rewind(&mut self) -> Vec<Arc<KnownCall>> {
         let depth = self.state.depth.max(1);
         let count = self.cx.rng.random_range(1..=depth).min(self.cx.rng.random_range(1..=2 * depth));
         self.rewind_by(count)
     }
 
     /// Takes back the last `count` steps, and returns them.
-    pub(crate) fn rewind_by(&mut self, count: usize) -> Vec<Arc<Step>> {
+    pub(crate) fn rewind_by(&mut self, count: usize) -> Vec<Arc<KnownCall>> {
         let mut steps = self.state.steps();
         let later = steps.split_off(steps.len().saturating_sub(count));
         if let Some((before, _)) = later.first() {
@@ -39,7 +39,7 @@ impl Chain<'_, '_> {
             && self.state.setup.steps().starts_with(planned.setup.steps())
             && self.cx.rng.random()
         {
-            let steps = Vec::from_iter(self.state.last_step.iter().flat_map(Step::history).cloned());
+            let steps = Vec::from_iter(self.state.last_step.iter().flat_map(KnownCall::history).cloned());
             self.state = planned.clone();
             self.repeat_all(steps.iter().rev());
         }
@@ -99,11 +99,11 @@ impl Chain<'_, '_> {
     /// Repeats the steps of one object or user for a second one: after the sequence, or each right after its original.
     fn repeat_for_another(&mut self) {
         let Some((steps, mut second)) = self.steps_of_one() else { return };
-        let is_its = |step: &Arc<Step>| steps.iter().any(|its| Arc::ptr_eq(its, step));
+        let is_its = |step: &Arc<KnownCall>| steps.iter().any(|its| Arc::ptr_eq(its, step));
         let own = self.state.steps();
         let first = own.iter().position(|(_, step)| is_its(step)).filter(|_| self.cx.rng.random());
         let later = self.rewind_by(first.map_or(0, |first| own.len() - first));
-        let is_later = |step: &&Arc<Step>| later.iter().any(|later| Arc::ptr_eq(later, step));
+        let is_later = |step: &&Arc<KnownCall>| later.iter().any(|later| Arc::ptr_eq(later, step));
         std::mem::swap(&mut self.renaming, &mut second);
         self.repeat_all(steps.iter().filter(|step| !is_later(step)));
         for step in &later {
@@ -124,7 +124,7 @@ impl Chain<'_, '_> {
 
     /// The steps that involve a random key or sender of the sequence, or that led to a random step. The renaming starts
     /// with another user, or is empty: a second object gets its id when its first step is repeated.
-    fn steps_of_one(&mut self) -> Option<(Vec<Arc<Step>>, Renaming)> {
+    fn steps_of_one(&mut self) -> Option<(Vec<Arc<KnownCall>>, Renaming)> {
         let (generator, rng) = (&self.cx.generator, &mut self.cx.rng);
         let history = Vec::from_iter(self.state.last_step.as_ref()?.history());
         let chosen = *history[..history.len().min(rng.random_range(1..=2 * MAX_RUN))].choose(rng)?;
@@ -135,7 +135,7 @@ impl Chain<'_, '_> {
             return Some(([chosen.causes(), vec![chosen.clone()]].concat(), renaming));
         }
         let key = chosen.writes.iter().flat_map(|place| &place.keys).copied().chain([sender]).choose(rng)?;
-        let involves = |step: &&Arc<Step>| {
+        let involves = |step: &&Arc<KnownCall>| {
             step.call.word(&Field::Sender) == Some(key) || step.results().any(|result| result == key)
         };
         Some((history.into_iter().rev().filter(involves).cloned().collect(), renaming))

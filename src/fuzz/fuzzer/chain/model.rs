@@ -6,7 +6,7 @@ use crate::{
     search::KeepState,
 };
 use bellwether_evm::evm::Executor;
-use bellwether_repair::{Blocked, Goal, Path, Renaming, Runner, RunnerParts, Step, Trace, repair};
+use bellwether_repair::{Blocked, Goal, KnownCall, Path, Renaming, Runner, RunnerParts, Trace, repair};
 use bellwether_world::{
     harness::Action,
     input::{EnvStep, Field, Transaction},
@@ -58,7 +58,7 @@ impl<'a, 'b> Chain<'a, 'b> {
     }
 
     /// The call of a step, with this chain's ids and dates.
-    pub(crate) fn call_of(&mut self, step: &Step) -> Transaction {
+    pub(crate) fn call_of(&mut self, step: &KnownCall) -> Transaction {
         let call =
             self.renaming.call_of(step, self.state.snapshot.moment().timestamp, &self.cx.generator, &self.cx.guards);
         let call = self.cx.again(call);
@@ -70,13 +70,13 @@ impl<'a, 'b> Chain<'a, 'b> {
     }
 
     /// Repeats a step. Returns whether it succeeded.
-    pub(crate) fn repeat(&mut self, step: &Step) -> bool {
+    pub(crate) fn repeat(&mut self, step: &KnownCall) -> bool {
         let call = self.call_of(step);
         self.repeat_as(step, call, &step.path, &[])
     }
 
     /// Makes a call in the place of a step, so that later steps refer to its results.
-    pub(crate) fn repeat_as(&mut self, step: &Step, call: Transaction, path: &Path, pinned: &[Field]) -> bool {
+    pub(crate) fn repeat_as(&mut self, step: &KnownCall, call: Transaction, path: &Path, pinned: &[Field]) -> bool {
         let succeeded = self.call(call, path, pinned).is_ok();
         if succeeded {
             self.stand_for(step);
@@ -85,14 +85,14 @@ impl<'a, 'b> Chain<'a, 'b> {
     }
 
     /// Lets the results of the last call stand for those of `step`.
-    pub(crate) fn stand_for(&mut self, step: &Step) {
+    pub(crate) fn stand_for(&mut self, step: &KnownCall) {
         if let Some(last) = self.state.last_step.as_ref().filter(|last| last.call.call == step.call.call) {
             self.renaming.learn(step, last, &self.cx.generator, &self.cx.guards);
         }
     }
 
     /// Repeats steps, and leaves out those that cannot be repaired.
-    pub(crate) fn repeat_all<'s>(&mut self, steps: impl IntoIterator<Item = &'s Arc<Step>>) {
+    pub(crate) fn repeat_all<'s>(&mut self, steps: impl IntoIterator<Item = &'s Arc<KnownCall>>) {
         for step in steps {
             if !self.is_spent() {
                 self.repeat(step);
@@ -101,8 +101,8 @@ impl<'a, 'b> Chain<'a, 'b> {
     }
 
     /// Repeats those of the steps that this chain's sequence does not have yet.
-    pub(crate) fn repeat_missing(&mut self, steps: &[Arc<Step>]) {
-        let own = Vec::from_iter(self.state.last_step.iter().flat_map(Step::history).map(Arc::as_ptr));
+    pub(crate) fn repeat_missing(&mut self, steps: &[Arc<KnownCall>]) {
+        let own = Vec::from_iter(self.state.last_step.iter().flat_map(KnownCall::history).map(Arc::as_ptr));
         self.repeat_all(steps.iter().filter(|step| !own.contains(&Arc::as_ptr(step))));
     }
 

@@ -8,7 +8,7 @@ use crate::{
 };
 use alloy_primitives::{U256, map::HashSet};
 use bellwether_evm::evm::Executor;
-use bellwether_repair::{Path, Step};
+use bellwether_repair::{KnownCall, Path};
 use bellwether_world::input::{CallId, Field, Generator, Transaction, Type};
 use std::sync::Arc;
 
@@ -23,7 +23,7 @@ const DELAYS: [u64; 4] = [3_600, 86_400, 2_678_400, 31_622_400];
 #[derive(Default)]
 pub(super) struct Sweep {
     /// The steps of the current test from the swept one on, each with the state before it.
-    steps: Vec<(Arc<State>, Arc<Step>)>,
+    steps: Vec<(Arc<State>, Arc<KnownCall>)>,
     /// The variants of the swept step that have not run.
     variants: Vec<Transaction>,
     /// Each function that was swept, with each function and path that followed it.

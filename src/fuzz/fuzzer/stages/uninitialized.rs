@@ -62,7 +62,9 @@ fn take_over_uninitialized(
     for call in table.of_main(table.state_changing()) {
         let mut call = Transaction::with_nothing(*call, attacker, table);
         call.arguments.iter_mut().filter(|it| it.as_address().is_some()).for_each(|it| *it = Value::Address(attacker));
-        (!budget.is_spent()).then_some(())?;
+        if budget.is_spent() {
+            return None;
+        }
         cx.sampling.takes_all = true;
         cx.execute(executor, &state, call, KeepState::IfNewPath, budget);
         cx.sampling.takes_all = false;

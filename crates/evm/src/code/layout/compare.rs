@@ -44,7 +44,7 @@ pub enum ChangeKind {
 
 /// A step of an edit script.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Step {
+enum EditStep {
     /// The same variable, or a gap replaced by a variable with the same end.
     Keep,
     Change(ChangeKind, usize, usize),
@@ -124,15 +124,15 @@ impl Comparison<'_> {
     ) -> Vec<(ChangeKind, Option<usize>, Option<usize>)> {
         let has_room = |i: usize| before.get(i + 1).map_or(may_grow, Field::is_gap) && !before[i].is_gap();
         let steps = align(before.len(), after.len(), |i, j| self.field(&before[i], &after[j], has_room(i)));
-        let unsafe_step = |step: Step| match step {
-            Step::Keep => None,
-            Step::Append => (!may_grow).then_some((ChangeKind::Inserted, None, None)),
-            Step::Insert(j) => {
+        let unsafe_step = |step: EditStep| match step {
+            EditStep::Keep => None,
+            EditStep::Append => (!may_grow).then_some((ChangeKind::Inserted, None, None)),
+            EditStep::Insert(j) => {
                 let taken = before.iter().filter(|field| !field.is_gap()).any(|field| field.overlaps(&after[j]));
                 taken.then_some((ChangeKind::Inserted, None, Some(j)))
             }
-            Step::Delete(i) => Some((ChangeKind::Deleted, Some(i), None)),
-            Step::Change(kind, i, j) => Some((kind, Some(i), Some(j))),
+            EditStep::Delete(i) => Some((ChangeKind::Deleted, Some(i), None)),
+            EditStep::Change(kind, i, j) => Some((kind, Some(i), Some(j))),
         };
         steps.into_iter().filter_map(unsafe_step).collect()
     }
@@ -256,28 +256,33 @@ fn is_enum_grown(before: &[String], after: &[String]) -> bool {
 
 /// The cheapest edit script between lists of these lengths. `change` gives the kind and cost of a substitution.
 /// Appending is free.
-fn align(before: usize, after: usize, change: impl Fn(usize, usize) -> Option<(Option<ChangeKind>, u32)>) -> Vec<Step> {
+fn align(
+    before: usize,
+    after: usize,
+    change: impl Fn(usize, usize) -> Option<(Option<ChangeKind>, u32)>,
+) -> Vec<EditStep> {
     let width = after + 1;
     // The cost and last step of the best edit script from the first `i` old items to the first `j` new items.
-    let mut cells: Vec<(u32, Step)> = vec![(0, Step::Keep); (before + 1) * width];
+    let mut cells: Vec<(u32, EditStep)> = vec![(0, EditStep::Keep); (before + 1) * width];
     for i in 0..=before {
         for j in 0..=after {
             let cost = |i: usize, j: usize| cells[i * width + j].0;
-            let mut ways: Vec<(u32, Step)> = Vec::with_capacity(3);
+            let mut ways: Vec<(u32, EditStep)> = Vec::with_capacity(3);
             if i > 0 && j > 0 {
                 ways.push(match change(i - 1, j - 1) {
-                    None => (cost(i - 1, j - 1), Step::Keep),
-                    Some((None, price)) => (cost(i - 1, j - 1) + price, Step::Keep),
-                    Some((Some(kind), price)) => (cost(i - 1, j - 1) + price, Step::Change(kind, i - 1, j - 1)),
+                    None => (cost(i - 1, j - 1), EditStep::Keep),
+                    Some((None, price)) => (cost(i - 1, j - 1) + price, EditStep::Keep),
+                    Some((Some(kind), price)) => (cost(i - 1, j - 1) + price, EditStep::Change(kind, i - 1, j - 1)),
                 });
             }
             if j > 0 {
                 let is_beyond = j > before;
-                let (price, step) = if is_beyond { (0, Step::Append) } else { (INSERTION, Step::Insert(j - 1)) };
+                let (price, step) =
+                    if is_beyond { (0, EditStep::Append) } else { (INSERTION, EditStep::Insert(j - 1)) };
                 ways.push((cost(i, j - 1) + price, step));
             }
             if i > 0 {
-                ways.push((cost(i - 1, j) + DELETION, Step::Delete(i - 1)));
+                ways.push((cost(i - 1, j) + DELETION, EditStep::Delete(i - 1)));
             }
             if let Some(best) = ways.into_iter().min_by_key(|(cost, _)| *cost) {
                 cells[i * width + j] = best;
@@ -289,9 +294,9 @@ fn align(before: usize, after: usize, change: impl Fn(usize, usize) -> Option<(O
         let step = cells[i * width + j].1;
         steps.push(step);
         (i, j) = match step {
-            Step::Keep | Step::Change(..) => (i - 1, j - 1),
-            Step::Insert(_) | Step::Append => (i, j - 1),
-            Step::Delete(_) => (i - 1, j),
+            EditStep::Keep | EditStep::Change(..) => (i - 1, j - 1),
+            EditStep::Insert(_) | EditStep::Append => (i, j - 1),
+            EditStep::Delete(_) => (i - 1, j),
         };
     }
     steps.reverse();
@@ -308,11 +313,11 @@ mod tests {
         let (before, after): (Vec<char>, Vec<char>) = (before.chars().collect(), after.chars().collect());
         let change = |i: usize, j: usize| (before[i] != after[j]).then_some((Some(ChangeKind::Renamed), CHANGE));
         let converted = align(before.len(), after.len(), change).into_iter().map(|step| match step {
-            Step::Keep => '=',
-            Step::Change(..) => '~',
-            Step::Insert(_) => '+',
-            Step::Append => '>',
-            Step::Delete(_) => '-',
+            EditStep::Keep => '=',
+            EditStep::Change(..) => '~',
+            EditStep::Insert(_) => '+',
+            EditStep::Append => '>',
+            EditStep::Delete(_) => '-',
         });
         converted.collect()
     }

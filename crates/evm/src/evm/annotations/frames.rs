@@ -245,7 +245,9 @@ impl Steering<'_, '_> {
         let fork = Fork::open(self.machine, &mut self.frame, Some(hook), None);
         self.checker.forks.push(fork);
         self.checker.evaluation = Evaluation { first_number: self.checker.numbers.len(), ..Evaluation::default() };
-        self.frame.interpreter.stack.top().into_iter().for_each(|answer| *answer = U256::from(FORKED));
+        if let Some(answer) = self.frame.interpreter.stack.top() {
+            *answer = U256::from(FORKED);
+        }
     }
 
     fn returned(&mut self, hook: Hook) {

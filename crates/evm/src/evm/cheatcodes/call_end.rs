@@ -21,7 +21,7 @@ static ZEROS: Bytes = Bytes::from_static(&[0; 8_192]);
 
 /// The inputs of a call or creation that the end hook needs.
 #[derive(Debug, Clone, Copy)]
-pub(in crate::evm) struct Ending {
+pub(in crate::evm) struct EndingCall {
     depth: usize,
     /// The callee.
     target: Address,
@@ -32,7 +32,7 @@ pub(in crate::evm) struct Ending {
     by_create2: bool,
 }
 
-impl Ending {
+impl EndingCall {
     /// The end of a frame with this input.
     pub(in crate::evm) fn of(input: &FrameInput, depth: usize) -> Self {
         let none = Self {
@@ -71,7 +71,7 @@ pub(in crate::evm) fn enter(cheats: &mut Cheats, depth: usize) {
 }
 
 /// Handles the end of a call or creation. May rewrite `result`.
-pub(in crate::evm) fn close(machine: &mut Machine, ending: Ending, result: &mut FrameResult) {
+pub(in crate::evm) fn close(machine: &mut Machine, ending: EndingCall, result: &mut FrameResult) {
     let Some(mut cheats) = machine.chain.cheats.take() else { return };
     if let Some(isolated) = cheats.isolated.take_if(|_| ending.depth == 1) {
         let ended = interpreter_result(result);
@@ -97,7 +97,7 @@ pub(in crate::evm) fn close(machine: &mut Machine, ending: Ending, result: &mut 
         Some(Replaces::Create2) => {
             end_call(machine, &mut cheats, ending, result);
             end_creation_by_call(result);
-            let ending = Ending { is_creation: true, by_create2: true, ..ending };
+            let ending = EndingCall { is_creation: true, by_create2: true, ..ending };
             match_expected_create(machine, &mut cheats, ending, result);
         }
         None if ending.is_of_cheatcode() => end_cheatcode(&mut cheats, ending, result),
@@ -140,7 +140,7 @@ fn end_creation_by_call(result: &mut FrameResult) {
 }
 
 /// Checks `_expectCheatcodeRevert` at the end of a cheatcode call.
-fn end_cheatcode(cheats: &mut Cheats, ending: Ending, result: &mut FrameResult) {
+fn end_cheatcode(cheats: &mut Cheats, ending: EndingCall, result: &mut FrameResult) {
     let Some(expected) = &mut cheats.expected_revert else { return };
     if !result.interpreter_result().result.is_ok() {
         expected.record_reverter(ending.target);
@@ -183,7 +183,7 @@ fn interpreter_result(result: &mut FrameResult) -> &mut InterpreterResult {
     }
 }
 
-fn end_call(machine: &mut Machine, cheats: &mut Cheats, ending: Ending, result: &mut FrameResult) {
+fn end_call(machine: &mut Machine, cheats: &mut Cheats, ending: EndingCall, result: &mut FrameResult) {
     // In Echidna, a call of a precompile does not use up a prank.
     let skips_prank = !ending.is_creation
         && machine.journaled_state.database.chain_or_forge().lenient_cheatcodes
@@ -231,7 +231,7 @@ fn end_pranks(machine: &mut Machine, cheats: &mut Cheats, depth: usize) {
 }
 
 /// Checks `assumeNoRevert`. Returns whether the call that it applies to reverted.
-fn end_assumption(cheats: &mut Cheats, ending: Ending, result: &mut FrameResult) -> bool {
+fn end_assumption(cheats: &mut Cheats, ending: EndingCall, result: &mut FrameResult) -> bool {
     let Some(assumed) = &mut cheats.assumed_no_revert else { return false };
     let ended = interpreter_result(result);
     let reverted = !ended.result.is_ok();
@@ -249,7 +249,7 @@ fn end_assumption(cheats: &mut Cheats, ending: Ending, result: &mut FrameResult)
 }
 
 /// Checks `expectRevert`. Returns whether it applied to this call.
-fn end_expected_revert(cheats: &mut Cheats, ending: Ending, result: &mut FrameResult) -> bool {
+fn end_expected_revert(cheats: &mut Cheats, ending: EndingCall, result: &mut FrameResult) -> bool {
     let Some(mut expected) = cheats.expected_revert.take() else { return false };
     let ended = result.interpreter_result();
     if !ending.is_creation && !ended.result.is_ok() {
@@ -271,7 +271,7 @@ fn end_expected_revert(cheats: &mut Cheats, ending: Ending, result: &mut FrameRe
 }
 
 /// Removes the `expectCreate` expectation that this creation meets, if any.
-fn match_expected_create(machine: &mut Machine, cheats: &mut Cheats, ending: Ending, result: &FrameResult) {
+fn match_expected_create(machine: &mut Machine, cheats: &mut Cheats, ending: EndingCall, result: &FrameResult) {
     let FrameResult::Create(created) = result else { return };
     let (Some(address), false) = (created.address, cheats.expected_creates.is_empty()) else { return };
     if !created.result.result.is_ok() {

@@ -29,7 +29,7 @@ pub struct Cheatcode {
     pub support: Support,
     /// A one-sentence description; empty if the previous entry's description applies.
     pub docs: &'static str,
-    pub(super) run: Run,
+    pub(super) run: Implementation,
 }
 
 impl std::fmt::Debug for Cheatcode {
@@ -57,7 +57,7 @@ pub struct CheatFamily {
 }
 
 /// The implementation of a cheatcode.
-pub(super) type Run = fn(&mut CheatCall<'_>, Arguments<'_>) -> Answer;
+pub(super) type Implementation = fn(&mut CheatCall<'_>, Arguments<'_>) -> Answer;
 
 /// A cheatcode's ABI-encoded return data, or its error.
 pub(super) type Answer = Result<Bytes, CheatError>;
@@ -114,14 +114,19 @@ pub(super) struct Creation {
 pub(super) const fn supported(
     signature: &'static str,
     returns: &'static str,
-    run: Run,
+    run: Implementation,
     docs: &'static str,
 ) -> Cheatcode {
     Cheatcode { signature, returns, support: Support::Supported, docs, run }
 }
 
 /// A cheatcode that does nothing.
-pub(super) const fn ignored(signature: &'static str, returns: &'static str, run: Run, docs: &'static str) -> Cheatcode {
+pub(super) const fn ignored(
+    signature: &'static str,
+    returns: &'static str,
+    run: Implementation,
+    docs: &'static str,
+) -> Cheatcode {
     Cheatcode { signature, returns, support: Support::Ignored, docs, run }
 }
 

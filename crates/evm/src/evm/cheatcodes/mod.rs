@@ -54,7 +54,7 @@ mod versions;
 
 pub(super) use block::{moment, set_block};
 pub(super) use call::{Opened, open};
-pub(super) use call_end::{Ending, close, enter};
+pub(super) use call_end::{EndingCall, close, enter};
 pub use cheatcode::{CheatFamily, Cheatcode, Support};
 pub use document::document;
 pub(super) use error::MissingCheatcode;

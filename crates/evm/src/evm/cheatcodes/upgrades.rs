@@ -5,7 +5,7 @@
 use super::{
     arguments::Arguments,
     call_site,
-    cheatcode::{Answer, CheatCall, Run},
+    cheatcode::{Answer, CheatCall, Implementation},
     error::{CheatError, MissingCheatcode, revert},
     host::FILE_GAS,
     journal, returns,
@@ -33,8 +33,8 @@ pub const NEEDS_VALIDATION: &str =
     "the test may expect OpenZeppelin's upgrade validation to fail, which needs FFI; run it with `forge test`";
 
 /// The implementation that replaces a cheatcode, if the library calls it.
-pub(super) fn replacement(name: &str, call: &CheatCall<'_>, caller: Option<&ExtBytecode>) -> Option<Run> {
-    let run: Run = match name {
+pub(super) fn replacement(name: &str, call: &CheatCall<'_>, caller: Option<&ExtBytecode>) -> Option<Implementation> {
+    let run: Implementation = match name {
         "projectRoot" => |_, _| Ok(returns::text(".")),
         "readFile" => artifact,
         "tryFfi" => skip_validation,

@@ -86,7 +86,9 @@ impl Snapshot {
                 self.forks_mut().list[id] = forks.list[id].clone();
             }
             None => {
-                self.active_fork().into_iter().for_each(|id| self.select_fork(id, &[]));
+                if let Some(id) = self.active_fork() {
+                    self.select_fork(id, &[]);
+                }
                 (self.forks_mut().active, self.chain_id) = (None, self.chain_or_forge().chain_id);
             }
         }

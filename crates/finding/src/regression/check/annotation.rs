@@ -20,7 +20,7 @@ use bellwether_evm::{
 use bellwether_oracle::{oracle::Replay, witness::BrokenAnnotation};
 use bellwether_source::{
     compile::Span,
-    spec::{Class, Ending, Expression, Kind, Quantifier},
+    spec::{Class, Expression, Kind, Quantifier, RevertKeyword},
 };
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -106,8 +106,8 @@ pub(super) fn check(
     let result = called.and_then(|it| it.outputs.first()).filter(|_| uses(&code_of(&clauses.lines[1]), "result"));
     let ending = match annotation.kind {
         // An invariant held before the call.
-        Kind::Invariant(_) if replay.before.moment() == replay.after.moment() => model::Ending::Any,
-        _ => model::Ending::IfSucceeds(result.map(|it| it.ty.clone())),
+        Kind::Invariant(_) if replay.before.moment() == replay.after.moment() => model::ExpectedEnd::Any,
+        _ => model::ExpectedEnd::IfSucceeds(result.map(|it| it.ty.clone())),
     };
     Ok(clauses.finish(ending))
 }
@@ -139,7 +139,7 @@ struct Clauses<'a, 'w> {
 
 impl<'a> Clauses<'a, '_> {
     /// The check, with names for the slots of namespaces.
-    fn finish(self, ending: model::Ending) -> Check {
+    fn finish(self, ending: model::ExpectedEnd) -> Check {
         let (mut lines, mut slots) = (self.lines, Vec::new());
         for field in self.layout.namespaces.values().flatten() {
             let slot = field.begin >> 5_usize;
@@ -182,9 +182,10 @@ impl<'a> Clauses<'a, '_> {
         let is_iff = self
             .broken
             .written(self.replay.harness)
-            .is_some_and(|it| matches!(it.kind, Kind::Outcome(Ending::RevertsIff, _)));
+            .is_some_and(|it| matches!(it.kind, Kind::Outcome(RevertKeyword::RevertsIff, _)));
         let Some(code) = code else {
-            let ending = if self.broken.has_reverted { model::Ending::Succeeds(None) } else { model::Ending::Reverts };
+            let ending =
+                if self.broken.has_reverted { model::ExpectedEnd::Succeeds(None) } else { model::ExpectedEnd::Reverts };
             return Check { ending, ..Check::default() };
         };
         let claim = match (is_iff, self.broken.has_reverted) {
@@ -194,7 +195,7 @@ impl<'a> Clauses<'a, '_> {
         };
         self.lines[1].extend((!is_iff).then(|| simple!("if (!({code})) return")));
         self.lines[1].push(Statement::Assert(claim));
-        self.finish(model::Ending::Captured { success: true, output: false })
+        self.finish(model::ExpectedEnd::Captured { success: true, output: false })
     }
 
     fn term(&mut self, expression: &Expression) -> Result<Expr> {

@@ -8,7 +8,7 @@ use super::{
 use crate::regression::{
     abi::bare,
     error::RegressionError,
-    model::{Check, Claim, Ending, Statement, simple},
+    model::{Check, Claim, ExpectedEnd, Statement, simple},
     print::wrap::grouped,
     sign::Word,
     write::Writer,
@@ -34,18 +34,18 @@ pub(super) fn check(writer: &Writer<'_>, evidence: Evidence, replay: &Replay<'_>
         name
     };
     let claim = match evidence {
-        Evidence::Reverts(code) => return Ok(Check { ending: Ending::NoPanic(code), ..check }),
+        Evidence::Reverts(code) => return Ok(Check { ending: ExpectedEnd::NoPanic(code), ..check }),
         Evidence::Unnoticed(_) | Evidence::Broken(Expected::Revert) => {
-            return Ok(Check { ending: Ending::Reverts, ..check });
+            return Ok(Check { ending: ExpectedEnd::Reverts, ..check });
         }
         Evidence::Refused | Evidence::Broken(Expected::Success) => {
-            return Ok(Check { ending: Ending::Succeeds(None), ..check });
+            return Ok(Check { ending: ExpectedEnd::Succeeds(None), ..check });
         }
         Evidence::Moved { moment, who, tokens } => return moved(writer, (moment, who, tokens), replay),
         Evidence::Reads(read) => return Ok(reads(&instance(InstanceId::MAIN), read)),
         Evidence::Tells(getter) => return read_only_reentrancy(writer, getter, replay),
         Evidence::Broken(Expected::True) => {
-            check.ending = Ending::Succeeds(Some("bool".to_owned()));
+            check.ending = ExpectedEnd::Succeeds(Some("bool".to_owned()));
             Claim::True("result".to_owned())
         }
         Evidence::RevertsInside(code) => {
@@ -135,7 +135,7 @@ pub(super) fn if_paid(
     let callee = writer.address(replay.calls.first().map_or(writer.harness.calls.main().address, |it| it.target));
     Check {
         // A typed call would no longer compile once the function is not payable.
-        ending: Ending::Captured { success: true, output: false },
+        ending: ExpectedEnd::Captured { success: true, output: false },
         after: vec![simple!("if (!success) return"), Statement::comment(comment), Statement::Assert(claim(&callee))],
         ..Check::default()
     }
@@ -237,5 +237,5 @@ fn reads(contract: &str, StoredRead { slot, list, word, compared }: StoredRead) 
         }
     };
     after.push(Statement::Assert(Claim::SameBytes("output".into(), "expected".into())));
-    Check { before, ending: Ending::Captured { success: false, output: true }, again, after, ..Check::default() }
+    Check { before, ending: ExpectedEnd::Captured { success: false, output: true }, again, after, ..Check::default() }
 }

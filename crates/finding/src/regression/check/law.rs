@@ -6,7 +6,7 @@ use super::{
 };
 use crate::regression::{
     abi::bare,
-    model::{Check, Claim, Ending, Statement, code_of, simple, uses},
+    model::{Check, Claim, ExpectedEnd, Statement, code_of, simple, uses},
     observed::Ended,
     write::Writer,
 };
@@ -23,29 +23,29 @@ use bellwether_world::{
 
 pub(super) fn check(writer: &Writer<'_>, (law, limits): (&Law, &[(U256, Term)]), replay: &Replay<'_>) -> Check {
     let mut terms = Terms { writer, returned: returned_type(replay), before: Vec::new() };
-    let (mut ending, mut after) = (Ending::IfSucceeds(None), Vec::new());
+    let (mut ending, mut after) = (ExpectedEnd::IfSucceeds(None), Vec::new());
     let attacker = replay.transaction.as_ref().and_then(|it| Some(it.reaction.as_ref()?.account));
     match law {
-        Law::Reverts => ending = Ending::Reverts,
+        Law::Reverts => ending = ExpectedEnd::Reverts,
         Law::Succeeds => {
             for (amount, limit) in limits {
                 let limit = terms.term(limit, Class::Unsigned).code;
                 terms.before.push(Statement::comment("A lower maximum is a valid fix."));
                 terms.before.push(simple!("if ({limit} < {}) return", number(*amount)));
             }
-            ending = Ending::Succeeds(None);
+            ending = ExpectedEnd::Succeeds(None);
         }
         Law::SurvivesGift(account) => {
             let account = writer.address(*account);
             terms.before.push(simple!("vm.deal({account}, {account}.balance + 1)"));
-            ending = Ending::Succeeds(None);
+            ending = ExpectedEnd::Succeeds(None);
         }
         // The fuzzer's attacker stores whether its calls have succeeded.
         Law::AtMost(Term::Sum(terms), _) if matches!(terms[..], [Term::Stored(account, slot), _] if Some(account) == attacker && slot == SUCCESS_SLOT) =>
         {
             let account = attacker.map(|it| writer.address(it)).unwrap_or_default();
             after.push(Statement::Assert(Claim::False(format!("Attacker(payable({account})).hasSucceeded()"))));
-            ending = Ending::Any;
+            ending = ExpectedEnd::Any;
         }
         Law::Equal(left, right) | Law::AtMost(left, right) => {
             let is_equal = matches!(law, Law::Equal(..));
@@ -72,7 +72,7 @@ pub(super) fn check(writer: &Writer<'_>, (law, limits): (&Law, &[(U256, Term)]),
                 vec![Statement::Assert(Claim::Compare(left, if is_equal { "==" } else { "<=" }, right))]
             }));
             if holds_after_revert(law, replay) {
-                ending = Ending::Any;
+                ending = ExpectedEnd::Any;
             }
         }
         Law::Emits(event) => {
@@ -97,7 +97,7 @@ pub(super) fn check(writer: &Writer<'_>, (law, limits): (&Law, &[(U256, Term)]),
                 Statement::comment("The recipient accepts only the right arguments."),
                 simple!("vm.mockCall({recipient}, abi.encodeWithSignature({data}), abi.encode(bytes4(0x{selector})))"),
             ]);
-            ending = Ending::Succeeds(None);
+            ending = ExpectedEnd::Succeeds(None);
         }
         Law::Answers(query) => {
             let (contract, signature, arguments) = (&query.contract, query.signature, &query.arguments);
@@ -108,7 +108,7 @@ pub(super) fn check(writer: &Writer<'_>, (law, limits): (&Law, &[(U256, Term)]),
         }
     }
     if uses(&code_of(&after), "result") {
-        ending = Ending::IfSucceeds(Some(terms.returned));
+        ending = ExpectedEnd::IfSucceeds(Some(terms.returned));
     }
     Check { before: terms.before, ending, after, ..Check::default() }
 }

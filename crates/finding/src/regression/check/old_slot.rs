@@ -5,7 +5,7 @@ use super::{
     values::{bytes32, number},
 };
 use crate::regression::{
-    model::{Check, Claim, Ending, Statement, simple},
+    model::{Check, Claim, ExpectedEnd, Statement, simple},
     write::Writer,
 };
 use alloy_primitives::Address;
@@ -43,6 +43,6 @@ pub(super) fn check(writer: &Writer<'_>, old: &OldSlot) -> Check {
             Claim::False(is_accessed)
         }
     };
-    let ending = if old.sequence.transactions.is_empty() { Ending::Succeeds(None) } else { Ending::Any };
+    let ending = if old.sequence.transactions.is_empty() { ExpectedEnd::Succeeds(None) } else { ExpectedEnd::Any };
     Check { before, ending, after: vec![Statement::Assert(claim)], ..Check::default() }
 }

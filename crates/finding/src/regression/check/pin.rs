@@ -6,7 +6,7 @@ use super::{
 };
 use crate::regression::{
     assertion::Assertion,
-    model::{Check, Claim, Ending, Statement, simple},
+    model::{Check, Claim, ExpectedEnd, Statement, simple},
     write::Writer,
 };
 use alloy_dyn_abi::DynSolType;
@@ -19,15 +19,15 @@ pub(crate) fn of_pins(writer: &Writer<'_>, assertions: &[Assertion]) -> Check {
     for assertion in assertions {
         match assertion {
             Assertion::Ends(success, output) => {
-                check.ending = Ending::Captured { success: true, output: output.is_some() };
+                check.ending = ExpectedEnd::Captured { success: true, output: output.is_some() };
                 claims.push(if *success { Claim::True("success".into()) } else { Claim::False("success".into()) });
                 claims.extend(output.as_ref().map(|output| Claim::SameBytes("output".into(), expression(output))));
             }
             Assertion::Returns(result) => {
-                check.ending = Ending::Succeeds(result.as_ref().map(|(ty, _)| ty.clone()));
+                check.ending = ExpectedEnd::Succeeds(result.as_ref().map(|(ty, _)| ty.clone()));
                 claims.extend(result.as_ref().and_then(|(ty, word)| returns(writer, ty, *word)));
             }
-            Assertion::Reverts => check.ending = Ending::Reverts,
+            Assertion::Reverts => check.ending = ExpectedEnd::Reverts,
             Assertion::Prepared => {}
             Assertion::Balance(account, wei) => {
                 claims.push(Claim::Compare(format!("{}.balance", writer.address(*account)), "==", number(*wei)));

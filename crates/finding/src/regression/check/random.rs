@@ -5,7 +5,7 @@ use super::{
     values::{load, number, type_name},
 };
 use crate::regression::{
-    model::{Check, Claim, Ending, Statement, simple},
+    model::{Check, Claim, ExpectedEnd, Statement, simple},
     write::Writer,
 };
 use bellwether_oracle::{oracle::Replay, witness::RandomWord};
@@ -18,10 +18,10 @@ pub(super) fn check(writer: &Writer<'_>, RandomWord { slot, other_block }: Rando
                 Some((getter, _)) => (type_name(getter.class), getter.code),
                 None => ("uint256".to_owned(), load(&writer.address(at.address), &number(at.slot))),
             };
-            (Ending::Any, simple!("{ty} {first} = {value}"), Claim::Compare(value, "==", first))
+            (ExpectedEnd::Any, simple!("{ty} {first} = {value}"), Claim::Compare(value, "==", first))
         }
         None => (
-            Ending::Captured { success: false, output: true },
+            ExpectedEnd::Captured { success: false, output: true },
             simple!("bytes memory {first} = output"),
             Claim::SameBytes("output".to_owned(), first),
         ),

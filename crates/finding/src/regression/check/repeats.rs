@@ -9,7 +9,7 @@ use crate::{
     model::Finding,
     regression::{
         effects::{Effects, is_hashed},
-        model::{Check, Claim, Ending, Statement, simple},
+        model::{Check, Claim, ExpectedEnd, Statement, simple},
         write::Writer,
     },
 };
@@ -18,7 +18,7 @@ use bellwether_oracle::oracle::Replay;
 
 pub(super) fn check(writer: &Writer<'_>, finding: &Finding, replay: &Replay<'_>) -> Check {
     if replay.outcome.status != Status::Success {
-        return Check { ending: Ending::Succeeds(None), ..Check::default() };
+        return Check { ending: ExpectedEnd::Succeeds(None), ..Check::default() };
     }
     let Effects { slots, has_output } = Effects::of(finding, replay);
     let (mut after, mut pairs) = (Vec::new(), Vec::new());
@@ -41,7 +41,7 @@ pub(super) fn check(writer: &Writer<'_>, finding: &Finding, replay: &Replay<'_>)
     }
     after.push(Statement::comment("The bug is inside the call, which then ends with these values."));
     match &pairs[..] {
-        [] => return Check { ending: Ending::Reverts, ..Check::default() },
+        [] => return Check { ending: ExpectedEnd::Reverts, ..Check::default() },
         [(value, wrong)] => after.push(Statement::Assert(Claim::Compare(value.clone(), "!=", wrong.clone()))),
         [(value, wrong), others @ ..] => {
             let name = writer.local("isUnfixed");
@@ -50,6 +50,7 @@ pub(super) fn check(writer: &Writer<'_>, finding: &Finding, replay: &Replay<'_>)
             after.push(Statement::Assert(Claim::False(name)));
         }
     }
-    let ending = if has_output { Ending::Captured { success: true, output: true } } else { Ending::IfSucceeds(None) };
+    let ending =
+        if has_output { ExpectedEnd::Captured { success: true, output: true } } else { ExpectedEnd::IfSucceeds(None) };
     Check { ending, after, ..Check::default() }
 }

@@ -5,7 +5,7 @@ use super::{
     values::{bytes32, number},
 };
 use crate::regression::{
-    model::{Check, Claim, Ending, Statement, simple},
+    model::{Check, Claim, ExpectedEnd, Statement, simple},
     write::Writer,
 };
 use alloy_primitives::U256;
@@ -59,6 +59,6 @@ pub(super) fn check(writer: &Writer<'_>, shared: &SharedSlot) -> Check {
     before.push(store(&at, first));
     again.push(store(&at, second));
     let after = vec![Statement::Assert(Claim::SameBytes("abi.encode(success, output)".to_owned(), expected))];
-    let ending = Ending::Captured { success: true, output: true };
+    let ending = ExpectedEnd::Captured { success: true, output: true };
     Check { before, ending, again: Some(again), after, ..Check::default() }
 }

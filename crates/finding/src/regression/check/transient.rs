@@ -6,7 +6,7 @@ use crate::{
     overwritten::owner,
     regression::{
         error::RegressionError,
-        model::{Check, Claim, Ending, Statement, simple},
+        model::{Check, Claim, ExpectedEnd, Statement, simple},
         sign::{Effect, Transient},
         write::Writer,
     },
@@ -34,5 +34,5 @@ pub(super) fn check(writer: &Writer<'_>, finding: &Finding, sign: Transient) -> 
     let read = condition.iter().map(|_| simple!("uint256 {left} = _swapTransient({account}, {at}, 0)"));
     let claim = condition.as_ref().map_or_else(|| "success".to_owned(), |it| format!("success && {it}"));
     let after = read.chain([Statement::Assert(Claim::True(claim))]).collect();
-    Ok(Check { before, ending: Ending::Captured { success: true, output: false }, after, ..Check::default() })
+    Ok(Check { before, ending: ExpectedEnd::Captured { success: true, output: false }, after, ..Check::default() })
 }

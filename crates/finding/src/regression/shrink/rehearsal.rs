@@ -31,7 +31,7 @@ pub(super) struct Rehearsal<'a> {
 
 /// What one run shows.
 #[derive(Debug, Clone, PartialEq)]
-pub(super) struct Run {
+pub(super) struct RehearsalResult {
     /// The path of each of the script's own steps.
     pub(super) paths: Vec<Path>,
     values: Vec<Option<U256>>,
@@ -58,7 +58,12 @@ impl<'a> Rehearsal<'a> {
     }
 
     /// Runs a script. `created` holds the contracts that the calls of each step create in the finding; a first run fills it.
-    pub(super) fn run(&mut self, script: &Script, needs: &Needs, created: &mut Vec<Vec<Address>>) -> Option<Run> {
+    pub(super) fn run(
+        &mut self,
+        script: &Script,
+        needs: &Needs,
+        created: &mut Vec<Vec<Address>>,
+    ) -> Option<RehearsalResult> {
         let mut moves = self.moves(script, needs);
         let (mut state, mut now) = self.start(script, needs, &moves);
         let (mut paths, mut last, is_first) = (Vec::new(), None, created.is_empty());
@@ -83,7 +88,7 @@ impl<'a> Rehearsal<'a> {
         }
         let (before, outcome) = last?;
         let ended = Ended { before: &before, after: &state, outcome: &outcome, moved: &moves.0 };
-        Some(Run { paths, values: self.observed.values((self.harness, &mut self.executor), &ended, needs) })
+        Some(RehearsalResult { paths, values: self.observed.values((self.harness, &mut self.executor), &ended, needs) })
     }
 
     /// Inverting the bits reverses the order of addresses too, so code that sorts them takes another path.

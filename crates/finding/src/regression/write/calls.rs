@@ -9,7 +9,7 @@ use crate::{
     loops::Loop,
     regression::{
         inheriting,
-        model::{Check, Ending, Statement, Step, code_of, simple, uses},
+        model::{Check, ExpectedEnd, Statement, TestStep, code_of, simple, uses},
         print::wrap::grouped,
         replay::{CreatedContract, ReplayedStep},
         script::{mentions, transaction},
@@ -30,7 +30,7 @@ const MAX_LOCALS: usize = 5;
 
 impl Writer<'_> {
     /// The steps that prepare the last one. Each comes with its replay, and with whether a fix may make it revert.
-    pub(crate) fn steps(&mut self, steps: &[(&SetupStep, &ReplayedStep, bool)]) -> Vec<Step> {
+    pub(crate) fn steps(&mut self, steps: &[(&SetupStep, &ReplayedStep, bool)]) -> Vec<TestStep> {
         let mut written = Vec::new();
         for run in steps.chunk_by(|one, next| transaction(one.0).and(transaction(next.0)).is_some()) {
             let calls = run
@@ -45,7 +45,7 @@ impl Writer<'_> {
     }
 
     /// Repeated calls become a loop.
-    fn calls(&mut self, calls: &[(&Transaction, &ReplayedStep, bool)]) -> Vec<Step> {
+    fn calls(&mut self, calls: &[(&Transaction, &ReplayedStep, bool)]) -> Vec<TestStep> {
         let loops = Loop::split(calls, |(call, step, may_revert), (next, next_step, next_may_revert)| {
             // A signature differs in each round, and a prank is stopped only once.
             (call, step.succeeded, may_revert) == (next, next_step.succeeded, next_may_revert)
@@ -69,7 +69,7 @@ impl Writer<'_> {
                 Some(Rounds { count, .. }) => {
                     let head = format!("for (uint256 i = 0; i < {count}; i++)");
                     let act = vec![Statement::Block(head, pranks::statements(&round, false))];
-                    steps.push(Step { act, ..Step::default() });
+                    steps.push(TestStep { act, ..TestStep::default() });
                 }
                 None => steps.extend(round),
             }
@@ -83,7 +83,7 @@ impl Writer<'_> {
         call: &Transaction,
         replayed: &ReplayedStep,
         check: impl FnOnce(&Self) -> Result<Check, E>,
-    ) -> Result<Step, E> {
+    ) -> Result<TestStep, E> {
         self.inherit(&replayed.before);
         let contracts = self.name_contracts(&replayed.before, |_| true);
         let check = check(self)?;
@@ -97,10 +97,16 @@ impl Writer<'_> {
         Ok(step)
     }
 
-    fn call(&mut self, call: &Transaction, replayed: &ReplayedStep, role: Role<'_>, rounds: Option<Rounds>) -> Step {
+    fn call(
+        &mut self,
+        call: &Transaction,
+        replayed: &ReplayedStep,
+        role: Role<'_>,
+        rounds: Option<Rounds>,
+    ) -> TestStep {
         self.inherit(&replayed.before);
         let now = replayed.before.moment();
-        let mut step = Step::default();
+        let mut step = TestStep::default();
         let is_test = inheriting::parent(self.harness).is_some()
             && self.callee(call) == self.harness.test_address()
             && (call.sender == DEFAULT_SENDER || self.harness.suite().is_some());
@@ -176,7 +182,7 @@ impl Writer<'_> {
         let gas = limit.as_deref().or(check.and_then(|check| check.gas));
         let (address, options) = (self.address(callee), options(call.value, gas));
         let result = match check.map(|it| &it.ending) {
-            Some(Ending::Succeeds(ty) | Ending::IfSucceeds(ty)) => ty.as_deref(),
+            Some(ExpectedEnd::Succeeds(ty) | ExpectedEnd::IfSucceeds(ty)) => ty.as_deref(),
             _ => replayed.created.filter(|_| check.is_none()).map(|_| "address"),
         };
         // Any call makes the attacker's contract act.
@@ -185,7 +191,7 @@ impl Writer<'_> {
         }
         let may_be_typed = replayed.before.has_code(callee)
             && callee != CHEATCODE_ADDRESS
-            && check.is_none_or(|it| !matches!(it.ending, Ending::Captured { .. }));
+            && check.is_none_or(|it| !matches!(it.ending, ExpectedEnd::Captured { .. }));
         match may_be_typed.then(|| self.typed(call, &address, result)).flatten() {
             Some((function, arguments)) => Form::Typed(format!("{function}{options}({})", arguments.join(", "))),
             None => Form::LowLevel(format!("{address}.call{options}({})", self.data(call))),
@@ -196,7 +202,9 @@ impl Writer<'_> {
     fn typed(&self, call: &Transaction, address: &str, result: Option<&str>) -> Option<(String, Vec<String>)> {
         let calls = &self.harness.calls;
         let (instance, function) = (calls.instance(call.call.target), calls.function(call.call));
-        (function.is_payable() || call.value.is_zero()).then_some(())?;
+        if !function.is_payable() && !call.value.is_zero() {
+            return None;
+        }
         let fits = result
             .is_none_or(|ty| self.output(call).is_some_and(|it| it.ty == ty && (ty == "address" || source_is(it, ty))));
         let imported = fits.then(|| self.with_types(|types, names| types.call(call, address, names))).flatten();
@@ -216,7 +224,7 @@ impl Writer<'_> {
     }
 
     /// Makes a call that returns a new contract, and names that.
-    fn create(&mut self, call: &Transaction, form: Form, created: CreatedContract, step: &mut Step) {
+    fn create(&mut self, call: &Transaction, form: Form, created: CreatedContract, step: &mut TestStep) {
         let (value, contract) = match form {
             Form::Typed(code) | Form::Internal(code) => {
                 let declared = self.output(call).and_then(|it| it.internal_type.as_ref()?.as_contract());
@@ -251,9 +259,9 @@ impl Writer<'_> {
     fn test_function(&self, call: &Transaction, role: Role<'_>, is_pranked: bool) -> Form {
         let function = self.harness.calls.function(call.call);
         let must_succeed = match role {
-            Role::Prepares | Role::Checked(Check { ending: Ending::Succeeds(None), .. }) => true,
+            Role::Prepares | Role::Checked(Check { ending: ExpectedEnd::Succeeds(None), .. }) => true,
             // Once the assertion is fixed, a fuzz test may go on to reject its arguments.
-            Role::Checked(Check { ending: Ending::NoPanic(_), .. }) => function.inputs.is_empty() || is_pranked,
+            Role::Checked(Check { ending: ExpectedEnd::NoPanic(_), .. }) => function.inputs.is_empty() || is_pranked,
             Role::MayRevert | Role::Checked(_) => false,
         };
         let parent = inheriting::parent_id(self.harness);
@@ -295,7 +303,7 @@ impl Writer<'_> {
     }
 
     /// Turns an account into the attacker's contract, if the call has a callback.
-    fn attacker(&self, call: &Transaction, role: Role<'_>, step: &mut Step) {
+    fn attacker(&self, call: &Transaction, role: Role<'_>, step: &mut TestStep) {
         let Some(reaction) = call.callback() else { return };
         let (contract, callbacks) = match &reaction.deed {
             Deed::Refuse => ("Rejecter", Vec::new()),

@@ -4,7 +4,7 @@
 use super::{Writer, calls::options};
 use crate::regression::{
     abi::bare,
-    model::{Statement, Step, simple},
+    model::{Statement, TestStep, simple},
     replay::ReplayedStep,
     script::deployed_by,
 };
@@ -16,7 +16,7 @@ use bellwether_world::{
 
 impl Writer<'_> {
     /// Writes a call into a step if it stands for a cheatcode, and returns whether it does.
-    pub(super) fn cheat(&mut self, call: &Transaction, replayed: &ReplayedStep, step: &mut Step) -> bool {
+    pub(super) fn cheat(&mut self, call: &Transaction, replayed: &ReplayedStep, step: &mut TestStep) -> bool {
         let function = self.harness.calls.function(call.call);
         let statement = match self.harness.cheat_step(call.call) {
             None if function.kind == FunctionKind::Answer => self.mock_call(call),
@@ -61,7 +61,7 @@ impl Writer<'_> {
         simple!("vm.mockCall({stub}, abi.encodeWithSignature(\"{signature}\"), {result})")
     }
 
-    fn deploy_code(&mut self, call: &Transaction, replayed: &ReplayedStep, step: &mut Step) -> Option<Statement> {
+    fn deploy_code(&mut self, call: &Transaction, replayed: &ReplayedStep, step: &mut TestStep) -> Option<Statement> {
         let [artifact, arguments, value] = &call.arguments[..] else { return None };
         let (id, created) = (deployed_by(self.harness, call)?, replayed.created?);
         let (contract, value, bytes) = (self.harness.build.contract(id), value.as_uint()?.0, arguments.as_bytes()?);

@@ -9,7 +9,7 @@ use super::{
 use crate::regression::{
     abi::bare,
     inheriting,
-    model::{Check, Statement, Step, code_of, simple, uses},
+    model::{Check, Statement, TestStep, code_of, simple, uses},
     replay::ReplayedStep,
     script::{Script, is_hard_coded},
 };
@@ -88,7 +88,7 @@ impl Writer<'_> {
     }
 
     /// A deployment that has to succeed.
-    pub(super) fn deploy(&mut self, deployment: &Deployment, replayed: &ReplayedStep) -> Step {
+    pub(super) fn deploy(&mut self, deployment: &Deployment, replayed: &ReplayedStep) -> TestStep {
         let (mut step, creation) = self.begin(deployment, replayed);
         if !replayed.succeeded {
             step.prepare.push(Statement::comment("The constructor reverts with these arguments."));
@@ -104,7 +104,7 @@ impl Writer<'_> {
         deployment: &Deployment,
         replayed: &ReplayedStep,
         check: impl FnOnce(&Self) -> Result<Check, E>,
-    ) -> Result<Step, E> {
+    ) -> Result<TestStep, E> {
         let (mut step, creation) = self.begin(deployment, replayed);
         let variable = self.declare_instance(deployment, &creation);
         let check = check(self)?;
@@ -117,9 +117,9 @@ impl Writer<'_> {
         Ok(step)
     }
 
-    fn begin(&mut self, deployment: &Deployment, replayed: &ReplayedStep) -> (Step, Creation) {
+    fn begin(&mut self, deployment: &Deployment, replayed: &ReplayedStep) -> (TestStep, Creation) {
         self.changes_state |= !self.is_set_up;
-        let (mut step, place) = (Step::default(), self.place(deployment));
+        let (mut step, place) = (TestStep::default(), self.place(deployment));
         match place {
             Place::Nonce(nonce) => {
                 step.prepare.push(simple!("vm.setNonceUnsafe({}, {nonce})", self.address(deployment.sender)));
@@ -143,7 +143,7 @@ impl Writer<'_> {
         self.declare(address, &name.clone(), creation.ty.as_deref())
     }
 
-    fn end(&mut self, deployment: &Deployment, replayed: &ReplayedStep, mut step: Step) -> Step {
+    fn end(&mut self, deployment: &Deployment, replayed: &ReplayedStep, mut step: TestStep) -> TestStep {
         // A scope frees the stack slots of local variables.
         if step.act.len() > 1 && self.is_set_up {
             step.act = vec![Statement::Block(String::new(), step.act)];
@@ -295,7 +295,7 @@ impl Writer<'_> {
     }
 
     /// Predicts the addresses that a step is the first to need.
-    pub(super) fn predict(&mut self, step: &mut Step) {
+    pub(super) fn predict(&mut self, step: &mut TestStep) {
         let code = format!("{};{}", code_of(&step.prepare), code_of(&step.act));
         for (at, deployment) in self.coming.iter().enumerate() {
             let (name, deployer) = (self.predicted(deployment.instance), self.address(deployment.sender));

@@ -1,7 +1,7 @@
 //! Writes a call so that it ends as the test requires.
 
 use crate::regression::{
-    model::{Check, Claim, Ending, Statement, Step, Try, simple},
+    model::{Check, Claim, ExpectedEnd, Statement, TestStep, Try, simple},
     print::is_not_panic,
 };
 
@@ -28,7 +28,7 @@ pub(crate) enum Role<'a> {
 
 impl Form {
     /// Adds the call to a step.
-    pub(super) fn write(self, role: Role<'_>, step: &mut Step) {
+    pub(super) fn write(self, role: Role<'_>, step: &mut TestStep) {
         match (self, role) {
             (form, Role::Checked(check)) => form.write_checked(check, step),
             (Self::Typed(call), Role::MayRevert) => step.act.push(attempt(call, Try::default())),
@@ -38,7 +38,7 @@ impl Form {
         }
     }
 
-    fn write_checked(self, check: &Check, step: &mut Step) {
+    fn write_checked(self, check: &Check, step: &mut TestStep) {
         step.prepare.extend(check.before.iter().cloned());
         step.then.clone_from(&check.after);
         let (first, again) = match self {
@@ -48,8 +48,8 @@ impl Form {
             }
             Self::LowLevel(call) => {
                 let results = match check.ending {
-                    Ending::Captured { success: true, output: true } => "(success, output)",
-                    Ending::Captured { output: true, .. } => "(, output)",
+                    ExpectedEnd::Captured { success: true, output: true } => "(success, output)",
+                    ExpectedEnd::Captured { output: true, .. } => "(, output)",
                     _ => "(ok,)",
                 };
                 (low_level(&call, &check.ending), Some(simple!("{results} = {call}")))
@@ -73,38 +73,38 @@ fn attempt(call: String, rest: Try) -> Statement {
 }
 
 /// A typed call. It takes the assertions that apply only after a success.
-fn typed(call: String, ending: &Ending, assertions: &mut Vec<Statement>) -> Vec<Statement> {
+fn typed(call: String, ending: &ExpectedEnd, assertions: &mut Vec<Statement>) -> Vec<Statement> {
     let fix = Try { may_be_fix: true, ..Try::default() };
     match ending {
-        Ending::Succeeds(None) => vec![Statement::Simple(call)],
-        Ending::Succeeds(Some(ty)) => vec![simple!("{ty} result = {call}")],
-        Ending::Reverts => vec![simple!("vm.expectRevert()"), Statement::Simple(call)],
-        Ending::NoPanic(code) => vec![attempt(call, Try { rejected_panic: Some(*code), ..fix })],
-        Ending::Any | Ending::Captured { .. } => vec![attempt(call, fix)],
-        Ending::IfSucceeds(ty) => {
+        ExpectedEnd::Succeeds(None) => vec![Statement::Simple(call)],
+        ExpectedEnd::Succeeds(Some(ty)) => vec![simple!("{ty} result = {call}")],
+        ExpectedEnd::Reverts => vec![simple!("vm.expectRevert()"), Statement::Simple(call)],
+        ExpectedEnd::NoPanic(code) => vec![attempt(call, Try { rejected_panic: Some(*code), ..fix })],
+        ExpectedEnd::Any | ExpectedEnd::Captured { .. } => vec![attempt(call, fix)],
+        ExpectedEnd::IfSucceeds(ty) => {
             let returns = ty.as_ref().map(|ty| format!("{ty} result"));
             vec![attempt(call, Try { returns, body: std::mem::take(assertions), ..fix })]
         }
     }
 }
 
-fn low_level(call: &str, ending: &Ending) -> Vec<Statement> {
+fn low_level(call: &str, ending: &ExpectedEnd) -> Vec<Statement> {
     let (success, both) =
         (simple!("(bool success,) = {call}"), simple!("(bool success, bytes memory output) = {call}"));
     let decoded = |ty: &str| simple!("{ty} result = abi.decode(output, ({ty}))");
     let (succeeds, leaves) = (Statement::Assert(Claim::True("success".into())), simple!("if (!success) return"));
     match ending {
-        Ending::Succeeds(None) => vec![success, succeeds],
-        Ending::Succeeds(Some(ty)) => vec![both, succeeds, decoded(ty)],
-        Ending::Reverts => vec![success, Statement::Assert(Claim::False("success".into()))],
-        Ending::NoPanic(code) => {
+        ExpectedEnd::Succeeds(None) => vec![success, succeeds],
+        ExpectedEnd::Succeeds(Some(ty)) => vec![both, succeeds, decoded(ty)],
+        ExpectedEnd::Reverts => vec![success, Statement::Assert(Claim::False("success".into()))],
+        ExpectedEnd::NoPanic(code) => {
             vec![both, simple!("if (success) return"), Statement::Assert(is_not_panic("output", *code))]
         }
-        Ending::Any => vec![simple!("(ok,) = {call}")],
-        Ending::IfSucceeds(None) => vec![success, leaves],
-        Ending::IfSucceeds(Some(ty)) => vec![both, leaves, decoded(ty)],
-        Ending::Captured { output: false, .. } => vec![success],
-        Ending::Captured { success: false, .. } => vec![simple!("(, bytes memory output) = {call}")],
-        Ending::Captured { .. } => vec![both],
+        ExpectedEnd::Any => vec![simple!("(ok,) = {call}")],
+        ExpectedEnd::IfSucceeds(None) => vec![success, leaves],
+        ExpectedEnd::IfSucceeds(Some(ty)) => vec![both, leaves, decoded(ty)],
+        ExpectedEnd::Captured { output: false, .. } => vec![success],
+        ExpectedEnd::Captured { success: false, .. } => vec![simple!("(, bytes memory output) = {call}")],
+        ExpectedEnd::Captured { .. } => vec![both],
     }
 }

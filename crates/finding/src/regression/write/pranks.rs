@@ -1,6 +1,6 @@
 //! Lays out steps: consecutive steps of one sender share a prank, and steps that repeat for each account become a loop.
 
-use crate::regression::model::{Statement, Step, simple};
+use crate::regression::model::{Statement, TestStep, simple};
 use bellwether_source::syntax::tokens::renamed;
 use bellwether_world::world::ACTORS;
 
@@ -10,12 +10,12 @@ pub(crate) const ACCOUNTS: &str = "accounts";
 const MAX_REPEATED: usize = 8;
 
 /// The statements of steps. If `may_stay_open`, the last prank is not stopped.
-pub(crate) fn statements(steps: &[Step], may_stay_open: bool) -> Vec<Statement> {
+pub(crate) fn statements(steps: &[TestStep], may_stay_open: bool) -> Vec<Statement> {
     let (mut all, mut runs) = (Vec::new(), steps.chunk_by(|one, next| one.prank == next.prank).peekable());
     while let Some(run) = runs.next() {
         let stays_open = may_stay_open && runs.peek().is_none();
         let is_long = run.len() > if stays_open { 1 } else { 2 } || run.iter().any(|it| it.has_several_calls);
-        for (at, Step { prepare, prank, act, then, .. }) in run.iter().enumerate() {
+        for (at, TestStep { prepare, prank, act, then, .. }) in run.iter().enumerate() {
             all.extend(prepare.iter().cloned());
             match prank {
                 Some(sender) if !is_long => all.push(simple!("vm.prank({sender})")),
@@ -33,7 +33,7 @@ pub(crate) fn statements(steps: &[Step], may_stay_open: bool) -> Vec<Statement> 
 }
 
 /// The statements of a `setUp()`, with a loop over [`ACCOUNTS`] where the same steps follow for each.
-pub(crate) fn looped(steps: &[Step]) -> Vec<Statement> {
+pub(crate) fn looped(steps: &[TestStep]) -> Vec<Statement> {
     let (mut all, mut done, mut at) = (Vec::new(), 0, 0);
     while at < steps.len() {
         let mut shapes = (0..2).flat_map(|first| (1..=MAX_REPEATED).map(move |length| (first, length)));
@@ -54,14 +54,14 @@ pub(crate) fn looped(steps: &[Step]) -> Vec<Statement> {
 }
 
 /// The body of a loop, if `steps` start with the same `length` steps for each account from index `first` on.
-fn repeated(steps: &[Step], first: usize, length: usize) -> Option<Vec<Step>> {
+fn repeated(steps: &[TestStep], first: usize, length: usize) -> Option<Vec<TestStep>> {
     let actors = &ACTORS[first..];
     let rounds = steps.get(..length * actors.len())?.chunks(length);
     // The last round is the pattern, since the owner also sends steps for the others.
     let (pattern, last) = (rounds.clone().next_back()?, actors.last()?.name);
     let round = |account: &str| {
         let rename = |code: &str| renamed(code, last, account);
-        let step = |it: &Step| Step {
+        let step = |it: &TestStep| TestStep {
             prank: it.prank.as_deref().map(rename),
             act: it.act.iter().map(|statement| statement.map(&rename)).collect(),
             ..it.clone()

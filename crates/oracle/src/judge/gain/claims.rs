@@ -59,7 +59,9 @@ pub(crate) fn endless_claim(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement
         let is_claim = !numbers(table, call).iter().any(|it| it.1 == U256::ONE && due == U256::ONE)
             && paid(for_outsider, OUTSIDER).is_none()
             && variants(table, call).all(|it| paid(it, recipient).is_none_or(|it| it == due));
-        is_claim.then_some(())?;
+        if !is_claim {
+            return None;
+        }
         let is_open = paid(Transaction { sender: OUTSIDER, ..call.clone() }, recipient).is_some();
         // A role that the setup or the deployer gave may include any number of payouts.
         let stakes = Vec::from_iter((0..at).filter(|at| {
@@ -87,7 +89,9 @@ pub(crate) fn endless_claim(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement
             lab.name(recipient),
             asset.text(lab.harness, due)
         );
-        (is_open || recipient == call.sender && (has_stake || is_allotted)).then_some(())?;
+        if !is_open && (recipient != call.sender || !has_stake && !is_allotted) {
+            return None;
+        }
         let (title, remedy) = ("a claim can be repeated", "Deduct the claim before paying it.");
         let culprit = unreset_slot(lab, &run, (recipient, contract), (asset, due));
         Some(Violated(Witness { culprit, ..Witness::new(scenario.clone(), law, title, loss, remedy) }))
@@ -135,7 +139,9 @@ pub(crate) fn doubled_claim(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement
         let again =
             lab.after(&single, &once).is_some_and(|it| !lab.runner.ledger(it.last()).change(asset, attacker).is_zero());
         let Some(run) = lab.success(scenario, &[]) else { return HELD };
-        (!again).then_some(())?;
+        if again {
+            return None;
+        }
         let booked = |it: &Run| {
             Vec::from_iter(
                 account_storage::changes(attacker, &it.last().before, it)
@@ -185,11 +191,15 @@ pub(crate) fn handed_over(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
             .iter()
             .chain(&numbers(table, handover))
             .any(|it| it.1 == due && account_storage::is_debited(heir, &run));
-        (is_free && !is_chosen).then_some(())?;
+        if !is_free || is_chosen {
+            return None;
+        }
         if !paid(lab, run.clone()) {
             return HELD;
         }
-        (!has_unseen_payment(lab, run.last())).then_some(())?;
+        if has_unseen_payment(lab, run.last()) {
+            return None;
+        }
         let mut onward = [handover.clone(), second.clone()];
         let next = |it: Address| {
             if it == holder {

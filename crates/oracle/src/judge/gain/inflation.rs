@@ -31,7 +31,9 @@ pub(super) fn sandwich(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, foun
     let deposit = Some(&found.run.records[at]).filter(|it| it.transaction.call == enter.call)?;
     let (asset, deposited) = spent(lab.runner.ledger(deposit), deposit.transaction.sender)?;
     // A payment that the contract does not credit buys no shares.
-    account_storage::is_booked(deposit, asset).then_some(())?;
+    if !account_storage::is_booked(deposit, asset) {
+        return None;
+    }
     let is_large = |it: &Gain| it.asset == asset && it.amount > deposited / U256::from(VICTIM_SHARE);
     let others = Vec::from_iter((from + 1..at).filter(|it| scenario.calls[*it].call != enter.call));
     let mut needs = |calls| !gain(lab, &lab.vary(scenario, &[Drop(Select::At(calls))])).is_some_and(|it| is_large(&it));

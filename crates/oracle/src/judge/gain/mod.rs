@@ -74,7 +74,9 @@ fn explained(lab: &mut Lab<'_>, scenario: &Scenario, found: Gain) -> Judgement {
             && !is_named;
         // An owner's setting may be an absurd price, but no price explains a refund.
         let (title, fault, remedy) = is_fair.then(|| refund(lab, scenario, from, &found))?.or_else(|| {
-            found.run.records.iter().all(|it| !lab.is_setting(it)).then_some(())?;
+            if !found.run.records.iter().all(|it| !lab.is_setting(it)) {
+                return None;
+            }
             [own_contract, manipulation, round_trip, inflation::sandwich, deposits_of_others]
                 .into_iter()
                 .find_map(|control| control(lab, scenario, from, &found))
@@ -200,7 +202,9 @@ fn manipulation(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, found: &Gai
 /// Whatever the attacker does, an account that only deposited could withdraw its principal before, and cannot afterwards.
 fn deposits_of_others(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, found: &Gain) -> Option<Cause> {
     let (attack, attacker) = (&found.run.records[from..], scenario.calls[from].sender);
-    (attack.len() > 1 && attack.iter().all(|it| it.transaction.sender == attacker)).then_some(())?;
+    if attack.len() <= 1 || !attack.iter().all(|it| it.transaction.sender == attacker) {
+        return None;
+    }
     let mut shortfalls = depositors::shortfalls(lab, scenario, from, found).into_iter();
     shortfalls.find(|it| found.amount.min(it.had.min(it.principal) - it.has) > dust(it.principal))?;
     // If the last call pays without the others, it is a gift or a plain theft.

@@ -11,7 +11,9 @@ pub(super) fn cancelling(wraps: impl Iterator<Item = (Wrap, Place)>) -> Option<u
     for (at, (wrap, place)) in wraps.take_while(|(wrap, _)| !wrap.ty.signed).enumerate() {
         let mut operands = wrap.numbers().map(|it| I512::from_raw(it.magnitude));
         if let Some((word, exact, part)) = inner {
-            (place.source == part.source && place.span != part.span && place.span.contains(part.span)).then_some(())?;
+            if place.source != part.source || place.span == part.span || !place.span.contains(part.span) {
+                return None;
+            }
             *operands.iter_mut().find(|it| it.into_raw() == U512::from(word))? = exact;
         }
         let exact = match wrap.kind {

@@ -8,7 +8,7 @@ use revm::bytecode::opcode;
 
 /// A jump between two source ranges.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Step {
+pub(super) enum BacktraceStep {
     /// A jump into a function.
     Call { site: SourceRange, callee: SourceRange },
     /// A jump to a `JUMPDEST` whose source range differs from that of the `PUSH` of its address.
@@ -17,7 +17,11 @@ pub(super) enum Step {
 
 /// The steps that led to the last block of `path`, latest first. If `path` is truncated, searches the `visited` blocks
 /// for a return address that was pushed earlier.
-pub(super) fn backtrace(program: &Program, path: &[BlockId], visited: impl Iterator<Item = BlockId>) -> Vec<Step> {
+pub(super) fn backtrace(
+    program: &Program,
+    path: &[BlockId],
+    visited: impl Iterator<Item = BlockId>,
+) -> Vec<BacktraceStep> {
     let (mut steps, mut at) = (Vec::new(), path.len().saturating_sub(1));
     while at > 0 {
         let (before, block) = (program.block(path[at - 1]), program.block(path[at]));
@@ -29,12 +33,18 @@ pub(super) fn backtrace(program: &Program, path: &[BlockId], visited: impl Itera
         let reached = place(program, block.start);
         let jump = |push: &Instruction| {
             let (pushed, reached) = place(program, push.pc).zip(reached).filter(|(from, to)| from != to)?;
-            Some(Step::Jump { pushed, reached, is_return: push.pc + 1 + u32::from(push.immediate) != before.last })
+            Some(BacktraceStep::Jump {
+                pushed,
+                reached,
+                is_return: push.pc + 1 + u32::from(push.immediate) != before.last,
+            })
         };
         if !jumps {
             at -= 1;
         } else if program.element(before.last).is_some_and(|element| element.jump == Jump::In) {
-            steps.extend(place(program, before.last).zip(reached).map(|(site, callee)| Step::Call { site, callee }));
+            steps.extend(
+                place(program, before.last).zip(reached).map(|(site, callee)| BacktraceStep::Call { site, callee }),
+            );
             at -= 1;
         } else if let Some((position, producer)) = producer_of_destination(program, &path[..at]) {
             let is_pushed = producer.immediate > 0;

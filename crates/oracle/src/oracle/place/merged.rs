@@ -6,7 +6,7 @@
 //! out unreachable functions.
 
 use super::{
-    backtrace::{Step, backtrace},
+    backtrace::{BacktraceStep, backtrace},
     syntax::function_around,
 };
 use crate::witness::Place;
@@ -63,7 +63,7 @@ pub struct Path<'a> {
 }
 
 impl Path<'_> {
-    fn steps(&self) -> Vec<Step> {
+    fn steps(&self) -> Vec<BacktraceStep> {
         let visited = self.visited.iter().filter(|visit| visit.program == self.program);
         backtrace(self.programs.get(self.program), self.blocks, visited.map(|visit| visit.block))
     }
@@ -77,7 +77,7 @@ pub(crate) struct ActiveCall {
     pub(crate) callee: SourceRange,
 }
 
-type Key = (ProgramId, Option<[u8; 4]>, Located, Vec<Step>);
+type Key = (ProgramId, Option<[u8; 4]>, Located, Vec<BacktraceStep>);
 
 /// Resolves the locations of one build.
 #[derive(Debug, Default)]
@@ -112,8 +112,8 @@ impl MergedCode {
     /// The internal calls in progress at the end of `path`, the innermost first. Inlined calls are missing.
     pub(crate) fn active_calls(&mut self, path: &Path<'_>) -> Vec<ActiveCall> {
         let (steps, resolver) = (path.steps(), self.resolver(path));
-        let call = |(index, step): (usize, &Step)| {
-            let Step::Call { site, callee } = *step else { return None };
+        let call = |(index, step): (usize, &BacktraceStep)| {
+            let BacktraceStep::Call { site, callee } = *step else { return None };
             let site = resolver.call_of(site, callee)?;
             let site = resolver.resolve(Located { range: site, kind: Some(NodeKind::Call) }, &steps[index + 1..]);
             Some(ActiveCall { site, callee })
@@ -139,7 +139,7 @@ struct Resolver<'a> {
 }
 
 impl<'a> Resolver<'a> {
-    fn resolve(&self, mapped: Located, steps: &[Step]) -> Located {
+    fn resolve(&self, mapped: Located, steps: &[BacktraceStep]) -> Located {
         if !self.build.contract(self.program.contract).is_optimized() {
             return mapped;
         }
@@ -151,11 +151,13 @@ impl<'a> Resolver<'a> {
     }
 
     /// Undoes the merges in the running function, then checks that it is the function that was called.
-    fn follow(&self, mut at: Located, steps: &[Step]) -> Located {
+    fn follow(&self, mut at: Located, steps: &[BacktraceStep]) -> Located {
         for (index, step) in steps.iter().enumerate() {
             match *step {
-                Step::Jump { pushed, reached, is_return } => at = self.before_jump(at, pushed, reached, is_return),
-                Step::Call { site, callee } => {
+                BacktraceStep::Jump { pushed, reached, is_return } => {
+                    at = self.before_jump(at, pushed, reached, is_return);
+                }
+                BacktraceStep::Call { site, callee } => {
                     let Some(site) = self.call_of(site, callee) else { continue };
                     let site = self.follow(Located { range: site, kind: Some(NodeKind::Call) }, &steps[index + 1..]);
                     let Some(call) = site.kind.and_then(|_| self.view().semantics.at(site.range).as_call()) else {

@@ -25,7 +25,7 @@ pub(super) struct Index {
     files: BTreeMap<String, Entry>,
     /// The build infos that were read, by id.
     #[serde(skip)]
-    runs: Mutex<BTreeMap<String, Option<Run>>>,
+    runs: Mutex<BTreeMap<String, Option<ForgeRun>>>,
 }
 
 #[derive(Debug, Deserialize)]
@@ -47,7 +47,7 @@ struct Location {
 }
 
 #[derive(Debug, Clone)]
-struct Run {
+struct ForgeRun {
     finished: SystemTime,
     ids: Arc<BTreeMap<String, u32>>,
 }
@@ -100,7 +100,7 @@ impl Index {
     }
 
     fn artifact(&self, root: &Path, source: &str, run: &str, files: &[(&str, &Path)]) -> Option<Artifact> {
-        let Run { finished, ids } = self.run(root, run)?;
+        let ForgeRun { finished, ids } = self.run(root, run)?;
         let (mut origins, mut contracts) = (Vec::new(), BTreeMap::new());
         for &(name, path) in files {
             let ContractFile { bytecode, deployed_bytecode, raw_metadata, id } =
@@ -122,11 +122,14 @@ impl Index {
         Some(Artifact { origin: origin.into(), source: source.to_owned(), contracts })
     }
 
-    fn run(&self, root: &Path, id: &str) -> Option<Run> {
+    fn run(&self, root: &Path, id: &str) -> Option<ForgeRun> {
         let load = || {
             let path = root.join(&self.paths.build_infos).join(format!("{id}.json"));
             let (finished, info) = (modified(&path)?, read::<BuildInfo>(&path)?);
-            Some(Run { finished, ids: Arc::new(info.source_id_to_path.into_iter().map(|(id, it)| (it, id)).collect()) })
+            Some(ForgeRun {
+                finished,
+                ids: Arc::new(info.source_id_to_path.into_iter().map(|(id, it)| (it, id)).collect()),
+            })
         };
         self.runs.lock().entry(id.to_owned()).or_insert_with(load).clone()
     }

@@ -2,7 +2,7 @@
 //! cycle compiles depends on its *entry*, the file at which that search meets it. A generated source that sorts first
 //! imports the entry of each cycle, so that the result does not depend on how files are split into requests.
 
-use crate::compile::{annotated::Run, closures::FileId, graph::Graph, solc::SolcError, wrappers::is_wrapper};
+use crate::compile::{annotated::RunSolc, closures::FileId, graph::Graph, solc::SolcError, wrappers::is_wrapper};
 use serde_json::{Value, json};
 use std::{cmp::Reverse, collections::BTreeSet};
 
@@ -15,7 +15,7 @@ const MAX_RETRIES: usize = 16;
 
 /// Runs solc, and enters each cycle where a build of the whole graph does. The project's own tool may start from files
 /// outside the graph, such as scripts, so other entries are tried while a contract precedes its base.
-pub(super) fn compile(graph: &Graph, input: &Value, run: &Run<'_>) -> Result<Value, SolcError> {
+pub(super) fn compile(graph: &Graph, input: &Value, run: &RunSolc<'_>) -> Result<Value, SolcError> {
     let names = input["sources"].as_object().into_iter().flat_map(|sources| sources.keys());
     let mut entries = entries(graph, names.filter_map(|name| graph.closures.id(name)));
     if entries.is_empty() {

@@ -41,6 +41,8 @@ pub(super) fn read(evaluate: impl Fn(Variables) -> (DocumentNode, Vec<UnknownKey
 fn config(document: &DocumentNode) -> Option<ForkConfig> {
     let forking = tests_of(document)?.get("forking")?;
     let mut fork = ForkConfig::read(forking.get("url"), forking.get("blockNumber"));
-    forking.get("rpcEndpoints").into_iter().for_each(|table| fork.add_endpoints(table));
+    if let Some(table) = forking.get("rpcEndpoints") {
+        fork.add_endpoints(table);
+    }
     Some(fork)
 }

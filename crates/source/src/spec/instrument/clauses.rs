@@ -6,7 +6,7 @@ use super::{
     writer::{Operand, Role, Writer},
 };
 use crate::spec::{
-    annotation::Ending,
+    annotation::RevertKeyword,
     expression::{Expression, Quantifier},
     hook::Operation,
     types::Class,
@@ -57,14 +57,19 @@ impl<'a> Writer<'a> {
     }
 
     /// Statements that tell the EVM how a function must end. They run on every entry, so they record no operand with a call.
-    pub(super) fn expect(&mut self, ending: Ending, condition: &'a Expression, scope: &Scope<'a>) -> Result<String> {
+    pub(super) fn expect(
+        &mut self,
+        ending: RevertKeyword,
+        condition: &'a Expression,
+        scope: &Scope<'a>,
+    ) -> Result<String> {
         if condition.any(&|it| matches!(it, Expression::Old(_))) {
             return invalid("the condition is evaluated before the call; remove `old()`");
         }
         let (then, otherwise) = match ending {
-            Ending::SucceedsIf => (Operation::MustSucceed, Operation::End),
-            Ending::RevertsIf => (Operation::MustRevert, Operation::End),
-            Ending::RevertsIff => (Operation::MustRevert, Operation::MustSucceed),
+            RevertKeyword::SucceedsIf => (Operation::MustSucceed, Operation::End),
+            RevertKeyword::RevertsIf => (Operation::MustRevert, Operation::End),
+            RevertKeyword::RevertsIff => (Operation::MustRevert, Operation::MustSucceed),
         };
         let mut wanted: Vec<Shown<'a, '_>> = Vec::new();
         atoms(condition, Role::Context, &mut |atom, _| {
@@ -148,7 +153,9 @@ fn inner_atoms<'a>(expression: &'a Expression, role: Role, visit: &mut dyn FnMut
         }
         Expression::Call(callee, _) if ["type", "abi.decode"].contains(&callee.to_string().as_str()) => {}
         _ if expression.summed().is_some() => {
-            expression.summed().into_iter().for_each(|it| inner_atoms(it, role, visit));
+            if let Some(it) = expression.summed() {
+                inner_atoms(it, role, visit);
+            }
         }
         Expression::Old(inner) => atoms(inner, Role::Context, visit),
         Expression::Member(..) | Expression::Index(_) | Expression::Call(..) => {

@@ -13,7 +13,7 @@ use super::{
 };
 use crate::{
     spec::{
-        annotation::{Annotation, AnnotationId, Ending, Kind, Step},
+        annotation::{Annotation, AnnotationId, AssignedStep, Kind, RevertKeyword},
         expression::Expression,
         hook::Operation,
         types::{Class, Type},
@@ -106,7 +106,7 @@ impl<'a> Pass<'a> {
             }
             (
                 Target::Contract,
-                Kind::Outcome(Ending::RevertsIf, _)
+                Kind::Outcome(RevertKeyword::RevertsIf, _)
                 | Kind::Invariant(_)
                 | Kind::IfSucceeds(_)
                 | Kind::Require(_)
@@ -462,8 +462,10 @@ impl<'a> Pass<'a> {
             sites.extend(writes(contract, variable)?.into_iter().filter_map(indexed));
         }
         let (mut writer, mut scope) = self.writer(host, annotation);
-        let bound =
-            path.into_iter().flatten().filter_map(|step| if let Step::Index(name) = step { Some(name) } else { None });
+        let bound = path
+            .into_iter()
+            .flatten()
+            .filter_map(|step| if let AssignedStep::Index(name) = step { Some(name) } else { None });
         for (position, name) in bound.enumerate() {
             // The types of the indices come from an assignment. Without one there is nothing to check.
             let Some((_, ty)) = sites.first().map(|(_, indices, _)| indices[position].clone()) else { return Ok(()) };

@@ -5,7 +5,7 @@ use super::{
     targets::{Host, Visit, visits},
 };
 use crate::{
-    spec::{annotation::Step, types::Type},
+    spec::{annotation::AssignedStep, types::Type},
     syntax::{
         LineIndex,
         tree::{CallKind, Syntax, Tree},
@@ -22,15 +22,15 @@ pub(super) struct Write<'a> {
 
 impl<'a> Write<'a> {
     /// The index expressions and their types, if the write assigns to exactly this path.
-    pub(super) fn indices(&self, path: &[Step]) -> Option<Vec<(Tree<'a>, Type)>> {
+    pub(super) fn indices(&self, path: &[AssignedStep]) -> Option<Vec<(Tree<'a>, Type)>> {
         if self.visit.node().as_call().is_some() || path.len() != self.accesses.len() {
             return None;
         }
         let mut indices = Vec::new();
         for (step, access) in path.iter().zip(&self.accesses) {
             match (step, access.syntax()) {
-                (Step::Member(wanted), Syntax::Member { name, .. }) if wanted == name => {}
-                (Step::Index(_), Syntax::Index { base, index }) => indices.push(match Type::read(base.ty()) {
+                (AssignedStep::Member(wanted), Syntax::Member { name, .. }) if wanted == name => {}
+                (AssignedStep::Index(_), Syntax::Index { base, index }) => indices.push(match Type::read(base.ty()) {
                     Type::Mapping(parts) => (index, parts[0].clone()),
                     _ => (index, Type::read("uint256")),
                 }),

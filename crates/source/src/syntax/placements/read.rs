@@ -142,7 +142,9 @@ impl Reader {
     }
 
     fn record(&mut self, node: Tree<'_>) {
-        node.written().into_iter().for_each(|target| self.record_write(node, target));
+        for target in node.written() {
+            self.record_write(node, target);
+        }
         let Some(span) = node.span() else { return };
         match node.syntax() {
             Syntax::Variable(variable) if variable.is_constant() => {

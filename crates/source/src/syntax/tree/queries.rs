@@ -89,7 +89,8 @@ impl<'a> Tree<'a> {
 
     /// The names of the sources that a source imports directly.
     pub fn imports(self) -> impl Iterator<Item = &'a str> {
-        self.definitions().filter_map(|definition| definition.optional_text("absolutePath"))
+        self.definitions()
+            .filter_map(|node| if let Syntax::Import(import) = node.syntax() { Some(import.file()) } else { None })
     }
 
     /// The names that a source declares or imports.

@@ -1,7 +1,7 @@
 //! Lists the scenarios of a contract, the best world first.
 
 use super::{
-    history::{Ending, History},
+    history::{History, StepResult},
     scenario::Scenario,
 };
 use bellwether_source::compile::ContractId;
@@ -57,7 +57,7 @@ fn usages(history: &History, contract: ContractId) -> BTreeMap<usize, Usage<'_>>
         }
     }
     // A contract that nothing calls may be the implementation of a proxy that could not be created.
-    let failed = history.steps.iter().enumerate().filter(|(_, step)| step.ending != Ending::Success);
+    let failed = history.steps.iter().enumerate().filter(|(_, step)| step.ending != StepResult::Success);
     let orphaned = BTreeSet::from_iter(
         failed.flat_map(|(at, step)| step.accounts.iter().filter(move |it| history.accounts[**it].born < at)),
     );

@@ -25,7 +25,7 @@ pub struct History {
     pub(super) blocks: BlockSet,
     pub(super) chain: Chain,
     pub(super) accounts: Vec<Account>,
-    pub(super) steps: Vec<Step>,
+    pub(super) steps: Vec<ReplayedStep>,
 }
 
 /// A reason why recorded steps are not used.
@@ -57,7 +57,7 @@ pub(super) struct Account {
 
 /// A recorded step. Its addresses are those of the replay.
 #[derive(Debug)]
-pub(super) struct Step {
+pub(super) struct ReplayedStep {
     pub(super) previous: Option<usize>,
     pub(super) segment: usize,
     pub(super) sender: Address,
@@ -69,14 +69,14 @@ pub(super) struct Step {
     pub(super) time: u64,
     pub(super) block: u64,
     pub(super) kind: StepKind,
-    pub(super) ending: Ending,
+    pub(super) ending: StepResult,
     /// Whether any of its calls panics, even if the caller goes on.
     pub(super) panics: bool,
     /// The accounts that it calls, creates or names.
     pub(super) accounts: BTreeSet<usize>,
     /// The accounts that its code creates, in order.
     pub(super) created: Vec<usize>,
-    pub(super) runs: BTreeSet<Run>,
+    pub(super) runs: BTreeSet<CodeUse>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -92,7 +92,7 @@ pub(super) enum StepKind {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Ending {
+pub(super) enum StepResult {
     Success,
     /// An assertion or a compiler's check fails.
     Panic,
@@ -103,7 +103,7 @@ pub(super) enum Ending {
 
 /// A contract's code ran on an account.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Run {
+pub(super) struct CodeUse {
     pub(super) contract: ContractId,
     pub(super) account: usize,
     /// A hash of the contract's blocks that the step entered.
@@ -128,7 +128,7 @@ impl History {
     }
 }
 
-impl Step {
+impl ReplayedStep {
     pub(super) fn is_deployment(&self) -> bool {
         matches!(self.kind, StepKind::Deploy { .. })
     }

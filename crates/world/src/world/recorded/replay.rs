@@ -5,7 +5,7 @@ use super::{
     addresses,
     code::{self, Chain, Code},
     effect::{Effect, Effects, Frame, Sent},
-    history::{Account, Ending, History, Problem, Run, Step, StepKind},
+    history::{Account, CodeUse, History, Problem, ReplayedStep, StepKind, StepResult},
     signatures::with_placeholders,
 };
 use crate::{
@@ -141,7 +141,7 @@ impl Replay<'_> {
     }
 
     /// A step with the addresses of the replay, before it has run.
-    fn read(&mut self, head: &mut Head, segment: usize, recorded: &recording::Step) -> Step {
+    fn read(&mut self, head: &mut Head, segment: usize, recorded: &recording::RecordedStep) -> ReplayedStep {
         let (build, recording) = (self.history.build.clone(), self.history.recording.clone());
         let mut named = Vec::new();
         let mut cheat = |signature: &str, address: Address, rest: &[Value]| {
@@ -197,7 +197,7 @@ impl Replay<'_> {
         };
         let data = addresses::replaced(&data, &head.moved);
         let named = named.into_iter().chain([target]).filter_map(|it| head.accounts.get(&head.follow(it)).copied());
-        Step {
+        ReplayedStep {
             previous: head.last,
             segment,
             sender: head.follow(sender),
@@ -208,7 +208,7 @@ impl Replay<'_> {
             time: recorded.time,
             block: recorded.block,
             kind,
-            ending: Ending::Skipped,
+            ending: StepResult::Skipped,
             panics: false,
             created: Vec::new(),
             runs: BTreeSet::new(),
@@ -216,19 +216,19 @@ impl Replay<'_> {
     }
 
     /// Runs a step, unless it involves a missing contract. What a failed step should have created is missing from then on.
-    fn perform(&mut self, head: &mut Head, step: &mut Step, recorded: &recording::Step) {
+    fn perform(&mut self, head: &mut Head, step: &mut ReplayedStep, recorded: &recording::RecordedStep) {
         let mut problem = step.accounts.iter().find_map(|it| self.history.accounts[*it].missing);
         if let Some(effect) = self.effect(head, step, problem.is_some()) {
             let outcome = &effect.outcome;
             (head.state, step.data, step.panics) = (effect.after.clone(), effect.data.clone(), effect.panics);
             step.ending = match outcome.status {
-                Status::Success => Ending::Success,
-                _ if step.panics || outcome.output.starts_with(&PANIC_SELECTOR.to_be_bytes()) => Ending::Panic,
-                _ => Ending::Revert,
+                Status::Success => StepResult::Success,
+                _ if step.panics || outcome.output.starts_with(&PANIC_SELECTOR.to_be_bytes()) => StepResult::Panic,
+                _ => StepResult::Revert,
             };
             self.add_created(head, step, recorded, &effect);
             self.observe(head, step, &effect);
-            problem = (step.ending != Ending::Success).then(|| self.failure(head, step, recorded, outcome));
+            problem = (step.ending != StepResult::Success).then(|| self.failure(head, step, recorded, outcome));
         }
         let Some(problem) = problem else { return };
         self.history.problems[problem].steps += 1;
@@ -240,7 +240,7 @@ impl Replay<'_> {
     }
 
     /// The effect of a step that is not skipped. It comes from the earlier replay until the two diverge.
-    fn effect(&mut self, head: &mut Head, step: &mut Step, is_skipped: bool) -> Option<Arc<Effect>> {
+    fn effect(&mut self, head: &mut Head, step: &mut ReplayedStep, is_skipped: bool) -> Option<Arc<Effect>> {
         let sent = Sent { creation: self.creation(step).cloned(), data: step.data.clone() };
         let known = self.earlier.steps.get(self.history.steps.len()).filter(|known| {
             let is_it = |it: &Arc<Effect>| !is_skipped && it.is_of(&sent, &self.history.programs);
@@ -259,13 +259,13 @@ impl Replay<'_> {
     }
 
     /// The creation code of a deployment.
-    fn creation(&self, step: &Step) -> Option<&Bytes> {
+    fn creation(&self, step: &ReplayedStep) -> Option<&Bytes> {
         let StepKind::Deploy { account, .. } = step.kind else { return None };
         Some(self.history.chain.creation(self.history.accounts[account].code.as_ref()?))
     }
 
     /// Runs a step with placeholders for its signatures, unless it works only with the recorded ones.
-    fn run_signed(&mut self, head: &Head, step: &mut Step) -> Outcome {
+    fn run_signed(&mut self, head: &Head, step: &mut ReplayedStep) -> Outcome {
         if let Some(signed) = with_placeholders(&step.data, &self.history.recording.signers).map(Bytes::from) {
             let outcome = self.run(head, step, &signed);
             if outcome.status == Status::Success && !self.executor.signatures().is_empty() {
@@ -278,7 +278,7 @@ impl Replay<'_> {
         self.run(head, step, &step.data)
     }
 
-    fn run(&mut self, head: &Head, step: &Step, data: &Bytes) -> Outcome {
+    fn run(&mut self, head: &Head, step: &ReplayedStep, data: &Bytes) -> Outcome {
         let target = match self.creation(step) {
             Some(creation) => CallTarget::Create(step.target, [&creation[..], data].concat().into()),
             None => CallTarget::Account(step.target, data.clone()),
@@ -288,7 +288,13 @@ impl Replay<'_> {
     }
 
     /// Adds the contracts that a step's code created, and pairs them with the recorded ones.
-    fn add_created(&mut self, head: &mut Head, step: &mut Step, recorded: &recording::Step, effect: &Effect) {
+    fn add_created(
+        &mut self,
+        head: &mut Head,
+        step: &mut ReplayedStep,
+        recorded: &recording::RecordedStep,
+        effect: &Effect,
+    ) {
         let mut created = effect.created.clone();
         for address in &created {
             let (account, programs) = (self.add(head, *address), &self.history.programs);
@@ -309,7 +315,7 @@ impl Replay<'_> {
     }
 
     /// Records which code ran on which accounts, and which of them are proxies.
-    fn observe(&mut self, head: &Head, step: &mut Step, effect: &Effect) {
+    fn observe(&mut self, head: &Head, step: &mut ReplayedStep, effect: &Effect) {
         let History { accounts, programs, blocks, returned, .. } = &mut self.history;
         blocks.add(&effect.blocks);
         returned.extend(&effect.returned);
@@ -327,7 +333,7 @@ impl Replay<'_> {
         step.runs.extend(runs.into_iter().map(|(contract, account)| {
             let program = programs.first_like(programs.id(contract, Stage::Runtime));
             let own = effect.blocks.iter().filter(|it| programs.first_like(it.program) == program);
-            Run { contract, account, path: own.fold(0, |path, it| path ^ spread(!u64::from(it.block.0))) }
+            CodeUse { contract, account, path: own.fold(0, |path, it| path ^ spread(!u64::from(it.block.0))) }
         }));
         if let StepKind::Deploy { reads_clock, .. } = &mut step.kind {
             let reads = |id| [opcode::TIMESTAMP, opcode::NUMBER].iter().any(|it| programs.get(id).has_opcode(*it));
@@ -336,7 +342,13 @@ impl Replay<'_> {
     }
 
     /// The problem of a step that succeeded when it was recorded.
-    fn failure(&mut self, head: &Head, step: &Step, recorded: &recording::Step, outcome: &Outcome) -> usize {
+    fn failure(
+        &mut self,
+        head: &Head,
+        step: &ReplayedStep,
+        recorded: &recording::RecordedStep,
+        outcome: &Outcome,
+    ) -> usize {
         let contract = head.accounts.get(&step.target).and_then(|it| self.history.role(*it));
         let name = contract.map_or_else(|| step.target.to_string(), |id| self.history.build.contract(id).name.clone());
         let what = match function_name(&recorded.action) {

@@ -1,7 +1,7 @@
 //! A [`Scenario`] is the part of one test that concerns one instance: a fixture, which is taken as given, and the steps
 //! after it. A suite without snapshots runs all its tests on one chain, so most earlier steps do not belong to it.
 
-use super::history::{Ending, History, Step, StepKind};
+use super::history::{History, ReplayedStep, StepKind, StepResult};
 use bellwether_source::compile::ContractId;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -37,7 +37,7 @@ impl Scenario {
         let all = Vec::from_iter(related.iter().take(MAX_STEPS).map(|at| &history.steps[*at]));
         let born = related.iter().take(MAX_STEPS).position(|at| *at == history.accounts[subject].born)?;
         // A proxy has a later implementation only after its upgrade.
-        let runs = |step: &&Step| step.runs.iter().any(|it| (it.contract, it.account) == (contract, subject));
+        let runs = |step: &&ReplayedStep| step.runs.iter().any(|it| (it.contract, it.account) == (contract, subject));
         let ready = if history.role(subject) == Some(contract) { born } else { all.iter().position(runs)? };
         let end = fixture_length(history, &all, ready);
         let is_cut = related.len() > MAX_STEPS;
@@ -45,11 +45,11 @@ impl Scenario {
         for (at, step) in all.into_iter().enumerate() {
             let is_needed = at == born || !step.is_deployment() && step.accounts.contains(&subject);
             match step.ending {
-                Ending::Success => {}
-                Ending::Panic | Ending::Revert if at >= end && !step.is_deployment() => {}
+                StepResult::Success => {}
+                StepResult::Panic | StepResult::Revert if at >= end && !step.is_deployment() => {}
                 _ if at >= end => break,
                 _ if !is_needed => continue,
-                Ending::Panic if at >= ready => {
+                StepResult::Panic if at >= ready => {
                     scenario.fixture += usize::from(at == born);
                     scenario.steps.push(related[at]);
                     return Some(Self { is_broken: true, ..scenario });
@@ -62,7 +62,7 @@ impl Scenario {
         Some(scenario)
     }
 
-    pub(super) fn steps<'a>(&'a self, history: &'a History) -> impl Iterator<Item = &'a Step> {
+    pub(super) fn steps<'a>(&'a self, history: &'a History) -> impl Iterator<Item = &'a ReplayedStep> {
         self.steps.iter().map(|at| &history.steps[*at])
     }
 }
@@ -107,7 +107,7 @@ fn related_steps(history: &History, subject: usize, last: usize, work: &mut usiz
 }
 
 /// The number of steps that make the world. The subject exists after the step `ready`.
-fn fixture_length(history: &History, steps: &[&Step], ready: usize) -> usize {
+fn fixture_length(history: &History, steps: &[&ReplayedStep], ready: usize) -> usize {
     let is_fixture = |at: &usize| history.recording.segments[steps[*at].segment].fixture;
     let deploys = |at: &usize| steps[*at].is_deployment();
     let rest_of = |first: usize| (first..steps.len()).take_while(move |at| steps[*at].segment == steps[first].segment);

@@ -4,7 +4,7 @@
 use super::{
     addresses::replaced,
     effect::created_by,
-    history::{Ending, History, Step, StepKind},
+    history::{History, ReplayedStep, StepKind, StepResult},
     scenario::Scenario,
     table::Cast,
 };
@@ -98,7 +98,7 @@ impl<'a> Translation<'a> {
                 creation = self.steps.last().cloned();
             }
             if at + 1 == scenario.fixture {
-                if step.ending == Ending::Success {
+                if step.ending == StepResult::Success {
                     self.mark((TEST_ADDRESS, &history.file), EnvStep::default())?;
                 }
                 setup = Setup::new(self.steps.clone());
@@ -113,7 +113,7 @@ impl<'a> Translation<'a> {
         Some((RecordedSeed { name, setup: setup?, steps, is_broken: scenario.is_broken }, creation))
     }
 
-    fn add(&mut self, step: &Step, test: Option<&str>) -> Option<()> {
+    fn add(&mut self, step: &ReplayedStep, test: Option<&str>) -> Option<()> {
         let (calls, data, value) = (self.to.calls, replaced(&step.data, &self.moved), step.value);
         let [sender, target] = [step.sender, step.target].map(|it| self.moved.get(&it).copied().unwrap_or(it));
         if let StepKind::Deploy { account, reads_clock } = step.kind {
@@ -139,7 +139,7 @@ impl<'a> Translation<'a> {
     }
 
     /// Advances the clock to a step's block.
-    fn delay(&mut self, step: &Step) -> EnvStep {
+    fn delay(&mut self, step: &ReplayedStep) -> EnvStep {
         let (time, block) = self.clock;
         let delay = EnvStep { blocks: step.block.saturating_sub(block), ..EnvStep::default() };
         let delay = delay.with_seconds(step.time.saturating_sub(time));
@@ -161,7 +161,7 @@ impl<'a> Translation<'a> {
     /// them, and the step that creates the main instance.
     fn follow_created(
         &mut self,
-        step: &Step,
+        step: &ReplayedStep,
         main: Option<(usize, &SetupStep)>,
         executor: &mut Executor,
     ) -> Option<()> {

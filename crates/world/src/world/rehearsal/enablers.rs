@@ -2,7 +2,7 @@
 
 use super::{
     arguments::{AMOUNTS, USER, default_call},
-    runner::{Ending, Ran, Runner, Slots},
+    runner::{CallResult, Ran, Runner, Slots},
 };
 use crate::{
     input::{CallId, CallTable, Function, FunctionKind, Generator, InstanceId, Transaction, Type},
@@ -52,7 +52,7 @@ pub(super) fn transfers(generator: &Generator, runner: &mut Runner<'_>, state: &
     let mut sent: Vec<Rc<Ran>> = Vec::new();
     for call in calls.state_changing().iter().filter(is_transfer) {
         let tries = AMOUNTS.iter().map(|amount| default_call(generator, *call, [USER, calls.main().address], *amount));
-        sent.extend(tries.map(|call| runner.run(call, state)).find(|ran| ran.ending == Ending::Effect));
+        sent.extend(tries.map(|call| runner.run(call, state)).find(|ran| ran.ending == CallResult::Effect));
     }
     let mut found: Vec<Enabler> = sent.chunks(1).map(Enabler::of).collect();
     sent.retain(|ran| ran.call.call.target != InstanceId::MAIN);
@@ -91,7 +91,7 @@ pub(super) fn admin_calls(generator: &Generator, runner: &mut Runner<'_>, state:
     }
     let tried = candidates.into_iter().take(MAX_CANDIDATES);
     let ran = tried.map_while(|call| (!runner.is_spent()).then(|| runner.run(call, state)));
-    ran.filter(|ran| ran.ending == Ending::Effect).map(|ran| Enabler::of(&[ran])).collect()
+    ran.filter(|ran| ran.ending == CallResult::Effect).map(|ran| Enabler::of(&[ran])).collect()
 }
 
 /// The values of an instance's `bytes32` getters, such as `MINTER_ROLE()`.

@@ -16,7 +16,7 @@ use alloy_primitives::U256;
 use arguments::{AMOUNTS, USER, default_call, structs, variations};
 use bellwether_evm::{code::Programs, evm::Snapshot};
 use enablers::Enabler;
-use runner::{Ending, Ran, Runner, Slots};
+use runner::{CallResult, Ran, Runner, Slots};
 use std::{collections::BTreeMap, rc::Rc, sync::Arc};
 
 /// Limits on passes over all functions, improvements per call, enablers per improvement, and accumulated calls.
@@ -50,20 +50,20 @@ impl Rehearsal {
         let full_score = 2 * goals.len();
         let (wired, goals): (Vec<CallId>, Vec<CallId>) = goals.into_iter().partition(|call| is_in_setup(*call));
         let mut search = Search::new(plan, programs);
-        let mut found: BTreeMap<CallId, (Ending, Vec<Transaction>)> = BTreeMap::new();
+        let mut found: BTreeMap<CallId, (CallResult, Vec<Transaction>)> = BTreeMap::new();
         let mut seeds = Vec::new();
         for round in 0..ROUNDS {
             let before = search.successes;
             // Wiring may have mistaken `deposit(token, …)` for a setter, so wired functions get one attempt.
             for goal in goals.iter().chain(wired.iter().filter(|_| round == 0)) {
-                let known = found.get(goal).map_or(Ending::Reverted, |(ending, _)| *ending);
+                let known = found.get(goal).map_or(CallResult::Reverted, |(ending, _)| *ending);
                 // Before solc 0.8 a division by zero looks like an `assert`, so the search goes on after one.
-                if known < Ending::Effect
+                if known < CallResult::Effect
                     && let Some(attempt) =
-                        search.attempt(*goal).filter(|attempt| attempt.last.ending > known.min(Ending::NoEffect))
+                        search.attempt(*goal).filter(|attempt| attempt.last.ending > known.min(CallResult::NoEffect))
                 {
                     let earlier = found.insert(*goal, (attempt.last.ending, search.seed(&attempt)));
-                    seeds.extend(earlier.filter(|_| known == Ending::Asserted).map(|(_, seed)| seed));
+                    seeds.extend(earlier.filter(|_| known == CallResult::Asserted).map(|(_, seed)| seed));
                     search.learn(attempt);
                 }
             }
@@ -74,7 +74,7 @@ impl Rehearsal {
             }
         }
         let points =
-            goals.iter().filter_map(|goal| found.get(goal)).map(|(it, _)| 1 + usize::from(*it > Ending::NoEffect));
+            goals.iter().filter_map(|goal| found.get(goal)).map(|(it, _)| 1 + usize::from(*it > CallResult::NoEffect));
         let score = points.sum::<usize>() + 2 * wired.len();
         seeds.extend(found.into_values().map(|(_, seed)| seed));
         Self { seeds, score, full_score, attempts: search.runner.attempts }
@@ -84,7 +84,7 @@ impl Rehearsal {
     pub(super) fn holds(&self, plan: &Plan, programs: &Arc<Programs>) -> bool {
         let mut runner = Runner::new(&plan.world, &plan.calls, plan.world.executor(programs));
         let start = runner.set_up(&plan.setup);
-        self.seeds.iter().all(|seed| runner.run_all(seed, &start).iter().all(|ran| ran.ending != Ending::Reverted))
+        self.seeds.iter().all(|seed| runner.run_all(seed, &start).iter().all(|ran| ran.ending != CallResult::Reverted))
     }
 }
 
@@ -146,7 +146,7 @@ impl<'a> Search<'a> {
         let (mut best, mut reads): (Option<Attempt>, _) = (None, Slots::new());
         for start in starts {
             if self.runner.is_spent()
-                || best.as_ref().is_some_and(|best| best.last.ending >= Ending::Asserted && !best.last.clears())
+                || best.as_ref().is_some_and(|best| best.last.ending >= CallResult::Asserted && !best.last.clears())
             {
                 break;
             }
@@ -185,7 +185,7 @@ impl<'a> Search<'a> {
             related.iter().take(MAX_ENABLERS).map(|(_, it)| [&it.calls[..], std::slice::from_ref(&last.call)].concat());
         let (mut best, mut furthest) = (None, (last.ending, last.depth));
         for calls in varied.chain(enabled) {
-            if furthest.0 >= Ending::Asserted || self.runner.is_spent() {
+            if furthest.0 >= CallResult::Asserted || self.runner.is_spent() {
                 break;
             }
             let mut ran = self.runner.run_all(&calls, state);
@@ -205,7 +205,7 @@ impl<'a> Search<'a> {
     /// converges on the largest value that passes the check. For example, a liquidation needs a low price, but not
     /// worthless collateral.
     fn bisect(&mut self, Attempt { enablers, last }: &Attempt) -> Option<Attempt> {
-        let (setter, earlier) = enablers.split_last().filter(|_| last.ending == Ending::Reverted)?;
+        let (setter, earlier) = enablers.split_last().filter(|_| last.ending == CallResult::Reverted)?;
         let function = self.generator.calls.function(setter.call.call);
         let [Parameter { ty: Type::Uint(bits) | Type::Int(bits), .. }] = function.inputs[..] else { return None };
         let (field, word) =
@@ -218,7 +218,7 @@ impl<'a> Search<'a> {
             call.set_word(function, &field, middle);
             let set = self.runner.run(call, state);
             let last = self.runner.run(last.call.clone(), &set.after);
-            if last.ending > Ending::Reverted {
+            if last.ending > CallResult::Reverted {
                 return Some(Attempt { enablers: [earlier, &[set]].concat(), last });
             }
             if last.depth > blocked { low = middle } else { high = middle }
@@ -242,7 +242,7 @@ impl<'a> Search<'a> {
     /// Records a successful attempt. A call that could undo or block others (an admin call, a full withdrawal, a delay)
     /// becomes an enabler but stays out of the history.
     fn learn(&mut self, Attempt { enablers: mut all, last }: Attempt) {
-        if last.ending != Ending::Effect {
+        if last.ending != CallResult::Effect {
             return;
         }
         self.successes += 1;

@@ -16,7 +16,7 @@ pub(super) type Slots = BTreeSet<(Address, U256)>;
 
 /// The result of a call, ordered from worst to best.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Ending {
+pub(super) enum CallResult {
     Reverted,
     /// It succeeded and changed no storage.
     NoEffect,
@@ -28,7 +28,7 @@ pub(super) enum Ending {
 /// A call that was run.
 pub(super) struct Ran {
     pub(super) call: Transaction,
-    pub(super) ending: Ending,
+    pub(super) ending: CallResult,
     /// The number of distinct source branches reached and storage slots read.
     pub(super) depth: usize,
     pub(super) reads: Slots,
@@ -78,10 +78,10 @@ impl<'a> Runner<'a> {
         let reads: Slots = seen.reads.iter().map(|read| (read.address, read.slot)).collect();
         let asserted = seen.failures.iter().any(|it| matches!(it.kind, FailureKind::Panic(1) | FailureKind::Invalid));
         let ending = match outcome.status {
-            Status::Success if writes.is_empty() => Ending::NoEffect,
-            Status::Success => Ending::Effect,
-            _ if asserted => Ending::Asserted,
-            _ => Ending::Reverted,
+            Status::Success if writes.is_empty() => CallResult::NoEffect,
+            Status::Success => CallResult::Effect,
+            _ if asserted => CallResult::Asserted,
+            _ => CallResult::Reverted,
         };
         let branches: BTreeSet<_> =
             seen.branches.iter().filter(|it| it.in_source).map(|it| (it.program, it.pc)).collect();
@@ -89,9 +89,9 @@ impl<'a> Runner<'a> {
         let returned = returned.filter(|_| outcome.status == Status::Success);
         let depth = branches.len() + reads.len();
         match ending {
-            Ending::Reverted => self.attempts.record_revert(&call, state, depth),
-            Ending::NoEffect => {}
-            Ending::Asserted | Ending::Effect => drop(self.attempts.effective.insert(call.call)),
+            CallResult::Reverted => self.attempts.record_revert(&call, state, depth),
+            CallResult::NoEffect => {}
+            CallResult::Asserted | CallResult::Effect => drop(self.attempts.effective.insert(call.call)),
         }
         Rc::new(Ran { call, ending, depth, reads, writes, returned, after })
     }
@@ -101,7 +101,7 @@ impl<'a> Runner<'a> {
         let mut all: Vec<Rc<Ran>> = Vec::new();
         for call in calls {
             let ran = self.run(call.clone(), all.last().map_or(state, |last| &last.after));
-            let failed = matches!(ran.ending, Ending::Reverted | Ending::Asserted);
+            let failed = matches!(ran.ending, CallResult::Reverted | CallResult::Asserted);
             all.push(ran);
             if failed {
                 break;

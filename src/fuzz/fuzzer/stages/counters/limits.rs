@@ -62,7 +62,9 @@ impl Measured {
             *after = state.clone();
         }
         let words = |write: &SlotWrite| states.each_ref().map(|it| it.snapshot.slot(write.address, write.slot));
-        writes.iter().any(|write| is_steady(words(write))).then_some(())?;
+        if !writes.iter().any(|write| is_steady(words(write))) {
+            return None;
+        }
         let limits = writes.iter().filter_map(|it| Some((Limit::Wrap(it.at), rounds_to_wrap(words(it))?))).collect();
         let mut measured = Self { function: round.last()?.call, states, limits, edges };
         measured.add_branches(&runs);

@@ -1,4 +1,4 @@
-//! A [`Step`] is a call that the search has run, with what later calls can take from it.
+//! A [`PrerequisiteCall`] is a call that the search has run, with what later calls can take from it.
 
 use crate::{
     corpus::PrefixHash,
@@ -18,9 +18,9 @@ const MAX_NESTING: usize = 4;
 pub(super) const MAX_SLOTS: usize = 48;
 
 /// Consecutive steps from the root.
-pub(super) type Path = Vec<Arc<Step>>;
+pub(super) type Path = Vec<Arc<PrerequisiteCall>>;
 
-pub(super) struct Step {
+pub(super) struct PrerequisiteCall {
     pub(super) call: Transaction,
     pub(super) succeeded: bool,
     /// The first word of its output.
@@ -34,7 +34,7 @@ pub(super) struct Step {
     after: Snapshot,
 }
 
-impl Step {
+impl PrerequisiteCall {
     /// The words by which later calls may refer to its effect: its result, and the keys that it wrote under.
     pub(super) fn ids(&self) -> impl Iterator<Item = U256> {
         self.returned.into_iter().chain(self.writes.iter().flat_map(|it| it.keys.iter().copied()))
@@ -88,7 +88,7 @@ pub(super) struct Runner<'a, 'b> {
 
 impl Runner<'_, '_> {
     /// Runs a call and appends it to a path. `None` if it could not run.
-    pub(super) fn extend(&mut self, path: &mut Path, call: Transaction) -> Option<Arc<Step>> {
+    pub(super) fn extend(&mut self, path: &mut Path, call: Transaction) -> Option<Arc<PrerequisiteCall>> {
         if self.budget.is_over() || path.len() > self.cx.max_depth || !self.cx.generator.allows(&call) {
             return None;
         }
@@ -100,7 +100,7 @@ impl Runner<'_, '_> {
         self.cost += 1 + outcome.gas / GAS_PER_RUN;
         let (after, seen) = (self.executor.commit(), self.executor.observation());
         let changes = seen.writes.iter().filter(|it| before.differs_at(&after, [(it.address, it.slot)]));
-        let step = Arc::new(Step {
+        let step = Arc::new(PrerequisiteCall {
             succeeded: outcome.status == Status::Success,
             returned: outcome.output.get(..32).map(U256::from_be_slice),
             writes: changes.take(MAX_SLOTS).map(|it| Slot::of(it.address, it.slot, seen)).collect(),

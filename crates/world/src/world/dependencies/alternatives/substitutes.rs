@@ -105,7 +105,9 @@ impl Dependencies {
             true => Lack::Instances,
             false => constructor.inputs.iter().any(|input| !input.ty.is_address()).then_some(Lack::Numbers)?,
         };
-        (likely == lack).then_some(())?;
+        if likely != lack {
+            return None;
+        }
 
         let mut larger = self.clone();
         let real = larger.add(Blueprint::Contract(contract), choice);
@@ -119,7 +121,9 @@ impl Dependencies {
         larger.complete(first, None, choice);
         // All candidates share their code, so one contract that cannot be linked would fail them all.
         let added = larger.blueprints[first..].iter().flat_map(Blueprint::code);
-        added.into_iter().all(|it| choice.build.contract(it).creation.links.is_empty()).then_some(())?;
+        if !added.into_iter().all(|it| choice.build.contract(it).creation.links.is_empty()) {
+            return None;
+        }
         larger.fit_all(choice);
         for (name, given) in &self.fitting {
             let fitting = larger.fitting.entry(name.clone()).or_default();
