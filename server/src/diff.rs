@@ -104,7 +104,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     for file in &build.failed {
         report.skip(Skip::new("file", format!("{file} does not compile"), "fix its errors"));
     }
-    let lacks_base = report.edits.is_empty() && before.is_some_and(|it| !it.failed.is_empty());
+    let lacks_base = report.edits.is_empty() && before.is_some_and(|before| !before.failed.is_empty());
 
     let name = project_name(&arguments.path, project);
     let output = DiffOutput::new(&report, &name, &base, seed);

@@ -435,7 +435,8 @@ mod tests {
     fn contracts_with_different_code_are_counted_separately() {
         let mut fleet = fleet();
         fleet.machines[1].1.contracts[0].code = "fedcba9876543210".to_owned();
-        let counted: Vec<_> = contracts(&fleet).values().map(|it| (it.reached(), it.machines.len())).collect();
+        let counted: Vec<_> =
+            contracts(&fleet).values().map(|contract| (contract.reached(), contract.machines.len())).collect();
         assert_eq!(counted, [(4, 1), (5, 1)]);
     }
 

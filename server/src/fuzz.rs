@@ -68,7 +68,9 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
         let old = OldFindings::since(revision, &prepared.project, &toolchain, arguments.trust);
         old.with_context(|| format!("--new-since {revision}"))
     };
-    let old = prepared.iter().map(|prepared| arguments.new_since.as_ref().map(|it| since(prepared, it)).transpose());
+    let old = prepared
+        .iter()
+        .map(|prepared| arguments.new_since.as_ref().map(|new_since| since(prepared, new_since)).transpose());
     let old = old.collect::<Result<Vec<_>>>()?;
     let mut left: u64 = prepared.iter().map(|prepared| prepared.contracts).sum();
     if left == 0 && report.errors.is_empty() && report.targeted {
@@ -130,7 +132,10 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
 fn check_contracts(arguments: &Arguments, projects: &[Prepared]) -> Result<()> {
     for name in &arguments.contract {
         let options = Options { contracts: vec![name.clone()], ..Options::default() };
-        if projects.iter().all(|it| it.build.failed.is_empty() && options.contracts_of(&it.build).is_empty()) {
+        if projects
+            .iter()
+            .all(|project| project.build.failed.is_empty() && options.contracts_of(&project.build).is_empty())
+        {
             bail!("--contract {name}: no deployable contract has this name; check the spelling and `exclude`");
         }
     }

@@ -126,7 +126,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     }
 
     let seconds = arguments.seconds.filter(|it| *it > 0).map(Duration::from_secs);
-    let (end, flag) = (seconds.and_then(|it| Instant::now().checked_add(it)), interrupted.clone());
+    let (end, flag) = (seconds.and_then(|seconds| Instant::now().checked_add(seconds)), interrupted.clone());
     let stop = Arc::new(move || flag.load(Ordering::SeqCst) || end.is_some_and(|end| Instant::now() >= end));
     let (seed, logged) = (options.seed, Mutex::new(Instant::now()));
     let progress = |stage, done, total| show_progress(&logged, stage, done, total);
@@ -208,11 +208,13 @@ fn exit_code(arguments: &Arguments, results: &Results) -> u8 {
     let outcomes = || results.mutants.iter().map(|(_, outcome)| outcome);
     let (code, message) = match (results.score(), arguments.min_score) {
         // A pull request may change no code, or only code whose mutants are suppressed.
-        (None, _) if arguments.since.is_some() && outcomes().all(|it| matches!(it, Outcome::Ignored(_))) => return 0,
+        (None, _) if arguments.since.is_some() && outcomes().all(|outcome| matches!(outcome, Outcome::Ignored(_))) => {
+            return 0;
+        }
         (None, _) => {
             (2, "there is no score; see the notes of the report, or give a file with production code".to_owned())
         }
-        (_, Some(_)) if outcomes().any(|it| matches!(it, Outcome::Pending)) => {
+        (_, Some(_)) if outcomes().any(|outcome| matches!(outcome, Outcome::Pending)) => {
             (2, "--min-score needs every mutant to be tested; allow more --seconds, or run again to resume".to_owned())
         }
         (Some(score), Some(least)) if score.percent() < least => {

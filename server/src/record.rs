@@ -72,7 +72,7 @@ fn store(capture: &Capture, folder: &Path, name: &str, ending: CommandEnd) -> Re
     let new = &capture.recording;
     let [good, partial] = ["json", "partial.json"].map(|extension| format!("{name}.{extension}"));
     let file = if new.complete { &good } else { &partial };
-    let steps = |recording: &Recording| recording.segments.iter().map(|it| it.steps.len()).sum::<usize>();
+    let steps = |recording: &Recording| recording.segments.iter().map(|segment| segment.steps.len()).sum::<usize>();
     let was_stopped = matches!(ending, CommandEnd::TimedOut(_) | CommandEnd::Interrupted);
     output::note(&match Recording::read(&folder.join(file)) {
         Ok(old) if capture.repeats(&old) => format!("{FOLDER}/{file} is up to date."),

@@ -240,7 +240,7 @@ fn project_of(saved: &Saved, file: &Path, given: Option<&Path>, trusted: bool) -
 
 /// Writes the regression test of a saved finding, or of each one in a folder.
 pub(crate) fn write_test(arguments: &TestArguments) -> Result<ExitCode> {
-    let Some(named) = arguments.file.as_ref().filter(|it| it.exists() || it.extension().is_some()) else {
+    let Some(named) = arguments.file.as_ref().filter(|file| file.exists() || file.extension().is_some()) else {
         bail!(
             "`bellwether test` writes the regression test of a FINDING.json that `bellwether fuzz --findings DIR` saved; \
              to run your own tests, use `bellwether fuzz --match-test REGEX -v`"

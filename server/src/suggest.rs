@@ -111,7 +111,7 @@ fn find(arguments: &Arguments, setup: &RunSetup, seed: u64) -> Result<Suggestion
     let campaign = explore(arguments, (&build, &project.config), &contracts, seed, interrupted)?;
     let (survey, mut found) = (campaign.survey(), Suggestions::default());
     for id in contracts {
-        match survey.contracts.iter().find(|it| it.harness.contract == id) {
+        match survey.contracts.iter().find(|contract| contract.harness.contract == id) {
             Some(contract) => found.add(contract, seed, &|| interrupted.load(Ordering::SeqCst)),
             None => found
                 .notes

@@ -93,7 +93,7 @@ impl BuildPair {
                 reachable.uses.extend(uses.iter().flatten());
                 let program = programs.get(id);
                 let own =
-                    program.block_ids().filter(|it| !is_epilogue(program, *it) && !program.fails(program.block(*it)));
+                    program.block_ids().filter(|id| !is_epilogue(program, *id) && !program.fails(program.block(*id)));
                 let substantial = own.flat_map(|it| &blocks[it.0 as usize]).map(|(edit, _)| *edit).collect();
                 code.insert(
                     id,
@@ -116,7 +116,7 @@ impl BuildPair {
     /// The edits that ran in frames that were not rolled back. A deployment alone does not exercise edited declarations.
     pub(super) fn kept(&self, blocks: &[BlockVisit], reached: &mut Reached) -> Vec<EditId> {
         let is_called = |edit: &EditId| {
-            let mut runtime = blocks.iter().filter(|it| self.programs.get(it.program).stage == Stage::Runtime);
+            let mut runtime = blocks.iter().filter(|block| self.programs.get(block.program).stage == Stage::Runtime);
             runtime.any(|it| self.code.get(&it.program).is_some_and(|code| code.global.contains(edit)))
         };
         let mut edits = self.touched(blocks, reached);
@@ -161,9 +161,9 @@ impl BuildPair {
 
 /// Whether a block only cleans up the stack and returns.
 fn is_epilogue(program: &Program, block: BlockId) -> bool {
-    program.instructions_of(program.block(block)).iter().all(|it| {
+    program.instructions_of(program.block(block)).iter().all(|instruction| {
         matches!(
-            it.opcode,
+            instruction.opcode,
             opcode::JUMPDEST | opcode::POP | opcode::SWAP1..=opcode::SWAP16 | opcode::JUMP | opcode::STOP
         )
     })

@@ -26,7 +26,7 @@ pub(super) fn differing_call(lockstep: &mut Lockstep<'_>, step: &PairedCall) -> 
             .map_or("succeeds".to_owned(), |it| format!("returns {it}")),
         false => signatures
             .iter()
-            .find_map(|it| it.error(&node.output, names))
+            .find_map(|signature| signature.error(&node.output, names))
             .map_or("reverts".to_owned(), |it| format!("reverts with {it}")),
     };
     let [before, mut after] = [old, new].map(outcome);

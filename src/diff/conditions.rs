@@ -68,12 +68,13 @@ impl Conditions {
         let mut this = Self::default();
         let compiled = [0, 1].map(|side| {
             let (build, programs) = builds[side];
-            let ids =
-                contracts.iter().flat_map(|it| [Stage::Creation, Stage::Runtime].map(|at| programs.id(it[side], at)));
+            let ids = contracts
+                .iter()
+                .flat_map(|contract| [Stage::Creation, Stage::Runtime].map(|at| programs.id(contract[side], at)));
             let (mut known, mut ranges) = (BTreeMap::new(), BTreeSet::new());
             for id in ids {
                 let program = programs.get(id);
-                ranges.extend(program.instructions.iter().filter_map(|it| program.range(it.pc)));
+                ranges.extend(program.instructions.iter().filter_map(|instruction| program.range(instruction.pc)));
                 for candidate @ Candidate { pc, range, operator, is_value } in candidates(program) {
                     let is_value = is_value && comparison(build, range).is_none();
                     let add = || this.add(build, candidate, side == 0, edits);
@@ -113,7 +114,7 @@ impl Conditions {
     /// The branches of a call in order, followed by its comparisons in order.
     pub(super) fn evaluations(&self, side: usize, observation: &Observation) -> Vec<Evaluation> {
         let (sites, mut skipped) = (&self.sites[side], None::<SourceRange>);
-        let branches = observation.branches.iter().filter(|it| it.in_source).filter_map(|branch| {
+        let branches = observation.branches.iter().filter(|branch| branch.in_source).filter_map(|branch| {
             let site = sites.get(&(branch.program, branch.pc))?;
             let (source, span) = self.all[site.condition].range;
             // After a short circuit, the enclosing branch repeats the left operand and says nothing about the right one.
@@ -121,9 +122,10 @@ impl Conditions {
             skipped = (site.short_circuits && branch.taken).then_some((source, span));
             (!repeats).then_some((site.condition, *branch))
         });
-        let comparisons = observation.comparisons.iter().filter_map(|it| {
-            let site = sites.get(&(it.program, it.pc))?;
-            let (program, pc, left, right, operator) = (it.program, it.pc, it.left, it.right, site.operator?);
+        let comparisons = observation.comparisons.iter().filter_map(|comparison| {
+            let site = sites.get(&(comparison.program, comparison.pc))?;
+            let (program, pc, left, right, operator) =
+                (comparison.program, comparison.pc, comparison.left, comparison.right, site.operator?);
             let taken = operator.holds(left, right);
             Some((
                 site.condition,
@@ -150,7 +152,7 @@ impl Conditions {
         });
         let function = source.ast.function_at(span);
         // The checks of `msg.value` and of the calldata are mapped to the whole function.
-        if origin == Origin::Compiler && (changed.is_none() || function.is_some_and(|it| it.span == span)) {
+        if origin == Origin::Compiler && (changed.is_none() || function.is_some_and(|function| function.span == span)) {
             return None;
         }
         let (name, next) = (function.map(|it| it.name.clone()).unwrap_or_default(), self.keys.len());
@@ -188,7 +190,7 @@ fn candidates(program: &Program) -> impl Iterator<Item = Candidate> {
             };
             let mut uses = instructions[at..].iter().map(|it| it.opcode);
             let used_by =
-                uses.find(|it| matches!(*it, opcode::JUMPI | opcode::SSTORE | opcode::TSTORE | opcode::MSTORE));
+                uses.find(|used| matches!(*used, opcode::JUMPI | opcode::SSTORE | opcode::TSTORE | opcode::MSTORE));
             let is_value = instruction.opcode != opcode::ISZERO && used_by != Some(opcode::JUMPI);
             // A comparison that the optimizer rewrote may have no location, and takes that of a neighbour.
             let near = instructions[at..].iter().chain(instructions[..at].iter().rev());
@@ -206,8 +208,10 @@ fn functions_with_code<'a>(build: &'a Build, ranges: &BTreeSet<SourceRange>) -> 
     let mut texts = BTreeSet::new();
     for id in BTreeSet::from_iter(ranges.iter().map(|(id, _)| *id)) {
         let (source, at) = (build.source(id), |offset| (id, Span::new(offset, offset)));
-        let functions = source.ast.nodes.iter().filter(|it| matches!(it.kind, NodeKind::Function | NodeKind::Modifier));
-        let compiled = functions.filter(|it| ranges.range(at(it.span.start)..at(it.span.end)).next().is_some());
+        let functions =
+            source.ast.nodes.iter().filter(|node| matches!(node.kind, NodeKind::Function | NodeKind::Modifier));
+        let compiled =
+            functions.filter(|function| ranges.range(at(function.span.start)..at(function.span.end)).next().is_some());
         texts.extend(compiled.map(|it| it.span.text(&source.text)));
     }
     texts

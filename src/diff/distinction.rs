@@ -82,7 +82,7 @@ impl Distinction {
         let (harness, comparison) = (lockstep.harness, lockstep.comparison(&last.call, last.sides.each_ref()));
         let function = sequence.last_call().map(|it| harness.calls.function(it.call));
         let [others, logs] = last.sides.each_ref().map(|it| &it.outcome.logs);
-        let own_log = logs.iter().position(|it| others.iter().all(|other| other.data != it.data));
+        let own_log = logs.iter().position(|log| others.iter().all(|other| other.data != log.data));
         let output = &last.sides[1].outcome.output;
         let visible = |kind: ChangeKind| {
             let [_, mut current] = comparison.assertions(&[kind]);
@@ -132,7 +132,7 @@ impl Distinction {
 
 /// Whether `ty` is `plain`, or an integer type of that family.
 fn is_plain(ty: &str, plain: &str) -> bool {
-    ty.strip_prefix(plain).is_some_and(|bits| bits.bytes().all(|it| it.is_ascii_digit()))
+    ty.strip_prefix(plain).is_some_and(|bits| bits.bytes().all(|byte| byte.is_ascii_digit()))
 }
 
 /// Searches up to `max_worlds` worlds of the current build for a difference from `other`, in about `transactions` transactions.
@@ -151,8 +151,8 @@ pub(crate) fn distinguish<'a>(
     let mut worlds = worlds.peekable();
     let first = worlds.peek().ok_or(NO_WORLD)?.harness;
     let diff = Arc::new(Diff::new(other, first.build.clone(), first.programs.clone(), Box::new(|| ())));
-    let worlds = Vec::from_iter(worlds.filter(|it| diff.applies_to(it.harness)));
-    let planned = worlds.iter().map(|it| it.harness).filter(|it| !it.has_fixed_setup() && it.suite().is_none());
+    let worlds = Vec::from_iter(worlds.filter(|world| diff.applies_to(world.harness)));
+    let planned = worlds.iter().map(|world| world.harness).filter(|it| !it.has_fixed_setup() && it.suite().is_none());
     let planned = Vec::from_iter(planned.take(max_worlds));
     let mut searches = Vec::from_iter(worlds.into_iter().take(max_worlds).map(|mut world| {
         let mut seeds = std::mem::take(&mut world.seeds);
@@ -182,8 +182,10 @@ pub(crate) fn distinguish<'a>(
             while search.is_shrinking() && shrinking < SHRINKING && !stop() {
                 shrinking += search.run(stop).0.max(1);
             }
-            for change in diff.report().changes.into_iter().filter(|it| Arc::ptr_eq(&it.harness, world.harness)) {
-                if best.as_ref().is_none_or(|it| it.rank() > 0) && !tried.iter().any(|it| Arc::ptr_eq(it, &change)) {
+            for change in diff.report().changes.into_iter().filter(|change| Arc::ptr_eq(&change.harness, world.harness))
+            {
+                if best.as_ref().is_none_or(|best| best.rank() > 0) && !tried.iter().any(|it| Arc::ptr_eq(it, &change))
+                {
                     let found = examine(&mut Lockstep::new(&diff.builds, world.harness), world, &change.sequence, seed);
                     best = best.take().into_iter().chain(found).min_by_key(Distinction::rank);
                     tried.push(change);
@@ -193,7 +195,7 @@ pub(crate) fn distinguish<'a>(
         });
     }
     for harness in planned {
-        if best.as_ref().is_none_or(|it| it.assertions.is_empty()) && !stop() {
+        if best.as_ref().is_none_or(|best| best.assertions.is_empty()) && !stop() {
             let lockstep = &mut Lockstep::new(&diff.builds, harness);
             let found = setups::differing(lockstep, stop).and_then(|(it, last)| Distinction::of(lockstep, &it, &last));
             best = found.or(best);
@@ -207,19 +209,20 @@ fn examine(lockstep: &mut Lockstep<'_>, world: &Starts<'_>, sequence: &Sequence,
     lockstep.name_slots(true);
     let prefixes = &mut Prefixes::default();
     let steps = lockstep.run(sequence, prefixes);
-    let last = steps.iter().rfind(|it| !it.kinds.is_empty() || !sequence.transactions.is_empty())?;
+    let last = steps.iter().rfind(|step| !step.kinds.is_empty() || !sequence.transactions.is_empty())?;
     let is_complete = steps.len() == sequence.len();
-    let ends_in_test = sequence.transactions.last().is_some_and(|it| world.harness.is_test_call(it.call));
+    let ends_in_test =
+        sequence.transactions.last().is_some_and(|transaction| world.harness.is_test_call(transaction.call));
     let mut best =
         Distinction::of(lockstep, sequence, last).filter(|_| is_complete || sequence.transactions.is_empty());
-    if ends_in_test || !is_complete || !steps.last().is_some_and(|it| Arc::ptr_eq(it, last)) {
+    if ends_in_test || !is_complete || !steps.last().is_some_and(|step| Arc::ptr_eq(step, last)) {
         best.iter_mut().for_each(|it| it.assertions.clear());
     }
     let is_stored = sequence.transactions.is_empty()
-        || last.kinds.iter().any(|it| matches!(it, ChangeKind::Storage | ChangeKind::Assets));
+        || last.kinds.iter().any(|kind| matches!(kind, ChangeKind::Storage | ChangeKind::Assets));
     if !is_complete
         || !is_stored
-        || best.as_ref().is_some_and(|it| !it.assertions.is_empty() && it.kind != ChangeKind::Events)
+        || best.as_ref().is_some_and(|best| !best.assertions.is_empty() && best.kind != ChangeKind::Events)
     {
         return best;
     }
@@ -229,7 +232,7 @@ fn examine(lockstep: &mut Lockstep<'_>, world: &Starts<'_>, sequence: &Sequence,
         longer.transactions.push(call);
         let Some(last) = lockstep.run(&longer, prefixes).get(longer.len() - 1).cloned() else { continue };
         let found = Distinction::of(lockstep, &longer, &last).filter(|it| !it.assertions.is_empty());
-        let is_plain = found.as_ref().is_some_and(|it| it.kind < ChangeKind::Events);
+        let is_plain = found.as_ref().is_some_and(|found| found.kind < ChangeKind::Events);
         best = found.into_iter().chain(best).min_by_key(Distinction::rank);
         if is_plain {
             break;
@@ -248,21 +251,26 @@ fn follow_ups(
 ) -> Vec<Transaction> {
     let calls = &world.harness.calls;
     let (mut words, mut accounts) = (vec![U256::ZERO, U256::ONE], vec![calls.main().address]);
-    let mut values = Vec::from_iter(sequence.transactions.iter().flat_map(|it| it.arguments.clone()));
-    accounts
-        .extend(sequence.transactions.iter().map(|it| it.sender).chain(values.iter().filter_map(Value::as_address)));
+    let mut values = Vec::from_iter(sequence.transactions.iter().flat_map(|transaction| transaction.arguments.clone()));
+    accounts.extend(
+        sequence
+            .transactions
+            .iter()
+            .map(|transaction| transaction.sender)
+            .chain(values.iter().filter_map(Value::as_address)),
+    );
     words.extend(values.iter().filter_map(Value::as_word).map(|it| U256::from_be_bytes(it.0)));
     // The keys of the mappings that the last call used.
     for preimage in
-        steps.last().iter().flat_map(|it| &it.sides).flat_map(|it| &it.preimages).filter(|it| it.bytes.len() == 64)
+        steps.last().iter().flat_map(|step| &step.sides).flat_map(|it| &it.preimages).filter(|it| it.bytes.len() == 64)
     {
         let key = B256::from_slice(&preimage.bytes[..32]);
         words.push(key.into());
         accounts.extend(key[..12].iter().all(|it| *it == 0).then(|| Address::from_word(key)));
     }
     // The contracts that the last call changed come first. Those that a call created are known only by their address.
-    let sides = steps.last().into_iter().flat_map(|it| &it.sides);
-    let touched = BTreeSet::from_iter(sides.flat_map(|it| it.before.touched(&it.after)));
+    let sides = steps.last().into_iter().flat_map(|step| &step.sides);
+    let touched = BTreeSet::from_iter(sides.flat_map(|side| side.before.touched(&side.after)));
     let mut targets = Vec::from_iter(touched.iter().filter_map(|address| match calls.at(*address) {
         Some(id) if !calls.is_created(id) => Some((id, None)),
         _ => Some((
@@ -275,7 +283,8 @@ fn follow_ups(
     let sender = sequence.transactions.last().map_or(world.harness.senders()[0], |it| it.sender);
     let views = targets.into_iter().flat_map(|(target, at)| {
         let functions = calls.instance(target).interface.functions.iter();
-        let views = functions.filter(|it| it.kind == FunctionKind::Function && !it.can_change_state());
+        let views =
+            functions.filter(|function| function.kind == FunctionKind::Function && !function.can_change_state());
         views.map(move |it| (CallId { target, function: it.id }, at))
     });
     let (views, mut found, mut seen) = (Vec::from_iter(views), Vec::new(), HashSet::new());
@@ -284,7 +293,7 @@ fn follow_ups(
         let mut call = Transaction { sender, value: U256::ZERO, env: EnvStep::default(), at, reaction: None, ..drawn };
         for argument in &mut call.arguments {
             let word = words.choose(rng).copied().unwrap_or_default();
-            let alike = Vec::from_iter(values.iter().filter(|it| it.as_type() == argument.as_type()));
+            let alike = Vec::from_iter(values.iter().filter(|value| value.as_type() == argument.as_type()));
             *argument = match &*argument {
                 Value::Uint(_, bits) if word.bit_len() <= *bits => Value::Uint(word, *bits),
                 Value::FixedBytes(_, 32) => Value::FixedBytes(word.into(), 32),

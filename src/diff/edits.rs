@@ -110,7 +110,10 @@ impl Edits {
 
 /// Whether an edit in a dependency is compiled into the project's own contracts.
 fn is_used(build: &Build, Edit { place: (source, span), .. }: &Edit) -> bool {
-    let own = build.contracts.iter().filter(|it| !build.source(it.source).foreign && !build.source(it.source).is_test);
+    let own = build
+        .contracts
+        .iter()
+        .filter(|contract| !build.source(contract.source).foreign && !build.source(contract.source).is_test);
     let mut elements = own.flat_map(|contract| contract.runtime.map.iter().chain(&contract.creation.map));
     elements.any(|element| element.source == Some(*source) && span.contains(element.span))
 }
@@ -130,10 +133,13 @@ pub fn files_with_edited_code(build: &Build, edited: &BTreeSet<SourceId>) -> BTr
 pub fn focus_on_edits(before: &Build, after: &Build) -> (Vec<String>, Vec<(PathBuf, usize)>) {
     let edits = Edits::between(before, after).list;
     let dependents: Vec<Vec<bool>> = edits.iter().map(|edit| after.dependents_of(edit.place.0)).collect();
-    let contracts = after.contracts.iter().filter(|it| dependents.iter().any(|of| of[it.source.0 as usize]));
+    let contracts =
+        after.contracts.iter().filter(|contract| dependents.iter().any(|of| of[contract.source.0 as usize]));
     let lines = edits.iter().flat_map(|edit| edit.lines.iter().map(|line| (edit.source.path.clone(), *line as usize)));
     (
-        contracts.map(|it| format!("{}:{}", wrapped_file(&after.source(it.source).name), it.name)).collect(),
+        contracts
+            .map(|contract| format!("{}:{}", wrapped_file(&after.source(contract.source).name), contract.name))
+            .collect(),
         lines.collect(),
     )
 }
@@ -198,7 +204,9 @@ fn in_file((old_id, old): (SourceId, &Source), (id, source): (SourceId, &Arc<Sou
     for (name, span) in scopes(source) {
         let before = scopes(old).find(|(old, _)| *old == name).map(|(_, span)| span);
         let lost_function = left.iter().any(|(of, ..)| *of == name);
-        if before.is_some_and(|it| lost_function || declarations(old, name, it) != declarations(source, name, span)) {
+        if before
+            .is_some_and(|before| lost_function || declarations(old, name, before) != declarations(source, name, span))
+        {
             edits.push(edit(name, "", span, before));
         }
     }

@@ -97,7 +97,7 @@ impl Comparison<'_> {
     fn returns_code(&self) -> bool {
         let Effects { outcome, after, .. } = self.sides[1];
         let deployed = self.harness.calls.instances().iter().map(|instance| after.code_hash(instance.address));
-        let creations = self.builds.baseline.contracts.values().map(|it| keccak256(&it.new.creation.code));
+        let creations = self.builds.baseline.contracts.values().map(|contract| keccak256(&contract.new.creation.code));
         outcome.created.is_some() || deployed.chain(creations).any(|hash| outcome.output[..] == hash[..])
     }
 
@@ -106,7 +106,7 @@ impl Comparison<'_> {
         let Harness { programs, build, calls, .. } = self.harness;
         let writers = self.sides[1].writes.iter().filter(|write| write.address == address).filter_map(|write| write.at);
         let has_variables =
-            |id: &ContractId| build.contract(*id).storage.as_ref().is_some_and(|it| !it.storage.is_empty());
+            |id: &ContractId| build.contract(*id).storage.as_ref().is_some_and(|storage| !storage.storage.is_empty());
         let writer = writers.map(|(program, _)| programs.get(program).contract).find(has_variables);
         writer.or_else(|| self.harness.contract_of(calls.at(address)?))
     }
@@ -198,8 +198,9 @@ impl Comparison<'_> {
                 }
                 _ if outcome.status == Status::Success => vec!["succeeds".to_owned()],
                 _ => {
-                    let description =
-                        outcome.told_in_words(|_| signatures.iter().find_map(|it| it.error(&outcome.output, names)));
+                    let description = outcome.told_in_words(|_| {
+                        signatures.iter().find_map(|signature| signature.error(&outcome.output, names))
+                    });
                     let reason = description.strip_prefix("revert").unwrap_or(&description).trim();
                     vec![format!("reverts with {}", if reason.is_empty() { "no reason" } else { reason })]
                 }

@@ -59,7 +59,7 @@ impl Evidence {
     pub(super) fn lacking<'a>(&self, all: &'a [Condition]) -> Option<(&'a Condition, Need)> {
         let lacking = self.conditions.iter().filter_map(|(id, seen)| match seen.need {
             Need::Nothing => None,
-            _ if seen.outcomes.iter().any(|it| it.nearest.is_empty()) => Some((&all[*id], Need::Outcomes)),
+            _ if seen.outcomes.iter().any(|outcome| outcome.nearest.is_empty()) => Some((&all[*id], Need::Outcomes)),
             Need::Boundary if !seen.meets_boundary() && !self.has_disagreed(*id, all) => {
                 Some((&all[*id], Need::Boundary))
             }
@@ -92,7 +92,8 @@ impl Seen {
         let is_regular =
             |it: &Distances| it.nearest.iter().all(|distance| ((*distance - it.nearest[0]) % stride).is_zero());
         stride == U256::ONE
-            || self.outcomes.iter().any(|it| it.nearest.len() == SAMPLES) && self.outcomes.iter().all(is_regular)
+            || self.outcomes.iter().any(|outcome| outcome.nearest.len() == SAMPLES)
+                && self.outcomes.iter().all(is_regular)
     }
 }
 
@@ -146,7 +147,7 @@ mod tests {
             stride in 1..10_u32,
             steps in Just(Vec::from_iter(0..200_u32)).prop_shuffle(),
         ) {
-            let without = |gap| seen(steps.iter().filter(|it| **it != gap).map(|it| (it * stride, true))).meets_boundary();
+            let without = |gap| seen(steps.iter().filter(|step| **step != gap).map(|step| (step * stride, true))).meets_boundary();
             prop_assert!(without(0) && !without(99 / stride) && !without(99 / stride + 1));
         }
     }

@@ -80,7 +80,7 @@ pub(super) struct Lockstep<'a> {
 impl<'a> Lockstep<'a> {
     pub(super) fn new(builds: &'a BuildPair, harness: &'a Arc<Harness>) -> Self {
         let (executor, genesis) = builds.baseline.prepare(harness);
-        let is_aligned = builds.baseline.contracts.values().all(|it| it.layouts.is_same());
+        let is_aligned = builds.baseline.contracts.values().all(|contract| contract.layouts.is_same());
         let (mut executors, genesis) = ([executor, harness.executor()], [genesis, harness.world.genesis.clone()]);
         executors.iter_mut().for_each(Executor::skip_annotations);
         (0..2).for_each(|side| executors[side].watch_comparisons(builds.conditions.comparisons(side)));
@@ -190,8 +190,8 @@ impl<'a> Lockstep<'a> {
     /// A sequence without the calls that the baseline cannot make, so that later calls are compared.
     pub(super) fn comparable<'s>(&self, sequence: &'s Sequence) -> Cow<'s, Sequence> {
         let mut sequence = Cow::Borrowed(sequence);
-        if sequence.transactions.iter().any(|it| self.has_unshared_selector(it)) {
-            sequence.to_mut().transactions.retain(|it| !self.has_unshared_selector(it));
+        if sequence.transactions.iter().any(|transaction| self.has_unshared_selector(transaction)) {
+            sequence.to_mut().transactions.retain(|transaction| !self.has_unshared_selector(transaction));
         }
         sequence
     }
@@ -199,8 +199,8 @@ impl<'a> Lockstep<'a> {
     /// Whether a transaction calls a function that only one build has: directly, in a callback or inside its arguments.
     fn has_unshared_selector(&self, transaction: &Transaction) -> bool {
         let baseline = &self.builds.baseline;
-        let mut selectors = baseline.contracts.values().flat_map(|it| &it.unshared_selectors);
-        selectors.any(|selector| transaction.calldata(&self.harness.calls).windows(4).any(|it| it == selector))
+        let mut selectors = baseline.contracts.values().flat_map(|contract| &contract.unshared_selectors);
+        selectors.any(|selector| transaction.calldata(&self.harness.calls).windows(4).any(|window| window == selector))
             || transaction.call_back().is_some_and(|inner| self.has_unshared_selector(inner))
             || self.harness.is_test_call(transaction.call) && !baseline.suits_tests()
     }
@@ -226,9 +226,10 @@ impl<'a> Lockstep<'a> {
         }
         let succeeded = self.builds.kept(self.executors[1].kept_blocks(), &mut kept);
         let mut changed = self.evaluations(&edits, !succeeded.is_empty());
-        let runs_baseline = observations[0].blocks.iter().any(|it| self.builds.baseline.is_old_code(it.program));
-        let branches: [Vec<Branch>; 2] =
-            observations.map(|it| it.branches.iter().filter(|it| it.in_source && !edits.is_empty()).copied().collect());
+        let runs_baseline = observations[0].blocks.iter().any(|block| self.builds.baseline.is_old_code(block.program));
+        let branches: [Vec<Branch>; 2] = observations.map(|observation| {
+            observation.branches.iter().filter(|branch| branch.in_source && !edits.is_empty()).copied().collect()
+        });
         let path = observations[0].edges.rotate_left(1) ^ observations[1].edges;
         let mut kinds = self.comparison(&call, sides.each_ref()).kinds();
         let has_diverged = kinds.iter().any(|kind| *kind <= ChangeKind::Assets || *kind == ChangeKind::Storage);
@@ -326,8 +327,8 @@ impl<'a> Lockstep<'a> {
             let program = self.harness.programs.get(visit.program);
             let pairs = program.instructions_of(program.block(visit.block)).windows(2);
             let is_call = |code| matches!(code, opcode::CALL | opcode::STATICCALL | opcode::DELEGATECALL);
-            let reads = pairs.filter(|it| it[0].opcode == opcode::GAS && !is_call(it[1].opcode));
-            reads.filter_map(|it| program.range(it[0].pc)).any(|(source, span)| {
+            let reads = pairs.filter(|pair| pair[0].opcode == opcode::GAS && !is_call(pair[1].opcode));
+            reads.filter_map(|read| program.range(read[0].pc)).any(|(source, span)| {
                 matches!(span.text(&self.harness.build.source(source).text), "gasleft()" | "gas()" | "msg.gas")
             })
         })
@@ -345,7 +346,8 @@ impl<'a> Lockstep<'a> {
 
 /// Why a call lacked state of a fork, and whether waiting would not help.
 fn missing_state(sides: &[Effects; 2]) -> Option<(Skip, bool)> {
-    let reasons = sides.iter().filter(|it| it.outcome.is_void()).map(|it| String::from_utf8_lossy(&it.outcome.output));
+    let reasons =
+        sides.iter().filter(|side| side.outcome.is_void()).map(|side| String::from_utf8_lossy(&side.outcome.output));
     let (is_lasting, reason) = reasons.map(|reason| (reason != Missing::Deferred.to_string(), reason)).max()?;
     Some((Skip::new("fork read", format!("some calls were not compared: {reason}"), ""), is_lasting))
 }

@@ -30,7 +30,7 @@ pub(super) fn prepared(
             }
         }
         let functions = harness.calls.state_changing().iter().filter(|it| it.target == last.call.target);
-        for call in functions.filter(|it| !harness.is_test_call(**it)).take(MAX_FUNCTIONS) {
+        for call in functions.filter(|function| !harness.is_test_call(**function)).take(MAX_FUNCTIONS) {
             let drawn = generator.transaction(rng, *call);
             let mut first =
                 Transaction { sender: last.sender, at: last.at, env: EnvStep::default(), reaction: None, ..drawn };

@@ -50,7 +50,7 @@ impl DiffReport {
     /// The number of things that were not checked, by noun.
     #[doc(hidden)]
     pub fn not_checked(&self) -> BTreeMap<&str, u64> {
-        let edits = self.edits.iter().filter(|it| it.verdict.skip().is_some()).map(|_| "edit");
+        let edits = self.edits.iter().filter(|edit| edit.verdict.skip().is_some()).map(|_| "edit");
         let mut counts = BTreeMap::new();
         edits
             .chain(self.skipped.iter().map(|it| it.label.as_str()))
@@ -225,8 +225,11 @@ impl Diff {
     /// Adds the files that do not compile in the baseline. Their edits are unknown, so each counts as one.
     fn add_uncompiled(&self, report: &mut DiffReport) {
         let (before, build) = (&self.builds.baseline.build, &self.builds.build);
-        let errors =
-            before.diagnostics.iter().filter(|it| it.severity == Severity::Error).map(|it| (&it.file, &it.message));
+        let errors = before
+            .diagnostics
+            .iter()
+            .filter(|diagnostic| diagnostic.severity == Severity::Error)
+            .map(|diagnostic| (&diagnostic.file, &diagnostic.message));
         let errors = errors.chain(before.left_out.iter().map(|it| (&it.file, &it.message)));
         for name in before.failed.iter().filter(|name| wrapped_file(name) == name.as_str()) {
             let error = errors.clone().min_by_key(|(file, _)| !file.ends_with(name));

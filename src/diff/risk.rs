@@ -61,10 +61,12 @@ pub(super) fn ends_unprivileged(harness: &Harness, sequence: &Sequence) -> bool 
     let appoints = |call: &Transaction| {
         !is_user(call.sender) && call.call.target == last.call.target && call.names(last.sender, &harness.calls)
     };
-    let mut arguments = sequence.setup.deployments().map(|it| (it.sender, it.encoded_arguments()));
+    let mut arguments =
+        sequence.setup.deployments().map(|deployment| (deployment.sender, deployment.encoded_arguments()));
     !sequence.transactions.iter().any(appoints)
-        && !arguments
-            .any(|(sender, words)| sender == last.sender || words.chunks(32).any(|it| it.ends_with(&last.sender[..])))
+        && !arguments.any(|(sender, words)| {
+            sender == last.sender || words.chunks(32).any(|chunk| chunk.ends_with(&last.sender[..]))
+        })
 }
 
 /// Both builds' ledgers for these calls, if the last sender ends with more of one asset than on the baseline and no

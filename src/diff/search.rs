@@ -333,8 +333,8 @@ impl DiffSearch {
                 let user = *Vec::from_iter(users()).choose(rng)?;
                 calls
                     .iter_mut()
-                    .filter(|it| !is_test(it))
-                    .for_each(|it| it.put_in_place(last.sender, user, &self.harness.calls));
+                    .filter(|call| !is_test(call))
+                    .for_each(|call| call.put_in_place(last.sender, user, &self.harness.calls));
             }
             7 => calls.push(last),
             8 => {
@@ -347,11 +347,12 @@ impl DiffSearch {
             }
             11 => {
                 // A dropped reentrancy guard shows only if a callee calls back.
-                let callees =
-                    Vec::from_iter(users().filter(|it| *it == last.sender || last.names(*it, &self.harness.calls)));
+                let callees = Vec::from_iter(
+                    users().filter(|user| *user == last.sender || last.names(*user, &self.harness.calls)),
+                );
                 let inner = Transaction {
                     reaction: None,
-                    ..self.pool.choose(rng)?.transactions.last().filter(|it| !is_test(it))?.clone()
+                    ..self.pool.choose(rng)?.transactions.last().filter(|transaction| !is_test(transaction))?.clone()
                 };
                 calls.last_mut()?.reaction =
                     Some(Box::new(Reaction::new(*callees.choose(rng)?, Deed::Call(Box::new(inner)))));
@@ -384,15 +385,17 @@ impl DiffSearch {
         }
         // A comparison whose result is stored or returned has no branch.
         let comparisons = step.changed.iter().filter(|it| !builds.conditions.all[it.condition].is_branch);
-        weighted.extend(comparisons.map(|it| (side_of(it), it.branch, if it.need == Need::Boundary { 16 } else { 4 })));
+        weighted.extend(comparisons.map(|comparison| {
+            (side_of(comparison), comparison.branch, if comparison.need == Need::Boundary { 16 } else { 4 })
+        }));
         let (side, branch, _) = *weighted.choose_weighted(&mut self.rng, |(.., weight)| *weight).ok()?;
         let visits = |step: &PairedCall| {
             let comparisons =
                 step.changed.iter().filter(|it| side_of(it) == side && !builds.conditions.all[it.condition].is_branch);
-            let all = step.branches[side].iter().copied().chain(comparisons.map(|it| it.branch));
+            let all = step.branches[side].iter().copied().chain(comparisons.map(|comparison| comparison.branch));
             Vec::from_iter(all.filter(|it| (it.program, it.pc) == (branch.program, branch.pc)))
         };
-        let visit = visits(&step).iter().position(|it| *it == branch)?;
+        let visit = visits(&step).iter().position(|visit| *visit == branch)?;
         let count = sequence.transactions.len();
         let at = if self.rng.random_ratio(2, 3) { count - 1 } else { self.rng.random_range(0..count) };
         let words = sequence.transactions[at].words(&self.harness.calls);

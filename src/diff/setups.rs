@@ -27,7 +27,8 @@ pub(super) fn differing(lockstep: &mut Lockstep<'_>, stop: &dyn Fn() -> bool) ->
         // A check compares an argument with a constant or another argument, so the operands of the branches are the boundaries.
         let operands = step.branches.iter().flatten().flat_map(|it| [it.left, it.right]);
         let bounds = BTreeSet::from_iter(operands.chain(words.iter().map(|(_, word)| *word)).chain([U256::ZERO]));
-        let values = bounds.iter().flat_map(|it| [*it, it.wrapping_add(U256::ONE), it.wrapping_sub(U256::ONE)]);
+        let values =
+            bounds.iter().flat_map(|bound| [*bound, bound.wrapping_add(U256::ONE), bound.wrapping_sub(U256::ONE)]);
         for (value, (field, _)) in
             values.flat_map(|value| words.iter().map(move |word| (value, word))).take_while(|_| !stop())
         {

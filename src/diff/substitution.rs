@@ -101,7 +101,7 @@ impl Substitution {
 
     /// Whether tests that were written for the current code can run on the baseline: they may call any function and read any slot.
     pub(super) fn suits_tests(&self) -> bool {
-        self.contracts.values().all(|it| it.unshared_selectors.is_empty() && it.layouts.is_same())
+        self.contracts.values().all(|contract| contract.unshared_selectors.is_empty() && contract.layouts.is_same())
     }
 
     /// An executor that deploys the baseline's code, and the first state of the world with the baseline's libraries.
@@ -165,7 +165,7 @@ fn constructor(contract: &Contract) -> Vec<String> {
 
 /// The signatures of `contract` that `other` lacks, by selector.
 fn functions_beyond(contract: &Contract, other: &Contract) -> BTreeMap<[u8; 4], String> {
-    let known: BTreeSet<String> = other.abi.functions().map(|it| it.signature_with_outputs()).collect();
-    let beyond = contract.abi.functions().filter(|it| !known.contains(&it.signature_with_outputs()));
+    let known: BTreeSet<String> = other.abi.functions().map(|function| function.signature_with_outputs()).collect();
+    let beyond = contract.abi.functions().filter(|function| !known.contains(&function.signature_with_outputs()));
     beyond.map(|it| (it.selector().0, it.signature())).collect()
 }

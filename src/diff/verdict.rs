@@ -70,8 +70,9 @@ impl Compared<'_> {
     fn has_no_counterpart(&self) -> bool {
         let edit = self.edit();
         let selector = edit.source.ast.function_at(edit.place.1).and_then(|it| it.selector);
-        let is_added =
-            |selector| self.builds.baseline.contracts.values().any(|it| it.unshared_selectors.contains(&selector));
+        let is_added = |selector| {
+            self.builds.baseline.contracts.values().any(|contract| contract.unshared_selectors.contains(&selector))
+        };
         edit.before.is_none() && (selector.is_some_and(is_added) || !self.has_code() && self.refusal().is_none())
     }
 
@@ -112,7 +113,7 @@ impl Compared<'_> {
             return skip("a call that ran it differed, but gave no example of its own", "compare this edit alone");
         }
         let (all, evidence) = (&builds.conditions.all, tally.evidence.get(id));
-        if let Some((condition, need)) = evidence.and_then(|it| it.lacking(all)) {
+        if let Some((condition, need)) = evidence.and_then(|evidence| evidence.lacking(all)) {
             let subject = self.describe(condition);
             return match need {
                 Need::Boundary => skip(
@@ -123,7 +124,9 @@ impl Compared<'_> {
             };
         }
         let mut edited = all.iter().enumerate().filter(|(_, it)| it.edit == Some(*id) && it.origin != Origin::Compiler);
-        if let Some((_, condition)) = edited.find(|(at, _)| !evidence.is_some_and(|it| it.has_evaluated(*at))) {
+        if let Some((_, condition)) =
+            edited.find(|(at, _)| !evidence.is_some_and(|evidence| evidence.has_evaluated(*at)))
+        {
             return skip(&format!("{} was not reached", self.describe(condition)), REACH);
         }
         tally
@@ -144,8 +147,9 @@ impl Compared<'_> {
             return Some("every call reverted".to_owned());
         }
         let Edit { source, lines, place, .. } = self.edit();
-        let effects = source.ast.nodes.iter().filter(|it| matches!(it.kind, NodeKind::Write | NodeKind::Emit));
-        let mut effects = effects.filter(|it| place.1.contains(it.span)).map(|it| source.lines.line(it.span.start));
+        let effects = source.ast.nodes.iter().filter(|node| matches!(node.kind, NodeKind::Write | NodeKind::Emit));
+        let mut effects =
+            effects.filter(|effect| place.1.contains(effect.span)).map(|effect| source.lines.line(effect.span.start));
         let is_undone = |line| self.with_code(line) == Some(&(*id, line)) && !tally.kept.lines.contains(&(*id, line));
         if let Some(line) = effects.find(|line| lines.contains(line) && is_undone(*line)) {
             return Some(format!("every call that reached line {line} reverted"));

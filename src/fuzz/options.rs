@@ -94,7 +94,7 @@ impl Options {
     fn wants(&self, build: &Build, id: ContractId) -> bool {
         let contract = build.contract(id);
         let states_something = || {
-            self.contracts.iter().any(|it| !it.ends_with(":*"))
+            self.contracts.iter().any(|contract| !contract.ends_with(":*"))
                 || HarnessKind::of(build, id) != HarnessKind::Contract
                 || build.is_test_heir(id)
         };

@@ -168,7 +168,10 @@ impl Targets {
         let of_annotations = (!targets.is_empty()).then(|| {
             let lines = Lines::of(&harness.build, &harness.programs);
             let line = |(program, block): &At| lines.outer_line(*program, *block);
-            Box::new(Self::new(targets.into_iter().filter_map(|it| Some((line(it.first()?), false, it))), true))
+            Box::new(Self::new(
+                targets.into_iter().filter_map(|target| Some((line(target.first()?), false, target))),
+                true,
+            ))
         });
         Self { of_annotations, ..self }
     }
@@ -234,7 +237,7 @@ impl Targets {
 
     /// Whether the schedule is used: the targets guide the fuzzers, and at least one of them is open.
     pub(super) fn guide(&self) -> bool {
-        self.has_open_named() || self.of_annotations.as_ref().is_some_and(|it| it.guide())
+        self.has_open_named() || self.of_annotations.as_ref().is_some_and(|of_annotations| of_annotations.guide())
     }
 
     /// Whether a target of the user or of a change is open.
@@ -249,7 +252,7 @@ impl Targets {
 
     /// The blocks of the open targets that guide the fuzzers.
     pub(super) fn open_blocks(&self) -> Vec<At> {
-        let of_annotations = self.of_annotations.iter().flat_map(|it| it.open_blocks());
+        let of_annotations = self.of_annotations.iter().flat_map(|annotation| annotation.open_blocks());
         self.open_named_blocks().into_iter().chain(of_annotations).collect()
     }
 
@@ -265,12 +268,12 @@ impl Targets {
         let states = self.lock();
         let is_open = |number: &u32| states[*number as usize] == TargetState::Open;
         self.named && self.at.get(&at).is_some_and(|targets| targets.iter().any(is_open))
-            || self.of_annotations.as_ref().is_some_and(|it| it.is_open_at(at))
+            || self.of_annotations.as_ref().is_some_and(|of_annotations| of_annotations.is_open_at(at))
     }
 
     /// Marks the targets that a run entered as reached. Only needed for runs that covered something new.
     pub(super) fn reach(&self, observation: &Observation, now: impl Fn() -> (u64, Duration)) {
-        for targets in self.layers().filter(|it| it.open() > 0) {
+        for targets in self.layers().filter(|layer| layer.open() > 0) {
             let entered = observation.blocks.iter().filter_map(|visit| targets.at.get(&(visit.program, visit.block)));
             let (executions, elapsed) = now();
             targets.end(entered.flatten().copied(), TargetState::Reached { executions, elapsed });
@@ -283,7 +286,7 @@ impl Targets {
         let covered = self.list.iter().zip(0..).filter(|(target, _)| target.blocks.iter().any(is_covered));
         let state = TargetState::Reached { executions: 0, elapsed: Duration::ZERO };
         self.end(covered.map(|(_, number)| number), state);
-        self.of_annotations.iter().for_each(|it| it.reach_covered(coverage));
+        self.of_annotations.iter().for_each(|annotation| annotation.reach_covered(coverage));
     }
 
     /// True for the first caller, which then makes the proofs.
@@ -293,7 +296,7 @@ impl Targets {
 
     /// Marks the targets without a reachable block as unreachable.
     pub(super) fn prove(&self, mut is_reachable: impl FnMut(At) -> bool) {
-        self.layers().for_each(|it| it.prove_listed(&mut is_reachable));
+        self.layers().for_each(|layer| layer.prove_listed(&mut is_reachable));
     }
 
     /// These targets, and those of annotations.

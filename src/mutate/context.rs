@@ -87,7 +87,7 @@ pub(super) struct Context<'a> {
 impl<'a> Context<'a> {
     pub(super) fn new(request: &'a Mutation<'a>) -> Self {
         let mut project = request.project.clone();
-        let compiled = request.build.contracts.iter().filter(|it| !it.creation.code.is_empty());
+        let compiled = request.build.contracts.iter().filter(|contract| !contract.creation.code.is_empty());
         let mut versions = BTreeSet::from_iter(compiled.map(|it| it.solc.clone()));
         if let Some(mut version) = versions.pop_first().filter(|_| versions.is_empty())
             && !matches!(project.compiler.solc, Some(SolcChoice::Path(_) | SolcChoice::Version(_)))

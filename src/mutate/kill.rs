@@ -93,7 +93,7 @@ struct Port {
 impl Testing<'_> {
     /// Passes the index and the outcome of each mutant to `record`. Returns notes on the tests that were left out, by contract.
     pub(super) fn run(&self, record: &(dyn Fn(usize, Outcome) + Sync)) -> Vec<(ContractId, String)> {
-        let mutated = BTreeSet::from_iter(self.mutants.iter().map(|it| &it.source.name));
+        let mutated = BTreeSet::from_iter(self.mutants.iter().map(|mutant| &mutant.source.name));
         let suites = self.contracts.iter().map(|id| {
             let visible = visible_sources(self.cx.request.project, self.original, self.original.contract(*id).source);
             (*id, BTreeSet::from_iter(visible.into_iter().map(|id| self.original.source(id).name.clone())))
@@ -120,7 +120,10 @@ impl Testing<'_> {
             let mutant = self.mutants[*index];
             let file = &mutant.source.name;
             let has_tests = suites.iter().any(|(_, visible)| visible.contains(file));
-            let has_cases = baseline.controls.iter().any(|it| it.visible.contains(file) && !it.suite.cases.is_empty());
+            let has_cases = baseline
+                .controls
+                .iter()
+                .any(|control| control.visible.contains(file) && !control.suite.cases.is_empty());
             let outcome = match schema.selection(*index) {
                 _ if has_tests && !has_cases => {
                     Some(Outcome::LeftOut("no test of its file passes without a mutant".to_owned()))
@@ -137,7 +140,7 @@ impl Testing<'_> {
     fn files<'s>(&self, suites: impl Iterator<Item = (ContractId, &'s BTreeSet<String>)>) -> BTreeSet<PathBuf> {
         let mut files = BTreeSet::new();
         for (id, visible) in suites {
-            let own = self.original.sources.iter().filter(|it| !it.foreign && visible.contains(&it.name));
+            let own = self.original.sources.iter().filter(|source| !source.foreign && visible.contains(&source.name));
             files
                 .extend(own.chain([self.original.source(self.original.contract(id).source)]).map(|it| it.path.clone()));
         }
@@ -196,7 +199,7 @@ impl Testing<'_> {
         });
         let controls = controls.into_iter().filter_map(|(_, it)| it.map_err(|note| notes.push(note)).ok());
         let controls = Vec::from_iter(controls);
-        let excused = BTreeSet::from_iter(controls.iter().flat_map(|it| it.suite.broken.iter().copied()));
+        let excused = BTreeSet::from_iter(controls.iter().flat_map(|control| control.suite.broken.iter().copied()));
         let mut order = Vec::new();
         for (at, Control { suite, fragile, .. }) in controls.iter().enumerate() {
             let broken = suite.broken.iter().map(|id| {
@@ -242,7 +245,7 @@ impl Testing<'_> {
         order.sort_by_key(|it| !reaches(it));
         let suites =
             BTreeSet::from_iter(order.iter().map(|(suite, _)| *suite)).into_iter().map(|it| &baseline.controls[it]);
-        let files = self.files(suites.map(|it| (it.suite.harness.contract, &it.visible)));
+        let files = self.files(suites.map(|suite| (suite.suite.harness.contract, &suite.visible)));
         let mut texts = self.unwritten.clone();
         texts.insert(mutant.source.path.clone(), mutant.text().into());
         let build = self.cx.compile(files, &texts)?;
@@ -288,7 +291,7 @@ impl Control {
             }
         }
         if control.start.is_none() {
-            control.fragile.extend(control.suite.cases.iter().map(|it| it.test));
+            control.fragile.extend(control.suite.cases.iter().map(|case| case.test));
         }
         control
     }
@@ -380,7 +383,7 @@ impl Port {
     }
 
     fn run(&mut self, start: &Snapshot, case: &Case) -> TestEnd {
-        let calls = Vec::from_iter(case.calls.iter().filter_map(|it| self.adaptation.transaction(it)));
+        let calls = Vec::from_iter(case.calls.iter().filter_map(|call| self.adaptation.transaction(call)));
         self.runner.run(start, &calls, limit(case.blocks), case.steady_gas)
     }
 }
@@ -392,7 +395,7 @@ fn limit(blocks: u64) -> u64 {
 
 /// The outcome of a mutant whose own build fails.
 pub(super) fn not_compiled(build: &Build) -> Outcome {
-    match errors(build).find(|it| it.code.is_some() || it.span.is_some()) {
+    match errors(build).find(|error| error.code.is_some() || error.span.is_some()) {
         Some(error) => Outcome::Invalid(first_line(error)),
         None => Outcome::LeftOut("solc gave no answer; run again".to_owned()),
     }

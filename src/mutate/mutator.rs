@@ -27,13 +27,17 @@ pub fn production_sources<'a>(project: &Project, build: &'a Build) -> Vec<&'a Ar
         names.any(|name| products.support(&source.name, name).is_none())
     };
     let is_own = |source: &Source| !source.foreign && wrapped_file(&source.name) == source.name;
-    build.sources.iter().filter(|it| is_own(it) && !build.failed.contains(&it.name) && has_product(it)).collect()
+    build
+        .sources
+        .iter()
+        .filter(|source| is_own(source) && !build.failed.contains(&source.name) && has_product(source))
+        .collect()
 }
 
 /// The names and spans of the functions and modifiers of a source.
 pub fn functions(source: &Source) -> impl Iterator<Item = (&str, Span)> {
-    let nodes = source.ast.nodes.iter().filter(|it| matches!(it.kind, NodeKind::Function | NodeKind::Modifier));
-    nodes.map(|it| (if it.name.is_empty() { "constructor" } else { it.name.as_str() }, it.span))
+    let nodes = source.ast.nodes.iter().filter(|node| matches!(node.kind, NodeKind::Function | NodeKind::Modifier));
+    nodes.map(|node| (if node.name.is_empty() { "constructor" } else { node.name.as_str() }, node.span))
 }
 
 /// The mutants of a source's production code, in the order of the text; `None` if the parser does not accept its syntax.
@@ -86,7 +90,8 @@ impl Mutator<'_> {
     fn function(&mut self, function: &ItemFunction<'_>, span: Span) {
         let (header, Some(body)) = (&function.header, &function.body) else { return };
         self.function = Some(span);
-        let is_pure = header.state_mutability.is_some_and(|it| *it == StateMutability::Pure);
+        let is_pure =
+            header.state_mutability.is_some_and(|state_mutability| *state_mutability == StateMutability::Pure);
         self.scope.enter(Some(&header.parameters[..]).filter(|_| !is_pure));
         let results = header.returns.iter().flat_map(|it| it.iter());
         header.parameters.iter().chain(results).for_each(|variable| self.scope.declare(variable, true));
@@ -134,7 +139,7 @@ impl Mutator<'_> {
             }
             StmtKind::DeclMulti(variables, value) => {
                 self.own_site(value, Context::Value);
-                let variables = variables.iter().filter_map(|it| it.as_ref().unspan());
+                let variables = variables.iter().filter_map(|variable| variable.as_ref().unspan());
                 variables.for_each(|variable| self.scope.declare(variable, true));
             }
             StmtKind::If(condition, then, otherwise) => {
@@ -156,7 +161,7 @@ impl Mutator<'_> {
                 self.statement(body, "{}");
             }
             StmtKind::For { init, cond, body, .. } => {
-                if let Some(StmtKind::DeclSingle(_)) = init.as_ref().map(|it| &it.kind) {
+                if let Some(StmtKind::DeclSingle(_)) = init.as_ref().map(|init| &init.kind) {
                     init.iter().for_each(|init| self.statement(init, ""));
                 }
                 cond.iter().for_each(|condition| self.own_site(condition, Context::Value));
@@ -193,7 +198,7 @@ impl Mutator<'_> {
                 ("revert", _) => return self.add(Edit::new(MutantKind::DropCheck, span, nothing), site),
                 ("require", _) => {
                     self.add(Edit::new(MutantKind::DropCheck, span, nothing), site);
-                    return arguments.exprs().take(1).for_each(|it| self.expression(it, site, Context::Accepts));
+                    return arguments.exprs().take(1).for_each(|expr| self.expression(expr, site, Context::Accepts));
                 }
                 (_, ExprKind::Member(base, name)) if matches!(self.scope.text(name.span), "push" | "pop") => Some(base),
                 _ => None,
@@ -243,7 +248,7 @@ impl Mutator<'_> {
 
     /// Sorts the mutants, and gives them their ids.
     fn finish(mut self) -> Vec<Mutant> {
-        self.mutants.sort_by_key(|it| (it.span.start, it.kind));
+        self.mutants.sort_by_key(|mutant| (mutant.span.start, mutant.kind));
         let mut counts = BTreeMap::<String, usize>::new();
         for mutant in &mut self.mutants {
             let function = self.source.ast.function_at(mutant.span).map_or("", |it| &it.name);

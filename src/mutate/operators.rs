@@ -77,7 +77,7 @@ impl<'a> Scope<'a> {
     pub(super) fn enter(&mut self, parameters: Option<&[VariableDefinition<'_>]>) {
         self.locals.clear();
         let addresses = parameters.into_iter().flatten().filter(|it| self.text(it.ty.span) == "address");
-        self.accounts = addresses.filter_map(|it| Some(self.text(it.name?.span))).collect();
+        self.accounts = addresses.filter_map(|address| Some(self.text(address.name?.span))).collect();
     }
 
     pub(super) fn declare(&mut self, variable: &VariableDefinition<'_>, is_local: bool) {
@@ -118,7 +118,8 @@ impl<'a> Scope<'a> {
         if SENDERS.contains(&code) {
             return match is_check {
                 true => edits.push(Edit::new(MutantKind::WeakenCheck, span, "tx.origin")),
-                false => edits.extend(self.accounts.first().map(|it| Edit::new(MutantKind::OtherAccount, span, *it))),
+                false => edits
+                    .extend(self.accounts.first().map(|account| Edit::new(MutantKind::OtherAccount, span, *account))),
             };
         }
         let mut parts: Vec<&Expr<'_>> = Vec::new();
@@ -128,15 +129,15 @@ impl<'a> Scope<'a> {
                 parts.extend([&**left, right]);
             }
             ExprKind::Assign(target, operator, value) => {
-                edits.extend(operator.and_then(|it| {
+                edits.extend(operator.and_then(|operator| {
                     Some(self.with_operator(
                         MutantKind::Arithmetic,
                         expression,
-                        it.span,
-                        &format!("{}=", opposite(it.kind)?),
+                        operator.span,
+                        &format!("{}=", opposite(operator.kind)?),
                     ))
                 }));
-                if operator.is_some_and(|it| it.kind == BinOpKind::Sub) && self.is_stored(target) {
+                if operator.is_some_and(|operator| operator.kind == BinOpKind::Sub) && self.is_stored(target) {
                     let halved = format!("{} -= ({}) / 2", self.text(target.span), self.text(value.span));
                     edits.push(Edit::new(MutantKind::HalveDebit, span, halved));
                 }
@@ -184,10 +185,12 @@ impl<'a> Scope<'a> {
                 edits.extend(replacement.map(|it| Edit::new(MutantKind::Constant, span, it)));
             }
             ExprKind::CallOptions(callee, options) => {
-                parts.extend(std::iter::once(&**callee).chain(options.iter().map(|it| &*it.value)));
+                parts.extend(std::iter::once(&**callee).chain(options.iter().map(|option| &*option.value)));
             }
             ExprKind::Ternary(condition, then, otherwise) => parts.extend([&**condition, then, otherwise]),
-            ExprKind::Tuple(items) => parts.extend(items.iter().filter_map(|it| it.as_ref().unspan()).map(|it| &**it)),
+            ExprKind::Tuple(items) => {
+                parts.extend(items.iter().filter_map(|item| item.as_ref().unspan()).map(|it| &**it))
+            }
             ExprKind::Payable(arguments) => parts.extend(arguments.exprs()),
             ExprKind::Delete(target) => parts.push(target),
             _ => {}
@@ -241,8 +244,8 @@ impl<'a> Scope<'a> {
 
     /// Leaves one field out of the hash of an EIP-712 struct.
     fn signed_fields(&self, callee: &Expr<'_>, arguments: &CallArgs<'_>) -> Vec<Edit> {
-        let fields = Vec::from_iter(arguments.exprs().map(|it| self.span(it.span)));
-        let is_typed = fields.first().is_some_and(|it| it.text(self.text).to_lowercase().contains("typehash"));
+        let fields = Vec::from_iter(arguments.exprs().map(|expr| self.span(expr.span)));
+        let is_typed = fields.first().is_some_and(|field| field.text(self.text).to_lowercase().contains("typehash"));
         let pairs = fields.windows(2).filter(|_| is_typed && self.text(callee.span) == "abi.encode");
         let drop = |pair: &[Span]| {
             Edit::new(MutantKind::DropSignedField, Span::new(pair[0].start, pair[1].end), pair[0].text(self.text))

@@ -61,10 +61,12 @@ pub fn write_tests(request: &Mutation<'_>, mutants: &[(Mutant, Outcome)], read: 
         })
     }));
     // A test with a plain assertion and few calls should be the first to kill.
-    candidates.sort_by_key(|it| (it.calls.kind >= ChangeKind::Events, it.calls.sequence.transactions.len()));
+    candidates.sort_by_key(|candidate| {
+        (candidate.calls.kind >= ChangeKind::Events, candidate.calls.sequence.transactions.len())
+    });
     // A test for one gap may also kill a survivor for which the search found nothing.
     let others = mutants.iter().filter(|(_, it)| it.is_survivor() && it.gap().is_none()).map(|(mutant, _)| mutant);
-    let all = Vec::from_iter(candidates.iter().map(|it| it.mutant).chain(others));
+    let all = Vec::from_iter(candidates.iter().map(|candidate| candidate.mutant).chain(others));
     let mut killers = BTreeMap::new();
     for is_shrunk in [true, false] {
         let is_open = |at: &usize| !killers.contains_key(at) && !candidates[*at].calls.assertions.is_empty();
@@ -80,12 +82,15 @@ pub fn write_tests(request: &Mutation<'_>, mutants: &[(Mutant, Outcome)], read: 
             killers.extend(first_killers(&cx, (&changes, &build), (&all, &open), &mut candidates));
         }
         let is_killer = |name: &str| killers.values().any(|it| it == name);
-        for candidate in candidates.iter_mut().filter(|it| !is_killer(&it.name)) {
+        for candidate in candidates.iter_mut().filter(|candidate| !is_killer(&candidate.name)) {
             let why = if cx.is_stopped() { "the run was stopped" } else { "its test does not fail with the mutant" };
             candidate.problem.get_or_insert_with(|| why.to_owned());
         }
         // A file that fails to compile in the second round must not take the tests of the first with it.
-        candidates.iter_mut().filter(|it| is_killer(&it.name)).for_each(|it| it.problem = None);
+        candidates
+            .iter_mut()
+            .filter(|candidate| is_killer(&candidate.name))
+            .for_each(|candidate| candidate.problem = None);
     }
     let changes = draft(request.project, &mut candidates, read);
     let tests = candidates.iter().enumerate().map(|(index, candidate)| {
@@ -114,7 +119,7 @@ fn function_of(test: &str) -> &str {
 /// The files with the candidates that have no problem. Those that cannot be written get one.
 fn draft(project: &Project, candidates: &mut [Candidate<'_>], read: Read<'_>) -> Vec<FileChange> {
     let mut files = BTreeMap::<PathBuf, FileChange>::new();
-    let wanted = candidates.iter_mut().filter(|it| it.problem.is_none());
+    let wanted = candidates.iter_mut().filter(|candidate| candidate.problem.is_none());
     for Candidate { mutant, calls, name, path, is_shrunk, problem } in wanted {
         let path = path.clone();
         let current = |path: &Path| files.get(path).map_or_else(|| read(path), |it| Ok(Some(it.after.clone())));
@@ -146,7 +151,7 @@ fn draft(project: &Project, candidates: &mut [Candidate<'_>], read: Read<'_>) ->
 }
 
 fn texts(changes: &[FileChange]) -> Texts {
-    changes.iter().map(|it| (it.path.clone(), it.after.as_str().into())).collect()
+    changes.iter().map(|change| (change.path.clone(), change.after.as_str().into())).collect()
 }
 
 /// Compiles the candidates, without those that have errors.
@@ -159,19 +164,19 @@ fn compile(
     let project = cx.request.project;
     for round in 1..=MAX_ROUNDS + 1 {
         let changes = Some(draft(project, candidates, read)).filter(|it| !it.is_empty())?;
-        let build = cx.compile(mutants.iter().map(|it| it.source.path.clone()), &texts(&changes))?;
+        let build = cx.compile(mutants.iter().map(|mutant| mutant.source.path.clone()), &texts(&changes))?;
         if build.failed.is_empty() {
             return Some((changes, build));
         }
         let mut blamed = BTreeMap::new();
         for error in errors(&build) {
-            let text = changes.iter().find(|it| it.path == error.file).map_or("", |it| &it.after);
-            let before = error.span.filter(|_| round < MAX_ROUNDS).and_then(|it| text.get(..it.end as usize));
-            let function = before.and_then(|it| it.rsplit_once("function ")?.1.split('(').next());
-            let is_candidate = |name: &&str| candidates.iter().any(|it| it.name == *name);
+            let text = changes.iter().find(|change| change.path == error.file).map_or("", |it| &it.after);
+            let before = error.span.filter(|_| round < MAX_ROUNDS).and_then(|span| text.get(..span.end as usize));
+            let function = before.and_then(|before| before.rsplit_once("function ")?.1.split('(').next());
+            let is_candidate = |name: &&str| candidates.iter().any(|candidate| candidate.name == *name);
             blamed.insert((error.file.clone(), function.filter(is_candidate)), first_line(error));
         }
-        for candidate in candidates.iter_mut().filter(|it| it.problem.is_none()) {
+        for candidate in candidates.iter_mut().filter(|candidate| candidate.problem.is_none()) {
             let path = candidate.path.clone();
             let has_failed = build.failed.contains(&project.relative(&path));
             let of_file = || {
@@ -195,9 +200,11 @@ fn first_killers(
     (all, open): (&[&Mutant], &[usize]),
     candidates: &mut [Candidate<'_>],
 ) -> BTreeMap<usize, String> {
-    let names = BTreeSet::from_iter(candidates.iter().filter(|it| it.problem.is_none()).map(|it| it.name.clone()));
+    let names = BTreeSet::from_iter(
+        candidates.iter().filter(|candidate| candidate.problem.is_none()).map(|candidate| candidate.name.clone()),
+    );
     let mut contracts = suite_contracts(build);
-    contracts.retain(|id| build.contract(*id).abi.functions.keys().any(|it| names.contains(it)));
+    contracts.retain(|id| build.contract(*id).abi.functions.keys().any(|key| names.contains(key)));
     let (is_wanted, unwritten, killers) =
         (&|name: &str| names.contains(name), &texts(changes), Mutex::new(BTreeMap::new()));
     let mutants = &Vec::from_iter(open.iter().map(|at| all[*at]));

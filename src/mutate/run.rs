@@ -102,7 +102,7 @@ fn choose(Mutation { project, build, options, .. }: &Mutation<'_>) -> Result<Res
             && (options.ids.is_empty() || options.ids.contains(&mutant.id))
     };
     for source in production_sources(project, build) {
-        if options.lines.as_ref().is_some_and(|lines| lines.iter().all(|it| it.file != source.path)) {
+        if options.lines.as_ref().is_some_and(|lines| lines.iter().all(|line| line.file != source.path)) {
             continue;
         }
         let Some(mutants) = mutants_of(project, source) else {
@@ -113,10 +113,13 @@ fn choose(Mutation { project, build, options, .. }: &Mutation<'_>) -> Result<Res
             continue;
         };
         let (comments, mistakes) = ignore_comments(source);
-        results.notes.extend(mistakes.iter().map(|it| format!("{}:{}: {}", source.name, it.line, it.message)));
+        results
+            .notes
+            .extend(mistakes.iter().map(|mistake| format!("{}:{}: {}", source.name, mistake.line, mistake.message)));
         for mutant in mutants.into_iter().filter(is_wanted) {
-            let comment =
-                comments.iter().find(|it| it.oracles.contains(&MUTANT) && it.lines(source).contains(&mutant.line()));
+            let comment = comments
+                .iter()
+                .find(|comment| comment.oracles.contains(&MUTANT) && comment.lines(source).contains(&mutant.line()));
             results.mutants.push((mutant, comment.map_or(Outcome::Pending, |it| Outcome::Ignored(it.reason.clone()))));
         }
     }

@@ -97,7 +97,7 @@ impl Runner {
 
     /// What has run since the last call.
     pub(super) fn take_trace(&mut self) -> Trace {
-        self.tracer.as_mut().map(|it| std::mem::take(&mut it.trace)).unwrap_or_default()
+        self.tracer.as_mut().map(|tracer| std::mem::take(&mut tracer.trace)).unwrap_or_default()
     }
 
     /// Deploys the contract and calls its `setUp()`, within a number of basic blocks.
@@ -127,7 +127,7 @@ impl Runner {
                 if this.fails(&outcome, kind) {
                     return Err(TestEnd::Failed(Some(call.call)));
                 }
-                let is_test = kind.is_some_and(|it| !it.holds_in_all_states());
+                let is_test = kind.is_some_and(|kind| !kind.holds_in_all_states());
                 if is_test && outcome.is_given_up() {
                     return Err(TestEnd::Rejected);
                 }
@@ -188,7 +188,7 @@ impl Runner {
     }
 
     fn check_annotations(&mut self) -> Result<(), TestEnd> {
-        let broken = self.executor.checks().iter().filter(|it| matches!(it.result, CheckResult::Broken { .. }));
+        let broken = self.executor.checks().iter().filter(|check| matches!(check.result, CheckResult::Broken { .. }));
         let mut broken = broken.map(|it| it.id).filter(|id| !self.excused.contains(id));
         if let Some(tracer) = &mut self.tracer {
             tracer.trace.broken.extend(&mut broken);
@@ -229,7 +229,11 @@ fn gas_use(opcode: u8, source: &Source, span: Span) -> GasUse {
             let line = source.code_on(source.lines.line(span.start));
             // A measurement that is a statement of its own only goes to forge's snapshot file.
             let is_used = || line.is_none_or(|line| line.start != span.start);
-            if measures.iter().any(|it| callee.contains(it)) && is_used() { GasUse::Cheatcode } else { GasUse::None }
+            if measures.iter().any(|measure| callee.contains(measure)) && is_used() {
+                GasUse::Cheatcode
+            } else {
+                GasUse::None
+            }
         }
         _ => GasUse::None,
     }

@@ -138,15 +138,16 @@ impl<'a> Schema<'a> {
         if rejected.is_empty() {
             let is_blamed = |index: &usize| unexplained.contains(&&self.mutants[*index].source.path);
             let blames_all = !self.placed.keys().any(is_blamed);
-            rejected
-                .extend(self.placed.keys().filter(|it| blames_all || is_blamed(it)).map(|it| (*it, Rejection::Alone)));
+            rejected.extend(
+                self.placed.keys().filter(|key| blames_all || is_blamed(key)).map(|key| (*key, Rejection::Alone)),
+            );
         }
         rejected
     }
 }
 
 pub(super) fn errors(build: &Build) -> impl Iterator<Item = &Diagnostic> {
-    build.diagnostics.iter().filter(|it| it.severity == Severity::Error)
+    build.diagnostics.iter().filter(|diagnostic| diagnostic.severity == Severity::Error)
 }
 
 pub(super) fn first_line(error: &Diagnostic) -> String {

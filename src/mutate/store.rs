@@ -55,7 +55,9 @@ impl Store {
         let stored = text.and_then(|text| serde_json::from_str(&text).ok()).unwrap_or_default();
         let suites = BTreeSet::from_iter(suites.iter().map(|id| build.contract(*id).source));
         let hashes = Vec::from_iter((0..).map(SourceId).zip(&build.sources).map(|(id, source)| {
-            let compilers = Vec::from_iter(build.contracts_in(id).map(|it| format!("{} {}", it.solc, it.settings)));
+            let compilers = Vec::from_iter(
+                build.contracts_in(id).map(|contract| format!("{} {}", contract.solc, contract.settings)),
+            );
             hash([source.name.as_str(), &source.text].into_iter().chain(compilers.iter().map(String::as_str)))
         }));
         let own = (0..).map(SourceId).zip(&build.sources).filter(|(id, it)| !it.foreign || suites.contains(id));
@@ -133,7 +135,7 @@ impl Store {
         match outcome {
             Outcome::Killed { file, .. } => parts.push(&self.files.get(file)?.0),
             _ => {
-                let suites = self.suites.iter().filter_map(|it| self.files.get(it));
+                let suites = self.suites.iter().filter_map(|suite| self.files.get(suite));
                 parts.extend(suites.filter(|(_, visible)| visible.contains(file)).map(|(hash, _)| hash.as_str()));
             }
         }

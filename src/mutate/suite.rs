@@ -91,12 +91,12 @@ impl Suite {
         let generator = generator_of(&harness);
         let mut recorder = Recorder { suite, runner, start, generator, rng: search_rng(seed) };
         let mut properties = harness.calls.rules().properties.clone();
-        properties.retain(|it| is_wanted(&harness.calls.function(it.call).name));
+        properties.retain(|property| is_wanted(&harness.calls.function(property.call).name));
         let (invariants, tests): (Vec<_>, Vec<_>) =
-            properties.into_iter().partition(|it| it.kind.holds_in_all_states());
+            properties.into_iter().partition(|property| property.kind.holds_in_all_states());
         tests.into_iter().for_each(|test| recorder.test(test));
         recorder.sequences(invariants);
-        for (function, omission) in harness.calls.test_rules().iter().flat_map(|it| &it.omitted) {
+        for (function, omission) in harness.calls.test_rules().iter().flat_map(|rule| &rule.omitted) {
             if let Omission::Invalid(why) = omission {
                 let name = recorder.suite.name(Some(CallId::main(*function)));
                 recorder.suite.leave_out(&name, &TestEnd::Unsupported(why.clone()));
@@ -141,7 +141,7 @@ impl Recorder {
         let runs = match (rows, harness.world.genesis.chain().filter(|_| kind.is_drawn())) {
             (Some(rows), _) => rows.len() as u64,
             (None, Some(chain)) => {
-                let own = calls.function(test).selector.and_then(|it| chain.fuzz_runs_overrides.get(&it));
+                let own = calls.function(test).selector.and_then(|selector| chain.fuzz_runs_overrides.get(&selector));
                 own.copied().unwrap_or(chain.fuzz_runs).clamp(1, MAX_RUNS)
             }
             (None, None) => 1,
@@ -168,7 +168,7 @@ impl Recorder {
         }
         if cases.is_empty() {
             self.suite.leave_out(&name, &TestEnd::Rejected);
-        } else if cases.iter().any(|it| it.steady_gas) {
+        } else if cases.iter().any(|case| case.steady_gas) {
             self.suite
                 .notes
                 .push(format!("{name} runs with a constant `gasleft()`, so that gas alone kills no mutant"));
@@ -180,7 +180,7 @@ impl Recorder {
     /// for these without a mutant, so such an input is only skipped.
     fn add_known_addresses(&mut self, test: CallId, cases: &mut Vec<Case>) {
         let calls = self.suite.harness.calls.clone();
-        let known = calls.instances().iter().map(|it| it.address).take(MAX_KNOWN).chain([DEFAULT_SENDER]);
+        let known = calls.instances().iter().map(|instance| instance.address).take(MAX_KNOWN).chain([DEFAULT_SENDER]);
         for (address, index) in known.flat_map(|it| (0..calls.function(test).inputs.len()).map(move |at| (it, at))) {
             let mut call = self.generator.transaction(&mut self.rng, test);
             let Value::Address(argument) = &mut call.arguments[index] else { continue };
@@ -190,7 +190,7 @@ impl Recorder {
     }
 
     fn sequences(&mut self, mut invariants: Vec<Property>) {
-        invariants.retain(|it| it.kind != PropertyKind::Maximised);
+        invariants.retain(|invariant| invariant.kind != PropertyKind::Maximised);
         let (harness, mut cases) = (self.suite.harness.clone(), Vec::new());
         let depth = harness.calls.rules().max_calls.unwrap_or(DEPTH).min(DEPTH);
         while cases.len() < SEQUENCES && (harness.kind() == HarnessKind::Contract || !invariants.is_empty()) {
@@ -202,14 +202,18 @@ impl Recorder {
                         false => self.generator.state_changing_transaction(&mut self.rng),
                     });
                 }
-                let due = invariants.iter().filter(|it| it.kind != PropertyKind::AfterInvariant || step == depth);
+                let due = invariants
+                    .iter()
+                    .filter(|invariant| invariant.kind != PropertyKind::AfterInvariant || step == depth);
                 calls.extend(due.map(|it| self.generator.transaction(&mut self.rng, it.call)));
             }
             match self.case(None, calls, cases.len()) {
                 Ok(case) => cases.push(case),
-                Err(ending @ TestEnd::Failed(Some(failed))) if invariants.iter().any(|it| it.call == failed) => {
+                Err(ending @ TestEnd::Failed(Some(failed)))
+                    if invariants.iter().any(|invariant| invariant.call == failed) =>
+                {
                     self.suite.leave_out(&self.suite.name(Some(failed)), &ending);
-                    invariants.retain(|it| it.call != failed);
+                    invariants.retain(|invariant| invariant.call != failed);
                     cases.clear();
                 }
                 Err(ending) => return self.suite.leave_out(&self.suite.name(None), &ending),

@@ -125,8 +125,9 @@ fn explore(
     let (build, request) = (cx.request.build, cx.request);
     // A linked library runs in the worlds of its callers.
     let links = |contract: &Contract| {
-        let mut libraries = contract.runtime.links.iter().filter_map(|it| build.find_contract(&it.file, &it.library));
-        !build.source(contract.source).foreign && libraries.any(|it| holders.contains(&it))
+        let mut libraries =
+            contract.runtime.links.iter().filter_map(|link| build.find_contract(&link.file, &link.library));
+        !build.source(contract.source).foreign && libraries.any(|library| holders.contains(&library))
     };
     let fuzzed = build.contract_ids().filter(|id| holders.contains(id) || links(build.contract(*id)));
     let names = fuzzed.filter(|id| build.contract(*id).is_deployable()).map(|id| build.qualified_name(id));
@@ -155,8 +156,8 @@ fn explore(
     while !cx.is_stopped() && !matches!(events.recv_timeout(TICK), Ok(Event::Quiet { .. })) {}
     campaign.end();
     campaign.wind_up(10 * TICK);
-    let worlds = campaign.survey().contracts.into_iter().flat_map(|it| it.explored());
-    Ok(worlds.filter(|it| it.harness.kind() == HarnessKind::Contract).collect())
+    let worlds = campaign.survey().contracts.into_iter().flat_map(|contract| contract.explored());
+    Ok(worlds.filter(|world| world.harness.kind() == HarnessKind::Contract).collect())
 }
 
 fn reach(Explored { harness, sequences }: &Explored) -> BTreeMap<Line, BTreeSet<usize>> {
@@ -210,7 +211,7 @@ fn search_one(
         let rank = ((on_line.is_empty(), in_function.is_empty()), style);
         let seeds = on_line.into_iter().chain(in_function).chain(0..sequences.len());
         let mut seeds =
-            Vec::from_iter(seeds.filter(|it| seen.insert(*it)).take(MAX_SEEDS).map(|it| sequences[it].clone()));
+            Vec::from_iter(seeds.filter(|seed| seen.insert(*seed)).take(MAX_SEEDS).map(|seed| sequences[seed].clone()));
         // The calls that told another mutant of the function apart have reached a state that matters there.
         let earlier = found.iter().rev().filter(|it| Arc::ptr_eq(&it.harness, harness)).take(MAX_SEEDS);
         seeds.splice(..0, earlier.map(|it| it.sequence.clone()));

@@ -54,7 +54,8 @@ impl<'a> DiffOutput<'a> {
             };
             Some(format!("{} {}: {note}", self.place(edit), edit.name()))
         });
-        let shown = BTreeSet::from_iter(self.report.edits.iter().filter_map(|it| Some(it.verdict.skip()?.to_string())));
+        let shown =
+            BTreeSet::from_iter(self.report.edits.iter().filter_map(|edit| Some(edit.verdict.skip()?.to_string())));
         edits
             .chain(
                 self.report
@@ -117,8 +118,8 @@ impl<'a> DiffOutput<'a> {
             })
         };
         let edits = self.report.edits.iter();
-        let unreached =
-            edits.flat_map(|it| it.unreached.iter().map(|line| json!({ "file": it.edit.source.name, "line": line })));
+        let unreached = edits
+            .flat_map(|edit| edit.unreached.iter().map(|line| json!({ "file": edit.edit.source.name, "line": line })));
         json!({
             "base": self.base,
             "seed": self.seed,

@@ -26,10 +26,11 @@ impl ReportedFunction {
                 it.path == build.source(source).path && span.contains(it.span)
                     || it.annotated_function() == Some(function)
             };
-            findings.iter().filter(|it| it.is_serious() && is_here(it)).count()
+            findings.iter().filter(|finding| finding.is_serious() && is_here(finding)).count()
         };
         // A wrapper's own functions are generated.
-        let written = survey.functions.iter().filter(|it| build.shown_range(it.definition) == it.definition);
+        let written =
+            survey.functions.iter().filter(|function| build.shown_range(function.definition) == function.definition);
         let reported = written.filter_map(|function| {
             let (source, span) = (build.source(function.definition.0), function.definition.1);
             let node = (!source.foreign && !source.is_test).then(|| source.ast.function_at(span))??;

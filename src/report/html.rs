@@ -104,15 +104,19 @@ fn verdict(report: &Report) -> (Verdict, String) {
 fn projects(report: &Report) -> String {
     let name = |project: &str| {
         let folder = std::path::absolute(Path::new(project)).ok();
-        folder.and_then(|it| Some(it.file_name()?.to_string_lossy().into_owned())).unwrap_or_else(|| project.to_owned())
+        folder
+            .and_then(|folder| Some(folder.file_name()?.to_string_lossy().into_owned()))
+            .unwrap_or_else(|| project.to_owned())
     };
-    Vec::from_iter(BTreeSet::from_iter(report.contracts.iter().map(|it| name(&it.project)))).join(", ")
+    Vec::from_iter(BTreeSet::from_iter(report.contracts.iter().map(|contract| name(&contract.project)))).join(", ")
 }
 
 /// The run's statistics and the navigation links.
 fn facts(report: &Report) -> Markup {
     let levels = [Level::Error, Level::Warning, Level::Information, Level::Hint].into_iter().filter_map(|level| {
-        let count = report.findings.iter().filter(|it| it.known.is_none() && it.finding.level == level).count() as u64;
+        let count =
+            report.findings.iter().filter(|finding| finding.known.is_none() && finding.finding.level == level).count()
+                as u64;
         (count > 0).then(|| counted(count, if level == Level::Information { "note" } else { level.name() }))
     });
     let tests = TestCounts::of(report.tests.values().flatten()).map(|counts| format!("tests: {counts}"));

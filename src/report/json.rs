@@ -25,7 +25,7 @@ impl Report {
             "elapsed_ms": milliseconds(self.elapsed),
             "executions": self.executions(),
             "executions_per_second": self.rate(),
-            "contracts": self.contracts.iter().map(|it| self.contract_json(it)).collect::<Vec<_>>(),
+            "contracts": self.contracts.iter().map(|contract| self.contract_json(contract)).collect::<Vec<_>>(),
             "findings": self.findings.iter().map(ReportedFinding::to_json).collect::<Vec<_>>(),
             "ignored": self.ignored.iter().map(ReportedFinding::to_json).collect::<Vec<_>>(),
             "errors": self.errors.iter().map(problem).collect::<Vec<_>>(),
@@ -54,14 +54,14 @@ impl Report {
         let (mut json, functions) = (contract(result), self.never_succeeded(result));
         let verdict = self.verdict(result);
         json["verdict"] = json!({ "state": state(&verdict), "summary": summary(&verdict) });
-        if let Some(functions) = self.functions.get(&result.key()).filter(|it| !it.is_empty()) {
-            json["functions"] = functions.iter().map(|it| it.to_json()).collect();
+        if let Some(functions) = self.functions.get(&result.key()).filter(|function| !function.is_empty()) {
+            json["functions"] = functions.iter().map(|function| function.to_json()).collect();
         }
         if !self.tests(result).is_empty() {
             json["tests"] = self.tests(result).iter().map(verdicts::to_json).collect();
         }
         if !self.annotations(result).is_empty() {
-            json["annotations"] = self.annotations(result).iter().map(|it| it.to_json()).collect();
+            json["annotations"] = self.annotations(result).iter().map(|annotation| annotation.to_json()).collect();
         }
         if !functions.is_empty() {
             json["never_succeeded"] =

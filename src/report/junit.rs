@@ -100,8 +100,9 @@ fn of_run(report: &Report) -> Option<TestSuite> {
     if report.interrupted {
         cases.push(error("not interrupted", "interrupted", "the run was interrupted before its end"));
     }
-    let remarks = report.errors.iter().filter(|it| matches!(it.kind, ProblemKind::Ignore | ProblemKind::Note));
-    let remarks = remarks.map(|it| format!("{}:{}: {}", path(&it.project, &it.file), it.line, it.message));
+    let remarks = report.errors.iter().filter(|error| matches!(error.kind, ProblemKind::Ignore | ProblemKind::Note));
+    let remarks =
+        remarks.map(|remark| format!("{}:{}: {}", path(&remark.project, &remark.file), remark.line, remark.message));
     let output: Vec<String> = remarks.chain(report.notes.iter().cloned()).collect();
     let mut suite = suite("bellwether", cases);
     suite.system_out = (!output.is_empty()).then(|| output.join("\n").into());

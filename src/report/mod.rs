@@ -366,7 +366,7 @@ impl Report {
 
     /// The verdict on a contract. A known finding does not fail the run, but the contract still fails.
     fn verdict(&self, contract: &ContractResult) -> Verdict {
-        let found = self.findings_of(contract).filter(|it| it.finding.is_serious()).count() as u64;
+        let found = self.findings_of(contract).filter(|finding| finding.finding.is_serious()).count() as u64;
         match &contract.not_fuzzed {
             _ if found > 0 => Verdict::Violated(counted(found, "finding")),
             Some(why) => Verdict::skipped("not fuzzed", why, ""),

@@ -31,7 +31,7 @@ impl MutationOutput<'_> {
     /// The reason, the calls and the written test, as lines.
     fn details(&self, mutant: &Mutant, outcome: &Outcome) -> String {
         let calls = outcome.gap().map(|it| format!("\n{}", it.calls.trim_end())).unwrap_or_default();
-        let test = self.tests.and_then(|it| it.tests.get(&mutant.id)).map(|test| match test {
+        let test = self.tests.and_then(|tests| tests.tests.get(&mutant.id)).map(|test| match test {
             Ok(name) => format!("\n  new test: {name}"),
             Err(why) => format!("\n  no test written: {why}"),
         });

@@ -40,7 +40,7 @@ impl Reach {
         let is_production = |file: &str| products.support(file, "").is_none();
         let of = |callers| {
             let files = FileCoverage::of_project(name, project, build, contracts, campaign, callers);
-            files.into_iter().filter(|it| is_production(&it.file))
+            files.into_iter().filter(|file| is_production(&file.file))
         };
         self.fuzzer.extend(of(Callers::Fuzzer));
         self.tests.extend(of(Callers::Tests));

@@ -32,14 +32,14 @@ pub(super) fn note(project: &str, products: &Products, contracts: &[Progress]) -
 /// A note on the libraries that get no wrapper because of their folder.
 pub(super) fn unwrapped_libraries(project: &str, products: &Products, contracts: &[Progress]) -> Option<String> {
     let build = &contracts.first()?.harness.build;
-    let libraries = build.contracts.iter().filter(|it| {
-        let source = build.source(it.source);
-        it.kind == ContractKind::Library
+    let libraries = build.contracts.iter().filter(|contract| {
+        let source = build.source(contract.source);
+        contract.kind == ContractKind::Library
             && !source.foreign
             && !source.is_test
             && products.support(&source.name, "").is_some()
     });
-    let names = Vec::from_iter(libraries.map(|it| it.name.clone()));
+    let names = Vec::from_iter(libraries.map(|library| library.name.clone()));
     (!names.is_empty()).then(|| {
         format!("{project}: libraries among mocks or examples ({}) ran only through their callers; `--include` changes that", named(&names))
     })

@@ -27,7 +27,7 @@ impl Report {
         for (at, skip) in campaign.skipped_validations() {
             self.add_skipped(project, Unchecked::Upgrade, (&at.file, at.line), &skip);
         }
-        for finding in campaign.findings().iter().filter(|it| it.ignored.is_none()) {
+        for finding in campaign.findings().iter().filter(|finding| finding.ignored.is_none()) {
             if let Some(skip) = finding.pending() {
                 self.add_skipped(project, Unchecked::Finding, (&finding.file, finding.lines.line), &skip);
             }
@@ -54,7 +54,7 @@ impl Report {
                 ProblemKind::NotFuzzed | ProblemKind::Ignore | ProblemKind::Note => {}
             }
         }
-        for contract in self.contracts.iter().filter(|it| !self.test_helpers.contains(&it.key())) {
+        for contract in self.contracts.iter().filter(|contract| !self.test_helpers.contains(&contract.key())) {
             self.gaps_of(contract).0.into_iter().for_each(|((kind, subject), reason)| gaps.add(kind, subject, reason));
         }
         gaps
@@ -70,7 +70,11 @@ impl Report {
             for (name, reason) in self.unchecked_functions.get(&contract.key()).into_iter().flatten() {
                 gaps.add(Unchecked::Function, format!("{}:{name}", path(&contract.project, &contract.file)), reason);
             }
-            for (it, skip) in self.annotations(contract).iter().filter_map(|it| Some((it, it.judged.verdict.skip()?))) {
+            for (it, skip) in self
+                .annotations(contract)
+                .iter()
+                .filter_map(|annotation| Some((annotation, annotation.judged.verdict.skip()?)))
+            {
                 let subject = format!("{}:{}", path(&contract.project, &it.file), it.line);
                 gaps.add(Unchecked::Annotation, subject, format!("{}: {skip}", skip.label));
             }

@@ -242,7 +242,7 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
 /// Up to `most` distinct slots that a run read, excluding those of attacker accounts, which hold their scripts.
 fn slots_read(observation: &Observation, most: usize) -> Vec<(Address, U256)> {
     let mut slots = Vec::new();
-    for access in observation.reads.iter().filter(|it| !bellwether_world::world::is_actor(it.address)) {
+    for access in observation.reads.iter().filter(|read| !bellwether_world::world::is_actor(read.address)) {
         if !slots.contains(&(access.address, access.slot)) && slots.len() < most {
             slots.push((access.address, access.slot));
         }

@@ -33,7 +33,9 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
             self.runner.peek_preimages(&self.state.snapshot, reader)
         });
         let is_in = |entry: U256, slot: U256| slot.wrapping_sub(entry) < U256::from(MAX_MEMBERS);
-        let Some(entry) = preimages.iter().find(|it| it.bytes.len() == 64 && is_in(it.hash.into(), slot)) else {
+        let Some(entry) =
+            preimages.iter().find(|preimage| preimage.bytes.len() == 64 && is_in(preimage.hash.into(), slot))
+        else {
             return Vec::new();
         };
         let (key, mapping) = (U256::from_be_slice(&entry.bytes[..32]), &entry.bytes[32..]);

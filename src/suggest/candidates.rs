@@ -93,7 +93,7 @@ pub(super) fn candidates(terms: &[Term], limits: &BTreeSet<Limit>, lowered: &BTr
         .into_iter()
         .filter(|it| !is_lowered(*it))
         .for_each(|it| add(Relation::Rises, &[it]));
-    limits.iter().for_each(|it| add(Relation::AtMost, &[it.number, it.most]));
+    limits.iter().for_each(|limit| add(Relation::AtMost, &[limit.number, limit.most]));
     for changed in of(&[Sort::Account, Sort::Setting, Sort::Number]) {
         for account in of(&[Sort::Account]) {
             add(Relation::ChangedBy, &[changed, account]);
@@ -124,7 +124,7 @@ impl Candidate {
         let (is_check, is_witness) = match self.relation {
             _ if self.is_false(after) => return false,
             Relation::Rises if left < old_left => return false,
-            Relation::ChangedBy if left != old_left && call.is_none_or(|it| it.1 != old_right) => return false,
+            Relation::ChangedBy if left != old_left && call.is_none_or(|call| call.1 != old_right) => return false,
             Relation::Rises | Relation::ChangedBy => (left != old_left, true),
             // One entry may be a copy of the variable, as a checkpoint of an index is. Several that add up to it are amounts.
             Relation::Total | Relation::PartOf => {

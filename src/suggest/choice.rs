@@ -90,16 +90,18 @@ impl Suggestions {
                 it.checks,
             )
         });
-        left.quotes.retain(|it| it.is_supported());
-        left.quotes.dedup_by_key(|it| it.definition);
-        let of_functions = left.quotes.iter().filter(|it| is_new(&[it.definition], &it.condition)).filter_map(|it| {
-            Suggestion::new(build, it.definition, "quote", format!("#if_succeeds {};", it.condition), it.checks)
-        });
+        left.quotes.retain(|quote| quote.is_supported());
+        left.quotes.dedup_by_key(|quote| quote.definition);
+        let of_functions =
+            left.quotes.iter().filter(|quote| is_new(&[quote.definition], &quote.condition)).filter_map(|it| {
+                Suggestion::new(build, it.definition, "quote", format!("#if_succeeds {};", it.condition), it.checks)
+            });
         // Two contracts may inherit one function.
         let is_first = |new: &Suggestion| {
-            self.suggestions
-                .iter()
-                .all(|it| (&it.file, it.offset, &it.annotation) != (&new.file, new.offset, &new.annotation))
+            self.suggestions.iter().all(|suggestion| {
+                (&suggestion.file, suggestion.offset, &suggestion.annotation)
+                    != (&new.file, new.offset, &new.annotation)
+            })
         };
         let chosen = Vec::from_iter(of_contract.chain(of_functions).filter(is_first).take(MAX_SUGGESTIONS));
         self.suggestions.extend(chosen);
@@ -116,7 +118,7 @@ impl Suggestions {
 /// The supported candidates that no earlier one implies or repeats.
 fn strongest<'a>(candidates: &'a [Candidate], terms: &[Term]) -> Vec<&'a Candidate> {
     let mut chosen = Vec::<&Candidate>::new();
-    for next in candidates.iter().filter(|it| it.is_supported()) {
+    for next in candidates.iter().filter(|candidate| candidate.is_supported()) {
         let replaces = |it: &&Candidate| match (it.relation, next.relation) {
             (Relation::Total, Relation::PartOf) => it.terms[0] == next.terms[0],
             (one, other) if one != other => false,
@@ -139,7 +141,7 @@ fn strongest<'a>(candidates: &'a [Candidate], terms: &[Term]) -> Vec<&'a Candida
 /// Why a contract's suggestions may be missing or wrong.
 fn doubt(survey: &ContractSurvey, succeeded: &BTreeSet<String>) -> Option<String> {
     let functions = survey.harness.interface().functions.iter();
-    let failed = functions.filter(|it| it.can_change_state() && !succeeded.contains(&it.signature));
+    let failed = functions.filter(|function| function.can_change_state() && !succeeded.contains(&function.signature));
     let mut names = Vec::from_iter(failed.map(|it| it.name.as_str()));
     names.dedup();
     match names[..] {

@@ -30,7 +30,7 @@ pub(super) struct Quote {
 /// The quotes for the functions in the project's own code.
 pub(super) fn quotes(build: &Build, id: ContractId, names: &StateNames) -> Vec<Quote> {
     let abi = &build.contract(id).abi;
-    let numeric = || abi.functions().filter(|it| matches!(&it.outputs[..], [output] if is_number(output)));
+    let numeric = || abi.functions().filter(|function| matches!(&function.outputs[..], [output] if is_number(output)));
     let of_action = |action: &Function| {
         let (source, node) = names.definition(build, action).filter(|it| !build.source(it.0).foreign)?;
         let fits = |(given, it): (&Param, &Param)| {
@@ -55,7 +55,7 @@ pub(super) fn quotes(build: &Build, id: ContractId, names: &StateNames) -> Vec<Q
             return None;
         }
         // Of the views that agree, the one named after the function reads best.
-        views.sort_by_key(|it| !it.name.to_lowercase().contains(&action.name.to_lowercase()));
+        views.sort_by_key(|view| !view.name.to_lowercase().contains(&action.name.to_lowercase()));
         Some(Vec::from_iter(views.into_iter().map(|view| {
             let arguments = Vec::from_iter(action.inputs[..view.inputs.len()].iter().map(|it| it.name.as_str()));
             Quote {
@@ -78,9 +78,9 @@ impl Quote {
         // The view ignores the arguments after its own.
         let quoted = reader.view(before, call.moment, *to, [&self.selectors[1][..], arguments].concat().into());
         self.checks += 1;
-        let is_telling = self.witnesses.len() < MIN_WITNESSES && arguments.chunks(32).all(|it| it != output);
+        let is_telling = self.witnesses.len() < MIN_WITNESSES && arguments.chunks(32).all(|chunk| chunk != output);
         self.witnesses.extend(quoted.filter(|_| is_telling));
-        quoted.is_some_and(|it| it.to_be_bytes::<32>() == output)
+        quoted.is_some_and(|quoted| quoted.to_be_bytes::<32>() == output)
     }
 
     pub(super) fn is_supported(&self) -> bool {

@@ -56,7 +56,7 @@ impl<'a> Reader<'a> {
         for (text, [old, new]) in
             self.accounting.iter().flat_map(|it| it.entries([&before.snapshot, &snapshot], preimages))
         {
-            if let Some(sum) = self.terms.iter().position(|it| it.text == text).map(|at| &mut sums[at]) {
+            if let Some(sum) = self.terms.iter().position(|term| term.text == text).map(|at| &mut sums[at]) {
                 sum.number = (sum.number + new).saturating_sub(old);
                 sum.entries = (sum.entries + usize::from(old.is_zero())).saturating_sub(usize::from(new.is_zero()));
                 sum.writes += 1;
@@ -82,8 +82,9 @@ impl<'a> Reader<'a> {
                 let first = U512::from_be_slice(&keccak256(slot.to_be_bytes::<32>())[..]) << 5_usize;
                 let per_slot = (32 / size).max(1);
                 let begins = (0..count).map(|at| at / per_slot * size.max(32) + at % per_slot * size + offset);
-                let items =
-                    begins.map(|it| U512::from(stored(first + U512::from(it), length))).filter(|it| !it.is_zero());
+                let items = begins
+                    .map(|begin| U512::from(stored(first + U512::from(begin), length)))
+                    .filter(|it| !it.is_zero());
                 return Some(Value { number: items.clone().sum(), entries: items.count(), writes: 0 });
             }
             Origin::View(data) => self.view(snapshot, moment, account, data.clone())?,

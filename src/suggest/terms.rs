@@ -61,8 +61,8 @@ pub(super) enum Origin {
 pub(super) fn terms(build: &Build, id: ContractId, names: &StateNames) -> Vec<Term> {
     let (abi, fields) = (&build.contract(id).abi, &names.layout.fields);
     let mut all = Vec::from_iter(fields.iter().flat_map(|field| of_variable(names, field)));
-    let views = abi.functions().filter(|it| it.state_mutability == StateMutability::View);
-    for view in views.filter(|view| fields.iter().all(|it| it.name != view.name)) {
+    let views = abi.functions().filter(|function| function.state_mutability == StateMutability::View);
+    for view in views.filter(|view| fields.iter().all(|field| field.name != view.name)) {
         let (sort, text, argument) = match (&view.inputs[..], &view.outputs[..]) {
             ([], [output]) if is_plain(output) && output.ty == "address" => {
                 (Sort::Account, names.getter(build, view), None)
@@ -85,7 +85,11 @@ pub(super) fn terms(build: &Build, id: ContractId, names: &StateNames) -> Vec<Te
     }
     all.push(Term { sort: Sort::Asset, text: "address(this).balance".to_owned(), origin: Origin::Ether });
     let tokens = TokenName::all(build, id, names).into_iter();
-    all.extend(tokens.map(|it| Term { sort: Sort::Asset, text: it.balance.clone(), origin: Origin::Token(it) }));
+    all.extend(tokens.map(|token| Term {
+        sort: Sort::Asset,
+        text: token.balance.clone(),
+        origin: Origin::Token(token),
+    }));
     all
 }
 
@@ -98,7 +102,9 @@ fn of_variable(names: &StateNames, field: &Field) -> Vec<Term> {
         item = inner;
     }
     let members = if let Type::Struct(name) = item { names.layout.structs.get(name) } else { None };
-    let size = members.and_then(|it| it.last()).map(|it| (it.end.saturating_to::<u32>() as usize).next_multiple_of(32));
+    let size = members
+        .and_then(|members| members.last())
+        .map(|it| (it.end.saturating_to::<u32>() as usize).next_multiple_of(32));
     let term = |path: String, ty: &Type, offset: U512| {
         let (sort, length) = match ty {
             Type::Value(name, length) if name.starts_with("uint") => (Sort::Number, *length as usize),
@@ -140,7 +146,7 @@ pub(super) fn is_unique(abi: &alloy_json_abi::JsonAbi, function: &Function) -> b
 
 /// Whether a parameter is not an enum, a contract or a user-defined type.
 fn is_plain(parameter: &Param) -> bool {
-    parameter.internal_type.as_ref().is_none_or(|it| it.to_string() == parameter.ty)
+    parameter.internal_type.as_ref().is_none_or(|internal_type| internal_type.to_string() == parameter.ty)
 }
 
 pub(super) fn is_number(parameter: &Param) -> bool {

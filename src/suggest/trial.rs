@@ -76,7 +76,7 @@ impl<'a> Trial<'a> {
     }
 
     fn replay(&mut self, sequence: &'a Sequence) -> Option<()> {
-        let known = self.roots.iter().find(|it| *it.0 == sequence.setup).map(|it| it.1);
+        let known = self.roots.iter().find(|root| *root.0 == sequence.setup).map(|root| root.1);
         let mut at = known.unwrap_or_else(|| self.deploy(&sequence.setup))?;
         for transaction in &sequence.transactions {
             if let Some((_, next)) = self.tree[at].1.iter().find(|it| it.0 == transaction) {
@@ -111,7 +111,7 @@ impl<'a> Trial<'a> {
             // A test's setup may write to storage with cheatcodes.
             if !self.harness.has_fixed_setup() {
                 let values = self.values(&state, state.snapshot.moment());
-                self.left.candidates.retain(|it| !it.is_false(&values));
+                self.left.candidates.retain(|candidate| !candidate.is_false(&values));
             }
             self.tree.push((state, Vec::new()));
             self.tree.len() - 1
@@ -144,7 +144,7 @@ impl<'a> Trial<'a> {
                 Field::Argument { .. } => field.leaf(function).is_some_and(|it| matches!(it, Type::Uint(_))),
                 _ => *field == Field::Value,
             };
-            let field = transaction.words(calls).into_iter().map(|it| it.0).filter(is_amount).choose(rng);
+            let field = transaction.words(calls).into_iter().map(|word| word.0).filter(is_amount).choose(rng);
             if let Some(field) = field.filter(|_| rng.random()) {
                 let stored = BTreeSet::from_iter(state.snapshot.words(self.reader.account)).into_iter().choose(rng);
                 let drawn = U256::from(rng.random::<u64>() >> rng.random_range(0..60));
@@ -172,9 +172,11 @@ impl<'a> Trial<'a> {
         let is_own = transaction.call.target == InstanceId::MAIN;
         if is_own {
             self.left.succeeded.insert(function.signature.clone());
-            self.left.quotes.retain_mut(|it| it.survives(&mut self.reader, &before.snapshot, &call, &outcome.output));
+            self.left
+                .quotes
+                .retain_mut(|quote| quote.survives(&mut self.reader, &before.snapshot, &call, &outcome.output));
         }
-        if is_own || self.executor.observation().writes.iter().any(|it| it.address == account) {
+        if is_own || self.executor.observation().writes.iter().any(|write| write.address == account) {
             let [old, new] = [before, &after].map(|it| self.values(it, call.moment));
             let sender = U512::from_be_slice(call.sender.as_slice());
             let change = Change { call: is_own.then_some((&function.signature, sender)), before: &old, after: &new };
@@ -185,9 +187,9 @@ impl<'a> Trial<'a> {
                         [call.moment.timestamp, call.moment.number].map(U512::from).contains(&it.number)
                     })
             };
-            self.left
-                .candidates
-                .retain_mut(|it| it.survives(&change) && !(it.relation == Relation::Rises && is_clock(it.terms[0])));
+            self.left.candidates.retain_mut(|candidate| {
+                candidate.survives(&change) && !(candidate.relation == Relation::Rises && is_clock(candidate.terms[0]))
+            });
         }
         (after, true)
     }
@@ -195,7 +197,7 @@ impl<'a> Trial<'a> {
     /// The values of the terms that are still in a candidate.
     fn values(&mut self, state: &State, moment: Moment) -> Vec<Option<Value>> {
         let mut is_used = vec![false; self.terms.len()];
-        self.left.candidates.iter().flat_map(|it| &it.terms).for_each(|at| is_used[*at] = true);
+        self.left.candidates.iter().flat_map(|candidate| &candidate.terms).for_each(|at| is_used[*at] = true);
         (0..self.terms.len()).map(|at| is_used[at].then(|| self.reader.value(at, state, moment)).flatten()).collect()
     }
 }

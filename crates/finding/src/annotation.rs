@@ -28,7 +28,7 @@ pub(super) fn title(broken: &BrokenAnnotation, harness: &Harness) -> Option<Stri
         Kind::IfSucceeds(_) => "postcondition",
         _ => "annotation",
     };
-    let message = message.as_ref().map(|it| format!(" \"{}\"", it.escape_debug())).unwrap_or_default();
+    let message = message.as_ref().map(|message| format!(" \"{}\"", message.escape_debug())).unwrap_or_default();
     let how = match kind {
         Kind::Outcome(..) if broken.has_reverted => " by a call that reverts",
         Kind::Outcome(..) => " by a call that succeeds",
@@ -47,7 +47,7 @@ pub(super) fn comparison(broken: &BrokenAnnotation, harness: &Harness) -> Compar
 pub(super) fn parts(broken: &BrokenAnnotation, harness: &Harness) -> Option<String> {
     let lone_side = Some(values(broken, harness, Role::Side)).filter(|it| it.len() == 1);
     let values = lone_side.into_iter().flatten().chain(values(broken, harness, Role::Part));
-    let mut parts = Vec::from_iter(values.map(|it| format!("`{}` is {}", it.expression, short(&it.value))));
+    let mut parts = Vec::from_iter(values.map(|value| format!("`{}` is {}", value.expression, short(&value.value))));
     parts.extend(broken.is_wide.then(|| "a result exceeds 256 bits".to_owned()));
     (!parts.is_empty()).then(|| format!("Here {}.", parts.join(", ")))
 }

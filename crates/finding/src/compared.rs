@@ -44,7 +44,7 @@ impl Comparison {
         let shorts: Vec<String> = values.iter().map(|side| short(&side.value)).collect();
         let is_number = |it: &str| {
             it.starts_with(|it: char| it.is_ascii_digit())
-                && it.chars().all(|it| it.is_alphanumeric() || "._".contains(it))
+                && it.chars().all(|letter| letter.is_alphanumeric() || "._".contains(letter))
         };
         let operands = values
             .iter()
@@ -237,7 +237,7 @@ mod tests {
         let describe = |sides, [one, other]: [i64; 2], optimized: bool| {
             let words = [word(one), word(other)].map(|it| ComparedWord { signed: one < 0 || other < 0, ..it });
             match orders(of(sides), words, false, || optimized)[..] {
-                [sides] => Some(sides.map(|it| I256::from_raw(it.word).as_i64())),
+                [sides] => Some(sides.map(|side| I256::from_raw(side.word).as_i64())),
                 _ => None,
             }
         };

@@ -242,7 +242,7 @@ fn describe_as_it_is(
     let last = last.map(|(transaction, (before, start))| LastCall { transaction, before, start });
     let witness = oracles.triage(&violation, harness, &sequence, last).violation().ok_or(Unproven::NotClaimed)?;
     let witness = executed.qualify(harness, Witness { fork, ..witness });
-    let is_last_at_fault = witness.blame.as_ref().is_none_or(|it| it.fault + 1 == sequence.transactions.len());
+    let is_last_at_fault = witness.blame.as_ref().is_none_or(|blame| blame.fault + 1 == sequence.transactions.len());
     let attack = sequence.transactions.last().filter(|_| is_attack(violation.oracle) && is_last_at_fault);
     let unchecked =
         attack.zip(passed.last()).filter(|_| witness.culprit.is_none() && traits(violation.oracle).is_unauthorised);

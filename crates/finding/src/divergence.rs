@@ -30,7 +30,7 @@ pub(super) fn describe(harness: &Harness, proof: &Counterfactual) -> Option<Stri
             "the transaction takes the same path and has the same result".to_owned(),
         )),
         Divergence::Operation(operations) => {
-            let [actual, other] = operations.map(|it| it.decisive().map(account));
+            let [actual, other] = operations.map(|operation| operation.decisive().map(account));
             let subject = if matches!(operations[0], FailureKind::Destroy { .. }) { "recipient" } else { "target" };
             let other = if other == actual { "it is the same".to_owned() } else { format!("it is {}", other?) };
             Some((format!("The {subject} is {}", actual?), other))

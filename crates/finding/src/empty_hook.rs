@@ -48,6 +48,7 @@ fn ignores_sender(harness: &Harness, call: &Transaction, before: &Snapshot) -> b
     executor.set_detailed(true);
     let call = Call { sender: OUTSIDER, ..harness.call(Action::Call(call), before.moment()) };
     let outcome = executor.run(&before.with_balance(OUTSIDER, call.value), &call);
-    let is_key = |bytes: &[u8]| bytes.windows(20).any(|it| it == OUTSIDER.as_slice());
-    outcome.status == Status::Success && !executor.observation().preimages.iter().any(|it| is_key(&it.bytes))
+    let is_key = |bytes: &[u8]| bytes.windows(20).any(|window| window == OUTSIDER.as_slice());
+    outcome.status == Status::Success
+        && !executor.observation().preimages.iter().any(|preimage| is_key(&preimage.bytes))
 }

@@ -9,7 +9,7 @@ use bellwether_world::harness::Harness;
 /// The failed comparison of a property, or else the last project expression executed before the revert.
 pub(super) fn failing_check(harness: &Harness, observation: &Observation, grounds: &Grounds) -> Option<SourceRange> {
     let Grounds::Broken { compared, ended, .. } = grounds else { return None };
-    let stated = compared.as_ref().map(|it| it.range).filter(|range| is_own(harness, *range));
+    let stated = compared.as_ref().map(|compared| compared.range).filter(|range| is_own(harness, *range));
     let is_traced = ended.status != Status::Success && observation.trace.len() < MAX_TRACE;
     stated.or_else(|| is_traced.then(|| last_expression(harness, &observation.trace)).flatten())
 }

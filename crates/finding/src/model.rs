@@ -166,7 +166,7 @@ impl Finding {
     /// Whether it needs an assumption that the project contradicts.
     #[doc(hidden)]
     pub fn is_contradicted(&self) -> bool {
-        self.witness.assumptions.iter().any(|it| it.cap() == Level::Off)
+        self.witness.assumptions.iter().any(|assumption| assumption.cap() == Level::Off)
     }
 
     /// Whether its world is less real than the planned one. The planner's arguments are as invented as the fuzzer's,

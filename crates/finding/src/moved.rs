@@ -22,5 +22,5 @@ fn knows_contracts_of(build: &Build, file: &str) -> bool {
     let path = build.root.join(wrapped_file(file));
     // A saved finding is untrusted, and must not name a path outside the project.
     let is_gone = || path.starts_with(&build.root) && !path.exists();
-    !build.failed.contains(wrapped_file(file)) && (build.sources.iter().any(|it| it.name == file) || is_gone())
+    !build.failed.contains(wrapped_file(file)) && (build.sources.iter().any(|source| source.name == file) || is_gone())
 }

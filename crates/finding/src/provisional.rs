@@ -37,7 +37,11 @@ pub(super) fn awaited_file(harness: &Harness, sequence: &Sequence) -> Option<Str
     let mut executed = Executed::default();
     harness.run(&mut harness.executor(), sequence, |step| executed.record(harness, step));
     let files = executed.qualify(harness, Witness::default()).awaited_files;
-    build.sources.iter().find(|it| !it.is_test && files.contains(&it.name)).map(|it| it.name.clone())
+    build
+        .sources
+        .iter()
+        .find(|source| !source.is_test && files.contains(&source.name))
+        .map(|source| source.name.clone())
 }
 
 /// The code that a replay on a provisional build executed, its setup included.
@@ -90,7 +94,7 @@ impl Executed {
             let (program, has_run): (&Program, _) = (harness.programs.get(id), self.blocks.of(id));
             let blocks = program.block_ids().filter(|block| has_run(*block));
             let instructions = blocks.flat_map(|block| program.instructions_of(program.block(block)));
-            let ranges = BTreeSet::from_iter(instructions.filter_map(|it| program.range(it.pc)));
+            let ranges = BTreeSet::from_iter(instructions.filter_map(|instruction| program.range(instruction.pc)));
             let mut own = BTreeSet::from_iter(self.is_out_of_gas.then_some(Hazard::Gas));
             for (source, span) in &ranges {
                 let all = by_source.entry(*source).or_insert_with(|| hazards_of(build, *source));

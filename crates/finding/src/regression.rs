@@ -170,7 +170,7 @@ fn self_contained(
     }
     let (name, change) = match existing.filter(|text| !text.trim().is_empty()) {
         None => (
-            draft.test.as_ref().map(|it| it.name.clone()).unwrap_or_default(),
+            draft.test.as_ref().map(|test| test.name.clone()).unwrap_or_default(),
             TestChange::Create(placement::file(&draft)),
         ),
         Some(text) => {

@@ -286,7 +286,8 @@ impl Saved {
     /// The file of a build in which to show it: its own, or else its contract's.
     #[doc(hidden)]
     pub fn file_in<'a>(&'a self, build: &'a Build) -> Option<&'a str> {
-        let is_known = |file: &&str| build.failed.contains(*file) || build.sources.iter().any(|it| it.name == *file);
+        let is_known =
+            |file: &&str| build.failed.contains(*file) || build.sources.iter().any(|source| source.name == *file);
         let moved = self.contract(build).ok().map(|id| wrapped_file(build.qualified_name(id).0));
         [self.file.as_str()].into_iter().chain(moved).chain(self.files()).find(is_known)
     }
@@ -311,13 +312,16 @@ impl Saved {
     pub fn among(&self, build: &Build, findings: Vec<Finding>) -> Option<Finding> {
         let is_it =
             |it: &Finding| it.id == self.id || it.violation.oracle == self.oracle && self.has_moved(build, &self.file);
-        findings.into_iter().filter(is_it).min_by_key(|it| (it.id != self.id, it.lines.line.abs_diff(self.line)))
+        findings
+            .into_iter()
+            .filter(is_it)
+            .min_by_key(|finding| (finding.id != self.id, finding.lines.line.abs_diff(self.line)))
     }
 
     /// Whether its contract, or this file, is no longer where it was.
     fn has_moved(&self, build: &Build, file: &str) -> bool {
         build.find_contract(&self.contract_file, &self.contract).is_none()
-            || build.sources.iter().all(|it| it.name != file)
+            || build.sources.iter().all(|source| source.name != file)
     }
 
     /// Matches a replay's violations to this saved finding: by id, or else the likeliest violation that `describe`
@@ -330,7 +334,8 @@ impl Saved {
         mut describe: impl FnMut(Violation) -> Option<Finding>,
     ) -> Option<Finding> {
         let alike = self.recognise(build, violations);
-        let elsewhere = violations.iter().filter(|it| it.oracle == self.oracle && !alike.contains(it));
+        let elsewhere =
+            violations.iter().filter(|violation| violation.oracle == self.oracle && !alike.contains(violation));
         let mut likeliest = None;
         for violation in alike.iter().chain(elsewhere) {
             match describe(*violation) {

@@ -27,8 +27,10 @@ pub fn world_entry(build: &Build, contract: ContractId) -> String {
     text += "# Calls to make before fuzzing. `owner` deploys and sends them; \"alice: deposit(1e18)\" names another sender.\ncalls = [\n";
     let is_call = |function: &&Function| function.kind == FunctionKind::Function && function.can_change_state();
     for function in interface.functions.iter().filter(is_call) {
-        let arguments =
-            function.inputs.iter().map(|it| if it.ty == Type::String { "\"\"".to_owned() } else { example(&it.ty) });
+        let arguments = function
+            .inputs
+            .iter()
+            .map(|input| if input.ty == Type::String { "\"\"".to_owned() } else { example(&input.ty) });
         let call = format!("{}({})", function.name, Vec::from_iter(arguments).join(", "));
         let _ = writeln!(text, "    # {},", solidity_string(&call));
     }

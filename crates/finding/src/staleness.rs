@@ -34,7 +34,7 @@ impl Finding {
             it.source == place.source || place.is_in_code(&it.runtime) || place.is_in_code(&it.creation)
         };
         let contracts = harness.code().iter().map(|id| harness.build.contract(harness.programs.get(*id).contract));
-        let contracts = contracts.filter(|it| is_fast(it) && fails(it));
-        contracts.map(|it| harness.build.source(it.source).name.clone()).collect()
+        let contracts = contracts.filter(|contract| is_fast(contract) && fails(contract));
+        contracts.map(|contract| harness.build.source(contract.source).name.clone()).collect()
     }
 }

@@ -424,7 +424,7 @@ pub(super) fn call(harness: &Harness, call: &Transaction, name: &dyn Fn(Address)
         Deed::Call(_) => {
             format!(
                 "reenters with {}",
-                Vec::from_iter(call.callback_calls().map(|it| plain_call(harness, it, name))).join(", then ")
+                Vec::from_iter(call.callback_calls().map(|call| plain_call(harness, call, name))).join(", then ")
             )
         }
     };

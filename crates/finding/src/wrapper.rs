@@ -33,8 +33,8 @@ impl Finding {
         let (build, place) = (&self.harness.build, &self.violation.place);
         let Some(function) = build.source(place.source).ast.function_at(place.span) else { return false };
         let callers = build.contract_ids().filter(|id| !build.is_wrapper(*id)).map(|id| build.contract(id));
-        let callers = callers.filter(|it| it.is_deployable() && !build.source(it.source).is_test);
-        let mut code = callers.flat_map(|it| it.runtime.map.iter().chain(&it.creation.map));
+        let callers = callers.filter(|caller| caller.is_deployable() && !build.source(caller.source).is_test);
+        let mut code = callers.flat_map(|caller| caller.runtime.map.iter().chain(&caller.creation.map));
         code.any(|it| it.source == Some(place.source) && function.span.contains(it.span))
     }
 }

@@ -98,7 +98,7 @@ pub fn words(name: &str) -> Vec<String> {
 }
 
 pub fn is_called_initializer(name: &str) -> bool {
-    words(name).first().is_some_and(|it| INITIALIZERS.has(it))
+    words(name).first().is_some_and(|word| INITIALIZERS.has(word))
         || name.trim_start_matches('_').eq_ignore_ascii_case("setup")
         || name.ends_with("_init")
 }

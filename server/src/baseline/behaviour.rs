@@ -15,7 +15,8 @@ impl Baseline {
     pub(crate) fn other_files(&self, project: &Project, build: &Build, only: Option<&Path>) -> Vec<String> {
         let is_asked = |path: &Path| only.is_none_or(|only| only == path);
         let sources = build.sources.iter().filter(|source| is_asked(&source.path));
-        let added = sources.filter(|it| !it.foreign && is_written(it) && !self.texts.contains_key(&it.path));
+        let added =
+            sources.filter(|source| !source.foreign && is_written(source) && !self.texts.contains_key(&source.path));
         let added = added.map(|source| format!("{} is new, except for contracts that moved there", source.name));
         let removed = self.removed(project).filter(|path| is_asked(path));
         let removed = removed.map(|path| format!("{} was removed or renamed", project.relative(path)));
@@ -45,7 +46,7 @@ impl Baseline {
         }
         // Both builds use the current tests.
         let mut texts = self.overlay(build);
-        let current = build.sources.iter().filter(|it| it.is_test);
+        let current = build.sources.iter().filter(|source| source.is_test);
         texts.extend(current.map(|source| (source.path.clone(), source.text.clone())));
         let existed = |it: &&Arc<Source>| {
             let written = if is_written(it) { it } else { it.imports.first().map_or(&***it, |id| build.source(*id)) };

@@ -11,7 +11,7 @@ use std::{
 pub(super) fn folders(project: &Project) -> BTreeSet<PathBuf> {
     let root = FileIdentity::of(&project.root);
     let configured = project.sources.iter().chain(&project.libraries).chain(&project.include_paths).cloned();
-    let remapped = project.remappings.iter().map(|it| PathBuf::from(&it.path));
+    let remapped = project.remappings.iter().map(|remapping| PathBuf::from(&remapping.path));
     let linked = project.libraries.iter().flat_map(|library| linked_packages(library));
     let real = configured.chain(remapped).chain(linked).map(|it| FileIdentity::of(&it).path().to_owned());
     real.filter(|it| !it.starts_with(root.path()) && it.iter().all(|part| part != "node_modules")).collect()

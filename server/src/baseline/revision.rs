@@ -47,7 +47,7 @@ pub(crate) fn commit(project: &Project, revision: &str, trusted: bool) -> Result
 impl Baseline {
     pub(crate) fn of_commit(project: &Project, revision: &str, commit: &str, trusted: bool) -> Result<Self> {
         let baseline = Self::read(project, revision, commit, trusted)?;
-        if !baseline.texts.keys().any(|it| it.starts_with(&project.root) || project.role(it) == FileRole::Contract) {
+        if !baseline.texts.keys().any(|key| key.starts_with(&project.root) || project.role(key) == FileRole::Contract) {
             bail!("revision `{revision}` has no Solidity file in {}; commit the project first", project.root.display());
         }
         Ok(baseline)
@@ -72,7 +72,8 @@ impl Baseline {
         let Some(whole) = whole.filter(|it| it.folder() != root.path()) else { return Ok(()) };
         let folders = &outer::folders(project) | &outer::folders(&self.project(project));
         let is_wanted = |path: &Path| {
-            !path.starts_with(root.path()) && folders.iter().any(|it| path.starts_with(it) || it.starts_with(path))
+            !path.starts_with(root.path())
+                && folders.iter().any(|folder| path.starts_with(folder) || folder.starts_with(path))
         };
         if folders.is_empty() { Ok(()) } else { self.add(project, whole, commit, &is_wanted) }
     }
@@ -115,7 +116,7 @@ impl Baseline {
         let texts = build
             .sources
             .iter()
-            .filter(|it| is_written(it))
+            .filter(|source| is_written(source))
             .map(|source| (source.path.clone(), source.text.clone()))
             .collect();
         Self::of_texts(name, texts)
@@ -151,12 +152,16 @@ impl Baseline {
     /// Whether a file is found through a remapping that the `earlier` project lacks.
     pub(super) fn is_remapped(source: &Source, [earlier, project]: [&Project; 2]) -> bool {
         source.foreign
-            && project.remappings.iter().any(|it| source.path.starts_with(&it.path) && !earlier.remappings.contains(it))
+            && project
+                .remappings
+                .iter()
+                .any(|remapping| source.path.starts_with(&remapping.path) && !earlier.remappings.contains(remapping))
     }
 
     /// The baseline's texts. Unchanged files have the line endings of `build`, so that they are already compiled.
     pub(super) fn overlay(&self, build: &Build) -> Texts {
-        let unchanged = build.sources.iter().filter(|it| self.texts.contains_key(&it.path) && !self.differs(it));
+        let unchanged =
+            build.sources.iter().filter(|source| self.texts.contains_key(&source.path) && !self.differs(source));
         let texts = self.texts.iter().chain(unchanged.map(|it| (&it.path, &it.text)));
         texts.map(|(path, text)| (path.clone(), text.clone())).collect()
     }
@@ -217,7 +222,11 @@ pub(crate) fn without_via_ir(project: &Project) -> Project {
 
 /// The first reason why a file in `build` failed to compile.
 pub(crate) fn first_error(project: &Project, build: &Build) -> String {
-    let errors = build.diagnostics.iter().filter(|it| it.severity == Severity::Error).map(|it| (&it.file, &it.message));
+    let errors = build
+        .diagnostics
+        .iter()
+        .filter(|diagnostic| diagnostic.severity == Severity::Error)
+        .map(|diagnostic| (&diagnostic.file, &diagnostic.message));
     let mut errors = errors.chain(build.left_out.iter().map(|it| (&it.file, &it.message)));
     errors
         .next()

@@ -22,9 +22,9 @@ pub(super) fn with_configuration(project: &Project, earlier: &Configuration) -> 
     }
     // Load both configurations without the project's sources, so that any difference comes from the settings.
     let (Some(then), Some(now)) = (load(earlier, &project.root), load(&current, &project.root)) else { return project };
-    project.remappings.retain(|it| {
-        !now.remappings.contains(it)
-            && then.remappings.iter().all(|old| (&old.context, &old.name) != (&it.context, &it.name))
+    project.remappings.retain(|remapping| {
+        !now.remappings.contains(remapping)
+            && then.remappings.iter().all(|old| (&old.context, &old.name) != (&remapping.context, &remapping.name))
     });
     project.remappings.splice(..0, then.remappings);
     if then.compiler != now.compiler {

@@ -141,7 +141,7 @@ impl Nats {
         }
         if let Some(history) = &self.history {
             let there = BTreeSet::from_iter(subjects(&stream, format!("{}.>", self.subject)).await?);
-            let missing = history.records().filter(|it| !there.contains(&self.subject_of(&RecordName::of(it))));
+            let missing = history.records().filter(|record| !there.contains(&self.subject_of(&RecordName::of(record))));
             let (sent, _) = self.publish(missing.cloned().collect()).await;
             sent.why.map_or(Ok(()), Err)?;
         }

@@ -134,7 +134,7 @@ impl ObjectLeases {
             true => Some(*it) == marker.as_ref(),
             false => living.contains(&it.number),
         };
-        for old in listed.markers.iter().filter(|it| !is_of_living(it)) {
+        for old in listed.markers.iter().filter(|marker| !is_of_living(marker)) {
             self.delete(&marker_location(old)).await?;
         }
         if let Some(marker) = marker.as_ref().filter(|marker| !listed.markers.contains(marker)) {

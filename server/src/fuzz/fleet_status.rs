@@ -138,7 +138,8 @@ mod tests {
         assert_eq!(machine.executions / machine.seconds, 200);
         let names: Vec<&str> = machine.contracts.iter().map(|contract| contract.name.as_str()).collect();
         assert_eq!((names, machine.findings.len()), (vec!["Second", "First"], 2));
-        let points: Vec<_> = machine.growth.points().iter().map(|it| (it.seconds, it.covered, it.findings)).collect();
+        let points: Vec<_> =
+            machine.growth.points().iter().map(|point| (point.seconds, point.covered, point.findings)).collect();
         assert_eq!(points, [(10, 20, 1), (20, 30, 2), (25, 35, 2)]);
     }
 }

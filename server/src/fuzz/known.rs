@@ -40,15 +40,15 @@ impl Baseline {
                 )
             })?);
             let findings = json["findings"].as_array().into_iter().flatten().chain([&json]);
-            suites.extend(findings.filter_map(|it| it["suite"].as_str()).map(str::to_owned));
+            suites.extend(findings.filter_map(|finding| finding["suite"].as_str()).map(str::to_owned));
         }
         Ok(Some(Self { ids, suites }))
     }
 
     /// A finding stays known when it is shown from another world.
     fn has(&self, finding: &Finding) -> bool {
-        let mut worlds = self.suites.iter().map(|it| Some(it.as_str())).chain([None]);
-        self.ids.contains(&finding.id) || worlds.any(|it| self.ids.contains(&finding.id_in(it)))
+        let mut worlds = self.suites.iter().map(|suite| Some(suite.as_str())).chain([None]);
+        self.ids.contains(&finding.id) || worlds.any(|world| self.ids.contains(&finding.id_in(world)))
     }
 }
 
@@ -75,7 +75,7 @@ fn ids_of(json: &Value) -> Option<Vec<String>> {
 
 /// The reason why a finding counts as known; `None` if it is new.
 pub(super) fn known(baseline: Option<&Baseline>, old: Option<&OldFindings>, finding: &Finding) -> Option<Known> {
-    if baseline.is_some_and(|it| it.has(finding)) {
+    if baseline.is_some_and(|baseline| baseline.has(finding)) {
         return Some(Known::Baseline);
     }
     old.filter(|old| old.has(finding)).map(|_| Known::Unchanged)

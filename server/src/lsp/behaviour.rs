@@ -22,11 +22,12 @@ pub(super) struct Shown<'a> {
 /// A file's behaviour-changing edits, except where the text has been edited again since.
 pub(super) fn shown<'a>(results: &'a Results, documents: &Documents, path: &Path) -> Vec<Shown<'a>> {
     let Some((baseline, report)) = results.behaviour.as_deref() else { return Vec::new() };
-    let shown = report.edits.iter().filter(|it| it.edit.source.path == path).filter_map(|it| {
-        let locate = |span| documents.locate(path, &it.edit.source.text, span, results.text_on_disk(path))?.unedited();
-        let changes: Vec<&Change> = it.changes.iter().map(Arc::as_ref).collect();
+    let shown = report.edits.iter().filter(|edit| edit.edit.source.path == path).filter_map(|edit| {
+        let locate =
+            |span| documents.locate(path, &edit.edit.source.text, span, results.text_on_disk(path))?.unedited();
+        let changes: Vec<&Change> = edit.changes.iter().map(Arc::as_ref).collect();
         changes.first()?;
-        Some(Shown { range: locate(it.edit.changed)?, head: locate(it.edit.head)?, changes, baseline })
+        Some(Shown { range: locate(edit.edit.changed)?, head: locate(edit.edit.head)?, changes, baseline })
     });
     shown.collect()
 }

@@ -162,7 +162,8 @@ impl DiagnosticsContext<'_> {
             1 => " (and in 1 copy)".to_owned(),
             several => format!(" (and in {several} copies)"),
         };
-        let is_fast = results.compiled.as_ref().is_some_and(|it| !finding.awaits_via_ir(&it.project).is_empty());
+        let is_fast =
+            results.compiled.as_ref().is_some_and(|compiled| !finding.awaits_via_ir(&compiled.project).is_empty());
         let fast = match finding.pending() {
             Some(_) => " (pending: the final build may differ)",
             None if is_fast => " (not yet confirmed with via-IR)",

@@ -51,7 +51,7 @@ impl EditorExchange {
     pub(super) fn configure(&mut self, config: &Config) -> Option<String> {
         let shares = config.share_findings.unwrap_or(false) && config.exchange.is_some();
         self.mailbox.set_shares(shares);
-        let now = self.following.as_ref().map(|it| (&it.written, it.shares));
+        let now = self.following.as_ref().map(|following| (&following.written, following.shares));
         if now == config.exchange.as_ref().map(|written| (written, shares)) {
             return None;
         }

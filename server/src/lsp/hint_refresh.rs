@@ -39,7 +39,7 @@ impl HintRefresh {
 fn shown(results: &[Arc<Results>]) -> BTreeSet<(String, bool, bool)> {
     let of_project = |results: &Arc<Results>| {
         let shows_all = results.shows_all_values();
-        results.findings().map(|it| (it.id.clone(), shows_all, it.shrunk)).collect::<Vec<_>>()
+        results.findings().map(|finding| (finding.id.clone(), shows_all, finding.shrunk)).collect::<Vec<_>>()
     };
     results.iter().flat_map(of_project).collect()
 }

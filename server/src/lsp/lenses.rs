@@ -34,8 +34,13 @@ pub(super) fn of_file<'a>(results: &'a Results, path: &'a Path) -> Vec<Lens<'a>>
     let earlier = results.earlier_measurements().map(|it| verdicts(results, it, path));
     let verdicts = earlier.fold(verdicts(results, measured, path), settling::keep_earlier);
     let edits = results.behaviour.iter().flat_map(|it| &it.1.edits).filter(|it| it.edit.source.path == path);
-    let edits = edits.filter(|it| !it.is_only_new()).map(|it| {
-        Lens::above(&it.edit.source, it.edit.head, it.summary.replace('`', ""), words::of_edit(&it.explanation()))
+    let edits = edits.filter(|edit| !edit.is_only_new()).map(|edit| {
+        Lens::above(
+            &edit.edit.source,
+            edit.edit.head,
+            edit.summary.replace('`', ""),
+            words::of_edit(&edit.explanation()),
+        )
     });
     let scores = super::mutants::scores(results, path).into_iter();
     let scores = scores.map(|(source, function, title)| Lens::above(source, function, title, words::SCORE.to_owned()));
@@ -148,7 +153,7 @@ impl<'a> File<'a> {
             let here = Found::of(
                 self.findings
                     .iter()
-                    .filter(|it| it.path == self.path && span.contains(it.span) || is_blamed(it))
+                    .filter(|finding| finding.path == self.path && span.contains(finding.span) || is_blamed(finding))
                     .copied(),
             );
             let (contract, function) =
@@ -166,14 +171,19 @@ impl<'a> File<'a> {
     /// The lenses above annotations.
     fn of_annotations(&self) -> Vec<Lens<'a>> {
         let mut lenses = BTreeMap::new();
-        for contract in self.measured.survey.contracts.iter().filter(|it| it.executions > 0) {
+        for contract in self.measured.survey.contracts.iter().filter(|contract| contract.executions > 0) {
             let build = &contract.harness.build;
-            for mut annotation in
-                contract.annotations().into_iter().filter(|it| build.source(it.range.0).path == self.path)
+            for mut annotation in contract
+                .annotations()
+                .into_iter()
+                .filter(|annotation| build.source(annotation.range.0).path == self.path)
             {
                 let (source, span) = (build.source(annotation.range.0), annotation.range.1);
                 let found = Found::of(
-                    self.findings.iter().filter(|it| it.path == self.path && span.contains(it.span)).copied(),
+                    self.findings
+                        .iter()
+                        .filter(|finding| finding.path == self.path && span.contains(finding.span))
+                        .copied(),
                 );
                 let is_inconclusive = found.serious == 0 && annotation.verdict.skip().is_some();
                 annotation.verdict = annotation.verdict.unless_searching(contract.is_searching(annotation.range));

@@ -234,7 +234,7 @@ impl FuzzedProject {
         let Some(compiled) = self.results.compiled.as_ref().filter(|_| is_built) else { return };
         let is_idle = compiled.project.mutates_when_idle() && !paused && !self.is_active() && !self.waits_to_be_asked();
         let edits = self.results.behaviour.iter().filter(|_| is_idle).flat_map(|it| &it.1.edits).map(|it| &it.edit);
-        let edited = edits.filter(|it| !it.function.is_empty());
+        let edited = edits.filter(|edit| !edit.function.is_empty());
         let edited = edited.map(|it| Scope { file: it.source.path.clone(), function: Some(it.function.clone()) });
         let events = self.builder.events.clone();
         self.mutation
@@ -341,7 +341,10 @@ impl FuzzedProject {
     pub(super) fn focus(&mut self, focus: &Focus, now: Instant) {
         self.open.clone_from(&focus.looked);
         let waits = |file: &Path| {
-            self.results.compiled.as_ref().is_some_and(|it| it.build.later.contains(&it.project.relative(file)))
+            self.results
+                .compiled
+                .as_ref()
+                .is_some_and(|compiled| compiled.build.later.contains(&compiled.project.relative(file)))
         };
         if self.open != self.ordered_open && !self.queue.has_pending() && focus.looked.as_deref().is_some_and(waits) {
             self.queue.ask(BACKGROUND, now);

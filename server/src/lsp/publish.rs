@@ -141,8 +141,11 @@ mod tests {
             let diagnostics = shown.iter().map(|(line, message)| diagnostic(*line, message)).collect();
             let params = published.update(Path::new("/p/A.sol"), uri.parse().unwrap(), Some(1), diagnostics);
             let describe = |params: &PublishDiagnosticsParams| {
-                let words: Vec<_> =
-                    params.diagnostics.iter().map(|it| format!("{} {}", it.range.start.line, it.message)).collect();
+                let words: Vec<_> = params
+                    .diagnostics
+                    .iter()
+                    .map(|diagnostic| format!("{} {}", diagnostic.range.start.line, diagnostic.message))
+                    .collect();
                 format!("{}: {}", params.uri.as_str(), words.join(", "))
             };
             params.iter().map(describe).collect()

@@ -10,11 +10,12 @@ use std::{
 
 /// The path under which one of these projects compiled a file, or failed to.
 pub(super) fn in_builds(projects: &[Arc<Results>], path: &Path) -> Option<PathBuf> {
-    if projects.iter().any(|it| it.has_source(path)) {
+    if projects.iter().any(|project| project.has_source(path)) {
         return Some(path.to_owned());
     }
-    let builds = projects.iter().filter_map(|it| it.compiled.as_ref());
-    let mut files = builds.flat_map(|it| it.build.sources.iter().map(|source| &source.path).chain(it.texts.keys()));
+    let builds = projects.iter().filter_map(|project| project.compiled.as_ref());
+    let mut files =
+        builds.flat_map(|build| build.build.sources.iter().map(|source| &source.path).chain(build.texts.keys()));
     let identity = FileIdentity::of(path);
     // Comparing names first saves the system calls for nearly all files.
     let names = [path, identity.path()].map(|it| it.file_name().unwrap_or_default());
@@ -25,7 +26,7 @@ pub(super) fn in_builds(projects: &[Arc<Results>], path: &Path) -> Option<PathBu
 
 /// The path of a file under the innermost of these folders that it leads through, or else into.
 pub(super) fn in_folders(folders: &[&Path], path: &Path) -> Option<PathBuf> {
-    let identities = Vec::from_iter(folders.iter().map(|it| FileIdentity::of(it)));
+    let identities = Vec::from_iter(folders.iter().map(|folder| FileIdentity::of(folder)));
     let through = |path: &Path| {
         path.ancestors().find_map(|above| {
             let identity = FileIdentity::of(above);

@@ -120,7 +120,7 @@ impl Workspace {
         let is_linked_into =
             |inner: &Path, outer: &Path| FileIdentity::of(inner).under(outer).is_some_and(|it| it != inner);
         for folder in self.folders.clone() {
-            if paths_of(removed).iter().any(|it| is_linked_into(it, &folder) || is_linked_into(&folder, it)) {
+            if paths_of(removed).iter().any(|path| is_linked_into(path, &folder) || is_linked_into(&folder, path)) {
                 self.discover(folder, events);
             }
         }

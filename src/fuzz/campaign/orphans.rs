@@ -89,8 +89,9 @@ impl Orphans {
                     return Some(Skip::new(NOT_REPLAYED, reason, "run `bellwether record` again"));
                 }
                 let (name, deployer) = (&saved.contract, &build.contract(suite.unwrap_or(contract)).name);
-                let session = sessions.values().find(|it| !it.is_outdated && Some(it.harness.contract) == suite);
-                let setup_failure = session.and_then(|it| it.harness.world.setup_failure.as_ref());
+                let session =
+                    sessions.values().find(|session| !session.is_outdated && Some(session.harness.contract) == suite);
+                let setup_failure = session.and_then(|session| session.harness.world.setup_failure.as_ref());
                 Some(match worldless.get(&suite.unwrap_or(contract)).or(setup_failure) {
                     Some(why) => Skip::new(NOT_REPLAYED, format!("`{deployer}` is not fuzzed: {why}"), ""),
                     None => {
@@ -119,7 +120,7 @@ fn key_in(build: &Build, Earlier { saved, finding, .. }: &Earlier) -> Option<Key
         (file.to_owned(), name.to_owned())
     };
     let (file, name) = named(saved.contract(build).ok()?);
-    let existed = finding.as_ref().is_some_and(|it| it.harness.build.find_contract(&file, &name).is_some());
+    let existed = finding.as_ref().is_some_and(|finding| finding.harness.build.find_contract(&file, &name).is_some());
     let suite = saved.suite(build).ok()?.map(named).or_else(|| saved.suite.clone());
     (file == saved.contract_file || !existed).then_some(Key { file, name, suite })
 }

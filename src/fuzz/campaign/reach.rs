@@ -29,7 +29,7 @@ impl Campaign {
     pub(crate) fn entered(&self, build: &Arc<Build>, callers: Callers) -> impl Fn(ProgramId, BlockId) -> bool + use<> {
         let (sessions, histories) = (self.sessions_of(build, callers), self.histories_of(build, callers));
         move |program, block| {
-            sessions.iter().filter_map(|it| it.coverage_of(callers)).any(|it| it.has_block(program, block))
+            sessions.iter().filter_map(|session| session.coverage_of(callers)).any(|it| it.has_block(program, block))
                 || histories.iter().any(|it| it.has_block(program, block))
         }
     }
@@ -45,7 +45,8 @@ impl Campaign {
         let definition = |(program, selector): (ProgramId, [u8; 4])| {
             let programs = &sessions[0].harness.programs;
             let contract = programs.get(program).contract;
-            let is_declared = build.contract(contract).abi.functions().any(|it| it.selector().0 == selector);
+            let is_declared =
+                build.contract(contract).abi.functions().any(|function| function.selector().0 == selector);
             let candidates = programs.definitions(build).with_selector(selector);
             is_declared.then(|| inherited_definition(build, contract, candidates)).flatten()
         };
@@ -55,7 +56,7 @@ impl Campaign {
     /// The number of the fuzzer's own calls, and of those that reverted.
     pub(crate) fn calls_and_reverts(&self, build: &Arc<Build>) -> (u64, u64) {
         let (mut calls, mut reverts) = (0, 0);
-        for session in self.sessions_of(build, Callers::Fuzzer).iter().filter(|it| !it.is_support()) {
+        for session in self.sessions_of(build, Callers::Fuzzer).iter().filter(|session| !session.is_support()) {
             for record in session.call_records().0.values() {
                 calls += record.calls;
                 reverts += record.calls - record.succeeded;

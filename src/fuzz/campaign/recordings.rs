@@ -109,7 +109,7 @@ pub(super) fn lacks_code(harness: &Harness, is_missing: impl Fn(&String) -> bool
 /// The problems that cost the most steps, and one that sums up the rest.
 fn largest(problems: &[Problem]) -> Vec<Problem> {
     let mut problems = problems.to_vec();
-    problems.sort_by_key(|it| Reverse(it.steps));
+    problems.sort_by_key(|problem| Reverse(problem.steps));
     if problems.len() > MAX_PROBLEMS + 1 {
         let rest = problems.split_off(MAX_PROBLEMS);
         let (why, steps) = (format!("{} further causes", rest.len()), rest.iter().map(|it| it.steps).sum());
@@ -120,7 +120,7 @@ fn largest(problems: &[Problem]) -> Vec<Problem> {
 
 /// The project's root: the folder that the names of its own sources are relative to.
 fn root_of(build: &Build) -> Option<&Path> {
-    let own = build.sources.iter().filter(|it| !it.foreign && it.path.ends_with(&it.name));
+    let own = build.sources.iter().filter(|source| !source.foreign && source.path.ends_with(&source.name));
     own.filter_map(|it| it.path.ancestors().nth(Path::new(&it.name).components().count())).next()
 }
 
@@ -128,8 +128,8 @@ fn root_of(build: &Build) -> Option<&Path> {
 fn has_production_code(build: &Build, products: &Products, id: ContractId) -> bool {
     let contract = build.contract(id);
     let sources = std::collections::BTreeSet::from_iter(contract.runtime.map.iter().filter_map(|it| it.source));
-    let mut others = sources.into_iter().filter(|it| *it != contract.source).map(|it| build.source(it));
+    let mut others = sources.into_iter().filter(|source| *source != contract.source).map(|source| build.source(source));
     is_product(build, products, id)
         || HarnessKind::of(build, id) == HarnessKind::Contract
-            && others.any(|it| !it.foreign && products.support(&it.name, "").is_none())
+            && others.any(|other| !other.foreign && products.support(&other.name, "").is_none())
 }

@@ -24,13 +24,15 @@ pub(super) fn best(suites: &[Arc<Harness>], contract: ContractId) -> Vec<Contrac
     // `max_by_key` keeps the last maximum, so iterate in reverse to prefer the first.
     let sets_up = |suite: &Harness| suite.members_made_by_setup().any(|made| made == contract);
     let is_set_up = suites.iter().any(|suite| sets_up(suite));
-    let deploying = || suites.iter().rev().filter(|it| if is_set_up { sets_up(it) } else { it.can_create(contract) });
+    let deploying =
+        || suites.iter().rev().filter(|suite| if is_set_up { sets_up(suite) } else { suite.can_create(contract) });
     let rank = |suite: &&Arc<Harness>| {
         let is_named = suite.compiled().name.contains(&suite.build.contract(contract).name);
         (is_named, suite.members_made_by_setup().count())
     };
-    let tests =
-        |suite: &Harness| suite.calls.rules().properties.iter().filter(|it| !it.kind.holds_in_all_states()).count();
+    let tests = |suite: &Harness| {
+        suite.calls.rules().properties.iter().filter(|property| !property.kind.holds_in_all_states()).count()
+    };
     let Some(first) = deploying().max_by_key(rank) else { return Vec::new() };
     let is_large = first.programs.get(first.programs.id(contract, Stage::Runtime)).written_jumps().count() >= LARGE;
     let second =

@@ -42,12 +42,13 @@ impl Unreplayed {
             let message = if saved.message.is_empty() { oracle } else { &saved.message };
             let reason = format!("{message}; kept, but not replayed: {}", skip.reason);
             let skip = Skip { reason: escape_terminal(&reason), ..skip };
-            let is_pending = earlier.finding.as_ref().is_some_and(|it| it.pending().is_some());
+            let is_pending = earlier.finding.as_ref().is_some_and(|finding| finding.pending().is_some());
             let level = saved.level_under(config).filter(|_| !is_pending)?;
             Some(Unreplayed { path: build.root.join(&file), file, line: earlier.line_in(build), oracle, level, skip })
         });
-        let unconfirmed =
-            sessions.iter().flat_map(|it| it.findings.unreproduced().into_iter().map(|one| note(it, one)));
+        let unconfirmed = sessions
+            .iter()
+            .flat_map(|session| session.findings.unreproduced().into_iter().map(|one| note(session, one)));
         let mut all = Vec::from_iter(kept.chain(unconfirmed));
         if !all.is_empty() {
             let confirmed = sessions.iter().flat_map(|session| session.findings());

@@ -132,7 +132,7 @@ fn lines_of(rule: &IgnoreRule, source: &Source) -> Vec<RangeInclusive<u32>> {
         (Some(_), None) => contracts.iter().map(lines).collect(),
         (None, Some(_)) => functions.iter().map(lines).collect(),
         (Some(_), Some(_)) => {
-            let is_inside = |function: &&Span| contracts.iter().any(|it| it.contains(**function));
+            let is_inside = |function: &&Span| contracts.iter().any(|contract| contract.contains(**function));
             functions.iter().filter(is_inside).map(lines).collect()
         }
     }

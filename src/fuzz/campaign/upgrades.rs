@@ -44,8 +44,12 @@ impl Campaign {
     pub(crate) fn skipped_layouts(&self) -> Vec<(Remark, Skip)> {
         let (sessions, mut skipped) = (self.sessions().clone(), Vec::new());
         for compared in self.lock_baseline().results.values() {
-            let Some(harness) = sessions.get(&compared.session).map(|it| &it.harness) else { continue };
-            let skips = compared.outcomes.iter().flat_map(|it| &it.skips).filter(|skip| skip.kind != SkipKind::Pending);
+            let Some(harness) = sessions.get(&compared.session).map(|session| &session.harness) else { continue };
+            let skips = compared
+                .outcomes
+                .iter()
+                .flat_map(|outcome| &outcome.skips)
+                .filter(|skip| skip.kind != SkipKind::Pending);
             skipped.extend(skips.map(|skip| located(&harness.build, harness.contract, skip.clone())));
         }
         skipped
@@ -85,14 +89,14 @@ impl Campaign {
             return;
         }
         let mut outcomes = earlier.map(|it| it.outcomes).unwrap_or_default();
-        for finding in outcomes.iter_mut().flat_map(|it| &mut it.findings) {
+        for finding in outcomes.iter_mut().flat_map(|outcome| &mut outcome.findings) {
             *finding = LayoutChecks::kept(finding, harness);
         }
         // The base lacks a contract whose file no longer compiles.
         if !session.is_outdated {
             outcomes.iter_mut().zip(self.check_layout(session, config)).for_each(|(known, new)| known.update(new));
         }
-        let mut findings = Vec::from_iter(outcomes.iter().flat_map(|it| &it.findings));
+        let mut findings = Vec::from_iter(outcomes.iter().flat_map(|outcome| &outcome.findings));
         findings.sort_by(|one, other| (&one.id, one.most).cmp(&(&other.id, other.most)));
         findings.dedup_by(|one, other| one.id == other.id);
         for finding in findings {

@@ -20,13 +20,17 @@ pub(super) fn held(
 ) -> Vec<SourceRange> {
     let ((source, whole), program, is_entered) = (function.definition, harness.programs.get(id), blocks.of(id));
     let nodes = harness.build.source(source).ast.nodes.iter();
-    let assertions = nodes.filter(|it| it.kind == NodeKind::Assert && whole.contains(it.span)).map(|it| it.span);
+    let assertions =
+        nodes.filter(|node| node.kind == NodeKind::Assert && whole.contains(node.span)).map(|node| node.span);
     let held = assertions.filter(|span| {
         let entered = function.blocks.iter().filter(|block| is_entered(**block));
         let instructions = entered.flat_map(|block| program.instructions_of(program.block(*block)));
-        let mut places = violations.iter().filter(|it| it.oracle == "assertion").map(|it| it.place);
-        instructions.filter_map(|it| program.range(it.pc)).any(|(of, part)| of == source && span.contains(part))
-            && !places.any(|it| it.source == source && (it.span.contains(*span) || span.contains(it.span)))
+        let mut places =
+            violations.iter().filter(|violation| violation.oracle == "assertion").map(|violation| violation.place);
+        instructions
+            .filter_map(|instruction| program.range(instruction.pc))
+            .any(|(of, part)| of == source && span.contains(part))
+            && !places.any(|place| place.source == source && (place.span.contains(*span) || span.contains(place.span)))
     });
     held.map(|span| (source, span)).collect()
 }

@@ -19,12 +19,14 @@ impl ContractSurvey {
     pub(crate) fn explored(&self) -> Vec<Explored> {
         let worlds = self.sessions.iter().filter_map(Weak::upgrade).map(|session| {
             let planned = Sequence { setup: session.harness.setup.clone(), transactions: Vec::new() };
-            let findings = session.findings().into_iter().filter(|it| Arc::ptr_eq(&it.harness, &session.harness));
+            let findings =
+                session.findings().into_iter().filter(|finding| Arc::ptr_eq(&finding.harness, &session.harness));
             let corpus = session.shared.shared().into_iter().take(MAX_SEQUENCES).map(|shared| match shared {
                 Shared::Entry(entry) => entry.state.sequence_with(&entry.transaction),
                 Shared::State(state) => state.sequence(),
             });
-            let sequences = [planned].into_iter().chain(findings.map(|it| it.sequence.clone())).chain(corpus).collect();
+            let sequences =
+                [planned].into_iter().chain(findings.map(|finding| finding.sequence.clone())).chain(corpus).collect();
             Explored { harness: session.harness.clone(), sequences }
         });
         worlds.collect()

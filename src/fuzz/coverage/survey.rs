@@ -331,11 +331,11 @@ impl Worlds<'_> {
 
     fn held_standard(&self) -> BTreeSet<SourceRange> {
         let is_checked = enabled(&self.first().config()).any(|oracle| oracle.traits().checks_conformance);
-        let mut findings = self.sessions().iter().flat_map(|it| it.findings());
+        let mut findings = self.sessions().iter().flat_map(|session| session.findings());
         if !is_checked || findings.any(|finding| traits(finding.violation.oracle).checks_conformance) {
             return BTreeSet::new();
         }
-        self.sessions().iter().flat_map(|it| it.held_standard()).collect()
+        self.sessions().iter().flat_map(|session| session.held_standard()).collect()
     }
 
     fn failures(&self) -> Vec<(&'static str, Place)> {
@@ -417,9 +417,9 @@ impl Worlds<'_> {
             is_entered,
             passed,
             set_up,
-            fork_gaps: self.sessions().iter().flat_map(|it| it.fork_gaps()).collect(),
-            unjudged: self.sessions().iter().flat_map(|it| it.unjudged()).collect(),
-            skipped_oracles: self.sessions().iter().find_map(|it| it.skipped_oracles()),
+            fork_gaps: self.sessions().iter().flat_map(|session| session.fork_gaps()).collect(),
+            unjudged: self.sessions().iter().flat_map(|session| session.unjudged()).collect(),
+            skipped_oracles: self.sessions().iter().find_map(|session| session.skipped_oracles()),
             held_assertions,
             searched_lines: assertions::searched_lines(self),
             held_standard: self.held_standard(),
@@ -429,7 +429,7 @@ impl Worlds<'_> {
             assertions_hold: self.assertions_hold(),
             functions: functions.into_values().collect(),
             session: Arc::downgrade(self.farthest()),
-            sessions: self.sessions().iter().map(|it| Arc::downgrade(it)).collect(),
+            sessions: self.sessions().iter().map(|session| Arc::downgrade(session)).collect(),
         }
     }
 }

@@ -29,7 +29,8 @@ impl ContractSurvey {
             SetupStep::Deploy(deployment) => deployment.sender == World::owner(),
             SetupStep::Call(call) => call.reaction.is_none(),
         };
-        let distance = |setup: &&Setup| planned.setup.steps().iter().filter(|it| !setup.steps().contains(it)).count();
+        let distance =
+            |setup: &&Setup| planned.setup.steps().iter().filter(|step| !setup.steps().contains(step)).count();
         setups.filter(|setup| setup.steps().iter().all(is_ordinary)).min_by_key(distance).cloned()
     }
 }

@@ -103,7 +103,7 @@ impl Context {
         experiments.join(&session);
         Self {
             experiments,
-            has_untried_tests: harness.calls.rules().properties.iter().any(|it| it.kind.is_drawn()),
+            has_untried_tests: harness.calls.rules().properties.iter().any(|property| property.kind.is_drawn()),
             cost: Cost::of(harness.kind()),
             credit: Credit::default(),
             sampling: Sampling::default(),

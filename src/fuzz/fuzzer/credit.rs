@@ -73,7 +73,7 @@ impl Credit {
         if transaction.is_none() && !harness.programs.annotations().all.is_empty() {
             self.tallies.variables.add_setup(executor);
         }
-        let is_test = transaction.is_some_and(|it| harness.calls.property(it.call).is_some());
+        let is_test = transaction.is_some_and(|transaction| harness.calls.property(transaction.call).is_some());
         let is_own_success = outcome.status == Status::Success && !is_test;
         // The same edges may be kept in one call and rolled back in another.
         let kept = (executor.kept_blocks().len() as u64) << 32 | (executor.returned().len() as u64) << 1;
@@ -81,7 +81,7 @@ impl Credit {
         if self.known.contains(&edges) {
             return;
         }
-        if transaction.is_some_and(|it| self.copied.contains(&hash(it))) {
+        if transaction.is_some_and(|transaction| self.copied.contains(&hash(transaction))) {
             self.last_copy = Some(edges);
         } else {
             insert(&mut self.known, edges);

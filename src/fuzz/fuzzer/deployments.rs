@@ -45,7 +45,8 @@ fn learn_keys(generator: &mut Generator, step: &ExecutedStep<'_>) {
     // A struct's members follow its hash, and an inner mapping hashes it again.
     let is_written = |hash: U256| observation.writes.iter().any(|write| write.slot.wrapping_sub(hash).bit_len() <= 4);
     let is_parent = |hash: &[u8]| hashes.clone().any(|inner| inner.bytes.ends_with(hash));
-    let used = hashes.clone().take(MAX_KEYS).filter(|it| is_written(it.hash.into()) || is_parent(it.hash.as_slice()));
+    let used =
+        hashes.clone().take(MAX_KEYS).filter(|hash| is_written(hash.hash.into()) || is_parent(hash.hash.as_slice()));
     for key in used.map(|preimage| U256::from_be_slice(&preimage.bytes[..32])) {
         let account = Address::from_word(key.into());
         if key.bit_len() <= 8 {

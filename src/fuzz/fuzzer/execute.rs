@@ -144,5 +144,5 @@ fn concerns_contract(harness: &Harness, transaction: &Transaction, observation: 
     harness.kind() != HarnessKind::Contract
         || target == InstanceId::MAIN
         || harness.calls.is_created(target)
-        || observation.blocks.iter().any(|it| harness.programs.get(it.program).contract == harness.contract)
+        || observation.blocks.iter().any(|block| harness.programs.get(block.program).contract == harness.contract)
 }

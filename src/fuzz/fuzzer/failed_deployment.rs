@@ -312,7 +312,9 @@ impl Experiment<'_> {
         let mut names: Vec<String> = Vec::new();
         for (_, selector) in run.called.iter().filter(|(target, _)| target == address) {
             let mut functions = contracts.iter().flat_map(|contract| contract.abi.functions());
-            let name = functions.find(|function| Some(function.selector().0) == *selector).map(|it| it.signature());
+            let name = functions
+                .find(|function| Some(function.selector().0) == *selector)
+                .map(|function| function.signature());
             names.extend(name.filter(|name| !names.contains(name)));
         }
         names.truncate(MAX_NAMED);

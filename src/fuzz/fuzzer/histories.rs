@@ -29,7 +29,7 @@ impl Histories {
         for after in state.ancestors() {
             if let Some((before, earlier)) = &after.from
                 && !new.contains(&earlier.call)
-                && self.samples.get(&(call, earlier.call)).is_none_or(|it| *it < most)
+                && self.samples.get(&(call, earlier.call)).is_none_or(|sample| *sample < most)
                 && !before.snapshot.changes(&after.snapshot).is_empty()
             {
                 new.push(earlier.call);

@@ -83,7 +83,8 @@ impl Invariants {
     /// Whether an invariant is left out of this check because it is reported already.
     pub(super) fn is_skipped(&self, call: CallId, session: &Session, rng: &mut impl Rng) -> bool {
         let violation = self.known.get(&call).and_then(|invariant| invariant.violation);
-        violation.is_some_and(|it| session.findings.get(&it).is_some()) && !rng.random_ratio(1, REPORTED_INTERVAL)
+        violation.is_some_and(|violation| session.findings.get(&violation).is_some())
+            && !rng.random_ratio(1, REPORTED_INTERVAL)
     }
 
     /// The latest unchecked state that is worth checking, given the total gas spent, `all_gas`. The changes of skipped

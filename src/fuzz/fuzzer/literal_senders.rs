@@ -20,7 +20,7 @@ impl Feedback for Generator {
         }
         let (call, branches) = (facts.transaction, &facts.observation().branches);
         let sender: U256 = call.sender.into_word().into();
-        let equalities = branches.iter().filter(|it| matches!(it.operator, Operator::Equal | Operator::Differ));
+        let equalities = branches.iter().filter(|branch| matches!(branch.operator, Operator::Equal | Operator::Differ));
         let others =
             equalities.filter(|it| it.left == sender || it.right == sender).map(|it| it.left ^ it.right ^ sender);
         for account in others.filter(|word| word.bit_len() <= 160).map(|word| Address::from_word(word.into())) {

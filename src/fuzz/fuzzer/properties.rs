@@ -63,14 +63,15 @@ impl Context {
     /// The invariants that may end differently after these changes.
     fn affected<'a>(&'a self, changes: &'a Changes) -> impl Iterator<Item = CallId> + 'a {
         let properties = self.session.harness.calls.rules().properties.iter();
-        let invariants = properties.filter(|property| property.kind.holds_in_all_states()).map(|it| it.call);
+        let invariants =
+            properties.filter(|property| property.kind.holds_in_all_states()).map(|property| property.call);
         invariants.filter(|call| self.invariants.is_affected(*call, changes))
     }
 
     /// The changes of the last call, if they may break an invariant.
     pub(super) fn changes_to_check(&self, executor: &Executor) -> Option<Changes> {
         let mut properties = self.session.harness.calls.rules().properties.iter();
-        let changes = properties.any(|it| it.kind.holds_in_all_states()).then(|| executor.changes());
+        let changes = properties.any(|property| property.kind.holds_in_all_states()).then(|| executor.changes());
         changes.filter(|changes| self.affected(changes).next().is_some())
     }
 

@@ -75,7 +75,8 @@ impl SampleGroup {
         } else if call.reaction.is_some() {
             Effect::Callback
         } else {
-            let mut changed = seen.writes.iter().filter(|it| it.value != executor.before().slot(it.address, it.slot));
+            let mut changed =
+                seen.writes.iter().filter(|write| write.value != executor.before().slot(write.address, write.slot));
             let first = changed.next();
             let moves = !call.value.is_zero()
                 || sends_ether(seen)

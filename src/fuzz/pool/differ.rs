@@ -33,8 +33,9 @@ impl Differ {
         generator.dictionary = dictionary(&session);
         let examples =
             earlier.iter().flat_map(|diff| diff.report().changes).filter(|it| it.harness.key() == harness.key());
-        let examples = examples.map(|it| Adaptation::between(&it.harness.calls, &harness.calls).sequence(&it.sequence));
-        let tests = harness.calls.rules().properties.iter().filter(|it| it.kind == PropertyKind::UnitTest);
+        let examples = examples
+            .map(|example| Adaptation::between(&example.harness.calls, &harness.calls).sequence(&example.sequence));
+        let tests = harness.calls.rules().properties.iter().filter(|property| property.kind == PropertyKind::UnitTest);
         let tests =
             tests.map(|test| Transaction::with_nothing(test.call, bellwether_evm::evm::DEFAULT_SENDER, &harness.calls));
         let tests = tests.map(|test| Sequence { setup: harness.setup.clone(), transactions: vec![test] });

@@ -85,8 +85,8 @@ mod tests {
                     1 => foreground.remove(std::mem::replace(&mut threads[at], ThreadPriority::Normal)),
                     _ => {
                         let count = foreground.begin(now);
-                        prop_assert_eq!(count, threads.iter().filter(|it| foreground.has_retired(**it)).count());
-                        threads = threads.map(|it| if foreground.has_retired(it) { ThreadPriority::Normal } else { it });
+                        prop_assert_eq!(count, threads.iter().filter(|thread| foreground.has_retired(**thread)).count());
+                        threads = threads.map(|thread| if foreground.has_retired(thread) { ThreadPriority::Normal } else { thread });
                     }
                 }
             }

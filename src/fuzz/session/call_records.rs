@@ -110,7 +110,9 @@ impl CallRecords {
         record.succeeded += u64::from(outcome.status == Status::Success);
         record.given_up += u64::from(outcome.is_given_up());
         record.rejected += u64::from(outcome.is_given_up() && !outcome.is_skipped());
-        if let Some(new) = observation.calls.unvalidated.as_ref().filter(|it| !it.is_subset(&record.unvalidated)) {
+        if let Some(new) =
+            observation.calls.unvalidated.as_ref().filter(|unvalidated| !unvalidated.is_subset(&record.unvalidated))
+        {
             record.unvalidated.extend(new.iter().cloned());
         }
         if kind.is_some() && record.first_run.is_none() && !outcome.is_given_up() {

@@ -19,12 +19,14 @@ pub(crate) fn constants(harness: &Harness, edited: &[(SourceId, Range<u32>)]) ->
     let programs = harness.code().iter().map(|id| harness.programs.get(*id));
     let pushed = programs.flat_map(|program| {
         let instructions = program.instructions[..program.mapped_instructions()].iter();
-        instructions.filter(|it| usize::from(it.immediate) * 8 > SMALL_BITS).filter_map(|instruction| {
-            let (source, span) = program.range(instruction.pc)?;
-            let line = harness.build.source(source).lines.line(span.start) - 1;
-            edited.iter().find(|(of, lines)| *of == source && lines.contains(&line))?;
-            instruction.pushed(&program.code).filter(|word| word.bit_len() > SMALL_BITS)
-        })
+        instructions.filter(|instruction| usize::from(instruction.immediate) * 8 > SMALL_BITS).filter_map(
+            |instruction| {
+                let (source, span) = program.range(instruction.pc)?;
+                let line = harness.build.source(source).lines.line(span.start) - 1;
+                edited.iter().find(|(of, lines)| *of == source && lines.contains(&line))?;
+                instruction.pushed(&program.code).filter(|word| word.bit_len() > SMALL_BITS)
+            },
+        )
     });
     pushed.collect()
 }
@@ -33,7 +35,9 @@ pub(crate) fn constants(harness: &Harness, edited: &[(SourceId, Range<u32>)]) ->
 /// unchanged, and with them scaled by the same factor.
 pub(super) fn scaled(harness: &Harness, sequences: &[Sequence], constants: &BTreeSet<U256>) -> Vec<Sequence> {
     let mut all = Vec::new();
-    for (sequence, constant) in sequences.iter().flat_map(|it| constants.iter().map(move |constant| (it, *constant))) {
+    for (sequence, constant) in
+        sequences.iter().flat_map(|sequence| constants.iter().map(move |constant| (sequence, *constant)))
+    {
         for (_, old) in sequence.transactions.last().map(|last| amounts(harness, last)).unwrap_or_default() {
             for factor in [U256::ONE, constant.div_ceil(old)] {
                 let mut scaled = sequence.clone();

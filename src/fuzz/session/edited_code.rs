@@ -23,7 +23,8 @@ pub(crate) struct EditedCode {
 
 impl EditedCode {
     pub(crate) fn between(before: &Harness, now: &Build) -> Self {
-        let texts: BTreeMap<&str, &str> = now.sources.iter().map(|it| (it.name.as_str(), &*it.text)).collect();
+        let texts: BTreeMap<&str, &str> =
+            now.sources.iter().map(|source| (source.name.as_str(), &*source.text)).collect();
         let mut functions = Vec::new();
         for (id, old) in (0..).map(SourceId).zip(&before.build.sources) {
             let Some(text) = texts.get(old.name.as_str()).filter(|text| ***text != *old.text) else { continue };
@@ -67,7 +68,11 @@ impl EditedCode {
         let is_edited =
             |(source, span)| self.functions.iter().any(|(of, function)| *of == source && function.contains(span));
         let has_edit = |block: &BlockId| {
-            program.instructions_of(program.block(*block)).iter().filter_map(|it| program.range(it.pc)).any(is_edited)
+            program
+                .instructions_of(program.block(*block))
+                .iter()
+                .filter_map(|instruction| program.range(instruction.pc))
+                .any(is_edited)
         };
         self.blocks.entry(id).or_insert_with(|| program.code_blocks().filter(has_edit).collect())
     }

@@ -35,7 +35,7 @@ pub(super) fn is_short(harness: &Harness, records: &CallRecords, test: CallId) -
 /// Whether a session that has run `executions` transactions still works on the runs of a test. Inputs can be rejected
 /// or hit the gas cap without end, so this is bounded.
 pub(super) fn are_due(harness: &Harness, records: &CallRecords, executions: u64) -> bool {
-    let tests = || harness.calls.rules().properties.iter().map(|it| it.call);
+    let tests = || harness.calls.rules().properties.iter().map(|property| property.call);
     let allowance = tests().map(|test| required(harness, test).saturating_mul(TRANSACTIONS_PER_RUN));
     executions < allowance.fold(2 * u64::from(MAX_REJECTS), u64::saturating_add)
         && tests().any(|test| is_short(harness, records, test))

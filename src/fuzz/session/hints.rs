@@ -43,11 +43,12 @@ impl Session {
         let (key, rule, sequence) = {
             let mut all = self.shared.bookkeeping();
             let preimages = &step.executor.observation().preimages;
-            all.totals.extend(movement.rules().filter(|it| accounting.adds_up(it, [before, step.after], preimages)));
+            all.totals
+                .extend(movement.rules().filter(|rule| accounting.adds_up(rule, [before, step.after], preimages)));
             let example =
                 || Example { sequence: state.sequence_with(transaction), values: None, balances: BTreeMap::new() };
             all.examples.entry((transaction.call, movement.shape())).or_insert_with(example);
-            let (key, rule, _) = all.suspects().into_iter().find(|it| all.examples[it.0].values.is_none())?;
+            let (key, rule, _) = all.suspects().into_iter().find(|suspect| all.examples[suspect.0].values.is_none())?;
             (key.clone(), rule, all.examples[key].sequence.clone())
         };
         let mut replay = |sequence: Sequence| {
@@ -76,7 +77,7 @@ impl Session {
         let (harness, all) = (&*self.harness, self.shared.bookkeeping());
         let name = |call: &CallId| format!("`{}`", harness.calls.function(*call).name);
         let hints = all.suspects().into_iter().filter_map(|(key, rule, keepers)| {
-            let Example { sequence, balances, .. } = all.examples.get(key).filter(|it| it.breaks(&rule))?;
+            let Example { sequence, balances, .. } = all.examples.get(key).filter(|example| example.breaks(&rule))?;
             let rule = rule.condition(balances)?;
             let (source, span) = harness.definition(key.0)?;
             let source =
@@ -103,12 +104,14 @@ fn states(harness: &Harness, rule: &Expression) -> bool {
     StateNames::of(&harness.build, harness.contract)
         .bases
         .iter()
-        .any(|it| harness.programs.annotations().states(*it, rule))
+        .any(|base| harness.programs.annotations().states(*base, rule))
 }
 
 /// The expression for the contract's balance of each token that it can name, by the token's name in the world.
 fn token_balances(harness: &Harness, state: &Snapshot) -> BTreeMap<String, String> {
     let (names, mut executor) = (StateNames::of(&harness.build, harness.contract), harness.executor());
     let tokens = TokenName::all(&harness.build, harness.contract, &names).into_iter().rev();
-    tokens.filter_map(|it| Some((harness.name_of(it.address(harness, &mut executor, state)?)?, it.balance))).collect()
+    tokens
+        .filter_map(|token| Some((harness.name_of(token.address(harness, &mut executor, state)?)?, token.balance)))
+        .collect()
 }

@@ -227,7 +227,9 @@ impl Session {
                         self.count();
                     }
                     let mut violations = oracles.judge(step.executor, step.outcome).into_iter();
-                    failed = violations.find(|it| it.oracle == "assertion").map(|violation| (length, violation));
+                    failed = violations
+                        .find(|violation| violation.oracle == "assertion")
+                        .map(|violation| (length, violation));
                 }
             });
             failed.is_some_and(|(length, violation)| {

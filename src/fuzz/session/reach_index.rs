@@ -67,7 +67,10 @@ impl ReachIndex {
     pub(crate) fn at(&self, lines: &[(&str, u32)]) -> Vec<Sequence> {
         let mut seen = HashSet::new();
         let sequences = lines.iter().filter_map(|(file, line)| self.files.get(*file)?.lines.get(&(line - 1)));
-        sequences.filter(|it| seen.insert(Arc::as_ptr(it))).map(|it| Sequence::clone(it)).collect()
+        sequences
+            .filter(|sequence| seen.insert(Arc::as_ptr(sequence)))
+            .map(|sequence| Sequence::clone(sequence))
+            .collect()
     }
 
     /// The index for a changed build, and the sequences that reached the lines around its edits.

@@ -107,7 +107,7 @@ impl Recording {
             let is_probe = |it: &RecordedCall| {
                 it.transaction.call == transaction.call || !to.calls.can_change_state(it.transaction.call)
             };
-            let start = self.calls.len() - self.calls.iter().rev().take_while(|it| is_probe(it)).count();
+            let start = self.calls.len() - self.calls.iter().rev().take_while(|call| is_probe(call)).count();
             let is_overwritten = |it: &mut RecordedCall| {
                 it.transaction.call == transaction.call && it.transaction.arguments[..2] == transaction.arguments[..2]
             };
@@ -118,7 +118,8 @@ impl Recording {
 
     /// The creation at `at` as a call of `deployCode`. Handlers and scripts are not deployed: their own calls are recorded.
     fn deployment(&self, to: &Harness, run: &RecordedRun, at: usize) -> Option<Transaction> {
-        let Constructor { program, arguments, .. } = run.constructors.iter().find(|it| it.call == at)?;
+        let Constructor { program, arguments, .. } =
+            run.constructors.iter().find(|constructor| constructor.call == at)?;
         let program = to.programs.get(*program);
         if may_cheat(&program.code) {
             return None;
@@ -165,7 +166,7 @@ impl Recording {
 
     /// Whether this view call was already recorded on the same state, or its function has reached `MAX_VIEWS`.
     fn repeats_view(&self, to: &Harness, view: &Transaction) -> bool {
-        let known = || self.calls.iter().rev().map(|it| &it.transaction);
+        let known = || self.calls.iter().rev().map(|call| &call.transaction);
         known().take_while(|it| !to.calls.can_change_state(it.call)).any(|it| it == view)
             || known().filter(|it| it.call == view.call).count() >= MAX_VIEWS
     }

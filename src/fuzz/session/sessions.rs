@@ -73,7 +73,7 @@ impl Session {
 
 /// Marks the sessions on support code, such as mocks and examples, unless a project has nothing else. Gives tests their share.
 pub(crate) fn rank_support(sessions: &Sessions, config: &Config) {
-    let Some(newest) = sessions.values().max_by_key(|it| it.generation) else { return };
+    let Some(newest) = sessions.values().max_by_key(|session| session.generation) else { return };
     let products = newest.harness.build.products(config);
     let is_support = |key: &Key, session: &Session| {
         let harness = &session.harness;

@@ -153,7 +153,7 @@ pub(in crate::fuzz) fn verdicts(session: &Session, reported: &[Arc<Finding>]) ->
     let mut findings = session.findings();
     findings.retain(|finding| traits(finding.violation.oracle).fails_tests());
     let results = Results { session, records, findings, reported };
-    let properties = calls.rules().properties.iter().filter(|it| it.kind != PropertyKind::AfterInvariant);
+    let properties = calls.rules().properties.iter().filter(|property| property.kind != PropertyKind::AfterInvariant);
     let mut tests: BTreeSet<CallId> = properties.map(|property| property.call).collect();
     tests.extend(rules.omitted.keys().copied().map(CallId::main));
     tests.extend(

@@ -30,7 +30,10 @@ impl Targets {
             states: Mutex::new(self.states()),
             open: AtomicUsize::new(self.open()),
             version: AtomicU64::new(self.version.load(Ordering::Acquire)),
-            of_annotations: self.of_annotations.as_ref().map(|it| Box::new(it.migrate_to(before, harness))),
+            of_annotations: self
+                .of_annotations
+                .as_ref()
+                .map(|of_annotations| Box::new(of_annotations.migrate_to(before, harness))),
             proved: AtomicBool::new(self.proved.load(Ordering::Relaxed)),
         }
     }

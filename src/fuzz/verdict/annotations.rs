@@ -52,8 +52,11 @@ impl ContractSurvey {
             let (source, subject) =
                 (annotation.source, Span::new(annotation.written.anchor, annotation.written.anchor + 1));
             let owner = build.source(source).ast.contract_at(subject).map(|it| &it.name);
-            let is_in_code =
-                || self.functions.iter().any(|it| it.definition.0 == source && it.definition.1.contains(subject));
+            let is_in_code = || {
+                self.functions
+                    .iter()
+                    .any(|function| function.definition.0 == source && function.definition.1.contains(subject))
+            };
             let mut tally = self.tallies.checks.get(id).copied().unwrap_or_default();
             let Unchanged { variables, is_all, has_changed_entries, writers, callers } =
                 self.unchanged.get(id).cloned().unwrap_or_default();
@@ -69,7 +72,7 @@ impl ContractSurvey {
             let is_vacuous = matches!(&annotation.written.kind, Kind::Invariant(it)
                 if tally.changed == 0 && !(has_changed_entries && pins_values(it)));
             let verdict = verdict(annotation, tally, is_vacuous, &variables, blocker)
-                .filter(|_| bases.iter().any(|it| (it.0, Some(&it.1.name)) == (source, owner)) || is_in_code())?;
+                .filter(|_| bases.iter().any(|base| (base.0, Some(&base.1.name)) == (source, owner)) || is_in_code())?;
             Some(AnnotationVerdict {
                 range: annotation.range(),
                 subject,
@@ -110,7 +113,7 @@ impl ContractSurvey {
         annotations: &[AnnotationVerdict],
         is_wanted: impl Fn(&AnnotationVerdict) -> bool,
     ) -> Option<Verdict> {
-        annotations.iter().filter(|it| is_wanted(it)).find_map(|it| {
+        annotations.iter().filter(|annotation| is_wanted(annotation)).find_map(|it| {
             let Verdict::Skipped(skip) = it.verdict.clone() else { return None };
             let source = self.harness.build.source(it.range.0);
             let reason = format!("{}:{}: {}", source.name, source.lines.line(it.range.1.start), skip.reason);

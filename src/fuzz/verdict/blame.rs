@@ -100,7 +100,8 @@ fn test(build: &Arc<Build>, contract: ContractId, verdict: TestVerdict, definiti
 fn own_function(build: &Build, contract: ContractId, name: &str) -> Option<SourceRange> {
     let contract = build.contract(contract);
     let mut nodes = build.source(contract.source).ast.nodes.iter();
-    let node = nodes.find(|it| it.kind == NodeKind::Function && it.name == name && contract.span.contains(it.span))?;
+    let node =
+        nodes.find(|node| node.kind == NodeKind::Function && node.name == name && contract.span.contains(node.span))?;
     Some((contract.source, node.span))
 }
 
@@ -143,7 +144,7 @@ fn functions(session: &Session, blocks: &BlockSet, outlines: &Outlines) -> Funct
     let mut found = Functions::new();
     for id in blocks.programs().filter(|id| session.harness.code().contains(id)) {
         let outline = outlines.of(build, programs, id);
-        let production = outline.functions.iter().filter(|it| is_production(build.source(it.definition.0)));
+        let production = outline.functions.iter().filter(|function| is_production(build.source(function.definition.0)));
         found.extend(production.filter(|it| it.ran(programs.get(id), blocks.of(id))).map(|it| it.definition));
     }
     found

@@ -42,10 +42,10 @@ impl ContractSurvey {
         let runs_it = |test: &&Test| {
             test.contract == id
                 || test.checked.programs.contains(&runtime)
-                || test.checked.functions.iter().any(|it| it.0 == source && body.contains(it.1))
+                || test.checked.functions.iter().any(|function| function.0 == source && body.contains(function.1))
         };
         Checks {
-            annotations: annotations.iter().filter(|it| it.verdict.is_held()).count(),
+            annotations: annotations.iter().filter(|annotation| annotation.verdict.is_held()).count(),
             assertions: self.held_assertions.len(),
             token_standard: !self.held_standard.is_empty(),
             ..of_tests(tests.on(build).iter().filter(runs_it))
@@ -66,12 +66,17 @@ impl ContractSurvey {
         };
         let is_entry = || {
             let selector = build.source(source).ast.function_at(span).and_then(|node| node.selector);
-            selector.and_then(|it| self.harness.interface().by_selector(it)).is_some_and(|it| it.can_change_state())
+            selector
+                .and_then(|selector| self.harness.interface().by_selector(selector))
+                .is_some_and(|it| it.can_change_state())
         };
-        let held = annotations.iter().filter(|it| it.verdict.is_held()).map(|it| (it.range.0, it.subject));
+        let held = annotations
+            .iter()
+            .filter(|annotation| annotation.verdict.is_held())
+            .map(|annotation| (annotation.range.0, annotation.subject));
         Checks {
             annotations: held.filter(|it| is_inside(*it) || is_on_contract(*it) && is_entry()).count(),
-            assertions: self.held_assertions.keys().filter(|it| is_inside(**it)).count(),
+            assertions: self.held_assertions.keys().filter(|key| is_inside(**key)).count(),
             token_standard: self.held_standard.contains(&function),
             ..of_tests(tests.on(build).iter().filter(|test| test.checked.functions.contains(&function)))
         }

@@ -140,7 +140,7 @@ impl ContractSurvey {
     fn gap(&self, tests: &Tests) -> Option<Verdict> {
         let not_run = TestVerdict::not_run_reasons(self.own_tests(tests));
         let never = Vec::from_iter(self.never_succeeded.iter().map(ToString::to_string)).join(", ");
-        let fork_gap = self.functions.iter().find_map(|it| self.fork_gaps.get(&it.definition));
+        let fork_gap = self.functions.iter().find_map(|function| self.fork_gaps.get(&function.definition));
         Some(match &self.given_up {
             Some(why) if self.executions == 0 || self.succeeded == 0 => {
                 Verdict::Skipped(Skip::new("not fuzzed", why, "").of_kind(SkipKind::GivenUp))
@@ -175,7 +175,7 @@ impl Blame<'_> {
     /// The tests whose `suspects` include any of the functions.
     fn tests(&self, suspects: fn(&Suspects) -> &BTreeSet<SourceRange>) -> Vec<&Test> {
         let tests = self.tests.on(&self.contract.harness.build).iter();
-        tests.filter(|test| suspects(&test.suspects).iter().any(|it| self.functions.contains(it))).collect()
+        tests.filter(|test| suspects(&test.suspects).iter().any(|suspect| self.functions.contains(suspect))).collect()
     }
 
     fn violation(&self, findings: usize) -> Option<Verdict> {
@@ -194,7 +194,8 @@ impl Blame<'_> {
         if !likely.is_empty() {
             let suspects: BTreeSet<_> =
                 likely.iter().flat_map(|test| &test.suspects.likely & &self.functions).collect();
-            let suspects = Vec::from_iter(suspects.iter().map(|it| function_name(&self.contract.harness.build, *it)));
+            let suspects =
+                Vec::from_iter(suspects.iter().map(|suspect| function_name(&self.contract.harness.build, *suspect)));
             let label = format!("likely cause of {}", counted(likely.len() as u64, "failing test"));
             Some(blamed(label, format!("{}, in {}", listed(&suspects), names(&likely))))
         } else if !run.is_empty() {
@@ -205,7 +206,7 @@ impl Blame<'_> {
             let prefix = if is_searching { format!("{} · ", Skip::searching().label) } else { String::new() };
             let label = format!("{prefix}waiting for {}", counted(pending.len() as u64, "test"));
             Some(Verdict::skipped(label, format!("{} last passed before the edit", names(&pending)), ""))
-        } else if let Some((_, why)) = self.contract.fork_gaps.iter().find(|it| self.functions.contains(it.0)) {
+        } else if let Some((_, why)) = self.contract.fork_gaps.iter().find(|gap| self.functions.contains(gap.0)) {
             Some(Verdict::skipped("not fully run", why, ""))
         } else {
             let (_, skip) = self.contract.unjudged.iter().find(|it| self.functions.contains(it.0))?;

@@ -75,7 +75,11 @@ impl History {
             let before = texts.get(&source.name).map_or("", |text| text);
             let nodes = source.ast.nodes.iter().filter(|_| *before != *source.text);
             let functions = nodes.filter(|node| matches!(node.kind, NodeKind::Function | NodeKind::Modifier));
-            edits.extend(functions.filter(|it| !before.contains(it.span.text(&source.text))).map(|it| (id, it.span)));
+            edits.extend(
+                functions
+                    .filter(|function| !before.contains(function.span.text(&source.text)))
+                    .map(|function| (id, function.span)),
+            );
         }
         let edits = Arc::new(edits);
         self.edits.push((texts.clone(), edits.clone()));

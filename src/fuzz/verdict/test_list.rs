@@ -149,7 +149,10 @@ impl Tests {
             }
         }
         let names = |functions: &BTreeSet<SourceRange>| {
-            self.build.iter().flat_map(|build| functions.iter().map(|it| function_name(build, *it))).collect()
+            self.build
+                .iter()
+                .flat_map(|build| functions.iter().map(|function| function_name(build, *function)))
+                .collect()
         };
         let mut causes = Vec::from_iter(groups.into_iter().map(|(it, tests)| Cause { functions: names(it), tests }));
         causes.sort_by_key(|cause| std::cmp::Reverse(cause.tests.len()));

@@ -82,7 +82,7 @@ pub(super) fn problems(report: &Report) -> Markup {
             section #problems {
                 h2 { "Problems and notes" }
                 ul.problems {
-                    @for it in report.errors.iter().filter(|it| it.kind != ProblemKind::NotFuzzed) { (problem(it)) }
+                    @for it in report.errors.iter().filter(|error| error.kind != ProblemKind::NotFuzzed) { (problem(it)) }
                     @for note in &report.notes { li { span.level.note { "note" } " " (with_code(note)) } }
                 }
             }

@@ -61,7 +61,7 @@ fn finding(reported: &ReportedFinding, is_open: bool) -> Markup {
     let place = |finding: &Finding| format!("{}:{}", path(project, &finding.file), finding.lines.line);
     let (level, steps) = (finding.level.name(), finding.story.folded());
     // A failing setup step stays visible.
-    let setup = steps.iter().filter(|it| it.is_setup).count().min(steps.len().saturating_sub(1));
+    let setup = steps.iter().filter(|step| step.is_setup).count().min(steps.len().saturating_sub(1));
     html! {
         details.finding.(level) id={ "f-" (finding.id) } open[is_open] {
             summary { span.level { (level) } " " b { (finding.what) } " " span.place { (place(finding)) } }

@@ -93,7 +93,7 @@ fn source(
         .collect();
     let mark = |number: u32| match file.lines.get(&number) {
         Some(BlockState::Reached)
-            if of_fuzzer.is_some_and(|it| it.lines.get(&number) != Some(&BlockState::Reached)) =>
+            if of_fuzzer.is_some_and(|of_fuzzer| of_fuzzer.lines.get(&number) != Some(&BlockState::Reached)) =>
         {
             BY_TESTS
         }

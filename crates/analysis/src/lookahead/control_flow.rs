@@ -56,7 +56,8 @@ impl ControlFlowGraph {
         let order = VisitOrder { distance: None, place: None, limits: GRAPH };
         let mut search = ForwardAnalysis::new(code, words, BlockId(0), 0, &state, order);
         search.run_until(|_| stop()).then(|| {
-            let nodes = search.nodes.into_iter().map(|it| Node { block: it.block, next: it.next, beyond: it.beyond });
+            let nodes =
+                search.nodes.into_iter().map(|node| Node { block: node.block, next: node.next, beyond: node.beyond });
             Self::of(&Vec::from_iter(nodes), count, search.reach, search.visits)
         })
     }

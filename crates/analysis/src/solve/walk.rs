@@ -65,7 +65,12 @@ impl<'a> Walk<'a> {
                     let constant = operands.iter().position(|operand| !nodes[*operand].is_solvable);
                     let side = constant.map_or_else(|| rng.random_range(0..2), |at| 1 - at);
                     id = operands[side];
-                    wanted = invert(rng, (opcode, operands.map(|it| self.values[it])), (side, nodes[id].bits), wanted);
+                    wanted = invert(
+                        rng,
+                        (opcode, operands.map(|operand| self.values[operand])),
+                        (side, nodes[id].bits),
+                        wanted,
+                    );
                 }
             }
         }

@@ -25,8 +25,12 @@ pub(crate) struct Entries {
 
 impl Entries {
     pub(super) fn of(build: &Build, contract: ContractId, [before, after]: [Vec<[u8; 4]>; 2]) -> Self {
-        let views = build.contract(contract).abi.functions().filter(|it| matches!(it.state_mutability, View | Pure));
-        let views = views.map(|it| it.selector().0).collect();
+        let views = build
+            .contract(contract)
+            .abi
+            .functions()
+            .filter(|function| matches!(function.state_mutability, View | Pure));
+        let views = views.map(|view| view.selector().0).collect();
         let compiled = build.contract(contract);
         let sources = Lineage::of(build, compiled.source, &compiled.name).sources;
         let annotations = build.annotations();

@@ -41,8 +41,10 @@ impl FunctionOutline {
         }
         let (source, whole) = self.definition;
         let is_of_body = |block: &&BlockId| {
-            let mut ranges =
-                program.instructions_of(program.block(**block)).iter().filter_map(|it| program.range(it.pc));
+            let mut ranges = program
+                .instructions_of(program.block(**block))
+                .iter()
+                .filter_map(|instruction| program.range(instruction.pc));
             ranges.any(|(of, span)| of == source && span != whole && whole.contains(span))
         };
         self.blocks.iter().filter(|block| entered(**block)).any(|block| is_of_body(&block))

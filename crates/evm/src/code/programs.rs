@@ -135,7 +135,8 @@ impl Programs {
     pub fn failure_flag(&self, build: &Build, contract: ContractId) -> Option<usize> {
         *self.failure_flags[contract.0 as usize].get_or_init(|| {
             let layout = self.layout(build, contract)?;
-            let flag = layout.fields.windows(2).find(|it| it[0].name == "IS_TEST" && it[1].name == "failed");
+            let flag =
+                layout.fields.windows(2).find(|window| window[0].name == "IS_TEST" && window[1].name == "failed");
             flag.map(|it| it[1].begin.saturating_to())
         })
     }

@@ -218,10 +218,11 @@ impl Checker {
     /// `None` for a build without annotations.
     pub(super) fn of(annotations: &Annotations) -> Option<Box<Self>> {
         let mut conditions = annotations.all.values().filter_map(|it| it.written.kind.condition());
-        let has_index = conditions.any(|it| it.any(&|part| matches!(part, Expression::Index(_))));
+        let has_index = conditions.any(|condition| condition.any(&|part| matches!(part, Expression::Index(_))));
         let keys = (has_index || annotations.literals.is_some()).then(Keys::default);
         let mut expressions = annotations.all.values().flat_map(|it| it.written.kind.expressions());
-        let has_quantifier = expressions.any(|it| it.any(&|part| matches!(part, Expression::Forall { .. })));
+        let has_quantifier =
+            expressions.any(|expression| expression.any(&|part| matches!(part, Expression::Forall { .. })));
         (!annotations.all.is_empty()).then(|| Box::new(Self { keys, has_quantifier, ..Self::default() }))
     }
 

@@ -353,7 +353,13 @@ fn cached_hash(at: At<'_>) -> InstructionExecResult {
         return Err(InstructionResult::OutOfGas);
     }
     let hash = hash_cache::hash(&at.interpreter.memory.slice(range.clone()));
-    if let Some(keys) = at.host.chain.checker.as_mut().filter(|it| !it.is_evaluating()).and_then(|it| it.keys.as_mut())
+    if let Some(keys) = at
+        .host
+        .chain
+        .checker
+        .as_mut()
+        .filter(|checker| !checker.is_evaluating())
+        .and_then(|checker| checker.keys.as_mut())
     {
         keys.hashed(hash.into(), &at.interpreter.memory.slice(range));
     }

@@ -109,7 +109,9 @@ impl Keys {
     ) -> Vec<Bytes> {
         let (state, loaded) = (&journal.database, journal.state.get(&account));
         let changed = loaded.into_iter().flat_map(|it| &it.storage).map(|(slot, it)| (*slot, it.present_value));
-        let kept = state.storage_of(account).filter(|(slot, _)| loaded.is_none_or(|it| !it.storage.contains_key(slot)));
+        let kept = state
+            .storage_of(account)
+            .filter(|(slot, _)| loaded.is_none_or(|loaded| !loaded.storage.contains_key(slot)));
         let (mut keys, mut unexplained) = (BTreeSet::new(), Vec::new());
         // The mapping that holds this one, if any.
         let mut outer: Option<U256> = None;
@@ -151,7 +153,7 @@ fn constant_keys(programs: &Programs, program: ProgramId, mapping: U256) -> Cons
         [Stage::Creation, Stage::Runtime].map(|it| programs.get(programs.id(programs.get(program).contract, it)));
     let compute = || {
         let written =
-            stages.iter().flat_map(|it| it.constants()).chain(programs.annotations().literals.iter().flatten());
+            stages.iter().flat_map(|stage| stage.constants()).chain(programs.annotations().literals.iter().flatten());
         let keys = written.copied().chain((0..=SMALL_KEYS).map(U256::from)).map(|key| key.to_be_bytes::<32>());
         Rc::new(keys.map(|key| (keccak256([key, mapping.to_be_bytes()].concat()).into(), key.into())).collect())
     };

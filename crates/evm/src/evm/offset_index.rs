@@ -41,7 +41,7 @@ mod tests {
         fn an_offset_has_its_position_in_the_list(offsets in btree_set(0..200_u32, 0..60)) {
             let index = OffsetIndex::new(offsets.iter().copied());
             for pc in 0..240 {
-                prop_assert_eq!(index.get(pc as usize), offsets.iter().position(|it| *it == pc).map(|at| at as u32));
+                prop_assert_eq!(index.get(pc as usize), offsets.iter().position(|offset| *offset == pc).map(|at| at as u32));
             }
         }
     }

@@ -27,7 +27,7 @@ fn source(text: &str) -> Source {
 fn comments(text: &str) -> Vec<String> {
     let (found, mistakes) = ignore_comments(&source(text));
     let found = found.iter().map(|it| format!("{}: {}: {}", it.line, it.oracles.join("+"), it.reason));
-    found.chain(mistakes.iter().map(|it| format!("{}: {}", it.line, it.message))).collect()
+    found.chain(mistakes.iter().map(|mistake| format!("{}: {}", mistake.line, mistake.message))).collect()
 }
 
 #[test]

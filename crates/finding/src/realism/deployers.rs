@@ -27,7 +27,7 @@ pub(super) fn creators<'a>(harness: &'a Harness, products: &Products, contract: 
 pub(super) fn is_called_by_factory(harness: &Harness, products: &Products, call: CallId) -> bool {
     let Harness { build, programs, calls, .. } = harness;
     let name = &calls.function(call).name;
-    let overloads = calls.instance(call.target).interface.functions.iter().filter(|it| it.name == *name);
+    let overloads = calls.instance(call.target).interface.functions.iter().filter(|function| function.name == *name);
     build.contract_ids().filter(|id| is_production(harness, products, *id)).any(|id| {
         let program = programs.get(programs.id(id, Stage::Runtime));
         let is_own = |it: &Function| build.contract(id).abi.functions().any(|own| own.signature() == it.signature);
@@ -40,7 +40,7 @@ pub(super) fn has_selector(program: &Program, function: &Function) -> bool {
     // The optimizer strips the trailing zero bits of a selector.
     let stripped = |word: U256| word >> word.trailing_zeros();
     let selector = function.selector.map(|it| stripped(U256::from(u32::from_be_bytes(it))));
-    program.constants().iter().any(|it| Some(stripped(*it)) == selector)
+    program.constants().iter().any(|constant| Some(stripped(*constant)) == selector)
 }
 
 /// The name of a deploy script or recorded deployment that sends an initializer in a transaction of its own, or never
@@ -53,7 +53,7 @@ pub(super) fn script_that_postpones(harness: &Harness, call: CallId) -> Option<S
         let parent = |node: &CallNode| step.nodes.get(node.parent?);
         step.nodes.iter().filter(is_call).any(|node| {
             let mut frames = std::iter::successors(Some(node), |it| parent(it));
-            let sent = frames.find(|it| it.kind != CallKind::Delegate).filter(is_call);
+            let sent = frames.find(|frame| frame.kind != CallKind::Delegate).filter(is_call);
             programs.recognise(&step.after.code(node.code), Stage::Runtime).contains(&code)
                 && sent.is_some_and(|it| {
                     it.depth == 0 || parent(it).is_some_and(|it| may_cheat(&step.after.code(it.code)))
@@ -64,13 +64,13 @@ pub(super) fn script_that_postpones(harness: &Harness, call: CallId) -> Option<S
         let steps = Executed::planned(script, &script.setup);
         let is_unused_proxy = |(address, contract): &(Address, ContractId)| {
             Some(*contract) == harness.contract_of(call.target)
-                && steps.last().is_some_and(|it| {
-                    it.after.has_code(*address)
-                        && !programs.recognise(&it.after.code(*address), Stage::Runtime).contains(&code)
+                && steps.last().is_some_and(|step| {
+                    step.after.has_code(*address)
+                        && !programs.recognise(&step.after.code(*address), Stage::Runtime).contains(&code)
                 })
                 && steps
                     .iter()
-                    .flat_map(|it| &it.nodes)
+                    .flat_map(|step| &step.nodes)
                     .filter(|it| it.target == *address)
                     .map(|it| it.kind)
                     .eq([CallKind::Create])

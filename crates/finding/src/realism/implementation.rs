@@ -22,7 +22,8 @@ pub(super) fn bare(case: &Case, _: &mut OracleSet) -> Option<Suspicion> {
     let last = sequence.transactions.last()?;
     let proxy_of = |id| harness.calls.deployed().find(|it| it.1.origin == Origin::Proxy(id)).map(|it| it.0);
     let mut calls = std::iter::once(last).chain(last.callback_calls());
-    let target = calls.find(|it| proxy_of(it.call.target).is_some() || is_never_initialized(case, it))?.call.target;
+    let target =
+        calls.find(|call| proxy_of(call.call.target).is_some() || is_never_initialized(case, call))?.call.target;
     let controls = Vec::from_iter(proxy_of(target).map(|proxy| redirected(sequence, target, proxy)));
     (!is_destroyed(&case.finding, target)).then_some(Suspicion { assumption: Assumption::BareImplementation, controls })
 }
@@ -32,16 +33,20 @@ pub(super) fn bare(case: &Case, _: &mut OracleSet) -> Option<Suspicion> {
 fn is_never_initialized(case: &Case, call: &Transaction) -> bool {
     let (harness, target) = (&case.finding.harness, call.call.target);
     let (instance, address) = (harness.calls.instance(target), callee(harness, call));
-    let initializers = instance.interface.functions.iter().filter(|it| it.can_change_state());
-    let selectors = Vec::from_iter(initializers.filter(|it| is_called_initializer(&it.name)).map(|it| it.selector));
+    let initializers = instance.interface.functions.iter().filter(|function| function.can_change_state());
+    let selectors = Vec::from_iter(
+        initializers
+            .filter(|initializer| is_called_initializer(&initializer.name))
+            .map(|initializer| initializer.selector),
+    );
     let is_initialized = |step: &Executed| {
-        step.nodes.iter().any(|it| it.target == address && it.success && selectors.contains(&it.selector()))
+        step.nodes.iter().any(|node| node.target == address && node.success && selectors.contains(&node.selector()))
     };
     let is_locked = || {
         let (mut executor, Some(end)) = (harness.executor(), case.setup().last()) else { return false };
         executor.set_detailed(true);
-        end.after.words(address).filter(|it| !it.is_zero()).count() == 1
-            && instance.interface.functions.iter().filter(|it| selectors.contains(&it.selector)).all(|it| {
+        end.after.words(address).filter(|word| !word.is_zero()).count() == 1
+            && instance.interface.functions.iter().filter(|function| selectors.contains(&function.selector)).all(|it| {
                 let call = Transaction::with_nothing(CallId { target, function: it.id }, TEST_ADDRESS, &harness.calls);
                 harness.world.act(&mut executor, &harness.calls, Action::Call(&call), &end.after);
                 let mut frames = executor.observation().calls.nodes().iter();

@@ -29,7 +29,8 @@ pub(super) fn left_out(case: &Case, oracles: &mut OracleSet) -> Option<Suspicion
     let (mut restored, mut assumptions) = (sequence.setup.steps().to_vec(), Vec::new());
     for (at, initializer) in planned_initializers(harness, planned) {
         let address = harness.calls.instance(initializer.target).address;
-        let mut used = case.transactions().iter().filter(|it| it.succeeded).chain(case.steps().last());
+        let mut used =
+            case.transactions().iter().filter(|transaction| transaction.succeeded).chain(case.steps().last());
         let Some(first) = used.find(|it| it.reaches(address)) else { continue };
         // Unless the attacker gains by it, a first call of the initializer is a deployment with other arguments.
         if first.call.call == initializer && !is_attack || case.setup().iter().any(|it| runs(harness, it, initializer))
@@ -61,8 +62,10 @@ pub(super) fn delayed(case: &Case, _: &mut OracleSet) -> Option<Suspicion> {
     harness.repeated_test(&sequence.setup).filter(|_| harness.calls.is_created(last.call.target))?;
     // A proxy takes the call in its fallback function.
     let (data, mut functions) =
-        (last.calldata(&harness.calls), harness.build.contracts.iter().flat_map(|it| it.abi.functions()));
-    let name = &functions.find(|it| is_called_initializer(&it.name) && data.starts_with(&it.selector()[..]))?.name;
+        (last.calldata(&harness.calls), harness.build.contracts.iter().flat_map(|contract| contract.abi.functions()));
+    let name = &functions
+        .find(|function| is_called_initializer(&function.name) && data.starts_with(&function.selector()[..]))?
+        .name;
     let is_delayed = !case.steps().last()?.succeeded && case.setup().last()?.after.has_code(last.at?);
     is_delayed.then(|| case.suspect(&Vec::from_iter(0..earlier.len()), Assumption::Uninitialized(name.clone())))?
 }
@@ -82,7 +85,7 @@ fn before(finding: &Finding, initializer: CallId, oracles: &mut OracleSet) -> Op
         // A recorded fixture may end before its tests initialize the contract.
         return harness.recorded().filter(|_| !harness.is_scripted()).map(|_| Assumption::OpenInitializer(name));
     }
-    let is_proxy = instance.interface.functions.iter().any(|it| it.kind == FunctionKind::Fallback);
+    let is_proxy = instance.interface.functions.iter().any(|function| function.kind == FunctionKind::Fallback);
     if is_proxy && traits(violation.oracle).chooses_code && !has_factory && !is_of_test {
         return Some(Assumption::OpenInitializer(name));
     }
@@ -112,7 +115,7 @@ fn before(finding: &Finding, initializer: CallId, oracles: &mut OracleSet) -> Op
 fn is_open_on_implementation(finding: &Finding, initializer: CallId) -> bool {
     on_implementation(finding, initializer.target).is_some_and(|sequence| {
         let mut steps = Executed::all(&finding.harness, &sequence).into_iter().skip(sequence.setup.steps().len());
-        steps.all(|it| it.succeeded)
+        steps.all(|step| step.succeeded)
     })
 }
 
@@ -124,8 +127,8 @@ fn planned_initializers(harness: &Harness, setup: &Setup) -> Vec<(usize, CallId)
         let call = step.call.call;
         if call.function == FunctionId::CONSTRUCTOR {
             let interface = &harness.calls.instance(call.target).interface;
-            let delegated = step.nodes.iter().find(|it| it.kind == CallKind::Delegate && it.depth == 1);
-            let function = delegated.and_then(|it| interface.by_selector(it.selector()?));
+            let delegated = step.nodes.iter().find(|node| node.kind == CallKind::Delegate && node.depth == 1);
+            let function = delegated.and_then(|delegated| interface.by_selector(delegated.selector()?));
             found.extend(function.map(|it| (at, CallId { function: it.id, ..call })));
         } else if harness.contract_of(call.target).is_some()
             && (found.iter().all(|it| it.1.target != call.target)
@@ -141,5 +144,5 @@ fn planned_initializers(harness: &Harness, setup: &Setup) -> Vec<(usize, CallId)
 /// Whether a step runs a function, directly or through another contract.
 fn runs(harness: &Harness, step: &Executed, call: CallId) -> bool {
     let wanted = (harness.calls.instance(call.target).address, harness.calls.function(call).selector);
-    step.succeeded && step.nodes.iter().any(|it| it.success && (it.target, it.selector()) == wanted)
+    step.succeeded && step.nodes.iter().any(|node| node.success && (node.target, node.selector()) == wanted)
 }

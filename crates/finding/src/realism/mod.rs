@@ -57,7 +57,7 @@ pub(super) fn most_real(
         let Some(Suspicion { assumption, mut controls }) = detect(&case, oracles) else { continue };
         let capped = case.finding.most.max(assumption.cap());
         controls.dedup();
-        let control = controls.into_iter().filter(|it| *it != case.finding.sequence).find_map(|sequence| {
+        let control = controls.into_iter().filter(|control| *control != case.finding.sequence).find_map(|sequence| {
             let control = Case::of(confirm(oracles, sequence).filter(|it| it.most <= capped)?);
             detect(&control, oracles).is_none().then_some(control)
         });

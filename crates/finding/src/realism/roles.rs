@@ -66,7 +66,7 @@ pub(super) fn trusted_contract(case: &Case, _: &mut OracleSet) -> Option<Suspici
 
 /// Whether a function is called on an account, or the account passes a check of its address.
 fn acts_as_contract(harness: &Harness, step: &Executed, account: Address) -> bool {
-    step.nodes.iter().any(|it| it.depth > 0 && it.target == account && it.selector().is_some())
+    step.nodes.iter().any(|node| node.depth > 0 && node.target == account && node.selector().is_some())
         || step.call.sender == account && passes_sender_check(harness, step)
 }
 
@@ -83,16 +83,16 @@ pub(super) fn factory(case: &Case, oracles: &mut OracleSet) -> Option<Suspicion>
 
 fn uses_factory_role(case: &Case, products: &Products, index: usize) -> Option<bool> {
     let Finding { harness, sequence, .. } = &case.finding;
-    let call = sequence.transactions.get(index).filter(|it| is_deployer(it.sender))?;
+    let call = sequence.transactions.get(index).filter(|transaction| is_deployer(transaction.sender))?;
     let factories = creators(harness, products, harness.contract_of(call.call.target)?);
     factories.first()?;
     let (address, function) = (callee(harness, call), harness.calls.function(call.call));
     let deployment = case.setup().iter().find(|it| it.after.has_code(address))?;
-    deployment.nodes.iter().find(|it| it.target == address).filter(|it| it.caller == call.sender)?;
+    deployment.nodes.iter().find(|node| node.target == address).filter(|node| node.caller == call.sender)?;
 
-    let has_sender = |bytes: &[u8]| bytes.windows(20).any(|it| it == call.sender.as_slice());
+    let has_sender = |bytes: &[u8]| bytes.windows(20).any(|window| window == call.sender.as_slice());
     let is_immutable = has_sender(&deployment.after.code(address));
-    let is_stored = deployment.after.words(address).any(|it| has_sender(&it.to_be_bytes::<32>()));
+    let is_stored = deployment.after.words(address).any(|word| has_sender(&word.to_be_bytes::<32>()));
     let is_called = |it: &Function| factories.iter().any(|factory| has_selector(factory, it));
     let hands_over = harness.calls.instance(call.call.target).interface.functions.iter().any(|it| {
         let takes_account = it.can_change_state() && it.signature.ends_with("(address)");

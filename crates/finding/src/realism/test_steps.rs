@@ -29,7 +29,7 @@ pub fn is_possible_step(harness: &Harness, products: &Products, call: &Transacti
 pub(super) fn impossible(case: &Case, oracles: &mut OracleSet) -> Option<Suspicion> {
     let Finding { harness, sequence, violation, .. } = &case.finding;
     let (steps, repeated) = (sequence.setup.steps(), harness.test_steps(&sequence.setup).len());
-    let runs_test = sequence.transactions.first().is_some_and(|it| harness.is_test_call(it.call));
+    let runs_test = sequence.transactions.first().is_some_and(|transaction| harness.is_test_call(transaction.call));
     if repeated == 0 && !runs_test {
         return None;
     }
@@ -39,7 +39,8 @@ pub(super) fn impossible(case: &Case, oracles: &mut OracleSet) -> Option<Suspici
     let possible =
         of_test.filter(|(step, it)| matches!(step, SetupStep::Deploy(_)) || chain.allows(&it.call, &it.before));
     let mut kept = Vec::from_iter(possible.map(|(step, _)| step.clone()));
-    let drops_test = runs_test && case.transactions().first().is_some_and(|it| !chain.allows_test(it));
+    let drops_test =
+        runs_test && case.transactions().first().is_some_and(|transaction| !chain.allows_test(transaction));
     if kept.len() == repeated && !drops_test {
         return None;
     }
@@ -81,11 +82,11 @@ impl Chain<'_> {
                 .ok()
                 .is_none_or(|call| self.allows(&Transaction { sender: node.caller, ..call }, &test.before)),
             None => {
-                let is_pranked = node.parent.is_some_and(|it| test.nodes[it].target != node.caller);
+                let is_pranked = node.parent.is_some_and(|parent| test.nodes[parent].target != node.caller);
                 !is_pranked || can_send(self.harness, node.caller, &test.after)
             }
         };
-        test.nodes.iter().filter(|it| it.success && it.kind == CallKind::Call).all(allows)
+        test.nodes.iter().filter(|node| node.success && node.kind == CallKind::Call).all(allows)
     }
 
     /// Unknown code counts as production code.

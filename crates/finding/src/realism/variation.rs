@@ -22,13 +22,13 @@ pub(super) fn inferred_callee(case: &Case, _: &mut OracleSet) -> Option<Suspicio
         return None;
     }
     let last = case.steps().last()?;
-    let callee = last.nodes.iter().rfind(|it| !it.success)?.target;
-    let creation = case.steps().iter().find(|it| it.after.has_code(callee));
+    let callee = last.nodes.iter().rfind(|node| !node.success)?.target;
+    let creation = case.steps().iter().find(|step| step.after.has_code(callee));
     let is_inferred = creation.is_some_and(|step| {
         // The callee reads no storage, so only its immutables can matter.
         let code = step.after.code(callee);
-        let is_constant = harness.build.contracts.iter().any(|it| it.runtime.code == code);
-        step.nodes.first().is_some_and(|it| it.target == callee) || !is_constant && !step.call.arguments.is_empty()
+        let is_constant = harness.build.contracts.iter().any(|contract| contract.runtime.code == code);
+        step.nodes.first().is_some_and(|node| node.target == callee) || !is_constant && !step.call.arguments.is_empty()
     });
     is_inferred.then(|| Suspicion { assumption: Assumption::InferredCallee, controls: Vec::new() })
 }
@@ -39,7 +39,7 @@ pub(super) fn guessed_deployment(case: &Case, _: &mut OracleSet) -> Option<Suspi
     if harness.source().is_real() || !is_harness(harness) {
         return None;
     }
-    let mut called = case.steps().last()?.nodes.iter().filter_map(|it| harness.calls.at(it.target));
+    let mut called = case.steps().last()?.nodes.iter().filter_map(|node| harness.calls.at(node.target));
     called
         .any(|id| World::is_at_fixed_address(id, &harness.calls))
         .then(|| Suspicion { assumption: Assumption::GuessedDeployment, controls: Vec::new() })
@@ -59,9 +59,10 @@ pub(super) fn plausible(finding: &Finding, mut shows: impl FnMut(&Sequence) -> b
         needed.push(if fails_at_once { Assumption::FailingSetup } else { Assumption::OtherSetup });
     }
     let mut silent = sequence.clone();
-    silent
-        .transactions
-        .retain(|it| harness.calls.function(it.call).kind != FunctionKind::Answer && !is_sent_by_stand_in(harness, it));
+    silent.transactions.retain(|transaction| {
+        harness.calls.function(transaction.call).kind != FunctionKind::Answer
+            && !is_sent_by_stand_in(harness, transaction)
+    });
     if silent != *sequence && !shows(&silent) {
         needed.push(Assumption::StandIn);
     }

@@ -234,7 +234,7 @@ fn word(text: &str) -> String {
 pub(super) fn bare(code: &str) -> String {
     let digits = code.strip_prefix("uint").and_then(|it| it.split_once('(')?.1.strip_suffix(')'));
     digits
-        .filter(|it| !it.is_empty() && it.bytes().all(|it| it.is_ascii_digit()))
+        .filter(|digit| !digit.is_empty() && digit.bytes().all(|byte| byte.is_ascii_digit()))
         .map_or_else(|| code.to_owned(), integer)
 }
 

@@ -122,7 +122,11 @@ impl<'a> Target<'a> {
         let (solc, pragmas, shares_compiler) = match own_compiler(self.project) {
             _ if own.minor >= 8 => {
                 let source = parent.map_or_else(|| build.shown_at(harness.contract).0, |it| it.source);
-                (own, own_pragmas(&build.source(source).text).iter().map(|it| format!("solidity {it}")).collect(), true)
+                (
+                    own,
+                    own_pragmas(&build.source(source).text).iter().map(|pragma| format!("solidity {pragma}")).collect(),
+                    true,
+                )
             }
             _ if parent.is_some() => (own, old, true),
             // The mocks need solc 0.8.
@@ -155,7 +159,7 @@ impl Frame<'_> {
     /// The project's types, with the names that the test contract has already.
     pub(super) fn types<'h>(&self, harness: &'h Harness) -> SourceTypes<'h> {
         let (build, parent) = (&harness.build, inheriting::parent(harness));
-        let contracts = harness.calls.instances().iter().map(|it| it.contract.clone());
+        let contracts = harness.calls.instances().iter().map(|instance| instance.contract.clone());
         let mut taken = BTreeSet::from_iter(self.framework.names().cloned().chain(contracts));
         for base in parent.map(|parent| build.semantics().view(parent).bases).unwrap_or_default() {
             if !build.source(base.source()).foreign || !self.framework.has_vm() {
@@ -205,9 +209,9 @@ impl Frame<'_> {
         let mut code = String::from_iter(set_up.iter().chain(&test).map(|it| it.text.as_str()));
         let abi = writer.abi.borrow();
         let arrays = abi.helpers.iter().map(|(name, text)| Item { name: name.clone(), text: text.clone() });
-        let helpers = library::helpers(&code).into_iter().map(|it| Item { text: rewrite(&it.text), ..it });
-        let helpers = Vec::from_iter(helpers.chain(arrays.filter(|it| uses(&code, &it.name))));
-        code.extend(helpers.iter().map(|it| it.text.as_str()));
+        let helpers = library::helpers(&code).into_iter().map(|helper| Item { text: rewrite(&helper.text), ..helper });
+        let helpers = Vec::from_iter(helpers.chain(arrays.filter(|array| uses(&code, &array.name))));
+        code.extend(helpers.iter().map(|helper| helper.text.as_str()));
 
         // A contract that the test joins may have derived ones.
         let visibility = if parent.is_some() { "private " } else { "" };
@@ -218,7 +222,7 @@ impl Frame<'_> {
                 name: name.to_owned(),
                 text: String::from_iter(wrap::statement(4, declaration).iter().map(|line| format!("    {line}\n"))),
             }));
-        code.extend(variables.iter().map(|it| it.text.as_str()));
+        code.extend(variables.iter().map(|variable| variable.text.as_str()));
         let is_called = |it: &&str| code.contains(&format!("{variable}.{}(", it.split('(').next().unwrap_or_default()));
         let members = CHEATCODES.into_iter().filter(is_called).map(|it| format!("function {it};")).collect();
         let contract = &harness.compiled().name;
@@ -271,7 +275,7 @@ impl Frame<'_> {
         };
         (self.framework.has_native_assertions() || !self.framework.has("assertTrue"))
             && !code.is_empty()
-            && tokens(code).iter().all(|it| !writes(it.text))
+            && tokens(code).iter().all(|token| !writes(token.text))
     }
 
     fn add_base(&self, draft: &mut Draft, harness: &Harness, parent: Option<&Contract>, code: &str) {
@@ -375,7 +379,8 @@ fn unformatted(item: Item) -> Item {
 /// solc would warn.
 fn wrapper_text(build: &Build, wrapper: SourceId, code: &str) -> String {
     let source = build.source(wrapper);
-    let exposed = source.ast.nodes.iter().filter(|it| it.kind == NodeKind::Function && it.name.starts_with("exposed_"));
+    let exposed =
+        source.ast.nodes.iter().filter(|node| node.kind == NodeKind::Function && node.name.starts_with("exposed_"));
     let mut text = source.text.to_string();
     for function in BTreeMap::from_iter(exposed.map(|it| (it.span.start, it))).into_values().rev() {
         let range = function.span.start as usize..function.span.end as usize;

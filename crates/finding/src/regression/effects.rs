@@ -23,24 +23,24 @@ impl Effects {
         let is_changed =
             |it: &SlotAccess| replay.before.slot(it.address, it.slot) != replay.after.slot(it.address, it.slot);
         let reads = finding.witness.annotation.iter().flat_map(|it| &it.reads).copied();
-        let mut slots = BTreeSet::from_iter(reads.filter(|it| !PROXY_SLOTS.contains(&it.slot)));
+        let mut slots = BTreeSet::from_iter(reads.filter(|read| !PROXY_SLOTS.contains(&read.slot)));
         let is_succeeding_call = replay.outcome.status == Status::Success && !replay.is_deployment;
         let has_output = slots.is_empty() && is_succeeding_call && !replay.outcome.output.is_empty();
         // A fix may reject only the callback, whose revert the attacker hides.
         let has_callback = replay.transaction.as_ref().is_some_and(|call| call.callback().is_some());
         if slots.is_empty() || has_callback {
-            let writes = replay.writes.iter().map(|it| SlotAccess { address: it.address, slot: it.slot });
-            slots.extend(writes.filter(|it| !is_actor(it.address) && (has_callback || is_changed(it))));
+            let writes = replay.writes.iter().map(|write| SlotAccess { address: write.address, slot: write.slot });
+            slots.extend(writes.filter(|write| !is_actor(write.address) && (has_callback || is_changed(write))));
         }
         let mut slots = Vec::from_iter(slots);
-        slots.sort_by_key(|it| !is_changed(it));
+        slots.sort_by_key(|slot| !is_changed(slot));
         slots.truncate(MAX_SLOTS);
         Self { slots, has_output }
     }
 
     /// Whether a slot may depend on an address.
     pub(super) fn has_hashed_slot(&self) -> bool {
-        self.slots.iter().any(|it| is_hashed(it.slot))
+        self.slots.iter().any(|slot| is_hashed(slot.slot))
     }
 }
 

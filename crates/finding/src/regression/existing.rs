@@ -22,7 +22,7 @@ impl<'a> Existing<'a> {
     /// The problem, as a verb phrase about the file.
     pub(super) fn read(text: &'a str) -> Result<Self, &'static str> {
         let tokens = tokens(text);
-        let count = |brace: &str| tokens.iter().filter(|it| it.text == brace).count();
+        let count = |brace: &str| tokens.iter().filter(|token| token.text == brace).count();
         match tokens.last() {
             _ if count("{") > count("}") => Err("has a brace that is never closed"),
             _ if count("{") < count("}") => Err("has a closing brace too many"),
@@ -33,7 +33,7 @@ impl<'a> Existing<'a> {
     }
 
     pub(super) fn contract(&self, name: &str) -> Option<&ContractOutline> {
-        self.contracts.iter().find(|it| it.name == name)
+        self.contracts.iter().find(|contract| contract.name == name)
     }
 
     /// Whether this word or string occurs anywhere in the file.
@@ -52,15 +52,15 @@ impl<'a> Existing<'a> {
     /// Whether the file has this code, in any layout: in a contract, or else anywhere.
     pub(super) fn has(&self, contract: Option<&ContractOutline>, code: &str) -> bool {
         let (own, wanted) = (contract.map_or(&self.tokens[..], |it| self.within(it.span)), tokens(code));
-        own.windows(wanted.len().max(1)).any(|it| is_same(it, &wanted))
+        own.windows(wanted.len().max(1)).any(|window| is_same(window, &wanted))
     }
 
     /// The name of a test of this contract with the same body as `function`.
     pub(super) fn twin<'c>(&self, contract: &'c ContractOutline, function: &str) -> Option<&'c str> {
         let wanted = tokens(function);
         let is_twin = |span| is_same(body_of(self.within(span)), body_of(&wanted));
-        let mut tests = contract.members.iter().filter(|it| it.name.starts_with("test"));
-        Some(&tests.find(|it| it.function.is_some_and(is_twin))?.name)
+        let mut tests = contract.members.iter().filter(|member| member.name.starts_with("test"));
+        Some(&tests.find(|test| test.function.is_some_and(is_twin))?.name)
     }
 
     /// The name of the test that a release up to 5e34eea8 wrote for a finding. Those tests have another body, but start with its id.

@@ -70,7 +70,8 @@ impl Framework {
         let installed = project.libraries.iter().map(|folder| folder.join("forge-std")).find_map(|folder| {
             let test = read_text(&folder.join(FILES[0])).ok().filter(|text| pragmas(text).iter().all(accepts))?;
             // The copy of another dependency may take the place of forge-std's own.
-            let remapped = project.remappings.iter().find(|it| it.name == "ds-test/" && it.context.is_none());
+            let remapped =
+                project.remappings.iter().find(|remapping| remapping.name == "ds-test/" && remapping.context.is_none());
             let ds_test = remapped.map_or_else(|| folder.join("lib/ds-test/src"), |it| project.root.join(&it.path));
             let others = FILES[1..].iter().map(move |file| folder.join(file)).chain([ds_test.join("test.sol")]);
             Some((test, others.filter_map(|file| read_text(&file).ok())))

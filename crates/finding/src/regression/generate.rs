@@ -100,7 +100,7 @@ impl TestFiles {
     pub fn drafts(&self, finding: &Finding, project: &Project) -> Result<Vec<GeneratedTest>, RegressionError> {
         let mut drafts = Vec::from_iter(self.in_each_style(finding, project)?.into_iter().flatten());
         drafts.dedup();
-        Ok(drafts.iter().find(|it| it.changes.is_empty()).cloned().map_or(drafts, |present| vec![present]))
+        Ok(drafts.iter().find(|draft| draft.changes.is_empty()).cloned().map_or(drafts, |present| vec![present]))
     }
 
     /// The three [`drafts`](Self::drafts), as far as they can be written.
@@ -121,7 +121,7 @@ impl TestFiles {
         Target {
             project,
             path: &self.path,
-            is_in_place: harness.and_then(|it| host_of(it, project)).is_some_and(|it| it == self.path),
+            is_in_place: harness.and_then(|harness| host_of(harness, project)).is_some_and(|it| it == self.path),
             is_self_contained: !self.path.starts_with(&project.root) || !project.may_write_test(&self.support_path),
             imports_types: true,
             uses_framework: true,
@@ -130,7 +130,7 @@ impl TestFiles {
 
     fn placed(&self, draft: &Draft) -> Result<GeneratedTest, RegressionError> {
         let (name, after) = match self.text.as_deref().filter(|text| !text.trim().is_empty()) {
-            None => (draft.test.as_ref().map(|it| it.name.clone()).unwrap_or_default(), file(draft)),
+            None => (draft.test.as_ref().map(|test| test.name.clone()).unwrap_or_default(), file(draft)),
             Some(text) => {
                 let placed = place(text, draft, false);
                 let placed = placed.map_err(|why| RegressionError::Existing { path: self.path.clone(), why })?;
@@ -205,13 +205,14 @@ impl TestFiles {
         if !self.path.starts_with(&project.root) {
             let inside = Self::read(&project.root.join(OUTSIDE), project, |_| Ok::<_, VerifyError>(None))?;
             let styles = [self, &inside].map(|files| files.in_each_style(finding, project));
-            let [outside, inside] = styles.map(|it| it.map_err(|error| VerifyError::OtherFailure(error.to_string())));
+            let [outside, inside] =
+                styles.map(|style| style.map_err(|error| VerifyError::OtherFailure(error.to_string())));
             twins.extend(outside?.into_iter().zip(inside?).filter_map(|(outside, inside)| outside.zip(inside)));
         }
         let mut error = VerifyError::Green;
         for draft in drafts {
             let checked = twins.iter().find(|(outside, _)| *outside == draft).map_or(&draft, |(_, inside)| inside);
-            let mut files = Vec::from_iter(checked.changes.iter().map(|it| (&*it.path, &*it.after)));
+            let mut files = Vec::from_iter(checked.changes.iter().map(|change| (&*change.path, &*change.after)));
             // An unsaved support file is not on disk.
             files.extend(self.support.as_deref().filter(|_| files.len() == 1).map(|text| (&*self.support_path, text)));
             let wrapper_path = library::wrapper_path(&self.path);

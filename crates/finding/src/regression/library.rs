@@ -47,7 +47,7 @@ pub(super) fn wrapper_path(test: &Path) -> PathBuf {
 pub(super) fn support_file(existing: Option<&str>, names: &[String]) -> String {
     let mut text = existing.unwrap_or(SUPPORT_HEAD).to_owned();
     let line_end = if text.contains("\r\n") { "\r\n" } else { "\n" };
-    for mock in mocks(names).into_iter().filter(|it| existing.is_none_or(|text| !uses(text, &it.name))) {
+    for mock in mocks(names).into_iter().filter(|mock| existing.is_none_or(|text| !uses(text, &mock.name))) {
         text += &format!("\n{}", mock.text).replace('\n', line_end);
     }
     text
@@ -58,7 +58,9 @@ fn items(source: &str) -> Vec<Item> {
     let (tokens, mut items, mut start, mut name) = (tokens(source), Vec::new(), 0, None);
     for (at, token) in tokens.iter().enumerate().filter(|(_, token)| token.depth == 0) {
         match token.text {
-            "contract" | "interface" | "function" | "struct" => name = name.or(tokens.get(at + 1).map(|it| it.text)),
+            "contract" | "interface" | "function" | "struct" => {
+                name = name.or(tokens.get(at + 1).map(|token| token.text));
+            }
             "}" => {
                 let text = format!("{}\n", source[start..token.end()].trim_start_matches(['\r', '\n']));
                 items.extend(name.take().map(|name| Item { name: name.to_owned(), text: text.replace('\r', "") }));
@@ -89,7 +91,7 @@ mod tests {
     use super::*;
 
     fn names(items: Vec<Item>) -> Vec<String> {
-        items.into_iter().map(|it| it.name).collect()
+        items.into_iter().map(|item| item.name).collect()
     }
 
     #[test]

@@ -101,7 +101,7 @@ impl Statement {
 
     /// The statement with each piece of code changed.
     pub(super) fn map(&self, change: &impl Fn(&str) -> String) -> Self {
-        let all = |statements: &[Self]| statements.iter().map(|it| it.map(change)).collect();
+        let all = |statements: &[Self]| statements.iter().map(|statement| statement.map(change)).collect();
         match self {
             Self::Blank | Self::Comment(_) => self.clone(),
             Self::Assert(claim) => Self::Assert(match claim {
@@ -142,5 +142,5 @@ pub(super) fn code_of(statements: &[Statement]) -> String {
 /// Whether code uses this identifier, other than as a member of something or as the name of an argument.
 pub(super) fn uses(code: &str, name: &str) -> bool {
     let is_label = |end: usize| code[end..].starts_with(':');
-    tokens(code).iter().any(|it| it.text == name && !code[..it.start].ends_with('.') && !is_label(it.end()))
+    tokens(code).iter().any(|token| token.text == name && !code[..token.start].ends_with('.') && !is_label(token.end()))
 }

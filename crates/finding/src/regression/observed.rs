@@ -43,10 +43,12 @@ impl Observed<'_> {
         let (law, sign) = match *self {
             Self::Finding(law, sign) => (law, sign),
             Self::Effects(slots) => {
-                let words = slots.iter().map(|it| call.after.slot(call.at(it.address), it.slot));
+                let words = slots.iter().map(|slot| call.after.slot(call.at(slot.address), slot.slot));
                 return words.chain(call.outcome.output.chunks(32).map(U256::from_be_slice)).map(Some).collect();
             }
-            Self::Pins(assertions) => return assertions.iter().flat_map(|it| call.pinned(it)).map(Some).collect(),
+            Self::Pins(assertions) => {
+                return assertions.iter().flat_map(|assertion| call.pinned(assertion)).map(Some).collect();
+            }
         };
         if let Some(Law::Equal(left, right) | Law::AtMost(left, right)) = law {
             // A constant may be the old content of a slot, with an address in it.
@@ -78,9 +80,9 @@ impl Observed<'_> {
             Evidence::Says(word) => {
                 let word = word.to_be_bytes::<32>();
                 let mut logs = call.outcome.logs.iter();
-                U256::from(
-                    logs.any(|it| it.topics().contains(&word.into()) || it.data.data.chunks(32).any(|it| it == word)),
-                )
+                U256::from(logs.any(|log| {
+                    log.topics().contains(&word.into()) || log.data.data.chunks(32).any(|chunk| chunk == word)
+                }))
             }
             Evidence::Leaves(account, _) => call.after.balance(call.at(account)),
             Evidence::Gains(one, other) => std::iter::once(one).chain(other).fold(U256::ZERO, |gain, account| {
@@ -113,11 +115,13 @@ impl Ended<'_> {
     fn pinned(&self, assertion: &Assertion) -> Vec<U256> {
         let words = |data: &[u8]| Vec::from_iter(data.chunks(32).map(U256::from_be_slice));
         let of_log = |log: &Log| {
-            [words(&Vec::from_iter(log.topics().iter().flat_map(|it| it.0))), words(&log.data.data)].concat()
+            [words(&Vec::from_iter(log.topics().iter().flat_map(|topic| topic.0))), words(&log.data.data)].concat()
         };
         match assertion {
             Assertion::Ends(_, Some(_)) => words(&self.outcome.output),
-            Assertion::Returns(Some(_)) => words(&self.outcome.output).into_iter().map(|it| self.unmoved(it)).collect(),
+            Assertion::Returns(Some(_)) => {
+                words(&self.outcome.output).into_iter().map(|word| self.unmoved(word)).collect()
+            }
             Assertion::Balance(account, _) => vec![self.after.balance(self.at(*account))],
             Assertion::Stores(account, slot, _) => vec![self.after.slot(self.at(*account), *slot)],
             Assertion::Emits(_) => self.outcome.logs.iter().flat_map(of_log).collect(),

@@ -103,7 +103,7 @@ fn insert(existing: &Existing<'_>, text: &str, mut draft: Draft, may_share: bool
             .find(|it| shares_world(existing, it, &draft) && (may_share || has_test(it))),
     };
     let mut test = draft.test.take().ok_or("has no test")?;
-    if let Some(twin) = host.and_then(|it| existing.twin(it, &test.text)) {
+    if let Some(twin) = host.and_then(|host| existing.twin(host, &test.text)) {
         return Ok(Placed { name: twin.to_owned(), insertions: Vec::new() });
     }
     let name = numbered(&test.name, "_").find(|it| !existing.mentions(it)).unwrap_or_default();
@@ -117,7 +117,7 @@ fn insert(existing: &Existing<'_>, text: &str, mut draft: Draft, may_share: bool
         let is_new = |it: &&Item| {
             host.members.iter().all(|member| member.name != it.name) && !existing.has(Some(host), &it.text)
         };
-        let variables = String::from_iter(draft.variables.iter().filter(is_new).map(|it| it.text.as_str()));
+        let variables = String::from_iter(draft.variables.iter().filter(is_new).map(|variable| variable.text.as_str()));
         let (offset, gap) = existing.end_of(host);
         let members = spaced(std::iter::once(&test).chain(draft.helpers.iter().filter(is_new)));
         insertions.extend([(existing.after_variables(host), variables), (offset, format!("{gap}{members}"))]);
@@ -136,7 +136,7 @@ fn insert(existing: &Existing<'_>, text: &str, mut draft: Draft, may_share: bool
 /// The insertion of the functions whose names an interface lacks.
 fn extension(existing: &Existing<'_>, interface: &ContractOutline, wanted: &Declaration) -> (usize, String) {
     let is_new = |it: &&String| !existing.has(Some(interface), it.split_inclusive('(').next().unwrap_or_default());
-    let members = String::from_iter(wanted.members.iter().filter(is_new).map(|it| format!("    {it}\n")));
+    let members = String::from_iter(wanted.members.iter().filter(is_new).map(|member| format!("    {member}\n")));
     let (offset, gap) = existing.end_of(interface);
     (offset, if members.is_empty() { members } else { format!("{gap}{members}") })
 }
@@ -162,11 +162,11 @@ fn name_declarations(existing: &Existing<'_>, draft: &mut Draft) {
 
 /// Whether a contract has the draft's base, `setUp()` and variables, as far as it has those at all.
 fn shares_world(existing: &Existing<'_>, contract: &ContractOutline, draft: &Draft) -> bool {
-    let declares = |name: &str| contract.members.iter().any(|it| it.name == name);
+    let declares = |name: &str| contract.members.iter().any(|member| member.name == name);
     let has = |code: &str| existing.has(Some(contract), code);
     has(&head(&contract.name, draft))
         && draft.set_up.as_ref().map_or_else(|| !declares("setUp"), |it| has(&it.text))
-        && draft.variables.iter().all(|it| !declares(&it.name) || has(&it.text))
+        && draft.variables.iter().all(|variable| !declares(&variable.name) || has(&variable.text))
 }
 
 fn head(name: &str, draft: &Draft) -> String {
@@ -175,15 +175,15 @@ fn head(name: &str, draft: &Draft) -> String {
 
 fn contract(draft: &Draft) -> String {
     let comment = String::from_iter(draft.comment.iter().map(|it| format!("//{}\n", comment_line(it))));
-    let variables = String::from_iter(draft.variables.iter().map(|it| it.text.as_str()));
+    let variables = String::from_iter(draft.variables.iter().map(|variable| variable.text.as_str()));
     let members = variables + &spaced(draft.set_up.iter().chain(&draft.test).chain(&draft.helpers));
     format!("{comment}{}\n{}}}\n", head(&draft.contract, draft), members.trim_start_matches('\n'))
 }
 
 /// The import directives, without what an existing file has.
 fn imports(imports: &[Import], existing: Option<&Existing<'_>>) -> String {
-    let is_new = |word: &str| existing.is_none_or(|it| !it.mentions(word));
-    let is_in_scope = |name: &str| existing.is_some_and(|it| it.has_in_scope(name));
+    let is_new = |word: &str| existing.is_none_or(|existing| !existing.mentions(word));
+    let is_in_scope = |name: &str| existing.is_some_and(|existing| existing.has_in_scope(name));
     let mut aliases = numbered("Artifacts", "").filter(|it| is_new(it));
     let directive = |import: &Import| match import {
         Import::Names(names, path) => {
@@ -193,7 +193,7 @@ fn imports(imports: &[Import], existing: Option<&Existing<'_>>) -> String {
             (!names.is_empty()).then(|| if line.len() > WIDTH + 1 { broken() } else { line })
         }
         Import::Whole(path) => {
-            Some(format!("import {path};\n")).filter(|line| existing.is_none_or(|it| !it.has(None, line)))
+            Some(format!("import {path};\n")).filter(|line| existing.is_none_or(|existing| !existing.has(None, line)))
         }
         Import::Artifacts(path) => is_new(path)
             .then(|| format!("import {path} as {}; // For vm.getCode.\n", aliases.next().unwrap_or_default())),
@@ -203,7 +203,7 @@ fn imports(imports: &[Import], existing: Option<&Existing<'_>>) -> String {
 
 /// Items, each after a blank line.
 fn spaced<'a>(items: impl Iterator<Item = &'a Item>) -> String {
-    items.map(|it| format!("\n{}", it.text)).collect()
+    items.map(|item| format!("\n{}", item.text)).collect()
 }
 
 /// A name, then the same with each number from 2.

@@ -120,7 +120,7 @@ impl<'a> Plan<'a> {
     /// Writes the test without what it does not need.
     pub(super) fn shrunk_draft(&self, target: Target<'_>) -> Result<Draft, RegressionError> {
         let has_keys = match self.purpose {
-            Purpose::Finding(finding, _) => finding.witness.old_slot.as_ref().is_some_and(|it| it.has_keys),
+            Purpose::Finding(finding, _) => finding.witness.old_slot.as_ref().is_some_and(|old_slot| old_slot.has_keys),
             Purpose::Pin(_) => false,
         };
         let is_fixed = has_keys || self.effects().is_some_and(|it| it.has_hashed_slot());
@@ -192,7 +192,7 @@ impl<'a> Plan<'a> {
         let frame = target.frame(self.harness, &self.script)?;
         let context = (self.harness, target.project, &frame.framework);
         let mut writer = Writer::new(context, (&self.script, &self.needs), frame.types(self.harness), self.attacker());
-        writer.has_signatures = self.replay.steps.iter().any(|it| !it.signatures.is_empty());
+        writer.has_signatures = self.replay.steps.iter().any(|step| !step.signatures.is_empty());
         writer.wrapper_path = frame.wrapper_path(self.harness);
         let (set_up, test) = self.bodies(&mut writer)?;
         let code = format!("{};{}", code_of(&set_up), code_of(&test));
@@ -313,7 +313,7 @@ pub(super) fn pinned(
         _ => None,
     });
     let mut contracts = deployed.chain(replay.last.after.created().filter(|it| !start.has_code(*it)));
-    if !needs.contract_addresses && contracts.any(|it| is_literal(&it)) {
+    if !needs.contract_addresses && contracts.any(|contract| is_literal(&contract)) {
         return Some(Needs { contract_addresses: true, account_addresses: true, deployer: true, ..needs.clone() });
     }
     let deployer = needs.deployer || script.deployer().as_ref().is_some_and(is_literal);

@@ -40,7 +40,7 @@ impl Printer<'_> {
     pub(super) fn function(&self, head: &str, body: &[Statement]) -> String {
         let lines = self.block(4, format!("{head} {{"), body);
         String::from_iter(
-            lines.iter().map(|it| if it.is_empty() { "\n".to_owned() } else { format!("{INDENT}{it}\n") }),
+            lines.iter().map(|line| if line.is_empty() { "\n".to_owned() } else { format!("{INDENT}{line}\n") }),
         )
     }
 
@@ -51,7 +51,7 @@ impl Printer<'_> {
     /// Statements one level deeper than `column`, without blank lines at the ends or in a row.
     fn indented(&self, column: usize, statements: &[Statement]) -> Vec<String> {
         let mut lines: Vec<String> = Vec::new();
-        for line in statements.iter().flat_map(|it| self.lines(column + 4, it)) {
+        for line in statements.iter().flat_map(|statement| self.lines(column + 4, statement)) {
             if !line.is_empty() {
                 lines.push(format!("{INDENT}{line}"));
             } else if lines.last().is_some_and(|last| !last.is_empty()) {

@@ -72,7 +72,10 @@ impl<'a> Replayed<'a> {
             let runs = |opcode: u8| {
                 observation.blocks.iter().any(|visit| {
                     let program = programs.get(visit.program);
-                    program.instructions_of(program.block(visit.block)).iter().any(|it| it.opcode == opcode)
+                    program
+                        .instructions_of(program.block(visit.block))
+                        .iter()
+                        .any(|instruction| instruction.opcode == opcode)
                 })
             };
             if step.left < recorded {
@@ -88,7 +91,7 @@ impl<'a> Replayed<'a> {
                 after: step.after.clone(),
                 reads_sender: runs(opcode::CALLER),
                 reads_origin: runs(opcode::ORIGIN),
-                wraps: observation.failures.iter().any(|it| matches!(it.kind, FailureKind::Wrap(_))),
+                wraps: observation.failures.iter().any(|failure| matches!(failure.kind, FailureKind::Wrap(_))),
                 succeeded: step.outcome.status == Status::Success,
                 signatures: step.executor.signatures().to_vec(),
                 created,
@@ -97,9 +100,13 @@ impl<'a> Replayed<'a> {
                 for visit in &observation.blocks {
                     let program = programs.get(visit.program);
                     let instructions = program.instructions_of(program.block(visit.block)).iter();
-                    let accesses = instructions.filter(|it| matches!(it.opcode, opcode::TLOAD | opcode::TSTORE));
-                    transients.extend(accesses.filter_map(|it| {
-                        Some(TransientAccess { stores: it.opcode == opcode::TSTORE, range: program.range(it.pc)? })
+                    let accesses =
+                        instructions.filter(|instruction| matches!(instruction.opcode, opcode::TLOAD | opcode::TSTORE));
+                    transients.extend(accesses.filter_map(|access| {
+                        Some(TransientAccess {
+                            stores: access.opcode == opcode::TSTORE,
+                            range: program.range(access.pc)?,
+                        })
                     }));
                 }
                 last = Some(Replay {

@@ -116,7 +116,7 @@ pub(super) fn sender(step: &SetupStep) -> Address {
 
 /// Whether a step or its callback is sent by an address, calls it or passes it.
 pub(super) fn mentions(harness: &Harness, step: &SetupStep, address: Address) -> bool {
-    let is_in = |data: &[u8]| data.windows(20).any(|it| it == address.as_slice());
+    let is_in = |data: &[u8]| data.windows(20).any(|window| window == address.as_slice());
     let is_in_call = |call: &Transaction| {
         call.at.unwrap_or(harness.calls.instance(call.call.target).address) == address
             || is_in(&call.calldata(&harness.calls))

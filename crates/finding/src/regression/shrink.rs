@@ -105,7 +105,7 @@ impl Shrinker<'_> {
     /// Whether an account gets the attacker's code.
     fn reacts(&self, account: Address) -> bool {
         let mut reactions = self.script.own().iter().filter_map(|step| transaction(step)?.callback());
-        reactions.any(|it| it.account == account)
+        reactions.any(|reaction| reaction.account == account)
     }
 
     /// Removes runs of setup steps, long ones and late ones first.
@@ -202,8 +202,8 @@ impl Shrinker<'_> {
             };
             values.extend((sender(step) == account).then_some(value));
             let Some(call) = transaction(step) else { continue };
-            if let Some(reaction) = call.reaction.as_ref().filter(|it| it.account == account) {
-                values.extend(call.callback_calls().map(|it| it.value));
+            if let Some(reaction) = call.reaction.as_ref().filter(|reaction| reaction.account == account) {
+                values.extend(call.callback_calls().map(|call| call.value));
                 values.extend((reaction.deed == Deed::Repeat).then_some(value));
             }
         }

@@ -64,7 +64,7 @@ impl Sign {
             let value = replay.after.slot(account, slot);
             (value != replay.before.slot(account, slot)).then_some(Self::Leaves(Word { account, slot, value }))
         };
-        let inner = || replay.calls.iter().filter(|it| it.depth > 0);
+        let inner = || replay.calls.iter().filter(|call| call.depth > 0);
         match (&finding.witness.values, finding.violation.cause) {
             (Grounds::OutOfOrder(found), _) => match **found {
                 OutOfOrder::Left { account, slot, .. } => leaves(account, slot).or(Some(Self::Repeats)),
@@ -111,8 +111,8 @@ impl Sign {
     /// The sign of a slot collision in the slot itself.
     fn in_slot(overwriting: &Overwriting, replay: &Replay<'_>) -> Self {
         let (account, slot) = (overwriting.write.account, overwriting.write.slot);
-        let writes = replay.writes.iter().filter(|it| (it.address, it.slot) == (account, slot));
-        match BTreeSet::from_iter(writes.map(|it| it.at)).len() {
+        let writes = replay.writes.iter().filter(|write| (write.address, write.slot) == (account, slot));
+        match BTreeSet::from_iter(writes.map(|write| write.at)).len() {
             1 if !replay.is_deployment => {
                 Self::Overwrite(Overwrite { account, slot, mask: overwriting.variable.1.mask })
             }
@@ -130,7 +130,8 @@ impl Sign {
 fn of_proxy(finding: &Finding, replay: &Replay<'_>) -> Option<Overwrite> {
     let (harness, Cause::Collision(own, _)) = (replay.harness, finding.violation.cause) else { return None };
     let mut layouts = harness.build.contract_ids().filter_map(|id| harness.programs.layout(&harness.build, id));
-    let field = layouts.find_map(|it| it.fields.iter().find(|field| field.declaration == Some(own)).cloned())?;
+    let field =
+        layouts.find_map(|layout| layout.fields.iter().find(|field| field.declaration == Some(own)).cloned())?;
     replay.failures.iter().find_map(|failure| {
         let FailureKind::DelegatedWrite { account, slot, derivation } = failure.kind else { return None };
         let start = U512::from(derivation.map_or(slot, |it| it.root)) * U512::from(32);

@@ -208,7 +208,7 @@ impl<'a> SourceTypes<'a> {
     ) -> Option<(String, Output)> {
         self.attempt(|types| {
             let contract = types.receiver_type(id, address, signature)?;
-            let function = contract.abi.functions().find(|it| it.signature() == signature)?;
+            let function = contract.abi.functions().find(|function| function.signature() == signature)?;
             let overloads =
                 contract.abi.function(&function.name)?.iter().filter(|it| it.inputs.len() == function.inputs.len());
             let is_plain = |it: &Param| source_type(it) == it.ty;
@@ -335,7 +335,8 @@ impl<'a> SourceTypes<'a> {
         }
         self.import(contract.name, contract.source)?;
         let JsonAbi { receive, fallback, .. } = contract.abi;
-        let is_payable = receive.is_some() || fallback.is_some_and(|it| it.state_mutability.as_json_str() == "payable");
+        let is_payable =
+            receive.is_some() || fallback.is_some_and(|fallback| fallback.state_mutability.as_json_str() == "payable");
         Some(if is_payable {
             format!("{}(payable({address}))", contract.name)
         } else {
@@ -346,7 +347,7 @@ impl<'a> SourceTypes<'a> {
     /// Casts an `address` expression to the contract type that `owner` means by this name.
     fn cast_to_declared(&mut self, owner: ContractType<'_>, ty: &str, address: &str) -> Option<String> {
         let declarer = self.declarer(owner, ty)?;
-        let contract = self.harness.build.contracts_in(declarer).find(|it| it.name == ty)?;
+        let contract = self.harness.build.contracts_in(declarer).find(|contract| contract.name == ty)?;
         self.import_type(owner, ty)?;
         self.cast(ContractType { name: ty, abi: &contract.abi, source: Some(declarer) }, address)
     }
@@ -357,9 +358,12 @@ impl<'a> SourceTypes<'a> {
         let (mut seen, mut open) = (BTreeSet::new(), VecDeque::from([owner.source?]));
         while let Some(id) = open.pop_front() {
             let declared = &build.source(id).ast.declarations;
-            let contracts =
-                declared.contracts.iter().map(|it| &it.name).chain(declared.structs.iter().map(|it| &it.name));
-            let values = declared.enums.iter().map(|it| &it.0).chain(declared.value_types.iter().map(|it| &it.0));
+            let contracts = declared
+                .contracts
+                .iter()
+                .map(|contract| &contract.name)
+                .chain(declared.structs.iter().map(|it| &it.name));
+            let values = declared.enums.iter().map(|it| &it.0).chain(declared.value_types.iter().map(|ty| &ty.0));
             if contracts.chain(values).any(|it| it == name) {
                 return Some(id);
             }

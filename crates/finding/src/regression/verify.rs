@@ -131,7 +131,7 @@ fn compile_and_run(
     name: &str,
 ) -> Result<VerifiedEnd, VerifyError> {
     // `vm.getCode` reads the finding's build, except for code that must be linked to the libraries of this run.
-    let deployed = sequence.setup.deployments().filter_map(|it| harness.deployed_contract(it.instance));
+    let deployed = sequence.setup.deployments().filter_map(|deployment| harness.deployed_contract(deployment.instance));
     let is_linked = |id: &ContractId| {
         super::inheriting::parent(harness).is_none() && !harness.build.contract(*id).creation.links.is_empty()
     };
@@ -237,7 +237,11 @@ fn is_the_finding(finding: &Finding, outcome: &Outcome, failed_call: Option<[u8;
     if matches!(finding.witness.law, Some(Law::SurvivesGift(_) | Law::CallsHook(_)))
         && outcome.status != Status::Success
     {
-        let last = finding.sequence.transactions.last().and_then(|it| finding.harness.calls.function(it.call).selector);
+        let last = finding
+            .sequence
+            .transactions
+            .last()
+            .and_then(|transaction| finding.harness.calls.function(transaction.call).selector);
         if last.is_some() && last == failed_call {
             return true;
         }

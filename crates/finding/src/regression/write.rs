@@ -233,13 +233,13 @@ impl<'a> Writer<'a> {
         let mut contracts = self.reached(&code_of(&body));
         contracts.extend(body);
         let code = code_of(&contracts);
-        let locals = self.variables.iter().filter(|it| it.is_local && uses(&code, &it.name));
-        locals.map(|it| Statement::Simple(it.declaration.clone())).chain(contracts).collect()
+        let locals = self.variables.iter().filter(|variable| variable.is_local && uses(&code, &variable.name));
+        locals.map(|local| Statement::Simple(local.declaration.clone())).chain(contracts).collect()
     }
 
     /// The names and declarations of the state variables that `code` uses.
     pub(super) fn state_variables(&self, code: &str) -> Vec<(&str, &str)> {
-        let used = self.variables.iter().filter(|it| !it.is_local && uses(code, &it.name));
+        let used = self.variables.iter().filter(|variable| !variable.is_local && uses(code, &variable.name));
         used.map(|it| (it.name.as_str(), it.declaration.as_str())).collect()
     }
 }

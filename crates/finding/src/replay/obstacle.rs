@@ -58,8 +58,8 @@ impl SavedReplay<'_> {
         let Self { harness, sequence, saved, .. } = *self;
         let at = self.calls.len() - 1 - step.left;
         let (call, observation) = (self.calls[at].call, step.executor.observation());
-        let creations = observation.calls.nodes().iter().filter(|it| it.kind == CallKind::Create);
-        self.created.extend(creations.map(|it| it.target));
+        let creations = observation.calls.nodes().iter().filter(|node| node.kind == CallKind::Create);
+        self.created.extend(creations.map(|creation| creation.target));
         let has_failed = step.outcome.status != Status::Success;
         let failure = || format!("`{}` ends with {}", self.name(call), ending(harness, step.outcome));
         if step.outcome.is_void() {
@@ -124,7 +124,7 @@ impl SavedReplay<'_> {
     fn is_left_out(&self, id: InstanceId) -> bool {
         !self.harness.has_fixed_setup()
             && !matches!(self.harness.calls.instance(id).origin, Origin::Created | Origin::SetUp)
-            && self.sequence.setup.deployments().all(|it| it.instance != id)
+            && self.sequence.setup.deployments().all(|deployment| deployment.instance != id)
     }
 
     /// The sequence with the planned steps of a left-out instance, before the step `at`.

@@ -17,9 +17,10 @@ type Moves = BTreeMap<Address, Address>;
 pub(super) fn guesses(harness: &Harness, sequence: &Sequence) -> Vec<Sequence> {
     let (calls, is_planned) = (&harness.calls, !harness.has_fixed_setup());
     let (deployer, mut present) = match is_planned {
-        true => {
-            (World::owner(), Vec::from_iter(sequence.setup.deployments().map(|it| calls.instance(it.instance).address)))
-        }
+        true => (
+            World::owner(),
+            Vec::from_iter(sequence.setup.deployments().map(|deployment| calls.instance(deployment.instance).address)),
+        ),
         false => (harness.test_address(), calls.deployed().map(|(_, it)| it.address).collect()),
     };
     // Nonce 0 is the main instance of a planned world, which never moves.

@@ -89,7 +89,8 @@ impl Attempt<'_> {
                 let mut candidate = self.best.clone();
                 candidate.transactions.drain(start..start + size);
                 let is_small =
-                    candidate.transactions.iter().map(|it| it.arguments.len()).sum::<usize>() <= MAX_COMPENSATED;
+                    candidate.transactions.iter().map(|transaction| transaction.arguments.len()).sum::<usize>()
+                        <= MAX_COMPENSATED;
                 // Compensate for the removed calls: keep their delays, and adjust ids and amounts in the remaining
                 // calls.
                 let shorter = self.keep(candidate.clone())

@@ -21,7 +21,7 @@ impl Attempt<'_> {
                     shorter
                 }));
                 candidates.dedup();
-                let _ = candidates.into_iter().any(|it| self.keep(it));
+                let _ = candidates.into_iter().any(|candidate| self.keep(candidate));
             }
         }
     }

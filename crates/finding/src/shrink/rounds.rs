@@ -33,7 +33,7 @@ impl Attempt<'_> {
             let mut counts = std::iter::once(of.rounds).chain((more - of.period).max(of.rounds + 1)..=more);
             let once = Loop { start, period, rounds: 1 };
             if let Some(rounds) =
-                counts.find(|it| period > 0 && !self.interrupted && self.keep(resized(&shorter, once, *it)))
+                counts.find(|count| period > 0 && !self.interrupted && self.keep(resized(&shorter, once, *count)))
             {
                 (folded, of) = (shorter, Loop { rounds, ..once });
             }

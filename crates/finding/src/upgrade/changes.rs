@@ -52,8 +52,9 @@ pub(super) fn findings<H: Borrow<Harness>>(
     }
     let before = before();
     let mut upgrade = Upgrade::of(before.as_ref().map(Borrow::borrow), after);
-    let changes =
-        changes.into_iter().filter(|change| !upgrade.as_mut().is_some_and(|it| comparison.is_harmless(change, it)));
+    let changes = changes
+        .into_iter()
+        .filter(|change| !upgrade.as_mut().is_some_and(|upgrade| comparison.is_harmless(change, upgrade)));
     grouped(changes.collect()).iter().map(|group| comparison.finding(group, upgrade.as_mut())).collect()
 }
 

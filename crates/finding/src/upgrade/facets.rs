@@ -23,7 +23,9 @@ pub(super) fn findings(facet: &Arc<Harness>, delegates: &Delegates, discovery: D
                     continue;
                 };
                 let running = running.get_or_insert_with(|| Running::of(facet)).as_mut();
-                let Some(sharing) = running.and_then(|it| Sharing::of((facet, it), *other, overlap)) else { continue };
+                let Some(sharing) = running.and_then(|running| Sharing::of((facet, running), *other, overlap)) else {
+                    continue;
+                };
                 let effect = &sharing.effect;
                 reported.insert(place);
                 let [name, other, router] = [*contract, *other, diamond.router].map(|id| &build.contract(id).name);

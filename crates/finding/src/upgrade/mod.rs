@@ -92,9 +92,10 @@ impl LayoutChecks {
     #[doc(hidden)]
     pub fn skips(&self, harness: &Harness) -> Vec<Skip> {
         let lacks_layout = |id| harness.programs.layout(&harness.build, id).is_none();
-        let unknown = self.versions.iter().filter(|it| {
-            it.contract == harness.contract
-                && (lacks_layout(it.contract) || matches!(it.earlier, Earlier::Contract(old) if lacks_layout(old)))
+        let unknown = self.versions.iter().filter(|version| {
+            version.contract == harness.contract
+                && (lacks_layout(version.contract)
+                    || matches!(version.earlier, Earlier::Contract(old) if lacks_layout(old)))
         });
         let unresolved = versions::unresolved_reference(&harness.build, harness.contract).map(|reference| {
             let reason = format!("`@custom:oz-upgrades-from {reference}` names no single contract of the build");

@@ -99,7 +99,9 @@ impl Search<'_> {
     /// Each function as the deployer and as a user.
     fn calls(&mut self) -> Vec<CheckedState> {
         let mut runs = Vec::new();
-        for function in self.harness.interface().functions.iter().filter(|it| it.kind == FunctionKind::Function) {
+        for function in
+            self.harness.interface().functions.iter().filter(|function| function.kind == FunctionKind::Function)
+        {
             for sender in [World::owner(), ACTORS[1].address] {
                 let call = Transaction { sender, ..plain_call(function, sample_arguments(function)) };
                 let after = self.run(&self.start.clone(), &call);

@@ -163,8 +163,9 @@ impl<'a> Upgrade<'a> {
         else {
             return false;
         };
-        let kinds =
-            |function: &Function| Vec::from_iter(function.outputs.iter().map(|it| std::mem::discriminant(&it.ty)));
+        let kinds = |function: &Function| {
+            Vec::from_iter(function.outputs.iter().map(|output| std::mem::discriminant(&output.ty)))
+        };
         let rest = self.before.state.slot(self.before.main(), word.slot) & !word.mask;
         let (own_part, part) = (self.before.part(&own, &kept.before), self.after.part(&call, &kept.after));
         kinds(self.before.function(&own)) == kinds(self.after.function(&call))
@@ -213,8 +214,8 @@ impl<'a> Running<'a> {
         let sender = U256::from_be_slice(World::owner().as_slice()) << after.mask().trailing_zeros();
         let values = [U256::ZERO, sender, U256::MAX].map(|value| rest | (value & word.mask));
         let mut functions = Vec::from_iter(&self.harness.interface().functions);
-        functions.retain(|it| it.kind == FunctionKind::Function);
-        functions.sort_by_key(|it| it.can_change_state());
+        functions.retain(|function| function.kind == FunctionKind::Function);
+        functions.sort_by_key(|function| function.can_change_state());
         let mut uses = Vec::new();
         for function in functions {
             let (call, mut results) = (plain_call(function, sample_arguments(function)), Vec::new());
@@ -222,7 +223,7 @@ impl<'a> Running<'a> {
                 results.push(Part(None).of(&self.call_with(&call, &word, *value)));
                 !((self.executor.slot_after(self.main(), word.slot) ^ *value) & word.mask).is_zero()
             });
-            let (effect, verb) = match (overwritten, results.iter().position(|it| *it != results[0])) {
+            let (effect, verb) = match (overwritten, results.iter().position(|result| *result != results[0])) {
                 (Some(value), _) => (SlotEffect::Overwrites(value), "overwrites"),
                 (None, Some(other)) => (SlotEffect::DependsOn([values[0], values[other]]), "depends on"),
                 (None, None) => continue,
@@ -356,8 +357,8 @@ impl Word {
 /// The slots of an account that the executor's last call read or wrote.
 pub(super) fn accessed_slots(executor: &Executor, account: Address) -> impl Iterator<Item = U256> {
     let observation = executor.observation();
-    let writes = observation.writes.iter().map(|it| (it.address, it.slot));
-    let all = observation.reads.iter().map(|it| (it.address, it.slot)).chain(writes);
+    let writes = observation.writes.iter().map(|write| (write.address, write.slot));
+    let all = observation.reads.iter().map(|read| (read.address, read.slot)).chain(writes);
     all.filter_map(move |(address, slot)| (address == account).then_some(slot))
 }
 
@@ -369,7 +370,7 @@ pub(super) fn plain_call(function: &Function, arguments: Vec<Value>) -> Transact
 
 /// Arguments that are sample mapping keys, as far as their types have one.
 pub(super) fn sample_arguments(function: &Function) -> Vec<Value> {
-    function.inputs.iter().map(|it| key(&it.ty).map_or_else(|| it.ty.zero(), |(key, _)| key)).collect()
+    function.inputs.iter().map(|input| key(&input.ty).map_or_else(|| input.ty.zero(), |(key, _)| key)).collect()
 }
 
 /// A sample mapping key of this type, and its word.

@@ -32,11 +32,11 @@ impl Sharing {
         overlap: &Clash,
     ) -> Option<Self> {
         let mut uses = running.uses(overlap);
-        let worst = uses.iter().position(|it| matches!(it.effect, SlotEffect::Overwrites(_))).unwrap_or(0);
+        let worst = uses.iter().position(|used| matches!(used.effect, SlotEffect::Overwrites(_))).unwrap_or(0);
         let effect = uses.get(worst)?.description.clone();
         // After a fix that declares the variable in both contracts, other functions may still use it.
         let SlotUse { call, word, effect: used, .. } =
-            uses.swap_remove(uses.iter().position(|it| it.is_getter).unwrap_or(worst));
+            uses.swap_remove(uses.iter().position(|used| used.is_getter).unwrap_or(worst));
         let proof = SharedSlot {
             harness: harness.clone(),
             call,
@@ -60,14 +60,16 @@ fn access(harness: &Harness, contract: ContractId, slot: U256) -> Option<Functio
     let compiled = harness.build.contract(contract);
     let state = harness.world.genesis.with_code(SCRATCH, compiled.runtime.code.clone());
     let (mut executor, mut functions) = (harness.executor(), Interface::new(&compiled.abi, &|_| None).functions);
-    functions.sort_by_key(|it| (it.inputs.len(), it.kind != FunctionKind::Function, it.can_change_state()));
+    functions.sort_by_key(|function| {
+        (function.inputs.len(), function.kind != FunctionKind::Function, function.can_change_state())
+    });
     functions.into_iter().find(|function| {
         let mut data = match function.kind {
             FunctionKind::Function => Vec::from_iter(function.selector.into_iter().flatten()),
             FunctionKind::Fallback => vec![0; 4],
             _ => return false,
         };
-        encode(&Vec::from_iter(function.inputs.iter().map(|it| it.ty.zero())), &mut data);
+        encode(&Vec::from_iter(function.inputs.iter().map(|input| input.ty.zero())), &mut data);
         let (target, moment) = (CallTarget::Account(SCRATCH, data.into()), state.moment());
         executor.run(&state, &Call { sender: DEFAULT_SENDER, target, value: U256::ZERO, moment, scripted: None });
         accessed_slots(&executor, SCRATCH).any(|it| it == slot)

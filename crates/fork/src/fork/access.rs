@@ -69,9 +69,9 @@ impl ForkAccess {
     /// The URL behind an alias, a masked URL or a text with variables.
     pub fn url(&self, name: &str) -> Result<Secret, Missing> {
         // A test may have put a masked URL into an endpoint's variable.
-        let aliased = self.endpoints.get(name).map(|it| it.url.expanded(&self.variables)).transpose()?;
+        let aliased = self.endpoints.get(name).map(|endpoint| endpoint.url.expanded(&self.variables)).transpose()?;
         let name = aliased.as_ref().map_or(name, |url| &url.0);
-        let configured = self.endpoints.values().filter_map(|it| it.url.expanded(&self.variables).ok());
+        let configured = self.endpoints.values().filter_map(|endpoint| endpoint.url.expanded(&self.variables).ok());
         let mut known = configured.chain(self.variables.values().filter(|it| it.0.contains("://")).cloned());
         let unmasked = known.find_map(|Secret(url)| Some(format!("{url}{}", name.strip_prefix(&masked(&url)?)?)));
         let url = Secret(unmasked.unwrap_or_else(|| name.to_owned()));

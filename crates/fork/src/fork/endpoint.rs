@@ -33,8 +33,10 @@ impl Secret {
         {
             let unset =
                 || format!("the RPC URL needs the variable `{name}`, which is not set; export it, or add it to `.env`");
-            let value =
-                variables.get(name.trim()).filter(|it| !it.0.is_empty()).ok_or_else(|| Missing::because(unset()))?;
+            let value = variables
+                .get(name.trim())
+                .filter(|variable| !variable.0.is_empty())
+                .ok_or_else(|| Missing::because(unset()))?;
             expanded.extend([before, &value.0]);
             rest = after;
         }

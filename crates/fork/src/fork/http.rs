@@ -44,7 +44,8 @@ impl Http {
         let exchange = async {
             let request = self.client.post(self.url.clone()).header(CONTENT_TYPE, "application/json");
             let response = request.body(body.to_owned()).send().await?;
-            let seconds = response.headers().get(RETRY_AFTER).and_then(|it| it.to_str().ok()?.trim().parse().ok());
+            let seconds =
+                response.headers().get(RETRY_AFTER).and_then(|header| header.to_str().ok()?.trim().parse().ok());
             let (status, retry_after) = (response.status().as_u16(), seconds.map(Duration::from_secs));
             response.bytes().await.map(|body| Reply { status, retry_after, body: body.into() })
         };

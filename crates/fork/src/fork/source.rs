@@ -171,7 +171,8 @@ impl Source {
             match chain_id.clone().and_then(|id| Ok((id, replies.header(number)?))) {
                 Ok((id, (header, is_live))) => {
                     let forges = files.get(&id).and_then(|file| ForgeBlock::read(file).ok());
-                    let entries = forges.filter(|it| is_same_block(&it.header, &header, id)).map(|it| it.entries);
+                    let entries =
+                        forges.filter(|forge| is_same_block(&forge.header, &header, id)).map(|forge| forge.entries);
                     (id, header, is_live, entries.unwrap_or_default())
                 }
                 Err(Missing::Deferred) => return Err(Missing::Deferred),

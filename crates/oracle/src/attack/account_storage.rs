@@ -32,19 +32,19 @@ pub(crate) fn is_keyed_by(account: Address, slot: U256, preimages: &[Preimage]) 
 
 /// The hash at which the mapping entry with this slot starts.
 pub(crate) fn entry_of(slot: U256, preimages: &[Preimage]) -> Option<&Preimage> {
-    preimages.iter().find(|it| slot.wrapping_sub(it.hash.into()) < U256::from(MAX_MEMBERS))
+    preimages.iter().find(|preimage| slot.wrapping_sub(preimage.hash.into()) < U256::from(MAX_MEMBERS))
 }
 
 /// How many of the nested mapping keys that lead to a slot contain an account.
 pub(crate) fn times_keyed(account: Address, slot: U256, preimages: &[Preimage]) -> usize {
     let entry = |slot| entry_of(slot, preimages);
     let outer = |it: &&Preimage| entry(U256::from_be_bytes(*it.bytes.last_chunk::<32>()?));
-    std::iter::successors(entry(slot), outer).filter(|it| has_part(&it.bytes, account.as_slice())).count()
+    std::iter::successors(entry(slot), outer).filter(|successor| has_part(&successor.bytes, account.as_slice())).count()
 }
 
 /// The hashes whose input contains an account.
 pub(crate) fn keys(account: Address, preimages: &[Preimage]) -> impl Iterator<Item = U256> {
-    preimages.iter().filter(move |it| has_part(&it.bytes, account.as_slice())).map(|it| it.hash.into())
+    preimages.iter().filter(move |it| has_part(&it.bytes, account.as_slice())).map(|preimage| preimage.hash.into())
 }
 
 /// Whether a word contains an account, alone or packed with other values.

@@ -121,7 +121,7 @@ impl OpenCall<'_> {
         let is_amount = |field: &Field| *field == Field::Value || matches!(field.leaf(outer), Some(Type::Uint(_)));
         let words = self.outer.words(calls).into_iter();
         let amounts: Vec<U256> =
-            words.filter(|(field, word)| is_amount(field) && !word.is_zero()).map(|it| it.1).collect();
+            words.filter(|(field, word)| is_amount(field) && !word.is_zero()).map(|word| word.1).collect();
         let paying = self.calls_back().into_iter().filter(|call| calls.function(call.call).is_payable());
         paying
             .flat_map(|call| amounts.iter().map(move |amount| Transaction { value: *amount, ..call.clone() }))

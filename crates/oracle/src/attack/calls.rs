@@ -70,12 +70,13 @@ pub(super) fn addressed(lab: &Lab<'_>, call: &Transaction, victim: Address) -> V
     let fields = Vec::from_iter(
         call.words(table)
             .into_iter()
-            .filter(|it| is_account(lab, call.call, &it.0, it.1) && !is_unset(it))
-            .map(|it| it.0),
+            .filter(|word| is_account(lab, call.call, &word.0, word.1) && !is_unset(word))
+            .map(|word| word.0),
     );
     let mut own = call.clone();
     own.replace_words(table, |field, _| fields.contains(field).then(|| call.sender.into_word().into()));
-    let others = fields.iter().take(MAX_VARIED).filter_map(|it| with_word(table, &own, it, victim.into_word().into()));
+    let others =
+        fields.iter().take(MAX_VARIED).filter_map(|field| with_word(table, &own, field, victim.into_word().into()));
     [own.clone()].into_iter().chain(others).collect()
 }
 
@@ -83,15 +84,17 @@ pub(super) fn addressed(lab: &Lab<'_>, call: &Transaction, victim: Address) -> V
 /// integer arguments.
 pub(super) fn amount_fields(lab: &Lab<'_>, call: &Transaction) -> Vec<Field> {
     let (function, mut numbers) = (lab.harness.calls.function(call.call), numbers(&lab.harness.calls, call));
-    numbers.retain(|it| matches!(it.0.leaf(function), Some(Type::Uint(64..))));
+    numbers.retain(|number| matches!(number.0.leaf(function), Some(Type::Uint(64..))));
     if !call.value.is_zero() || function.is_payable() && numbers.is_empty() {
         return vec![Field::Value];
     }
-    if let Some(known) = numbers.iter().find(|it| Some(&it.0) == lab.roles.amount(call.call) && !it.1.is_zero()) {
+    if let Some(known) =
+        numbers.iter().find(|number| Some(&number.0) == lab.roles.amount(call.call) && !number.1.is_zero())
+    {
         return vec![known.0.clone()];
     }
-    numbers.sort_by_key(|it| (it.1.bit_len() <= ID_BITS, it.1.is_zero()));
-    numbers.into_iter().take(MAX_GUESSES).map(|it| it.0).collect()
+    numbers.sort_by_key(|number| (number.1.bit_len() <= ID_BITS, number.1.is_zero()));
+    numbers.into_iter().take(MAX_GUESSES).map(|number| number.0).collect()
 }
 
 /// A call with another amount.
@@ -114,9 +117,9 @@ pub(crate) fn moves(lab: &Lab<'_>, account: Address) -> Vec<Transaction> {
             && !lab.harness.is_test_call(*it)
     });
     let mut calls = Vec::from_iter(functions.map(|id| template(lab, id, account)));
-    calls.retain(|it| !lab.harness.forces_ether(it));
-    let words = lab.sequence.transactions.iter().flat_map(|it| it.words(table));
-    let seed = U256::from_be_bytes(keccak256(Vec::from_iter(words.flat_map(|it| it.1.to_be_bytes::<32>()))).0);
+    calls.retain(|call| !lab.harness.forces_ether(call));
+    let words = lab.sequence.transactions.iter().flat_map(|transaction| transaction.words(table));
+    let seed = U256::from_be_bytes(keccak256(Vec::from_iter(words.flat_map(|word| word.1.to_be_bytes::<32>()))).0);
     let first = seed.checked_rem(U256::from(calls.len())).unwrap_or_default();
     calls.rotate_left(first.to());
     calls
@@ -125,7 +128,8 @@ pub(crate) fn moves(lab: &Lab<'_>, account: Address) -> Vec<Transaction> {
 /// A call of a function by `account` and for itself, with arguments that worked before where some are known.
 pub(crate) fn template(lab: &Lab<'_>, id: CallId, account: Address) -> Transaction {
     let table = &lab.harness.calls;
-    let known = lab.roles.example(id).or_else(|| lab.sequence.transactions.iter().rfind(|it| it.call == id));
+    let known =
+        lab.roles.example(id).or_else(|| lab.sequence.transactions.iter().rfind(|transaction| transaction.call == id));
     let mut call = own(table, known.unwrap_or(&Transaction::with_nothing(id, account, table)), account);
     call.at = lab.subject.route(id).or(call.at);
     let contract = callee(table, &call);

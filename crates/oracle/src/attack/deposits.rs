@@ -114,7 +114,7 @@ impl Replayed {
             let is_flag = |word: &[u8]| U256::from_be_slice(word) <= U256::ONE;
             let is_switch = nodes[1..].iter().all(|it| it.kind != CallKind::Call)
                 && node.input.get(4..).unwrap_or_default().chunks(32).all(is_flag);
-            let disturbed = self.deposits.iter_mut().filter(|it| !is_switch || it.holder == node.caller);
+            let disturbed = self.deposits.iter_mut().filter(|deposit| !is_switch || deposit.holder == node.caller);
             disturbed.for_each(|it| it.is_at_rest = false);
             self.active.push(node.caller);
         }
@@ -129,8 +129,8 @@ impl Replayed {
         });
         let payments = Vec::from_iter(pulled.chain([(Asset::Ether, node.value)]).filter(|it| !it.1.is_zero()));
         let [(asset, amount)] = payments[..] else { return None };
-        let credits = Vec::from_iter(writes(nodes).filter(|it| is_entry(it.1) && Some(it.0) != asset.token()));
-        let mut named = call.arguments.iter().filter_map(|it| it.as_address());
+        let credits = Vec::from_iter(writes(nodes).filter(|write| is_entry(write.1) && Some(write.0) != asset.token()));
+        let mut named = call.arguments.iter().filter_map(|argument| argument.as_address());
         let holder = named.find(|it| !it.is_zero() && !self.state.has_code(*it)).unwrap_or(node.caller);
         let (contract, is_at_rest) = (node.target, !self.active.contains(&holder));
         let call = Transaction { sender: holder, ..call };

@@ -37,7 +37,7 @@ pub(crate) fn received(ledger: &Ledger, account: Address) -> Option<(Asset, U256
 
 /// The recipient, asset and amount of a payout: to the sender if it is paid, or else to the first account that is.
 pub(crate) fn payout(ledger: &Ledger, sender: Address) -> Option<(Address, Asset, U256)> {
-    let mut accounts = [sender].into_iter().chain(ledger.entries().map(|it| it.1));
+    let mut accounts = [sender].into_iter().chain(ledger.entries().map(|entry| entry.1));
     accounts.find_map(|account| received(ledger, account).map(|(asset, amount)| (account, asset, amount)))
 }
 
@@ -45,13 +45,17 @@ pub(crate) fn payout(ledger: &Ledger, sender: Address) -> Option<(Address, Asset
 pub(crate) fn spent(ledger: &Ledger, account: Address) -> Option<(Asset, U256)> {
     ledger
         .entries()
-        .find(|it| it.1 == account && it.2.is_negative())
+        .find(|entry| entry.1 == account && entry.2.is_negative())
         .map(|(asset, _, change)| (asset, magnitude(change)))
 }
 
 /// The account that loses most of an asset.
 pub(crate) fn payer(ledger: &Ledger, asset: Asset) -> Option<Address> {
-    ledger.entries().filter(|it| it.0 == asset && it.2.is_negative()).min_by_key(|it| it.2).map(|it| it.1)
+    ledger
+        .entries()
+        .filter(|entry| entry.0 == asset && entry.2.is_negative())
+        .min_by_key(|entry| entry.2)
+        .map(|it| it.1)
 }
 
 /// Whether a call changes storage or moves ether.
@@ -74,10 +78,12 @@ pub(crate) fn moves_silently(
     writes: &[SlotWrite],
     logs: &[Log],
 ) -> bool {
-    writes.iter().filter(|it| it.address != callee && logs.iter().all(|log| log.address != it.address)).any(|it| {
-        it.value != before.slot(it.address, it.slot)
-            && table.at(it.address).is_some_and(|it| table.instance(it).interface.is_token())
-    })
+    writes.iter().filter(|write| write.address != callee && logs.iter().all(|log| log.address != write.address)).any(
+        |it| {
+            it.value != before.slot(it.address, it.slot)
+                && table.at(it.address).is_some_and(|it| table.instance(it).interface.is_token())
+        },
+    )
 }
 
 /// Whether a sender stands for a user. Tests often deposit as the test contract or as accounts of their own.
@@ -94,7 +100,10 @@ pub fn panics(outcome: &Outcome) -> bool {
 
 /// The first asset whose balance rose for an account, and by how much. Minting counts.
 pub(crate) fn credited(ledger: &Ledger, account: Address) -> Option<(Asset, U256)> {
-    ledger.entries().find(|it| it.1 == account && it.2.is_positive()).map(|it| (it.0, magnitude(it.2)))
+    ledger
+        .entries()
+        .find(|entry| entry.1 == account && entry.2.is_positive())
+        .map(|entry| (entry.0, magnitude(entry.2)))
 }
 
 /// Whether the sender pays ether or tokens in its call, even if the call pays more back.
@@ -106,5 +115,5 @@ pub(crate) fn is_paid_for(record: &Record) -> bool {
 
 /// Whether a contract sends ether during the observed call.
 pub fn sends_ether(observation: &Observation) -> bool {
-    observation.failures.iter().any(|it| matches!(it.kind, FailureKind::CallOut { pays: true, .. }))
+    observation.failures.iter().any(|failure| matches!(failure.kind, FailureKind::CallOut { pays: true, .. }))
 }

@@ -51,8 +51,11 @@ pub(crate) fn waits() -> [EnvStep; 2] {
 
 /// Candidate ids of the record that a call created: its return value, and the counters that it incremented.
 pub(crate) fn ids(record: &Record) -> Vec<U256> {
-    let counters =
-        record.before.changes(&record.after).into_iter().filter(|it| it.3.checked_sub(it.2) == Some(U256::ONE));
+    let counters = record
+        .before
+        .changes(&record.after)
+        .into_iter()
+        .filter(|change| change.3.checked_sub(change.2) == Some(U256::ONE));
     let returned = record.outcome.output.get(..32).map(U256::from_be_slice);
     returned
         .into_iter()
@@ -64,14 +67,17 @@ pub(crate) fn ids(record: &Record) -> Vec<U256> {
 
 impl<'r> Position<'r> {
     pub(crate) fn of(lab: &mut Lab<'_>, run: &'r Run, account: Address, contract: InstanceId, asset: Asset) -> Self {
-        let own = Vec::from_iter(run.records.iter().filter(|it| it.transaction.sender == account && it.succeeded()));
+        let own = Vec::from_iter(
+            run.records.iter().filter(|record| record.transaction.sender == account && record.succeeded()),
+        );
         let ledger = lab.ledger_of(run, account);
-        let earlier =
-            Vec::from_iter(lab.setup_deposits().filter(|it| it.holder == account && it.call.call.target == contract));
+        let earlier = Vec::from_iter(
+            lab.setup_deposits().filter(|deposit| deposit.holder == account && deposit.call.call.target == contract),
+        );
         let credits = earlier.iter().flat_map(|it| it.credits.iter().copied());
-        let issuers = credits.clone().map(|it| it.0).collect();
+        let issuers = credits.clone().map(|credit| credit.0).collect();
         let mut amounts = Vec::from_iter(earlier.last().map(|it| it.amount));
-        for (.., change) in ledger.entries().filter(|it| it.1 == account) {
+        for (.., change) in ledger.entries().filter(|entry| entry.1 == account) {
             amounts.push(magnitude(change));
             amounts.extend(change.is_negative().then(|| magnitude(change).saturating_add(U256::ONE)));
         }
@@ -85,7 +91,7 @@ impl<'r> Position<'r> {
             if contract == lab.subject.id { lab.subject.address } else { lab.harness.calls.instance(contract).address };
         amounts.extend(account_storage::keys(account, &run.preimages).map(|slot| run.end().slot(address, slot)));
         let mut distinct = BTreeSet::from([U256::ONE]);
-        for amount in amounts.into_iter().filter(|it| !it.is_zero()) {
+        for amount in amounts.into_iter().filter(|amount| !amount.is_zero()) {
             distinct.extend((distinct.len() < MAX_AMOUNTS).then_some(amount));
         }
         let own = own.into_iter().filter(|it| it.transaction.call.target == contract);
@@ -123,7 +129,7 @@ impl<'r> Position<'r> {
                 exits.extend(best.max_by_key(|it| it.paid));
             }
         }
-        exits.sort_by_key(|it| it.paid);
+        exits.sort_by_key(|exit| exit.paid);
         exits
     }
 
@@ -136,7 +142,7 @@ impl<'r> Position<'r> {
                 Vec::from_iter(self.amounts.iter().filter_map(|it| with_word(table, call, &amount, *it)))
             };
             forms.push(sizes(&call));
-            if let Some((id, _)) = numbers(table, &call).into_iter().find(|it| it.0 != amount) {
+            if let Some((id, _)) = numbers(table, &call).into_iter().find(|number| number.0 != amount) {
                 forms.extend(self.ids.iter().filter_map(|it| with_word(table, &call, &id, *it)).map(|it| sizes(&it)));
             }
         }
@@ -185,7 +191,7 @@ fn reversed(call: &Transaction) -> Transaction {
         (0..call.arguments.len()).filter(|at| call.arguments[*at].as_address().is_some_and(|it| it != call.sender));
     if let (Some(first), Some(second)) = (tokens.next(), tokens.next()) {
         back.arguments.swap(first, second);
-    } else if let Some(Value::Bool(flag)) = back.arguments.iter_mut().find(|it| it.as_bool().is_some()) {
+    } else if let Some(Value::Bool(flag)) = back.arguments.iter_mut().find(|argument| argument.as_bool().is_some()) {
         *flag = !*flag;
     }
     back
@@ -202,9 +208,9 @@ pub(crate) fn is_claim(lab: &mut Lab<'_>, run: &Run, account: Address, (contract
         Position::of(lab, run, account, lab.harness.calls.at(contract).unwrap_or(lab.subject.id), Asset::Ether);
     position.amounts.push(word);
     let forms = moves(lab, account).into_iter().flat_map(|it| position.forms(lab, it).concat());
-    let calls = Vec::from_iter(forms.flat_map(|it| addressed(lab, &it, OUTSIDER)));
+    let calls = Vec::from_iter(forms.flat_map(|form| addressed(lab, &form, OUTSIDER)));
     let funded = Rc::new(run.end().with_balance(contract, run.end().balance(contract).saturating_add(INITIAL_BALANCE)));
-    calls.into_iter().flat_map(|it| waits().map(|env| Transaction { env, ..it.clone() })).any(|call| {
+    calls.into_iter().flat_map(|call| waits().map(|env| Transaction { env, ..call.clone() })).any(|call| {
         let scenario = Scenario::new(funded.clone(), vec![call]);
         let Some(with) = lab.success(&scenario, &[]).filter(|it| !lab.runner.ledger(it.last()).has_loss(&[account]))
         else {
@@ -212,6 +218,6 @@ pub(crate) fn is_claim(lab: &mut Lab<'_>, run: &Run, account: Address, (contract
         };
         let without = lab.success(&scenario, &[Intervention::Override(0, Override::Store(contract, slot, U256::ZERO))]);
         let mut paid = |it: &Run| received(lab.runner.ledger(it.last()), account);
-        with.end().slot(contract, slot) < word || paid(&with) > without.and_then(|it| paid(&it))
+        with.end().slot(contract, slot) < word || paid(&with) > without.and_then(|without| paid(&without))
     })
 }

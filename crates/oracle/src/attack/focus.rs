@@ -39,7 +39,7 @@ impl<'a> Lab<'a> {
     /// the remaining calls lead to.
     pub(crate) fn without_answers(&mut self) -> Option<Scenario> {
         let mut scenario = self.scenario()?;
-        scenario.calls.retain(|it| self.harness.calls.function(it.call).kind != FunctionKind::Answer);
+        scenario.calls.retain(|call| self.harness.calls.function(call.call).kind != FunctionKind::Answer);
         if scenario.calls == self.sequence.transactions {
             return self.last_call();
         }
@@ -78,7 +78,7 @@ impl<'a> Lab<'a> {
         let (harness, found) = (self.harness, self.called_subject()?);
         let table = &harness.calls;
         let mut scenario = self.scenario().filter(|it| !it.start.has_code(found.address))?;
-        let at = self.runner.run(&scenario)?.records.iter().position(|it| it.after.has_code(found.address))?;
+        let at = self.runner.run(&scenario)?.records.iter().position(|record| record.after.has_code(found.address))?;
         let creation = &scenario.calls[at];
         let is_own =
             creation.call.target == InstanceId::MAIN || harness.contract_of(found.id) == Some(harness.contract);
@@ -92,14 +92,14 @@ impl<'a> Lab<'a> {
         let new = state.created().filter(|it| !start.has_code(*it)).filter_map(|it| Subject::at(harness, &state, it));
         let subject = new.filter(|it| it.id == found.id).min_by_key(|it| it.address != found.address)?;
         let moved = |it| if it == found.address { subject.address } else { it };
-        scenario.calls.retain(|it| it.call.target != found.id || it.at == Some(found.address));
+        scenario.calls.retain(|call| call.call.target != found.id || call.at == Some(found.address));
         for call in &mut scenario.calls {
             call.at = call.at.map(moved);
             map_accounts(table, call, &moved);
         }
         scenario.start = Rc::new(state);
         self.adopt(subject, scenario)?;
-        let is_drawn = calls.iter().any(|it| self.has_drawn_parameters(it));
+        let is_drawn = calls.iter().any(|call| self.has_drawn_parameters(call));
         self.creation = Some(Creation { is_drawn, calls, start });
         Some(())
     }
@@ -126,7 +126,7 @@ impl<'a> Lab<'a> {
             return None;
         }
         // Created instances of one contract share an id, and a trade between two of them is no round trip.
-        scenario.calls.retain(|it| it.call.target != subject.id || it.at == subject.route(it.call));
+        scenario.calls.retain(|call| call.call.target != subject.id || call.at == subject.route(call.call));
         (self.subject, self.start, self.focused_calls) = (subject, Some(scenario.start), Some(scenario.calls));
         Some(())
     }
@@ -154,8 +154,8 @@ impl<'a> Lab<'a> {
                 return false;
             };
             // Precompiles have one-byte addresses.
-            let mut callees = run.calls.iter().filter(|it| !it.input.is_empty() && it.target[..19] != [0; 19]);
-            !self.initializes(self.subject, attack[at].call) && callees.all(|it| run.end().has_code(it.target))
+            let mut callees = run.calls.iter().filter(|call| !call.input.is_empty() && call.target[..19] != [0; 19]);
+            !self.initializes(self.subject, attack[at].call) && callees.all(|callee| run.end().has_code(callee.target))
         })
     }
 

@@ -32,29 +32,33 @@ fn measure(lab: &mut Lab<'_>, scenario: &Scenario, only: Option<Payout>) -> Opti
     let last = &run.last().transaction;
     let (attacker, payer) = only.map_or((last.sender, lab.subject.address), |it| (it.attacker, it.payer));
     let (mut total, mut costs, mut has_stake) = (Ledger::default(), Vec::new(), false);
-    for record in run.records.iter().filter(|it| it.transaction.sender == attacker && it.succeeded()) {
+    for record in run.records.iter().filter(|record| record.transaction.sender == attacker && record.succeeded()) {
         let (callee, ledger) = (callee(table, &record.transaction), lab.runner.ledger(record));
         // Minting directly on a token models a purchase. Tokens minted to a contract may reach the payer, so they count
         // as a cost.
-        if callee != payer && ledger.entries().all(|it| it.0.token() == Some(callee) && it.2.is_positive()) {
-            costs.extend(ledger.entries().filter(|it| it.1 == payer || !is_actor(it.1) && record.after.has_code(it.1)));
+        if callee != payer && ledger.entries().all(|entry| entry.0.token() == Some(callee) && entry.2.is_positive()) {
+            costs.extend(
+                ledger
+                    .entries()
+                    .filter(|entry| entry.1 == payer || !is_actor(entry.1) && record.after.has_code(entry.1)),
+            );
             continue;
         }
         total.merge(ledger);
         has_stake |= ledger.has_loss(&[attacker]) || is_paid_for(record);
         if only.is_some() && record.transaction.call != last.call {
-            costs.extend(ledger.entries().filter(|it| it.1 == attacker && it.2.is_positive()));
+            costs.extend(ledger.entries().filter(|entry| entry.1 == attacker && entry.2.is_positive()));
         }
     }
     let asset = only.map(|it| it.asset).or_else(|| Some(received(&total, attacker)?.0))?;
-    let cost: Amount = costs.iter().filter(|it| it.0 == asset).map(|it| it.2).sum();
+    let cost: Amount = costs.iter().filter(|cost| cost.0 == asset).map(|cost| cost.2).sum();
     let amount = total.taken(asset, &[attacker]).saturating_sub(magnitude(cost));
     // A trade is not a gain, even if its price is zero or is paid in a token that the ledger cannot read.
-    let transfers = || run.records.iter().flat_map(|it| Transfer::all(&it.outcome.logs));
+    let transfers = || run.records.iter().flat_map(|record| Transfer::all(&record.outcome.logs));
     let is_price = |paid: Transfer| {
         paid.from == attacker
             && paid.asset != asset
-            && !transfers().any(|it| (it.asset, it.to) == (paid.asset, attacker))
+            && !transfers().any(|transfer| (transfer.asset, transfer.to) == (paid.asset, attacker))
     };
     let is_gain = !amount.is_zero()
         && !total.has_loss(&[attacker])

@@ -102,7 +102,7 @@ impl<'a> Lab<'a> {
         detect: &'a mut Detector<'a>,
     ) -> Self {
         let (runner, witness) = (Runner::new(harness, executor, BUDGET), Witness::default());
-        let start = last.as_ref().map(|it| Rc::new(it.start.clone()));
+        let start = last.as_ref().map(|last| Rc::new(last.start.clone()));
         Self {
             harness,
             runner,
@@ -185,7 +185,7 @@ impl<'a> Lab<'a> {
 
     /// Whether the sequence's setup is shorter than `planned`. The forcer configures nothing, so it does not count.
     pub(crate) fn lacks_steps_of(&self, planned: &Setup) -> bool {
-        let count = |setup: &Setup| setup.as_calls().iter().filter(|it| !self.harness.forces_ether(it)).count();
+        let count = |setup: &Setup| setup.as_calls().iter().filter(|call| !self.harness.forces_ether(call)).count();
         let own = &self.sequence.setup;
         own.steps().len() < planned.steps().len() && count(own) < count(planned)
     }
@@ -204,7 +204,7 @@ impl<'a> Lab<'a> {
     /// The holders of the setup's deposits of an asset that are at rest, each with its total.
     pub(crate) fn setup_principals(&self, asset: Asset) -> BTreeMap<Address, U256> {
         let mut totals = BTreeMap::<Address, U256>::new();
-        for deposit in self.setup_deposits().filter(|it| it.is_at_rest && it.asset == asset) {
+        for deposit in self.setup_deposits().filter(|deposit| deposit.is_at_rest && deposit.asset == asset) {
             let total = totals.entry(deposit.holder).or_default();
             *total = total.saturating_add(deposit.amount);
         }
@@ -225,7 +225,7 @@ impl<'a> Lab<'a> {
     /// was created with drawn parameters is never as planned.
     pub(crate) fn as_planned(&mut self, scenario: &Scenario, holds: impl Fn(&mut Self, &Scenario) -> bool) -> bool {
         let starts = if self.harness.has_fixed_setup() { vec![scenario.start.clone()] } else { self.starts() };
-        self.creation.as_ref().is_none_or(|it| !it.is_drawn)
+        self.creation.as_ref().is_none_or(|creation| !creation.is_drawn)
             && starts.into_iter().all(|start| {
                 (self.creation.is_none() || start.has_code(self.subject.address))
                     && holds(self, &Scenario::new(start, scenario.calls.clone()))
@@ -245,7 +245,7 @@ impl<'a> Lab<'a> {
     /// The ledger of one account's calls.
     pub(crate) fn ledger_of(&mut self, run: &Run, account: Address) -> Ledger {
         let mut total = Ledger::default();
-        let own = run.records.iter().filter(|it| it.transaction.sender == account && it.succeeded());
+        let own = run.records.iter().filter(|record| record.transaction.sender == account && record.succeeded());
         own.for_each(|record| total.merge(self.runner.ledger(record)));
         total
     }
@@ -259,7 +259,7 @@ impl<'a> Lab<'a> {
         let call = &record.transaction;
         (is_deployer(call.sender) || !is_user(call.sender) && call.sender != OUTSIDER && !self.moves_assets(record))
             && !self.subject.is_of_other_token(call.call)
-            && call.arguments.iter().any(|it| !matches!(it, Value::Address(_) | Value::Bool(_)))
+            && call.arguments.iter().any(|argument| !matches!(argument, Value::Address(_) | Value::Bool(_)))
             && !self.runner.ledger(record).has_loss(&[call.sender])
     }
 
@@ -272,12 +272,12 @@ impl<'a> Lab<'a> {
         let own = Vec::from_iter(
             account_storage::changes(call.sender, &record.before, &run)
                 .into_iter()
-                .filter(|it| Some(it.0) != asset.token()),
+                .filter(|change| Some(change.0) != asset.token()),
         );
         if !own.is_empty() || paid.is_zero() || !numbers(&self.harness.calls, call).is_empty() {
             return own.iter().any(|(_, old, new)| new < old);
         }
         let richer = self.success(&record.scenario(), &[Intervention::Override(0, Override::Fund(asset, payer, paid))]);
-        richer.is_some_and(|it| self.runner.ledger(it.last()) == ledger)
+        richer.is_some_and(|richer| self.runner.ledger(richer.last()) == ledger)
     }
 }

@@ -31,7 +31,7 @@ impl Ordinary {
     pub(crate) fn impersonations(&self, lab: &Lab<'_>) -> Vec<Scenario> {
         let call = Transaction { sender: self.attacker, ..self.last().clone() };
         let calls = addressed(lab, &call, self.last().sender).into_iter().chain([call]);
-        calls.map(|it| self.instead(lab, &[it])).collect()
+        calls.map(|call| self.instead(lab, &[call])).collect()
     }
 
     /// The attacker replaces the last call with a zero-value copy, with and without the earlier calls that move assets.
@@ -49,10 +49,11 @@ impl Ordinary {
     pub(crate) fn forwarded_approvals(&self, lab: &Lab<'_>) -> Vec<Scenario> {
         let (table, mut last) = (&lab.harness.calls, self.last().clone());
         let arguments = leaves(&mut last);
-        let forwarded = self.run.calls.iter().filter(|it| it.depth > 0 && it.kind == CallKind::Call).find_map(|node| {
-            let target = arguments.iter().rposition(|it| it.as_address() == Some(node.target))?;
-            Some((target, arguments.iter().rposition(|it| it.as_bytes() == Some(&node.input))?))
-        });
+        let forwarded =
+            self.run.calls.iter().filter(|call| call.depth > 0 && call.kind == CallKind::Call).find_map(|node| {
+                let target = arguments.iter().rposition(|argument| argument.as_address() == Some(node.target))?;
+                Some((target, arguments.iter().rposition(|argument| argument.as_bytes() == Some(&node.input))?))
+            });
         let attacks = table.deployed().filter_map(|(_, token)| {
             let ((target, data), spender) = (forwarded?, vec![self.attacker.into(), U256::MAX.into()]);
             let approval = lab.call_of((self.attacker, token.address), "approve(address,uint256)", spender)?;
@@ -68,10 +69,10 @@ impl Ordinary {
     /// The attacker makes all calls, or first calls each unrestricted function with its own address.
     pub(crate) fn takeovers(&self, lab: &mut Lab<'_>) -> Vec<Scenario> {
         let table = &lab.harness.calls;
-        let mut all = vec![Vec::from_iter(self.scenario.calls.iter().map(|it| own(table, it, self.attacker)))];
+        let mut all = vec![Vec::from_iter(self.scenario.calls.iter().map(|call| own(table, call, self.attacker)))];
         let last = Transaction { sender: self.attacker, ..self.last().clone() };
         // Call each function twice, so that a two-step takeover works in either order.
-        let open = Vec::from_iter(self.free_calls(lab).into_iter().filter(|it| it.call != last.call));
+        let open = Vec::from_iter(self.free_calls(lab).into_iter().filter(|call| call.call != last.call));
         all.push([&open[..], &open, &[last]].concat());
         all.into_iter().map(|calls| Scenario::new(self.scenario.start.clone(), calls)).collect()
     }
@@ -85,15 +86,16 @@ impl Ordinary {
     pub(crate) fn front_runs(&self, lab: &mut Lab<'_>) -> Vec<Scenario> {
         let (table, last) = (&lab.harness.calls, self.run.last().scenario());
         lab.runner.run(&last);
-        let reads = BTreeSet::from_iter(lab.runner.executor.observation().reads.iter().map(|it| (it.address, it.slot)));
+        let reads =
+            BTreeSet::from_iter(lab.runner.executor.observation().reads.iter().map(|read| (read.address, read.slot)));
         let mut all = Vec::new();
-        for call in self.free_calls(lab).into_iter().filter(|it| it.call != self.last().call) {
+        for call in self.free_calls(lab).into_iter().filter(|call| call.call != self.last().call) {
             let extremes = [U256::ZERO, UNIT].map(|it| sized(lab, &call, it));
             let mut calls = addressed(lab, &call, self.last().sender);
             calls.extend(variants(table, &call).take(1).chain(extremes).filter(|it| *it != call));
             for call in calls {
                 let Some(run) = lab.success(&last, &[Replace(0, vec![call.clone()])]) else { continue };
-                let is_read = last.start.changes(run.end()).iter().any(|it| reads.contains(&(it.0, it.1)));
+                let is_read = last.start.changes(run.end()).iter().any(|change| reads.contains(&(change.0, change.1)));
                 all.extend((is_read && !lab.moves_assets(run.last())).then(|| self.behind(lab, &[call])));
             }
         }
@@ -106,15 +108,16 @@ impl Ordinary {
         let (table, last) = (&lab.harness.calls, self.last());
         let other = variants(table, last).last().unwrap_or_else(|| last.clone());
         let functions = moves(lab, World::owner()).into_iter();
-        let twins =
-            functions.filter(|it| it.call.target == last.call.target && it.call != last.call).map(|mut twin| {
+        let twins = functions
+            .filter(|function| function.call.target == last.call.target && function.call != last.call)
+            .map(|mut twin| {
                 for (parameter, value) in table.function(twin.call).inputs.iter().zip(&mut twin.arguments) {
                     other
                         .arguments
                         .iter()
-                        .find(|it| parameter.ty.accepts(it))
+                        .find(|argument| parameter.ty.accepts(argument))
                         .into_iter()
-                        .for_each(|it| value.clone_from(it));
+                        .for_each(|argument| value.clone_from(argument));
                 }
                 Scenario::new(self.scenario.start.clone(), vec![twin, last.clone()])
             });
@@ -123,10 +126,13 @@ impl Ordinary {
 
     /// The attacker donates one unit of ether, and of each token whose balance the last call reads.
     pub(crate) fn donations(&self, lab: &Lab<'_>) -> Vec<Scenario> {
-        let reads =
-            self.run.calls.iter().filter(|it| it.selector() == Some(BALANCE_OF) && it.input.ends_with(&it.caller[..]));
+        let reads = self
+            .run
+            .calls
+            .iter()
+            .filter(|call| call.selector() == Some(BALANCE_OF) && call.input.ends_with(&call.caller[..]));
         let held = BTreeSet::from_iter(
-            reads.map(|it| (Asset::Erc20(it.target), it.caller)).chain([(Asset::Ether, lab.subject.address)]),
+            reads.map(|read| (Asset::Erc20(read.target), read.caller)).chain([(Asset::Ether, lab.subject.address)]),
         );
         let gifts = held.into_iter().filter_map(|(asset, to)| donation(lab, asset, (self.attacker, to), U256::ONE));
         gifts.map(|gift| self.behind(lab, &[gift])).collect()
@@ -139,7 +145,9 @@ impl Ordinary {
         let (asset, due) = received(lab.runner.ledger(self.run.last()), victim)
             .filter(|_| account_storage::is_debited(victim, &self.run))?;
         let copy = |of: &Scenario| {
-            Vec::from_iter(of.calls.iter().filter(|it| it.sender == victim).map(|it| sent_by(table, it, self.attacker)))
+            Vec::from_iter(
+                of.calls.iter().filter(|call| call.sender == victim).map(|call| sent_by(table, call, self.attacker)),
+            )
         };
         let copied = copy(&self.scenario);
         let (exit, deposits) = copied.split_last()?;
@@ -169,7 +177,7 @@ impl Ordinary {
             Some(Position::of(lab, &run, account, contract, asset).exits(lab, EnvStep::default()))
         };
         let full = exits(lab, &open, victim)?.into_iter().find(|it| it.call.call == self.last().call)?;
-        let senders = open.calls.iter().map(|it| it.sender).chain([World::owner()]);
+        let senders = open.calls.iter().map(|call| call.sender).chain([World::owner()]);
         let others =
             BTreeSet::from_iter(senders.chain(lab.setup_principals(asset).into_keys()).filter(|it| *it != victim));
         for account in others {
@@ -189,8 +197,8 @@ impl Ordinary {
 
 /// Right after the setup, a user makes a call in the name of each depositor of the setup. No call of the sequence leads to those accounts.
 pub(crate) fn against_setup_deposits(lab: &Lab<'_>, call: &Transaction) -> Vec<Scenario> {
-    let attacks = lab.setup_deposits().filter(|it| it.is_at_rest).filter_map(|deposit| {
-        let call = own(&lab.harness.calls, call, users().rfind(|it| *it != deposit.holder)?);
+    let attacks = lab.setup_deposits().filter(|deposit| deposit.is_at_rest).filter_map(|deposit| {
+        let call = own(&lab.harness.calls, call, users().rfind(|user| *user != deposit.holder)?);
         let call = sized(lab, &Transaction { value: U256::ZERO, ..call }, deposit.amount);
         Some(addressed(lab, &call, deposit.holder).into_iter().skip(1))
     });
@@ -199,11 +207,11 @@ pub(crate) fn against_setup_deposits(lab: &Lab<'_>, call: &Transaction) -> Vec<S
 
 /// One scenario for each user that the last call calls, in which that user reverts.
 pub(crate) fn refusals(lab: &Lab<'_>, scenario: &Scenario, run: &Run) -> Vec<Scenario> {
-    let called = run.calls.iter().filter(|it| it.kind != CallKind::Delegate).map(|it| it.target);
+    let called = run.calls.iter().filter(|call| call.kind != CallKind::Delegate).map(|call| call.target);
     let others = BTreeSet::from_iter(called.filter(|it| is_user(*it) && *it != run.last().transaction.sender));
     others
         .into_iter()
-        .map(|it| lab.vary(scenario, &[React(scenario.last(), Some(Reaction::new(it, Deed::Refuse)))]))
+        .map(|other| lab.vary(scenario, &[React(scenario.last(), Some(Reaction::new(other, Deed::Refuse)))]))
         .collect()
 }
 

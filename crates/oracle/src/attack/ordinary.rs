@@ -35,7 +35,7 @@ impl Ordinary {
     /// The plain calls of the lab's sequence. Delays and parameter changes are dropped unless the last call needs them.
     pub(crate) fn of(lab: &mut Lab<'_>) -> Option<Self> {
         let (table, mut scenario) = (&lab.harness.calls, lab.scenario().filter(|_| lab.may_search)?);
-        let last = scenario.calls.last().filter(|it| is_plain(table, it))?.sender;
+        let last = scenario.calls.last().filter(|call| is_plain(table, call))?.sender;
         let [other, .., attacker] = Vec::from_iter(users().filter(|user| *user != last))[..] else { return None };
         scenario.calls.retain(|call| is_plain(table, call));
         scenario
@@ -43,7 +43,8 @@ impl Ordinary {
             .iter_mut()
             .for_each(|call| map_accounts(table, call, &|it| if it == attacker { other } else { it }));
         let mut ordinary = Self { run: lab.success(&scenario, &[])?, scenario, attacker };
-        let at_once = ordinary.scenario.calls.iter().map(|it| Transaction { env: EnvStep::default(), ..it.clone() });
+        let at_once =
+            ordinary.scenario.calls.iter().map(|call| Transaction { env: EnvStep::default(), ..call.clone() });
         ordinary.prefer(lab, at_once.collect());
         for drops_settings in [true, false] {
             let earlier = ordinary.run.records[..ordinary.scenario.last()].iter();
@@ -56,8 +57,8 @@ impl Ordinary {
 
     /// Switches to realistic amounts if the last call moves a tiny or a huge amount.
     pub(crate) fn realistic(mut self, lab: &mut Lab<'_>) -> Self {
-        let most = lab.runner.ledger(self.run.last()).entries().map(|it| magnitude(it.2)).max();
-        if most.is_some_and(|it| !REAL_BITS.contains(&it.bit_len())) {
+        let most = lab.runner.ledger(self.run.last()).entries().map(|entry| magnitude(entry.2)).max();
+        if most.is_some_and(|most| !REAL_BITS.contains(&most.bit_len())) {
             let mut calls = resized(lab, &self.run);
             // The last call may take an id, or its sender's whole balance.
             if !self.prefer(lab, calls.clone()) {
@@ -96,7 +97,7 @@ impl Ordinary {
             let scenario = lab.vary(&real, &[Insert(real.last(), deposit)]);
             let run = lab
                 .success(&scenario, &[])
-                .filter(|run| run.records.iter().all(|it| it.succeeded() && !lab.is_setting(it)))?;
+                .filter(|run| run.records.iter().all(|record| record.succeeded() && !lab.is_setting(record)))?;
             received(lab.runner.ledger(run.last()), self.last().sender)?;
             Some(Self { scenario, run, attacker: self.attacker })
         })

@@ -72,8 +72,12 @@ impl Attack {
             answers_first.select(|_, it| it.sender == attacker && table.function(it.call).kind != FunctionKind::Answer);
         let victims_first = lab.vary(&answers_first, &[Postpone(own)]);
         // If deposits are numbered, the attacker's id grows by the number of calls that now come before it.
-        let overtaking =
-            scenario.calls.iter().skip_while(|it| it.sender != attacker).filter(|it| it.sender != attacker).count();
+        let overtaking = scenario
+            .calls
+            .iter()
+            .skip_while(|call| call.sender != attacker)
+            .filter(|call| call.sender != attacker)
+            .count();
         let mut renumbered = victims_first.clone();
         map_amounts(table, renumbered.calls.last_mut()?, |id| {
             if id < U256::from(scenario.calls.len()) { id + U256::from(overtaking) } else { id }
@@ -106,7 +110,7 @@ impl Attack {
             let victims = if has_stake { Select::At(at) } else { Select::NotSentBy(attacker) };
             let amounts = [Amounts::All].into_iter().chain((asset == Asset::Ether).then_some(Amounts::Value));
             let scaled = amounts.map(|amounts| Scale(victims.clone(), amounts, RICHER));
-            let copied = copies.filter(|_| asset == Asset::Ether || has_stake).map(|it| Insert(self.first, it));
+            let copied = copies.filter(|_| asset == Asset::Ether || has_stake).map(|copy| Insert(self.first, copy));
             all.extend(scaled.chain(copied).map(|it| (Some(it), true)));
         }
         all

@@ -42,7 +42,8 @@ pub(crate) fn callbacks(
 ) -> Vec<Scenario> {
     let Some(run) = lab.runner.run(scenario) else { return Vec::new() };
     let (harness, actor, before) = (lab.harness, callee.account, &run.last().before);
-    let contracts: Vec<_> = harness.calls.instances().iter().map(|it| it.address).chain(before.created()).collect();
+    let contracts: Vec<_> =
+        harness.calls.instances().iter().map(|instance| instance.address).chain(before.created()).collect();
     let words = account_storage::keys(actor, &run.preimages)
         .flat_map(|slot| contracts.iter().map(move |it| before.slot(*it, slot)));
     let held: BTreeSet<U256> = words.filter(|word| (1..=MAX_HELD.1).contains(&word.bit_len())).collect();
@@ -114,7 +115,9 @@ pub(crate) fn on_balances<T>(
     let bases = [Some(withdrawing(lab, &scenario, callee.account, 1)), in_two, Some(scenario)];
     let accomplice = users().rfind(|user| *user != callee.account)?;
     let bases = viable(lab, bases.into_iter().flatten().collect());
-    bases.iter().find_map(|base| callbacks(lab, base, &callee, accomplice).into_iter().find_map(|it| judge(lab, it)))
+    bases.iter().find_map(|base| {
+        callbacks(lab, base, &callee, accomplice).into_iter().find_map(|callback| judge(lab, callback))
+    })
 }
 
 /// The distinct scenarios whose last call gets as far as calling another account.
@@ -150,7 +153,8 @@ fn funded_and_approved(lab: &Lab<'_>, scenario: &Scenario, attacker: Address) ->
             let spenders =
                 table.deployed().filter(|(id, _)| *id != call.target).map(|(_, it)| Value::Address(it.address));
             calls.extend(
-                spenders.map(|it| Transaction { arguments: vec![it, Value::Uint(amount, 256)], ..plain.clone() }),
+                spenders
+                    .map(|spender| Transaction { arguments: vec![spender, Value::Uint(amount, 256)], ..plain.clone() }),
             );
         }
     }

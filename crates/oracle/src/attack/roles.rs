@@ -38,15 +38,16 @@ impl Roles {
     /// Learns from a successful call, which is the executor's last.
     pub fn learn(&mut self, table: &CallTable, call: &Transaction, executor: &Executor, outcome: &Outcome) {
         let (seen, before) = (executor.observation(), executor.before());
-        let differences = || seen.writes.iter().map(|it| it.value.abs_diff(before.slot(it.address, it.slot)));
+        let differences =
+            || seen.writes.iter().map(|write| write.value.abs_diff(before.slot(write.address, write.slot)));
         let pays_ether = sends_ether(seen);
-        if call.reaction.is_some() || !pays_ether && differences().all(|it| it.is_zero()) {
+        if call.reaction.is_some() || !pays_ether && differences().all(|difference| difference.is_zero()) {
             return;
         }
         let transfers = || Transfer::all(&outcome.logs).filter(|it| !it.amount.is_zero());
         let pays = LazyCell::new(|| {
             pays_ether
-                || transfers().any(|it| it.from != call.sender && before.has_code(it.from))
+                || transfers().any(|transfer| transfer.from != call.sender && before.has_code(transfer.from))
                 || moves_silently(table, callee(table, call), before, &seen.writes, &outcome.logs)
         });
         let new = || Role { example: call.clone(), seen: 0, is_open: false, pays: false, amount: None };
@@ -55,12 +56,12 @@ impl Roles {
         role.is_open |= is_user(call.sender);
         let is_due = role.seen < KNOWN || role.seen.is_multiple_of(KNOWN);
         if if role.pays { is_due && *pays } else { is_due || *pays } {
-            let moved = Vec::from_iter(transfers().map(|it| it.amount).chain(differences()));
+            let moved = Vec::from_iter(transfers().map(|transfer| transfer.amount).chain(differences()));
             let numbers = numbers(table, call);
             let amount = moved
                 .iter()
                 .filter(|it| it.bit_len() > ID_BITS)
-                .find_map(|moved| numbers.iter().find(|it| it.1 == *moved));
+                .find_map(|moved| numbers.iter().find(|number| number.1 == *moved));
             // Update the amount field and the example together: a function may take either assets or shares.
             if amount.is_some() || role.amount.is_none() || !role.pays && *pays {
                 (role.example, role.pays, role.amount) = (call.clone(), *pays, amount.map(|it| it.0.clone()));
@@ -69,7 +70,7 @@ impl Roles {
     }
 
     pub(super) fn example(&self, call: CallId) -> Option<&Transaction> {
-        self.functions.get(&call).map(|it| &it.example)
+        self.functions.get(&call).map(|function| &function.example)
     }
 
     pub(super) fn amount(&self, call: CallId) -> Option<&Field> {
@@ -77,11 +78,11 @@ impl Roles {
     }
 
     pub(super) fn may_be_open(&self, call: CallId) -> bool {
-        self.functions.get(&call).is_none_or(|it| it.is_open || it.seen < KNOWN)
+        self.functions.get(&call).is_none_or(|function| function.is_open || function.seen < KNOWN)
     }
 
     pub(super) fn may_pay(&self, call: CallId) -> bool {
-        self.functions.get(&call).is_none_or(|it| it.pays || it.seen < KNOWN)
+        self.functions.get(&call).is_none_or(|function| function.pays || function.seen < KNOWN)
     }
 }
 

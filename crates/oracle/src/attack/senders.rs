@@ -33,8 +33,10 @@ pub(crate) fn recast(table: &CallTable, scenario: &Scenario, role: Role, user: A
     let Some(last) = scenario.calls.last().map(|call| call.sender) else { return recast };
     let map = |account: Address| match role {
         Role::LastSender | Role::Swapped if account == last => user,
-        Role::Swapped if account == user && users().any(|it| it == last) => last,
-        Role::Everyone | Role::Callers | Role::LastCall if scenario.calls.iter().any(|it| it.sender == account) => user,
+        Role::Swapped if account == user && users().any(|user| user == last) => last,
+        Role::Everyone | Role::Callers | Role::LastCall if scenario.calls.iter().any(|call| call.sender == account) => {
+            user
+        }
         _ => account,
     };
     for (at, call) in recast.calls.iter_mut().enumerate() {

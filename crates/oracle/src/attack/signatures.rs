@@ -33,8 +33,8 @@ pub(crate) fn replays(table: &CallTable, scenario: &Scenario, is_grant: bool) ->
     let again = Transaction { env: EnvStep::default(), ..scenario.calls[scenario.last()].clone() };
     let mut encodings = vec![again.clone(), reencoded(&again, &toggle_compact), reencoded(&again, &|it| mirror(it))];
     encodings.dedup();
-    let revocations = variants(table, &again).filter(|_| is_grant).map(|it| vec![it, again.clone()]);
-    encodings.into_iter().map(|it| vec![it]).chain(revocations).map(|it| then(scenario, &it)).collect()
+    let revocations = variants(table, &again).filter(|_| is_grant).map(|variant| vec![variant, again.clone()]);
+    encodings.into_iter().map(|encoding| vec![encoding]).chain(revocations).map(|it| then(scenario, &it)).collect()
 }
 
 /// The call with an `s` of zero, for which `ecrecover` fails.
@@ -47,7 +47,7 @@ pub(crate) fn invalid(table: &CallTable, call: &Transaction) -> Transaction {
 /// The last call of a run with two other values for each `r`. They recover accounts that the world does not know.
 pub(crate) fn forgeries(table: &CallTable, run: &Run) -> [Transaction; 2] {
     let is_r = |word: [u8; 32]| {
-        let mut recoveries = run.calls.iter().filter(|it| it.code == ECRECOVER && !it.output.is_empty());
+        let mut recoveries = run.calls.iter().filter(|call| call.code == ECRECOVER && !call.output.is_empty());
         Signer::of_placeholder(&word).is_some() || recoveries.any(|it| it.input.get(64..96) == Some(&word))
     };
     FORGED_R.map(|r| {

@@ -53,7 +53,7 @@ impl Ordinary {
         let ledger = lab.runner.ledger(self.run.last());
         let price = spent(ledger, self.last().sender).map_or(U256::ZERO, |it| it.1);
         calls.extend((call.value > price).then(|| Transaction { value: call.value - price, ..call }));
-        calls.into_iter().map(|it| self.instead(lab, &[it])).collect()
+        calls.into_iter().map(|call| self.instead(lab, &[call])).collect()
     }
 
     /// The last call with the first array entry duplicated: in all arrays, which may be parallel, and in each array
@@ -61,7 +61,8 @@ impl Ordinary {
     pub(crate) fn doubled_entries(&self, lab: &Lab<'_>) -> Vec<Scenario> {
         let call = self.last();
         let arrays = (0..call.arguments.len()).filter(|at| call.arguments[*at].as_array().is_some());
-        let doubled = |only: Option<usize>| with_entries(call, &|at| 1 + usize::from(only.is_none_or(|it| it == at)));
+        let doubled =
+            |only: Option<usize>| with_entries(call, &|at| 1 + usize::from(only.is_none_or(|only| only == at)));
         [None].into_iter().chain(arrays.map(Some)).filter_map(doubled).map(|it| self.instead(lab, &[it])).collect()
     }
 
@@ -78,7 +79,7 @@ impl Ordinary {
         let twice = [last.clone(), Transaction { env: EnvStep::default(), ..last.clone() }];
         let plain = self.instead(lab, &twice);
         let mut sooner = plain.clone();
-        for EnvStep { seconds, blocks, .. } in sooner.calls.iter_mut().map(|it| &mut it.env) {
+        for EnvStep { seconds, blocks, .. } in sooner.calls.iter_mut().map(|call| &mut call.env) {
             (*seconds, *blocks) = (seconds.div_ceil(SOONER), blocks.div_ceil(SOONER));
         }
         // A user's own donation would count as its stake.
@@ -102,19 +103,19 @@ impl Ordinary {
         let handovers = others.filter_map(|call| {
             let forms = position.forms(lab, call).concat();
             let calls =
-                Vec::from_iter(forms.iter().flat_map(|it| addressed(lab, it, self.attacker).into_iter().skip(1)));
+                Vec::from_iter(forms.iter().flat_map(|form| addressed(lab, form, self.attacker).into_iter().skip(1)));
             calls.into_iter().find(|it| lab.after(&self.run, it).is_some_and(|it| has_effect(it.last())))
         });
-        handovers.map(|it| then(&self.scenario, &[it, claim.clone()])).collect()
+        handovers.map(|handover| then(&self.scenario, &[handover, claim.clone()])).collect()
     }
 
     /// The attacker, who has no position, twice asks each function for one unit of each asset that the last call moved.
     pub(crate) fn exits_without_position(&self, lab: &mut Lab<'_>) -> Vec<Scenario> {
-        let moved = lab.runner.ledger(self.run.last()).entries().filter(|it| it.1 == self.last().sender);
+        let moved = lab.runner.ledger(self.run.last()).entries().filter(|entry| entry.1 == self.last().sender);
         let exits = moved.flat_map(|(asset, ..)| {
             Position::of(lab, &self.run, self.attacker, lab.subject.id, asset).exits(lab, EnvStep::default())
         });
-        exits.map(|it| then(&self.scenario, &[it.call.clone(), it.call])).collect()
+        exits.map(|exit| then(&self.scenario, &[exit.call.clone(), exit.call])).collect()
     }
 
     /// If the last call is a deposit, the attacker front-runs it with a minimal deposit and a donation.
@@ -176,8 +177,8 @@ impl Ordinary {
     fn with_reserves(&self, lab: &Lab<'_>, call: &Transaction) -> Option<Scenario> {
         let (transfers, reserve) =
             (Vec::from_iter(Transfer::all(&self.run.last().outcome.logs)), UNIT * U256::from(RESERVE));
-        let paid = transfers.iter().find(|it| it.from == self.last().sender)?;
-        let bought = transfers.iter().find(|it| it.from == paid.to && it.asset != paid.asset)?;
+        let paid = transfers.iter().find(|transfer| transfer.from == self.last().sender)?;
+        let bought = transfers.iter().find(|transfer| transfer.from == paid.to && transfer.asset != paid.asset)?;
         let [first, second] = [paid, bought].map(|it| donation(lab, it.asset, (World::owner(), paid.to), reserve));
         Some(self.instead(lab, &[first?, second?, sized(lab, call, reserve / U256::from(PRICE_MOVE))]))
     }
@@ -190,7 +191,7 @@ impl Ordinary {
         let earlier = self.run.records[..self.scenario.last()].iter();
         let empty = earlier.filter(|it| {
             let ledger = lab.runner.ledger(it);
-            ledger.change(asset, self.attacker).is_positive() || ledger.entries().all(|it| it.0 != asset)
+            ledger.change(asset, self.attacker).is_positive() || ledger.entries().all(|entry| entry.0 != asset)
         });
         Some(Scenario::new(self.scenario.start.clone(), empty.map(|it| it.transaction.clone()).chain(around).collect()))
     }

@@ -11,8 +11,8 @@ use bellwether_evm::evm::Moment;
 impl Lab<'_> {
     /// Whether a witness is set aside because it needs the setup's wait.
     pub(super) fn rejects_for_wait(&mut self, witness: &Witness) -> bool {
-        let Some(now) = self.start.as_ref().map(|it| it.moment()) else { return false };
-        let waited = self.setup_deposits().filter(|it| has_waited(it, now)).map(|it| it.made_at);
+        let Some(now) = self.start.as_ref().map(|start| start.moment()) else { return false };
+        let waited = self.setup_deposits().filter(|deposit| has_waited(deposit, now)).map(|deposit| deposit.made_at);
         let Some(block) = waited.min_by_key(|it| (it.timestamp, it.number)) else { return false };
         self.needs_wait = self.works_in(block, witness).is_none();
         self.needs_wait
@@ -20,9 +20,9 @@ impl Lab<'_> {
 
     /// After a witness was set aside, drops the deposits before the wait as victims. Returns whether to judge again.
     pub(crate) fn spare_waiting_deposits(&mut self) -> bool {
-        let now = self.start.as_ref().map(|it| it.moment()).filter(|_| std::mem::take(&mut self.needs_wait));
+        let now = self.start.as_ref().map(|start| start.moment()).filter(|_| std::mem::take(&mut self.needs_wait));
         let Some((deposits, now)) = self.deposits.get_mut().zip(now) else { return false };
-        deposits.iter_mut().filter(|it| has_waited(it, now)).for_each(|it| it.is_at_rest = false);
+        deposits.iter_mut().filter(|deposit| has_waited(deposit, now)).for_each(|deposit| deposit.is_at_rest = false);
         true
     }
 
@@ -31,7 +31,7 @@ impl Lab<'_> {
         let scenario = self.scenario_of(witness.sequence.clone()?)?;
         let earlier = self.vary(&scenario, &[Intervention::Override(0, Override::Block(block))]);
         let (late, early) = (self.runner.run(&scenario)?, self.runner.run(&earlier)?);
-        let endings = |run: &Run| Vec::from_iter(run.records.iter().map(|it| it.succeeded()));
+        let endings = |run: &Run| Vec::from_iter(run.records.iter().map(|record| record.succeeded()));
         witness.law.as_ref()?.breach(&mut self.runner, early.last())?;
         (endings(&late) == endings(&early)).then_some(())
     }

@@ -120,7 +120,7 @@ struct Cell {
 impl Cell {
     fn is_at(&self, slot: U256, preimages: &[Preimage]) -> bool {
         let parent = |slot: U256| {
-            let found = preimages.iter().find(|it| U256::from_be_bytes(it.hash.0) == slot)?;
+            let found = preimages.iter().find(|preimage| U256::from_be_bytes(preimage.hash.0) == slot)?;
             Some(U256::from_be_bytes(*found.bytes.last_chunk::<32>()?))
         };
         let entry = slot.wrapping_sub(U256::from(self.bytes.0 / 32));
@@ -147,7 +147,7 @@ impl AccountingLayout {
     pub fn of(build: &Build, contract: ContractId, account: Address) -> Option<Self> {
         let names = StateNames::of(build, contract);
         let cells = Vec::from_iter(names.layout.fields.iter().flat_map(|field| cells(&names, field)));
-        let roots = names.layout.fields.iter().map(|it| (it.begin >> 5_usize).saturating_to()).collect();
+        let roots = names.layout.fields.iter().map(|field| (field.begin >> 5_usize).saturating_to()).collect();
         (!cells.is_empty()).then_some(Self { account, cells, roots })
     }
 
@@ -193,7 +193,8 @@ impl AccountingLayout {
     ) -> (Movement, bool) {
         let is_complete =
             before.changes(after).into_iter().filter(|change| change.0 == self.account).all(|(_, slot, ..)| {
-                let mut starts = preimages.iter().map(|it| it.hash.into()).chain(self.roots.iter().copied());
+                let mut starts =
+                    preimages.iter().map(|preimage| preimage.hash.into()).chain(self.roots.iter().copied());
                 slot.bit_len() <= 64 || starts.any(|start| slot.wrapping_sub(start) < U256::from(MAX_MEMBERS))
             });
         let mut movement = Movement::default();
@@ -229,7 +230,9 @@ fn cells(names: &StateNames, field: &StorageField) -> Vec<Cell> {
         return Vec::from_iter(cell(field.name.clone(), item, usize::from(field.begin.byte(0) % 32)));
     };
     let members = names.layout.structs.get(name).into_iter().flatten();
-    members.filter_map(|it| cell(format!("{}.{}", field.name, it.name), &it.ty, it.begin.saturating_to())).collect()
+    members
+        .filter_map(|member| cell(format!("{}.{}", field.name, member.name), &member.ty, member.begin.saturating_to()))
+        .collect()
 }
 
 #[cfg(test)]

@@ -49,7 +49,8 @@ impl Balances {
             ledger.record(Asset::Ether, account, before.balance(account), after.balance(account));
             // WETH9 mints and burns without a `Transfer` event.
             if holders.keys().all(|asset| asset.token() != Some(account)) && is_token(harness, after, account) {
-                let instances = harness.calls.instances().iter().map(|it| it.address).filter(|it| after.has_code(*it));
+                let instances =
+                    harness.calls.instances().iter().map(|instance| instance.address).filter(|it| after.has_code(*it));
                 let known = ACTORS
                     .iter()
                     .map(|actor| actor.address)
@@ -88,7 +89,7 @@ impl Balances {
         if asset == Asset::Ether {
             return Some(state.with_balance(holder, funded));
         }
-        let stored = self.known.get(&(asset, holder))?.words.iter().rfind(|it| it.2 == balance);
+        let stored = self.known.get(&(asset, holder))?.words.iter().rfind(|word| word.2 == balance);
         self.unfunded += u64::from(stored.is_none() && matches!(asset, Asset::Erc20(_)));
         let (account, slot, _) = stored?;
         Some(state.with_slot(*account, *slot, funded))
@@ -128,7 +129,7 @@ impl Balances {
         }
         let balance = self.ask(harness, (state, moment), holder, CallTarget::Account(token, data.into()))?;
         let reads = self.executor.as_ref()?.observation().reads.iter();
-        let words = reads.map(|it| (it.address, it.slot, state.slot(it.address, it.slot))).collect();
+        let words = reads.map(|read| (read.address, read.slot, state.slot(read.address, read.slot))).collect();
         self.known.insert((asset, holder), Known { balance, moment, token: account, words });
         Some(balance)
     }
@@ -153,6 +154,7 @@ fn is_token(harness: &Harness, state: &Snapshot, account: Address) -> bool {
     let created = || harness.kind_at(state, account);
     harness.calls.at(account).or_else(created).is_some_and(|id| {
         let interface = &harness.calls.instance(id).interface;
-        interface.is_token() && interface.functions.iter().any(|it| matches!(&*it.name, "transfer" | "transferFrom"))
+        interface.is_token()
+            && interface.functions.iter().any(|function| matches!(&*function.name, "transfer" | "transferFrom"))
     })
 }

@@ -72,7 +72,7 @@ impl<'a, 'h> Conformance<'a, 'h> {
     fn limits_in(&mut self, condition: &Expression) -> Option<Vec<(U256, Term)>> {
         match condition {
             Expression::Binary("&&", sides) => {
-                Some(sides.iter().filter_map(|it| self.limits_in(it)).flatten().collect())
+                Some(sides.iter().filter_map(|side| self.limits_in(side)).flatten().collect())
             }
             Expression::Old(inner) => self.in_old_state(|it| it.limits_in(inner)),
             Expression::Binary("==" | "<=", sides) => {
@@ -179,7 +179,7 @@ impl<'a, 'h> Conformance<'a, 'h> {
 
     fn list(&self, parameter: &Expression) -> Option<Vec<U256>> {
         let items = self.record.transaction.arguments[self.position(parameter)?].as_array()?;
-        items.iter().map(|it| Some(it.as_uint()?.0)).collect()
+        items.iter().map(|item| Some(item.as_uint()?.0)).collect()
     }
 
     /// Getters and their sums stay symbolic, and all else is computed.
@@ -293,7 +293,7 @@ impl<'a, 'h> Conformance<'a, 'h> {
             Expression::Member(account, name) => (self.account(account)?, name.as_str()),
             _ => (self.token(), callee.name()?),
         };
-        let arguments = arguments.iter().map(|it| self.term(it)).collect::<Option<_>>()?;
+        let arguments = arguments.iter().map(|argument| self.term(argument)).collect::<Option<_>>()?;
         let query = Query { contract, signature: self.standard.getter(name)?, arguments };
         Some(if self.is_old { Term::Before(query) } else { Term::After(query) })
     }

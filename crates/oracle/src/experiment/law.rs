@@ -69,7 +69,8 @@ impl Event {
     /// The event's argument word at index `at`, if the contract emits the event exactly once in the call.
     pub(super) fn argument(&self, call: &Record, contract: Address, at: usize) -> Option<U256> {
         let topic = keccak256(self.signature);
-        let logs = call.outcome.logs.iter().filter(|it| it.address == contract && it.topics().first() == Some(&topic));
+        let logs =
+            call.outcome.logs.iter().filter(|log| log.address == contract && log.topics().first() == Some(&topic));
         let [log] = Vec::from_iter(logs)[..] else { return None };
         let mut words = log.topics()[1..].iter().map(|it| &it[..]).chain(log.data.data.chunks_exact(32));
         words.nth(at).map(U256::from_be_slice)
@@ -77,11 +78,11 @@ impl Event {
 
     /// Splits the arguments at the first array. In a log, the offsets of the second part are relative to that split.
     pub fn topics_and_data(&self) -> (&[Term], &[Term]) {
-        self.arguments.split_at(self.arguments.iter().take_while(|it| !matches!(it, Term::List(_))).count())
+        self.arguments.split_at(self.arguments.iter().take_while(|argument| !matches!(argument, Term::List(_))).count())
     }
 
     fn text(&self, names: Names<'_>) -> String {
-        let mut arguments = Vec::from_iter(self.arguments.iter().map(|it| it.text(names)));
+        let mut arguments = Vec::from_iter(self.arguments.iter().map(|argument| argument.text(names)));
         arguments.extend((arguments.len() < self.signature.split(',').count()).then(|| "…".to_owned()));
         format!("{}({})", self.signature.split('(').next().unwrap_or_default(), arguments.join(", "))
     }
@@ -192,8 +193,8 @@ impl Law {
             }
             Self::CallsHook(hook) => {
                 let (run, selector) = (runner.run(&call.scenario())?, keccak256(hook.signature));
-                let calls = run.calls.iter().filter(|it| it.target == STRANGERS_CONTRACT);
-                let arguments = calls.filter_map(|it| it.input.strip_prefix(&selector[..4])).next()?;
+                let calls = run.calls.iter().filter(|call| call.target == STRANGERS_CONTRACT);
+                let arguments = calls.filter_map(|call| call.input.strip_prefix(&selector[..4])).next()?;
                 let arguments = canonical(hook.signature, arguments).unwrap_or_default();
                 let text = || hook.text(&|account| runner.harness.name_of(account));
                 return (!arguments.starts_with(&encoded(&hook.arguments)))

@@ -79,14 +79,14 @@ impl Observable {
             Self::Events => unequal(logs()).map(Divergence::Events),
             Self::EventKinds => {
                 let kinds = |logs: Vec<Log>| {
-                    logs.iter().map(|it| (it.address, it.topics().first().copied())).collect::<Vec<_>>()
+                    logs.iter().map(|log| (log.address, log.topics().first().copied())).collect::<Vec<_>>()
                 };
                 unequal(logs().map(kinds)).map(|_| Divergence::Events(logs()))
             }
             Self::Calls => unequal(runs.map(inner_calls)).map(|_| Divergence::Calls),
             Self::FailedCalls(callee) => {
                 let [actual, other] =
-                    runs.map(|run| run.calls.iter().filter(|it| it.target == *callee && !it.success).count());
+                    runs.map(|run| run.calls.iter().filter(|call| call.target == *callee && !call.success).count());
                 (actual > other).then_some(Divergence::FailedCalls(*callee))
             }
             Self::Frames(depth) => unequal(runs.map(|run| frames(run, *depth))).map(|_| Divergence::Frames),

@@ -66,7 +66,7 @@ fn last_source_block(program: &Program, history: &[BlockId]) -> BlockId {
 
 fn prove(build: &Build, programs: &Programs, program: &Program, selector: [u8; 4]) -> Option<Proof> {
     let id = program.contract;
-    let is_declared = build.contract(id).abi.functions().any(|it| it.selector().0 == selector);
+    let is_declared = build.contract(id).abi.functions().any(|function| function.selector().0 == selector);
     if program.stage != Stage::Runtime || !is_declared || !is_own(build, id) || is_template(build, id) {
         return None;
     }
@@ -122,7 +122,7 @@ fn fails_on_zeros(build: &Build, program: &Program, selector: [u8; 4]) -> Option
 }
 
 fn bits_read(paths: Paths) -> Bits {
-    paths.reads.into_iter().filter(|it| it.root().is_some()).map(|it| (it, U256::MAX)).collect()
+    paths.reads.into_iter().filter(|read| read.root().is_some()).map(|read| (read, U256::MAX)).collect()
 }
 
 /// Whether the project deploys a contract as it is, with its own storage.
@@ -150,10 +150,10 @@ fn shares(build: &Build, programs: &Programs, [own, other]: [ContractId; 2], slo
     if namespace(slot).is_some() {
         let mut codes =
             [Stage::Creation, Stage::Runtime].into_iter().filter_map(|it| programs.find(programs.id(other, it)));
-        return codes.any(|code| code.constants().iter().any(|it| namespace(*it) == namespace(slot)));
+        return codes.any(|code| code.constants().iter().any(|constant| namespace(*constant) == namespace(slot)));
     }
     let (Some(own), Some(other)) = (programs.layout(build, own), programs.layout(build, other)) else { return true };
     let begin = U512::from(slot) * U512::from(32);
-    let mut fields = own.fields.iter().filter(|it| it.begin < begin + U512::from(32) && begin < it.end);
+    let mut fields = own.fields.iter().filter(|field| field.begin < begin + U512::from(32) && begin < field.end);
     fields.any(|field| other.fields.iter().any(|it| it.begin == field.begin && it.name == field.name))
 }

@@ -59,7 +59,10 @@ impl Experiment<'_> {
         let scenario = self.scenario.with(&runner.harness.calls, self.interventions);
         let counterfactual = if scenario.calls.is_empty() { actual.undone() } else { runner.run(&scenario)? };
         let runs = [&actual, &counterfactual];
-        let all = self.observables.iter().flat_map(|it| it.compare(runs, || runs.map(|run| runner.total(run))));
+        let all = self
+            .observables
+            .iter()
+            .flat_map(|observable| observable.compare(runs, || runs.map(|run| runner.total(run))));
         let divergences = all.filter(|divergence| !self.relation.allows(divergence)).collect();
         Some(Compared { actual, counterfactual, relation: self.relation, divergences })
     }

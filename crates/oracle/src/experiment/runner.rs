@@ -76,7 +76,7 @@ impl<'a> Runner<'a> {
 
     /// The digest of the first signature that the last call of the previous run recovered.
     pub(crate) fn last_digest(&self) -> Option<B256> {
-        self.executor.signatures().first().map(|it| it.digest)
+        self.executor.signatures().first().map(|signature| signature.digest)
     }
 
     /// The ledger of one transaction.
@@ -101,7 +101,7 @@ impl<'a> Runner<'a> {
     /// The ledger of a whole run.
     pub(crate) fn total(&mut self, run: &Run) -> Ledger {
         let mut total = Ledger::default();
-        run.records.iter().filter(|it| it.succeeded()).for_each(|record| total.merge(self.ledger(record)));
+        run.records.iter().filter(|record| record.succeeded()).for_each(|record| total.merge(self.ledger(record)));
         total
     }
 

@@ -20,12 +20,13 @@ impl StateNames {
         let lineage = Lineage::of(build, contract.source, &contract.name).contracts.into_iter();
         let bases = Vec::from_iter(lineage.filter_map(|(source, base)| {
             let mut nodes = build.source(source).ast.nodes.iter();
-            Some((source, nodes.find(|it| it.kind == NodeKind::Contract && it.name == base.name)?.span))
+            Some((source, nodes.find(|node| node.kind == NodeKind::Contract && node.name == base.name)?.span))
         }));
         let functions = Vec::from_iter(bases.iter().flat_map(|(source, span)| {
             let nodes = build.source(*source).ast.nodes.iter();
-            let own =
-                nodes.filter(|it| matches!(it.kind, NodeKind::Function | NodeKind::Modifier) && span.contains(it.span));
+            let own = nodes.filter(|node| {
+                matches!(node.kind, NodeKind::Function | NodeKind::Modifier) && span.contains(node.span)
+            });
             own.map(|it| it.name.as_str())
         }));
         let mut layout = Layout::of(build, id).unwrap_or_default();
@@ -41,7 +42,7 @@ impl StateNames {
             let is_public = build.source(source).ast.function_at(span).is_some();
             let mut named = StorageField::clone(field);
             if namesakes.len() > 1 || !is_public && functions.contains(&&*field.name) {
-                if namesakes.iter().filter(|it| **it == owner(field)).count() != 1 {
+                if namesakes.iter().filter(|namesake| **namesake == owner(field)).count() != 1 {
                     return None;
                 }
                 named.name = format!("{}.{}", owner(field)?, field.name);
@@ -57,7 +58,7 @@ impl StateNames {
         let selector = Some(function.selector().0);
         self.bases.iter().rev().find_map(|(source, span)| {
             let mut nodes = build.source(*source).ast.nodes.iter();
-            Some((*source, nodes.find(|it| it.selector == selector && span.contains(it.span))?))
+            Some((*source, nodes.find(|node| node.selector == selector && span.contains(node.span))?))
         })
     }
 

@@ -36,8 +36,11 @@ impl TokenName {
         let (contract, imported) = (build.contract(id), build.imported_by(build.contract(id).source));
         let is_token = |ty: &str| {
             let is_balance = |it: &Function| it.state_mutability == View && it.signature() == "balanceOf(address)";
-            let mut named =
-                build.contracts.iter().filter(|it| it.name == ty && imported.contains(&it.source)).peekable();
+            let mut named = build
+                .contracts
+                .iter()
+                .filter(|contract| contract.name == ty && imported.contains(&contract.source))
+                .peekable();
             named.peek().is_some() && named.all(|it| it.abi.functions().any(is_balance))
         };
         let semantics = build.semantics();
@@ -47,7 +50,7 @@ impl TokenName {
             .filter(|ty| is_token(ty) && semantics.is_visible(contract.source, ty));
         let types = std::collections::BTreeSet::from_iter(types).into_iter();
         // An address converts only to a contract that cannot receive ether.
-        let abis = types.filter_map(|ty| Some((&build.contracts.iter().find(|it| it.name == ty)?.abi, ty)));
+        let abis = types.filter_map(|ty| Some((&build.contracts.iter().find(|contract| contract.name == ty)?.abi, ty)));
         let cast =
             abis.filter(|(abi, _)| abi.receive.is_none() && abi.fallback.is_none()).min_by_key(|(abi, _)| abi.len());
         let name = |text: &str, ty: Option<&str>, source| {
@@ -59,18 +62,20 @@ impl TokenName {
             Some(Self { balance: format!("{token}.balanceOf(address(this))"), source })
         };
         let fields = &names.layout.fields;
-        let addresses = fields.iter().filter(|it| it.ty == StorageType::Contract || it.type_name == "address");
-        let mut all = Vec::from_iter(addresses.filter_map(|it| {
+        let addresses = fields.iter().filter(|field| field.ty == StorageType::Contract || field.type_name == "address");
+        let mut all = Vec::from_iter(addresses.filter_map(|address| {
             let source = Source::Storage {
-                slot: (it.begin >> 5_usize).saturating_to(),
-                byte: usize::from(it.begin.byte(0) % 32),
+                slot: (address.begin >> 5_usize).saturating_to(),
+                byte: usize::from(address.begin.byte(0) % 32),
             };
-            name(&it.name, it.type_name.strip_prefix("contract "), source)
+            name(&address.name, address.type_name.strip_prefix("contract "), source)
         }));
-        for getter in contract.abi.functions().filter(|it| it.state_mutability == View && it.inputs.is_empty()) {
+        for getter in
+            contract.abi.functions().filter(|function| function.state_mutability == View && function.inputs.is_empty())
+        {
             if let [output] = &getter.outputs[..]
                 && output.ty == "address"
-                && fields.iter().all(|it| it.name != getter.name)
+                && fields.iter().all(|field| field.name != getter.name)
             {
                 let ty = output.internal_type.as_ref().and_then(InternalType::as_contract);
                 all.extend(name(&names.getter(build, getter), ty, Source::Getter(getter.selector().0)));
@@ -102,9 +107,10 @@ impl TokenName {
             }
             Source::Immutable => {
                 let (code, instances) = (state.code(account), harness.calls.instances().iter());
-                let others =
-                    instances.filter(|it| it.interface.is_token() && it.address != account).map(|it| it.address);
-                let mut embedded = others.filter(|it| code.windows(20).any(|bytes| bytes == it.as_slice()));
+                let others = instances
+                    .filter(|instance| instance.interface.is_token() && instance.address != account)
+                    .map(|instance| instance.address);
+                let mut embedded = others.filter(|other| code.windows(20).any(|bytes| bytes == other.as_slice()));
                 embedded.next().filter(|_| embedded.next().is_none())
             }
         }

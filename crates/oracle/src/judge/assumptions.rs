@@ -96,7 +96,7 @@ fn needs_arbitrary_numbers(lab: &mut Lab<'_>, violation: &Violation) -> bool {
     });
     let mut calls: Vec<Transaction> = answers.collect();
     let has_stand_in = !calls.is_empty();
-    calls.extend(lab.sequence.transactions.iter().filter(|it| !is_number(&it.call)).cloned());
+    calls.extend(lab.sequence.transactions.iter().filter(|transaction| !is_number(&transaction.call)).cloned());
     has_stand_in && lab.scenario_of(calls).is_some_and(|it| lab.control(&it, &[], violation).is_held())
 }
 
@@ -106,7 +106,8 @@ fn names_own_contract(lab: &Lab<'_>) -> bool {
     let (call, function) = (&last.calls[0], table.function(last.calls[0].call));
     let is_own = |(field, word): &(Field, U256)| {
         let account = Address::from_word((*word).into());
-        let has_code = last.start.has_code(account) || call.reaction.as_ref().is_some_and(|it| it.account == account);
+        let has_code =
+            last.start.has_code(account) || call.reaction.as_ref().is_some_and(|reaction| reaction.account == account);
         matches!(field.leaf(function), Some(Type::Contract { .. })) && is_actor(account) && has_code
     };
     call.words(table).iter().any(is_own)
@@ -115,8 +116,8 @@ fn names_own_contract(lab: &Lab<'_>) -> bool {
 /// Whether the violation needs a setup with a number above any real amount.
 fn needs_drawn_setup(lab: &mut Lab<'_>, violation: &Violation) -> bool {
     let setup = &lab.sequence.setup;
-    let is_drawn =
-        setup != lab.harness.planned_setup(setup) && setup.deployments().any(|it| it.arguments.iter().any(is_extreme));
+    let is_drawn = setup != lab.harness.planned_setup(setup)
+        && setup.deployments().any(|deployment| deployment.arguments.iter().any(is_extreme));
     let planned = is_drawn.then(|| lab.starts().into_iter().next()).flatten();
     planned.is_some_and(|start| {
         lab.control(&Scenario::new(start, lab.sequence.transactions.clone()), &[], violation).is_held()

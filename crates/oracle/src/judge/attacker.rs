@@ -143,7 +143,9 @@ fn redirected(
 ) -> Option<FailureKind> {
     let table = &lab.harness.calls;
     let is_listed = |other| attack.calls.iter().any(|call| call.sender != user && call.names(other, table));
-    let others = [UNUSED_ADDRESS, STRANGERS_CONTRACT].into_iter().chain(table.instances().iter().map(|it| it.address));
+    let others = [UNUSED_ADDRESS, STRANGERS_CONTRACT]
+        .into_iter()
+        .chain(table.instances().iter().map(|instance| instance.address));
     others.filter(|other| *other != current && !is_listed(*other)).take(MAX_TARGETS).find_map(|other| {
         let mut changed = lab.vary(attack, &[Intervention::Impersonate(Select::SentBy(user), current, other)]);
         changed.calls.iter_mut().zip(&attack.calls).for_each(|(call, original)| call.sender = original.sender);
@@ -161,8 +163,9 @@ fn operation(lab: &mut Lab<'_>, attack: &Scenario, violation: &Violation) -> Opt
         if attack.start.has_code(contract) {
             return !is_stateless_proxy(lab.harness, &attack.start, contract);
         }
-        let creator =
-            |run: Run| run.records.iter().find(|it| it.after.has_code(contract)).map(|it| it.transaction.sender);
+        let creator = |run: Run| {
+            run.records.iter().find(|record| record.after.has_code(contract)).map(|record| record.transaction.sender)
+        };
         let by_others = lab.vary(attack, &[Intervention::Drop(Select::SentBy(attacker))]);
         target == Some(attacker)
             && creator(run).is_some_and(|creator| creator != attacker)

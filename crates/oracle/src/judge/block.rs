@@ -50,7 +50,7 @@ pub(crate) fn payout(lab: &mut Lab<'_>, mover: Mover, violation: &Violation) -> 
             let Sighting { run, failure } = lab.sighting(&scenario, violation)?;
             let token = if let FailureKind::TokenMove { token, .. } = failure.kind { Some(token) } else { None };
             let reads: Vec<_> =
-                lab.runner.executor.observation().reads.iter().map(|it| (it.address, it.slot)).collect();
+                lab.runner.executor.observation().reads.iter().map(|read| (read.address, read.slot)).collect();
             let writes =
                 |at: &usize| run.records[*at].before.differs_at(&run.records[*at].after, reads.iter().copied());
             let mut deciding =
@@ -89,7 +89,7 @@ pub(crate) fn draw_at(lab: &mut Lab<'_>, mover: Mover, place: Place) -> Option<(
     }
     lab.replay_last_step()?;
     let mut reads = last_reads(lab, mover);
-    let read = *reads.iter().find(|it| it.range == (place.source, place.span))?;
+    let read = *reads.iter().find(|read| read.range == (place.source, place.span))?;
     let reads_elsewhere = reads.len() > 1;
     reads.retain(|it| it.at.0 == read.at.0);
     lab.witness.related = related(&reads);
@@ -158,7 +158,7 @@ fn draw_under(
     for by in 0..=MOST {
         let outcome = shifted(executor, &before, &call, by);
         if outcome.status == Status::Success {
-            slots.extend(before.changes(executor.after()).into_iter().map(|it| (it.0, it.1)));
+            slots.extend(before.changes(executor.after()).into_iter().map(|change| (change.0, change.1)));
             ends.push(executor.after().clone());
             returned.extend(outcome.output.get(..32).map(U256::from_be_slice));
         }
@@ -184,11 +184,11 @@ fn random_bits(words: &[U256]) -> Option<usize> {
 /// The reads of the shifted block field in the executor's last call.
 fn last_reads(lab: &Lab<'_>, mover: Mover) -> Vec<BlockRead> {
     let visits = lab.runner.executor.observation().blocks.iter();
-    visits.flat_map(|it| reads(&lab.harness.programs, it.program, it.block, mover)).collect()
+    visits.flat_map(|visit| reads(&lab.harness.programs, visit.program, visit.block, mover)).collect()
 }
 
 fn related(reads: &[BlockRead]) -> Vec<(SourceRange, &'static str)> {
-    let ranges = BTreeSet::from_iter(reads.iter().map(|it| (!it.is_random, it.range)));
+    let ranges = BTreeSet::from_iter(reads.iter().map(|read| (!read.is_random, read.range)));
     ranges.into_iter().map(|(_, range)| (range, "the deciding call reads this block value")).collect()
 }
 
@@ -204,7 +204,10 @@ pub(crate) fn reads(
         Mover::Seconds => &[opcode::TIMESTAMP],
         Mover::Blocks => &[opcode::NUMBER, opcode::BLOCKHASH, opcode::DIFFICULTY],
     };
-    let instructions = program.instructions_of(program.block(block)).iter().filter(|it| opcodes.contains(&it.opcode));
+    let instructions = program
+        .instructions_of(program.block(block))
+        .iter()
+        .filter(|instruction| opcodes.contains(&instruction.opcode));
     instructions.filter_map(move |it| {
         let is_random = matches!(it.opcode, opcode::BLOCKHASH | opcode::DIFFICULTY);
         Some(BlockRead { at: (id, it.pc), range: program.range(it.pc)?, is_random })
@@ -216,7 +219,7 @@ fn sweep(lab: &mut Lab<'_>, mover: Mover, token: Option<Address>, records: &[Rc<
     let (shifted, mut scenario) = (&records[0], records[0].scenario());
     let (run, now) = (lab.runner.run(&scenario)?, shifted.after.moment());
     let (reads, is_draw) = (last_reads(lab, mover), records.len() > 1);
-    let is_hashed = reads.iter().any(|it| it.is_random) || hashes_block(mover, &run.preimages, now);
+    let is_hashed = reads.iter().any(|read| read.is_random) || hashes_block(mover, &run.preimages, now);
     if reads.is_empty() || is_draw && draw(&mut lab.runner.executor, mover).is_none() {
         return None;
     }
@@ -265,7 +268,8 @@ fn hashes_block(mover: Mover, preimages: &[Preimage], now: Moment) -> bool {
     let words = mover.words(now);
     let has = |bytes: &[u8]| words.iter().any(|word| has_part(bytes, word.as_slice()));
     let is_key = |bytes: &[u8]| bytes.len() == 64 && bytes[32..56] == [0; 24] && !has(&bytes[32..]);
-    let is_id = |hash: &B256| preimages.iter().any(|it| it.bytes.starts_with(&hash[..]) && is_key(&it.bytes));
+    let is_id =
+        |hash: &B256| preimages.iter().any(|preimage| preimage.bytes.starts_with(&hash[..]) && is_key(&preimage.bytes));
     preimages.iter().any(|preimage| has(&preimage.bytes) && !is_key(&preimage.bytes) && !is_id(&preimage.hash))
 }
 

@@ -32,7 +32,7 @@ pub(crate) fn ignores_recipient(lab: &mut Lab<'_>, violation: &Violation) -> Jud
         }
         let paying = lab.sighting(&accepted, violation)?.run;
         if lab.runner.executor.observation().unpaid.is_some()
-            || paying.calls.iter().any(|it| it.target == to && !it.success)
+            || paying.calls.iter().any(|call| call.target == to && !call.success)
         {
             return None;
         }
@@ -57,7 +57,8 @@ pub(crate) fn ignores_contract(lab: &mut Lab<'_>, violation: &Violation) -> Judg
         let failing = lab.sighting(&scenario, violation)?;
         let FailureKind::FailedCall { to: callee, pays, .. } = failing.failure.kind else { return None };
         let mut calls = failing.run.calls.iter();
-        let call = calls.find(|it| !it.success && it.depth == failing.failure.depth + 1 && it.target == callee)?;
+        let call =
+            calls.find(|call| !call.success && call.depth == failing.failure.depth + 1 && call.target == callee)?;
         lower_without_loss(lab, &failing.run, pays);
         let succeeds = Override::Callee { callee, input: call.input.clone(), output: call.output.clone() };
         is_unnoticed(lab, &scenario, (failing, callee), Intervention::Override(0, succeeds), Observable::Events)

@@ -26,8 +26,9 @@ pub(crate) fn is_empty_pool(lab: &mut Lab<'_>, violation: &Violation) -> bool {
     let Some(scenario) = is_division(violation).then(|| lab.minimal(violation)).flatten() else { return false };
     let Some(run) = lab.runner.run(&scenario) else { return false };
     let reads = lab.runner.executor.observation().reads.iter().copied();
-    let unset: BTreeSet<_> =
-        reads.filter(|it| run.records.iter().all(|record| record.before.slot(it.address, it.slot).is_zero())).collect();
+    let unset: BTreeSet<_> = reads
+        .filter(|read| run.records.iter().all(|record| record.before.slot(read.address, read.slot).is_zero()))
+        .collect();
     run.records.iter().all(|record| !lab.moves_assets(record))
         && unset.into_iter().any(|read| {
             let set = Intervention::Override(0, Override::Store(read.address, read.slot, UNIT));
@@ -49,12 +50,12 @@ pub(super) fn is_mock(lab: &Lab<'_>, id: InstanceId) -> bool {
 pub(crate) fn leaves_balances_to_mock(lab: &mut Lab<'_>, run: &Run) -> bool {
     let (table, sender) = (&lab.harness.calls, run.last().transaction.sender);
     let token = lab.subject.address;
-    let mut callees = run.calls.iter().filter(|it| it.kind == CallKind::Call && it.target != token);
+    let mut callees = run.calls.iter().filter(|call| call.kind == CallKind::Call && call.target != token);
     let query = lab.call_of((sender, token), "balanceOf(address)", vec![sender.into()]);
-    callees.any(|it| table.at(it.target).is_some_and(|id| is_mock(lab, id)))
-        && query.and_then(|it| lab.after(run, &it)).is_some_and(|asked| {
+    callees.any(|callee| table.at(callee.target).is_some_and(|id| is_mock(lab, id)))
+        && query.and_then(|query| lab.after(run, &query)).is_some_and(|asked| {
             let mut reads = lab.runner.executor.observation().reads.iter();
-            !reads.any(|it| it.address == token && is_keyed_by(sender, it.slot, &asked.preimages))
+            !reads.any(|read| read.address == token && is_keyed_by(sender, read.slot, &asked.preimages))
         })
 }
 
@@ -64,11 +65,14 @@ pub(crate) fn needs_privileged_signature(lab: &Lab<'_>) -> bool {
     let is_appointed = |signer: Address| {
         let appoints = |call: &Transaction| is_deployer(call.sender) && call.names(signer, table);
         let mut calls = setup.steps().iter().filter_map(|step| Action::of(step).transaction());
-        setup.deployments().any(|it| it.sender == signer || has_part(&it.encoded_arguments(), &signer[..]))
+        setup
+            .deployments()
+            .any(|deployment| deployment.sender == signer || has_part(&deployment.encoded_arguments(), &signer[..]))
             || calls.any(appoints)
             || transactions[..transactions.len() - 1].iter().any(appoints)
     };
-    transactions.last().is_some_and(|it| it.is_signed(table)) && SIGNERS.iter().any(|it| is_appointed(it.address))
+    transactions.last().is_some_and(|transaction| transaction.is_signed(table))
+        && SIGNERS.iter().any(|it| is_appointed(it.address))
 }
 
 /// The attacker's first state-changing call, if that is an initializer: once another account has made the call, it has
@@ -78,7 +82,7 @@ pub(crate) fn initializer(lab: &mut Lab<'_>, attack: &Scenario, violation: &Viol
     // An attacker's contract keeps its script in its own storage.
     let is_void = |it: &Record| it.before.changes(&it.after).iter().all(|change| is_actor(change.0));
     let Sighting { run, failure } = lab.sighting(attack, violation)?;
-    let first = run.records.iter().position(|it| it.transaction.sender == sender && !is_void(it))?;
+    let first = run.records.iter().position(|record| record.transaction.sender == sender && !is_void(record))?;
     let (table, call) = (&lab.harness.calls, &attack.calls[first]);
     let chosen = failure.kind.decisive();
     // If the attacker chooses the rival too, the rival's call changes nothing.
@@ -107,6 +111,6 @@ pub(super) fn has_unseen_payment(lab: &mut Lab<'_>, record: &Record) -> bool {
         !record.after.has_code(it) || table.at(it).is_some_and(|it| table.instance(it).origin == Origin::StandIn)
     };
     lab.runner.run(&record.scenario()).is_none_or(|run| {
-        run.calls.iter().any(|it| it.kind == CallKind::Call && !it.input.is_empty() && is_made_up(it.target))
+        run.calls.iter().any(|call| call.kind == CallKind::Call && !call.input.is_empty() && is_made_up(call.target))
     })
 }

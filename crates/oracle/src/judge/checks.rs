@@ -119,8 +119,9 @@ fn checks_own_length(lab: &mut Lab<'_>, violation: &Violation) -> Option<bool> {
 
 /// The branch of the last check that failed. A proxy or another caller still branches as it passes the revert on.
 fn failing_branch(seen: &Observation) -> Option<&Branch> {
-    let failure = seen.failures.iter().rfind(|it| matches!(it.kind, FailureKind::Panic(_) | FailureKind::Invalid))?;
-    seen.branches.iter().rfind(|it| it.program == failure.program)
+    let failure =
+        seen.failures.iter().rfind(|failure| matches!(failure.kind, FailureKind::Panic(_) | FailureKind::Invalid))?;
+    seen.branches.iter().rfind(|branch| branch.program == failure.program)
 }
 
 /// Whether the check compares against a variable that no call has written. The earlier calls then only made the check
@@ -132,8 +133,8 @@ fn has_untouched_operand(lab: &mut Lab<'_>, violation: &Violation) -> Option<boo
     let check = *failing_branch(seen)?;
     let SlotAccess { address, slot } = *seen.reads.last()?;
     let word = scenario.start.slot(address, slot);
-    let is_untouched = run.records.iter().all(|it| it.before.slot(address, slot) == word)
-        && seen.writes.iter().all(|it| (it.address, it.slot) != (address, slot));
+    let is_untouched = run.records.iter().all(|record| record.before.slot(address, slot) == word)
+        && seen.writes.iter().all(|write| (write.address, write.slot) != (address, slot));
     let other = if check.left == word { check.right } else { Some(check.left).filter(|_| check.right == word)? };
     let given = numbers(table, &run.last().transaction);
     let is_given = other.is_zero() || given.iter().any(|it| it.1 == other);
@@ -143,7 +144,12 @@ fn has_untouched_operand(lab: &mut Lab<'_>, violation: &Violation) -> Option<boo
             || lab.control(&scenario, &[Intervention::Override(scenario.last(), larger)], violation).is_held()
     };
     // The next entry of a batch would fail the same check.
-    let is_batch = run.last().transaction.arguments.iter().any(|it| it.as_array().is_some_and(|items| items.len() > 1));
+    let is_batch = run
+        .last()
+        .transaction
+        .arguments
+        .iter()
+        .any(|argument| argument.as_array().is_some_and(|items| items.len() > 1));
     let largest = given.iter().map(|it| it.1).max().filter(|_| is_batch);
     Some(is_untouched && is_given && (passes_above(other) || largest.is_some_and(passes_above)))
 }
@@ -172,7 +178,7 @@ pub(crate) fn has_made_up_operand(lab: &mut Lab<'_>) -> Option<bool> {
     let (table, last) = (&lab.harness.calls, lab.last_call()?);
     let run = lab.runner.run(&last)?;
     let (check, answer) =
-        (failing_branch(lab.runner.executor.observation())?, run.calls.iter().rfind(|it| it.success)?);
+        (failing_branch(lab.runner.executor.observation())?, run.calls.iter().rfind(|call| call.success)?);
     let is_made_up = is_actor(answer.target)
         || table.at(answer.target).is_some_and(|it| table.instance(it).origin == Origin::StandIn);
     Some(is_made_up && answer.output.chunks_exact(32).any(|it| U256::from_be_slice(it) == check.left.min(check.right)))
@@ -309,8 +315,9 @@ fn passes(lab: &mut Lab<'_>, state: &Snapshot, call: &Transaction, violation: &V
     let fails = |failure: &Failure| matches!(failure.kind, FailureKind::Panic(_) | FailureKind::Invalid);
     let enters = |block| observation.blocks.iter().any(|seen| (seen.program, seen.block) == (check.program, block));
     // A condition that short-circuits does not read the entry that the call then writes.
-    let writes =
-        |read: &SlotAccess| observation.writes.iter().any(|it| (it.address, it.slot) == (read.address, read.slot));
+    let writes = |read: &SlotAccess| {
+        observation.writes.iter().any(|write| (write.address, write.slot) == (read.address, read.slot))
+    };
     !shows
         && !observation.failures.iter().any(fails)
         && check.block.is_some_and(enters)

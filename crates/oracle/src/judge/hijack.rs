@@ -96,9 +96,10 @@ fn paid(lab: &mut Lab<'_>, scenario: &Scenario, recipient: Address, violation: &
 fn reveals_secret(lab: &mut Lab<'_>) -> Option<bool> {
     let run = lab.runner.run(&lab.last_call()?)?;
     let (calls, comparisons) = (&lab.sequence.transactions, &lab.runner.executor.observation().comparisons);
-    Some(run.preimages.iter().filter(|it| !it.bytes.is_empty()).any(|preimage| {
-        comparisons.iter().any(|it| it.left == it.right && it.left == U256::from_be_bytes(preimage.hash.0))
-            && calls.iter().position(|it| has_part(&it.calldata(&lab.harness.calls), &preimage.bytes))
-                == Some(calls.len() - 1)
+    Some(run.preimages.iter().filter(|preimage| !preimage.bytes.is_empty()).any(|preimage| {
+        comparisons.iter().any(|comparison| {
+            comparison.left == comparison.right && comparison.left == U256::from_be_bytes(preimage.hash.0)
+        }) && calls.iter().position(|call| has_part(&call.calldata(&lab.harness.calls), &preimage.bytes))
+            == Some(calls.len() - 1)
     }))
 }

@@ -18,7 +18,7 @@ pub(crate) fn any_holder(lab: &mut Lab<'_>, violation: &Violation, max_bits: usi
     lab.starts().into_iter().find_map(|start| {
         let scenario = Scenario::new(start, lab.sequence.transactions.clone());
         by_every_user(lab, &scenario, None, violation).or_else(|| {
-            let tokens = spare_tokens(lab, &scenario).filter(|it| (1..=max_bits).contains(&it.1.bit_len()))?;
+            let tokens = spare_tokens(lab, &scenario).filter(|token| (1..=max_bits).contains(&token.1.bit_len()))?;
             by_every_user(lab, &scenario, Some(tokens), violation)
         })
     })

@@ -26,14 +26,14 @@ impl Interference {
     /// liquidations move more.
     pub(super) fn of(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Self> {
         let (table, victim) = (&lab.harness.calls, scenario.calls.last()?.sender);
-        let attacker = scenario.calls.iter().rfind(|it| it.sender != victim)?.sender;
+        let attacker = scenario.calls.iter().rfind(|call| call.sender != victim)?.sender;
         let positions = Vec::from_iter((0..scenario.last()).filter(|at| scenario.calls[*at].sender == attacker));
-        let is_fair = !is_named(table, scenario, attacker) && scenario.calls.iter().all(|it| is_plain(table, it));
+        let is_fair = !is_named(table, scenario, attacker) && scenario.calls.iter().all(|call| is_plain(table, call));
         let run = is_fair.then(|| lab.runner.run(scenario))??;
         let is_free = positions.iter().map(|at| &run.records[*at]).all(|it| {
             it.succeeded()
                 && it.transaction.env == Default::default()
-                && lab.runner.ledger(it).entries().all(|it| magnitude(it.2) == U256::ONE)
+                && lab.runner.ledger(it).entries().all(|entry| magnitude(entry.2) == U256::ONE)
         });
         let honest = is_free.then(|| lab.success(scenario, &[Drop(Select::SentBy(attacker))]))??;
         Some(Self { attacker, victim, positions, run, honest })

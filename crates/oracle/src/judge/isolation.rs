@@ -85,6 +85,7 @@ fn act(lab: &mut Lab<'_>, action: Action<'_>, state: &mut Snapshot) -> (Outcome,
     let (outcome, after) = lab.harness.world.act(executor, &lab.harness.calls, action, state);
     executor.set_detailed(false);
     *state = after;
-    let created = executor.observation().calls.nodes().iter().filter(|it| it.kind == CallKind::Create && it.success);
+    let created =
+        executor.observation().calls.nodes().iter().filter(|node| node.kind == CallKind::Create && node.success);
     (outcome, created.map(|it| it.target).collect())
 }

@@ -47,7 +47,11 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
         // Neither time nor a setting has changed what the victim may expect.
         let is_fair = is_user(found.attacker)
             && found.attack().all(|it| it.transaction.call.target == lab.subject.id && !asks_mock_authority(lab, it))
-            && found.run.records.iter().all(|it| it.transaction.env == EnvStep::default() && !lab.is_setting(it));
+            && found
+                .run
+                .records
+                .iter()
+                .all(|record| record.transaction.env == EnvStep::default() && !lab.is_setting(record));
         let (law, title, loss) =
             is_fair.then(|| lost_deposit(lab, &found).or_else(|| shutdown(lab, scenario, &found)))??;
         let anyone = Vec::from_iter(
@@ -67,12 +71,12 @@ fn lost_deposit(lab: &mut Lab<'_>, found: &Interference) -> Option<(Law, &'stati
     let (asset, lost) = found.shortfall(lab).filter(|_| account_storage::is_debited(victim, honest))?;
     let (_, due) = received(lab.runner.ledger(honest.last()), victim).filter(|it| it.0 == asset)?;
     // Any earlier call of a depositor of the setup may be its consent.
-    let is_idle = honest.records.iter().filter(|it| it.transaction.sender == victim).count() == 1;
+    let is_idle = honest.records.iter().filter(|record| record.transaction.sender == victim).count() == 1;
     let earlier = lab.setup_principals(asset).remove(&victim).filter(|_| is_idle).unwrap_or_default();
     let is_principal = lab
         .ledger_of(honest, victim)
         .entries()
-        .all(|it| it.1 != victim || it.0 == asset && (it.2.is_negative() || magnitude(it.2) <= earlier));
+        .all(|entry| entry.1 != victim || entry.0 == asset && (entry.2.is_negative() || magnitude(entry.2) <= earlier));
     if !is_principal || !Position::of(lab, run, victim, lab.subject.id, asset).worth(lab).is_zero() {
         return None;
     }
@@ -94,7 +98,7 @@ fn shutdown(lab: &mut Lab<'_>, scenario: &Scenario, found: &Interference) -> Opt
         return None;
     }
     let fresh = lab.runner.run(&lab.vary(scenario, &[Drop(Select::NotSentBy(found.attacker))]))?;
-    if !fresh.records.iter().all(|it| has_effect(it) && it.transaction.call != call.call) {
+    if !fresh.records.iter().all(|record| has_effect(record) && record.transaction.call != call.call) {
         return None;
     }
     let others = users().map(|user| sent_by(table, call, user)).chain(variants(table, call)).chain([sized(
@@ -102,18 +106,18 @@ fn shutdown(lab: &mut Lab<'_>, scenario: &Scenario, found: &Interference) -> Opt
         call,
         U256::ONE,
     )]);
-    let mut retries = others.flat_map(|it| waits().map(|env| Transaction { env, ..it.clone() }));
+    let mut retries = others.flat_map(|other| waits().map(|env| Transaction { env, ..other.clone() }));
     if retries.any(|it| lab.after(&found.run, &it).is_some_and(|it| has_effect(it.last()))) {
         return None;
     }
     let repairs = moves(lab, found.victim)
         .into_iter()
         .chain(found.attack().map(|it| sent_by(table, &it.transaction, found.victim)));
-    let repairs = repairs.flat_map(|it| {
-        Vec::from_iter(variants(table, &it).chain([
-            sized(lab, &it, U256::ZERO),
-            sized(lab, &it, U256::MAX),
-            it.clone(),
+    let repairs = repairs.flat_map(|repair| {
+        Vec::from_iter(variants(table, &repair).chain([
+            sized(lab, &repair, U256::ZERO),
+            sized(lab, &repair, U256::MAX),
+            repair.clone(),
         ]))
     });
     let mut repairs =
@@ -123,7 +127,7 @@ fn shutdown(lab: &mut Lab<'_>, scenario: &Scenario, found: &Interference) -> Opt
         lab.name(found.attacker),
         table.function(call.call).name
     );
-    (!repairs.any(|it| lab.success(scenario, &[Insert(scenario.last(), vec![it])]).is_some())).then_some((
+    (!repairs.any(|repair| lab.success(scenario, &[Insert(scenario.last(), vec![repair])]).is_some())).then_some((
         Law::Succeeds,
         "anyone can shut down another function",
         loss,
@@ -137,9 +141,9 @@ pub(crate) fn broken_total(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) ->
         let (table, call) = (&lab.harness.calls, &run.last().transaction);
         let (victim, contract) = (call.sender, lab.subject.address);
         let is_fair = panics(&run.last().outcome)
-            && run.calls.iter().all(|it| it.success || it.target == contract)
-            && scenario.calls.iter().all(|it| is_plain(table, it));
-        let (attacker, fault) = users().filter(|it| is_fair && *it != victim).find_map(|attacker| {
+            && run.calls.iter().all(|call| call.success || call.target == contract)
+            && scenario.calls.iter().all(|call| is_plain(table, call));
+        let (attacker, fault) = users().filter(|user| is_fair && *user != victim).find_map(|attacker| {
             let is_own = |it: &Transaction| {
                 it.sender == attacker && it.call.target == lab.subject.id && it.env == EnvStep::default()
             };
@@ -151,8 +155,9 @@ pub(crate) fn broken_total(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) ->
             let mut differences = honest.last().before.changes(&run.last().before).into_iter();
             (is_exit
                 && account_storage::is_debited(victim, &honest)
-                && taken.entries().all(|it| it.1 != victim && (it.1 != contract || it.2.is_positive()))
-                && differences.all(|it| account_storage::times_keyed(victim, it.1, &honest.preimages) == 0))
+                && taken.entries().all(|entry| entry.1 != victim && (entry.1 != contract || entry.2.is_positive()))
+                && differences
+                    .all(|difference| account_storage::times_keyed(victim, difference.1, &honest.preimages) == 0))
             .then_some((attacker, fault))
         })?;
         let retries = variants(table, call).chain([sized(lab, call, U256::ONE), call.clone()]);
@@ -228,15 +233,18 @@ pub(crate) fn forced_ether(lab: &mut Lab<'_>, scenario: &Scenario, honest: &Run)
 
 /// Whether the attack's last call fails at an equality that `honest` passes, whichever call the victim makes first.
 fn is_final(lab: &mut Lab<'_>, attack: &Scenario, run: &Run, honest: &Run) -> bool {
-    let takes = |edge: Edge| honest.branches.iter().any(|it| Edge::of(it) == edge);
+    let takes = |edge: Edge| honest.branches.iter().any(|branch| Edge::of(branch) == edge);
     let departs = |check: &Branch| takes(Edge::of(check).other());
     // Via-IR gives the jump of a `require` no source range.
-    let is_strict =
-        run.branches.iter().rfind(|it| it.in_source || departs(it) && !takes(Edge::of(it))).is_some_and(|check| {
+    let is_strict = run
+        .branches
+        .iter()
+        .rfind(|branch| branch.in_source || departs(branch) && !takes(Edge::of(branch)))
+        .is_some_and(|check| {
             matches!(check.operator, Operator::Equal | Operator::Differ) && check.left != check.right && departs(check)
         });
     let calls = moves(lab, run.last().transaction.sender).into_iter();
-    let mut repairs = calls.filter(|it| it.arguments.iter().all(|it| it.as_address().is_some()));
+    let mut repairs = calls.filter(|call| call.arguments.iter().all(|argument| argument.as_address().is_some()));
     is_strict && !repairs.any(|repair| lab.success(attack, &[Insert(attack.last(), vec![repair])]).is_some())
 }
 
@@ -244,8 +252,10 @@ fn is_final(lab: &mut Lab<'_>, attack: &Scenario, run: &Run, honest: &Run) -> bo
 pub(crate) fn refusal(lab: &mut Lab<'_>, attack: &Scenario) -> Judgement {
     judged(lab, |lab| {
         let (table, call) = (&lab.harness.calls, attack.calls.last()?);
-        let attacker = call.reaction.as_ref().filter(|it| it.deed == Deed::Refuse)?.account;
-        if attack.calls.iter().any(|it| it.sender != attacker && it.names(attacker, table)) || attacker == call.sender {
+        let attacker = call.reaction.as_ref().filter(|reaction| reaction.deed == Deed::Refuse)?.account;
+        if attack.calls.iter().any(|call| call.sender != attacker && call.names(attacker, table))
+            || attacker == call.sender
+        {
             return None;
         }
         let blocks = |lab: &mut Lab<'_>, it: &Scenario| {

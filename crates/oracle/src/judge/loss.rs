@@ -73,19 +73,17 @@ struct Deposit<'r> {
 /// The deposits of other accounts than the last sender: those of the run, latest first, then those of the setup.
 fn deposits<'r>(lab: &mut Lab<'_>, run: &'r Run) -> Vec<Deposit<'r>> {
     let call = &run.last().transaction;
-    let others = run
-        .records
-        .iter()
-        .rev()
-        .filter(|it| it.transaction.sender != call.sender && it.transaction.call.target == call.call.target);
+    let others = run.records.iter().rev().filter(|record| {
+        record.transaction.sender != call.sender && record.transaction.call.target == call.call.target
+    });
     let mut all = Vec::from_iter(others.filter_map(|record| {
         let victim = record.transaction.sender;
         let (asset, _) = spent(lab.runner.ledger(record), victim)?;
-        let changed = record.before.changes(&record.after).into_iter().map(|it| (it.0, it.1));
+        let changed = record.before.changes(&record.after).into_iter().map(|change| (change.0, change.1));
         let credits = changed.filter(|it| is_entry(it.1) && Some(it.0) != asset.token()).collect();
         Some(Deposit { victim, asset, credits, record: Some(record) })
     }));
-    let earlier = lab.setup_deposits().filter(|it| it.is_at_rest && it.holder != call.sender);
+    let earlier = lab.setup_deposits().filter(|deposit| deposit.is_at_rest && deposit.holder != call.sender);
     all.extend(earlier.map(|it| Deposit {
         victim: it.holder,
         asset: it.asset,
@@ -102,7 +100,9 @@ fn claim(lab: &mut Lab<'_>, run: &Run, Deposit { victim, asset, credits, record 
         if !is_plain(table, call) || credits.is_empty() {
             return None;
         }
-        let debited = credits.iter().filter(|it| run.end().slot(it.0, it.1) < run.last().before.slot(it.0, it.1));
+        let debited = credits
+            .iter()
+            .filter(|credit| run.end().slot(credit.0, credit.1) < run.last().before.slot(credit.0, credit.1));
         let debited = debited
             .max_by_key(|it| account_storage::is_keyed_by(victim, it.1, &run.preimages))
             .filter(|_| call.names(victim, table));
@@ -111,21 +111,22 @@ fn claim(lab: &mut Lab<'_>, run: &Run, Deposit { victim, asset, credits, record 
             let attacker = last.transaction.sender;
             let is_booked = account_storage::changes(attacker, &last.before, run)
                 .iter()
-                .any(|it| Some(it.0) != asset.token() && it.2 > it.1);
+                .any(|change| Some(change.0) != asset.token() && change.2 > change.1);
             let paid = ledger.taken(asset, &[attacker]);
             let is_taken = match debited {
                 Some(it) => {
                     last.after.slot(it.0, it.1) < last.before.slot(it.0, it.1) && (is_booked || !paid.is_zero())
                 }
                 // A loan is recorded in storage, and the caller does not choose the size of a reward.
-                None => !is_booked && paid > U256::ONE && numbers(table, call).iter().any(|it| it.1 == paid),
+                None => !is_booked && paid > U256::ONE && numbers(table, call).iter().any(|number| number.1 == paid),
             };
             is_taken
-                && ledger.entries().all(|it| it.1 != victim || it.2.is_negative())
+                && ledger.entries().all(|entry| entry.1 != victim || entry.2.is_negative())
                 && record.is_none_or(|deposit| {
-                    run.records.iter().any(|it| {
-                        it.succeeded()
-                            && (it.transaction.sender, it.transaction.call) == (victim, deposit.transaction.call)
+                    run.records.iter().any(|record| {
+                        record.succeeded()
+                            && (record.transaction.sender, record.transaction.call)
+                                == (victim, deposit.transaction.call)
                     })
                 })
         };
@@ -175,12 +176,12 @@ fn tokens(lab: &mut Lab<'_>, run: &Run) -> Judgement {
         };
         let Transfer { from: victim, asset, .. } = Transfer::all(&run.last().outcome.logs).find(is_foreign)?;
         // An account that handles a callback consents to the transfer.
-        if call.reaction.as_ref().is_some_and(|it| it.account == victim) {
+        if call.reaction.as_ref().is_some_and(|reaction| reaction.account == victim) {
             return None;
         }
         let is_own_token = asset.token() == Some(lab.subject.address);
         // A callback's direct call to another token is not this contract's fault.
-        let mut direct = run.calls.iter().filter(|it| is_actor(it.caller) && Some(it.target) == asset.token());
+        let mut direct = run.calls.iter().filter(|call| is_actor(call.caller) && Some(call.target) == asset.token());
         if !is_own_token && direct.any(|it| it.success && has_part(&it.input, &victim[..])) {
             return None;
         }
@@ -249,7 +250,7 @@ fn drained(lab: &mut Lab<'_>, scenario: Scenario, victim: Address) -> Judgement 
         let (asset, amount) = loses(lab, &scenario).filter(|_| victim != callee(table, &call))?;
         let scenario = scenario.minimized(|it| loses(lab, it) == Some((asset, amount)));
         // A direct call to the borrower may have requested the loan.
-        let is_unasked = scenario.calls.iter().all(|it| is_plain(table, it) && callee(table, it) != victim);
+        let is_unasked = scenario.calls.iter().all(|call| is_plain(table, call) && callee(table, call) != victim);
         if loses(lab, &by_outsider(lab, &scenario)).is_none() {
             return HELD;
         }
@@ -273,7 +274,7 @@ pub(crate) fn forced_approval(lab: &mut Lab<'_>, scenario: &Scenario, last: &Run
     judged(lab, |lab| {
         let (table, record) = (&lab.harness.calls, last.last());
         let (call, contract) = (&record.transaction, callee(table, &record.transaction));
-        let approval = last.calls.iter().find(|it| it.caller == contract && it.selector() == Some(APPROVE))?;
+        let approval = last.calls.iter().find(|call| call.caller == contract && call.selector() == Some(APPROVE))?;
         let (token, spender) = (approval.target, Address::from_slice(approval.input.get(16..36)?));
         // A plain forwarder holds no funds, and knows no token.
         let is_managed = has_part(&scenario.start.code(contract), &token[..])
@@ -304,7 +305,7 @@ pub(crate) fn forced_approval(lab: &mut Lab<'_>, scenario: &Scenario, last: &Run
         }
         let works_for_all = ACTORS.iter().all(|actor| {
             let mut other = scenario.clone();
-            other.calls.iter_mut().filter(|it| it.sender == call.sender).for_each(|it| it.sender = actor.address);
+            other.calls.iter_mut().filter(|it| it.sender == call.sender).for_each(|call| call.sender = actor.address);
             approves(lab, &other)
         });
         let loss =

@@ -23,16 +23,16 @@ pub(crate) fn needs_attackers_answers(lab: &mut Lab<'_>, violation: &Violation) 
     }
     // A payment to an account does not make it a dependency.
     let mut is_chosen = |account| {
-        run.records.iter().any(|it| {
-            it.transaction.names(account, &lab.harness.calls)
-                && (!is_user(it.transaction.sender) || is_by_appointee(lab, &run, it))
-                && received(lab.runner.ledger(it), account).is_none()
+        run.records.iter().any(|record| {
+            record.transaction.names(account, &lab.harness.calls)
+                && (!is_user(record.transaction.sender) || is_by_appointee(lab, &run, record))
+                && received(lab.runner.ledger(record), account).is_none()
         })
     };
     let mut answering = scenario
         .calls
         .iter()
-        .filter_map(|it| it.reaction.as_ref())
+        .filter_map(|call| call.reaction.as_ref())
         .filter(|it| it.answer.is_some() || it.deed == Deed::Answer);
     answering.any(|it| is_chosen(it.account)).then_some(Assumption::AccountAsContract)
 }
@@ -41,11 +41,11 @@ pub(crate) fn needs_attackers_answers(lab: &mut Lab<'_>, violation: &Violation) 
 fn uses_attacker_token(lab: &mut Lab<'_>, run: &Run) -> bool {
     run.records.iter().any(|record| {
         // In a test's world, the test contract and its accounts can have callbacks too.
-        let answering = record.transaction.reaction.as_ref().map(|it| it.account);
+        let answering = record.transaction.reaction.as_ref().map(|reaction| reaction.account);
         let mut calls = lab.runner.run(&record.scenario()).into_iter().flat_map(|it| it.calls);
-        calls.any(|it| {
-            (is_actor(it.target) || Some(it.target) == answering)
-                && matches!(it.selector(), Some(BALANCE_OF | TRANSFER_FROM))
+        calls.any(|call| {
+            (is_actor(call.target) || Some(call.target) == answering)
+                && matches!(call.selector(), Some(BALANCE_OF | TRANSFER_FROM))
         })
     })
 }
@@ -55,15 +55,18 @@ pub(crate) fn is_set_by_owner(lab: &mut Lab<'_>, operands: &[U256]) -> bool {
     let table = &lab.harness.calls;
     let Some(run) = lab.scenario().and_then(|it| lab.runner.run(&it)) else { return false };
     let passes =
-        |it: &Record| it.transaction.words(table).iter().any(|it| it.1 > U256::ONE && operands.contains(&it.1));
+        |it: &Record| it.transaction.words(table).iter().any(|word| word.1 > U256::ONE && operands.contains(&word.1));
     !passes(run.last())
-        && run.records.iter().any(|it| passes(it) && (lab.is_setting(it) || is_by_appointee(lab, &run, it)))
+        && run
+            .records
+            .iter()
+            .any(|record| passes(record) && (lab.is_setting(record) || is_by_appointee(lab, &run, record)))
 }
 
 /// Whether a user makes this call of the run with a role that another account gave it.
 fn is_by_appointee(lab: &mut Lab<'_>, run: &Run, record: &Record) -> bool {
-    let (user, mut calls) = (record.transaction.sender, run.records.iter().map(|it| &it.transaction));
-    calls.any(|it| it.sender != user && it.names(user, &lab.harness.calls))
+    let (user, mut calls) = (record.transaction.sender, run.records.iter().map(|record| &record.transaction));
+    calls.any(|call| call.sender != user && call.names(user, &lab.harness.calls))
         && !lab.moves_assets(record)
         && lab
             .success(&record.scenario(), &[Replace(0, vec![by_outsider(&lab.harness.calls, &record.transaction)])])

@@ -38,8 +38,8 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Judgem
 /// Whether only a privileged account can make a call.
 pub(crate) fn is_restricted(lab: &mut Lab<'_>, record: &Record) -> bool {
     let call = &record.transaction;
-    let other = users().find(|it| *it != call.sender).map(|sender| Transaction { sender, ..call.clone() });
-    other.is_some_and(|it| guard(lab, &record.scenario().start, &it).is_some())
+    let other = users().find(|user| *user != call.sender).map(|sender| Transaction { sender, ..call.clone() });
+    other.is_some_and(|other| guard(lab, &record.scenario().start, &other).is_some())
 }
 
 /// The last call changes the owner of ERC-173 or a slot of ERC-1967.
@@ -93,7 +93,7 @@ fn guarded_call(lab: &mut Lab<'_>, whole: &Scenario, last: &Run) -> Judgement {
         let passes = |lab: &mut Lab<'_>, run: &Run| {
             // The author of a new record passes the same check as the author of an old one, and has taken nothing.
             let is_taken = is_exclusive && (is_bare || held.is_none() || replaces(run, holder));
-            run.branches.iter().any(|it| Edge::of(it) == Edge::of(&guard)) && (is_taken || has_power(lab, run))
+            run.branches.iter().any(|branch| Edge::of(branch) == Edge::of(&guard)) && (is_taken || has_power(lab, run))
         };
         let Some(scenario) = alone(lab, whole, &passes).filter(|it| it.calls.len() > 1) else { return HELD };
         let (function, holder) = (&lab.harness.calls.function(call.call).name, lab.name(holder));
@@ -181,7 +181,7 @@ fn vacant_guard(
     let (holder, check) = guard(lab, &held, call)?;
     let taken = lab.runner.run(&Scenario::new(held, whole.calls.clone()))?;
     let is_exclusive = check.left == U256::from_be_slice(&holder[..]);
-    (is_exclusive && taken.branches.iter().any(|it| Edge::of(it) == Edge::of(&check)) && has_power(lab, &taken))
+    (is_exclusive && taken.branches.iter().any(|branch| Edge::of(branch) == Edge::of(&check)) && has_power(lab, &taken))
         .then_some((holder, check))
 }
 
@@ -191,7 +191,7 @@ pub(crate) fn origin_check(lab: &mut Lab<'_>, last: &Run) -> Judgement {
         let (table, outer) = (&lab.harness.calls, &last.last().transaction);
         let inner = outer.call_back().filter(|_| outer.at.is_some_and(is_user)).unwrap_or(outer);
         let direct = Transaction { sender: outer.sender, reaction: None, value: U256::ZERO, ..inner.clone() };
-        let attacker = users().find(|it| !direct.names(*it, table)).filter(|_| lab.harness.reads_origin())?;
+        let attacker = users().find(|user| !direct.names(*user, table)).filter(|_| lab.harness.reads_origin())?;
         let scenario = lab.scenario()?;
         let mut instead = |call: Transaction| lab.success(&scenario, &[Replace(scenario.last(), vec![call])]);
         instead(direct.clone()).filter(|_| is_deployer(direct.sender))?;
@@ -278,12 +278,12 @@ fn rated(lab: &mut Lab<'_>, exploit: Witness, goal: Goal<'_>) -> Judgement {
         let fault = run
             .records
             .iter()
-            .position(|it| it.before.changes(&it.after).iter().any(|change| holds(change.3, attacker)))
+            .position(|record| record.before.changes(&record.after).iter().any(|change| holds(change.3, attacker)))
             .unwrap_or(0);
 
         let first = &scenario.calls[0];
         // A transparent proxy does not forward the calls of its admin.
-        let rivals = [World::owner()].into_iter().chain(users().find(|it| *it != attacker));
+        let rivals = [World::owner()].into_iter().chain(users().find(|user| *user != attacker));
         // The call may need a callback that only the attacker has.
         let rivals = rivals.chain(first.reaction.is_some().then_some(attacker));
         let name = &harness.calls.function(first.call).name;

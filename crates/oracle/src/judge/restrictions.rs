@@ -79,7 +79,7 @@ pub(crate) fn idle_pause(lab: &mut Lab<'_>, last: &Run) -> Judgement {
         if moved(&run, token).is_none() {
             return HELD;
         }
-        let pause = &run.records.iter().rev().take_while(|it| is_paused(lab, it)).last()?.transaction;
+        let pause = &run.records.iter().rev().take_while(|record| is_paused(lab, record)).last()?.transaction;
         let paused = Rc::new(run.end().clone());
         let others = functions.clone().filter(|id| {
             let function = table.function(**id);
@@ -87,7 +87,7 @@ pub(crate) fn idle_pause(lab: &mut Lab<'_>, last: &Run) -> Judgement {
         });
         for id in others {
             let calls = [pause.sender, last.last().transaction.sender].into_iter().map(|it| template(lab, *id, it));
-            let calls = Vec::from_iter(calls.flat_map(|it| [sized(lab, &it, U256::ZERO), it]));
+            let calls = Vec::from_iter(calls.flat_map(|call| [sized(lab, &call, U256::ZERO), call]));
             calls.into_iter().find_map(|call| lab.success(&Scenario::new(paused.clone(), vec![call]), &[]))?;
         }
         let loss = "Every function still succeeds while `paused()` is true, so a pause protects no holder.".to_owned();

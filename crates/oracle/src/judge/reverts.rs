@@ -70,7 +70,7 @@ fn was_queued(lab: &Lab<'_>, reverted: &RevertedCall) -> bool {
     let calls = [lab.sequence.setup.as_calls(), lab.sequence.transactions.clone()].concat();
     let passes = |call: &Transaction| {
         let data = call.calldata(&lab.harness.calls);
-        data.windows(reverted.input.len().max(SELECTOR)).skip(SELECTOR).any(|it| *it == reverted.input[..])
+        data.windows(reverted.input.len().max(SELECTOR)).skip(SELECTOR).any(|window| *window == reverted.input[..])
     };
     calls.iter().rev().skip(1).any(passes)
 }
@@ -148,7 +148,7 @@ fn accepts_others(lab: &mut Lab<'_>, state: &Snapshot, reverted: &RevertedCall, 
         lab.runner.executor.run(state, &Call { target: CallTarget::Account(by, input), ..call.clone() });
         let seen = lab.runner.executor.observation();
         // A function such as that of a Merkle proof hides its comparison behind a `bool`.
-        (seen.path, (seen.branches.last().copied(), seen.preimages.last().map(|it| it.hash)))
+        (seen.path, (seen.branches.last().copied(), seen.preimages.last().map(|preimage| preimage.hash)))
     };
     let (path, operands) = rejection(furthest.clone());
     differing.iter().any(|word| {
@@ -203,12 +203,12 @@ fn reverted_call(
     // An unconditional revert is intended, as in a mock.
     let (programs, of) = (&lab.harness.programs, lab.harness.contract_of(id)?);
     let code = programs.first_like(programs.id(of, Stage::Runtime));
-    let visits = observation.blocks.iter().filter(|it| programs.first_like(it.program) == code);
-    let mut instructions = visits.flat_map(|it| {
-        let program = programs.get(it.program);
-        program.instructions_of(program.block(it.block))
+    let visits = observation.blocks.iter().filter(|block| programs.first_like(block.program) == code);
+    let mut instructions = visits.flat_map(|visit| {
+        let program = programs.get(visit.program);
+        program.instructions_of(program.block(visit.block))
     });
-    if instructions.any(|it| ENVIRONMENT.contains(&it.opcode)) {
+    if instructions.any(|instruction| ENVIRONMENT.contains(&instruction.opcode)) {
         return None;
     }
     let is_condition = |branch: &Branch| branch.in_source && programs.first_like(branch.program) == code;

@@ -49,7 +49,7 @@ pub(super) fn overwritten(lab: &mut Lab<'_>, record: &Record, other: Transaction
         state = run.end().clone();
         changes.retain(|(contract, slot, _, word)| (state.slot(*contract, *slot) == *word) == is_same);
     }
-    changes.into_iter().map(|it| (it.0, it.1)).collect()
+    changes.into_iter().map(|change| (change.0, change.1)).collect()
 }
 
 /// The attacker changes a setting, and the victim's call then pays the attacker or leaves the victim with less.

@@ -41,8 +41,9 @@ pub(crate) struct SignedRun {
 impl SignedRun {
     fn of(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Self> {
         let run = lab.success(scenario, &[]).filter(|run| has_effect(run.last()))?;
-        let approvals =
-            Vec::from_iter(lab.runner.executor.signatures().iter().map(|it| (it.signer.address, it.digest)));
+        let approvals = Vec::from_iter(
+            lab.runner.executor.signatures().iter().map(|signature| (signature.signer.address, signature.digest)),
+        );
         (!approvals.is_empty()).then_some(Self { run, approvals })
     }
 
@@ -58,10 +59,10 @@ impl SignedRun {
         let is_own = |slot: &U256| is_keyed_by(approvals[0].0, *slot, &run.preimages);
         let outer = |slot: &U256| {
             Some(U256::from_be_bytes(
-                *run.preimages.iter().find(|it| B256::from(*slot) == it.hash)?.bytes.last_chunk::<32>()?,
+                *run.preimages.iter().find(|preimage| B256::from(*slot) == preimage.hash)?.bytes.last_chunk::<32>()?,
             ))
         };
-        changes.retain(|it| std::iter::successors(Some(it.1), outer).any(|it| is_own(&it)));
+        changes.retain(|change| std::iter::successors(Some(change.1), outer).any(|successor| is_own(&successor)));
         changes
     }
 
@@ -70,7 +71,7 @@ impl SignedRun {
     fn payout(&self, lab: &mut Lab<'_>) -> Option<String> {
         let ledger = Some(lab.runner.ledger(self.run.last()))
             .filter(|it| !it.has_loss(&[self.run.last().transaction.sender]))?;
-        let Some((asset, account, change)) = ledger.entries().min_by_key(|it| it.2) else {
+        let Some((asset, account, change)) = ledger.entries().min_by_key(|entry| entry.2) else {
             return (!self.grants().is_empty()).then(|| format!("the call acts for {}", lab.name(self.approvals[0].0)));
         };
         let verb = if change.is_negative() { "loses" } else { "is minted" };
@@ -129,7 +130,9 @@ pub(crate) fn uncovered(lab: &mut Lab<'_>, scenario: &Scenario, first: &SignedRu
                 other != field
                     && matches!(other.leaf(function), Some(Type::Uint(9..)))
                     && word <= most
-                    && branches.iter().any(|it| [[it.left, it.right], [it.right, it.left]].contains(&[*word, *most]))
+                    && branches.iter().any(|branch| {
+                        [[branch.left, branch.right], [branch.right, branch.left]].contains(&[*word, *most])
+                    })
                     && !accepts_more_in(field)
                     && !accepts_more_in(other)
             };
@@ -169,17 +172,18 @@ pub(crate) fn uncovered(lab: &mut Lab<'_>, scenario: &Scenario, first: &SignedRu
 pub(crate) fn unbound(lab: &mut Lab<'_>, scenario: &Scenario, signed: &SignedRun) -> Judgement {
     judged(lab, |lab| {
         let (run, contract) = (&signed.run, callee(&lab.harness.calls, scenario.calls.last()?));
-        let mut parts = vec![run.preimages.iter().find(|it| it.hash == signed.approvals[0].1)?];
+        let mut parts = vec![run.preimages.iter().find(|preimage| preimage.hash == signed.approvals[0].1)?];
         for preimage in run.preimages.iter().rev() {
-            if parts.iter().any(|it| has_part(&it.bytes, &preimage.hash[..])) {
+            if parts.iter().any(|part| has_part(&part.bytes, &preimage.hash[..])) {
                 parts.push(preimage);
             }
         }
-        let mut domains = parts.iter().filter_map(|it| it.bytes.strip_prefix(b"\x19\x01")?.get(..32));
-        let verifiers =
-            Vec::from_iter(run.calls.iter().filter(|it| it.code == ECRECOVER).map(|it| it.caller).chain([contract]));
-        let is_bound = domains.any(|domain| parts.iter().all(|it| it.hash[..] != *domain))
-            || parts.iter().any(|it| verifiers.iter().any(|verifier| has_part(&it.bytes, &verifier[..])));
+        let mut domains = parts.iter().filter_map(|part| part.bytes.strip_prefix(b"\x19\x01")?.get(..32));
+        let verifiers = Vec::from_iter(
+            run.calls.iter().filter(|call| call.code == ECRECOVER).map(|call| call.caller).chain([contract]),
+        );
+        let is_bound = domains.any(|domain| parts.iter().all(|part| part.hash[..] != *domain))
+            || parts.iter().any(|part| verifiers.iter().any(|verifier| has_part(&part.bytes, &verifier[..])));
         let payout = signed.payout(lab)?;
         if is_bound {
             return HELD;
@@ -235,18 +239,23 @@ pub(crate) fn any_signer(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
             .success(scenario, &[])
             .filter(|it| has_effect(it.last()) && it.last().transaction.reaction.is_none())?;
         let signer_of = |run: &Run| {
-            let mut recoveries = run.calls.iter().filter(|it| it.code == ECRECOVER && it.output.len() == 32);
+            let mut recoveries = run.calls.iter().filter(|call| call.code == ECRECOVER && call.output.len() == 32);
             recoveries.next().map(|it| Address::from_slice(&it.output[12..]))
         };
         let [forged, other] = signer_of(&real).map(|_| forgeries(&lab.harness.calls, &real))?;
         let attack = lab.vary(scenario, &[Replace(scenario.last(), vec![forged])]);
-        let is_same = |it: &Run| it.end().changes(real.end()).is_empty() && it.calls.iter().all(|it| it.success);
+        let is_same = |it: &Run| it.end().changes(real.end()).is_empty() && it.calls.iter().all(|call| call.success);
         let Some(run) = lab.success(&attack, &[]).filter(is_same) else { return HELD };
         let (signer, outcome) = (signer_of(&run)?, &run.last().outcome);
         let word = U256::from_be_slice(&signer[..]);
-        let compared = lab.runner.executor.observation().comparisons.iter().map(|it| [it.left, it.right]);
-        let mut compared = compared.chain(run.branches.iter().map(|it| [it.left, it.right]));
-        let data = run.preimages.iter().map(|it| &it.bytes[..]).chain(run.calls.iter().map(|it| &it.input[..]));
+        let compared =
+            lab.runner.executor.observation().comparisons.iter().map(|comparison| [comparison.left, comparison.right]);
+        let mut compared = compared.chain(run.branches.iter().map(|branch| [branch.left, branch.right]));
+        let data = run
+            .preimages
+            .iter()
+            .map(|preimage| &preimage.bytes[..])
+            .chain(run.calls.iter().map(|call| &call.input[..]));
         let is_used = compared.any(|it| it.contains(&word) && !it.contains(&U256::ZERO) && it[0] != it[1])
             || data.chain([&outcome.output[..]]).any(|it| has_part(it, &signer[..]));
         let takes_other_path = run.branches.iter().map(Edge::of).ne(real.branches.iter().map(Edge::of));

@@ -17,17 +17,17 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
     judged(lab, |lab| {
         let (table, victim) = (&lab.harness.calls, scenario.calls.last()?.sender);
         // Interest over time explains a shortfall, and so does an owner's setting.
-        let is_fair = scenario.calls.iter().all(|it| is_plain(table, it) && it.env == EnvStep::default());
+        let is_fair = scenario.calls.iter().all(|call| is_plain(table, call) && call.env == EnvStep::default());
         let run = is_fair.then(|| lab.runner.run(scenario))??;
         if run.succeeded() {
             return HELD;
         }
-        let paid = run.records.iter().map(|it| (it.transaction.sender, lab.runner.ledger(it)));
+        let paid = run.records.iter().map(|record| (record.transaction.sender, lab.runner.ledger(record)));
         let others = Vec::from_iter(
             paid.filter(|(sender, it)| *sender != victim && received(it, *sender).is_some()).map(|it| it.0),
         );
         let first = *others.first()?;
-        let alone = Vec::from_iter(others.iter().map(|it| Intervention::Drop(Select::SentBy(*it))));
+        let alone = Vec::from_iter(others.iter().map(|other| Intervention::Drop(Select::SentBy(*other))));
         let alone = lab.success(scenario, &alone).filter(|it| account_storage::is_debited(victim, it))?;
         let ledger = lab.runner.ledger(alone.last());
         let (asset, due) = received(ledger, victim)?;
@@ -53,7 +53,9 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
         }
         // An account that gave up another asset has traded.
         let has_traded = others.iter().any(|other| {
-            lab.ledger_of(&run, *other).entries().any(|it| it.0 != asset && it.1 == *other && it.2.is_negative())
+            lab.ledger_of(&run, *other)
+                .entries()
+                .any(|entry| entry.0 != asset && entry.1 == *other && entry.2.is_negative())
         });
         let lacks_funds = |lab: &mut Lab<'_>, it: &Scenario| {
             let funded = |amount| [Intervention::Override(it.last(), Override::Fund(asset, contract, amount))];

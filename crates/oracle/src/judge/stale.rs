@@ -77,7 +77,7 @@ fn inconsistent_write(lab: &mut Lab<'_>, attack: &Scenario, run: &Run) -> Option
     let ends: Vec<Snapshot> = all.iter().map(|it| it.counterfactual.end().clone()).collect();
     let mut first = all.drain(..).next()?;
     first.divergences.retain(|divergence| {
-        matches!(*divergence, Divergence::Slot { account, slot, words } if ends.iter().all(|it| it.slot(account, slot) != words[0]))
+        matches!(*divergence, Divergence::Slot { account, slot, words } if ends.iter().all(|end| end.slot(account, slot) != words[0]))
     });
     let Divergence::Slot { account, slot, words: [left, in_turn] } = *first.divergences.first()? else { return None };
     let mut pairs = flatten::pairs(lab.harness, &run.last().transaction).into_iter();
@@ -96,7 +96,7 @@ fn inconsistent_read(lab: &mut Lab<'_>, getter: &Transaction, run: &Run) -> Opti
     let asked = run
         .calls
         .iter()
-        .position(|it| it.success && (it.caller, it.target) == (getter.sender, target) && it.input == data)?;
+        .position(|call| call.success && (call.caller, call.target) == (getter.sender, target) && call.input == data)?;
     let (meanwhile, seen) =
         (word(&run.calls[asked].output)?, Seen::by(&lab.runner.executor.observation().calls, asked));
     let differs = |slot: &&(Address, U256)| before.differs_at(after, [**slot]);

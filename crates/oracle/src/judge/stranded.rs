@@ -56,7 +56,7 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Judgem
         };
         let richer = Intervention::Override(0, Override::Fund(asset, contract, paid << 8));
         let again = lab.success(&last.scenario(), &[Repeat(0..1, REPETITIONS), richer])?;
-        if again.records.iter().any(|it| magnitude(lab.runner.ledger(it).change(asset, contract)) != kept) {
+        if again.records.iter().any(|record| magnitude(lab.runner.ledger(record).change(asset, contract)) != kept) {
             return HELD;
         }
 
@@ -99,8 +99,8 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Judgem
 
 /// Whether the contract changes other accounts only by transfers. Any other call may let them take the tokens later.
 fn only_transfers(run: &Run, contract: Address) -> bool {
-    let mut calls = run.calls.iter().filter(|it| it.caller == contract && it.kind != CallKind::Static);
-    calls.all(|it| [TRANSFER, TRANSFER_FROM].iter().any(|selector| it.input.starts_with(selector)))
+    let mut calls = run.calls.iter().filter(|call| call.caller == contract && call.kind != CallKind::Static);
+    calls.all(|call| [TRANSFER, TRANSFER_FROM].iter().any(|selector| call.input.starts_with(selector)))
 }
 
 /// The block at which the dispatcher enters a function. `None` for a fallback.
@@ -112,8 +112,11 @@ fn entry(lab: &mut Lab<'_>, run: &Run, function: CallId) -> Option<(ProgramId, B
         ..Transaction::with_nothing(function, run.last().transaction.sender, table)
     };
     let probe = lab.runner.run(&Scenario::new(run.end().clone().into(), vec![call]))?;
-    let matched = probe.branches.iter().rfind(|it| !it.in_source && it.left == selector && it.right == selector)?;
+    let matched = probe
+        .branches
+        .iter()
+        .rfind(|branch| !branch.in_source && branch.left == selector && branch.right == selector)?;
     let dispatcher = (matched.program, lab.harness.programs.get(matched.program).block_of(matched.pc)?);
-    let blocks = lab.runner.executor.observation().blocks.iter().map(|it| (it.program, it.block));
-    blocks.skip_while(|it| *it != dispatcher).nth(1)
+    let blocks = lab.runner.executor.observation().blocks.iter().map(|block| (block.program, block.block));
+    blocks.skip_while(|block| *block != dispatcher).nth(1)
 }

@@ -38,7 +38,7 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Judgem
         let asks_wallet = run
             .calls
             .iter()
-            .any(|it| it.kind == CallKind::Static && is_actor(it.target) && run.end().has_code(it.target));
+            .any(|call| call.kind == CallKind::Static && is_actor(call.target) && run.end().has_code(call.target));
         if !is_free || asks_wallet || !has_effect(run.last()) || !ignores_value(lab, run) {
             return None;
         }
@@ -60,7 +60,7 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Judgem
 fn ignores_value(lab: &mut Lab<'_>, run: &Run) -> bool {
     let mut paid = run.last().scenario();
     paid.calls[0].value = UNIT;
-    let operands = |it: &Run| Vec::from_iter(it.branches.iter().map(|it| (it.left, it.right)));
+    let operands = |it: &Run| Vec::from_iter(it.branches.iter().map(|branch| (branch.left, branch.right)));
     !lab.harness.calls.function(paid.calls[0].call).is_payable()
         || lab
             .success(&paid, &[])
@@ -73,18 +73,24 @@ fn ignores_sender(lab: &mut Lab<'_>, run: &Run) -> bool {
     let mut copy = run.last().scenario();
     copy.calls[0].sender = OUTSIDER;
     lab.success(&copy, &[]).is_some_and(|other| {
-        let mut bytes =
-            other.preimages.iter().map(|it| &it.bytes[..]).chain(other.calls.iter().map(|it| &it.input[..]));
+        let mut bytes = other
+            .preimages
+            .iter()
+            .map(|preimage| &preimage.bytes[..])
+            .chain(other.calls.iter().map(|call| &call.input[..]));
         other.end().changes(run.end()).is_empty()
-            && !bytes.any(|it| has_part(it, &OUTSIDER[..]))
-            && other.branches.iter().all(|it| [it.left, it.right] != [U256::from_be_slice(&OUTSIDER[..]); 2])
+            && !bytes.any(|byte| has_part(byte, &OUTSIDER[..]))
+            && other
+                .branches
+                .iter()
+                .all(|branch| [branch.left, branch.right] != [U256::from_be_slice(&OUTSIDER[..]); 2])
     })
 }
 
 /// The calls that an access check restricts in this state, each sent by the role's holder.
 fn restricted(lab: &mut Lab<'_>, state: &Snapshot, calls: impl Iterator<Item = Transaction>) -> Vec<Transaction> {
     let (state, subject) = (Rc::new(state.clone()), lab.subject.id);
-    let reserved = calls.filter(|it| it.call.target == subject).filter_map(|call| {
+    let reserved = calls.filter(|call| call.call.target == subject).filter_map(|call| {
         let denied = Transaction { sender: OUTSIDER, env: EnvStep::default(), ..call };
         let attempt = Scenario::new(state.clone(), vec![denied.clone()]);
         let (sender, _) = lab.success(&attempt, &[]).is_none().then(|| guard(lab, &state, &denied))??;
@@ -97,7 +103,7 @@ fn restricted(lab: &mut Lab<'_>, state: &Snapshot, calls: impl Iterator<Item = T
 fn appointment(lab: &mut Lab<'_>, run: &Run) -> Option<String> {
     let (table, user) = (&lab.harness.calls, run.last().transaction.sender);
     let calls = moves(lab, World::owner()).into_iter().filter_map(|mut call| {
-        *call.arguments.iter_mut().find(|it| it.as_address().is_some())? = user.into();
+        *call.arguments.iter_mut().find(|argument| argument.as_address().is_some())? = user.into();
         numbers(table, &call).is_empty().then_some(call)
     });
     restricted(lab, run.end(), calls).iter().map(|it| table.function(it.call).name.clone()).min()
@@ -111,19 +117,21 @@ fn mint(lab: &mut Lab<'_>, run: &Run) -> Judgement {
             let [(asset, to, amount)] = Vec::from_iter(lab.runner.ledger(run.last()).entries())[..] else {
                 return None;
             };
-            let is_alone = run.calls.iter().all(|it| it.kind == CallKind::Static || it.target == token);
+            let is_alone = run.calls.iter().all(|call| call.kind == CallKind::Static || call.target == token);
             (is_alone && amount.is_positive() && asset.token() == Some(token) && asset != Asset::Erc721(token))
                 .then_some((asset, to, magnitude(amount)))
         };
         let ((asset, to, amount), call) = (minted(lab, run)?, &run.last().transaction);
         let (plenty, at_once) = (UNIT * U256::from(1_000_000), Transaction { env: EnvStep::default(), ..call.clone() });
-        let mut larger =
-            numbers(table, call).into_iter().filter_map(|it| with_word(table, &at_once, &it.0, plenty)).peekable();
+        let mut larger = numbers(table, call)
+            .into_iter()
+            .filter_map(|number| with_word(table, &at_once, &number.0, plenty))
+            .peekable();
         larger.peek()?;
         let is_unlimited = larger.any(|call| {
             let again =
                 lab.scenario_of(vec![by_outsider(table, &call)]).and_then(|it| lab.success(&it, &[Repeat(0..1, 2)]));
-            again.and_then(|it| minted(lab, &it)).is_some_and(|it| it.2 == plenty)
+            again.and_then(|again| minted(lab, &again)).is_some_and(|it| it.2 == plenty)
         });
         if !is_unlimited {
             return HELD;
@@ -164,12 +172,15 @@ fn setting(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Judgement {
         let written = last.before.changes(&last.after);
         let mut others = numbers(table, &last.transaction)
             .into_iter()
-            .filter_map(|it| with_word(table, &last.transaction, &it.0, it.1 ^ U256::ONE));
+            .filter_map(|number| with_word(table, &last.transaction, &number.0, number.1 ^ U256::ONE));
         let is_table = others.any(|call| {
             let other =
                 lab.after(run, &call).filter(|it| it.end().slot(contract, slot) == run.end().slot(contract, slot));
             other.is_some_and(|other| {
-                run.end().changes(other.end()).iter().any(|it| written.iter().all(|own| (own.0, own.1) != (it.0, it.1)))
+                run.end()
+                    .changes(other.end())
+                    .iter()
+                    .any(|change| written.iter().all(|own| (own.0, own.1) != (change.0, change.1)))
             })
         });
         if is_table {
@@ -209,8 +220,13 @@ fn author(run: &Run, contract: Address, slot: U256) -> Option<Address> {
 /// Right after the setup, the call erases a role: its holder then fails the check that it passed.
 fn revocation(lab: &mut Lab<'_>, _: &Scenario, run: &Run) -> Judgement {
     judged(lab, |lab| {
-        let erases =
-            |run: &Run| run.last().before.changes(run.end()).into_iter().find(|it| it.3 < it.2 && it.3 & it.2 == it.3);
+        let erases = |run: &Run| {
+            run.last()
+                .before
+                .changes(run.end())
+                .into_iter()
+                .find(|change| change.3 < change.2 && change.3 & change.2 == change.3)
+        };
         let call = erases(run).map(|_| Transaction { env: EnvStep::default(), ..run.last().transaction.clone() })?;
         let scenario = lab.scenario_of(vec![call])?;
         let run = lab.success(&scenario, &[])?;
@@ -237,21 +253,24 @@ fn switch(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Judgement {
         let (table, last) = (&lab.harness.calls, run.last());
         let changes = last.before.changes(&last.after);
         let arguments = &last.transaction.arguments;
-        let named = arguments.iter().map(|it| it.as_address()).collect::<Option<Vec<_>>>()?;
+        let named = arguments.iter().map(|argument| argument.as_address()).collect::<Option<Vec<_>>>()?;
         // In per-account storage, only a flag counts as a switch. Reward checkpoints are permissionless on purpose.
         let is_flag = match changes[..] {
-            _ if named.is_empty() => changes.iter().all(|it| !is_entry(it.1) || run.preimages.is_empty()),
+            _ if named.is_empty() => changes.iter().all(|change| !is_entry(change.1) || run.preimages.is_empty()),
             [(_, slot, old, new)] => {
                 (old ^ new).is_power_of_two() && named.iter().any(|it| is_keyed_by(*it, slot, &run.preimages))
             }
             _ => false,
         };
         let is_switch = is_flag
-            && run.records.iter().all(|it| it.transaction.env == EnvStep::default() && !lab.moves_assets(it))
+            && run
+                .records
+                .iter()
+                .all(|record| record.transaction.env == EnvStep::default() && !lab.moves_assets(record))
             && lab.after(run, &last.transaction).is_none_or(|it| !has_effect(it.last()));
         let &(contract, slot, old, _) = changes.first().filter(|_| is_switch)?;
         let opposites = moves(lab, World::owner()).into_iter().map(|mut call| {
-            let accounts = call.arguments.iter_mut().filter(|it| it.as_address().is_some());
+            let accounts = call.arguments.iter_mut().filter(|argument| argument.as_address().is_some());
             accounts.zip(arguments).for_each(|(own, named)| own.clone_from(named));
             call
         });

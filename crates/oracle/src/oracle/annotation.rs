@@ -77,7 +77,7 @@ impl Oracle for AnnotationHolds {
         trial
             .witness
             .related
-            .extend(write.and_then(|it| range_of(harness, it)).map(|it| (it, "the last write to what it reads")));
+            .extend(write.and_then(|write| range_of(harness, write)).map(|it| (it, "the last write to what it reads")));
         trial.witness.annotation = Some(BrokenAnnotation {
             id: check.id,
             account: check.account,

@@ -75,8 +75,9 @@ fn helper_call(harness: &Harness, execution: &Execution<'_>, failure: &Failure, 
     if !is_shared || program.contract != harness.contract {
         return None;
     }
-    let visited =
-        || execution.observation().blocks.iter().filter(|it| it.program == failure.program).map(|it| it.block);
+    let visited = || {
+        execution.observation().blocks.iter().filter(|block| block.program == failure.program).map(|block| block.block)
+    };
     let call = visited().rev().find_map(|block| {
         let jump = program.element(program.block(block).last).filter(|element| element.jump == Jump::In)?;
         let node = harness.build.source(jump.source?).ast.smallest(jump.span, |node| node.kind == NodeKind::Call)?;

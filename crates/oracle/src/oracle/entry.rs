@@ -21,7 +21,7 @@ pub(super) fn called<'a>(execution: &Execution<'a>) -> Option<(&'a Harness, Call
 pub(super) fn entered<'a>(execution: &Execution<'a>) -> Option<(&'a Harness, CallId)> {
     let harness = execution.harness?;
     let CallTarget::Account(to, data) = &execution.call.target else { return None };
-    let is_relayed = execution.call.scripted.as_ref().is_some_and(|it| it.account == *to);
+    let is_relayed = execution.call.scripted.as_ref().is_some_and(|scripted| scripted.account == *to);
     let target = if is_relayed { InstanceId::MAIN } else { Subject::at(harness, execution.before(), *to)?.id };
     Some((harness, CallId { target, function: harness.calls.instance(target).interface.dispatch(data)?.id }))
 }

@@ -89,7 +89,7 @@ impl<'a> Execution<'a> {
     }
 
     fn has_legacy_assertions(&self) -> bool {
-        self.harness.and_then(|it| it.world.genesis.chain()).is_some_and(|chain| chain.legacy_assertions)
+        self.harness.and_then(|harness| harness.world.genesis.chain()).is_some_and(|chain| chain.legacy_assertions)
     }
 
     /// Whether the test contract's own `failed` variable is set. Early versions of ds-test have no other flag, and

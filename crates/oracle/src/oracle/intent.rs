@@ -40,7 +40,7 @@ pub(super) fn wrapping(build: &Build, place: Place, wrap: &Wrap) -> Option<Strin
         own.contains(&source.lines.line(comment.start))
             || source.lines.line(comment.end) + 1 == *own.start() && before.trim().is_empty()
     };
-    let is_intended = Comments::of(&source.text).spans().filter(is_about).any(|it| approves(it.text(&source.text)));
+    let is_intended = Comments::of(&source.text).spans().filter(is_about).any(|span| approves(span.text(&source.text)));
     is_intended.then(|| "a comment says that wrapping is intended".to_owned())
 }
 

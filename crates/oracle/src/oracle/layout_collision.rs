@@ -50,8 +50,9 @@ impl Oracle for LayoutCollision {
     fn needs_on(&self, build: &Build, programs: &Programs) -> Needs {
         let proxies = build.contract_ids().filter(|id| is_proxy(build, programs, *id));
         let layouts = proxies.filter_map(|id| programs.layout(build, id));
-        let delegated_writes = build
-            .derived("slots of proxies", || layouts.flat_map(|it| it.slots(MAX_SLOTS)).collect::<BTreeSet<U256>>());
+        let delegated_writes = build.derived("slots of proxies", || {
+            layouts.flat_map(|layout| layout.slots(MAX_SLOTS)).collect::<BTreeSet<U256>>()
+        });
         Needs { instruments: Instruments { delegated_writes, ..Instruments::default() }, ..Needs::default() }
     }
 
@@ -118,7 +119,11 @@ impl Oracle for LayoutCollision {
 /// an address or creates a contract.
 fn is_proxy(build: &Build, programs: &Programs, id: ContractId) -> bool {
     let contract = build.contract(id);
-    let takes_code = contract.abi.constructor.as_ref().is_some_and(|it| it.inputs.iter().any(|it| it.ty == "address"));
+    let takes_code = contract
+        .abi
+        .constructor
+        .as_ref()
+        .is_some_and(|constructor| constructor.inputs.iter().any(|input| input.ty == "address"));
     let makes_code = || {
         let made = programs.embedded(programs.id(id, Stage::Creation)).iter();
         made.map(|made| programs.get(*made)).any(|program| program.stage == Stage::Creation && program.contract != id)

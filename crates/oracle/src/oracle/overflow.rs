@@ -80,9 +80,9 @@ impl Oracle for Overflow {
         if !failures.iter().any(is_candidate) {
             return;
         }
-        let wraps = Vec::from_iter(failures.iter().map(|it| {
-            let FailureKind::Wrap(wrap) = it.kind else { return None };
-            Some((wrap, place(execution.build, execution.programs, it)?))
+        let wraps = Vec::from_iter(failures.iter().map(|failure| {
+            let FailureKind::Wrap(wrap) = failure.kind else { return None };
+            Some((wrap, place(execution.build, execution.programs, failure)?))
         }));
         for (index, failure) in failures.iter().enumerate() {
             if index >= cancelled && index + 1 < failures.len() {
@@ -239,7 +239,7 @@ fn caller_of_helper(
     let (source, span) = program.range(jumps.find(is_call)?)?;
     let operations = build.source(source).ast.operations.iter();
     let is_it = |it: &&Operation| (it.kind, it.ty) == sought && (it.span.contains(span) || it.within == Some(span));
-    let operation = operations.filter(is_it).min_by_key(|it| it.span.len())?;
+    let operation = operations.filter(is_it).min_by_key(|operation| operation.span.len())?;
     (!build.source(source).foreign).then_some((source, operation.span))
 }
 

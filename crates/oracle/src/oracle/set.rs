@@ -245,7 +245,7 @@ impl OracleSet {
             return Checked::NotApplicable;
         };
         let has_consent = |calls: &[Transaction]| {
-            harness.calls.signs && oracle.is_unauthorised() && calls.iter().any(|it| it.is_signed(&harness.calls))
+            harness.calls.signs && oracle.is_unauthorised() && calls.iter().any(|call| call.is_signed(&harness.calls))
         };
         if last.as_ref().is_some_and(|last| has_consent(std::slice::from_ref(last.transaction))) {
             return Checked::NotApplicable;
@@ -272,8 +272,8 @@ impl OracleSet {
         // An experiment that could not run proves nothing. A failed assertion needs no proof.
         let weight = weight
             .filter(|_| oracle.traits().user_check.is_some() || missing.is_none() && !trial.runner.is_exhausted());
-        if let Some(weight) = weight.as_ref().filter(|it| {
-            it.most.max(trial.witness.most()) < Level::Information
+        if let Some(weight) = weight.as_ref().filter(|weight| {
+            weight.most.max(trial.witness.most()) < Level::Information
                 && trial.witness.blame.is_none()
                 && !trial.runner.is_exhausted()
         }) {

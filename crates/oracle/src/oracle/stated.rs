@@ -152,7 +152,8 @@ impl PropertyRun<'_> {
         let site =
             calls.find(|site| site.0 == property.0 && property.1.contains(site.1) && self.is_assertion(*site))?;
         let mut instructions = visited().flat_map(|block| program.instructions_of(program.block(block)));
-        let push = instructions.find(|it| it.immediate > 0 && program.range(it.pc) == Some(site))?;
+        let push = instructions
+            .find(|instruction| instruction.immediate > 0 && program.range(instruction.pc) == Some(site))?;
         let return_address = program.jump_target(push.pushed(&program.code)?)?;
         (COMPARING.contains(&self.callee_name(site)?) && visited().all(|block| block != return_address)).then_some(site)
     }
@@ -228,7 +229,11 @@ impl PropertyRun<'_> {
 
 /// The offset of the last instruction of a block with one of these opcodes.
 fn find(program: &Program, block: BlockId, opcodes: &[u8]) -> Option<u32> {
-    program.instructions_of(program.block(block)).iter().rfind(|it| opcodes.contains(&it.opcode)).map(|it| it.pc)
+    program
+        .instructions_of(program.block(block))
+        .iter()
+        .rfind(|instruction| opcodes.contains(&instruction.opcode))
+        .map(|instruction| instruction.pc)
 }
 
 fn operator(instruction: u8) -> Option<Operator> {

@@ -56,7 +56,7 @@ impl Oracle for TokenStandard {
 
     fn applies_to(&self, calls: &CallTable) -> bool {
         let mut subjects =
-            calls.calls().iter().filter(|it| it.target == InstanceId::MAIN || calls.is_created(it.target));
+            calls.calls().iter().filter(|call| call.target == InstanceId::MAIN || calls.is_created(call.target));
         subjects.any(|call| rules_of(calls, *call).next().is_some())
     }
 
@@ -79,11 +79,15 @@ impl Oracle for TokenStandard {
             judged(trial, |trial| {
                 let run = trial.runner.run(&trial.vary(&last, &[Replace(0, calls.clone())]))?;
                 // A proxy that was upgraded to one of the fuzzer's accounts is no longer a token.
-                if run.calls.iter().any(|it| it.code != it.target && is_actor(it.code)) {
+                if run.calls.iter().any(|call| call.code != call.target && is_actor(call.code)) {
                     return None;
                 }
                 // An attacker keeps its code from an earlier transaction, and its callback may move tokens too.
-                if run.calls.iter().any(|it| it.success && it.parent.is_some_and(|at| is_actor(run.calls[at].target))) {
+                if run
+                    .calls
+                    .iter()
+                    .any(|call| call.success && call.parent.is_some_and(|at| is_actor(run.calls[at].target)))
+                {
                     return None;
                 }
                 let digest = trial.runner.last_digest();
@@ -126,7 +130,7 @@ impl Oracle for TokenStandard {
 fn runs_own_code(harness: &Harness, token: InstanceId, execution: &Execution<'_>) -> bool {
     let contract = harness.contract_of(token).unwrap_or(harness.contract);
     let own = harness.programs.first_like(harness.programs.id(contract, Stage::Runtime));
-    execution.observation().blocks.iter().any(|it| harness.programs.first_like(it.program) == own)
+    execution.observation().blocks.iter().any(|block| harness.programs.first_like(block.program) == own)
 }
 
 /// The rules for a function, by the standards that the ABI shows.
@@ -144,7 +148,7 @@ fn rules_of(table: &CallTable, call: CallId) -> impl Iterator<Item = Rules> {
 
 /// Whether a standard names this function explicitly, not only through a wildcard.
 fn names_function(rules: &[Rules]) -> bool {
-    rules.iter().any(|it| it.1.wildcard().is_none())
+    rules.iter().any(|rule| rule.1.wildcard().is_none())
 }
 
 /// The variants to check: the call itself, the call with the arguments that the rules suggest, and a transfer or
@@ -161,7 +165,7 @@ fn variants(trial: &mut Trial<'_>, rules: &[Rules], last: &Scenario) -> Option<V
     let token = trial.subject.address;
     // Another user makes the call, with an allowance that is large and finite.
     let by_spender = |owner: Address, call: &Transaction| {
-        let sender = users().find(|it| *it != owner)?;
+        let sender = users().find(|user| *user != owner)?;
         let allowance = vec![sender.into(), (U256::ONE << 95_usize).into()];
         let approval = trial.call_of((owner, token), "approve(address,uint256)", allowance)?;
         Some(vec![approval, Transaction { sender, ..call.clone() }])
@@ -171,7 +175,7 @@ fn variants(trial: &mut Trial<'_>, rules: &[Rules], last: &Scenario) -> Option<V
         [Value::Address(from), _, id] | [Value::Address(from), _, id, Value::Bytes(_)]
             if at == 0 && is_nft && is_actor(*from) =>
         {
-            let spender = users().find(|it| !call.names(*it, table)).unwrap_or(call.sender);
+            let spender = users().find(|user| !call.names(*user, table)).unwrap_or(call.sender);
             let approval =
                 trial.call_of((*from, token), "approve(address,uint256)", vec![spender.into(), id.clone()])?;
             Some(vec![approval, call.clone()])

@@ -72,9 +72,11 @@ impl Counterfactual {
             Divergence::Events([ref actual, ref other]) => {
                 words(actual).find(|word| words(other).all(|known| known != *word)).map(Evidence::Says)
             }
-            Divergence::FailedCalls(callee) => {
-                replay.calls.iter().any(|it| it.target == callee && !it.success).then_some(Evidence::Unnoticed(callee))
-            }
+            Divergence::FailedCalls(callee) => replay
+                .calls
+                .iter()
+                .any(|call| call.target == callee && !call.success)
+                .then_some(Evidence::Unnoticed(callee)),
             Divergence::Recipient { account, token, block } => {
                 let tokens = match token {
                     Some(token) => Some(Getter::balance(calls.at(token)?, account)),
@@ -91,14 +93,15 @@ impl Counterfactual {
 impl Replay<'_> {
     /// The assertion that the call does not perform the first privileged operation that `is_sought` accepts.
     pub(crate) fn operation(&self, is_sought: impl Fn(FailureKind) -> bool) -> Result<Evidence, &'static str> {
-        let failure = self.failures.iter().find(|it| is_sought(it.kind)).ok_or("the call no longer does it")?;
+        let failure =
+            self.failures.iter().find(|failure| is_sought(failure.kind)).ok_or("the call no longer does it")?;
         match failure.kind {
             FailureKind::Delegate { code, .. } => Ok(Evidence::Delegates(code)),
             FailureKind::Destroy { .. } => Ok(Evidence::Destroys),
             FailureKind::WildJump { .. } if failure.depth == 0 => Ok(Evidence::Burns),
             FailureKind::Write(_) => {
                 let main = self.harness.calls.main().address;
-                let mut own = self.writes.iter().filter(|it| it.address == main && !it.value.is_zero());
+                let mut own = self.writes.iter().filter(|write| write.address == main && !write.value.is_zero());
                 let write = own.find(|it| it.slot == sentinel_near(it.slot));
                 write.map(|it| Evidence::Writes(it.slot)).ok_or("it writes the storage of another contract")
             }
@@ -109,6 +112,6 @@ impl Replay<'_> {
 
 fn words(logs: &[Log]) -> impl Iterator<Item = U256> {
     let chunks =
-        logs.iter().flat_map(|log| log.topics().iter().map(|it| &it[..]).chain(log.data.data.chunks_exact(32)));
+        logs.iter().flat_map(|log| log.topics().iter().map(|topic| &topic[..]).chain(log.data.data.chunks_exact(32)));
     chunks.map(U256::from_be_slice)
 }

@@ -157,7 +157,7 @@ impl Witness {
     /// property.
     pub fn evidence(&self, replay: &Replay<'_>) -> Option<Evidence> {
         let is_stated = self.law.is_some() || self.annotation.is_some();
-        (self.annotation.as_ref().and_then(|it| it.stored(replay)))
+        (self.annotation.as_ref().and_then(|annotation| annotation.stored(replay)))
             .or(is_stated.then_some(Evidence::Broken(Expected::True)))
             .or_else(|| self.counterfactual.as_ref()?.evidence(replay))
     }

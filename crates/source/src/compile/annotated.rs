@@ -123,8 +123,12 @@ fn instrumented<'a>(
             instrumenter.learn(&rewritten[name], &output["sources"][name]["ast"]);
         }
         let mut later = Vec::new();
-        for (error, id) in failures.iter().flat_map(|it| suspects(it, &rewritten).into_iter().map(move |id| (it, id))) {
-            let found = files.iter().find_map(|file| Some((file, file.annotations.iter().position(|it| it.id == id)?)));
+        for (error, id) in
+            failures.iter().flat_map(|failure| suspects(failure, &rewritten).into_iter().map(move |id| (failure, id)))
+        {
+            let found = files
+                .iter()
+                .find_map(|file| Some((file, file.annotations.iter().position(|annotation| annotation.id == id)?)));
             let Some((file, at)) = found else { continue };
             let visible = scopes.entry(file.name).or_insert_with(|| visible(graph, file));
             let unknown = located(error, &rewritten).and_then(|(copy, span)| {

@@ -56,7 +56,7 @@ impl Annotations {
                 .file(*id)
                 .annotations
                 .iter()
-                .filter(|it| output.file.annotations.iter().any(|(id, _)| *id == it.id));
+                .filter(|annotation| output.file.annotations.iter().any(|(id, _)| *id == annotation.id));
             found.all.extend(own.map(|it| (it.id, Compiled { source, written: it.clone(), operands: Ok(Vec::new()) })));
         }
         if found.all.is_empty() {
@@ -81,9 +81,9 @@ impl Annotations {
         let annotated = BTreeSet::from_iter(found.all.values().map(|it| it.source));
         found.entries.retain(|id, entries| {
             let contract = build.contract(*id);
-            let is_test =
-                !annotated.contains(&contract.source) && contract.abi.functions().any(|it| it.name.starts_with("test"));
-            entries.iter().any(|it| !it.is_empty()) && !build.is_wrapper(*id) && !is_test
+            let is_test = !annotated.contains(&contract.source)
+                && contract.abi.functions().any(|function| function.name.starts_with("test"));
+            entries.iter().any(|entry| !entry.is_empty()) && !build.is_wrapper(*id) && !is_test
         });
         let has_keys = |it: &Expression| matches!(it, Expression::Forall { .. }) || it.summed().is_some();
         if found.all.values().flat_map(|it| it.written.kind.expressions()).any(|it| it.any(&has_keys)) {

@@ -207,7 +207,9 @@ impl<'a> Batch<'a> {
     pub(super) fn has_artifact(&mut self, id: FileId) -> bool {
         let key = self.key(id, true);
         self.find(id, true).is_none()
-            && self.artifacts.is_some_and(|it| it.has(self.graph, id, &key, (self.solc.version(), &self.settings)))
+            && self
+                .artifacts
+                .is_some_and(|artifacts| artifacts.has(self.graph, id, &key, (self.solc.version(), &self.settings)))
     }
 
     /// The errors that a file had when it was last compiled with the same text and imports.

@@ -234,7 +234,7 @@ pub(super) fn units(
 impl PendingFile {
     /// Tries a release first.
     fn prefer(&mut self, version: &Version) {
-        self.candidates.retain(|it| it != version);
+        self.candidates.retain(|candidate| candidate != version);
         self.candidates.push_front(version.clone());
     }
 }

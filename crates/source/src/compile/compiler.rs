@@ -187,7 +187,7 @@ impl Compiler {
         };
         let files = files.into_iter().zip(&names).map(written).collect();
         let wrapped =
-            names.iter().filter(|name| is_wrapper(name)).map(|it| (wrapped_file(it).to_owned(), Wrapped::All));
+            names.iter().filter(|name| is_wrapper(name)).map(|name| (wrapped_file(name).to_owned(), Wrapped::All));
         Graph::follow(project, self.trusted, files, texts).wrap(project, &wrapped.collect(), &self.sources)
     }
 

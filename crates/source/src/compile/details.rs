@@ -58,13 +58,13 @@ impl Build {
     /// The settings of the project's other tools.
     #[doc(hidden)]
     pub fn tools(&self) -> Arc<ToolSettings> {
-        self.details().map(|it| it.tools.clone()).unwrap_or_default()
+        self.details().map(|detail| detail.tools.clone()).unwrap_or_default()
     }
 
     /// The annotations of all sources.
     #[doc(hidden)]
     pub fn annotations(&self) -> Arc<Annotations> {
-        self.details().map(|it| it.annotations.clone()).unwrap_or_default()
+        self.details().map(|detail| detail.annotations.clone()).unwrap_or_default()
     }
 
     pub(super) fn file_semantics(&self, source: SourceId) -> Option<&FileSemantics> {
@@ -149,7 +149,7 @@ impl Build {
     /// The artifacts that cheatcodes have asked for in the world of `user`.
     #[doc(hidden)]
     pub fn artifacts_used_by(&self, user: ContractId) -> BTreeSet<String> {
-        let all = self.details().map(|it| it.used_artifacts.lock());
+        let all = self.details().map(|detail| detail.used_artifacts.lock());
         all.and_then(|all| all.get(&user).cloned()).unwrap_or_default()
     }
 

@@ -118,10 +118,10 @@ impl Graph {
 
     /// Whether a file can be compiled, and it or a direct import, such as a base, deploys one of these contracts.
     fn creates(&self, name: &str, contracts: &[String]) -> bool {
-        let deploys = |file: &File| contracts.iter().any(|it| file.header.deploys.contains(it));
-        let is_base = |file: &&File| !contracts.iter().any(|it| file.header.contracts.contains(it));
+        let deploys = |file: &File| contracts.iter().any(|contract| file.header.deploys.contains(contract));
+        let is_base = |file: &&File| !contracts.iter().any(|contract| file.header.contracts.contains(contract));
         self.files.get(name).is_some_and(|file| {
-            let mut bases = file.imports.iter().filter_map(|it| self.files.get(it)).filter(is_base);
+            let mut bases = file.imports.iter().filter_map(|import| self.files.get(import)).filter(is_base);
             self.is_whole(name) && (deploys(file) || bases.any(deploys))
         })
     }

@@ -74,11 +74,9 @@ impl Inlining {
                 inherits: types(&own.bases),
                 identifies: types(&own.identifies),
                 exports_id: !own.identifies.is_empty()
-                    && own
-                        .interface
-                        .declarations
-                        .iter()
-                        .any(|it| it.mentions.contains("interfaceId") && it.mentions.contains("type")),
+                    && own.interface.declarations.iter().any(|declaration| {
+                        declaration.mentions.contains("interfaceId") && declaration.mentions.contains("type")
+                    }),
                 inlines: inlines.chain(global.iter().copied().filter(|file| graph.depends_on(id, *file))).collect(),
                 creates: find(&contracts, &own.creates),
                 copies: files(find(&contracts, &own.copies)).collect(),
@@ -88,7 +86,7 @@ impl Inlining {
         let production = || graph.files.values().zip(&uses).filter(|(file, _)| file.role == FileRole::Contract);
         let created = production().flat_map(|(_, uses)| uses.embedded()).collect();
         let literals = production().flat_map(|(file, _)| &file.header.long_hex);
-        let literals = literals.map(|it| digest(&[it])).fold(0, u128::wrapping_add);
+        let literals = literals.map(|literal| digest(&[literal])).fold(0, u128::wrapping_add);
         Self { uses, created, literals, usage: Usage::of(graph, &names), names, linked: BTreeMap::new() }
     }
 

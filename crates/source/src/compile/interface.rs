@@ -147,8 +147,12 @@ mod tests {
         }";
 
     fn declarations(text: &str) -> BTreeSet<(String, u128)> {
-        let interface = Interface::read("Vault.sol", &Vec::from_iter(tokens(text).iter().map(|it| it.text)));
-        interface.declarations.into_iter().map(|it| (it.name.unwrap_or_else(|| "all".to_owned()), it.digest)).collect()
+        let interface = Interface::read("Vault.sol", &Vec::from_iter(tokens(text).iter().map(|token| token.text)));
+        interface
+            .declarations
+            .into_iter()
+            .map(|declaration| (declaration.name.unwrap_or_else(|| "all".to_owned()), declaration.digest))
+            .collect()
     }
 
     #[test]

@@ -78,8 +78,10 @@ impl Names {
     /// implementations.
     pub(super) fn of(name: &str, file: &File) -> Self {
         let mut names = Self::read(name, &file.text);
-        for expression in file.annotations.iter().flat_map(|it| it.kind.expressions()).map(ToString::to_string) {
-            names.add_uses(&Vec::from_iter(crate::syntax::tokens::tokens(&expression).iter().map(|it| it.text)));
+        for expression in
+            file.annotations.iter().flat_map(|annotation| annotation.kind.expressions()).map(ToString::to_string)
+        {
+            names.add_uses(&Vec::from_iter(crate::syntax::tokens::tokens(&expression).iter().map(|token| token.text)));
         }
         if !file.annotations.is_empty() {
             names.contracts.extend(names.interfaces.clone());
@@ -133,7 +135,7 @@ mod tests {
 
         #[test]
         fn a_comment_never_changes_the_interface(text in "(contract |function |new |import |[a{}();.é\" ]){0,30}") {
-            let digests = |text: &str| Vec::from_iter(Names::read("", text).interface.declarations.iter().map(|it| it.digest));
+            let digests = |text: &str| Vec::from_iter(Names::read("", text).interface.declarations.iter().map(|declaration| declaration.digest));
             let commented = format!("// {{\n{text}");
             prop_assert_eq!(digests(&commented), digests(&text));
         }

@@ -44,7 +44,9 @@ pub(super) fn path(folder: &Path, version: &Version) -> PathBuf {
 /// The downloaded executables by release.
 pub(super) fn compilers(folder: &Path) -> BTreeMap<Version, PathBuf> {
     let files = folder.join(FOLDER).read_dir().into_iter().flatten().flatten();
-    files.filter_map(|it| Some((it.file_name().to_str()?.strip_suffix(EXE_SUFFIX)?.parse().ok()?, it.path()))).collect()
+    files
+        .filter_map(|file| Some((file.file_name().to_str()?.strip_suffix(EXE_SUFFIX)?.parse().ok()?, file.path())))
+        .collect()
 }
 
 /// The published compilers for one system.
@@ -90,7 +92,8 @@ impl Downloads {
         let _ = rustls::crypto::ring::default_provider().install_default();
         let client = reqwest::blocking::Client::builder().timeout(self.limit);
         let client = if cfg!(test) { client.no_proxy() } else { client }.build();
-        let bytes = client.and_then(|it| it.get(format!("{}/{name}", self.url)).send()?.error_for_status()?.bytes());
+        let bytes =
+            client.and_then(|client| client.get(format!("{}/{name}", self.url)).send()?.error_for_status()?.bytes());
         bytes.map(Into::into).map_err(|error| DownloadError::Unreachable(error.to_string()))
     }
 }

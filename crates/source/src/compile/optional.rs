@@ -62,7 +62,8 @@ fn implementations(project: &Project, files: &Files) -> BTreeSet<PathBuf> {
             let interface = imported.path.file_stem().and_then(|stem| stem.to_str()).unwrap_or_default();
             // The built-in mocks of token standards can mint, which a library's base contracts cannot.
             let Some(name) = interface.strip_prefix('I').filter(|name| !name.starts_with("ERC")) else { continue };
-            let mut candidates = imported.path.ancestors().skip(1).take(2).map(|it| it.join(format!("{name}.sol")));
+            let mut candidates =
+                imported.path.ancestors().skip(1).take(2).map(|ancestor| ancestor.join(format!("{name}.sol")));
             found.extend(candidates.find(|path| {
                 path.is_file()
                     && file.role == FileRole::Contract

@@ -28,8 +28,11 @@ fn is_original(build: &Build, contract: &Contract) -> bool {
     let definition = build.semantics().definition_of(contract);
     let inherits = matches!(definition.syntax(), Syntax::Contract(header) if header.bases().next().is_some());
     let has = |name: &str| contract.abi.function(name).is_some();
-    let mut interfaces =
-        build.contracts.iter().filter(|it| it.kind == ContractKind::Interface).map(|it| &it.abi.functions);
+    let mut interfaces = build
+        .contracts
+        .iter()
+        .filter(|contract| contract.kind == ContractKind::Interface)
+        .map(|contract| &contract.abi.functions);
     definition.descendants().any(compares_sender)
         && !inherits
         && !has("balanceOf")

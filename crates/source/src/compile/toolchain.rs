@@ -183,7 +183,7 @@ impl Shared {
         }
         tracing::info!(%version, "downloading a native solc");
         let downloads = Downloads::official(self.limits.fetch).ok_or(DownloadError::Unpublished);
-        let path = downloads.and_then(|it| it.install(version, &npm.folder)).map_err(|error| {
+        let path = downloads.and_then(|downloads| downloads.install(version, &npm.folder)).map_err(|error| {
             if matches!(error, DownloadError::Unreachable(_)) {
                 *lock(&self.server_failed) = Some(Instant::now());
             }

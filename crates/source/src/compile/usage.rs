@@ -41,7 +41,7 @@ struct Declared {
 impl Usage {
     pub(super) fn of(graph: &Graph, names: &[Arc<Names>]) -> Self {
         let mut symbols: HashMap<&str, Symbol> = HashMap::default();
-        for name in names.iter().flat_map(|it| &it.interface.declarations).filter_map(|it| it.name.as_deref()) {
+        for name in names.iter().flat_map(|name| &name.interface.declarations).filter_map(|it| it.name.as_deref()) {
             let next = symbols.len();
             symbols.entry(name).or_insert(next);
         }
@@ -101,7 +101,7 @@ impl Usage {
         while let Some(symbol) = open.pop() {
             for declaration in imported(symbol) {
                 sum += declaration.digest;
-                open.extend(declaration.mentions.iter().filter(|it| !used.put(**it)));
+                open.extend(declaration.mentions.iter().filter(|mention| !used.put(**mention)));
             }
         }
         sum.0

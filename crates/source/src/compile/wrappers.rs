@@ -70,7 +70,9 @@ impl Build {
     pub fn shown_range(&self, range @ (id, span): SourceRange) -> SourceRange {
         let source = self.source(id);
         let contract = self.contracts_in(id).next().filter(|_| is_wrapper(&source.name));
-        let Some(wrapper) = contract.and_then(|it| self.find_contract(&source.name, &it.name)) else { return range };
+        let Some(wrapper) = contract.and_then(|contract| self.find_contract(&source.name, &contract.name)) else {
+            return range;
+        };
         let (wrapped, name) = self.shown_at(wrapper);
         let exposed = source.ast.function_at(span).and_then(|function| function.name.strip_prefix("exposed_"));
         let mut later = self.source(wrapped).ast.nodes.iter().filter(|node| node.span.end > name.start);

@@ -19,10 +19,11 @@ impl Project {
         }
         let restrictions = self.profiles.restrictions.iter();
         let restrictions: Vec<_> =
-            restrictions.filter(|it| closure.iter().any(|name| it.paths.matches(name))).collect();
+            restrictions.filter(|restriction| closure.iter().any(|name| restriction.paths.matches(name))).collect();
         let mut profiles = std::iter::once(None).chain((0..self.profiles.additional.len()).map(Some)).map(ProfileId);
-        let profile = profiles.find(|id| restrictions.iter().all(|it| it.allows(&self.options_of(*id))))?;
-        Some((profile, restrictions.iter().filter_map(|it| it.version.clone()).collect()))
+        let profile =
+            profiles.find(|id| restrictions.iter().all(|restriction| restriction.allows(&self.options_of(*id))))?;
+        Some((profile, restrictions.iter().filter_map(|restriction| restriction.version.clone()).collect()))
     }
 
     /// The settings of a profile for a release of solc.

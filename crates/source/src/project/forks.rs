@@ -52,8 +52,9 @@ impl Project {
         tools.harness_fork = own.target(None, None);
         let variables = self.environment.literal();
         for harness in tools.crytic.iter_mut().map(Arc::make_mut) {
-            let variable =
-                |name: &str| variables.get(name).filter(|it| harness.tool == Tool::Echidna && !it.is_empty());
+            let variable = |name: &str| {
+                variables.get(name).filter(|variable| harness.tool == Tool::Echidna && !variable.is_empty())
+            };
             let url = variable("ECHIDNA_RPC_URL").map(|url| Secret(url.clone()));
             let block = variable("ECHIDNA_RPC_BLOCK").and_then(|block| block.parse().ok());
             harness.chain.fork = own.target(url.as_ref().or(harness.fork.url.as_ref()), block.or(harness.fork.block));

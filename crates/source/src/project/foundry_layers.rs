@@ -76,7 +76,8 @@ impl Layers {
             };
             read_base(file, extends, profile).inspect_err(warn).ok()
         });
-        let replaces = extends.and_then(|it| it.get("strategy")?.text()).is_some_and(|it| it != "extend-arrays");
+        let replaces =
+            extends.and_then(|extends| extends.get("strategy")?.text()).is_some_and(|it| it != "extend-arrays");
         let (base_file, base) = base.unwrap_or_else(|| (file.to_owned(), table([])));
         self.has_profile |= [&document, &base].iter().any(|it| profile_table(it, profile).is_some());
         for (mut own, inherited) in tables(&document, profile).into_iter().zip(tables(&base, profile)) {

@@ -16,7 +16,9 @@ impl FileIdentity {
     /// The identity of a path. A part that does not exist, such as a file of the base revision, is kept as written.
     pub fn of(path: &Path) -> Self {
         let path = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
-        let real = path.ancestors().find_map(|it| Some(joined(&it.canonicalize().ok()?, path.strip_prefix(it).ok()?)));
+        let real = path
+            .ancestors()
+            .find_map(|ancestor| Some(joined(&ancestor.canonicalize().ok()?, path.strip_prefix(ancestor).ok()?)));
         let real = real.unwrap_or(path);
         Self(real.to_str().filter(|_| cfg!(windows)).map(|it| windows_spelling(it).into()).unwrap_or(real))
     }

@@ -193,7 +193,7 @@ impl Project {
     #[doc(hidden)]
     pub fn remappings_at(&self, root: &Path, scratch: &Path) -> Vec<Remapping> {
         let anchored = Remappings::new(root);
-        self.remappings.iter().map(|it| anchored.moved(it, &self.root, scratch)).collect()
+        self.remappings.iter().map(|remapping| anchored.moved(remapping, &self.root, scratch)).collect()
     }
 
     /// The `diff.*` settings.

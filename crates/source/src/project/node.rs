@@ -32,7 +32,7 @@ impl Project {
             import.starts_with(&it.name) && it.context.iter().all(|context| importer.starts_with(package.join(context)))
         };
         let Remapping { name, path, .. } =
-            remappings.filter(applies).max_by_key(|it| (it.context.is_some(), it.name.len()))?;
+            remappings.filter(applies).max_by_key(|remapping| (remapping.context.is_some(), remapping.name.len()))?;
         let target = path + &import[name.len()..];
         match target.strip_prefix("node_modules/") {
             Some(in_package) => self.resolve_in_packages(importer, in_package),
@@ -54,7 +54,7 @@ impl Project {
 /// The major version of a package: the installed one, or else the one that the root's `package.json` asks for.
 pub(super) fn major_version(root: &Path, name: &str) -> Option<u64> {
     let installed = root.ancestors().find_map(|folder| manifest(&folder.join("node_modules").join(name)));
-    let version = installed.and_then(|it| it.get("version").cloned()).or_else(|| {
+    let version = installed.and_then(|installed| installed.get("version").cloned()).or_else(|| {
         let own = manifest(root)?;
         ["devDependencies", "dependencies"].iter().find_map(|table| own.get(table)?.get(name).cloned())
     })?;

@@ -126,13 +126,15 @@ pub fn deployment_files(root: &Path, is_wanted: impl Fn(&str) -> bool) -> Vec<(S
 pub fn package_files<'a>(root: &Path, imports: impl Iterator<Item = &'a str>) -> Vec<(String, String)> {
     let Ok(root) = root.canonicalize() else { return Vec::new() };
     let libraries = root.join("lib").read_dir().into_iter().flatten().flatten();
-    let libraries = Vec::from_iter(libraries.filter_map(|it| it.file_name().into_string().ok()));
+    let libraries = Vec::from_iter(libraries.filter_map(|library| library.file_name().into_string().ok()));
     let mut names = Vec::new();
     for import in imports {
         names.extend([import.to_owned(), format!("node_modules/{import}")]);
         let Some((_, rest)) = import.split_once('/') else { continue };
         names.extend(
-            libraries.iter().flat_map(|it| ["", "src/", "contracts/"].map(|folder| format!("lib/{it}/{folder}{rest}"))),
+            libraries
+                .iter()
+                .flat_map(|library| ["", "src/", "contracts/"].map(|folder| format!("lib/{library}/{folder}{rest}"))),
         );
     }
     let read = |name: String| {
@@ -150,7 +152,9 @@ fn files(path: &Path, extensions: &[&str], depth: usize) -> Vec<PathBuf> {
             found.sort();
             found
         }
-        Ok(kind) if kind.is_file() && extensions.iter().any(|it| path.extension() == Some(it.as_ref())) => {
+        Ok(kind)
+            if kind.is_file() && extensions.iter().any(|extension| path.extension() == Some(extension.as_ref())) =>
+        {
             vec![path.to_owned()]
         }
         _ => Vec::new(),

@@ -32,7 +32,7 @@ impl Block<'_> {
     /// Whether the code that follows starts with one of these keywords.
     pub(super) fn precedes(&self, keywords: &[&str]) -> bool {
         let mut words = self.source[self.anchor as usize..].split(|it| !super::lexer::is_word(it));
-        words.next().is_some_and(|it| keywords.contains(&it))
+        words.next().is_some_and(|word| keywords.contains(&word))
     }
 }
 

@@ -23,7 +23,7 @@ const MAX_TOKEN: usize = 1_000;
 /// that is over a limit are [`Kind::Invalid`].
 pub(crate) fn read(file: &str, text: &str, macros: &Macros<'_>) -> Vec<Annotation> {
     let ends = LazyCell::new(|| {
-        let closing = syntax::tokens::tokens(text).into_iter().filter(|it| (it.text, it.depth) == ("}", 0));
+        let closing = syntax::tokens::tokens(text).into_iter().filter(|token| (token.text, token.depth) == ("}", 0));
         Vec::from_iter(closing.map(|it| it.start as u32))
     });
     let (mut all, mut contract, mut first, mut is_full) = (Vec::new(), 0, 0, false);
@@ -107,7 +107,7 @@ fn parsed(comment: &str, start: usize, is_first: bool) -> Option<Parsed> {
     if !is_tagged && (!is_keyword(word) || !is_first && !before.ends_with(char::is_whitespace)) {
         return None;
     }
-    if tokens(text, 1).take_while(|it| !matches!(it.text, ";" | "#")).any(|it| it.text.len() > MAX_TOKEN) {
+    if tokens(text, 1).take_while(|token| !matches!(token.text, ";" | "#")).any(|token| token.text.len() > MAX_TOKEN) {
         return Some(Parsed { kind: too_long(), message: None, end: 1 + word.len() });
     }
     match parse(text, 0) {

@@ -14,8 +14,9 @@ pub fn annotation_completions<'a>(
     cursor: usize,
     imported: impl IntoIterator<Item = &'a str>,
 ) -> Option<(usize, Vec<VisibleName<'a>>)> {
-    let block = blocks(source).into_iter().rfind(|it| (it.start() as usize) < cursor)?;
-    let comment = block.comments.iter().find(|it| (it.start as usize..=it.end as usize).contains(&cursor))?;
+    let block = blocks(source).into_iter().rfind(|block| (block.start() as usize) < cursor)?;
+    let comment =
+        block.comments.iter().find(|comment| (comment.start as usize..=comment.end as usize).contains(&cursor))?;
     let typed = block
         .documentation
         .get(..cursor - block.start() as usize)
@@ -39,7 +40,7 @@ pub fn annotation_completions<'a>(
     }
     let keyword = tokens(before, start + 1).next()?.text;
     // Neovim does not filter by a prefix that has no letter.
-    let sign = typed[before.len()..].chars().next().filter(|it| !it.is_alphanumeric());
+    let sign = typed[before.len()..].chars().next().filter(|letter| !letter.is_alphanumeric());
     let is_allowed = |it: &VisibleName<'_>| match it.name {
         name if sign.is_some_and(|sign| !name.starts_with(sign)) => false,
         "$result" => keyword == "if_succeeds" && block.precedes(&["function"]),
@@ -62,7 +63,7 @@ mod tests {
         let start = format!("contract A is Base {{ struct P {{ uint debt; }} mapping(address => P) all;\n{comment}");
         let source = format!("{start}\nfunction f(uint n) external {{}} function g(uint m) external view {{}} }}");
         let (_, names) = annotation_completions(&source, start.len(), [BASE])?;
-        Some(Vec::from_iter(names.iter().map(|it| it.name)).join(" "))
+        Some(Vec::from_iter(names.iter().map(|name| name.name)).join(" "))
     }
 
     #[test]

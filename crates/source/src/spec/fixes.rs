@@ -25,7 +25,7 @@ impl AnnotationFix {
     pub fn of_near_misses(source: &str) -> Vec<Self> {
         let of_block = |block: Block<'_>| {
             // solc rejects documentation before most other code, and a second comment would replace the NatSpec.
-            let may_document = block.documentation.trim_start().chars().next().is_none_or(|it| it == '#')
+            let may_document = block.documentation.trim_start().chars().next().is_none_or(|letter| letter == '#')
                 && !block.documentation.contains('@')
                 && block.precedes(&["contract", "abstract", "interface", "library", "function", "constructor"]);
             Vec::from_iter(scan(&block).into_iter().filter_map(|(span, found)| match found {
@@ -41,8 +41,10 @@ impl AnnotationFix {
     /// The fix for the annotation at `span`, if its error proposes another name.
     pub fn of_error(source: &str, span: Span, error: &str) -> Option<Self> {
         let (wrong, right) = unknown_name::proposal(error)?;
-        let uses = tokens(source.get(..span.end as usize)?, span.start as usize).skip(2).filter(|it| it.text == wrong);
-        let edits = Vec::from_iter(uses.map(|it| (Span::new(it.start as u32, it.end() as u32), right.to_owned())));
+        let uses =
+            tokens(source.get(..span.end as usize)?, span.start as usize).skip(2).filter(|token| token.text == wrong);
+        let edits =
+            Vec::from_iter(uses.map(|used| (Span::new(used.start as u32, used.end() as u32), right.to_owned())));
         (!edits.is_empty()).then(|| Self { span, title: format!("Change {wrong} to {right}"), edits })
     }
 
@@ -51,7 +53,7 @@ impl AnnotationFix {
         let title = format!("Check this comment as {keyword}");
         let mut edits = vec![(block.span(miss.head.clone()), keyword.clone())];
         edits.extend(miss.lacks_semicolon.then(|| (Span::new(span.end, span.end), ";".to_owned())));
-        let later = &block.comments[block.comments.partition_point(|it| it.end <= span.start)..];
+        let later = &block.comments[block.comments.partition_point(|comment| comment.end <= span.start)..];
         for comment in later.iter().take_while(|it| it.start < span.end) {
             let (text, opening) = (comment.text(block.source), Span::new(comment.start, comment.start + 2));
             match text {

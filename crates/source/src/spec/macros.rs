@@ -49,13 +49,15 @@ impl<'a> Macros<'a> {
         if variables.len() != arguments.len() {
             return Err(format!("the macro takes these variables: `{name}({})`", variables.join(", ")));
         }
-        let actual = |name: &str| variables.iter().position(|it| *it == name).map(|at| arguments[at].clone());
+        let actual =
+            |name: &str| variables.iter().position(|variable| *variable == name).map(|at| arguments[at].clone());
         let mut all = Vec::new();
         for (target, properties) in entries("properties") {
             let member = member(target, actual);
             let parameters = member.iter().flat_map(|it| &it.parameters).flatten();
-            let renamed =
-                |name: &str| actual(name).filter(|_| parameters.clone().all(|it| it != name)).map(Expression::Name);
+            let renamed = |name: &str| {
+                actual(name).filter(|_| parameters.clone().all(|parameter| parameter != name)).map(Expression::Name)
+            };
             for property in properties.items() {
                 let place = format!("{file}:{}", property.line.unwrap_or(1));
                 let text =

@@ -44,7 +44,7 @@ impl NearMiss {
         let compares = rest.contains(['=', '<', '>']);
         let lacks_semicolon = whole.is_none() && compares && parse(&format!("{proper}{rest};"), 0).is_ok();
         let parses = whole.is_some() || lacks_semicolon;
-        let is_one_word = whole.as_ref().and_then(|it| it.kind.condition()?.name()).is_some();
+        let is_one_word = whole.as_ref().and_then(|whole| whole.kind.condition()?.name()).is_some();
         let is_meant = rest.trim_start().starts_with("{:msg")
             || match keyword {
                 // No prose has these words.

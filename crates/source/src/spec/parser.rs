@@ -33,8 +33,8 @@ pub(super) struct Parsed {
 /// Parses the annotation whose `#` is at `start`.
 pub(super) fn parse(text: &str, start: usize) -> Result<Parsed> {
     let mut is_over = false;
-    let own =
-        tokens(text, start + 1).take_while(|it| it.text != "#" && !std::mem::replace(&mut is_over, it.text == ";"));
+    let own = tokens(text, start + 1)
+        .take_while(|token| token.text != "#" && !std::mem::replace(&mut is_over, token.text == ";"));
     let mut parser = Parser { tokens: own.take(MAX_TOKENS + 1).collect(), at: 0, depth: 0, end: start + 1 };
     if parser.tokens.len() > MAX_TOKENS {
         parser.next();
@@ -222,8 +222,8 @@ impl<'a> Parser<'a> {
 
     /// Whether `(type name in` follows. Otherwise `exists` and `sum` are ordinary names.
     fn is_at_binding(&self) -> bool {
-        let mut words = self.tokens.iter().skip(self.at + 1).take_while(|it| it.is_word() || it.text == ".");
-        self.peek().is_some_and(|it| it.text == "(") && words.any(|it| it.text == "in")
+        let mut words = self.tokens.iter().skip(self.at + 1).take_while(|token| token.is_word() || token.text == ".");
+        self.peek().is_some_and(|it| it.text == "(") && words.any(|word| word.text == "in")
     }
 
     fn quantified(&mut self, quantifier: Quantifier) -> Result<Expression> {

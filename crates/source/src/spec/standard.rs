@@ -94,7 +94,7 @@ impl FunctionRules {
 
     fn read(file: &DocumentNode, group: &DocumentNode, head: &str) -> Result<Self, String> {
         let function = Function::parse(head).map_err(|error| error.to_string())?;
-        let parameters = Vec::from_iter(function.inputs.iter().map(|it| it.name.clone()));
+        let parameters = Vec::from_iter(function.inputs.iter().map(|input| input.name.clone()));
         // Parameters shadow definitions, and a definition can use earlier definitions.
         let mut defined: Vec<(&str, Expression)> = Vec::new();
         let resolved = |defined: &[(&str, Expression)], it: &Expression| {
@@ -123,7 +123,7 @@ impl FunctionRules {
 }
 
 fn named<'a>(mut signatures: impl Iterator<Item = &'a String>, name: &str) -> Option<&'a str> {
-    signatures.find(|it| it.split('(').next() == Some(name)).map(String::as_str)
+    signatures.find(|signature| signature.split('(').next() == Some(name)).map(String::as_str)
 }
 
 fn texts<'a>(node: &'a DocumentNode, key: &str) -> impl Iterator<Item = &'a str> + use<'a> {
@@ -145,7 +145,7 @@ mod tests {
                 assert!(!function.rules.is_empty(), "{}", function.signature);
                 let is_unknown = |name: &str| {
                     standard.getter(name).or(standard.event(name)).is_none()
-                        && !function.parameters.iter().any(|it| it == name)
+                        && !function.parameters.iter().any(|parameter| parameter == name)
                         && !built_in.split_whitespace().any(|it| it == name)
                 };
                 let rules = function.rules.iter().map(|rule| match &rule.demand {

@@ -40,7 +40,7 @@ impl Type {
     /// Parses solc's type name. Number literals become 256-bit integers, and string literals become strings.
     pub(super) fn read(name: &str) -> Self {
         let locations = [" storage ref", " storage pointer", " storage", " memory", " calldata"];
-        let bare = locations.iter().find_map(|it| name.strip_suffix(it)).unwrap_or(name);
+        let bare = locations.iter().find_map(|location| name.strip_suffix(location)).unwrap_or(name);
         let is_stored = !name.ends_with(" memory") && !name.ends_with(" calldata");
         let inside = |prefix| bare.strip_prefix(prefix)?.strip_suffix(')');
         let value = |name: &str, class| Self::Value(name.to_owned(), Some(class));
@@ -74,7 +74,7 @@ impl Type {
             }
             _ => Self::Value(
                 bare.to_owned(),
-                bits("bytes").filter(|it| *it <= 32).map(|length| Class::Bytes(length as u8)),
+                bits("bytes").filter(|bit| *bit <= 32).map(|length| Class::Bytes(length as u8)),
             ),
         }
     }

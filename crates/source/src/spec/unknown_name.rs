@@ -6,10 +6,10 @@ use crate::project::suggestion;
 /// Rewords solc's `message` about the text `marked`; `None` if it is not about an unknown name.
 pub(crate) fn describe(message: &str, marked: &str, annotation: &Annotation, visible: &Visible<'_>) -> Option<String> {
     let mut parts = annotation.kind.expressions();
-    let parts = Vec::from_iter(std::iter::from_fn(|| parts.pop().inspect(|it| parts.extend(it.parts()))));
+    let parts = Vec::from_iter(std::iter::from_fn(|| parts.pop().inspect(|part| parts.extend(part.parts()))));
     if message.starts_with("Undeclared identifier") || message.starts_with("Identifier not found") {
         let names = visible.names(annotation.anchor as usize);
-        let found = names.iter().find(|it| it.name == marked);
+        let found = names.iter().find(|name| name.name == marked);
         return Some(match found.map(|it| it.detail.as_str()) {
             None if marked == "$result" => {
                 "`$result` needs an `#if_succeeds` on a function that returns a value".to_owned()
@@ -31,7 +31,7 @@ pub(crate) fn describe(message: &str, marked: &str, annotation: &Annotation, vis
         _ => None,
     })?;
     let members = visible.members(annotation.anchor as usize, &base);
-    let near = suggestion(member, members.iter().map(|it| it.name).filter(|it| *it != member));
+    let near = suggestion(member, members.iter().map(|member| member.name).filter(|it| *it != member));
     Some(format!("`{member}` is not a member of `{base}`{near}"))
 }
 

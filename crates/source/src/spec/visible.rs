@@ -65,12 +65,13 @@ impl<'a> Visible<'a> {
     /// The names for an annotation on the code at `anchor`, the innermost first.
     pub(super) fn names(&self, anchor: usize) -> Vec<VisibleName<'a>> {
         let mut names = Vec::new();
-        if let Some(outer) = self.items(0).find(|it| it.end() > anchor) {
-            let inner = outer.members().find(|it| (it.tokens[0].start..it.end()).contains(&anchor));
+        if let Some(outer) = self.items(0).find(|item| item.end() > anchor) {
+            let inner = outer.members().find(|member| (member.tokens[0].start..member.end()).contains(&anchor));
             let function = if outer.is_contract() { inner } else { Some(outer) };
             names.extend(function.into_iter().flat_map(|it| it.locals(anchor)));
             for (at, base) in self.lineage(outer).into_iter().enumerate() {
-                let members = base.members().filter(|it| at == 0 || !(it.has("function") && it.has("private")));
+                let members =
+                    base.members().filter(|member| at == 0 || !(member.has("function") && member.has("private")));
                 for member in members {
                     names.extend(member.name());
                     let is_namespace = member.has("struct") && member.comment().contains("@custom:storage-location");
@@ -80,7 +81,7 @@ impl<'a> Visible<'a> {
             }
         }
         names.extend(self.items(0).filter_map(Item::name));
-        let imports = self.items(0).filter(|it| it.has("import")).flat_map(|it| it.tokens.windows(2));
+        let imports = self.items(0).filter(|item| item.has("import")).flat_map(|item| item.tokens.windows(2));
         let imported = imports.filter(|pair| matches!(pair[1].text, "," | "}") && pair[0].text.starts_with(is_word));
         names.extend(imported.map(|pair| VisibleName { kind: NameKind::Type, ..VisibleName::plain(pair[0].text) }));
         names.extend(GLOBALS.map(|(name, _)| VisibleName::plain(name)));
@@ -94,8 +95,8 @@ impl<'a> Visible<'a> {
 
     /// The members of the expression with which `text` ends. A mapping has those of its values, as in `sum(positions.debt)`.
     pub(super) fn members(&self, anchor: usize, text: &str) -> Vec<VisibleName<'a>> {
-        let plain = |names: &[&'static str]| Vec::from_iter(names.iter().map(|it| VisibleName::plain(it)));
-        let outer = self.items(0).find(|it| it.end() > anchor);
+        let plain = |names: &[&'static str]| Vec::from_iter(names.iter().map(|name| VisibleName::plain(name)));
+        let outer = self.items(0).find(|item| item.end() > anchor);
         let of_type = |item: Item<'_, 'a>, is_instance: bool| match item.is_contract() {
             true => {
                 let all = self.lineage(item).into_iter().flat_map(Item::members);
@@ -149,8 +150,11 @@ impl<'a> Visible<'a> {
         let (mut all, mut seen, mut at) =
             (Vec::from_iter(contract.is_contract().then_some(contract)), BTreeSet::new(), 0);
         while let Some(item) = all.get(at).copied().filter(|_| at < MAX_DEPTH) {
-            let bases = item.head().windows(2).filter(|it| matches!(it[0].text, "is" | ",") && seen.insert(it[1].text));
-            all.extend(bases.filter_map(|it| self.definition(it[1].text, None)).filter(|it| it.is_contract()));
+            let bases = item
+                .head()
+                .windows(2)
+                .filter(|window| matches!(window[0].text, "is" | ",") && seen.insert(window[1].text));
+            all.extend(bases.filter_map(|base| self.definition(base[1].text, None)).filter(|it| it.is_contract()));
             at += 1;
         }
         all
@@ -225,7 +229,7 @@ impl<'t, 'a> Item<'t, 'a> {
 
     /// A function's parameters and results, and the variables that are in scope at `anchor`.
     fn locals(self, anchor: usize) -> Vec<VisibleName<'a>> {
-        let end = self.tokens.partition_point(|it| it.start < anchor).max(self.head().len());
+        let end = self.tokens.partition_point(|token| token.start < anchor).max(self.head().len());
         let tokens = if self.is_callable() { &self.tokens[..end] } else { &[] };
         let (mut depth, mut names) = (usize::MAX, Vec::new());
         for part in tokens.split_inclusive(|it| matches!(it.text, "(" | ")" | "," | ";" | "=" | "{" | "}")).rev() {
@@ -240,8 +244,8 @@ impl<'t, 'a> Item<'t, 'a> {
             }
         }
         names.reverse();
-        if let Some(first) = tokens.first().filter(|it| it.start < anchor) {
-            let lets = self.text[first.start..anchor].lines().filter(|it| it.contains("#let"));
+        if let Some(first) = tokens.first().filter(|token| token.start < anchor) {
+            let lets = self.text[first.start..anchor].lines().filter(|line| line.contains("#let"));
             names.extend(lets.flat_map(|it| bound_names(it, &["let"])));
         }
         names
@@ -250,7 +254,7 @@ impl<'t, 'a> Item<'t, 'a> {
 
 /// The names that these keywords introduce in the text of annotations.
 fn bound_names<'a>(text: &'a str, keywords: &[&str]) -> Vec<VisibleName<'a>> {
-    let words = Vec::from_iter(super::lexer::tokens(text, 0).map(|it| it.text));
+    let words = Vec::from_iter(super::lexer::tokens(text, 0).map(|token| token.text));
     let names = (0..words.len()).filter(|at| keywords.contains(&words[*at])).filter_map(|at| match words[at..] {
         ["define", name, "(", ..] | ["const", _, name, ":=", ..] | ["let", name, ..] | [_, "(", _, name, "in", ..] => {
             Some(name)
@@ -288,6 +292,6 @@ fn value_type(declaration: &str) -> (&str, bool) {
 
 fn distinct(mut names: Vec<VisibleName<'_>>) -> Vec<VisibleName<'_>> {
     let mut seen = BTreeSet::new();
-    names.retain(|it| seen.insert(it.name));
+    names.retain(|name| seen.insert(name.name));
     names
 }

@@ -196,8 +196,11 @@ impl Reader {
             (Syntax::Contract(_), _) => inside = node.name(),
             (Syntax::Function(definition) | Syntax::Modifier(definition), _) => {
                 let function = if definition.is_constructor() { "constructor" } else { node.name() }.to_owned();
-                let parameters: Vec<(String, i64)> =
-                    definition.parameters().iter().map(|it| (it.name().to_owned(), it.id().unwrap_or(-1))).collect();
+                let parameters: Vec<(String, i64)> = definition
+                    .parameters()
+                    .iter()
+                    .map(|parameter| (parameter.name().to_owned(), parameter.id().unwrap_or(-1)))
+                    .collect();
                 // `returns (address pool)`
                 if let Some(id) = result(definition).and_then(Tree::id) {
                     self.flow.copies.push((Holder::Local(id), Holder::Result(function.clone())));
@@ -221,8 +224,9 @@ impl Reader {
                 self.holders.insert(id, if is_named { Holder::Named(name) } else { Holder::Local(id) });
             }
             (Syntax::Struct { members }, _) => {
-                self.holders
-                    .extend(members.iter().filter_map(|it| Some((it.id()?, Holder::Named(it.name().to_owned())))));
+                self.holders.extend(
+                    members.iter().filter_map(|member| Some((member.id()?, Holder::Named(member.name().to_owned())))),
+                );
                 return;
             }
             _ => {}

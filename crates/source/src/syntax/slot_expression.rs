@@ -145,7 +145,7 @@ impl SlotExpression {
             Syntax::Identifier("erc7201") => only().map(Self::namespace),
             Syntax::Member { name: "encode", .. } => all().map(Self::Encoded),
             Syntax::Member { name: "encodePacked", .. }
-                if arguments.iter().all(|it| is_word(it.ty()) || is_text(it.ty())) =>
+                if arguments.iter().all(|argument| is_word(argument.ty()) || is_text(argument.ty())) =>
             {
                 all().map(Self::Packed)
             }

@@ -74,29 +74,33 @@ impl Wrapper {
 
     /// `None` if the contract implements no function.
     fn inheriting(contract: &ContractDefinition, units: &[Option<SourceUnit>]) -> Option<Self> {
-        functions(contract)
-            .find(|it| it.body.is_some() && it.ty == FunctionTy::Function && visibility(it) != "private")?;
+        functions(contract).find(|function| {
+            function.body.is_some() && function.ty == FunctionTy::Function && visibility(function) != "private"
+        })?;
         let name = text(&contract.name);
         let mut wrapper = Self { base: Some(name.to_owned()), ..Self::named(name) };
         let lineage = lineage(contract, units);
         wrapper.add_constructor(&lineage);
         wrapper.add_stubs(&lineage);
-        functions(contract).filter(|it| visibility(it) == "internal").for_each(|it| wrapper.expose(it, None));
+        functions(contract)
+            .filter(|function| visibility(function) == "internal")
+            .for_each(|function| wrapper.expose(function, None));
         Some(wrapper)
     }
 
     /// Takes the arguments of each base constructor that no contract supplies.
     fn add_constructor(&mut self, lineage: &[(usize, &ContractDefinition)]) {
         let attributes = lineage.iter().flat_map(|(_, it)| functions(it)).flat_map(|it| &it.attributes);
-        let invoked = attributes
-            .filter_map(|it| if let FunctionAttribute::BaseOrModifier(_, base) = it { Some(base) } else { None });
+        let invoked = attributes.filter_map(|attribute| {
+            if let FunctionAttribute::BaseOrModifier(_, base) = attribute { Some(base) } else { None }
+        });
         let supplied = lineage.iter().flat_map(|(_, it)| &it.base).chain(invoked).filter(|base| base.args.is_some());
         let supplied: BTreeSet<&str> =
             supplied.filter_map(|base| Some(base.name.identifiers.last()?.name.as_str())).collect();
         let (mut declared, mut calls) = (Vec::new(), Vec::new());
         for (file, base) in lineage.iter().filter(|(_, base)| !supplied.contains(text(&base.name))) {
             let Some(constructor) =
-                functions(base).find(|it| it.ty == FunctionTy::Constructor && !it.params.is_empty())
+                functions(base).find(|function| function.ty == FunctionTy::Constructor && !function.params.is_empty())
             else {
                 continue;
             };
@@ -154,9 +158,10 @@ impl Wrapper {
                 arguments.push(name);
             }
         }
-        let is_returned = !parameters(&function.returns).any(|it| is_stored(it) || is_function(it));
+        let is_returned =
+            !parameters(&function.returns).any(|parameter| is_stored(parameter) || is_function(parameter));
         let outputs = parameters(&function.returns).filter(|_| is_returned);
-        let outputs = returns(outputs.map(|it| qualified(located(it), library)).collect());
+        let outputs = returns(outputs.map(|output| qualified(located(output), library)).collect());
         let keyword = if outputs.is_empty() { "" } else { "return " };
         let view = if mutability(function).is_some() { "view" } else { "" };
         let scope = library.map(|library| format!("{}.", text(&library.name))).unwrap_or_default();
@@ -214,7 +219,8 @@ fn qualified(ty: String, library: Option<&ContractDefinition>) -> String {
 }
 
 fn signature(function: &FunctionDefinition) -> (String, Vec<String>) {
-    let types = parameters(&function.params).filter_map(|it| Some(it.ty.to_string().rsplit('.').next()?.to_owned()));
+    let types = parameters(&function.params)
+        .filter_map(|parameter| Some(parameter.ty.to_string().rsplit('.').next()?.to_owned()));
     (format!("{} {}", function.ty, text(&function.name)), types.collect())
 }
 

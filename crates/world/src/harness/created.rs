@@ -21,7 +21,7 @@ impl Harness {
         let code_at = |address| state.has_code(address).then(|| state.code(address));
         let code = code_at(address)?;
         let contracts = self.contracts_with(&code);
-        let is_proxy = contracts.first().is_some_and(|it| is_plain_proxy(&self.build, &self.programs, *it));
+        let is_proxy = contracts.first().is_some_and(|contract| is_plain_proxy(&self.build, &self.programs, *contract));
         let behind = is_proxy.then(|| possible_implementations(state, address)).into_iter().flatten();
         behind
             .filter_map(code_at)

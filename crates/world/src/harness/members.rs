@@ -65,7 +65,7 @@ pub(super) fn describe(calls: &CallTable, main: &Member) -> String {
 /// Describes an instance. `deployed` names the contract that is deployed for it, if that is in the build.
 pub(super) fn member(calls: &CallTable, setup: &Setup, id: InstanceId, deployed: Option<&str>) -> Member {
     let instance = calls.instance(id);
-    let deployment = setup.deployments().find(|it| it.instance == id);
+    let deployment = setup.deployments().find(|deployment| deployment.instance == id);
     let proxy = match instance.origin {
         Origin::Proxy(_) => Some(deployed.unwrap_or(PLAIN_PROXY).to_owned()),
         _ => None,

@@ -337,7 +337,9 @@ impl Harness {
     pub fn planned_setup(&self, setup: &Setup) -> &Setup {
         let covers = |declared: &&Setup| {
             setup.deployments().count() > 1
-                && setup.deployments().all(|own| declared.deployments().any(|it| it.instance == own.instance))
+                && setup
+                    .deployments()
+                    .all(|own| declared.deployments().any(|deployment| deployment.instance == own.instance))
         };
         self.world.declared_setup.as_ref().filter(covers).unwrap_or(&self.setup)
     }
@@ -393,21 +395,25 @@ impl Harness {
             && self.calls.takes_the_same(&other.calls)
             && self.runs_code_of(other.contract, &other.programs)
             && other.code.iter().all(|id| self.programs.agree_on(&other.programs, *id))
-            && self.world.artifacts.as_ref().is_none_or(|it| it.agree_with(self.contract, &other.build, other.contract))
+            && self
+                .world
+                .artifacts
+                .as_ref()
+                .is_none_or(|artifacts| artifacts.agree_with(self.contract, &other.build, other.contract))
     }
 
     /// Whether a transaction or its callback forces ether into an account.
     #[doc(hidden)]
     pub fn forces_ether(&self, transaction: &crate::input::Transaction) -> bool {
         let mut calls = std::iter::once(transaction).chain(transaction.callback_calls());
-        calls.any(|it| self.blueprint(it.call.target).forces_ether())
+        calls.any(|call| self.blueprint(call.call.target).forces_ether())
     }
 
     /// An executor with the rules of the EVM version that the contract was compiled for.
     pub fn executor(&self) -> Executor {
         let mut executor = self.world.executor(&self.programs);
         executor.prefer(self.contract);
-        let stand_ins = self.calls.instances().iter().filter(|it| it.origin == Origin::StandIn);
+        let stand_ins = self.calls.instances().iter().filter(|instance| instance.origin == Origin::StandIn);
         executor.set_stand_ins(stand_ins.map(|it| it.address));
         executor
     }
@@ -578,7 +584,7 @@ fn code_of(build: &Build, programs: &Programs, contracts: &[ContractId]) -> BTre
 fn checks_signatures(build: &Build, contract: ContractId, calls: &CallTable) -> bool {
     let mut sources: Vec<_> = build.contract(contract).runtime.map.iter().filter_map(|it| it.source).collect();
     sources.dedup();
-    calls.main().interface.functions.iter().any(|it| takes_signature(&it.inputs))
+    calls.main().interface.functions.iter().any(|function| takes_signature(&function.inputs))
         || BTreeSet::from_iter(sources)
             .into_iter()
             .any(|id| build.source(id).ast.nodes.iter().any(|node| node.name == "ecrecover"))

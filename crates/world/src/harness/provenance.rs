@@ -10,7 +10,9 @@ impl Harness {
     /// The source of the planned setup.
     #[doc(hidden)]
     pub fn source(&self) -> WorldSource {
-        if self.kind == HarnessKind::Properties || self.suite.is_some_and(|it| is_dedicated_world(&self.build, it)) {
+        if self.kind == HarnessKind::Properties
+            || self.suite.is_some_and(|suite| is_dedicated_world(&self.build, suite))
+        {
             WorldSource::Stated
         } else if self.has_fixed_setup() {
             WorldSource::Observed
@@ -24,7 +26,7 @@ impl Harness {
     /// Whether a deploy script builds the world, so that each of its calls is a transaction on a real chain.
     #[doc(hidden)]
     pub fn is_scripted(&self) -> bool {
-        self.suite.is_some_and(|it| is_script(&self.build, it))
+        self.suite.is_some_and(|suite| is_script(&self.build, suite))
             || self.recorded().is_some_and(|it| has_no_tests(&it.history.recording))
     }
 

@@ -33,7 +33,7 @@ impl Harness {
             let cause = history
                 .problems
                 .iter()
-                .min_by_key(|it| it.contract != Some(contract))
+                .min_by_key(|problem| problem.contract != Some(contract))
                 .map(|it| format!(" ({})", it.why));
             format!(
                 "it no longer deploys a {}{}; run `bellwether record` again",
@@ -93,6 +93,6 @@ impl Harness {
     pub(super) fn has_recorded_fixture(&self, setup: &Setup) -> bool {
         let fixture = &setup.steps()[..setup.steps().len() - self.test_steps(setup).len()];
         fixture == self.setup.steps()
-            || self.recorded_seeds().iter().any(|it| !it.is_broken && it.setup.steps() == fixture)
+            || self.recorded_seeds().iter().any(|seed| !seed.is_broken && seed.setup.steps() == fixture)
     }
 }

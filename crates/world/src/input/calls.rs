@@ -205,7 +205,9 @@ impl CallTable {
     /// Applies the rules. Only allowed calls and fuzz tests are drawn, and a property never precedes another call.
     #[must_use]
     pub fn with_rules(self, rules: CallRules) -> Self {
-        let kind = |call: &CallId| rules.properties.iter().find(|property| property.call == *call).map(|it| it.kind);
+        let kind = |call: &CallId| {
+            rules.properties.iter().find(|property| property.call == *call).map(|property| property.kind)
+        };
         let is_allowed = |call: &CallId| rules.allowed.as_ref().is_none_or(|allowed| allowed.contains(call));
         let is_drawn = |call: &CallId| kind(call).map_or_else(|| is_allowed(call), PropertyKind::is_drawn);
         let calls = self.calls.iter().copied().filter(is_drawn).collect();

@@ -19,7 +19,7 @@ impl<'a> Identity<'a> {
             name: &instance.name,
             contract: &instance.contract,
             is_created: instance.origin == Origin::Created,
-            functions: instance.interface.functions.iter().map(|it| it.signature.as_str()).collect(),
+            functions: instance.interface.functions.iter().map(|function| function.signature.as_str()).collect(),
         }
     }
 

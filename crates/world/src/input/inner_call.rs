@@ -118,12 +118,13 @@ impl Generator {
         let bytes = match value {
             Value::Bytes(bytes) => bytes,
             Value::Array(items) | Value::Tuple(items) => {
-                return items.iter_mut().any(|it| self.mutate_inner_call(rng, it));
+                return items.iter_mut().any(|item| self.mutate_inner_call(rng, item));
             }
             _ => return false,
         };
-        let known =
-            |selector: &[u8; 4]| self.calls.instances().iter().find_map(|it| it.interface.by_selector(*selector));
+        let known = |selector: &[u8; 4]| {
+            self.calls.instances().iter().find_map(|instance| instance.interface.by_selector(*selector))
+        };
         let function = bytes.first_chunk().and_then(known).filter(|it| !it.inputs.is_empty() && rng.random());
         let Some(function) = function else { return false };
         let mut values = decode(&function.inputs, &bytes[4..]);
@@ -150,7 +151,7 @@ impl Generator {
 
 /// The indices of an address and of the calldata for it, if these parameters have both.
 pub fn forwarding_parameters(parameters: &[Parameter]) -> Option<[usize; 2]> {
-    let data = parameters.iter().position(|it| it.ty == Type::Bytes && is_data(it))?;
+    let data = parameters.iter().position(|parameter| parameter.ty == Type::Bytes && is_data(parameter))?;
     Some([parameters[..data].iter().rposition(|it| is_address(&it.ty))?, data])
 }
 

@@ -183,7 +183,7 @@ impl Interface {
     pub fn with_functions_of(self, other: &Self) -> Self {
         let is_new = |function: &&Function| {
             function.kind == FunctionKind::Function
-                && function.selector.is_some_and(|it| self.by_selector(it).is_none())
+                && function.selector.is_some_and(|selector| self.by_selector(selector).is_none())
         };
         let passed_on: Vec<Function> = other.functions.iter().filter(is_new).cloned().collect();
         let functions = passed_on.into_iter().chain(self.functions).collect();

@@ -66,7 +66,8 @@ fn signature(value: &Value) -> Option<String> {
             Some(format!("<r of {}{}>", Signer::of_placeholder(&word[..])?.name, encoding(&word[..])))
         }
         Value::Bytes(bytes) if !bytes.is_empty() => {
-            let names: Option<Vec<_>> = bytes.chunks(65).map(|it| Some(Signer::of_placeholder(it)?.name)).collect();
+            let names: Option<Vec<_>> =
+                bytes.chunks(65).map(|chunk| Some(Signer::of_placeholder(chunk)?.name)).collect();
             Some(format!("<signed by {}{}>", names?.join(", "), encoding(bytes)))
         }
         _ => None,

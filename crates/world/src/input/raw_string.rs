@@ -18,7 +18,9 @@ pub fn to_bytes(text: &str) -> Cow<'_, [u8]> {
     if !is_raw(text) {
         return text.as_bytes().into();
     }
-    text.chars().flat_map(|it| raw_byte(it).map_or_else(|| it.to_string().into_bytes(), |byte| vec![byte])).collect()
+    text.chars()
+        .flat_map(|letter| raw_byte(letter).map_or_else(|| letter.to_string().into_bytes(), |byte| vec![byte]))
+        .collect()
 }
 
 pub fn from_bytes(bytes: &[u8]) -> String {
@@ -29,7 +31,7 @@ pub fn from_bytes(bytes: &[u8]) -> String {
 }
 
 pub(super) fn is_raw(text: &str) -> bool {
-    !text.is_ascii() && text.chars().any(|it| raw_byte(it).is_some())
+    !text.is_ascii() && text.chars().any(|letter| raw_byte(letter).is_some())
 }
 
 /// Replaces one character by a byte that is not ASCII.

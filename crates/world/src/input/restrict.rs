@@ -105,8 +105,11 @@ impl CallTable {
     #[doc(hidden)]
     pub fn has_fixed_arguments(&self, setup: &Setup) -> bool {
         setup.main().is_none_or(|main| self.fixed_arguments.iter().all(|(at, value)| main.arguments[*at] == *value))
-            && setup.deployments().all(|it| {
-                self.added.get(&it.instance).and_then(Option::as_ref).is_none_or(|fixed| it.arguments == *fixed)
+            && setup.deployments().all(|deployment| {
+                self.added
+                    .get(&deployment.instance)
+                    .and_then(Option::as_ref)
+                    .is_none_or(|fixed| deployment.arguments == *fixed)
             })
     }
 

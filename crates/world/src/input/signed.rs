@@ -39,7 +39,7 @@ fn split_at(parameters: &[Parameter]) -> Option<(usize, Option<usize>)> {
             Type::FixedArray(_, length) if length <= SIGNERS.len() => Type::FixedArray(leaf.into(), length),
             _ => leaf,
         };
-        let is = |at: usize, leaf: Type| parameters.get(at).is_some_and(|it| it.ty == like_r(leaf));
+        let is = |at: usize, leaf: Type| parameters.get(at).is_some_and(|parameter| parameter.ty == like_r(leaf));
         let v = [r.wrapping_sub(1), r + 2].into_iter().find(|at| is(*at, Type::Uint(8)));
         let is_pair = is(r, Type::FixedBytes(32)) && is(r + 1, Type::FixedBytes(32));
         (is_pair && (v.is_some() || parameters[r + 1].name.trim_matches('_') == "vs")).then_some((r, v))
@@ -139,8 +139,10 @@ impl Setup {
                 SetupStep::Deploy(it) => (&mut it.sender, &mut it.arguments),
                 SetupStep::Call(it) => (&mut it.sender, &mut it.arguments),
             };
-            for list in arguments.iter_mut().filter(|it| matches!(it, Value::Array(_) | Value::FixedArray(_))) {
-                let members = addresses_mut(list).into_iter().filter(|it| accounts.contains(it));
+            for list in
+                arguments.iter_mut().filter(|argument| matches!(argument, Value::Array(_) | Value::FixedArray(_)))
+            {
+                let members = addresses_mut(list).into_iter().filter(|address| accounts.contains(address));
                 members.zip(&*SIGNERS).for_each(|(member, signer)| *member = signer.address);
             }
             let all = arguments.iter_mut().flat_map(addresses_mut).chain([sender]);

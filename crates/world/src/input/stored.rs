@@ -74,7 +74,7 @@ impl Adapted {
             });
         }
         let was = stored.table(&found, now).ok_or("a `function` that is not a signature")?;
-        let sequence = parse(stored.instances.iter().map(|it| it.name).collect(), &was)?;
+        let sequence = parse(stored.instances.iter().map(|instance| instance.name).collect(), &was)?;
         Ok(Self { knows_addresses: false, ..Self::by(&Adaptation::with(&was, now, found), &was, now, &sequence) })
     }
 
@@ -86,9 +86,12 @@ impl Adapted {
             let mains = [&from.main().contract, &to.main().contract];
             adaptation.successor(*id).map(names).is_some_and(|[was, is]| was != is && [was, is] != mains)
         };
-        let in_setup = Vec::from_iter(before.setup.as_calls().iter().map(|it| it.call.target));
-        let calls = before.transactions.iter().flat_map(|it| iter::once(it).chain(it.callback_calls()));
-        let called = calls.map(|it| it.call.target).find(|id| is_removed(id) || is_other(id));
+        let in_setup = Vec::from_iter(before.setup.as_calls().iter().map(|call| call.call.target));
+        let calls = before
+            .transactions
+            .iter()
+            .flat_map(|transaction| iter::once(transaction).chain(transaction.callback_calls()));
+        let called = calls.map(|call| call.call.target).find(|id| is_removed(id) || is_other(id));
         let sequence = adaptation.sequence(before);
         Self {
             is_whole: false,
@@ -132,7 +135,7 @@ impl<'a> StoredWorld<'a> {
                 Some(contract) => contract == main && own.origin == Origin::SetUp && !is_created,
             };
             let name = if is_renamed_main && namesake.is_none() { &own.name } else { name };
-            let at = world.instances.iter().position(|it| it.name == name).unwrap_or(world.instances.len());
+            let at = world.instances.iter().position(|instance| instance.name == name).unwrap_or(world.instances.len());
             if at == MAX_INSTANCES {
                 return Err("too many contracts in `sequence`");
             } else if at == world.instances.len() {

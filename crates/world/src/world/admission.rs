@@ -30,7 +30,7 @@ impl Draft<'_> {
         }
         let deployment = SetupStep::Deploy(self.first_deployment(id));
         let (called, keys) = self.observe(Action::of(&deployment), state, |seen| {
-            (Vec::from_iter(seen.calls.nodes().iter().map(|it| it.target)), looked_up_keys(seen))
+            (Vec::from_iter(seen.calls.nodes().iter().map(|node| node.target)), looked_up_keys(seen))
         });
         let (calls, blueprints) = (&self.generator.calls, &self.dependencies.blueprints);
         let called = called.into_iter().filter_map(|it| calls.at(it));
@@ -66,7 +66,7 @@ impl Draft<'_> {
             keys.iter().copied().chain([U256::ZERO]).filter_map(|key| grant(&self.generator, *call, key, account))
         }));
         grants.dedup();
-        let mut edits = Vec::from_iter(grants.into_iter().map(|it| [steps, &[SetupStep::Call(it)]].concat()));
+        let mut edits = Vec::from_iter(grants.into_iter().map(|grant| [steps, &[SetupStep::Call(grant)]].concat()));
         for (at, step) in steps.iter().enumerate() {
             let SetupStep::Deploy(deployment) = step else { continue };
             for (place, value) in deployment.arguments.iter().enumerate() {

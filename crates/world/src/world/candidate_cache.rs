@@ -188,7 +188,8 @@ impl CachedCandidate {
 impl Inputs {
     fn digest(&self) -> u64 {
         let Self { dependencies, creations, genesis, config } = self;
-        let libraries = BTreeSet::from_iter(genesis.contracts().map(|it| (it, genesis.code_hash(it))));
+        let libraries =
+            BTreeSet::from_iter(genesis.contracts().map(|contract| (contract, genesis.code_hash(contract))));
         digest((format!("{dependencies:?}{config:?}"), creations, libraries))
     }
 

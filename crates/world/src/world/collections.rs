@@ -21,13 +21,17 @@ impl Draft<'_> {
         let Some(approve) = interface.by_signature(APPROVE_ALL) else { return };
         let is_unique = interface.by_signature("ownerOf(uint256)").is_some();
         for (holder, id) in users().chain([World::owner()]).zip(1_u64..) {
-            for mint in interface.functions.iter().filter(|it| matches!(it.name.as_str(), "mint" | "safeMint")) {
+            for mint in
+                interface.functions.iter().filter(|function| matches!(function.name.as_str(), "mint" | "safeMint"))
+            {
                 let mut call = self.plain_call(CallId { target, function: mint.id });
                 match call.arguments.first_mut() {
                     Some(Value::Address(to)) => *to = holder,
                     _ => call.sender = holder,
                 }
-                if let Some(Value::Uint(word, _)) = call.arguments.iter_mut().find(|it| matches!(it, Value::Uint(..))) {
+                if let Some(Value::Uint(word, _)) =
+                    call.arguments.iter_mut().find(|argument| matches!(argument, Value::Uint(..)))
+                {
                     *word = U256::from(if is_unique { id } else { 1 });
                 }
                 if self.prepare(call, prepared) {

@@ -45,7 +45,7 @@ pub fn unknown_contracts(build: &Build, config: &Config) -> Vec<ProjectWarning> 
 pub(super) fn check(build: &Build, main: ContractId, config: &WorldConfig) -> Result<(), WorldError> {
     let contract = build.contract(main);
     let interface = Interface::new(&contract.abi, &|_| None);
-    let all = build.contracts.iter().filter(|it| it.is_deployable() && !config.parameters.is_empty());
+    let all = build.contracts.iter().filter(|contract| contract.is_deployable() && !config.parameters.is_empty());
     let deployable: Vec<&str> = all.map(|it| it.name.as_str()).chain(Mock::ALL.map(|mock| mock.names().0)).collect();
     for (name, written) in config.instances() {
         check_instance(name, &written.text, &deployable)
@@ -67,8 +67,10 @@ pub(super) fn check(build: &Build, main: ContractId, config: &WorldConfig) -> Re
             }
         } else if !deployable.contains(&written.text.as_str()) && !config.adds(&written.text) {
             let problem = "the build has no contract of this name that can be deployed";
-            let did_you_mean =
-                suggestion(&written.text, config.instances().map(|it| it.0).chain(deployable.iter().copied()));
+            let did_you_mean = suggestion(
+                &written.text,
+                config.instances().map(|instance| instance.0).chain(deployable.iter().copied()),
+            );
             return error(format!("`{}` for `{name}`: {problem}{did_you_mean}", written.text));
         }
     }

@@ -20,7 +20,7 @@ impl Draft<'_> {
         for (name, written) in config.instances() {
             let error =
                 move |problem| WorldError::configured(config, written, format!("`instances.{name}`: {problem}"));
-            let is_unique = table.instances().iter().filter(|it| it.name == name).count() == 1;
+            let is_unique = table.instances().iter().filter(|instance| instance.name == name).count() == 1;
             let Some(id) = table.named(name).filter(|_| is_unique) else {
                 return Err(error("another contract of the world has this name; choose another".to_owned()));
             };

@@ -38,7 +38,8 @@ pub(super) fn added_arguments(text: &str, id: InstanceId, table: &CallTable) -> 
     let instance = table.instance(id);
     let inputs = &instance.interface.constructor.inputs;
     arguments_of_setting(text, inputs, &|name| account(name, table)).map_err(|problem| {
-        let parameters = Vec::from_iter(inputs.iter().map(|it| format!("{} {}", it.ty, it.name).trim_end().to_owned()));
+        let parameters =
+            Vec::from_iter(inputs.iter().map(|input| format!("{} {}", input.ty, input.name).trim_end().to_owned()));
         format!("{problem}; give the arguments of `{}({})`", instance.contract, parameters.join(", "))
     })
 }
@@ -57,6 +58,6 @@ pub(crate) fn with_configured_calls(stored: &Setup, planned: &Setup, configured:
 impl CallTable {
     /// Whether a setup deploys every instance that the configuration adds.
     pub(crate) fn has_added_instances(&self, setup: &Setup) -> bool {
-        self.added.keys().all(|id| setup.deployments().any(|it| it.instance == *id))
+        self.added.keys().all(|id| setup.deployments().any(|deployment| deployment.instance == *id))
     }
 }

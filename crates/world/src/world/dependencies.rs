@@ -505,13 +505,15 @@ fn candidates(name: &str, choice: Choice<'_>) -> Vec<ContractId> {
     };
     candidates.retain(|contract| !choice.refused.contains(contract));
     // If several contracts share the type's name, prefer the contract that the main contract imports.
-    let namesakes =
-        candidates.iter().take_while(|it| types.named(only_contract(name).unwrap_or(name)).contains(it)).count();
+    let namesakes = candidates
+        .iter()
+        .take_while(|candidate| types.named(only_contract(name).unwrap_or(name)).contains(candidate))
+        .count();
     if namesakes > 1 {
         let main = choice.build.contract(choice.configured.0);
         let imports = bellwether_evm::code::Lineage::of(choice.build, main.source, &main.name).sources;
         let distance =
-            |id: &ContractId| imports.iter().take_while(|it| **it != choice.build.contract(*id).source).count();
+            |id: &ContractId| imports.iter().take_while(|import| **import != choice.build.contract(*id).source).count();
         candidates[..namesakes].sort_by_key(distance);
     }
     candidates

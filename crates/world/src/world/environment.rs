@@ -232,7 +232,7 @@ impl World {
         let asks_for_code =
             |text: &str| ["getCode", "getDeployedCode", "deployCode"].iter().any(|it| text.contains(it));
         if genesis.has_code(CHEATCODE_ADDRESS)
-            && build.sources.iter().any(|it| (it.is_test || !it.foreign) && asks_for_code(&it.text))
+            && build.sources.iter().any(|source| (source.is_test || !source.foreign) && asks_for_code(&source.text))
         {
             // A test may name any contract. If a library cannot be deployed, the cheatcode reports the error.
             for contract in build.contract_ids() {
@@ -327,7 +327,10 @@ impl World {
 }
 
 fn has_invariants(suite: &Contract) -> bool {
-    suite.abi.functions().any(|it| it.name.starts_with("invariant") || it.name.starts_with("statefulFuzz"))
+    suite
+        .abi
+        .functions()
+        .any(|function| function.name.starts_with("invariant") || function.name.starts_with("statefulFuzz"))
 }
 
 /// Whether a contract's code pushes this address as a constant.

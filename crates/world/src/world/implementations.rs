@@ -14,7 +14,8 @@ use std::collections::BTreeSet;
 pub(super) fn implementations(build: &Build, programs: &Programs, main: ContractId) -> Vec<ContractId> {
     let contract = build.contract(main);
     let constructor = contract.abi.constructor.as_ref();
-    let takes_code = constructor.is_some_and(|it| it.inputs.iter().any(|input| input.ty == "address"));
+    let takes_code =
+        constructor.is_some_and(|constructor| constructor.inputs.iter().any(|input| input.ty == "address"));
     if !takes_code || !programs.get(programs.id(main, Stage::Runtime)).has_opcode(opcode::DELEGATECALL) {
         return Vec::new();
     }

@@ -89,7 +89,7 @@ impl KeptPlan {
 impl<'a> Edits<'a> {
     /// Compares a build with the sources and contracts of the one before.
     pub(super) fn new(sources: &[Arc<Source>], contracts: &[Arc<Contract>], build: &'a Build) -> Self {
-        let texts: HashMap<_, _> = sources.iter().map(|it| (&it.name, &it.text)).collect();
+        let texts: HashMap<_, _> = sources.iter().map(|source| (&source.name, &source.text)).collect();
         let all = || (0..).map(SourceId).zip(&build.sources);
         let edited = all().filter(|(_, it)| texts.get(&it.name) != Some(&&it.text));
         let (mut edited, mut ids) = (Vec::from_iter(edited.map(|(id, _)| id)), Vec::new());
@@ -102,7 +102,7 @@ impl<'a> Edits<'a> {
             ids.push(id.filter(|_| new.is_none_or(|new| new.abi == old.abi)));
         }
         let mut importers = vec![Vec::new(); build.sources.len()];
-        all().for_each(|(id, source)| source.imports.iter().for_each(|it| importers[it.0 as usize].push(id)));
+        all().for_each(|(id, source)| source.imports.iter().for_each(|import| importers[import.0 as usize].push(id)));
         let affected = reachable(edited, |id| &importers[id.0 as usize]);
         let production = affected.iter().copied().filter(|id| !build.source(*id).is_test);
         let imported = reachable(production.collect(), |id| &build.source(id).imports);

@@ -118,7 +118,8 @@ impl Permissions {
         let mut ranked = Vec::new();
         for grant in grants {
             let Some(after) = self.act(plan, Action::Call(&grant), states.last()?) else { continue };
-            let hashed = self.executor.observation().preimages.iter().filter_map(|it| it.bytes.first_chunk::<32>());
+            let hashed =
+                self.executor.observation().preimages.iter().filter_map(|preimage| preimage.bytes.first_chunk::<32>());
             let keys = BTreeSet::from_iter(hashed.map(|key| U256::from_be_bytes(*key)));
             ranked.push((self.act(plan, Action::Call(&grant), &after).is_none(), grant, keys));
         }
@@ -219,7 +220,7 @@ impl Permissions {
         let outcome = self.executor.run(&state, &call);
         self.gas += outcome.gas;
         let seen = self.executor.observation();
-        let branches = BTreeSet::from_iter(seen.branches.iter().map(|it| (it.program, it.pc))).len();
+        let branches = BTreeSet::from_iter(seen.branches.iter().map(|branch| (branch.program, branch.pc))).len();
         Progress {
             succeeds: outcome.status == Status::Success,
             branches,

@@ -142,7 +142,7 @@ impl Draft<'_> {
     /// Whether a factory creates the main instance in a function, and not only in its constructor.
     fn has_creating_function(&self, factory: InstanceId) -> bool {
         let contract = self.dependencies.blueprints[usize::from(factory.0)].contract();
-        contract.is_some_and(|it| factories(self.build, self.programs, self.main).contains(&it))
+        contract.is_some_and(|contract| factories(self.build, self.programs, self.main).contains(&contract))
     }
 
     /// Whether an instance is the main one's factory or implementation.

@@ -21,7 +21,7 @@ const BEACON_SLOTS: u8 = 4;
 /// Whether a contract delegates, and has no function of the project that changes state.
 pub(crate) fn is_plain_proxy(build: &Build, programs: &Programs, id: ContractId) -> bool {
     let contract = build.contract(id);
-    let mut mutabilities = contract.abi.functions().map(|it| it.state_mutability);
+    let mut mutabilities = contract.abi.functions().map(|function| function.state_mutability);
     contract.abi.fallback.is_some()
         && (build.source(contract.source).foreign
             || mutabilities.all(|it| matches!(it, StateMutability::Pure | StateMutability::View)))
@@ -40,6 +40,6 @@ pub(crate) fn possible_implementations(state: &Snapshot, proxy: Address) -> Vec<
         return (0..BEACON_SLOTS).rev().map(|slot| read(beacon, U256::from(slot))).collect();
     }
     let code = state.code(proxy);
-    let immutables = code.windows(33).filter(|it| it[0] == opcode::PUSH32 && it[1..13] == [0; 12]);
-    immutables.map(|it| Address::from_slice(&it[13..])).chain([read(proxy, U256::ZERO)]).collect()
+    let immutables = code.windows(33).filter(|window| window[0] == opcode::PUSH32 && window[1..13] == [0; 12]);
+    immutables.map(|immutable| Address::from_slice(&immutable[13..])).chain([read(proxy, U256::ZERO)]).collect()
 }

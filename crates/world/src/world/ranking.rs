@@ -89,8 +89,9 @@ pub(super) fn best_world(
     });
     let (Some(mut plan), Some(winner)) = (found, winner) else { return declared.plan };
     plan.world.seeds = winner.rehearsal.seeds.as_slice().into();
-    let has_more =
-        |declared: &Plan| plan.setup.deployments().any(|it| usize::from(it.instance.0) >= declared.blueprints.len());
+    let has_more = |declared: &Plan| {
+        plan.setup.deployments().any(|deployment| usize::from(deployment.instance.0) >= declared.blueprints.len())
+    };
     plan.world.declared_setup = declared.plan.ok().filter(has_more).map(|declared| declared.setup);
     Ok(plan)
 }
@@ -143,7 +144,8 @@ impl Ranking<'_> {
         let changes: Vec<(usize, Option<usize>)> = changes.collect();
         let incumbent = incumbent.filter(|picks| picks.iter().zip(&own).all(|(pick, own)| pick >= own));
         let extensions = Vec::from_iter(swaps.iter().enumerate().filter_map(|(at, swap)| Some((at, swap.extension?))));
-        let unextended = |(at, pick): (usize, &Option<usize>)| pick.filter(|_| extensions.iter().all(|it| it.0 != at));
+        let unextended =
+            |(at, pick): (usize, &Option<usize>)| pick.filter(|_| extensions.iter().all(|extension| extension.0 != at));
         let incumbent = incumbent.map(|picks| Picks::from_iter(picks.iter().enumerate().map(unextended)));
         let (mut best, mut seen) = (None, Vec::new());
         for picks in incumbent.iter().chain([&own, &mocked]) {
@@ -168,7 +170,7 @@ impl Ranking<'_> {
             // A stub lets any call succeed, so its score is not comparable with the real contract's.
             let former = best.take_if(|_| is_real);
             self.challenge(&mut best, &mut seen, picks);
-            if former.is_some() && best.as_ref().is_none_or(|it| it.is_locked || it.rehearsal.score == 0) {
+            if former.is_some() && best.as_ref().is_none_or(|best| best.is_locked || best.rehearsal.score == 0) {
                 best = former;
             }
         }
@@ -225,7 +227,7 @@ impl Ranking<'_> {
                 let mut opened = after.attempts.effective.difference(&before.attempts.effective);
                 let needed_wiring = |call: &CallId| {
                     best.plan.calls.is_used(call.target)
-                        && calls.function(*call).inputs.iter().all(|it| it.ty.contract_types().is_empty())
+                        && calls.function(*call).inputs.iter().all(|input| input.ty.contract_types().is_empty())
                 };
                 let is_wired_to_itself =
                     |step: &Transaction| step.names(calls.instance(step.call.target).address, &best.plan.calls);

@@ -68,7 +68,8 @@ impl Draft<'_> {
                 return Break(Some(found));
             }
             let seen = self.observation();
-            let checks = seen.branches.iter().rev().filter(|it| it.in_source).take(LAST_BRANCHES).copied().collect();
+            let checks =
+                seen.branches.iter().rev().filter(|branch| branch.in_source).take(LAST_BRANCHES).copied().collect();
             Continue(Some(Rejected { numbers, depth: seen.length, checks }))
         };
         climb(numbers, &mut run).break_value().flatten()
@@ -186,14 +187,15 @@ fn flips(check: &Branch, old: U256, new: U256) -> bool {
 fn bound<T>(from: &Rejected, at: usize, run: &mut TryNumbers<'_, T>) -> ControlFlow<T, Option<(Branch, U256)>> {
     let number = from.numbers[at];
     // `a && b` branches on its boolean result after the comparison that decided it.
-    let Some(nth) = from.checks.iter().position(|it| it.left.max(it.right) > U256::ONE || number <= U256::ONE) else {
+    let Some(nth) = from.checks.iter().position(|check| check.left.max(check.right) > U256::ONE || number <= U256::ONE)
+    else {
         return Continue(None);
     };
     let check = from.checks[nth];
     let direct = [(check.left, check.right), (check.right, check.left)].into_iter().find(|(own, _)| *own == number);
     let probe = run(from.with(at, number.wrapping_add(U256::ONE)))?.filter(|it| it.depth == from.depth);
     let gap = |it: &Branch| I256::from_raw(it.left.wrapping_sub(it.right));
-    let bound = match (probe.as_ref().and_then(|it| it.checks.get(nth)), direct) {
+    let bound = match (probe.as_ref().and_then(|probe| probe.checks.get(nth)), direct) {
         (Some(moved), _) if *moved == check => None,
         (_, Some((_, other))) => Some(other),
         (Some(moved), None) => gap(&check)

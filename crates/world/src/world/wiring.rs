@@ -68,15 +68,20 @@ impl Draft<'_> {
     /// Makes the wiring calls of a setter such as `file(bytes32 what, address)`, one for each key that it compares `what` with.
     fn keyed_calls(&mut self, id: CallId, state: &mut Snapshot) -> Vec<Transaction> {
         let inputs = &self.generator.calls.function(id).inputs;
-        let Some(at) = inputs.iter().rposition(|it| it.ty == Type::FixedBytes(32)) else { return Vec::new() };
+        let Some(at) = inputs.iter().rposition(|input| input.ty == Type::FixedBytes(32)) else { return Vec::new() };
         let mut call = self.plain_call(id);
         call.arguments[at] = Value::FixedBytes(UNKNOWN_KEY, 32);
         self.act(Action::Call(&call), state);
-        let sides = self.observation().branches.iter().flat_map(|it| [[it.left, it.right], [it.right, it.left]]);
-        let keys =
-            BTreeSet::from_iter(sides.map(|it| it.map(B256::from)).filter(|it| it[0] == UNKNOWN_KEY).map(|it| it[1]));
+        let sides = self
+            .observation()
+            .branches
+            .iter()
+            .flat_map(|branch| [[branch.left, branch.right], [branch.right, branch.left]]);
+        let keys = BTreeSet::from_iter(
+            sides.map(|side| side.map(B256::from)).filter(|it| it[0] == UNKNOWN_KEY).map(|it| it[1]),
+        );
         let mut calls = Vec::new();
-        for key in keys.into_iter().filter(|it| *it != UNKNOWN_KEY).take(TRIES) {
+        for key in keys.into_iter().filter(|key| *key != UNKNOWN_KEY).take(TRIES) {
             call.arguments[at] = Value::FixedBytes(key, 32);
             let (_, after) = self.act(Action::Call(&call), state);
             if self.introduces(&call, state, &after) {

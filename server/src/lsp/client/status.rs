@@ -188,7 +188,7 @@ mod tests {
         };
         // No single client gets all commands.
         let all = commands.commands().chain(Capabilities { code_action_literals: false, ..commands }.commands());
-        assert_eq!(BTreeSet::from_iter(cells("command").iter().map(|it| &it[..])), all.collect());
+        assert_eq!(BTreeSet::from_iter(cells("command").iter().map(|cell| &cell[..])), all.collect());
     }
 
     #[test]

@@ -336,7 +336,7 @@ impl BuildLoop {
         compiler.overlay(unsaved.clone());
         let is_superseded = || !self.superseded && self.stale.load(Ordering::SeqCst);
         let build = Arc::new(compiler.build(&project, &is_superseded));
-        if self.stamps.as_mut().is_some_and(|it| it.refresh(&project)) {
+        if self.stamps.as_mut().is_some_and(|stamps| stamps.refresh(&project)) {
             self.events.emit(ProjectEvent::FilesChanged);
             self.stale.store(true, Ordering::SeqCst);
         }

@@ -55,7 +55,8 @@ impl FuzzedProject {
             ProjectEvent::BehaviourChanged => self.update_behaviour(),
             ProjectEvent::Mutated(mutated) if mutated.is_current() => {
                 self.mutation.finish();
-                let mutants = mutated.results.into_iter().flat_map(|it| it.mutants).map(|it| (it.0.id.clone(), it));
+                let mutants =
+                    mutated.results.into_iter().flat_map(|result| result.mutants).map(|it| (it.0.id.clone(), it));
                 Arc::make_mut(&mut self.results_mut().mutants).extend(mutants);
             }
             ProjectEvent::Mutated(_) => return false,
@@ -121,7 +122,10 @@ impl FuzzedProject {
     fn replayed(&mut self, generation: u64, findings: Vec<Arc<Finding>>, measured: Measured, now: Instant) {
         if generation == self.generation {
             // The list may have a finding whose own event is still on its way.
-            findings.iter().filter(|it| self.results.is_new(it)).for_each(|it| self.timeline.found(it));
+            findings
+                .iter()
+                .filter(|finding| self.results.is_new(finding))
+                .for_each(|finding| self.timeline.found(finding));
             self.results_mut().replayed(findings);
             self.budget = FuzzingTime::of(self.results.compiled.as_deref().map_or(0, budget), now);
             (self.throughput, self.settles_at) = (None, now + SETTLING);

@@ -242,7 +242,7 @@ impl Results {
     /// The unused suppressions in the project's own files.
     pub(crate) fn unused_suppressions(&self) -> impl Iterator<Item = &IdleIgnore> {
         let project = self.compiled.as_ref().map(|compiled| &compiled.project);
-        let is_own = move |path: &Path| project.is_some_and(|it| it.role(path) != FileRole::Dependency);
+        let is_own = move |path: &Path| project.is_some_and(|project| project.role(path) != FileRole::Dependency);
         self.unused_suppressions.iter().filter(move |idle| is_own(&idle.path))
     }
 

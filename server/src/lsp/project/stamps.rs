@@ -67,12 +67,12 @@ impl RecordingStamps {
 
 /// Whether a build compiled all files, and the project's own still have its texts.
 pub(super) fn matches_disk(build: &Build) -> bool {
-    let own = build.sources.iter().filter(|it| !it.foreign || it.is_test);
+    let own = build.sources.iter().filter(|source| !source.foreign || source.is_test);
     // Generated wrappers have no file.
     let mut files = own.filter(|it| it.name.ends_with(".sol"));
     !build.has_errors()
         && build.failed.is_subset(&build.later)
-        && files.all(|it| read_text(&it.path).is_ok_and(|text| *text == *it.text))
+        && files.all(|file| read_text(&file.path).is_ok_and(|text| *text == *file.text))
 }
 
 fn stamp(path: &Path) -> Stamp {

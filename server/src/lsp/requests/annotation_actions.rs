@@ -12,7 +12,7 @@ pub(super) fn actions(view: &View, path: &Path, range: Range) -> Vec<CodeActionO
     };
     let text = document.text();
     let mut actions = offered(view, path, range, &text, AnnotationFix::of_near_misses(&text));
-    for build in view.projects.iter().filter_map(|it| Some(&it.compiled.as_ref()?.build)) {
+    for build in view.projects.iter().filter_map(|project| Some(&project.compiled.as_ref()?.build)) {
         let Some(id) = build.source_at(path) else { continue };
         let text = &build.source(id).text;
         let errors = build.annotation_errors().into_iter().filter(|((source, _), _)| *source == id);

@@ -10,10 +10,10 @@ use tower_lsp_server::ls_types::{
 pub(crate) fn completions(view: &View, path: &Path, at: Position) -> Option<CompletionResponse> {
     let (text, cursor) = view.documents.text_at(path, at)?;
     // The file's own imports come first, but it may have gained some since it last compiled.
-    let builds = view.projects.iter().filter_map(|it| Some(&it.compiled.as_ref()?.build));
+    let builds = view.projects.iter().filter_map(|project| Some(&project.compiled.as_ref()?.build));
     let imported = builds.flat_map(|build| {
         let own = build.source_at(path).into_iter().flat_map(|id| build.imported_by(id));
-        own.map(|id| &*build.source(id).text).chain(build.sources.iter().map(|it| &*it.text))
+        own.map(|id| &*build.source(id).text).chain(build.sources.iter().map(|source| &*source.text))
     });
     let (typed, names) = annotation_completions(&text, cursor, imported)?;
     let range = Range::new(Position::new(at.line, at.character.checked_sub(typed as u32)?), at);

@@ -30,9 +30,10 @@ pub(crate) fn hover(view: &View, path: &Path, position: Position) -> Option<Hove
     let markdown = view.capabilities.hover_markdown;
     let Some((_, TrackedRange { range, .. })) = here.first() else {
         let mut changes = view.projects.iter().flat_map(|results| behaviour::shown(results, &view.documents, path));
-        let changed = changes.find_map(|it| {
-            let range = [it.range, it.head].into_iter().find(|range| (range.start..=range.end).contains(&position))?;
-            Some(shown(markdown, it.hover(markdown), range))
+        let changed = changes.find_map(|change| {
+            let range =
+                [change.range, change.head].into_iter().find(|range| (range.start..=range.end).contains(&position))?;
+            Some(shown(markdown, change.hover(markdown), range))
         });
         let missed = view.projects.iter().flat_map(|results| mutants::missed(results, &view.documents, path));
         let missed = Vec::from_iter(missed.filter(|it| (it.range.start..=it.range.end).contains(&position)));

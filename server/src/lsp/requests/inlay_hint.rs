@@ -44,7 +44,7 @@ fn values_in(finding: &Finding, path: &Path, shows_all: bool) -> Vec<(u32, Vec<S
         // The compared values suffice, so skip the replay for line values.
         return vec![(line, compared.clone())];
     }
-    let here = finding.line_values().iter().filter(|it| build.source(it.source).path == path);
+    let here = finding.line_values().iter().filter(|value| build.source(value.source).path == path);
     let mut found: BTreeMap<u32, Vec<String>> =
         here.filter(|it| shows_all || Some(it.line) == own).map(|it| (it.line, it.values.clone())).collect();
     found.extend(own.zip(of_own));

@@ -47,9 +47,11 @@ fn action(
 /// The actions that check a production function whose first line is in a range, and its file. The project must have tests.
 pub(super) fn checks(view: &View, path: &Path, range: Range) -> Vec<CodeActionOrCommand> {
     let found = view.projects.iter().find_map(|results| {
-        let compiled = results.compiled.as_ref().filter(|it| it.build.sources.iter().any(|source| source.is_test))?;
-        let source =
-            mutate::production_sources(&compiled.project, &compiled.build).into_iter().find(|it| it.path == path)?;
+        let compiled =
+            results.compiled.as_ref().filter(|compiled| compiled.build.sources.iter().any(|source| source.is_test))?;
+        let source = mutate::production_sources(&compiled.project, &compiled.build)
+            .into_iter()
+            .find(|source| source.path == path)?;
         let tracker = view.documents.tracker(path, &source.text, results.text_on_disk(path));
         let is_here = |span| {
             tracker.locate(span).is_some_and(|it| (range.start.line..=range.end.line).contains(&it.range.start.line))
@@ -67,11 +69,14 @@ pub(super) fn checks(view: &View, path: &Path, range: Range) -> Vec<CodeActionOr
 /// The scope that the arguments of [`MUTATE`] name.
 pub(crate) fn scope(view: &View, arguments: &[Value]) -> Result<Scope, String> {
     const WRONG: &str = "the arguments must be a file and, if only that is wanted, the name of a function";
-    let uri =
-        arguments.first().and_then(|it| Uri::deserialize(it).ok()).filter(|_| arguments.len() <= 2).ok_or(WRONG)?;
-    let function = arguments.get(1).map(|it| it.as_str().map(str::to_owned).ok_or(WRONG)).transpose()?;
+    let uri = arguments
+        .first()
+        .and_then(|argument| Uri::deserialize(argument).ok())
+        .filter(|_| arguments.len() <= 2)
+        .ok_or(WRONG)?;
+    let function = arguments.get(1).map(|argument| argument.as_str().map(str::to_owned).ok_or(WRONG)).transpose()?;
     let file = view.path(&uri).ok_or_else(|| format!("{} is not a file", uri.as_str()))?;
-    match view.projects.iter().any(|it| it.has_source(&file)) {
+    match view.projects.iter().any(|project| project.has_source(&file)) {
         true => Ok(Scope { file, function }),
         false => Err(format!("{} is not compiled; open and save it, then ask again", file.display())),
     }
@@ -92,7 +97,7 @@ pub(super) fn fixes(view: &View, results: &Results, path: &Path, range: Range) -
 /// Compiles and runs the test for a gap, then asks the client to write and open it.
 pub(super) fn write_test(view: &View, arguments: &[Value]) -> Result<Outgoing, String> {
     let [Value::String(id)] = arguments else { return Err("the argument must be the id of one mutant".to_owned()) };
-    let found = view.projects.iter().find_map(|it| it.compiled.as_ref().zip(it.mutants.get(id)));
+    let found = view.projects.iter().find_map(|project| project.compiled.as_ref().zip(project.mutants.get(id)));
     let (compiled, gap) =
         found.ok_or_else(|| format!("the current code has no mutant {id}; check the function again"))?;
     let project = &without_via_ir(&compiled.project);
@@ -108,7 +113,7 @@ pub(super) fn write_test(view: &View, arguments: &[Value]) -> Result<Outgoing, S
         mutate::write_tests(&request, std::slice::from_ref(gap), &|path| file_edits::text(&view.documents, path));
     let test = written.tests.remove(id).unwrap_or_else(|| Err("no calls tell it from the original".to_owned()));
     let name = test.map_err(|why| format!("no test was written: {why}"))?;
-    written.changes.sort_by_key(|it| !it.after.contains(&name));
+    written.changes.sort_by_key(|change| !change.after.contains(&name));
     let WrittenTest { edit, uri, function } =
         regression_test::written(view, &GeneratedTest { name, changes: written.changes })?;
     Ok(Outgoing::ApplyEdit(Box::new(edit), view.capabilities.show_document.then(|| shown(uri, function))))

@@ -41,7 +41,7 @@ impl TestRun {
     pub(crate) fn requested(view: &View, arguments: &[Value]) -> Result<Self, String> {
         let [Value::String(root)] = arguments else { return Err("the argument must be a project's root".to_owned()) };
         let mut projects = view.projects.iter().filter_map(|results| results.compiled.as_deref());
-        let compiled = projects.find(|it| it.project.root.to_str() == Some(root.as_str()));
+        let compiled = projects.find(|project| project.project.root.to_str() == Some(root.as_str()));
         Self::of(compiled.ok_or_else(|| format!("{root} is not the root of an open project"))?)
     }
 

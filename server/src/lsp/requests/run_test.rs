@@ -40,7 +40,7 @@ pub(crate) fn run_test(view: &View, RunTestParams { id }: &RunTestParams) -> Res
     let (results, test, item) = found.ok_or_else(|| format!("there is no test {id} any more"))?;
     let output = (item.state != TestState::Pending).then(|| test.output()).flatten().unwrap_or_default();
     let finding = results.findings().find(|finding| item.finding.as_ref() == Some(&finding.id));
-    Ok(TestOutput { test: item, output, sides: finding.and_then(|it| sides(it)) })
+    Ok(TestOutput { test: item, output, sides: finding.and_then(|finding| sides(finding)) })
 }
 
 fn sides(finding: &Finding) -> Option<Sides> {

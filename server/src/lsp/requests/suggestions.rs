@@ -87,7 +87,7 @@ pub(crate) fn search(
             path.display()
         )
     })?;
-    let seed = results.compiled.as_ref().and_then(|it| it.project.config.seed).unwrap_or_else(random_seed);
+    let seed = results.compiled.as_ref().and_then(|compiled| compiled.project.config.seed).unwrap_or_else(random_seed);
     let (mut found, start) = (Suggestions::default(), Instant::now());
     found.add(contract, seed, &|| interrupted.load(Ordering::SeqCst) || start.elapsed() > TIME);
     Ok((contract.harness.build.clone(), found))
@@ -119,6 +119,7 @@ fn insertion(view: &View, build: &Build, suggestion: &Suggestion) -> Option<(Uri
     let line = source.text[..suggestion.offset as usize].rsplit('\n').next()?;
     let indent = &line[..line.len() - line.trim_start().len()];
     let end = if source.text.contains("\r\n") { "\r\n" } else { "\n" };
-    let edit = TextEdit::new(Range::new(at, at), suggestion.comment.lines().flat_map(|it| [it, end, indent]).collect());
+    let edit =
+        TextEdit::new(Range::new(at, at), suggestion.comment.lines().flat_map(|line| [line, end, indent]).collect());
     Some((view.documents.uri(&source.path)?, edit))
 }

@@ -89,10 +89,10 @@ impl CheckedTest {
         let test = &self.written.changes[0];
         let removal = [FileChange { after: test.before.clone().unwrap_or_default(), ..test.clone() }];
         let change = |FileChange { path, before, after }: &FileChange| {
-            let written = self.written.changes.iter().find(|it| it.path == *path).map(|it| &it.after);
+            let written = self.written.changes.iter().find(|change| change.path == *path).map(|change| &change.after);
             let now = file_edits::text(&view.documents, path).ok()?;
             // Editors differ in line ends, and in the blank line at the end of a new file.
-            let is_untouched = now.as_ref().map(|it| it.trim_end().lines()).into_iter().flatten().eq(written
+            let is_untouched = now.as_ref().map(|now| now.trim_end().lines()).into_iter().flatten().eq(written
                 .or(before.as_ref())
                 .map(|it| it.trim_end().lines())
                 .into_iter()

@@ -30,7 +30,7 @@ pub(super) fn actions(view: &View, results: &Results, path: &Path, range: Range)
     let left_out = results.not_fuzzed().filter(|it| is_here(&it.build, it.build.shown_at(it.contract)));
     let blocked = results.survey().contracts.iter().filter(|contract| {
         let (build, reverting) =
-            (&contract.harness.build, contract.functions.iter().filter(|it| it.always_reverted.is_some()));
+            (&contract.harness.build, contract.functions.iter().filter(|function| function.always_reverted.is_some()));
         let mut places =
             reverting.map(|function| function.definition).chain([build.shown_at(contract.harness.contract)]);
         !contract.never_succeeded.is_empty() && places.any(|place| is_here(build, place))
@@ -69,7 +69,7 @@ fn inferred_world(
     build: &Arc<Build>,
     contract: ContractId,
 ) -> Option<(Arc<Harness>, Setup)> {
-    let mut known = results.survey().contracts.iter().filter(|it| Arc::ptr_eq(&it.harness.build, build));
+    let mut known = results.survey().contracts.iter().filter(|contract| Arc::ptr_eq(&contract.harness.build, build));
     let is_inferred = |it: &Harness| it.contract == contract && it.suite().is_none() && it.recorded().is_none();
     if let Some(survey) = known.clone().find(|it| is_inferred(&it.harness)) {
         return Some((survey.harness.clone(), survey.working_setup().unwrap_or_else(|| survey.harness.setup.clone())));

@@ -106,7 +106,8 @@ impl Campaign {
             self.sessions().keys().any(|key| (key.file.as_str(), key.name.as_str()) == build.qualified_name(id))
         };
         let is_interrupted = planned.iter().any(|(id, planned)| planned.is_err() && has_session(*id))
-            || recordings.is_interrupted && self.sessions().values().any(|it| it.harness.recorded().is_some());
+            || recordings.is_interrupted
+                && self.sessions().values().any(|session| session.harness.recorded().is_some());
         if !is_interrupted {
             turn.later_build(planned, recordings);
         }

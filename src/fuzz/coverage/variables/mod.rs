@@ -120,22 +120,26 @@ impl AnnotatedVariables {
             })
         };
         // The optimizer precomputes the slots of constant keys, so such a change is known only by its function.
-        let has_untraced_change =
-            |entry: &Entry| changes.untraced.get(&program).is_some_and(|all| entry.is_none_or(|it| all.contains(&it)));
+        let has_untraced_change = |entry: &Entry| {
+            changes.untraced.get(&program).is_some_and(|all| entry.is_none_or(|entry| all.contains(&entry)))
+        };
         let has_changed = |path: &Path, writers: &[Entry]| {
             if self.transient.contains(&path.declaration) {
                 // Transient writes are not recorded.
                 return writers.iter().any(|it| it.is_none_or(|it| changes.after_setup.contains(&(program, it))));
             }
-            parts.iter().any(|it| it.declaration == path.declaration && path.contains(&it.name))
+            parts.iter().any(|part| part.declaration == path.declaration && path.contains(&part.name))
                 || (path.text.contains(INDEX) || !path.is_value()) && writers.iter().any(has_untraced_change)
         };
         let needed = |entries: Vec<&Entry>| {
-            let functions = harness.interface().functions.iter().filter(|it| it.kind == FunctionKind::Function);
-            let functions = functions.filter(|it| entries.contains(&&it.selector) && !is_initializer(&it.selector));
-            Vec::from_iter(BTreeSet::from_iter(functions.map(|it| Needed {
-                name: it.name.clone(),
-                has_succeeded: it.selector.is_some_and(|it| changes.after_setup.contains(&(program, it))),
+            let functions =
+                harness.interface().functions.iter().filter(|function| function.kind == FunctionKind::Function);
+            let functions = functions
+                .filter(|function| entries.contains(&&function.selector) && !is_initializer(&function.selector));
+            Vec::from_iter(BTreeSet::from_iter(functions.map(|function| Needed {
+                name: function.name.clone(),
+                has_succeeded:
+                    function.selector.is_some_and(|selector| changes.after_setup.contains(&(program, selector))),
             })))
         };
         let unchanged = |Variables { paths, reads_more, callers }: &Variables| {
@@ -144,7 +148,7 @@ impl AnnotatedVariables {
             let has_changed_entries =
                 same.is_empty() && !paths.is_empty() && paths.iter().all(|(it, _)| it.text.contains(INDEX));
             same.retain(|(_, writers)| !writers.iter().all(is_initializer));
-            let wanted = paths.iter().filter(|it| same.is_empty() || same.contains(it));
+            let wanted = paths.iter().filter(|path| same.is_empty() || same.contains(path));
             Unchanged {
                 variables: same.iter().map(|(path, _)| path.text.clone()).collect(),
                 is_all,

@@ -53,7 +53,7 @@ impl<'a, 'b> Named<'a, 'b> {
                 .chain(&layout.fields)
                 .filter(|it| it.declaration.is_some_and(is_inherited))
                 .collect(),
-            definitions: definitions.map(|it| &it.written.kind).collect(),
+            definitions: definitions.map(|definition| &definition.written.kind).collect(),
             paths: Vec::new(),
             reads_more: false,
         };
@@ -118,8 +118,10 @@ impl<'a, 'b> Named<'a, 'b> {
     }
 
     fn add(&mut self, name: &str, steps: &[&str]) {
-        let defined =
-            self.definitions.iter().position(|it| matches!(it, Kind::Define { name: own, .. } if own == name));
+        let defined = self
+            .definitions
+            .iter()
+            .position(|definition| matches!(definition, Kind::Define { name: own, .. } if own == name));
         if let Some(Kind::Define { parameters, body, .. }) = defined.map(|at| self.definitions.remove(at)) {
             self.visit(body, &[], &Vec::from_iter(parameters.iter().map(|(_, name)| name.as_str())));
         } else if let Some(variable) = self.visible.iter().copied().rfind(|it| it.name == name) {

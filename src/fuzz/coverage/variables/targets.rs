@@ -16,14 +16,14 @@ pub(super) fn of(harness: &Harness, writes: &BTreeSet<SourceRange>) -> Vec<Vec<A
     let (mut of_writes, mut clauses) = (BTreeMap::<SourceRange, Vec<At>>::new(), Vec::new());
     for block in program.code_blocks() {
         let instructions = program.instructions_of(program.block(block));
-        let mut hooks = instructions.iter().filter_map(|it| Hook::read(it.pushed(&program.code)?));
+        let mut hooks = instructions.iter().filter_map(|instruction| Hook::read(instruction.pushed(&program.code)?));
         if hooks.any(|hook| {
             matches!(hook.operation, Operation::Held | Operation::MustSucceed | Operation::MustRevert)
                 && annotations.contains_key(&hook.id)
         }) {
             clauses.push(vec![(id, block)]);
         }
-        let ranges = instructions.iter().filter_map(|it| program.range(it.pc));
+        let ranges = instructions.iter().filter_map(|instruction| program.range(instruction.pc));
         for write in BTreeSet::from_iter(ranges.filter(|range| writes.contains(range))) {
             of_writes.entry(write).or_default().push((id, block));
         }

@@ -116,7 +116,9 @@ fn follow(
     budget: &mut TransactionBudget<'_>,
 ) -> Arc<State> {
     let mut state = start.clone();
-    for call in start.last_calls(MAX_FOLLOWED).into_iter().filter(|it| it.sender == deployer && it.reaction.is_none()) {
+    for call in
+        start.last_calls(MAX_FOLLOWED).into_iter().filter(|call| call.sender == deployer && call.reaction.is_none())
+    {
         if budget.is_spent() || cx.session.harness.is_test_call(call.call) {
             break;
         }

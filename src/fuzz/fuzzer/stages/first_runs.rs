@@ -65,7 +65,7 @@ impl Inputs {
 
 impl FirstRuns {
     pub(super) fn of(calls: &CallTable) -> Self {
-        let tests = calls.rules().properties.iter().filter(|it| it.kind.is_drawn());
+        let tests = calls.rules().properties.iter().filter(|property| property.kind.is_drawn());
         Self {
             due: tests.map(|it| Inputs { test: it.call, accepted: 0, rejected: 0, capped: 0 }).collect(),
             later: Vec::new(),

@@ -27,10 +27,10 @@ pub(super) fn repay(
     let payer = unpaid.reaction.as_ref().filter(|_| !budget.is_spent() && cx.uses("repayment"))?.account;
     let outcome = cx.peek_in_detail(executor, &state.snapshot, unpaid, budget);
     let (table, nodes) = (cx.generator.calls.clone(), outcome.map(|_| executor.observation().calls.nodes())?);
-    let callback = nodes.iter().find(|it| it.depth > 0 && it.target == payer)?;
+    let callback = nodes.iter().find(|node| node.depth > 0 && node.target == payer)?;
     let creditor = callback.caller;
     let tokens: BTreeSet<Address> =
-        nodes.iter().filter(|it| asks_own_balance(it, creditor)).map(|it| it.target).collect();
+        nodes.iter().filter(|node| asks_own_balance(node, creditor)).map(|node| node.target).collect();
     let transfers = tokens.into_iter().filter_map(|token| {
         let target = table.at(token)?;
         Some(CallId {

@@ -36,7 +36,8 @@ impl Sign {
         let (harness, table) = (&cx.session.harness, &cx.session.harness.calls);
         let functions =
             table.of_main(table.state_changing()).iter().filter(|_| table.signs && !harness.has_fixed_setup());
-        let signed = Vec::from_iter(functions.copied().filter(|it| takes_signature(&table.function(*it).inputs)));
+        let signed =
+            Vec::from_iter(functions.copied().filter(|function| takes_signature(&table.function(*function).inputs)));
         Self { left: signed.repeat(CALLS), root: None, successes: BTreeMap::new() }
     }
 }
@@ -52,8 +53,10 @@ impl Stage for Sign {
             // The first root may have random arguments without the owner's address, so it is only a fallback for the
             // plan.
             let bases = [&cx.session.harness.setup, &*cx.roots[0].setup];
-            let mut setups = bases.map(|it| it.with_signers(World::owner(), &World::senders())).into_iter().flatten();
-            setups.find_map(|it| Some(Arc::new(State::root(cx.set_up(executor, &it).1?, it, &cx.session.meter))))
+            let mut setups =
+                bases.map(|base| base.with_signers(World::owner(), &World::senders())).into_iter().flatten();
+            setups
+                .find_map(|setup| Some(Arc::new(State::root(cx.set_up(executor, &setup).1?, setup, &cx.session.meter))))
         });
         let Some(root) = &self.root else { return self.left.clear() };
         let transaction = cx.generator.transaction(&mut cx.rng, call);

@@ -49,8 +49,8 @@ fn take_over_uninitialized(
     map_accounts(table, &mut initialize, &|it| if is_actor(it) { attacker } else { it });
     // A threshold of one lets the attacker act alone.
     let mut alone = initialize.clone();
-    alone.arguments.iter_mut().for_each(|it| {
-        if let Value::Uint(number, _) = it {
+    alone.arguments.iter_mut().for_each(|argument| {
+        if let Value::Uint(number, _) = argument {
             *number = U256::ONE;
         }
     });
@@ -61,7 +61,10 @@ fn take_over_uninitialized(
     })?;
     for call in table.of_main(table.state_changing()) {
         let mut call = Transaction::with_nothing(*call, attacker, table);
-        call.arguments.iter_mut().filter(|it| it.as_address().is_some()).for_each(|it| *it = Value::Address(attacker));
+        call.arguments
+            .iter_mut()
+            .filter(|argument| argument.as_address().is_some())
+            .for_each(|argument| *argument = Value::Address(attacker));
         if budget.is_spent() {
             return None;
         }

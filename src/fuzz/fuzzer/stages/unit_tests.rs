@@ -24,7 +24,8 @@ impl UnitTests {
     pub(super) fn of(session: &Session) -> Self {
         let (calls, records) = (&session.harness.calls, session.call_records());
         let properties = calls.rules().properties.iter().rev();
-        let unrun = properties.filter(|it| !it.kind.is_drawn() && it.kind != PropertyKind::AfterInvariant);
+        let unrun =
+            properties.filter(|property| !property.kind.is_drawn() && property.kind != PropertyKind::AfterInvariant);
         let rows = |call: CallId| (0..calls.rows(call).map_or(1, <[_]>::len)).rev().map(move |row| (call, row));
         let priority = |test: CallId, row: usize| match records.0.get(&test) {
             // An earlier fuzzer of the session has run it.

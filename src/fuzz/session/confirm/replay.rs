@@ -107,7 +107,10 @@ impl Session {
 
     fn replay_one(&self, oracles: &mut OracleSet, old: &Earlier) -> Checked<(), Finding> {
         let (harness, saved) = (&self.harness, &old.saved);
-        let live = old.finding.as_ref().map(|it| Adapted::between(&it.harness.calls, &harness.calls, &it.sequence));
+        let live = old
+            .finding
+            .as_ref()
+            .map(|finding| Adapted::between(&finding.harness.calls, &harness.calls, &finding.sequence));
         let adapted = match live.map_or_else(|| saved.adapted(&harness.calls), Ok) {
             Ok(adapted) => adapted,
             Err(why) => return Checked::skipped(NOT_REPLAYED, why, RESTORE_WORLD),
@@ -134,7 +137,8 @@ impl Session {
     /// The violations of a finding's oracle, those with the same expression and cause first.
     fn candidates(&self, old: &Finding, violations: &[Violation]) -> Vec<Violation> {
         let was = expression(&old.harness, &old.violation);
-        let mut all = Vec::from_iter(violations.iter().copied().filter(|it| it.oracle == old.violation.oracle));
+        let mut all =
+            Vec::from_iter(violations.iter().copied().filter(|violation| violation.oracle == old.violation.oracle));
         all.sort_by_key(|it| {
             (expression(&self.harness, it) != was, it.cause.describe() != old.violation.cause.describe())
         });

@@ -56,7 +56,7 @@ impl Session {
     /// Reports a finding in the most real world in which one of its `forms` reproduces.
     pub(in crate::fuzz::session) fn retry(&self, forms: &[&Finding]) {
         for real in self.real_worlds() {
-            if forms.iter().any(|it| real.findings.reports(&it.violation, it.most) || real.adopt(it)) {
+            if forms.iter().any(|form| real.findings.reports(&form.violation, form.most) || real.adopt(form)) {
                 break;
             }
         }
@@ -66,11 +66,14 @@ impl Session {
     pub(super) fn adopt(&self, invented: &Finding) -> bool {
         let (harness, violation, from) = (&self.harness, invented.violation, &invented.harness.calls);
         let adaptation = Adaptation::between(from, &harness.calls);
-        let calls =
-            invented.sequence.transactions.iter().filter(|it| from.function(it.call).kind != FunctionKind::Answer);
-        let calls = calls.filter_map(|it| adaptation.transaction(it));
+        let calls = invented
+            .sequence
+            .transactions
+            .iter()
+            .filter(|transaction| from.function(transaction.call).kind != FunctionKind::Answer);
+        let calls = calls.filter_map(|call| adaptation.transaction(call));
         let calls = Vec::from_iter(
-            calls.filter(|it| harness.calls.calls().contains(&it.call) && !harness.is_called(it.sender)),
+            calls.filter(|call| harness.calls.calls().contains(&call.call) && !harness.is_called(call.sender)),
         );
         let deployers = [World::owner(), TEST_ADDRESS].into_iter().chain(harness.world.people.iter().copied());
         let mut sequences = Vec::from_iter(deployers.take(MAX_DEPLOYERS).map(|deployer| {
@@ -101,7 +104,7 @@ impl Session {
                 ) == Some(true)
         };
         let mut oracles = self.oracles();
-        let mut shown = sequences.into_iter().filter(|it| !it.transactions.is_empty() && shows(it));
+        let mut shown = sequences.into_iter().filter(|sequence| !sequence.transactions.is_empty() && shows(sequence));
         let Some(found) = shown.find_map(|it| self.describe(&mut oracles, it, violation, invented.discovery).ok())
         else {
             return false;

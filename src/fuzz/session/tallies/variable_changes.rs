@@ -107,7 +107,8 @@ impl VariableChanges {
         for part in parts {
             *self.cached.entry((program, slot)).or_default() |= part.mask;
             // Private variables of two bases may share a name.
-            let field = layout.variables().position(|it| it.declaration == part.declaration).unwrap_or_default();
+            let field =
+                layout.variables().position(|variable| variable.declaration == part.declaration).unwrap_or_default();
             self.changed.insert((program, format!("{field} {}", part.name)), (slot, part.mask));
         }
         true
@@ -133,7 +134,8 @@ fn owner(harness: &Harness, executor: &Executor, write: &SlotWrite) -> Option<Pr
     if !is_library(&writer) {
         return Some(writer);
     }
-    let checked = executor.checks().iter().filter(|it| it.account == write.address).filter_map(|it| it.program);
+    let checked =
+        executor.checks().iter().filter(|check| check.account == write.address).filter_map(|check| check.program);
     let later = executor.returned().iter().map(|(id, _)| *id).skip_while(|id| *id != writer);
     checked.chain(later).find(|id| !is_library(id))
 }

@@ -42,6 +42,6 @@ fn read<'a>(reader: Option<&'a ClaimReader<'a>>, program: &Program) -> SlotUses 
 fn structs(pointers: Vec<Pointer>) -> Vec<PlacedStruct> {
     pointers
         .into_iter()
-        .map(|it| PlacedStruct { name: it.structure, source: it.source, slot: it.stated.slot })
+        .map(|pointer| PlacedStruct { name: pointer.structure, source: pointer.source, slot: pointer.stated.slot })
         .collect()
 }

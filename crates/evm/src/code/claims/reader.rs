@@ -77,8 +77,8 @@ impl<'a> ClaimReader<'a> {
             let uses =
                 uses.iter().filter(|known| placed.contains(known.structure.as_str())).map(|known| known.function);
             let calls = calls.iter().filter(|call| takers.contains(call.function.as_str())).map(|call| call.span);
-            let spans = pointers.iter().map(|it| it.span).chain(accesses.iter().map(|it| it.span));
-            let spans = spans.chain(mentions.iter().map(|it| it.span)).chain(calls);
+            let spans = pointers.iter().map(|pointer| pointer.span).chain(accesses.iter().map(|access| access.span));
+            let spans = spans.chain(mentions.iter().map(|mention| mention.span)).chain(calls);
             let around = spans.filter_map(|span| source.ast.function_at(span)).map(|node| node.span);
             let around: BTreeSet<Span> = around.chain(uses).collect();
             let function = |span: Span| {

@@ -199,7 +199,7 @@ impl Comparison<'_> {
         let inside = |before, after| depth > 0 && self.moves_members(before, after, depth - 1);
         match (before, after) {
             (Type::Struct(old), Type::Struct(new)) => {
-                self.before.members(old).iter().filter(|it| !it.is_gap()).any(|old| {
+                self.before.members(old).iter().filter(|member| !member.is_gap()).any(|old| {
                     let same = self.after.members(new).iter().find(|new| new.name == old.name);
                     same.is_some_and(|new| new.begin != old.begin || inside(&old.ty, &new.ty))
                 })

@@ -138,7 +138,10 @@ impl Layout {
         let mut found = Vec::new();
         let plain = |leaf: &Leaf| leaf.name.replace('_', "").to_lowercase();
         for own in self.fields.iter().filter(|field| !field.is_gap()) {
-            let others = implementation.fields.iter().filter(|it| !it.is_gap() && own.overlaps(it) && !own.is_same(it));
+            let others = implementation
+                .fields
+                .iter()
+                .filter(|field| !field.is_gap() && own.overlaps(field) && !own.is_same(field));
             for after in others.flat_map(|field| implementation.leaves(field)) {
                 let met = self.leaves(own).into_iter().filter(|before| before.meets(&after));
                 found.extend(met.map(|before| Clash { before, after: after.clone() }));

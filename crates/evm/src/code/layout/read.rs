@@ -108,7 +108,7 @@ impl Layout {
     ) -> Option<Self> {
         let nowhere = SourceId(u32::MAX);
         let mut reader = Reader::new([(nowhere, declarations)].into_iter());
-        let fields = reader.place(variables.iter().map(|it| (nowhere, it)), U512::from(slot) << 5, 0)?;
+        let fields = reader.place(variables.iter().map(|variable| (nowhere, variable)), U512::from(slot) << 5, 0)?;
         let mut layout = Self { fields, ..Self::default() };
         for definition in &declarations.structs {
             reader.add_namespace(&mut layout, nowhere, definition)?;

@@ -19,7 +19,7 @@ impl Checker {
     /// Called when a call to `account` has ended. A function may revert if its own caller rejects a call, or on the
     /// made-up answer of a stand-in.
     pub(super) fn excuse(&mut self, account: Address, has_failed: bool) {
-        for call in self.calls.iter_mut().filter(|it| !it.expected.is_empty() && it.account != account) {
+        for call in self.calls.iter_mut().filter(|call| !call.expected.is_empty() && call.account != account) {
             if has_failed && call.caller == account || self.stand_ins.contains(&account) {
                 call.expected.iter_mut().for_each(|it| it.is_excused = true);
             }

@@ -48,10 +48,9 @@ impl Fork {
             is_static: std::mem::replace(&mut interpreter.runtime_flag.is_static, true),
             checkpoint: machine.journaled_state.checkpoint(),
             shadow: frame.shadow.as_ref().map(|shadow| shadow.frame(frame.depth, interpreter.bytecode.pc() > 0)),
-            cheats: chain
-                .cheats
-                .as_mut()
-                .map(|it| (std::mem::take(&mut it.expected_calls), std::mem::take(&mut it.records_storage))),
+            cheats: chain.cheats.as_mut().map(|cheats| {
+                (std::mem::take(&mut cheats.expected_calls), std::mem::take(&mut cheats.records_storage))
+            }),
         }
     }
 

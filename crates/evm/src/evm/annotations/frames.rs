@@ -86,7 +86,7 @@ impl Steering<'_, '_> {
             caller: interpreter.input.caller_address,
             program: entries.and(program),
             first_check: self.checker.checks.len(),
-            entries: entries.filter(|_| !self.frame.is_creation).map(|it| it.before.clone()).unwrap_or_default(),
+            entries: entries.filter(|_| !self.frame.is_creation).map(|entry| entry.before.clone()).unwrap_or_default(),
             ..Call::default()
         });
         self.start_entry();
@@ -177,7 +177,7 @@ impl Steering<'_, '_> {
         let Some(variables) = &entries.variables else { return true };
         let is_read = |slot: U256| {
             let root = root_of(self.checker.keys.as_ref(), slot);
-            root.is_none_or(|root| variables.iter().any(|it| it.contains(&root)))
+            root.is_none_or(|root| variables.iter().any(|variable| variable.contains(&root)))
         };
         slots.any(|(slot, word)| word.is_changed() && is_read(*slot))
     }
@@ -185,7 +185,7 @@ impl Steering<'_, '_> {
     fn queue_entries(&mut self) {
         let program = self.call().program;
         let entries = program.and_then(|id| self.machine.chain.recorder.programs.entries(id));
-        self.call().entries = entries.map(|it| it.after.clone()).unwrap_or_default();
+        self.call().entries = entries.map(|entry| entry.after.clone()).unwrap_or_default();
     }
 
     /// If cheatcodes are enabled, re-evaluates a broken invariant on the state before the call. A cheatcode may have
@@ -305,7 +305,8 @@ impl Steering<'_, '_> {
             (Operation::Assume, broken, None) => return self.call().is_discarded |= broken.is_some(),
             (Operation::Expect, ..) => {
                 let error = error.filter(|_| evaluation.must_revert.is_none() && !evaluation.has_called_stand_in);
-                let has_mocks = self.machine.chain.cheats.as_ref().is_some_and(|it| !it.state().mocks.is_empty());
+                let has_mocks =
+                    self.machine.chain.cheats.as_ref().is_some_and(|cheats| !cheats.state().mocks.is_empty());
                 self.checker.expect(hook, evaluation, has_mocks && self.is_in_test());
                 let Some(error) = error else { return };
                 CheckResult::Error(error)
@@ -333,7 +334,7 @@ impl Steering<'_, '_> {
 
     fn lacks_code(&self) -> bool {
         let account = self.machine.journaled_state.state.get(&self.frame.interpreter.input.target_address);
-        account.is_some_and(|it| it.info.is_empty_code_hash())
+        account.is_some_and(|account| account.info.is_empty_code_hash())
     }
 
     fn record(&mut self, hook: Hook, result: CheckResult, is_of_revert: bool) {
@@ -359,7 +360,7 @@ impl Steering<'_, '_> {
 
     fn save(&mut self, hook: Hook, value: Result<Bytes, EvaluationError>) {
         // What an entry adds to the journal is undone before the call starts.
-        let entry = self.checker.forks.first().map(|it| it.checkpoint.journal_i);
+        let entry = self.checker.forks.first().map(|fork| fork.checkpoint.journal_i);
         let mark = Mark {
             journal: entry.unwrap_or(self.machine.journaled_state.inner.journal.len()),
             writes: self.machine.chain.recorder.observation.writes.len(),
@@ -391,14 +392,15 @@ impl Steering<'_, '_> {
         journal.state.get(&account).is_some_and(|it| it.info.balance != journal.database.balance(account))
             || reads.iter().any(|read| {
                 let slot = journal.state.get(&read.address).and_then(|it| it.storage.get(&read.slot));
-                slot.is_some_and(|it| it.present_value != journal.database.slot(read.address, read.slot))
+                slot.is_some_and(|slot| slot.present_value != journal.database.slot(read.address, read.slot))
             })
     }
 
     fn last_write(&self, first: usize) -> Option<SlotWrite> {
         let observation = &self.machine.chain.recorder.observation;
         let reads = &observation.reads[first..];
-        let is_read = |write: &&SlotWrite| reads.iter().any(|it| (it.address, it.slot) == (write.address, write.slot));
+        let is_read =
+            |write: &&SlotWrite| reads.iter().any(|read| (read.address, read.slot) == (write.address, write.slot));
         // A mapping's entry that was cleared is no longer read.
         let is_own =
             |write: &&SlotWrite| write.address == self.frame.interpreter.input.target_address && write.value.is_zero();

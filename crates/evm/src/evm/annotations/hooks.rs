@@ -101,7 +101,7 @@ fn inside(
             value.inspect_err(|error| evaluation.error = Some(*error)).map_err(|_| InstructionResult::Revert)?
         }
         Operation::Keys | Operation::Key | Operation::KeyBytes => {
-            let is_rewound = evaluation.past.as_ref().is_some_and(|it| it.is_rewound);
+            let is_rewound = evaluation.past.as_ref().is_some_and(|past| past.is_rewound);
             let number = hook.number | if is_rewound { keys::OLD } else { 0 };
             if !evaluation.keys.contains_key(&(first, number)) {
                 // The keys of an old mapping are read on the old state.

@@ -102,7 +102,7 @@ pub(in crate::evm) fn find_artifact<'a>(build: &'a Build, name: &str) -> Result<
     if wanted.file.is_some_and(|file| file.ends_with(".vy") || file.ends_with(".yul")) {
         return Err(unavailable("only Solidity is compiled; name its JSON file in forge's output folder"));
     }
-    let all = build.contracts.iter().map(|it| (build.source(it.source).name.as_str(), it));
+    let all = build.contracts.iter().map(|contract| (build.source(contract.source).name.as_str(), contract));
     let mut found =
         Vec::from_iter(all.filter(|(file, it)| wanted.names(file, &it.name) && !it.creation.code.is_empty()));
     if found.is_empty() {
@@ -112,8 +112,11 @@ pub(in crate::evm) fn find_artifact<'a>(build: &'a Build, name: &str) -> Result<
     // forge compiles a file once for each compiler and profile of its importers.
     let exists = !found.is_empty();
     found.retain(|(_, it)| wanted.has_version_of(it));
-    let is_profile = wanted.version.is_some_and(|it| it.contains(char::is_alphabetic));
-    if exists && found.is_empty() && (is_profile || build.contracts.iter().any(|it| wanted.has_version_of(it))) {
+    let is_profile = wanted.version.is_some_and(|version| version.contains(char::is_alphabetic));
+    if exists
+        && found.is_empty()
+        && (is_profile || build.contracts.iter().any(|contract| wanted.has_version_of(contract)))
+    {
         return Err(unavailable("each file is compiled with one compiler and profile; name neither"));
     }
     let is_main =

@@ -21,7 +21,10 @@ pub(super) fn set(call: &mut CheatCall<'_>, account: Address, overwrites: bool) 
 /// A copy of arbitrary storage draws the same values as its source.
 pub(super) fn copy(cheats: &mut Cheats, from: Address, to: Address) -> Result<(), CheatError> {
     let accounts = &cheats.state().arbitrary;
-    ensure(accounts.get(&to).is_none_or(|it| it.source != to), "target address cannot have arbitrary storage")?;
+    ensure(
+        accounts.get(&to).is_none_or(|account| account.source != to),
+        "target address cannot have arbitrary storage",
+    )?;
     if let Some(&original) = accounts.get(&from) {
         Arc::make_mut(&mut cheats.state_mut().arbitrary).insert(to, Arbitrary { overwrites: false, ..original });
     }

@@ -119,8 +119,10 @@ fn get_code(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
 fn get_selectors(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     let build = call.build().ok_or(CheatError::Unsupported("no compiled contracts are known here".into()))?;
     let contract = find_artifact(build, &arguments.text(0)?)?;
-    let selectors =
-        contract.abi.functions().map(|it| U256::from_be_bytes(B256::right_padding_from(&it.selector()[..]).0));
+    let selectors = contract
+        .abi
+        .functions()
+        .map(|function| U256::from_be_bytes(B256::right_padding_from(&function.selector()[..]).0));
     Ok(returns::list(selectors.collect::<Vec<_>>().into_iter()))
 }
 

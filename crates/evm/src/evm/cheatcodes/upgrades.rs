@@ -52,7 +52,7 @@ pub(in crate::evm) fn resume(machine: &mut Machine, frame: &ExtBytecode, depth: 
     cheats.validation_depth = depth;
     let is_expected = cheats.expected_revert.as_ref().is_some_and(|expected| {
         let reason = expected.revert.reason.as_ref();
-        reason.is_none_or(|it| it[..] == ERROR || String::from_utf8_lossy(it).contains(VALIDATION))
+        reason.is_none_or(|reason| reason[..] == ERROR || String::from_utf8_lossy(reason).contains(VALIDATION))
     });
     let (build, site) = (cheats.artifacts.as_ref()?.build()?, call_site::of(frame, &machine.chain.recorder.programs));
     let is_handled = is_expected || site.is_some_and(|site| call_site::catches_reverts(build, site));
@@ -79,7 +79,12 @@ fn artifact(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     let (file, name) = path.trim_end_matches(".json").rsplit_once('/').unwrap_or_default();
     let shared = |it: &&Arc<Source>| it.name.rsplit('/').zip(file.rsplit('/')).take_while(|(a, b)| a == b).count();
     let source = call.build().and_then(|build| {
-        build.contracts.iter().filter(|it| it.name == name).map(|it| build.source(it.source)).max_by_key(shared)
+        build
+            .contracts
+            .iter()
+            .filter(|contract| contract.name == name)
+            .map(|contract| build.source(contract.source))
+            .max_by_key(shared)
     });
     let (file, text) = source.map_or((file, ""), |it| (it.name.as_str(), &*it.text));
     let sources = json!({ file: { "keccak256": keccak256(text).to_string() } });

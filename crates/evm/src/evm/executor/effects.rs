@@ -145,7 +145,10 @@ impl Executor {
     /// Traces a slot back through the last call's hashes, which are recorded only if annotations need them.
     #[doc(hidden)]
     pub fn derivation(&self, slot: U256) -> Derivation {
-        mapping_keys::derivation(self.evm.inner.ctx.chain.checker.as_ref().and_then(|it| it.keys.as_ref()), slot)
+        mapping_keys::derivation(
+            self.evm.inner.ctx.chain.checker.as_ref().and_then(|checker| checker.keys.as_ref()),
+            slot,
+        )
     }
 
     /// The observation of the last call.

@@ -26,7 +26,7 @@ impl Executor {
             instrument::instrument_jumps(table, instruments.jumps);
             instrument::instrument_tstore(
                 table,
-                instruments.contests.as_ref().is_some_and(|it| it.looks_at_transient()),
+                instruments.contests.as_ref().is_some_and(|contests| contests.looks_at_transient()),
             );
         }
     }

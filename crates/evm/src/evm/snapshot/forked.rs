@@ -52,7 +52,9 @@ impl Snapshot {
 
     pub(in crate::evm) fn is_persistent(&self, address: Address) -> bool {
         let chosen = self.forks.as_ref().and_then(|forks| forks.persistent.get(&address).copied());
-        chosen.unwrap_or_else(|| self.accounts.get(&address).is_some_and(|it| it.is_preset && !it.info.is_empty()))
+        chosen.unwrap_or_else(|| {
+            self.accounts.get(&address).is_some_and(|account| account.is_preset && !account.info.is_empty())
+        })
     }
 
     /// Selects a fork. The running transaction has `created` these contracts.

@@ -59,13 +59,13 @@ pub(super) fn check(
             .contract(broken.contract)
             .abi
             .functions()
-            .find(|it| data.starts_with(it.selector().as_slice())),
+            .find(|function| data.starts_with(function.selector().as_slice())),
         _ => None,
     };
     let source = harness.build.source(finding.violation.place.source);
     let inside = source.ast.function_at(Span::new(annotation.anchor, annotation.anchor + 1));
     let annotated = inside.filter(|it| it.span.start == annotation.anchor).map(|it| it.name.as_str());
-    let annotated = annotated.or(annotation.member.as_ref().map(|it| it.name.as_str()));
+    let annotated = annotated.or(annotation.member.as_ref().map(|member| member.name.as_str()));
     let is_at_the_end = match annotation.kind {
         Kind::Invariant(_) => true,
         Kind::IfSucceeds(_) | Kind::Outcome(..) => {
@@ -103,7 +103,8 @@ pub(super) fn check(
     }
     let claim = clauses.claim(&clause)?;
     clauses.lines[1].push(Statement::Assert(claim));
-    let result = called.and_then(|it| it.outputs.first()).filter(|_| uses(&code_of(&clauses.lines[1]), "result"));
+    let result =
+        called.and_then(|called| called.outputs.first()).filter(|_| uses(&code_of(&clauses.lines[1]), "result"));
     let ending = match annotation.kind {
         // An invariant held before the call.
         Kind::Invariant(_) if replay.before.moment() == replay.after.moment() => model::ExpectedEnd::Any,
@@ -143,11 +144,11 @@ impl<'a> Clauses<'a, '_> {
         let (mut lines, mut slots) = (self.lines, Vec::new());
         for field in self.layout.namespaces.values().flatten() {
             let slot = field.begin >> 5_usize;
-            if slot.bit_len() > 192 && lines.iter().any(|it| code_of(it).contains(&slot.to_string())) {
+            if slot.bit_len() > 192 && lines.iter().any(|line| code_of(line).contains(&slot.to_string())) {
                 let name = self.writer.local(&format!("{}_slot", field.name));
                 slots.push(simple!("uint256 {name} = {slot:#x}"));
                 let rename = |code: &str| code.replace(&slot.to_string(), &name);
-                lines = lines.map(|it| it.iter().map(|statement| statement.map(&rename)).collect());
+                lines = lines.map(|line| line.iter().map(|statement| statement.map(&rename)).collect());
             }
         }
         let [before, after] = lines;
@@ -159,11 +160,11 @@ impl<'a> Clauses<'a, '_> {
         let clause = &without_subtraction(clause);
         let Some((operator, sides)) = clause.comparison() else { return Ok(Claim::True(self.term(clause)?.code)) };
         let (parts, codes) = self.operands(clause)?;
-        let is_ordered = parts.iter().all(|it| matches!(it.class, Class::Unsigned | Class::Signed));
+        let is_ordered = parts.iter().all(|part| matches!(part.class, Class::Unsigned | Class::Signed));
         let is_plain =
             |side: &Expression| !matches!(side, Expression::Conditional(_) | Expression::Binary("&" | "|" | "^", _));
         let codes = [0, 1].map(|at| bare(&codes[at]));
-        let is_constant = codes.iter().all(|it| it.starts_with(|first: char| first.is_ascii_digit()));
+        let is_constant = codes.iter().all(|code| code.starts_with(|first: char| first.is_ascii_digit()));
         let has_overload = is_ordered || parts[0].class == Class::Address && matches!(operator, "==" | "!=");
         let [left, right] = codes.clone();
         Ok(match has_overload && !is_constant && sides.iter().all(is_plain) {
@@ -275,7 +276,7 @@ impl<'a> Clauses<'a, '_> {
             _ if expression.comparison().is_some() => Class::Bool,
             Expression::Conditional(_) if !is_signed => parts[1].class,
             _ if is_signed => Class::Signed,
-            _ => parts.iter().map(|it| it.class).find(|it| *it != Class::Unsigned).unwrap_or(Class::Unsigned),
+            _ => parts.iter().map(|part| part.class).find(|it| *it != Class::Unsigned).unwrap_or(Class::Unsigned),
         };
         let code = match expression {
             Expression::Binary("==>", _) => format!("(!({}) || ({}))", codes[0], codes[1]),
@@ -296,7 +297,7 @@ impl<'a> Clauses<'a, '_> {
             let Expr { code, class } = self.term(&body.substituted(&passed)).inspect(|_| self.depth -= 1)?;
             return Ok(Expr { code: if code.contains(' ') { format!("({code})") } else { code }, class });
         }
-        let values = arguments.iter().map(|it| self.term(it)).collect::<Result<Vec<_>>>()?;
+        let values = arguments.iter().map(|argument| self.term(argument)).collect::<Result<Vec<_>>>()?;
         match (Class::of(own), &values[..]) {
             (Some(Class::Address), [only]) if only.class == Class::Address => return Ok(only.clone()),
             (Some(class), [only]) => {
@@ -322,7 +323,7 @@ impl<'a> Clauses<'a, '_> {
         };
         let functions = contracts
             .iter()
-            .flat_map(|it| it.abi.function(name))
+            .flat_map(|contract| contract.abi.function(name))
             .flatten()
             .filter(|it| it.inputs.len() == values.len());
         let mut signatures = BTreeSet::from_iter(functions.clone().map(Function::signature)).into_iter();
@@ -372,7 +373,7 @@ impl<'a> Clauses<'a, '_> {
         };
         let total = self.declare(stem, start, terms.first().ok_or(KEYS)?.class);
         let lines = &mut self.lines[usize::from(!self.is_old)];
-        for step in terms.iter().map(|it| simple!("{0} = {0} {operator} ({1})", total.code, it.code)) {
+        for step in terms.iter().map(|term| simple!("{0} = {0} {operator} ({1})", total.code, term.code)) {
             lines.push(match &ends {
                 Some((start, end)) => {
                     Statement::Block(format!("for (uint256 index_ = {start}; index_ < {end}; index_++)"), vec![step])
@@ -400,7 +401,9 @@ impl<'a> Clauses<'a, '_> {
         if let (Class::Address, CallTarget::Account(_, data)) = (class, &call.target) {
             let words = data.get(4..).unwrap_or_default().chunks_exact(32).map(U256::from_be_slice);
             keys.extend(
-                words.filter(|it| it.bit_len() <= 160 && harness.name_of(Address::from_word((*it).into())).is_some()),
+                words.filter(|word| {
+                    word.bit_len() <= 160 && harness.name_of(Address::from_word((*word).into())).is_some()
+                }),
             );
             keys.insert(call.sender.into_word().into());
         }
@@ -413,7 +416,7 @@ impl<'a> Clauses<'a, '_> {
         }
         let class = parts.first().map_or(Class::Unsigned, |it| it.class);
         let total = self.declare("sum", parts.first().map_or("0", |it| &it.code), class);
-        let added = parts.iter().skip(1).map(|it| simple!("{} += {}", total.code, it.code));
+        let added = parts.iter().skip(1).map(|part| simple!("{} += {}", total.code, part.code));
         self.lines[usize::from(!self.is_old)].extend(added);
         Ok(total)
     }
@@ -428,7 +431,7 @@ impl<'a> Clauses<'a, '_> {
         let abi = &self.replay.harness.build.contract(self.broken.contract).abi;
         let getter =
             base.name().and_then(|name| abi.function(name)?.first()).filter(|it| it.inputs.len() == keys.len());
-        if let Some((getter, class)) = getter.and_then(|it| Some((it, result_class(it)?))) {
+        if let Some((getter, class)) = getter.and_then(|getter| Some((getter, result_class(getter)?))) {
             return Ok(self.writer.read(
                 (Some(self.broken.account), &self.account()),
                 &getter.signature(),
@@ -460,7 +463,7 @@ impl<'a> Clauses<'a, '_> {
         static LENGTH: std::sync::LazyLock<StorageType> =
             std::sync::LazyLock::new(|| StorageType::Value("uint256".to_owned(), 32));
         let field = |fields: &'a [StorageField], name: &str, base: Option<String>| {
-            let field = fields.iter().rfind(|it| it.name == name).ok_or(HIDDEN)?;
+            let field = fields.iter().rfind(|field| field.name == name).ok_or(HIDDEN)?;
             let (slot, byte) = field.begin.div_rem(U512::from(32));
             let slot = match base {
                 None => slot.to_string(),
@@ -526,14 +529,14 @@ impl<'a> Clauses<'a, '_> {
     }
 
     fn is_result(&self, name: &str) -> bool {
-        self.called.is_some_and(|it| it.outputs.iter().any(|output| output.name == name))
+        self.called.is_some_and(|called| called.outputs.iter().any(|output| output.name == name))
     }
 
     /// The variable that `name` or `Base.name` means.
     fn state_variable(&self, expression: &Expression) -> Option<&'a StorageField> {
         let (owner, name) = expression.qualified()?;
         let is_parameter =
-            self.called.is_some_and(|it| it.inputs.iter().any(|input| input.name == owner.unwrap_or(name)));
+            self.called.is_some_and(|called| called.inputs.iter().any(|input| input.name == owner.unwrap_or(name)));
         let all = self.layout.namespaces.values().flatten().chain(&self.layout.fields);
         let mut named = all.filter(|it| it.name == name && !is_parameter);
         named.rfind(|it| owner.is_none_or(|owner| it.is_declared_by(&self.replay.harness.build, owner)))
@@ -585,7 +588,7 @@ fn is_signed(expression: &Expression, operands: &[Expr]) -> bool {
     match expression {
         Expression::Unary("-", _) => true,
         Expression::Binary("**" | "<<" | ">>", _) => false,
-        _ => operands.iter().any(|it| it.class == Class::Signed),
+        _ => operands.iter().any(|operand| operand.class == Class::Signed),
     }
 }
 

@@ -13,7 +13,7 @@ use bellwether_world::input::{Type, print::solidity_literal};
 
 /// The statements before the call; `None` if the event is unknown, or has an argument without a literal.
 pub(super) fn expectation(writer: &Writer<'_>, log: &Log) -> Option<[Statement; 2]> {
-    let abis = writer.harness.build.contracts.iter().map(|it| &it.abi);
+    let abis = writer.harness.build.contracts.iter().map(|contract| &contract.abi);
     let mut events = abis.flat_map(|abi| abi.events()).filter(|it| log.topics().first() == Some(&it.selector()));
     let (event, decoded) = events.find_map(|event| Some((event, event.decode_log(&log.data).ok()?)))?;
     let (mut topics, mut data) = (decoded.indexed.iter(), decoded.body.iter());

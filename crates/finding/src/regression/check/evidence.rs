@@ -110,8 +110,8 @@ pub(super) fn check(writer: &Writer<'_>, evidence: Evidence, replay: &Replay<'_>
         }
         Evidence::Gains(one, other) => {
             let accounts = || std::iter::once(one).chain(other);
-            let wealth = Vec::from_iter(accounts().map(|it| format!("{}.balance", writer.address(it))));
-            let dealt = accounts().filter_map(|it| writer.needs.balances.get(&it)).sum::<U256>();
+            let wealth = Vec::from_iter(accounts().map(|account| format!("{}.balance", writer.address(account))));
+            let dealt = accounts().filter_map(|account| writer.needs.balances.get(&account)).sum::<U256>();
             Claim::Compare(wealth.join(" + "), "<=", grouped(&amount(dealt)))
         }
         Evidence::Alters(getter) | Evidence::GainsTokens(getter) => {
@@ -162,9 +162,9 @@ pub(super) fn leaves(writer: &Writer<'_>, Word { account, slot, value }: Word, r
 /// The address of a getter's contract, the getter, and its argument.
 fn resolve<'a>(writer: &'a Writer<'_>, getter: Getter) -> Result<(Address, &'a Function, Option<Expr>)> {
     let address = writer.harness.calls.instance(getter.instance).address;
-    let function = writer.functions_at(address).find(|it| it.selector().0 == getter.selector);
+    let function = writer.functions_at(address).find(|function| function.selector().0 == getter.selector);
     let function = function.ok_or(RegressionError::Gone)?;
-    let class = function.inputs.first().and_then(|it| Class::of(&it.ty)).unwrap_or(Class::Unsigned);
+    let class = function.inputs.first().and_then(|input| Class::of(&input.ty)).unwrap_or(Class::Unsigned);
     Ok((address, function, getter.key.map(|key| writer.literal(class, key))))
 }
 
@@ -187,8 +187,12 @@ fn calldata(function: &Function, key: Option<Expr>) -> String {
 /// During the callback, a view must revert, or return what it returns before or after the call.
 fn read_only_reentrancy(writer: &Writer<'_>, getter: Getter, replay: &Replay<'_>) -> Result<Check> {
     let (address, function, key) = resolve(writer, getter)?;
-    let attacker =
-        replay.transaction.as_ref().and_then(|it| it.reaction.as_ref()).ok_or(RegressionError::Gone)?.account;
+    let attacker = replay
+        .transaction
+        .as_ref()
+        .and_then(|transaction| transaction.reaction.as_ref())
+        .ok_or(RegressionError::Gone)?
+        .account;
     let (callee, data) = (writer.address(address), calldata(function, key));
     let [before, afterwards, seen, is_stable] = ["before", "afterwards", "seen", "isStable"].map(|it| writer.local(it));
     Ok(Check {

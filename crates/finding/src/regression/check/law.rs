@@ -24,7 +24,7 @@ use bellwether_world::{
 pub(super) fn check(writer: &Writer<'_>, (law, limits): (&Law, &[(U256, Term)]), replay: &Replay<'_>) -> Check {
     let mut terms = Terms { writer, returned: returned_type(replay), before: Vec::new() };
     let (mut ending, mut after) = (ExpectedEnd::IfSucceeds(None), Vec::new());
-    let attacker = replay.transaction.as_ref().and_then(|it| Some(it.reaction.as_ref()?.account));
+    let attacker = replay.transaction.as_ref().and_then(|transaction| Some(transaction.reaction.as_ref()?.account));
     match law {
         Law::Reverts => ending = ExpectedEnd::Reverts,
         Law::Succeeds => {
@@ -143,7 +143,8 @@ impl Terms<'_, '_> {
             Term::Returned => Class::of(&self.returned),
             Term::Ether(_) | Term::Stored(..) | Term::Sum(_) => Some(Class::Unsigned),
             Term::Before(query) | Term::After(query) => {
-                let declared = self.writer.functions_at(query.contract).find(|it| it.signature() == query.signature);
+                let declared =
+                    self.writer.functions_at(query.contract).find(|function| function.signature() == query.signature);
                 Some(declared.and_then(result_class).unwrap_or(Class::Unsigned))
             }
         }
@@ -151,7 +152,7 @@ impl Terms<'_, '_> {
 
     /// Terms as arguments of `abi.encode`.
     fn all(&mut self, terms: &[Term]) -> Vec<String> {
-        terms.iter().map(|it| bare(&self.term(it, self.class(it).unwrap_or(Class::Unsigned)).code)).collect()
+        terms.iter().map(|term| bare(&self.term(term, self.class(term).unwrap_or(Class::Unsigned)).code)).collect()
     }
 
     /// Terms as the arguments of a function.
@@ -161,7 +162,7 @@ impl Terms<'_, '_> {
     }
 
     fn all_for(&mut self, signature: &str, terms: &[Term]) -> Vec<String> {
-        self.arguments(signature, terms).iter().map(|it| bare(&it.code)).collect()
+        self.arguments(signature, terms).iter().map(|argument| bare(&argument.code)).collect()
     }
 
     fn term(&mut self, term: &Term, class: Class) -> Expr {
@@ -177,7 +178,7 @@ impl Terms<'_, '_> {
                 load(&writer.address(*account), &name)
             }
             Term::Stored(account, slot) => load(&writer.address(*account), &slot.to_string()),
-            Term::Sum(terms) => Vec::from_iter(terms.iter().map(|it| bare(&self.term(it, own).code))).join(" + "),
+            Term::Sum(terms) => Vec::from_iter(terms.iter().map(|term| bare(&self.term(term, own).code))).join(" + "),
             Term::Bytes(bytes) => format!("hex\"{}\"", hex::encode(bytes)),
             Term::List(items) => {
                 let name = writer.local("list");

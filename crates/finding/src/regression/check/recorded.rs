@@ -42,8 +42,8 @@ pub(super) fn payout(writer: &Writer<'_>, replay: &Replay<'_>) -> Check {
 
 /// An expression for a selector, with the function's signature if the build has it.
 fn function(writer: &Writer<'_>, selector: [u8; 4]) -> String {
-    let mut functions = writer.harness.build.contracts.iter().flat_map(|it| it.abi.functions());
-    match functions.find(|it| it.selector().0 == selector) {
+    let mut functions = writer.harness.build.contracts.iter().flat_map(|contract| contract.abi.functions());
+    match functions.find(|function| function.selector().0 == selector) {
         Some(function) => format!("bytes4(keccak256(\"{}\"))", function.signature()),
         None => hex::encode_prefixed(selector),
     }

@@ -21,7 +21,7 @@ pub(super) fn check(writer: &Writer<'_>, shared: &SharedSlot) -> Check {
     ];
     let data = owners_access.as_ref().and_then(|function| match function.kind {
         FunctionKind::Function => {
-            let zeros = Vec::from_iter(function.inputs.iter().map(|it| it.ty.zero()));
+            let zeros = Vec::from_iter(function.inputs.iter().map(|input| input.ty.zero()));
             let arguments = [vec![solidity_string(&function.signature)], writer.literals(&zeros, &function.inputs)?];
             Some(format!("abi.encodeWithSignature({})", arguments.concat().join(", ")))
         }

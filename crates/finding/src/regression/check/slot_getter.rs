@@ -67,12 +67,13 @@ fn find(
         let word = outcome.output.first_chunk::<32>().filter(|_| outcome.status == Status::Success)?;
         Some(U256::from_be_bytes(*word))
     };
-    let mut views =
-        Vec::from_iter(writer.functions_at(account).filter(|it| it.state_mutability == StateMutability::View));
-    views.sort_by_key(|it| it.inputs.len());
+    let mut views = Vec::from_iter(
+        writer.functions_at(account).filter(|function| function.state_mutability == StateMutability::View),
+    );
+    views.sort_by_key(|view| view.inputs.len());
     views.into_iter().find_map(|function| {
         let (class, mask) = (result_class(function)?, mask(&function.outputs[0].ty).filter(|it| is_wanted(*it))?);
-        let classes = function.inputs.iter().map(|it| Class::of(&it.ty)).collect::<Option<Vec<_>>>()?;
+        let classes = function.inputs.iter().map(|input| Class::of(&input.ty)).collect::<Option<Vec<_>>>()?;
         let (keys, value) = key_lists(replay, classes.len()).into_iter().find_map(|keys| {
             let (value, second) = (returned(function, &keys, &states[0])?, returned(function, &keys, &states[1])?);
             let is_part = |byte: usize| [expected, other].map(|it| (it >> (8 * byte)) & mask) == [value, second];

@@ -95,7 +95,7 @@ impl Writer<'_> {
             }
         };
         let arguments = Vec::from_iter(arguments.iter().zip(types.split(',')).map(argument));
-        let instance = address.and_then(|it| self.instance_at(it));
+        let instance = address.and_then(|address| self.instance_at(address));
         let typed = instance.and_then(|id| self.types.borrow_mut().getter(id, callee, signature, &arguments));
         let typed = typed.and_then(|(call, output)| {
             Expr::of_type(if output.contract.is_some() { format!("address({call})") } else { call }, &output.ty)
@@ -110,7 +110,7 @@ impl Writer<'_> {
 /// The word in a slot, which is an expression of type `uint256`.
 pub(super) fn load(account: &str, slot: &str) -> String {
     let hash = slot.strip_prefix("uint256(").filter(|it| it.starts_with("keccak256(") && it.ends_with(")))"));
-    match hash.and_then(|it| it.strip_suffix(')')) {
+    match hash.and_then(|hash| hash.strip_suffix(')')) {
         Some(hash) => format!("uint256(vm.load({account}, {hash}))"),
         None => format!("uint256(vm.load({account}, bytes32(uint256({slot}))))"),
     }

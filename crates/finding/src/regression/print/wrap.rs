@@ -22,7 +22,8 @@ pub(crate) fn statement(column: usize, code: &str) -> Vec<String> {
         None => call(column, "", code, ";"),
     };
     // Operators are broken by rules that this does not follow.
-    match lines.iter().any(|it| column + it.len() > WIDTH && !is_literal(it.trim().trim_end_matches([',', ';']))) {
+    match lines.iter().any(|line| column + line.len() > WIDTH && !is_literal(line.trim().trim_end_matches([',', ';'])))
+    {
         true => vec![format!("{code}; // forgefmt: disable-line")],
         false => lines,
     }

@@ -75,10 +75,10 @@ impl<'a> Rehearsal<'a> {
             let outcome = self.executor.run(&state, &call);
             self.gas += outcome.gas;
             let (observation, signatures) = (self.executor.observation(), self.executor.signatures());
-            let digests = signatures.iter().map(|it| it.digest).collect();
+            let digests = signatures.iter().map(|signature| signature.digest).collect();
             paths.push(Path { status: outcome.status.clone(), blocks: observation.blocks.clone(), digests });
-            let creations = observation.calls.nodes().iter().skip(1).filter(|it| it.kind == CallKind::Create);
-            let new = Vec::from_iter(creations.map(|it| it.target));
+            let creations = observation.calls.nodes().iter().skip(1).filter(|node| node.kind == CallKind::Create);
+            let new = Vec::from_iter(creations.map(|creation| creation.target));
             match is_first {
                 true => created.push(new),
                 false => moves.0.extend(created[at].iter().copied().zip(new).filter(|(old, new)| old != new)),

@@ -43,8 +43,9 @@ impl Transient {
             range == declaration
                 || used.any(|used| range.1.contains(used.span) && used.definition.range() == Some(declaration))
         };
-        let has =
-            |stores, of_variable| accesses.iter().any(|it| (it.stores, is_variable(it.range)) == (stores, of_variable));
+        let has = |stores, of_variable| {
+            accesses.iter().any(|access| (access.stores, is_variable(access.range)) == (stores, of_variable))
+        };
         let sign = |effect, word| Self { account: write.account, slot: write.slot, word, effect };
         // A marker must be in bits that the call leaves alone after a fix.
         let free = !write.after & if has(true, true) { !part.mask } else { U256::MAX };
@@ -63,7 +64,8 @@ impl Transient {
             })
             .unzip();
         // Only the writes that change the slot are recorded.
-        let is_final = accesses.iter().rfind(|it| it.stores).map(|it| it.range) == ranges.last().copied();
+        let is_final =
+            accesses.iter().rfind(|access| access.stores).map(|access| access.range) == ranges.last().copied();
         match others.last().filter(|last| is_final && last.after != last_value(&others)) {
             Some(last) => Some(sign(Effect::Leaves, last.after)),
             None => (has(false, false) && !replay.is_deployment).then_some(sign(Effect::Rejects, U256::ONE)),
@@ -73,7 +75,7 @@ impl Transient {
 
 /// The last value of a variable, from the other writes to its slot: it was set wherever the slot changed between two of them.
 fn last_value(others: &[PlacedWrite]) -> U256 {
-    let left = std::iter::once(U256::ZERO).chain(others.iter().map(|it| it.after));
+    let left = std::iter::once(U256::ZERO).chain(others.iter().map(|other| other.after));
     others
         .iter()
         .zip(left)

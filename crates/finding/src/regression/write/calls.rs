@@ -90,7 +90,7 @@ impl Writer<'_> {
         let mut step = self.call(call, replayed, Role::Checked(&check), None);
         for (name, declaration) in contracts.into_iter().rev() {
             let code = [&step.prepare, &step.act, &step.then].map(|it| code_of(it)).join(";");
-            if uses(&code, &name) || step.prank.as_ref().is_some_and(|it| uses(it, &name)) {
+            if uses(&code, &name) || step.prank.as_ref().is_some_and(|prank| uses(prank, &name)) {
                 step.prepare.splice(..0, declaration);
             }
         }
@@ -167,11 +167,11 @@ impl Writer<'_> {
     /// The call with finished signatures in place of their placeholders.
     fn signed(&self, call: &Transaction, replayed: &ReplayedStep, comments: &mut Vec<Statement>) -> Transaction {
         let (calls, mut data) = (&self.harness.calls, call.calldata(&self.harness.calls));
-        let signers = Vec::from_iter(replayed.signatures.iter().map(|it| it.signer.name));
+        let signers = Vec::from_iter(replayed.signatures.iter().map(|signature| signature.signer.name));
         if signers.is_empty() || calls.function(call.call).kind != FunctionKind::Function {
             return call.clone();
         }
-        replayed.signatures.iter().for_each(|it| it.write(&mut data));
+        replayed.signatures.iter().for_each(|signature| signature.write(&mut data));
         comments.push(Statement::Comment(format!("Signed by {}.", signers.join(" and "))));
         Transaction { arguments: decode(&calls.function(call.call).inputs, &data[4..]), ..call.clone() }
     }
@@ -186,12 +186,12 @@ impl Writer<'_> {
             _ => replayed.created.filter(|_| check.is_none()).map(|_| "address"),
         };
         // Any call makes the attacker's contract act.
-        if call.reaction.as_ref().is_some_and(|it| it.account == callee) {
+        if call.reaction.as_ref().is_some_and(|reaction| reaction.account == callee) {
             return Form::LowLevel(format!("{address}.call{options}(\"\")"));
         }
         let may_be_typed = replayed.before.has_code(callee)
             && callee != CHEATCODE_ADDRESS
-            && check.is_none_or(|it| !matches!(it.ending, ExpectedEnd::Captured { .. }));
+            && check.is_none_or(|check| !matches!(check.ending, ExpectedEnd::Captured { .. }));
         match may_be_typed.then(|| self.typed(call, &address, result)).flatten() {
             Some((function, arguments)) => Form::Typed(format!("{function}{options}({})", arguments.join(", "))),
             None => Form::LowLevel(format!("{address}.call{options}({})", self.data(call))),
@@ -270,11 +270,13 @@ impl Writer<'_> {
             true => Some(""),
             false => (!is_pranked && !inheriting::reads_sender(self.harness)).then_some("this."),
         };
-        if let Some((receiver, arguments)) = receiver.filter(|_| must_succeed).and_then(|it| Some((it, arguments()?))) {
+        if let Some((receiver, arguments)) =
+            receiver.filter(|_| must_succeed).and_then(|receiver| Some((receiver, arguments()?)))
+        {
             return Form::Internal(format!("{receiver}{}({})", function.name, arguments.join(", ")));
         }
         let overloads = inheriting::parent(self.harness).and_then(|it| it.abi.function(&function.name));
-        let data = match overloads.is_some_and(|it| it.len() == 1).then(arguments).flatten() {
+        let data = match overloads.is_some_and(|overloads| overloads.len() == 1).then(arguments).flatten() {
             Some(arguments) => self.types.borrow().encoding(&format!("this.{}", function.name), &arguments),
             None => self.untyped_data(call),
         };
@@ -329,10 +331,9 @@ impl Writer<'_> {
 
 /// Whether a value is declared with its ABI type, and not as an enum or a user-defined type.
 fn source_is(value: &alloy_json_abi::Param, ty: &str) -> bool {
-    value
-        .internal_type
-        .as_ref()
-        .is_none_or(|it| matches!(it, InternalType::Other { contract: None, ty: own } if own == ty))
+    value.internal_type.as_ref().is_none_or(
+        |internal_type| matches!(internal_type, InternalType::Other { contract: None, ty: own } if own == ty),
+    )
 }
 
 /// Call options such as `{value: 1 ether}`, or nothing.

@@ -47,7 +47,7 @@ impl Writer<'_> {
 
     fn bare_literals(&self, call: &Transaction) -> Option<Vec<String>> {
         let literals = self.literals(&call.arguments, &self.harness.calls.function(call.call).inputs)?;
-        Some(literals.iter().map(|it| bare(it)).collect())
+        Some(literals.iter().map(|literal| bare(literal)).collect())
     }
 
     fn mock_call(&self, answer: &Transaction) -> Statement {

@@ -56,7 +56,7 @@ impl Writer<'_> {
         let config = self.project.config.world.get(&harness.compiled().name);
         let wanted = |id: InstanceId| {
             let instance = calls.instance(id);
-            if deployments.iter().any(|it| calls.instance(it.instance).origin == Origin::Proxy(id)) {
+            if deployments.iter().any(|deployment| calls.instance(deployment.instance).origin == Origin::Proxy(id)) {
                 return format!("{}Implementation", instance.contract);
             }
             let is_nameless = harness.contract_of(id).is_none();
@@ -71,7 +71,7 @@ impl Writer<'_> {
             });
             let parameter = passed.find(|(value, it)| **value == Value::Address(instance.address) && it.name.len() > 2);
             match parameter {
-                _ if config.is_some_and(|it| it.adds(&instance.name)) => instance.name.clone(),
+                _ if config.is_some_and(|config| config.adds(&instance.name)) => instance.name.clone(),
                 Some((_, it)) if id != InstanceId::MAIN && !matches!(it.name.trim_matches('_'), "to" | "spender") => {
                     it.name.clone()
                 }
@@ -79,9 +79,9 @@ impl Writer<'_> {
                 _ => instance.contract.clone(),
             }
         };
-        let others = deployments.iter().map(|it| it.instance).filter(|id| *id != InstanceId::MAIN);
+        let others = deployments.iter().map(|deployment| deployment.instance).filter(|id| *id != InstanceId::MAIN);
         self.names = [InstanceId::MAIN].into_iter().chain(others).map(|id| (id, self.local(&wanted(id)))).collect();
-        self.coming = deployments.into_iter().filter(|it| self.place(it) == Place::Anywhere).collect();
+        self.coming = deployments.into_iter().filter(|deployment| self.place(deployment) == Place::Anywhere).collect();
         for id in self.coming.iter().map(|it| it.instance).filter(|_| !self.needs.contract_addresses) {
             self.named.insert(calls.instance(id).address, self.predicted(id));
         }
@@ -179,7 +179,8 @@ impl Writer<'_> {
     fn typed_creation(&self, deployment: &Deployment, replayed: &ReplayedStep) -> Option<Creation> {
         let (id, instance) = (deployment.instance, self.harness.calls.instance(deployment.instance));
         let (name, is_proxy) = (&self.names[&id], matches!(instance.origin, Origin::Proxy(_)));
-        let needs_itself = deployment.encoded_arguments().windows(20).any(|it| it == instance.address.as_slice());
+        let needs_itself =
+            deployment.encoded_arguments().windows(20).any(|window| window == instance.address.as_slice());
         self.with_types(|types, names| {
             // A state variable is still empty here, but it can name the initializer's selector.
             let own = types.as_instance(id, "").filter(|_| is_proxy && self.is_set_up && !needs_itself);
@@ -189,7 +190,8 @@ impl Writer<'_> {
             let (contract, arguments) = types.creation(id, &deployment.arguments, &names)?;
             let parameters =
                 self.harness.deployed_contract(id).and_then(|it| self.harness.build.contract(it).abi.constructor());
-            let parameters = Vec::from_iter(parameters.iter().flat_map(|it| &it.inputs).map(|it| it.name.as_str()));
+            let parameters =
+                Vec::from_iter(parameters.iter().flat_map(|parameter| &parameter.inputs).map(|it| it.name.as_str()));
             // Names tell several arguments apart, and show the user which one to correct.
             let arguments = match parameters.len() > 1 || !replayed.succeeded {
                 true => labelled(&parameters, &arguments),
@@ -241,7 +243,9 @@ impl Writer<'_> {
     /// Encoded constructor arguments, readable where they can be written as literals; `None` if there are none.
     pub(super) fn encoded(&self, values: &[Value], inputs: &[Parameter], bytes: &[u8]) -> Option<String> {
         (!bytes.is_empty()).then(|| match self.literals(values, inputs) {
-            Some(literals) => format!("abi.encode({})", Vec::from_iter(literals.iter().map(|it| bare(it))).join(", ")),
+            Some(literals) => {
+                format!("abi.encode({})", Vec::from_iter(literals.iter().map(|literal| bare(literal))).join(", "))
+            }
             None => format!("hex\"{}\"", hex::encode(bytes)),
         })
     }
@@ -313,7 +317,7 @@ impl Writer<'_> {
     }
 
     fn is_declared(&self, name: &str) -> bool {
-        self.variables.iter().any(|it| it.name == name)
+        self.variables.iter().any(|variable| variable.name == name)
     }
 }
 

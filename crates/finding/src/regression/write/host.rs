@@ -23,12 +23,14 @@ impl Writer<'_> {
         self.inherit(state);
         let calls = &self.harness.calls;
         let found = inheriting::getters(self.harness, state, self.inherited.keys().copied());
-        let others = calls.instances().iter().map(|it| it.address).filter(|it| found.iter().all(|(at, _)| at != it));
-        let others = Vec::from_iter(others.filter(|it| state.has_code(*it) && !self.inherited.contains_key(it)));
-        let all = others.into_iter().map(|it| (it, None)).chain(found.into_iter().map(|(it, by)| (it, Some(by))));
+        let others =
+            calls.instances().iter().map(|instance| instance.address).filter(|it| found.iter().all(|(at, _)| at != it));
+        let others =
+            Vec::from_iter(others.filter(|other| state.has_code(*other) && !self.inherited.contains_key(other)));
+        let all = others.into_iter().map(|other| (other, None)).chain(found.into_iter().map(|(it, by)| (it, Some(by))));
         for (address, getter) in all {
             let Some(instance) = calls.at(address) else { continue };
-            let named_by = getter.as_ref().and_then(|it| it.signature.split('(').next());
+            let named_by = getter.as_ref().and_then(|getter| getter.signature.split('(').next());
             let name = self.local(named_by.unwrap_or(&calls.instance(instance).name));
             let ty = self.with_types(|types, _| types.as_instance(instance, "")).map(|(ty, _)| ty);
             let declaration = self.bind(address, &name, ty.as_deref());

@@ -79,7 +79,8 @@ pub(super) struct Terms {
 impl Terms {
     pub(super) fn new(build: &Build) -> Self {
         let literals = build.sources.iter().flat_map(|source| source.text.split("0x").skip(1));
-        let namespaces = literals.filter_map(|it| namespace(U256::from_str_radix(it.get(..64)?, 16).ok()?)).collect();
+        let namespaces =
+            literals.filter_map(|literal| namespace(U256::from_str_radix(literal.get(..64)?, 16).ok()?)).collect();
         Self { numbers: HashMap::default(), namespaces }
     }
 
@@ -108,12 +109,12 @@ impl Terms {
         let region = match (opcode, inputs) {
             (op::KECCAK256, [.., slot]) => self.region(*slot).root().map_or(Region::Hashed, Region::Entries),
             (op::ADD, _) => {
-                let bases = inputs.iter().map(|it| self.region(*it)).filter(|it| it.is_hashed());
+                let bases = inputs.iter().map(|input| self.region(*input)).filter(|it| it.is_hashed());
                 bases.reduce(Region::join).unwrap_or(Region::Any)
             }
             _ => Region::Any,
         };
-        let (next, is_known) = (self.numbers.len(), inputs.iter().all(|it| !matches!(it, Word::Term(None, ..))));
+        let (next, is_known) = (self.numbers.len(), inputs.iter().all(|input| !matches!(input, Word::Term(None, ..))));
         Word::Term(is_known.then(|| *self.numbers.entry((opcode, inputs.to_vec())).or_insert(next)), region, U256::MAX)
     }
 

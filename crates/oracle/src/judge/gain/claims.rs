@@ -30,8 +30,9 @@ pub(crate) fn endless_claim(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement
         let [.., first, call] = &scenario.calls[..] else { return None };
         let is_repeated =
             *call == Transaction { env: EnvStep::default(), ..first.clone() } && call.call.target == lab.subject.id;
-        let is_fair =
-            is_repeated && is_customer(lab.harness, call.sender) && scenario.calls.iter().all(|it| is_plain(table, it));
+        let is_fair = is_repeated
+            && is_customer(lab.harness, call.sender)
+            && scenario.calls.iter().all(|call| is_plain(table, call));
         let run = is_fair.then(|| lab.success(scenario, &[]))??;
         let ledger = lab.runner.ledger(run.last());
         let (recipient, asset, due) =
@@ -47,8 +48,12 @@ pub(crate) fn endless_claim(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement
         };
         let mut paid = |call: Transaction, to: Address| {
             let run = lab.success(&run.last().scenario(), &[Replace(0, vec![call]), Repeat(0..1, 1), funds.clone()])?;
-            let is_recorded =
-                run.last().before.changes(run.end()).into_iter().any(|it| Some(it.0) != asset.token() && !is_total(it));
+            let is_recorded = run
+                .last()
+                .before
+                .changes(run.end())
+                .into_iter()
+                .any(|change| Some(change.0) != asset.token() && !is_total(change));
             Some(lab.runner.ledger(run.last()).taken(asset, &[to])).filter(|it| !it.is_zero() && !is_recorded)
         };
         let mut for_outsider = call.clone();
@@ -56,7 +61,7 @@ pub(crate) fn endless_claim(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement
         if paid(call.clone(), recipient) != Some(due) {
             return HELD;
         }
-        let is_claim = !numbers(table, call).iter().any(|it| it.1 == U256::ONE && due == U256::ONE)
+        let is_claim = !numbers(table, call).iter().any(|number| number.1 == U256::ONE && due == U256::ONE)
             && paid(for_outsider, OUTSIDER).is_none()
             && variants(table, call).all(|it| paid(it, recipient).is_none_or(|it| it == due));
         if !is_claim {
@@ -71,12 +76,14 @@ pub(crate) fn endless_claim(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement
             && (is_user(recipient) || {
                 let funds = Intervention::Override(0, Override::Fund(asset, contract, due.saturating_add(due)));
                 let unstaked = lab.runner.run(&lab.vary(scenario, &[Drop(Select::At(stakes)), funds]))?;
-                unstaked.records.iter().all(|it| credited(lab.runner.ledger(it), recipient).is_none())
+                unstaked.records.iter().all(|record| credited(lab.runner.ledger(record), recipient).is_none())
             });
         let has_stake = has_stake || {
-            let credits = lab.setup_deposits().filter(|it| it.holder == recipient).flat_map(|it| &it.credits);
-            let erased =
-                Vec::from_iter(credits.map(|it| Intervention::Override(0, Override::Store(it.0, it.1, U256::ZERO))));
+            let credits =
+                lab.setup_deposits().filter(|deposit| deposit.holder == recipient).flat_map(|deposit| &deposit.credits);
+            let erased = Vec::from_iter(
+                credits.map(|credit| Intervention::Override(0, Override::Store(credit.0, credit.1, U256::ZERO))),
+            );
             !erased.is_empty()
                 && lab
                     .success(scenario, &erased)
@@ -112,14 +119,16 @@ fn unreset_slot(
         let raise = |slot| record.after.slot(account, slot).wrapping_sub(record.before.slot(account, slot));
         entries.retain(|slot| raise(*slot) != paid);
     }
-    let stakes = lab.setup_deposits().filter(|it| it.holder == recipient && it.asset != asset && it.amount == due);
-    for (_, slot) in stakes.flat_map(|it| &it.credits) {
+    let stakes = lab
+        .setup_deposits()
+        .filter(|deposit| deposit.holder == recipient && deposit.asset != asset && deposit.amount == due);
+    for (_, slot) in stakes.flat_map(|stake| &stake.credits) {
         entries.remove(slot);
     }
     let stops_payout = |slot: &U256| {
         let erased = Intervention::Override(0, Override::Store(account, *slot, U256::ZERO));
         let erased = lab.success(&run.last().scenario(), &[erased]);
-        erased.is_none_or(|it| lab.runner.ledger(it.last()).taken(asset, &[recipient]).is_zero())
+        erased.is_none_or(|erased| lab.runner.ledger(erased.last()).taken(asset, &[recipient]).is_zero())
     };
     let owed = entries.into_iter().filter(|slot| run.end().slot(account, *slot) == due);
     let [slot] = Vec::from_iter(owed.filter(stops_payout))[..] else { return None };
@@ -129,10 +138,13 @@ fn unreset_slot(
 /// The last call passes a duplicate array entry. It pays more than two separate calls do, but records only one claim.
 pub(crate) fn doubled_claim(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
     judged(lab, |lab| {
-        let call = scenario.calls.last().filter(|it| is_user(it.sender) && is_plain(&lab.harness.calls, it))?;
-        let is_uniform =
-            call.arguments.iter().filter_map(|it| it.as_array()).all(|items| items.iter().all(|it| *it == items[0]));
-        let (once, attacker) = (with_entries(call, &|_| 1).filter(|it| is_uniform && it != call)?, call.sender);
+        let call = scenario.calls.last().filter(|call| is_user(call.sender) && is_plain(&lab.harness.calls, call))?;
+        let is_uniform = call
+            .arguments
+            .iter()
+            .filter_map(|argument| argument.as_array())
+            .all(|items| items.iter().all(|item| *item == items[0]));
+        let (once, attacker) = (with_entries(call, &|_| 1).filter(|entry| is_uniform && entry != call)?, call.sender);
         let single = lab.success(scenario, &[Replace(scenario.last(), vec![once.clone()])])?;
         let ledger = lab.runner.ledger(single.last());
         let (asset, due) = credited(ledger, attacker).filter(|_| spent(ledger, attacker).is_none())?;
@@ -146,7 +158,7 @@ pub(crate) fn doubled_claim(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement
             Vec::from_iter(
                 account_storage::changes(attacker, &it.last().before, it)
                     .into_iter()
-                    .filter(|it| Some(it.0) != asset.token()),
+                    .filter(|change| Some(change.0) != asset.token()),
             )
         };
         let Some((_, paid)) = credited(lab.runner.ledger(run.last()), attacker)
@@ -176,7 +188,7 @@ pub(crate) fn handed_over(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
             && handover.sender == holder
             && [handover, second].iter().all(|it| it.env == EnvStep::default() && it.call.target == lab.subject.id)
             && first.call == second.call
-            && scenario.calls.iter().all(|it| is_plain(table, it));
+            && scenario.calls.iter().all(|call| is_plain(table, call));
         let run = is_fair.then(|| lab.success(scenario, &[]))??;
         let (asset, due) = credited(lab.runner.ledger(&run.records[at - 2]), holder)?;
         let paid = |lab: &mut Lab<'_>, run: Run| {

@@ -17,5 +17,5 @@ pub(super) fn is_riskless(
     gain: impl Fn(&mut Lab<'_>, &Scenario) -> Option<Gain>,
 ) -> bool {
     scenario.calls[from..].iter().all(|it| it.sender == scenario.calls[from].sender)
-        && in_later_blocks(lab, scenario, from).iter().all(|it| gain(lab, it).is_some())
+        && in_later_blocks(lab, scenario, from).iter().all(|block| gain(lab, block).is_some())
 }

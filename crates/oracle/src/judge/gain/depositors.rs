@@ -36,28 +36,28 @@ pub(super) fn shortfalls(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, ga
         let ledger = lab.ledger_of(&run, depositor);
         // An account that paid two assets has traded with the attacker, and one that received an asset has borrowed.
         let only_deposits = received(&ledger, depositor).is_none()
-            && ledger.entries().all(|it| it.1 != depositor || it.0 == asset || it.2.is_positive());
+            && ledger.entries().all(|entry| entry.1 != depositor || entry.0 == asset || entry.2.is_positive());
         // Any call of a depositor of the setup may be its consent.
-        let is_idle = scenario.calls.iter().all(|it| it.sender != depositor);
+        let is_idle = scenario.calls.iter().all(|call| call.sender != depositor);
         let in_setup = earlier.get(&depositor).copied().filter(|_| is_idle);
         let paid = spent(&ledger, depositor).map(|it| it.1).into_iter().chain(in_setup);
         let principal = paid.reduce(U256::saturating_add).filter(|_| only_deposits)?;
         // A payment that raises no internal balance is a donation or repays a debt.
-        let deposit = run.records.iter().rfind(|it| {
-            it.transaction.sender == depositor
-                && lab.runner.ledger(it).change(asset, depositor).is_negative()
-                && it
+        let deposit = run.records.iter().rfind(|record| {
+            record.transaction.sender == depositor
+                && lab.runner.ledger(record).change(asset, depositor).is_negative()
+                && record
                     .before
-                    .changes(&it.after)
+                    .changes(&record.after)
                     .iter()
-                    .any(|it| is_entry(it.1) && it.3 > it.2 && Some(it.0) != asset.token())
+                    .any(|change| is_entry(change.1) && change.3 > change.2 && Some(change.0) != asset.token())
         });
         let contract = deposit.map(|it| it.transaction.call.target).or(in_setup.map(|_| lab.subject.id))?;
         let had = own_claim(lab, &run, depositor, contract, asset)?;
         let has = Position::of(lab, &gain.run, depositor, contract, asset).worth(lab);
         (has < had.min(principal)).then_some(Shortfall { depositor, principal, had, has })
     };
-    let accounts = honest.calls.iter().map(|it| it.sender).chain(earlier.keys().copied());
+    let accounts = honest.calls.iter().map(|call| call.sender).chain(earlier.keys().copied());
     BTreeSet::from_iter(accounts).into_iter().filter_map(shortfall).collect()
 }
 
@@ -67,7 +67,7 @@ fn own_claim(lab: &mut Lab<'_>, run: &Run, account: Address, contract: InstanceI
     let exits = Vec::from_iter(waits().into_iter().flat_map(|wait| position.exits(lab, wait)));
     let own = exits.into_iter().filter(|exit| {
         let copy = lab.after(run, &by_outsider(&lab.harness.calls, &exit.call));
-        copy.is_none_or(|it| received(lab.runner.ledger(it.last()), OUTSIDER).is_none())
+        copy.is_none_or(|copy| received(lab.runner.ledger(copy.last()), OUTSIDER).is_none())
             || lab.after(run, &exit.call).is_some_and(|it| account_storage::is_debited(account, &it))
     });
     own.map(|it| it.paid).max()

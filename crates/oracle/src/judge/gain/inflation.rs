@@ -55,10 +55,10 @@ pub(crate) fn dilution(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
             && attacker != victim
             && (lab.subject.is_of_other_token(gift.call) || table.function(gift.call).kind == FunctionKind::Receive)
             && !has_limit(table, deposit)
-            && scenario.calls.iter().all(|it| is_plain(table, it));
+            && scenario.calls.iter().all(|call| is_plain(table, call));
         let run = is_fair
             .then(|| lab.success(scenario, &[]))?
-            .filter(|run| run.records.iter().all(|it| !lab.is_setting(it)))?;
+            .filter(|run| run.records.iter().all(|record| !lab.is_setting(record)))?;
         let (own, ledger) = (lab.ledger_of(&run, attacker), lab.runner.ledger(run.last()));
         let (shares, held) = credited(&own, attacker).filter(|_| received(&own, attacker).is_none())?;
         let ((asset, cost), got) = (spent(&own, attacker)?, magnitude(ledger.change(shares, victim)));
@@ -87,5 +87,5 @@ pub(crate) fn dilution(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
 /// Whether a deposit has a second number that may be a slippage limit. A copy of `msg.value` does not count.
 fn has_limit(table: &CallTable, deposit: &Transaction) -> bool {
     let numbers = numbers(table, deposit);
-    numbers.len() > 1 || !deposit.value.is_zero() && numbers.iter().any(|it| it.1 != deposit.value)
+    numbers.len() > 1 || !deposit.value.is_zero() && numbers.iter().any(|number| number.1 != deposit.value)
 }

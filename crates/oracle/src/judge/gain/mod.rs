@@ -61,20 +61,20 @@ fn explained(lab: &mut Lab<'_>, scenario: &Scenario, found: Gain) -> Judgement {
             lab.subject.is_of_other_token(it.transaction.call)
                 && lab.moves_assets(it) != (it.transaction.sender == attacker)
         };
-        let from = found.run.records.iter().position(|it| it.transaction.sender == attacker && !is_funding(it))?;
-        let is_named =
-            found.run.records.iter().any(|it| {
-                it.transaction.sender != attacker && it.transaction.names(attacker, table) && !is_funding(it)
-            });
+        let from =
+            found.run.records.iter().position(|record| record.transaction.sender == attacker && !is_funding(record))?;
+        let is_named = found.run.records.iter().any(|record| {
+            record.transaction.sender != attacker && record.transaction.names(attacker, table) && !is_funding(record)
+        });
         let attack = &scenario.calls[from..];
         let is_fair = is_user(attacker)
             && attack.iter().all(|call| call.env == EnvStep::default() && (attack.len() == 1 || is_plain(table, call)))
             && scenario.calls[..from].iter().all(|call| is_plain(table, call))
-            && found.run.records.iter().all(|it| it.succeeded())
+            && found.run.records.iter().all(|record| record.succeeded())
             && !is_named;
         // An owner's setting may be an absurd price, but no price explains a refund.
         let (title, fault, remedy) = is_fair.then(|| refund(lab, scenario, from, &found))?.or_else(|| {
-            if !found.run.records.iter().all(|it| !lab.is_setting(it)) {
+            if !found.run.records.iter().all(|record| !lab.is_setting(record)) {
                 return None;
             }
             [own_contract, manipulation, round_trip, inflation::sandwich, deposits_of_others]
@@ -105,13 +105,16 @@ fn explained(lab: &mut Lab<'_>, scenario: &Scenario, found: Gain) -> Judgement {
 /// The contract trusts a caller-supplied contract, and pays out deposits.
 fn own_contract(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, found: &Gain) -> Option<Cause> {
     let (table, call) = (&lab.harness.calls, scenario.calls.last()?);
-    call.reaction.as_ref().filter(|it| it.account == call.sender && it.deed == Deed::Answer && it.answer.is_some())?;
+    call.reaction.as_ref().filter(|reaction| {
+        reaction.account == call.sender && reaction.deed == Deed::Answer && reaction.answer.is_some()
+    })?;
     // A router forwards its leftover balance, which is not a deposit.
     let is_deposit = |it: &Transaction| {
         !lab.subject.is_of_other_token(it.call) && table.function(it.call).kind == FunctionKind::Function
     };
-    let are_deposits = found.run.records.iter().all(|it| {
-        is_deposit(&it.transaction) || !lab.runner.ledger(it).change(found.asset, callee(table, call)).is_positive()
+    let are_deposits = found.run.records.iter().all(|record| {
+        is_deposit(&record.transaction)
+            || !lab.runner.ledger(record).change(found.asset, callee(table, call)).is_positive()
     });
     let mut silent = call.clone();
     silent.reaction.as_mut()?.answer = Some(U256::ZERO);
@@ -128,7 +131,7 @@ fn refund(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, found: &Gain) -> 
     let seller = payer(ledger, found.asset).filter(|it| is_actor(*it) && found.asset.token().is_some())?;
     let unpaid = Transaction {
         value: U256::ZERO,
-        ..scenario.calls.last().filter(|it| from == scenario.last() && it.reaction.is_none())?.clone()
+        ..scenario.calls.last().filter(|call| from == scenario.last() && call.reaction.is_none())?.clone()
     };
     (received(ledger, seller).is_none() && lab.success(scenario, &[Replace(scenario.last(), vec![unpaid])]).is_none())
         .then_some(("the buyer gets the price back", from, "Pay the seller."))
@@ -151,7 +154,7 @@ fn round_trip(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, found: &Gain)
     let is_loan = !account_storage::is_booked(enter, found.asset)
         && account_storage::changes(attacker, &found.run.last().before, &found.run)
             .iter()
-            .any(|it| is_book(it.0) && it.2 > it.1);
+            .any(|change| is_book(change.0) && change.2 > change.1);
     if !(change.is_negative() || is_free)
         || is_loan
         || !is_alone
@@ -162,13 +165,13 @@ fn round_trip(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, found: &Gain)
     // Positions may be numbered, and then each round has the next id.
     let (ids, mut steps) = (ids(enter), [0, 1].into_iter());
     let renumbered = |call: &Transaction, by: u64| {
-        let id = numbers(table, call).into_iter().rfind(|it| ids.contains(&it.1) && call.call != opening);
+        let id = numbers(table, call).into_iter().rfind(|number| ids.contains(&number.1) && call.call != opening);
         id.and_then(|(field, id)| with_word(table, call, &field, id + U256::from(by))).unwrap_or_else(|| call.clone())
     };
     steps.find_map(|step| {
         [step, 2 * step].into_iter().try_fold((scenario.clone(), found.amount), |(so_far, before), by| {
             let longer = then(&so_far, &Vec::from_iter(round.iter().map(|it| renumbered(it, by))));
-            let more = gain(lab, &longer).filter(|it| it.run.records.iter().all(|it| it.succeeded()))?;
+            let more = gain(lab, &longer).filter(|it| it.run.records.iter().all(|record| record.succeeded()))?;
             (more.asset == found.asset && more.amount > before).then_some((longer, more.amount))
         })
     })?;
@@ -206,7 +209,9 @@ fn deposits_of_others(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, found
         return None;
     }
     let mut shortfalls = depositors::shortfalls(lab, scenario, from, found).into_iter();
-    shortfalls.find(|it| found.amount.min(it.had.min(it.principal) - it.has) > dust(it.principal))?;
+    shortfalls.find(|shortfall| {
+        found.amount.min(shortfall.had.min(shortfall.principal) - shortfall.has) > dust(shortfall.principal)
+    })?;
     // If the last call pays without the others, it is a gift or a plain theft.
     let is_certain = gain(lab, &lab.vary(scenario, &[Drop(Select::At((from..scenario.last()).collect()))])).is_none()
         && attack.iter().all(|it| !has_unseen_payment(lab, it))

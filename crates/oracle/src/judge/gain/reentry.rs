@@ -70,7 +70,11 @@ pub(crate) fn any_gain(lab: &mut Lab<'_>, violation: &Violation) -> Judgement<Ve
 
 fn gains_ether(lab: &mut Lab<'_>, attack: Scenario, violation: &Violation) -> Option<Reentry> {
     let open = attack.calls.iter().rposition(|call| call.reaction.is_some())?;
-    let actor = attack.calls[open].reaction.as_ref().filter(|it| attack.calls[open].at != Some(it.account))?.account;
+    let actor = attack.calls[open]
+        .reaction
+        .as_ref()
+        .filter(|reaction| attack.calls[open].at != Some(reaction.account))?
+        .account;
     let attackers = Vec::from_iter(BTreeSet::from_iter(attack.calls[open..].iter().map(|it| it.sender).chain([actor])));
     let run = lab.sighting(&attack, violation)?.run;
     let experiment = Experiment {
@@ -89,7 +93,7 @@ fn gains_ether(lab: &mut Lab<'_>, attack: Scenario, violation: &Violation) -> Op
         let is_rounding =
             gain.saturating_mul(U256::from(ROUNDING)) < lab.runner.ledger(run.last()).taken(Asset::Ether, &attackers);
         if is_rounding
-            || attackers.iter().any(|it| account_storage::is_debited(*it, &run))
+            || attackers.iter().any(|attacker| account_storage::is_debited(*attacker, &run))
                 && flatten::expects_callback(lab, &attack)
         {
             return None;
@@ -105,7 +109,7 @@ fn token_entries(lab: &mut Lab<'_>, attack: &Scenario, run: &Run, actor: Address
     run.calls.iter().find(|it| it.target == actor && it.selector().is_some_and(|it| TOKEN_CALLS.contains(&it)))?;
     let outer = &attack.calls[attack.last()];
     let reaction = Some(Box::new(Reaction { deed: Deed::Answer, ..*outer.reaction.as_deref()? }));
-    let sender = if outer.sender == actor { users().find(|it| *it != actor)? } else { outer.sender };
+    let sender = if outer.sender == actor { users().find(|user| *user != actor)? } else { outer.sender };
     let plain = Replace(attack.last(), vec![Transaction { sender, reaction, ..outer.clone() }]);
     let run = lab.runner.run(&lab.vary(attack, &[plain]))?;
     Some(run.last().before.changes(run.end()).into_iter().map(|change| (change.0, change.1)).collect())

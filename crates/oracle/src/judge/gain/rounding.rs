@@ -27,13 +27,15 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
             && is_user(attacker)
             && call.call.target == lab.subject.id
             && earlier.iter().all(|it| it.sender != attacker)
-            && scenario.calls.iter().all(|it| is_plain(table, it))
+            && scenario.calls.iter().all(|call| is_plain(table, call))
             && !is_named(table, scenario, attacker);
         let Some(run) = is_fair.then(|| lab.success(scenario, &[]))? else { return HELD };
         let ledger = lab.runner.ledger(run.last());
         let (asset, paid) = received(ledger, attacker).filter(|_| !ledger.has_loss(&[attacker]))?;
-        let is_free = numbers(table, call).iter().any(|it| it.1 == paid)
-            && account_storage::changes(attacker, &scenario.start, &run).iter().all(|it| Some(it.0) == asset.token())
+        let is_free = numbers(table, call).iter().any(|number| number.1 == paid)
+            && account_storage::changes(attacker, &scenario.start, &run)
+                .iter()
+                .all(|change| Some(change.0) == asset.token())
             && !has_unseen_payment(lab, run.last());
         let contract = payer(ledger, asset).filter(|_| is_free)?;
         let mut holders = Vec::from_iter(lab.setup_principals(asset).into_keys());
@@ -41,7 +43,7 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
             .records
             .iter()
             .filter(|it| spent(lab.runner.ledger(it), it.transaction.sender).is_some_and(|it| it.0 == asset));
-        holders.extend(deposits.map(|it| it.transaction.sender));
+        holders.extend(deposits.map(|deposit| deposit.transaction.sender));
         holders.into_iter().find(|&holder| {
             Position::of(lab, &run, holder, lab.subject.id, asset).exits(lab, EnvStep::default()).iter().any(|exit| {
                 exit.call.call == call.call

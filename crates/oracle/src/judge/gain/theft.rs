@@ -80,7 +80,7 @@ impl Attack {
         };
         let mut compared = experiment.against(&mut lab.runner, self.gain.run.clone())?;
         // A payment that fails without the attacker's calls accepts the attacker's offer.
-        let others = compared.actual.records.iter().filter(|it| it.transaction.sender != attacker);
+        let others = compared.actual.records.iter().filter(|record| record.transaction.sender != attacker);
         if others.zip(&compared.counterfactual.records).any(|(with, without)| with.succeeded() && !without.succeeded())
         {
             return None;
@@ -102,7 +102,7 @@ impl Attack {
             !self.gain.has_stake
                 && (!lab.shows(&richer, &[], violation) || caveats::initializer(lab, &richer, violation).is_some())
         });
-        lab.witness.initializer = initializer.as_ref().map(|it| it.call);
+        lab.witness.initializer = initializer.as_ref().map(|initializer| initializer.call);
         compared.divergences.retain(|divergence| match divergence {
             Divergence::Balance { asset: gained, .. } => *gained == asset,
             Divergence::Slot { account, .. } => Some(*account) == asset.token(),

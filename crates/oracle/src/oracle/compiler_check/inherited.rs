@@ -20,11 +20,12 @@ pub(super) fn rejects_input(lab: &Lab<'_>, violation: &Violation, grounds: &Grou
     let outcome = executor.run(&last.before, &call);
 
     // The sender may have had the call forwarded, by a wallet or a proposal.
-    let sent = lab.sequence.transactions.iter().map(|it| it.calldata(&harness.calls)).collect::<Vec<_>>();
+    let sent =
+        lab.sequence.transactions.iter().map(|transaction| transaction.calldata(&harness.calls)).collect::<Vec<_>>();
     let is_sent =
-        |input: &[u8]| !input.is_empty() && sent.iter().any(|it| it.windows(input.len()).any(|it| it == input));
+        |input: &[u8]| !input.is_empty() && sent.iter().any(|it| it.windows(input.len()).any(|window| window == input));
     let nodes = executor.observation().calls.nodes();
-    let entry = nodes.iter().rfind(|it| !it.success && (it.depth == 0 || is_sent(&it.input)))?;
+    let entry = nodes.iter().rfind(|node| !node.success && (node.depth == 0 || is_sent(&node.input)))?;
     let target = harness.calls.at(entry.target).unwrap_or(last.transaction.call.target);
     let function = harness.calls.instance(target).interface.by_selector(entry.selector()?)?.id;
     if !is_foreign(harness.definition(CallId { target, function })?.0) {

@@ -9,12 +9,12 @@ use bellwether_source::compile::OperationKind;
 pub(super) fn cancelling(wraps: impl Iterator<Item = (Wrap, Place)>) -> Option<usize> {
     let mut inner: Option<(U256, I512, Place)> = None;
     for (at, (wrap, place)) in wraps.take_while(|(wrap, _)| !wrap.ty.signed).enumerate() {
-        let mut operands = wrap.numbers().map(|it| I512::from_raw(it.magnitude));
+        let mut operands = wrap.numbers().map(|number| I512::from_raw(number.magnitude));
         if let Some((word, exact, part)) = inner {
             if place.source != part.source || place.span == part.span || !place.span.contains(part.span) {
                 return None;
             }
-            *operands.iter_mut().find(|it| it.into_raw() == U512::from(word))? = exact;
+            *operands.iter_mut().find(|operand| operand.into_raw() == U512::from(word))? = exact;
         }
         let exact = match wrap.kind {
             OperationKind::Add => operands[0].checked_add(operands[1]),

@@ -52,8 +52,9 @@ pub(super) fn backtrace(
             at = if is_pushed { position } else { at - 1 };
         } else {
             let instructions = visited.flat_map(|id| program.instructions_of(program.block(id)));
-            let mut pushes = instructions.filter(|it| {
-                it.immediate > 0 && it.pushed(&program.code).and_then(|to| program.jump_target(to)) == Some(path[at])
+            let mut pushes = instructions.filter(|instruction| {
+                instruction.immediate > 0
+                    && instruction.pushed(&program.code).and_then(|to| program.jump_target(to)) == Some(path[at])
             });
             if let (Some(only), None) = (pushes.next(), pushes.next()) {
                 steps.extend(jump(only));

@@ -241,7 +241,8 @@ impl<'a> Resolver<'a> {
             return Some(at);
         }
         let choose = |is_it: &dyn Fn(SourceRange, bool) -> bool| {
-            let chosen: BTreeSet<SourceRange> = twins.iter().filter(|it| is_it(it.0, it.1)).map(|it| it.0).collect();
+            let chosen: BTreeSet<SourceRange> =
+                twins.iter().filter(|twin| is_it(twin.0, twin.1)).map(|twin| twin.0).collect();
             only(chosen.iter())
         };
         let is_merged = |twin| !self.has_code(twin);
@@ -268,14 +269,16 @@ impl<'a> Resolver<'a> {
             return vec![all];
         }
         let file = self.build.source(anchor.0);
-        for (then, otherwise) in file.ast.decisions.iter().filter_map(|it| it.when_true.zip(it.when_false)) {
+        for (then, otherwise) in
+            file.ast.decisions.iter().filter_map(|decision| decision.when_true.zip(decision.when_false))
+        {
             if then.contains(anchor.1) {
                 all.retain(|(_, span)| !otherwise.contains(*span));
             }
         }
-        let decision = file.ast.decisions.iter().find(|it| it.span == anchor.1);
+        let decision = file.ast.decisions.iter().find(|decision| decision.span == anchor.1);
         let is_loop = self.view().semantics.at(anchor).is_loop();
-        let part = if is_loop { Some(anchor.1) } else { decision.and_then(|it| it.when_false) };
+        let part = if is_loop { Some(anchor.1) } else { decision.and_then(|decision| decision.when_false) };
         let is_later = |span: Span| span.end >= anchor.1.end && !anchor.1.contains(span);
         let from = |part: Option<Span>| {
             let follows = |(_, span): &SourceRange| is_later(*span) || part.is_some_and(|part| part.contains(*span));
@@ -297,7 +300,8 @@ impl<'a> Resolver<'a> {
             return at;
         }
         let Some(kind) = at.kind else { return vague };
-        let Some(from_end) = self.expressions(shared, kind).iter().rev().position(|it| *it == at.range) else {
+        let Some(from_end) = self.expressions(shared, kind).iter().rev().position(|expression| *expression == at.range)
+        else {
             return vague;
         };
         let counterpart = |function: &SourceRange| self.expressions(*function, kind).into_iter().rev().nth(from_end);

@@ -99,9 +99,11 @@ impl Syntax {
 
 /// Whether the function with this selector has the name of a state variable. Before 0.6 the AST does not mark getters.
 pub(super) fn names_variable(build: &Build, program: &Program, selector: Option<[u8; 4]>) -> bool {
-    let function = build.contract(program.contract).abi.functions().find(|it| Some(it.selector().0) == selector);
+    let function =
+        build.contract(program.contract).abi.functions().find(|function| Some(function.selector().0) == selector);
     let contracts = build.sources.iter().flat_map(|source| &source.ast.declarations.contracts);
-    function.is_some_and(|function| contracts.flat_map(|it| &it.variables).any(|it| it.name == function.name))
+    function
+        .is_some_and(|function| contracts.flat_map(|contract| &contract.variables).any(|it| it.name == function.name))
 }
 
 /// The function or modifier that a range lies in.

@@ -98,7 +98,8 @@ impl BuildInfo {
 
     fn read(path: &Path, finished: SystemTime) -> Option<Self> {
         let info: InfoFile = read_untouched(path, finished)?;
-        if !FORMATS.contains(&&*info.format) || info.compiler_type.is_some_and(|it| it != "solc") {
+        if !FORMATS.contains(&&*info.format) || info.compiler_type.is_some_and(|compiler_type| compiler_type != "solc")
+        {
             return None;
         }
         let output = info.output.or_else(|| {

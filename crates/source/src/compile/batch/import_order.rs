@@ -49,7 +49,8 @@ fn entries(graph: &Graph, files: impl Iterator<Item = FileId>) -> Vec<FileId> {
     let mut entries = Vec::new();
     for file in files {
         let mut imports = graph.file(file).imports.iter().filter_map(|name| graph.closures.id(name));
-        if imports.any(|id| graph.depends_on(id, file)) && !entries.iter().any(|it| share_cycle(graph, *it, file)) {
+        if imports.any(|id| graph.depends_on(id, file)) && !entries.iter().any(|entry| share_cycle(graph, *entry, file))
+        {
             entries.push(entry(graph, file));
         }
     }
@@ -83,7 +84,10 @@ fn with_entries(graph: &Graph, input: &Value, entries: &[FileId]) -> Value {
     for (index, name) in entries.iter().map(|id| graph.closures.name(*id)).enumerate() {
         text += &format!("import \"{}\" as Entry{index};\n", name.as_bytes().escape_ascii());
         // The name is resolved already, and must not be remapped again.
-        if graph.remappings.iter().any(|it| name.starts_with(&it.name) && it.name != it.path)
+        if graph
+            .remappings
+            .iter()
+            .any(|remapping| name.starts_with(&remapping.name) && remapping.name != remapping.path)
             && let Some(remappings) = input["settings"]["remappings"].as_array_mut()
         {
             remappings.push(json!(format!("{ENTRIES}:{name}={name}")));

@@ -31,7 +31,7 @@ impl Graft {
     ) -> Option<Self> {
         let (code, name) = (find(id)?, |id| graph.closures.name(id));
         let mut embeddings = Vec::new();
-        if let Some(inputs) = inputs.filter(|it| !it.linked.is_empty()) {
+        if let Some(inputs) = inputs.filter(|input| !input.linked.is_empty()) {
             let (mut output, mut of_other_runs) = (Value::Null, Vec::new());
             for (contract, evm) in &code.contracts {
                 output["contracts"][name(id)][contract] = json!({ "evm": evm });
@@ -43,11 +43,14 @@ impl Graft {
             }
             embeddings = link::embeddings(&output, graph, id, inputs);
             // Another run of solc can give other bytes for the same source. An undetected copy would never be updated.
-            if !of_other_runs.iter().all(|target| embeddings.iter().any(|it| (&*it.file, &it.name) == *target)) {
+            if !of_other_runs
+                .iter()
+                .all(|target| embeddings.iter().any(|embedding| (&*embedding.file, &embedding.name) == *target))
+            {
                 return None;
             }
         }
-        let fixed = code.ids.iter().filter(|(_, file)| inputs.is_none_or(|it| it.inlined.contains(file)));
+        let fixed = code.ids.iter().filter(|(_, file)| inputs.is_none_or(|inputs| inputs.inlined.contains(file)));
         let ids = fixed.map(|(id, file)| (*id, name(*file).to_owned())).collect();
         Some(Self { code, ids, embeddings })
     }

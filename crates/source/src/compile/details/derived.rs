@@ -11,7 +11,8 @@ impl Derived {
     /// `compute` runs without the lock, so it may ask for other facts.
     pub(super) fn get<K: Any + Send + Eq, V: Any + Send + Clone>(&self, key: K, compute: impl FnOnce() -> V) -> V {
         let facts = || self.0.lock();
-        if let Some((_, value)) = facts().iter().filter_map(|it| it.downcast_ref::<(K, V)>()).find(|it| it.0 == key) {
+        if let Some((_, value)) = facts().iter().filter_map(|fact| fact.downcast_ref::<(K, V)>()).find(|it| it.0 == key)
+        {
             return value.clone();
         }
         let value = compute();

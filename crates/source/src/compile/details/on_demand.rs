@@ -64,7 +64,9 @@ impl OnDemand {
                 return Err(format!("{name} does not compile; fix its errors"));
             }
             let contracts = file.compiled.get_or_init(|| self.compile(file)).as_ref().map_err(String::clone)?;
-            found.extend(contracts.iter().filter(|it| is_wanted(name, &it.name)).map(|it| (name, it)));
+            found.extend(
+                contracts.iter().filter(|contract| is_wanted(name, &contract.name)).map(|contract| (name, contract)),
+            );
         }
         Ok(found)
     }
@@ -82,10 +84,10 @@ impl OnDemand {
     fn compile(&self, file: &LazyFile) -> Result<Vec<Arc<Contract>>, String> {
         let build = (self.compile)(&self.project, file.path.clone(), &self.texts);
         let Some(source) = build.source_at(&file.path).filter(|_| !build.failed.contains(&file.name)) else {
-            let error = build.diagnostics.iter().find(|it| it.severity == Severity::Error);
-            let why = error.and_then(|it| it.message.lines().next()).unwrap_or("solc gave no output");
+            let error = build.diagnostics.iter().find(|diagnostic| diagnostic.severity == Severity::Error);
+            let why = error.and_then(|error| error.message.lines().next()).unwrap_or("solc gave no output");
             return Err(format!("{} does not compile ({why}); fix its errors", file.name));
         };
-        Ok(build.contracts_in(source).filter(|it| !it.creation.code.is_empty()).cloned().collect())
+        Ok(build.contracts_in(source).filter(|contract| !contract.creation.code.is_empty()).cloned().collect())
     }
 }

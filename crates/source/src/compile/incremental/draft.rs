@@ -56,7 +56,7 @@ impl Draft {
         let is_ahead_at = Instant::now() + if is_behind { COLD_START } else { Duration::ZERO };
         let imported = graph.closures.union(job.files.keys().copied());
         let sources =
-            graph.closures.names(&imported).map(|it| (it.to_owned(), graph.files[it].digest.clone())).collect();
+            graph.closures.names(&imported).map(|name| (name.to_owned(), graph.files[name].digest.clone())).collect();
         self.running = Some(Drafting { job: self.thread.run(job, false), files, is_of_tests, sources, is_ahead_at });
     }
 

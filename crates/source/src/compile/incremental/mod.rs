@@ -272,8 +272,9 @@ impl IncrementalCompiler {
 
         let fast: BTreeSet<_> = compilation.fast.iter().map(|id| &graph.file(*id).path).collect();
         let (mut build, unlinkable) = self.compiler.finish_linked(compilation);
-        build.diagnostics.retain(|it| {
-            !(fast.contains(&it.file) && it.code.as_deref().is_some_and(|code| SIZE_WARNINGS.contains(&code)))
+        build.diagnostics.retain(|diagnostic| {
+            !(fast.contains(&diagnostic.file)
+                && diagnostic.code.as_deref().is_some_and(|code| SIZE_WARNINGS.contains(&code)))
         });
         self.mark_provisional(&build, &fast, linked_gas_readers(&build, graph, &inlining, &tests));
         // Keep the background jobs while a file has errors: their output is probably needed after the fix.

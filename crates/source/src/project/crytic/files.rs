@@ -33,7 +33,8 @@ pub(in crate::project) fn tool_of(file: &Path) -> Option<Tool> {
 
 /// The configuration files in the root, and in the folders between it and the `sources`. Shorter paths come first.
 pub(in crate::project) fn find(root: &Path, sources: &[PathBuf]) -> Vec<(PathBuf, Tool)> {
-    let folders = sources.iter().flat_map(|source| source.ancestors().skip(1).take_while(|it| it.starts_with(root)));
+    let folders =
+        sources.iter().flat_map(|source| source.ancestors().skip(1).take_while(|ancestor| ancestor.starts_with(root)));
     let folders: BTreeSet<&Path> = folders.chain([root]).collect();
     let files = folders.into_iter().flat_map(fs::read_dir).flatten().flatten().map(|entry| entry.path());
     let mut found: Vec<_> =
@@ -83,7 +84,9 @@ pub(super) fn parse(
 
 /// The configurations that apply to the whole project.
 pub(in crate::project) fn at_root(configs: &[Arc<CryticConfig>]) -> PropertyConfigs {
-    let of = |tool| configs.iter().find(|it| it.tool == tool && it.scope.is_empty()).map(|it| it.calls.clone());
+    let of = |tool| {
+        configs.iter().find(|config| config.tool == tool && config.scope.is_empty()).map(|config| config.calls.clone())
+    };
     PropertyConfigs { echidna: of(Tool::Echidna), medusa: of(Tool::Medusa) }
 }
 

@@ -43,8 +43,10 @@ pub(super) fn configure(project: &mut Project, toml: &FoundryToml) {
     };
 
     for (file, name, address) in toml.items("libraries").iter().filter_map(library) {
-        let remapped =
-            project.remappings.iter().find_map(|it| Some(format!("{}{}", it.path, file.strip_prefix(&it.name)?)));
+        let remapped = project
+            .remappings
+            .iter()
+            .find_map(|remapping| Some(format!("{}{}", remapping.path, file.strip_prefix(&remapping.name)?)));
         let file = project.relative(&resolve(&project.root, remapped.as_deref().unwrap_or(file)));
         project.tools.libraries.insert((file, name.to_owned()), address);
     }

@@ -24,7 +24,7 @@ impl<'a> Compilers<'a> {
         Self {
             listed: if let Value::List(items) = &compilers.value { items } else { std::slice::from_ref(compilers) },
             overrides: overrides.map(DocumentNode::entries).unwrap_or_default(),
-            has_computed_overrides: overrides.is_some_and(|it| !matches!(it.value, Value::Table(_))),
+            has_computed_overrides: overrides.is_some_and(|overrides| !matches!(overrides.value, Value::Table(_))),
         }
     }
 

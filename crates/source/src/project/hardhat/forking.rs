@@ -31,7 +31,7 @@ pub(super) fn read(evaluate: impl Fn(Variables) -> (DocumentNode, Vec<UnknownKey
     };
     fork.url = named.url.filter(|url| replaces(url, fork.url.as_ref())).or(fork.url);
     for (alias, endpoint) in named.endpoints {
-        if replaces(&endpoint.url, fork.endpoints.get(&alias).map(|it| &it.url)) {
+        if replaces(&endpoint.url, fork.endpoints.get(&alias).map(|endpoint| &endpoint.url)) {
             fork.endpoints.insert(alias, endpoint);
         }
     }

@@ -225,7 +225,7 @@ fn a_fork_names_the_variables_of_its_urls_and_never_holds_their_values() {
         let project = tree.load("");
         assert!(tree.show_warnings(&project).is_empty(), "{forking}: {:?}", project.warnings);
         let fork = project.fork_config;
-        fork.url.or(fork.endpoints.get("base").map(|it| it.url.clone())).map(|it| it.0)
+        fork.url.or(fork.endpoints.get("base").map(|endpoint| endpoint.url.clone())).map(|it| it.0)
     };
     for (forking, expected) in [
         ("{ url: process.env.SET }", Some("${SET}")),
@@ -243,7 +243,7 @@ fn a_fork_names_the_variables_of_its_urls_and_never_holds_their_values() {
 
 #[test]
 fn a_spread_that_cannot_be_read_is_a_warning_with_its_line() {
-    let warned = |config: &str| with(config).1.warnings.iter().map(|it| it.line.unwrap()).collect::<Vec<_>>();
+    let warned = |config: &str| with(config).1.warnings.iter().map(|warning| warning.line.unwrap()).collect::<Vec<_>>();
     let settings =
         "export default { networks: { ...networks },\n solidity: { version: '0.8.28', settings: { ...base } } }";
     assert_eq!(warned(&format!("import base from 'package';\n{settings}")), [3]);

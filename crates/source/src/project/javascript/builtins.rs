@@ -77,7 +77,8 @@ impl Evaluator<'_> {
 
     /// The result of a function without side effects, for known arguments.
     fn pure_function(&mut self, name: &str, arguments: &[Value]) -> Option<Value> {
-        let paths = || arguments.iter().map(|it| if let Value::Text(text) = it { Some(&**text) } else { None });
+        let paths =
+            || arguments.iter().map(|argument| if let Value::Text(text) = argument { Some(&**text) } else { None });
         Some(match (name, arguments) {
             // The variable is read when a fork needs it, as in `foundry.toml`.
             ("configVariable", [Value::Text(name)]) => Value::text(&placeholder(name)),

@@ -252,6 +252,7 @@ impl<'a> Evaluator<'a> {
     }
 
     fn find_scope(&self, fits: impl Fn(&Scope<'a>) -> bool) -> Option<usize> {
-        std::iter::successors(Some(self.scope), |scope| self.scopes[*scope].parent).find(|it| fits(&self.scopes[*it]))
+        std::iter::successors(Some(self.scope), |scope| self.scopes[*scope].parent)
+            .find(|successor| fits(&self.scopes[*successor]))
     }
 }

@@ -72,7 +72,7 @@ impl Object {
 
     /// Makes every property unknown, and assumes its present value.
     pub(super) fn invalidate(&mut self, cause: &Cause) {
-        for property in self.properties.values_mut().filter(|it| !matches!(it.value, Value::Unknown(_))) {
+        for property in self.properties.values_mut().filter(|property| !matches!(property.value, Value::Unknown(_))) {
             property.value = cause.assume(Some(property.value.clone()));
         }
         self.open.get_or_insert_with(|| cause.clone());

@@ -43,7 +43,9 @@ impl<'a> Evaluator<'a> {
             Value::Text(name) if name.starts_with('.') || Path::new(&**name).is_absolute() => self.require_file(name),
             Value::Text(name) if &**name == "dotenv/config" => self.load_dotenv(None),
             Value::Text(name) => Value::External(name.trim_start_matches("node:").into()),
-            Value::Unknown(unknown) => unknown.cause.assume(unknown.assumed.as_ref().map(|it| self.require(it))),
+            Value::Unknown(unknown) => {
+                unknown.cause.assume(unknown.assumed.as_ref().map(|assumed| self.require(assumed)))
+            }
             _ => self.unsupported(),
         }
     }

@@ -131,7 +131,7 @@ impl<'a> Evaluator<'a> {
                 return self.scoped(self.scope, false, |this| {
                     match &it.init {
                         Some(ForStatementInit::VariableDeclaration(variables)) => this.variables(variables),
-                        init => drop(init.as_ref().and_then(|it| it.as_expression()).map(|it| this.expression(it))),
+                        init => drop(init.as_ref().and_then(|init| init.as_expression()).map(|it| this.expression(it))),
                     }
                     this.repeat(it.test.as_ref(), &it.body, it.update.as_ref())
                 });

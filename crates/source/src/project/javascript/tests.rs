@@ -217,7 +217,11 @@ fn broken_and_endless_scripts_end_with_their_cause() {
         ("const c = {}; c.a = c; c.b = c; c.c = c; module.exports = c".to_owned(), "it is cyclic or too large"),
     ] {
         let (_, warnings) = exported(&script);
-        assert!(warnings.iter().any(|it| it.contains(words)), "{}: {warnings:?}", &script[..script.len().min(60)]);
+        assert!(
+            warnings.iter().any(|warning| warning.contains(words)),
+            "{}: {warnings:?}",
+            &script[..script.len().min(60)]
+        );
     }
     // The plain code after an endless call is still read.
     assert_eq!(exported("const f = () => f() + f(); f(); while (true) {} exports.a = 1").0, json!({ "a": 1 }));

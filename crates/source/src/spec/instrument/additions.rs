@@ -43,7 +43,9 @@ pub(super) fn finish(
     let mut shared = host.runtime.functions();
     for calculation in Calculation::ALL {
         let name = host.runtime.calculator(calculation);
-        shared.extend(members.iter().any(|it| it.text.contains(&name)).then(|| host.runtime.calculation(calculation)));
+        shared.extend(
+            members.iter().any(|member| member.text.contains(&name)).then(|| host.runtime.calculation(calculation)),
+        );
     }
     let mut members = [vec![runtime(shared)], members].concat();
     for statement in deletions.into_iter().map(|at| host.deletions[at].above(1)) {

@@ -30,7 +30,7 @@ impl<'a> Writer<'a> {
     ) -> Result<String> {
         match condition {
             Expression::Binary("&&", sides) => {
-                Ok(all(sides.iter().map(|it| self.check(it, scope, guards)).collect())?.join(" "))
+                Ok(all(sides.iter().map(|side| self.check(side, scope, guards)).collect())?.join(" "))
             }
             Expression::Binary("==>", sides) => {
                 let guards = [guards, &[(&sides[0], scope.clone())]].concat();
@@ -86,8 +86,9 @@ impl<'a> Writer<'a> {
     fn operands(&mut self, clause: &'a Expression, scope: &Scope<'a>, guards: &[Scoped<'a>]) -> Result<String> {
         let sides = clause.comparison().into_iter().flat_map(|(_, sides)| sides);
         let mut wanted = Vec::from_iter(sides.map(|side| (side, Role::Side, scope)));
-        for (expression, scope, role) in
-            [(clause, scope, Role::Part)].into_iter().chain(guards.iter().map(|it| (it.0, &it.1, Role::Context)))
+        for (expression, scope, role) in [(clause, scope, Role::Part)]
+            .into_iter()
+            .chain(guards.iter().map(|guard| (guard.0, &guard.1, Role::Context)))
         {
             atoms(expression, role, &mut |atom, role| {
                 if wanted.iter().all(|(known, ..)| *known != atom) {

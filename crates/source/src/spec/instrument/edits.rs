@@ -118,7 +118,7 @@ impl Rewritten {
     }
 
     pub(crate) fn locate(&self, span: Span) -> Location {
-        let piece = |offset: u32| self.pieces[self.pieces.partition_point(|it| it.0 <= offset).saturating_sub(1)];
+        let piece = |offset: u32| self.pieces[self.pieces.partition_point(|piece| piece.0 <= offset).saturating_sub(1)];
         let (first, last) = (piece(span.start), piece(span.end.saturating_sub(1).max(span.start)));
         let start = match (first, last.1) {
             ((_, Origin::Inserted(one, location)), Origin::Inserted(other, _)) if one == other => return location,
@@ -136,7 +136,9 @@ impl Rewritten {
     pub(crate) fn suspects(&self, span: Span) -> Vec<AnnotationId> {
         match self.locate(span) {
             Location::Annotation(id) => vec![id],
-            Location::Source(span) => self.sites.iter().filter(|it| it.0.contains(span)).map(|it| it.1).collect(),
+            Location::Source(span) => {
+                self.sites.iter().filter(|site| site.0.contains(span)).map(|site| site.1).collect()
+            }
             Location::Runtime => Vec::new(),
         }
     }

@@ -43,8 +43,9 @@ pub(super) fn names(function: Function<'_>) -> Vec<String> {
 
 /// Whether `function` overrides `base` or is `base` itself.
 pub(super) fn has_signature_of(function: Function<'_>, base: Function<'_>) -> bool {
-    let types =
-        |it: Function<'_>| Vec::from_iter(it.parameters().iter().map(|it| it.ty().replace(" calldata", " memory")));
+    let types = |it: Function<'_>| {
+        Vec::from_iter(it.parameters().iter().map(|parameter| parameter.ty().replace(" calldata", " memory")))
+    };
     function.label() == base.label() && types(function) == types(base)
 }
 
@@ -64,7 +65,7 @@ pub(super) fn wrap(
     let inner = format!("{}$original{number}", host.runtime.prefix);
     let end_of_parameters = Span::new(header.parameters.end, header.parameters.end);
     if !is_wrapped(node, function) {
-        let named = Vec::from_iter(function.parameters().iter().filter(|it| !it.name().is_empty()));
+        let named = Vec::from_iter(function.parameters().iter().filter(|parameter| !parameter.name().is_empty()));
         let parameters =
             Vec::from_iter(named.iter().map(|it| format!("{} {}", host.declared(*it), it.name()))).join(", ");
         let arguments = Vec::from_iter(named.iter().map(|it| it.name())).join(", ");

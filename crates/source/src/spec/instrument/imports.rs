@@ -14,7 +14,7 @@ pub(super) const ALIAS: &str = "spec$type";
 
 /// A file and its transitive imports, nearest first.
 pub(super) fn closure(files: &[SourceFile<'_>], file: usize) -> Vec<usize> {
-    let mut unseen: HashMap<_, _> = files.iter().map(|it| it.name).zip(0..).filter(|(_, at)| *at != file).collect();
+    let mut unseen: HashMap<_, _> = files.iter().map(|file| file.name).zip(0..).filter(|(_, at)| *at != file).collect();
     let (mut found, mut next) = (vec![file], 0);
     while let Some(at) = found.get(next).copied() {
         found.extend(files[at].tree.imports().filter_map(|name| unseen.remove(name)));
@@ -38,7 +38,9 @@ impl<'a> ForeignTypes<'a> {
         };
         let mut types = BTreeMap::new();
         for source in closure(files, file).into_iter().rev().map(|at| &files[at]) {
-            types.extend(source.tree.definitions().filter(is_foreign).map(|it| (it.name(), source.name)));
+            types.extend(
+                source.tree.definitions().filter(is_foreign).map(|definition| (definition.name(), source.name)),
+            );
         }
         Self(types)
     }

@@ -70,7 +70,7 @@ impl<'a> Writer<'a> {
     /// The variable of this kind that a modifier assigns, itself or in a function that it calls.
     fn assigned_flag(&self, host: usize, modifier: Tree<'a>, flag: Flag) -> Option<Declared<'a>> {
         let used = Vec::from_iter(modifier.descendants().map(Tree::referenced));
-        let called = self.hosts[host].node.definitions().filter(|it| used.contains(&it.id()));
+        let called = self.hosts[host].node.definitions().filter(|definition| used.contains(&definition.id()));
         let assignments = Vec::from_iter(called.chain([modifier]).flat_map(Tree::descendants).filter_map(|it| {
             let Syntax::Assignment { left, right, .. } = it.syntax() else { return None };
             Some((left.referenced(), right.as_literal().is_some_and(|it| it.value() == "true")))
@@ -82,6 +82,10 @@ impl<'a> Writer<'a> {
                 ty => (ty == "bool" || Type::read(ty).integer().is_some()).then_some(Flag::Initialized),
             }
         };
-        self.hosts[host].variables.iter().find(|it| kind(it.node) == Some(flag)).map(|it| (host, *it))
+        self.hosts[host]
+            .variables
+            .iter()
+            .find(|variable| kind(variable.node) == Some(flag))
+            .map(|variable| (host, *variable))
     }
 }

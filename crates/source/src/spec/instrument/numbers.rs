@@ -23,7 +23,7 @@ impl<'a> Writer<'a> {
             Expression::Binary(operator, _) => calculation(operator).is_some(),
             Expression::Unary("-", _) | Expression::Forall { quantifier: Quantifier::Sum, .. } => true,
             Expression::Old(_) | Expression::Let { .. } | Expression::Conditional(_) => {
-                expression.parts().iter().any(|it| self.is_arithmetic(it, scope))
+                expression.parts().iter().any(|part| self.is_arithmetic(part, scope))
             }
             Expression::Name(name) => formula(name, scope).is_some() || twin(expression, scope).is_some(),
             Expression::Call(callee, _) => {
@@ -37,7 +37,7 @@ impl<'a> Writer<'a> {
     /// The code of a comparison or an integer conversion, if its operands are integer arithmetic.
     pub(super) fn on_whole_numbers(&mut self, expression: &'a Expression, scope: &Scope<'a>) -> Result<Option<String>> {
         if let Some((operator, sides)) = expression.comparison()
-            && sides.iter().any(|it| self.is_arithmetic(it, scope))
+            && sides.iter().any(|side| self.is_arithmetic(side, scope))
         {
             return Ok(self.calculated(Calculation::Compare, sides, scope)?.map(|it| format!("{it} {operator} 1")));
         }
@@ -98,7 +98,8 @@ impl<'a> Writer<'a> {
             }
             Expression::Call(callee, arguments) => {
                 if let Some(at) = twin(callee, scope) {
-                    let arguments = all(arguments.iter().map(|it| self.code(it, scope)).collect())?.join(", ");
+                    let arguments =
+                        all(arguments.iter().map(|argument| self.code(argument, scope)).collect())?.join(", ");
                     return Ok(Some(format!("{}({arguments})", scope.variables[at].value.clone()?.code)));
                 }
                 let elements = self.elements(&arguments[0], scope)?;
@@ -115,7 +116,7 @@ impl<'a> Writer<'a> {
         operands: &'a [Expression],
         scope: &Scope<'a>,
     ) -> Result<Option<String>> {
-        let codes = all(operands.iter().map(|it| self.whole(it, scope)).collect())?;
+        let codes = all(operands.iter().map(|operand| self.whole(operand, scope)).collect())?;
         Ok(Option::from_iter(codes).map(|codes: Vec<_>| self.calculate(calculation, &codes.join(", "))))
     }
 

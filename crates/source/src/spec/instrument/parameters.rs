@@ -26,7 +26,7 @@ impl<'a> Writer<'a> {
         let supplied = variables.enumerate().map(|(position, (name, node))| {
             let is_passed_on = |it: &Expression| matches!(it, Expression::Call(callee, _) if it.mentions(name) && self.takes_calldata(callee));
             let mut declared = owner.declared(node);
-            if is_calldata(node) && kind.expressions().iter().any(|it| it.any(&is_passed_on)) {
+            if is_calldata(node) && kind.expressions().iter().any(|expression| expression.any(&is_passed_on)) {
                 declared = declared.replace(" memory", " calldata");
             }
             let variable = self.variable(name, declared, Some(Type::read(&node.located_ty())), InOld::Same);
@@ -44,7 +44,7 @@ impl<'a> Writer<'a> {
             ContractKind::Library => files.contains(&it.file),
             _ => own.is(it) && !callee.mentions("this"),
         });
-        let mut named = hosts.flat_map(|it| it.node.definitions()).filter(|it| it.name() == name);
+        let mut named = hosts.flat_map(|host| host.node.definitions()).filter(|it| it.name() == name);
         self.runtime.is_at_least(6, 9)
             && named.any(|it| matches!(it.syntax(), Syntax::Function(it) if it.parameters().iter().any(is_calldata)))
     }

@@ -72,8 +72,9 @@ impl<'a> Pass<'a> {
             }
         }
         for (host, added) in self.hosts.iter().zip(self.added) {
-            let aliased =
-                String::from_iter(added.members.iter().map(|it| it.text.as_str()).filter(|it| it.contains(ALIAS)));
+            let aliased = String::from_iter(
+                added.members.iter().map(|member| member.text.as_str()).filter(|it| it.contains(ALIAS)),
+            );
             finish(host, added, &mut self.edits[host.file]);
             if !aliased.is_empty() {
                 let (end, text) =
@@ -89,7 +90,7 @@ impl<'a> Pass<'a> {
         if let Kind::Invalid(why) = &annotation.kind {
             return invalid(why);
         }
-        let Some(host) = self.hosts.iter().position(|it| it.file == file && it.contains(annotation)) else {
+        let Some(host) = self.hosts.iter().position(|host| host.file == file && host.contains(annotation)) else {
             return invalid("an annotation must stand before a contract or a function, or inside of one");
         };
         let (target, kind) = (self.hosts[host].target(annotation)?, self.hosts[host].kind);
@@ -160,12 +161,14 @@ impl<'a> Pass<'a> {
         writer.allows_old = matches!(annotation.kind, Kind::IfSucceeds(_) | Kind::IfUpdated(_) | Kind::IfAssigned(..));
         let mut scope = Scope::default();
         for (_, base) in self.bases(host) {
-            writer.has_own_sum |=
-                base.node.definitions().any(|it| it.name() == "sum" && matches!(it.syntax(), Syntax::Function(_)));
+            writer.has_own_sum |= base
+                .node
+                .definitions()
+                .any(|definition| definition.name() == "sum" && matches!(definition.syntax(), Syntax::Function(_)));
             for definition in self.files[base.file]
                 .annotations
                 .iter()
-                .filter(|it| it.anchor == base.span.start && !base.runtime.is_free)
+                .filter(|annotation| annotation.anchor == base.span.start && !base.runtime.is_free)
             {
                 let (Kind::Define { name, .. } | Kind::Const { name, .. }) = &definition.kind else { continue };
                 let value = |alias: &str| match self.errors.contains_key(&definition.id) {
@@ -245,7 +248,7 @@ impl<'a> Pass<'a> {
             Kind::Try(conditions) => {
                 let (held, codes) = (
                     writer.signal(Operation::Held, 0, "0"),
-                    conditions.iter().map(|it| writer.code(it, scope)).collect(),
+                    conditions.iter().map(|condition| writer.code(condition, scope)).collect(),
                 );
                 (
                     all(codes).map(|codes| codes.iter().map(|code| format!("if ({code}) {held}")).collect()),
@@ -285,7 +288,7 @@ impl<'a> Pass<'a> {
             alias = runtime.pure_alias(
                 &fork.function,
                 &function,
-                &Vec::from_iter(fork.parameters.iter().map(|it| it.0.as_str())),
+                &Vec::from_iter(fork.parameters.iter().map(|parameter| parameter.0.as_str())),
             );
         }
         members.push(Code::new(alias, location));
@@ -326,7 +329,7 @@ impl<'a> Pass<'a> {
         for (derived, contract) in
             hosts.iter().enumerate().filter(|(at, it)| *at == host || it.is(&hosts[host]) && !base.is_constructor())
         {
-            for member in contract.node.definitions().filter(|it| it.body().exists()) {
+            for member in contract.node.definitions().filter(|definition| definition.body().exists()) {
                 let Syntax::Function(function) = member.syntax() else { continue };
                 if !functions::has_signature_of(function, base) {
                     continue;
@@ -359,7 +362,7 @@ impl<'a> Pass<'a> {
     ) -> Result<Routine> {
         let Syntax::Function(function) = node.syntax() else { return Err(Stop::Waiting) };
         let (mut writer, scope) = self.writer(host, annotation);
-        let renamed = annotation.member.as_ref().and_then(|it| it.parameters.as_ref());
+        let renamed = annotation.member.as_ref().and_then(|member| member.parameters.as_ref());
         let parameters = function
             .parameters()
             .iter()
@@ -369,7 +372,7 @@ impl<'a> Pass<'a> {
         let results = function.returns().iter().filter(|_| has_results).map(|it| (it.name(), it));
         let mut variables = writer.supplied(&annotation.kind, &self.hosts[owner], parameters.chain(results));
         let results = &mut variables[function.parameters().count()..];
-        results.iter_mut().for_each(|it| it.in_old = InOld::Later);
+        results.iter_mut().for_each(|result| result.in_old = InOld::Later);
         let result = match &*results {
             [] => None,
             [only] => Some(only.value.clone()),
@@ -388,8 +391,11 @@ impl<'a> Pass<'a> {
     fn statement_scope(&mut self, host: usize, annotation: &Annotation, visit: &Visit<'a>) -> (Writer<'a>, Scope<'a>) {
         let (mut writer, scope) = self.writer(host, annotation);
         writer.has_locals = true;
-        let locals =
-            writer.supplied(&annotation.kind, &self.hosts[host], visit.locals.iter().map(|it| (it.name(), *it)));
+        let locals = writer.supplied(
+            &annotation.kind,
+            &self.hosts[host],
+            visit.locals.iter().map(|local| (local.name(), *local)),
+        );
         let lets = self.added[host].lets.iter().filter(|(visible, _)| visible.contains(annotation.span));
         (writer, scope.with(locals.into_iter().chain(lets.map(|(_, it)| it.clone()))))
     }
@@ -525,5 +531,5 @@ fn has_twin(kind: &Kind) -> bool {
 }
 
 fn names(visit: &Visit<'_>) -> Vec<String> {
-    visit.locals.iter().map(|it| it.name().to_owned()).collect()
+    visit.locals.iter().map(|local| local.name().to_owned()).collect()
 }

@@ -182,12 +182,12 @@ fn reads_old_entry(expression: &Expression, names: &[&str]) -> bool {
     let derived = expression.binds().iter().map(String::as_str).filter(|_| depends(parts[0]));
     let inside = Vec::from_iter(names.iter().copied().chain(derived));
     matches!(expression, Expression::Old(inner) if depends(inner))
-        || parts.iter().any(|it| reads_old_entry(it, &inside))
+        || parts.iter().any(|part| reads_old_entry(part, &inside))
 }
 
 /// The variable or member that holds a deleted entry. `None` for a storage pointer, which may be any mapping.
 fn deleted_name<'a>(visit: &Visit<'a>) -> Option<&'a str> {
     let holder = deleted_from(visit.node())?.access_path().find(|it| !matches!(it.syntax(), Syntax::Index { .. }))?;
     Some(holder.last_name())
-        .filter(|name| !name.is_empty() && visit.locals.iter().all(|it| it.id() != holder.referenced()))
+        .filter(|name| !name.is_empty() && visit.locals.iter().all(|local| local.id() != holder.referenced()))
 }

@@ -44,7 +44,7 @@ impl Runtime {
     pub(super) fn calculation(&self, calculation: Calculation) -> String {
         let (limit, root) = (U256::ONE << SMALL_BITS, U256::ONE << (SMALL_BITS / 2 - 1));
         let large = |words: &[&str]| {
-            let moved = words.iter().map(|it| format!("add({it}, {limit})"));
+            let moved = words.iter().map(|word| format!("add({word}, {limit})"));
             format!("slt({}, 0)", moved.reduce(|all, it| format!("or({all}, {it})")).unwrap_or_default())
         };
         let any = large(&["a$", "b$", "r$"]);

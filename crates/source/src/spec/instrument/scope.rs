@@ -18,7 +18,7 @@ pub(super) fn invalid<T>(why: impl Into<String>) -> Result<T> {
 
 /// Collects the results. They are computed eagerly, so that one pass requests as many types as possible.
 pub(super) fn all<T>(results: Vec<Result<T>>) -> Result<Vec<T>> {
-    match results.iter().find_map(|it| it.as_ref().err().filter(|stop| matches!(stop, Stop::Invalid(_)))) {
+    match results.iter().find_map(|result| result.as_ref().err().filter(|stop| matches!(stop, Stop::Invalid(_)))) {
         Some(stop) => Err(stop.clone()),
         None => results.into_iter().collect(),
     }
@@ -136,11 +136,11 @@ impl<'a> Scope<'a> {
     }
 
     pub(super) fn position(&self, name: &str) -> Option<usize> {
-        self.variables.iter().rposition(|it| it.name == name)
+        self.variables.iter().rposition(|variable| variable.name == name)
     }
 
     /// The Solidity variables that some code uses. No generated name contains another.
     pub(super) fn used_by(&self, code: &str) -> Vec<&Variable<'a>> {
-        self.variables.iter().filter(|it| it.declared.is_some() && code.contains(it.code())).collect()
+        self.variables.iter().filter(|variable| variable.declared.is_some() && code.contains(variable.code())).collect()
     }
 }

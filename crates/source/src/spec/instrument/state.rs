@@ -48,7 +48,7 @@ impl<'a> Writer<'a> {
         let is_visible =
             |(at, it): &Declared<'_>| it.namespace.is_none() && (*at == self.host || !it.node.is_private());
         let mut symbols = self.files[self.hosts[self.host].file].tree.symbols();
-        if found.is_empty() || found.iter().any(is_visible) || symbols.any(|it| expression.name() == Some(it)) {
+        if found.is_empty() || found.iter().any(is_visible) || symbols.any(|symbol| expression.name() == Some(symbol)) {
             return Ok(None);
         }
         if let [only] = found[..] {
@@ -64,7 +64,7 @@ impl<'a> Writer<'a> {
 
     /// A call that returns a variable, or a pointer to it.
     pub(super) fn getter(&mut self, (at, variable): Declared<'_>) -> Result<String> {
-        if let Some(known) = self.getters.iter().find(|it| it.variable == variable.node.id()) {
+        if let Some(known) = self.getters.iter().find(|getter| getter.variable == variable.node.id()) {
             return Ok(format!("{}()", known.name));
         }
         let (host, name) = (&self.hosts[at], self.member());

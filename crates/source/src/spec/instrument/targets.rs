@@ -98,7 +98,7 @@ impl<'a> Host<'a> {
 
     fn new(file: usize, source: &SourceFile<'a>, node: Tree<'a>, solc: &Version) -> Option<Self> {
         let (id, text) = (node.id()?, source.text);
-        let code = || node.definitions().filter(|it| it.body().exists());
+        let code = || node.definitions().filter(|definition| definition.body().exists());
         let (span, kind, lineage) = match node.syntax() {
             Syntax::Contract(contract) => (node.span()?, contract.kind(), contract.linearized().rev().collect()),
             // The extra byte stands for a closing brace.
@@ -140,7 +140,10 @@ impl<'a> Host<'a> {
         let starts_there = |node: Tree<'_>| node.span().is_some_and(|span| span.start == annotation.anchor);
         let member = match &annotation.member {
             None if starts_there(self.node) && !self.runtime.is_free => return Ok(Target::Contract),
-            None => self.node.definitions().find(|it| it.span().is_some_and(|span| span.end > annotation.anchor)),
+            None => self
+                .node
+                .definitions()
+                .find(|definition| definition.span().is_some_and(|span| span.end > annotation.anchor)),
             Some(_) if !starts_there(self.node) || self.runtime.is_free => {
                 return invalid("`#macro` must stand before a contract");
             }

@@ -110,7 +110,7 @@ impl<'a> Writer<'a> {
         match variable.in_old {
             InOld::Formula(value) => self.inlined(value, &scope.before(at)),
             InOld::Inlined(value) if is_from_outside => self.inlined(value, &scope.before(at)),
-            InOld::Same if variable.declared.as_ref().is_some_and(|it| it.ends_with(" calldata")) => {
+            InOld::Same if variable.declared.as_ref().is_some_and(|declared| declared.ends_with(" calldata")) => {
                 variable.value.clone()
             }
             // Rewinding restores neither the stack nor memory.

@@ -171,7 +171,7 @@ impl<'a> Writer<'a> {
             }
             temporaries = temporaries.max(open.iter().sum::<usize>());
         }
-        let variables = scope.variables.iter().filter(|it| it.declared.is_some()).count();
+        let variables = scope.variables.iter().filter(|variable| variable.declared.is_some()).count();
         if temporaries <= 2 || variables + temporaries <= MAX_SLOTS || scope.used_by(&code).is_empty() {
             return code;
         }
@@ -246,7 +246,7 @@ impl<'a> Writer<'a> {
     /// A new variable for each component of a tuple, or one for any other type.
     fn components(&mut self, ty: &Type) -> Result<Vec<Variable<'a>>> {
         let types = if let Type::Tuple(all) = ty { &all[..] } else { std::slice::from_ref(ty) };
-        types.iter().map(|it| self.variable_of("", it.clone(), InOld::Same)).collect()
+        types.iter().map(|ty| self.variable_of("", ty.clone(), InOld::Same)).collect()
     }
 
     /// Saves the value of `code` before the annotated code runs. Returns the code that loads it.

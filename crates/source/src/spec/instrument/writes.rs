@@ -108,7 +108,7 @@ fn may_alias(user: &Visit<'_>) -> bool {
             matches!(member.syntax(), Syntax::Function(it) if it.returns().iter().any(|it| is_pointer(&it.located_ty())))
         }
         _ if matches!(member.mutability(), "view" | "pure") => false,
-        Syntax::Let { variables, .. } => variables.iter().any(|it| is_pointer(&it.located_ty())),
+        Syntax::Let { variables, .. } => variables.iter().any(|variable| is_pointer(&variable.located_ty())),
         Syntax::Assignment { left, .. } => is_pointer(left.ty()),
         Syntax::Call(call) if call.kind == CallKind::Function => {
             let (parameters, returns) = call.callee.ty().split_once(" returns ").unwrap_or((call.callee.ty(), ""));

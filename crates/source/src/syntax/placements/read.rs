@@ -58,7 +58,7 @@ impl Reader {
             }
             Syntax::Function(function) | Syntax::Modifier(function) => {
                 self.declare(node);
-                let parameters = function.parameters().iter().map(|it| it.name().to_owned());
+                let parameters = function.parameters().iter().map(|parameter| parameter.name().to_owned());
                 self.function = (node.name().to_owned(), parameters.collect());
                 self.record_getter(node, function);
                 node.descendants().for_each(|inner| self.record(inner));

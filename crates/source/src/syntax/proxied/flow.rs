@@ -230,7 +230,7 @@ impl<'a> Flow<'a> {
                         frame.expects_revert = !self.scopes.list[frame.owner].is_javascript;
                         continue;
                     }
-                    let arguments = Vec::from_iter(items(inside).into_iter().map(|it| self.run(frame, it)));
+                    let arguments = Vec::from_iter(items(inside).into_iter().map(|item| self.run(frame, item)));
                     value = match receiver.take() {
                         None if is_new => self.create(value, &arguments),
                         receiver => self.call(frame, receiver, name, &arguments).unwrap_or(value),
@@ -247,9 +247,9 @@ impl<'a> Flow<'a> {
         let is_member = |it: &Tokens<'_>| it.len() == 1 || text(it, 1) == ":" && text(it, 2) != "=";
         match open {
             "{" if parts.iter().all(is_member) => {
-                parts.iter().map(|it| self.run(frame, it).under(it[0].text)).collect()
+                parts.iter().map(|part| self.run(frame, part).under(part[0].text)).collect()
             }
-            "(" | "[" if parts.len() > 1 => Value::tuple(parts.iter().map(|it| self.run(frame, it))),
+            "(" | "[" if parts.len() > 1 => Value::tuple(parts.iter().map(|part| self.run(frame, part))),
             _ => Some(self.run(frame, inside)).filter(|_| open == "(").unwrap_or_default(),
         }
     }
@@ -339,7 +339,7 @@ impl<'a> Flow<'a> {
             _ => None,
         };
         self.found.extend(implementation.map(argument).unwrap_or_default());
-        let deployed = Value::from_iter(arguments.iter().map(|it| it.member(CODE)));
+        let deployed = Value::from_iter(arguments.iter().map(|argument| argument.member(CODE)));
         result.filter(|it| !it.is_empty() || deployed.is_empty()).or_else(|| match name {
             "getCode" => Some(argument(0).under(CODE)),
             "encode" => Some(Value::tuple(arguments.to_vec())),
@@ -376,6 +376,6 @@ fn variable(tokens: Tokens<'_>) -> Variable<'_> {
 
 /// Whether the Chai matchers that these tokens start with expect a failure.
 fn is_rejected(tokens: Tokens<'_>) -> bool {
-    let words = tokens.chunks(2).take_while(|it| it[0].text == ".").map(|it| text(it, 1));
+    let words = tokens.chunks(2).take_while(|chunk| chunk[0].text == ".").map(|chunk| text(chunk, 1));
     words.take_while(|word| *word != "not").any(|word| word.starts_with("revert") || word.starts_with("reject"))
 }

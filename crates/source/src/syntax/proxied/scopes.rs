@@ -61,8 +61,11 @@ impl<'a> Scopes<'a> {
         let imports = Vec::from_iter(paths.iter().zip(tokens).map(|(path, tokens)| imports(path, tokens, paths)));
         let (mut list, mut contracts) = (Vec::new(), Vec::new());
         for (id, (&name, tokens)) in paths.iter().zip(tokens).enumerate() {
-            let aliases =
-                tokens.windows(3).filter(|it| it[1].text == "as").map(|it| (it[2].text, it[0].text)).collect();
+            let aliases = tokens
+                .windows(3)
+                .filter(|window| window[1].text == "as")
+                .map(|window| (window[2].text, window[0].text))
+                .collect();
             let (visible, is_javascript) = (closure(id, |file| imports[file].clone()), !name.ends_with(".sol"));
             let file = Scope { file: Some(id), name, is_javascript, visible, aliases, tokens, ..Scope::default() };
             list.push(file.with_members(&mut contracts));
@@ -73,14 +76,17 @@ impl<'a> Scopes<'a> {
             list.push(Scope { name, is_proxy: true, implementation, ..Scope::default() });
         }
         let starts = tokens.iter().flat_map(|file| (0..file.len()).map(|at| &file[at..]));
-        let structs =
-            starts.filter(|it| it[0].text == "struct").map(|it| (text(it, 1), group(skip(it, 2)).0)).collect();
+        let structs = starts
+            .filter(|start| start[0].text == "struct")
+            .map(|start| (text(start, 1), group(skip(start, 2)).0))
+            .collect();
         let mut this = Self { list, contracts: BTreeMap::new(), structs };
         for (id, scope) in this.list.iter().enumerate().skip(paths.len()) {
             this.contracts.entry(scope.name).or_default().push(id);
         }
         for id in 0..this.list.len() {
-            let bases = |id: ScopeId| this.list[id].bases.iter().rev().filter_map(|it| this.contract(id, it)).collect();
+            let bases =
+                |id: ScopeId| this.list[id].bases.iter().rev().filter_map(|base| this.contract(id, base)).collect();
             this.list[id].lineage = closure(id, bases);
             if id >= paths.len() && this.list[id].file.is_some() {
                 this.classify(id, proxies.contains_key(this.list[id].name));
@@ -99,7 +105,7 @@ impl<'a> Scopes<'a> {
 
     /// The names of a struct's members.
     pub(super) fn members(&self, name: &str) -> Option<impl Iterator<Item = &'a str>> {
-        Some(self.structs.get(name)?.windows(2).filter(|it| it[1].text == ";").map(|it| it[0].text))
+        Some(self.structs.get(name)?.windows(2).filter(|window| window[1].text == ";").map(|window| window[0].text))
     }
 
     /// The only contract that fits `Box`, `Box.sol`, `src/A.sol:Box` or `out/A.sol/Box.json`.
@@ -127,7 +133,7 @@ impl<'a> Scopes<'a> {
             || has("fallback") && has("delegatecall");
         let constructor = self.list[id].functions.iter().find(|function| function.name == "constructor");
         let parameter = constructor.filter(|_| is_proxy || has("implementation"));
-        self.list[id].implementation = parameter.and_then(|it| implementation(&it.parameters));
+        self.list[id].implementation = parameter.and_then(|parameter| implementation(&parameter.parameters));
         self.list[id].is_proxy = is_proxy;
     }
 }
@@ -173,7 +179,7 @@ impl<'a> Scope<'a> {
         let (head, rest) = until(rest, &["{", ";"]);
         let (body, rest) = (text(rest, 0) == "{").then(|| group(rest))?;
         let declared = |it: Tokens<'a>| text(it, if self.is_javascript { 0 } else { it.len().saturating_sub(1) });
-        let parameters = items(parameters).into_iter().map(|it| (text(it, 0), declared(it))).collect();
+        let parameters = items(parameters).into_iter().map(|item| (text(item, 0), declared(item))).collect();
         let results = items(group(skip(until(head, &["returns"]).1, 1)).0).into_iter().map(declared).collect();
         let is_internal = head.iter().any(|token| matches!(token.text, "internal" | "private"));
         Some((Function { name, parameters, results, is_internal, body }, rest))

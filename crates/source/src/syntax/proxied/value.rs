@@ -50,6 +50,6 @@ impl Value {
 
 impl FromIterator<Self> for Value {
     fn from_iter<T: IntoIterator<Item = Self>>(values: T) -> Self {
-        Self(values.into_iter().flat_map(|it| it.0).collect())
+        Self(values.into_iter().flat_map(|value| value.0).collect())
     }
 }

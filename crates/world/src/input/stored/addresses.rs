@@ -18,7 +18,7 @@ impl Sequence {
         self.with_addresses(|address| used.extend(calls.at(*address)));
         let instances = used.into_iter().map(|id| calls.instance(id)).filter(|it| it.origin != Origin::Created);
         instances
-            .map(|it| json!({ "name": it.name, "contract": it.contract, "address": it.address.to_string() }))
+            .map(|instance| json!({ "name": instance.name, "contract": instance.contract, "address": instance.address.to_string() }))
             .collect()
     }
 }
@@ -35,7 +35,7 @@ impl Adapted {
         for entry in addresses.iter().take(MAX_INSTANCES) {
             let (address, identity) = parse(entry).ok_or("a malformed entry in `addresses`")?;
             let is_main = identity.contract == main && now.named(identity.name).is_none();
-            let known = instances.iter().position(|it| it.name == identity.name).or(is_main.then_some(0));
+            let known = instances.iter().position(|instance| instance.name == identity.name).or(is_main.then_some(0));
             listed.insert(address, known.unwrap_or(instances.len()));
             instances.extend(known.is_none().then_some(identity));
         }

@@ -21,7 +21,10 @@ fn value(json: &Json, ty: &Type, instances: &[Instance]) -> Option<Value> {
         Type::FixedArray(inner, _) => items(inner).map(Value::FixedArray),
         Type::String => Some(Value::String(json.as_str()?.to_owned())),
         Type::Address | Type::Contract { .. } => match json.as_str()?.strip_prefix("DeployedContract:") {
-            Some(name) => instances.iter().find(|it| it.contract == name).map(|it| Value::Address(it.address)),
+            Some(name) => instances
+                .iter()
+                .find(|instance| instance.contract == name)
+                .map(|instance| Value::Address(instance.address)),
             None => format!("{:0>40}", json.as_str()?.trim_start_matches("0x")).parse().ok().map(Value::Address),
         },
         _ => DynSolType::parse(&ty.to_string()).ok()?.coerce_str(json.as_str()?).ok(),

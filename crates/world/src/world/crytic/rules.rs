@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 /// The kind of property that a function is under a configuration.
 pub fn property_kind(function: &Function, config: &CryticConfig) -> Option<PropertyKind> {
     let has = |prefixes: &[String], then| {
-        prefixes.iter().filter_map(|it| function.name.strip_prefix(it)).any(|rest| rest.starts_with(then))
+        prefixes.iter().filter_map(|prefix| function.name.strip_prefix(prefix)).any(|rest| rest.starts_with(then))
     };
     let is_number = function.inputs.is_empty() && matches!(&function.outputs[..], [only] if only.ty == Type::Int(256));
     match PropertyKind::of_contract(function, &config.calls.prefixes) {

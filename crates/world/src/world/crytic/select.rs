@@ -62,7 +62,10 @@ pub fn is_scaffolding(build: &Build, id: ContractId) -> bool {
         && !is_suite(build, id)
         && (contract.abi.function("IS_TEST").is_some() && config_of(build, id).is_none()
             || (is_named_after_tool(contract) || is_support(build, id))
-                && build.contracts.iter().any(|it| it.is_deployable() && is_named(it) && inherits(it)))
+                && build
+                    .contracts
+                    .iter()
+                    .any(|contract| contract.is_deployable() && is_named(contract) && inherits(contract)))
 }
 
 /// Whether a configuration makes a contract a harness.
@@ -145,10 +148,9 @@ fn has_properties(config: &CryticConfig, contract: &Contract) -> bool {
             && (prefixes.iter().any(|prefix| !prefix.is_empty() && function.name.starts_with(prefix))
                 || prefixes.is_empty() && function.name.starts_with(default))
     };
-    contract
-        .abi
-        .functions()
-        .any(|it| is_one(it, &config.calls.prefixes, "bool") || is_one(it, &config.optimization_prefixes, "int256"))
+    contract.abi.functions().any(|function| {
+        is_one(function, &config.calls.prefixes, "bool") || is_one(function, &config.optimization_prefixes, "int256")
+    })
 }
 
 /// Whether a contract can be a harness: it is not a forge test, handler, mock or base contract.

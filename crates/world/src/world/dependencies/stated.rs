@@ -31,7 +31,7 @@ impl Dependencies {
         let Added { names, arguments, needs } = &mut self.added;
         let inputs = self.interfaces[0].constructor.inputs.iter();
         let of_main =
-            inputs.filter_map(|it| config.parameters.get(&it.name)).chain(config.constructor().map(|it| it.1));
+            inputs.filter_map(|input| config.parameters.get(&input.name)).chain(config.constructor().map(|it| it.1));
         for (id, text) in of_main.map(|it| (&InstanceId::MAIN, &it.text)).chain(&*arguments) {
             let all = names.iter().chain([(&InstanceId::MAIN, &choice.build.contract(main).name)]);
             needs.entry(*id).or_default().extend(all.filter(|(_, name)| mentions(text, name)).map(|(id, _)| *id));
@@ -70,7 +70,7 @@ impl Dependencies {
         !texts.is_empty() && {
             let instances = self.instances(choice.build);
             let is_named =
-                |id: &InstanceId| texts.iter().any(|it| mentions(&it.text, &instances[usize::from(id.0)].name));
+                |id: &InstanceId| texts.iter().any(|text| mentions(&text.text, &instances[usize::from(id.0)].name));
             ids.iter().any(|id| self.added.names.contains_key(id) || is_named(id))
         }
     }

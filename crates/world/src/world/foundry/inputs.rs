@@ -71,8 +71,11 @@ impl Inputs<'_> {
     fn fixture(&mut self, input: &Parameter) -> Option<Vec<Value>> {
         let wanted = Some(input.name.trim_matches('_')).filter(|name| !name.is_empty())?;
         let is_named = |name: &str| name.trim_matches('_').eq_ignore_ascii_case(wanted);
-        let fixture =
-            self.interface.functions.iter().find(|it| it.name.strip_prefix("fixture").is_some_and(is_named))?;
+        let fixture = self
+            .interface
+            .functions
+            .iter()
+            .find(|function| function.name.strip_prefix("fixture").is_some_and(is_named))?;
         let values: Vec<Value> = if fixture.inputs.is_empty() {
             match self.ask(fixture, &[])?.pop()? {
                 Value::Array(values) | Value::FixedArray(values) => values,

@@ -45,12 +45,13 @@ pub(in crate::world) fn plan(
     all.add(Blueprint::Contract(main), address, None);
     let (test, blueprints) = (all.instances[0].clone(), all.blueprints.clone());
     let symbolic = symbolic_tests(build, main);
-    let symbolic = test.interface.functions.iter().filter(|it| symbolic.contains(it.name.as_str()));
+    let symbolic = test.interface.functions.iter().filter(|function| symbolic.contains(function.name.as_str()));
     let symbolic: BTreeSet<FunctionId> = symbolic.map(|function| function.id).collect();
     let mut properties = properties(&test.interface, &symbolic);
     let tools = build.tools();
-    properties.retain(|it| tools.filter.runs_test(&test.interface.function(it.call.function).signature));
-    let tests: Vec<_> = properties.iter().filter_map(|it| test.interface.function(it.call.function).selector).collect();
+    properties.retain(|property| tools.filter.runs_test(&test.interface.function(property.call.function).signature));
+    let tests: Vec<_> =
+        properties.iter().filter_map(|property| test.interface.function(property.call.function).selector).collect();
     let (config, mut chain) = super::settings::of_suite(build, main, &tests);
     let world = World::of_tests_on(&chain, build, programs, &blueprints, config)?;
     let table = CallTable::new(vec![test.clone()], Fitting::new(), BlockReads::default());
@@ -74,7 +75,7 @@ pub(in crate::world) fn plan(
             let skipped = properties
                 .iter()
                 .filter(|_| is_skipped)
-                .map(|it| (it.call.function, Omission::Skipped(SKIPPED.to_owned())));
+                .map(|property| (property.call.function, Omission::Skipped(SKIPPED.to_owned())));
             let table = table.with_test_rules(TestRules {
                 omitted: skipped.collect(),
                 has_handlers: true,
@@ -93,8 +94,10 @@ pub(in crate::world) fn plan(
     let inputs = Inputs { executor: &mut executor, state: &state, interface: &test.interface }.read(&mut properties);
     let mut accounts = all.add_made(&state);
     if is_script {
-        let deployers =
-            state.deployers().filter(|it| accounts.iter().all(|(known, _)| known != it)).collect::<Vec<_>>();
+        let deployers = state
+            .deployers()
+            .filter(|deployer| accounts.iter().all(|(known, _)| known != deployer))
+            .collect::<Vec<_>>();
         accounts.extend(deployers.into_iter().map(|address| (address, format!("{}.deployer", test.contract))));
     }
     let targets = Targets::ask(&mut executor, &state);
@@ -108,7 +111,8 @@ pub(in crate::world) fn plan(
     let (senders, sender_tiers) = senders(&targets, &accounts.iter().map(|(address, _)| *address).collect::<Vec<_>>());
     let rules = CallRules { senders, ..rules(&instances, &blueprints, &targets, build, (properties, config)) };
     let fails_in_setup = state.has_failed();
-    chain.resets_failure_flag = !fails_in_setup && rules.properties.iter().any(|it| it.kind.holds_in_all_states());
+    chain.resets_failure_flag =
+        !fails_in_setup && rules.properties.iter().any(|property| property.kind.holds_in_all_states());
     let calls = calls.with_rules(rules);
     let fixtures = Inputs { executor: &mut executor, state: &state, interface: &test.interface }.fixtures(&calls);
     let calls = calls.with_test_rules(TestRules { sender_tiers, fixtures, symbolic, fails_in_setup, ..inputs });
@@ -134,7 +138,8 @@ fn setup(interface: &Interface, is_script: bool) -> Setup {
         reaction: None,
     };
     let functions = ["setUp()"].into_iter().chain(is_script.then_some("run()"));
-    let set_up = functions.filter_map(|it| interface.by_signature(it)).map(|it| SetupStep::Call(call(it.id)));
+    let set_up =
+        functions.filter_map(|function| interface.by_signature(function)).map(|it| SetupStep::Call(call(it.id)));
     let steps = std::iter::once(SetupStep::Deploy(deployment)).chain(set_up).collect();
     Setup::new(steps).expect("the test contract is deployed once")
 }

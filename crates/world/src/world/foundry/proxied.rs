@@ -23,8 +23,8 @@ pub(super) fn implementations(world: &World, programs: &Arc<Programs>, state: &S
         let call = Call { sender: CONSOLE_ADDRESS, target, value: U256::ZERO, moment: state.moment(), scripted: None };
         executor.run_with_gas(state, &call, GAS);
         let mut calls = executor.observation().calls.nodes().iter();
-        let last =
-            calls.rfind(|it| it.kind == CallKind::Delegate && it.target == proxy && it.input.starts_with(&UNKNOWN));
+        let last = calls
+            .rfind(|call| call.kind == CallKind::Delegate && call.target == proxy && call.input.starts_with(&UNKNOWN));
         Some((proxy, last?.code))
     };
     state.created().filter_map(implementation).collect()

@@ -19,9 +19,9 @@ pub fn is_deselected(build: &Build, id: ContractId) -> bool {
     let symbolic = symbolic_tests(build, id);
     let is_test =
         |name: &str| PropertyKind::is_name_of_test(name) || name.starts_with("table") || symbolic.contains(name);
-    let mut tests = functions.filter(|it| is_test(&it.name));
+    let mut tests = functions.filter(|function| is_test(&function.name));
     (is_suite(build, id) || only_sets_up(build, id))
-        && !(tools.filter.runs_contract(file, name) && tests.any(|it| tools.filter.runs_test(&it.signature())))
+        && !(tools.filter.runs_contract(file, name) && tests.any(|test| tools.filter.runs_test(&test.signature())))
 }
 
 /// The settings of a test contract whose tests have these selectors.

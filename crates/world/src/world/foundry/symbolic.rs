@@ -19,7 +19,9 @@ pub fn symbolic_tests(build: &Build, id: ContractId) -> BTreeSet<&str> {
     let is_helper = |name: &str| {
         has_forge_tests() && inherited::nodes(build, id).any(|(_, it)| it.kind == NodeKind::Call && it.name == name)
     };
-    let named = abi.functions().filter(|it| starts(&it.name, &["check", "prove"]) && !it.name.starts_with("proveFail"));
+    let named = abi
+        .functions()
+        .filter(|function| starts(&function.name, &["check", "prove"]) && !function.name.starts_with("proveFail"));
     let tests = named.filter(|function| {
         let name = function.name.as_str();
         starts(name, &["check_", "prove_"])

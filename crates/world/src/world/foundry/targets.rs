@@ -38,7 +38,8 @@ impl Targets {
     pub(super) fn ask(executor: &mut Executor, state: &Snapshot) -> Self {
         let mut ask = |name: &str, ty: &str| list(executor, state, name, ty);
         let addresses = |values: Vec<DynSolValue>| values.iter().filter_map(DynSolValue::as_address).collect();
-        let texts = |values: Vec<DynSolValue>| values.iter().filter_map(|it| it.as_str().map(str::to_owned)).collect();
+        let texts =
+            |values: Vec<DynSolValue>| values.iter().filter_map(|value| value.as_str().map(str::to_owned)).collect();
         let contracts = addresses(ask("targetContracts", "address[]"));
         let excluded = addresses(ask("excludeContracts", "address[]"));
         let test = state.test_address();

@@ -25,16 +25,16 @@ impl Denial {
     pub(super) fn of(seen: &Observation, plan: &Plan) -> Option<Self> {
         let nodes = seen.calls.nodes();
         let failed_last =
-            |at: &usize| nodes.iter().rposition(|it| it.parent == Some(*at)).filter(|last| !nodes[*last].success);
-        let failed = std::iter::successors(nodes.first().filter(|it| !it.success).map(|_| 0), failed_last);
+            |at: &usize| nodes.iter().rposition(|node| node.parent == Some(*at)).filter(|last| !nodes[*last].success);
+        let failed = std::iter::successors(nodes.first().filter(|node| !node.success).map(|_| 0), failed_last);
         let at = failed.filter(|at| nodes[*at].kind == CallKind::Call).last()?;
         let call = nodes[at].clone();
         // Mocks and stubs have no permissions to grant.
         let contract =
             |address| plan.calls.at(address).filter(|id| plan.blueprints[usize::from(id.0)].contract().is_some());
         let queries = nodes[at + 1..].iter().filter(|it| it.target != call.target && it.logs.is_empty());
-        let queries = queries.filter(|it| it.storage.iter().all(|access| access.stored.is_none()));
-        let mut authorities = BTreeSet::from_iter(queries.filter_map(|it| contract(it.target)));
+        let queries = queries.filter(|query| query.storage.iter().all(|access| access.stored.is_none()));
+        let mut authorities = BTreeSet::from_iter(queries.filter_map(|query| contract(query.target)));
         let mut grantees = Vec::from_iter((!authorities.is_empty()).then_some(call.target));
         if contract(call.caller).is_some() && call.caller != call.target {
             authorities.insert(contract(call.target)?);
@@ -47,8 +47,8 @@ impl Denial {
 /// The hashes by which a transaction last looked something up.
 pub(crate) fn looked_up_keys(seen: &Observation) -> Vec<U256> {
     let mut distinct = BTreeSet::new();
-    let keys = seen.preimages.iter().rev().filter(|it| it.bytes.len() == 64);
-    let keys = keys.map(|it| U256::from_be_slice(&it.bytes[..32]));
+    let keys = seen.preimages.iter().rev().filter(|preimage| preimage.bytes.len() == 64);
+    let keys = keys.map(|key| U256::from_be_slice(&key.bytes[..32]));
     keys.filter(|key| distinct.insert(*key) && !is_address(*key)).take(MAX_KEYS).collect()
 }
 

@@ -29,7 +29,7 @@ pub(super) fn scenarios(history: &History, contract: ContractId) -> (Vec<Scenari
     let mut usages = Vec::from_iter(usages(history, contract));
     usages.sort_by_key(|(_, it)| Reverse((it.functions.len(), it.segments.len())));
     let tests =
-        usages.iter().flat_map(|(subject, it)| leaves(history, &it.segments).into_iter().map(|it| (*subject, it)));
+        usages.iter().flat_map(|(subject, it)| leaves(history, &it.segments).into_iter().map(|leaf| (*subject, leaf)));
     let (mut scenarios, mut work, mut left_out) = (Vec::new(), 0, 0);
     for (subject, segment) in tests {
         if work < MAX_WORK {
@@ -39,7 +39,7 @@ pub(super) fn scenarios(history: &History, contract: ContractId) -> (Vec<Scenari
             left_out += 1;
         }
     }
-    scenarios.sort_by_key(|it| it.is_broken);
+    scenarios.sort_by_key(|scenario| scenario.is_broken);
     (scenarios, left_out)
 }
 
@@ -47,7 +47,7 @@ pub(super) fn scenarios(history: &History, contract: ContractId) -> (Vec<Scenari
 fn usages(history: &History, contract: ContractId) -> BTreeMap<usize, Usage<'_>> {
     let mut usages = BTreeMap::<usize, Usage<'_>>::new();
     for step in &history.steps {
-        for run in step.runs.iter().filter(|it| it.contract == contract) {
+        for run in step.runs.iter().filter(|run| run.contract == contract) {
             let usage = usages.entry(run.account).or_default();
             usage.segments.insert(step.segment);
             usage.steps += 1;

@@ -42,13 +42,13 @@ impl Code {
     pub(super) fn of(build: &Build, code: &recording::Code, arguments: &[u8]) -> Result<(Self, Vec<u8>), String> {
         let is_name = |it: &&str| {
             it.starts_with(|first: char| first.is_ascii_alphabetic())
-                && it.chars().all(|it| it.is_ascii_alphanumeric() || it == '_')
+                && it.chars().all(|letter| letter.is_ascii_alphanumeric() || letter == '_')
         };
         let name = code.name.as_deref().filter(is_name).unwrap_or("Bytecode");
         let compiled = find(build, code).ok_or_else(|| format!("`{name}` is not among the compiled contracts"));
         let compiled = compiled.and_then(|id| {
             let inputs = build.contract(id).abi.constructor.iter().flat_map(|it| &it.inputs);
-            let now = format!("({})", Vec::from_iter(inputs.map(|it| it.selector_type())).join(","));
+            let now = format!("({})", Vec::from_iter(inputs.map(|input| input.selector_type())).join(","));
             match code.constructor.as_ref().filter(|was| **was != now) {
                 Some(was) => {
                     Err(format!("the constructor of `{name}` took `{}` and now takes `{now}`", was.escape_debug()))
@@ -131,7 +131,7 @@ impl Chain {
 
 /// Enough ether for each sender that is not a contract, so that the steps that fund senders can be left out.
 fn balances(recording: &Recording) -> BTreeMap<Address, U256> {
-    let mut balances = BTreeMap::from_iter(recording.accounts.iter().map(|it| (*it, INITIAL_BALANCE)));
+    let mut balances = BTreeMap::from_iter(recording.accounts.iter().map(|account| (*account, INITIAL_BALANCE)));
     let mut contracts = BTreeSet::from([Address::ZERO]);
     for step in recording.segments.iter().flat_map(|segment| &segment.steps) {
         contracts.extend(&step.created);

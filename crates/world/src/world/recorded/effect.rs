@@ -58,7 +58,9 @@ impl Effect {
         let frames = nodes.iter().map(|node| Frame {
             target: node.target,
             code: if node.kind == CallKind::Create { node.target } else { node.code },
-            forwards: node.parent.is_some_and(|it| nodes[it].kind == CallKind::Create || nodes[it].input == node.input),
+            forwards: node
+                .parent
+                .is_some_and(|parent| nodes[parent].kind == CallKind::Create || nodes[parent].input == node.input),
         });
         let ran =
             BTreeSet::from_iter(seen.blocks.chunk_by(|one, next| one.program == next.program).map(|it| it[0].program));
@@ -67,7 +69,10 @@ impl Effect {
             programs: ran.into_iter().map(|id| (id, programs.get(id).hash())).collect(),
             data,
             outcome,
-            panics: seen.failures.iter().any(|it| matches!(it.kind, FailureKind::Invalid | FailureKind::Panic(_))),
+            panics: seen
+                .failures
+                .iter()
+                .any(|failure| matches!(failure.kind, FailureKind::Invalid | FailureKind::Panic(_))),
             created: created_by(executor),
             frames: frames.collect(),
             blocks: seen.blocks.clone(),
@@ -79,12 +84,13 @@ impl Effect {
     /// Whether it is the effect of this step on the same state, and its ids still mean the same code.
     pub(super) fn is_of(&self, sent: &Sent, programs: &Programs) -> bool {
         self.sent == *sent
-            && self.programs.iter().all(|(id, hash)| programs.find(*id).is_some_and(|it| it.hash() == *hash))
+            && self.programs.iter().all(|(id, hash)| programs.find(*id).is_some_and(|program| program.hash() == *hash))
     }
 }
 
 /// The contracts that the code of the executor's last call created, in order.
 pub(super) fn created_by(executor: &Executor) -> Vec<Address> {
-    let inner = executor.observation().calls.nodes().iter().filter(|it| it.kind == CallKind::Create && it.depth > 0);
+    let inner =
+        executor.observation().calls.nodes().iter().filter(|node| node.kind == CallKind::Create && node.depth > 0);
     inner.map(|it| it.target).filter(|it| executor.after().has_code(*it)).collect()
 }

@@ -119,7 +119,7 @@ impl History {
     /// The contract whose functions an account has: for a proxy, that of its first implementation.
     pub(super) fn role(&self, account: usize) -> Option<ContractId> {
         let own = &self.accounts[account];
-        own.implementations.first().and_then(|it| self.accounts[*it].contract).or(own.contract)
+        own.implementations.first().and_then(|implementation| self.accounts[*implementation].contract).or(own.contract)
     }
 
     /// The index of the segment that creates an account.

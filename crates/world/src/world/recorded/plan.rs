@@ -50,7 +50,9 @@ impl RecordedWorld {
     /// `None` if no recorded fixture deploys the contract on this build.
     pub(crate) fn plan(history: &Arc<History>, contract: ContractId) -> Option<(Plan, Self)> {
         let (scenarios, mut left_out) = scenarios(history, contract);
-        let fixture = scenarios.first().map(|it| Scenario { steps: it.steps[..it.fixture].to_vec(), ..it.clone() })?;
+        let fixture = scenarios
+            .first()
+            .map(|scenario| Scenario { steps: scenario.steps[..scenario.fixture].to_vec(), ..scenario.clone() })?;
         let mut table = Table::new(history, contract, fixture.subject);
         let cast = table.cast(&fixture)?;
         let members = add_created(history, &mut table, &fixture, cast.clone());
@@ -142,7 +144,10 @@ fn add_created(history: &History, table: &mut Table<'_>, fixture: &Scenario, mut
 
 /// Adds an instance for each contract that the calls of a test create.
 fn add_kinds(history: &History, table: &mut Table<'_>, scenarios: &[Scenario]) {
-    let created = scenarios.iter().flat_map(|it| it.steps(history).skip(it.fixture)).flat_map(|step| &step.created);
+    let created = scenarios
+        .iter()
+        .flat_map(|scenario| scenario.steps(history).skip(scenario.fixture))
+        .flat_map(|step| &step.created);
     let named = created.filter_map(|it| Some((history.build.qualified_name(history.role(*it)?), *it)));
     for account in BTreeMap::from_iter(named).into_values() {
         table.add(account, World::address(InstanceId(table.instances.len() as u16)), true);
@@ -164,7 +169,11 @@ fn senders(history: &History, seeds: &[(Scenario, Cast)]) -> Vec<Address> {
 /// The address of the latest implementation behind each proxy of the fixture.
 fn implementations(history: &History, members: &Cast, calls: &CallTable) -> BTreeMap<Address, Address> {
     let behind = |(account, id): (&usize, &InstanceId)| {
-        let implementation = history.accounts[*account].implementations.iter().rev().find_map(|it| members.get(it))?;
+        let implementation = history.accounts[*account]
+            .implementations
+            .iter()
+            .rev()
+            .find_map(|implementation| members.get(implementation))?;
         Some((calls.instance(*id).address, calls.instance(*implementation).address))
     };
     members.iter().filter_map(behind).collect()
@@ -172,7 +181,7 @@ fn implementations(history: &History, members: &Cast, calls: &CallTable) -> BTre
 
 /// Allows the calls of every instance that has a source and is not behind a proxy.
 fn rules(history: &History, members: &Cast, calls: &CallTable, blueprints: &[Blueprint], world: &World) -> CallRules {
-    let behind = history.accounts.iter().flat_map(|it| &it.implementations).filter_map(|it| members.get(it));
+    let behind = history.accounts.iter().flat_map(|account| &account.implementations).filter_map(|it| members.get(it));
     let behind = BTreeSet::from_iter(behind.copied().filter(|id| *id != InstanceId::MAIN));
     let is_called = |id: InstanceId| !behind.contains(&id) && blueprints[usize::from(id.0)].contract().is_some();
     let allowed = calls.calls().iter().copied().filter(|call| is_called(call.target)).collect();

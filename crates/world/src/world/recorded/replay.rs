@@ -96,13 +96,14 @@ impl History {
             steps: Vec::new(),
         };
         let effects = Effects { genesis: Some(history.chain.world.genesis.clone()), steps: Vec::new() };
-        let steps = recording.segments.iter().flat_map(|it| &it.steps);
-        let mut initializers = BTreeSet::from_iter(steps.filter_map(|it| function_name(&it.action)));
-        initializers.retain(|it| is_called_initializer(it));
+        let steps = recording.segments.iter().flat_map(|segment| &segment.steps);
+        let mut initializers = BTreeSet::from_iter(steps.filter_map(|step| function_name(&step.action)));
+        initializers.retain(|initializer| is_called_initializer(initializer));
         let mut replay = Replay { earlier, initializers, effects, ran: 0, history, executor };
         let _ = within(MAX_BLOCKS, || replay.segments(recording));
         budget::check();
-        let (mut history, all) = (replay.history, recording.segments.iter().map(|it| it.steps.len()).sum::<usize>());
+        let (mut history, all) =
+            (replay.history, recording.segments.iter().map(|segment| segment.steps.len()).sum::<usize>());
         let done = history.steps.len();
         if done < all {
             let why = format!("only the first {done} fit into the limits of a replay");
@@ -217,7 +218,7 @@ impl Replay<'_> {
 
     /// Runs a step, unless it involves a missing contract. What a failed step should have created is missing from then on.
     fn perform(&mut self, head: &mut Head, step: &mut ReplayedStep, recorded: &recording::RecordedStep) {
-        let mut problem = step.accounts.iter().find_map(|it| self.history.accounts[*it].missing);
+        let mut problem = step.accounts.iter().find_map(|account| self.history.accounts[*account].missing);
         if let Some(effect) = self.effect(head, step, problem.is_some()) {
             let outcome = &effect.outcome;
             (head.state, step.data, step.panics) = (effect.after.clone(), effect.data.clone(), effect.panics);
@@ -332,7 +333,7 @@ impl Replay<'_> {
         }
         step.runs.extend(runs.into_iter().map(|(contract, account)| {
             let program = programs.first_like(programs.id(contract, Stage::Runtime));
-            let own = effect.blocks.iter().filter(|it| programs.first_like(it.program) == program);
+            let own = effect.blocks.iter().filter(|block| programs.first_like(block.program) == program);
             CodeUse { contract, account, path: own.fold(0, |path, it| path ^ spread(!u64::from(it.block.0))) }
         }));
         if let StepKind::Deploy { reads_clock, .. } = &mut step.kind {
@@ -349,7 +350,7 @@ impl Replay<'_> {
         recorded: &recording::RecordedStep,
         outcome: &Outcome,
     ) -> usize {
-        let contract = head.accounts.get(&step.target).and_then(|it| self.history.role(*it));
+        let contract = head.accounts.get(&step.target).and_then(|account| self.history.role(*account));
         let name = contract.map_or_else(|| step.target.to_string(), |id| self.history.build.contract(id).name.clone());
         let what = match function_name(&recorded.action) {
             Some(function) => format!("`{name}.{}`", function.escape_debug()),
@@ -361,7 +362,7 @@ impl Replay<'_> {
 
     fn problem(&mut self, contract: Option<ContractId>, why: String) -> usize {
         let problems = &mut self.history.problems;
-        problems.iter().position(|it| it.why == why).unwrap_or_else(|| {
+        problems.iter().position(|problem| problem.why == why).unwrap_or_else(|| {
             problems.push(Problem { contract, why, steps: 0 });
             problems.len() - 1
         })

@@ -37,7 +37,8 @@ impl Scenario {
         let all = Vec::from_iter(related.iter().take(MAX_STEPS).map(|at| &history.steps[*at]));
         let born = related.iter().take(MAX_STEPS).position(|at| *at == history.accounts[subject].born)?;
         // A proxy has a later implementation only after its upgrade.
-        let runs = |step: &&ReplayedStep| step.runs.iter().any(|it| (it.contract, it.account) == (contract, subject));
+        let runs =
+            |step: &&ReplayedStep| step.runs.iter().any(|run| (run.contract, run.account) == (contract, subject));
         let ready = if history.role(subject) == Some(contract) { born } else { all.iter().position(runs)? };
         let end = fixture_length(history, &all, ready);
         let is_cut = related.len() > MAX_STEPS;
@@ -94,7 +95,7 @@ fn related_steps(history: &History, subject: usize, last: usize, work: &mut usiz
                 && (is_own || step.accounts.iter().any(is_essential) || !step.accounts.iter().any(is_superseded))
                 && kept.insert(at)
             {
-                for account in step.accounts.iter().copied().filter(|it| needed.insert(*it)) {
+                for account in step.accounts.iter().copied().filter(|account| needed.insert(*account)) {
                     kinds.entry(kind(account)).or_insert(history.birthplace(account));
                 }
             }

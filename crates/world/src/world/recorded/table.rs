@@ -72,7 +72,7 @@ impl<'a> Table<'a> {
         for (key, account, step) in wanted {
             if !self.keys.contains_key(&key) {
                 let others = (self.instances.len() as u64..).map(|nonce| step.sender.create(nonce));
-                let is_free = |address: &Address| self.instances.iter().all(|it| it.address != *address);
+                let is_free = |address: &Address| self.instances.iter().all(|instance| instance.address != *address);
                 let address = [step.target].into_iter().chain(others).find(is_free)?;
                 let id = self.add(account, address, false);
                 self.keys.insert(key, id);
@@ -107,7 +107,7 @@ impl<'a> Table<'a> {
             Some(contract) => (Blueprint::Proxy { implementation: id, contract, by: own.contract }, Origin::Deployed),
         };
         let contract = role.map_or(label, |it| &build.contract(it).name).to_owned();
-        let (name, layout) = (name(&contract, &self.instances), role.and_then(|it| named_layout(build, it)));
+        let (name, layout) = (name(&contract, &self.instances), role.and_then(|role| named_layout(build, role)));
         let creation = own.code.as_ref().map(|code| history.chain.creation(code).clone()).unwrap_or_default();
         self.push(
             Instance { name, contract, address, interface: Arc::new(functions), layout, origin },

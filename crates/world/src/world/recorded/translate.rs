@@ -183,8 +183,9 @@ impl<'a> Translation<'a> {
         self.ran = self.steps.len();
         for (account, address) in step.created.iter().zip(created) {
             self.moved.insert(history.accounts[*account].address, address);
-            let kind =
-                history.role(*account).and_then(|of| blueprints.iter().position(|it| *it == Blueprint::Created(of)));
+            let kind = history
+                .role(*account)
+                .and_then(|of| blueprints.iter().position(|blueprint| *blueprint == Blueprint::Created(of)));
             self.kinds.extend(kind.map(|at| (address, InstanceId(at as u16))));
         }
         Some(())

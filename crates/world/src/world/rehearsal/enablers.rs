@@ -100,6 +100,6 @@ fn roles(calls: &CallTable, target: InstanceId, runner: &mut Runner<'_>, state: 
         function.inputs.is_empty() && matches!(&function.outputs[..], [only] if only.ty == Type::FixedBytes(32))
     };
     let getters = calls.instance(target).interface.functions.iter().filter(is_getter);
-    let getters = getters.map(|it| Transaction::with_nothing(CallId { target, function: it.id }, USER, calls));
+    let getters = getters.map(|getter| Transaction::with_nothing(CallId { target, function: getter.id }, USER, calls));
     getters.filter_map(|call| runner.run(call, state).returned).filter(|role| !role.is_zero()).collect()
 }

@@ -173,7 +173,7 @@ impl<'a> Search<'a> {
         let state = enablers.last().map_or(&self.state, |ran| &ran.after);
         let varied = variations(&self.generator, &last.call, &self.ids).into_iter().map(|call| vec![call]);
         let related = self.transfers.iter().flatten().chain(&self.enablers).filter(|enabler| {
-            !enabler.writes.is_disjoint(&last.reads) && enabler.calls.iter().all(|it| it.call != last.call.call)
+            !enabler.writes.is_disjoint(&last.reads) && enabler.calls.iter().all(|call| call.call != last.call.call)
         });
         // Spread the tries over the enabling functions: each one's first call comes before any second.
         let mut seen: BTreeMap<CallId, usize> = BTreeMap::new();
@@ -253,7 +253,7 @@ impl<'a> Search<'a> {
             }
         }
         let output = self.generator.calls.function(last.call.call).outputs.first();
-        self.ids.extend(last.returned.filter(|_| output.is_some_and(|it| it.ty == Type::FixedBytes(32))));
+        self.ids.extend(last.returned.filter(|_| output.is_some_and(|output| output.ty == Type::FixedBytes(32))));
         all.push(last.clone());
         let enabler = Enabler::of(&all);
         let has_new_arguments = self.structs.len() + self.ids.len() > known;

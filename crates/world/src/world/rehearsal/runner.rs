@@ -76,7 +76,8 @@ impl<'a> Runner<'a> {
         let written = seen.writes.iter().map(|write| (write.address, write.slot));
         let writes: Slots = written.filter(|slot| state.differs_at(&after, [*slot])).collect();
         let reads: Slots = seen.reads.iter().map(|read| (read.address, read.slot)).collect();
-        let asserted = seen.failures.iter().any(|it| matches!(it.kind, FailureKind::Panic(1) | FailureKind::Invalid));
+        let asserted =
+            seen.failures.iter().any(|failure| matches!(failure.kind, FailureKind::Panic(1) | FailureKind::Invalid));
         let ending = match outcome.status {
             Status::Success if writes.is_empty() => CallResult::NoEffect,
             Status::Success => CallResult::Effect,
@@ -84,7 +85,7 @@ impl<'a> Runner<'a> {
             _ => CallResult::Reverted,
         };
         let branches: BTreeSet<_> =
-            seen.branches.iter().filter(|it| it.in_source).map(|it| (it.program, it.pc)).collect();
+            seen.branches.iter().filter(|branch| branch.in_source).map(|branch| (branch.program, branch.pc)).collect();
         let returned = outcome.output.first_chunk::<32>().map(|word| U256::from_be_bytes(*word));
         let returned = returned.filter(|_| outcome.status == Status::Success);
         let depth = branches.len() + reads.len();

@@ -65,7 +65,8 @@ impl Measured {
         if !writes.iter().any(|write| is_steady(words(write))) {
             return None;
         }
-        let limits = writes.iter().filter_map(|it| Some((Limit::Wrap(it.at), rounds_to_wrap(words(it))?))).collect();
+        let limits =
+            writes.iter().filter_map(|write| Some((Limit::Wrap(write.at), rounds_to_wrap(words(write))?))).collect();
         let mut measured = Self { function: round.last()?.call, states, limits, edges };
         measured.add_branches(&runs);
         Some(measured)
@@ -123,7 +124,7 @@ fn try_call(
     budget: &mut TransactionBudget<'_>,
 ) -> Option<Arc<State>> {
     let next = advance(cx, executor, state, call, budget);
-    if !budget.is_over() && executor.checks().iter().any(|it| matches!(it.result, CheckResult::Broken { .. })) {
+    if !budget.is_over() && executor.checks().iter().any(|check| matches!(check.result, CheckResult::Broken { .. })) {
         cx.execute(executor, state, call.clone(), KeepState::IfNewPath, budget);
     }
     next

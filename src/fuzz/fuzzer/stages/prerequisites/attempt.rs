@@ -44,7 +44,7 @@ impl Attempt {
         let wanted = self.wanted.take();
         for enabler in std::mem::take(&mut self.enablers) {
             let step = runner.extend(&mut self.prefix, enabler)?;
-            if !step.succeeded || wanted.as_ref().is_some_and(|slot| !step.writes.iter().any(|it| it.is(slot))) {
+            if !step.succeeded || wanted.as_ref().is_some_and(|slot| !step.writes.iter().any(|write| write.is(slot))) {
                 return None;
             }
         }

@@ -31,10 +31,10 @@ impl Clues {
     /// The clues of the executor's last run, which was detailed.
     pub(super) fn of(executor: &Executor, calls: &CallTable) -> Option<Self> {
         let (call, seen) = (executor.call()?, executor.observation());
-        let branches = || seen.branches.iter().rev().filter(|it| it.in_source);
+        let branches = || seen.branches.iter().rev().filter(|branch| branch.in_source);
         let unequal = || {
-            let compared = seen.comparisons.iter().rev().map(|it| [it.left, it.right]);
-            branches().map(|it| [it.left, it.right]).chain(compared).filter(|[left, right]| left != right)
+            let compared = seen.comparisons.iter().rev().map(|comparison| [comparison.left, comparison.right]);
+            branches().map(|branch| [branch.left, branch.right]).chain(compared).filter(|[left, right]| left != right)
         };
         let compared_with = |word: U256| unequal().filter(move |it| it.contains(&word)).map(move |[a, b]| a ^ b ^ word);
         let until = |now: u64, unit: u64| {
@@ -46,12 +46,12 @@ impl Clues {
         let answers = seen.calls.nodes().iter().rev().filter_map(|node| {
             let target = calls.at(node.target).filter(|id| calls.instance(*id).origin == Origin::StandIn)?;
             let mut functions = calls.instance(target).interface.functions.iter();
-            Some(CallId { target, function: functions.find(|it| it.selector == node.selector())?.id })
+            Some(CallId { target, function: functions.find(|function| function.selector == node.selector())?.id })
         });
         Some(Self {
             depth: branches().map(Edge::of).collect::<HashSet<_>>().len() + reads.len(),
-            reads: reads.iter().map(|it| Slot::of(it.address, it.slot, seen)).collect(),
-            senders: distinct(senders.map(|it| Address::from_word(it.into())), MAX_CLUES),
+            reads: reads.iter().map(|read| Slot::of(read.address, read.slot, seen)).collect(),
+            senders: distinct(senders.map(|sender| Address::from_word(sender.into())), MAX_CLUES),
             bounds: distinct(unequal().take(2).flatten(), MAX_CLUES),
             constants: distinct(unequal().flatten().filter(|it| it.bit_len() > 160), MAX_CLUES),
             wait: until(call.moment.number, EnvStep::BLOCK_TIME).or_else(|| until(call.moment.timestamp, 1)),

@@ -24,7 +24,9 @@ pub(super) fn writers(cx: &Context, attempt: &Attempt, clues: &Clues) -> Vec<Att
     let is_sought = |it: &&Slot| !it.keys.is_empty() || calls.at(it.account) != Some(InstanceId::MAIN);
     for slot in clues.reads.iter().filter(is_sought).take(MAX_ENTRIES) {
         let functions = calls.state_changing().iter().filter(|it| calls.instance(it.target).address == slot.account);
-        let writers = functions.filter(|it| **it != attempt.call.call).filter_map(|it| with_keys(cx, *it, &slot.keys));
+        let writers = functions
+            .filter(|function| **function != attempt.call.call)
+            .filter_map(|function| with_keys(cx, *function, &slot.keys));
         found.extend(writers.map(|call| Attempt { wanted: Some(slot.clone()), ..attempt.after(vec![call]) }));
     }
     found

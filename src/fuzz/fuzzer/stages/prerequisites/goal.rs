@@ -122,7 +122,7 @@ impl Goal {
 
     fn keep(&mut self, node: Node) {
         self.nodes.push(node);
-        self.nodes.sort_by_key(|it| Reverse(it.clues.depth));
+        self.nodes.sort_by_key(|node| Reverse(node.clues.depth));
         self.nodes.truncate(MAX_NODES);
     }
 
@@ -137,10 +137,13 @@ impl Goal {
             return;
         }
         let call = &solution.call;
-        self.next
-            .extend(variations::of_choices(&cx.generator.calls, call).into_iter().map(|it| solution.with_call(it)));
+        self.next.extend(
+            variations::of_choices(&cx.generator.calls, call).into_iter().map(|choice| solution.with_call(choice)),
+        );
         let mut made = vec![call.clone()];
-        for sender in World::senders().into_iter().filter(|it| *it != call.sender && !solution.prefix.is_empty()) {
+        for sender in
+            World::senders().into_iter().filter(|sender| *sender != call.sender && !solution.prefix.is_empty())
+        {
             let again = Transaction { sender, env: EnvStep::default(), ..call.clone() };
             self.next.push_back(solution.after(made.clone()).with_call(again.clone()));
             made.push(again);

@@ -37,7 +37,7 @@ pub(super) struct PrerequisiteCall {
 impl PrerequisiteCall {
     /// The words by which later calls may refer to its effect: its result, and the keys that it wrote under.
     pub(super) fn ids(&self) -> impl Iterator<Item = U256> {
-        self.returned.into_iter().chain(self.writes.iter().flat_map(|it| it.keys.iter().copied()))
+        self.returned.into_iter().chain(self.writes.iter().flat_map(|write| write.keys.iter().copied()))
     }
 }
 
@@ -56,9 +56,11 @@ impl Slot {
     pub(super) fn of(account: Address, slot: U256, seen: &Observation) -> Self {
         let (mut variable, mut keys) = (slot, Vec::new());
         for _ in 0..MAX_NESTING {
-            let hashed =
-                seen.preimages.iter().find(|it| variable.wrapping_sub(it.hash.into()) < U256::from(MAX_MEMBERS));
-            let Some((key, parent)) = hashed.and_then(|it| it.bytes.split_last_chunk::<32>()) else { break };
+            let hashed = seen
+                .preimages
+                .iter()
+                .find(|preimage| variable.wrapping_sub(preimage.hash.into()) < U256::from(MAX_MEMBERS));
+            let Some((key, parent)) = hashed.and_then(|hashed| hashed.bytes.split_last_chunk::<32>()) else { break };
             if key.len() == 32 {
                 keys.insert(0, U256::from_be_slice(key));
             }
@@ -99,12 +101,18 @@ impl Runner<'_, '_> {
         let outcome = outcome?;
         self.cost += 1 + outcome.gas / GAS_PER_RUN;
         let (after, seen) = (self.executor.commit(), self.executor.observation());
-        let changes = seen.writes.iter().filter(|it| before.differs_at(&after, [(it.address, it.slot)]));
+        let changes = seen.writes.iter().filter(|write| before.differs_at(&after, [(write.address, write.slot)]));
         let step = Arc::new(PrerequisiteCall {
             succeeded: outcome.status == Status::Success,
             returned: outcome.output.get(..32).map(U256::from_be_slice),
-            writes: changes.take(MAX_SLOTS).map(|it| Slot::of(it.address, it.slot, seen)).collect(),
-            forwarders: seen.calls.nodes().iter().filter(|it| is_actor(it.target)).map(|it| it.caller).collect(),
+            writes: changes.take(MAX_SLOTS).map(|change| Slot::of(change.address, change.slot, seen)).collect(),
+            forwarders: seen
+                .calls
+                .nodes()
+                .iter()
+                .filter(|node| is_actor(node.target))
+                .map(|node| node.caller)
+                .collect(),
             hash: hash.then(&call),
             call,
             after,

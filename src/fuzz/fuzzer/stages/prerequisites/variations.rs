@@ -38,7 +38,7 @@ pub(super) fn later(call: &Transaction, wait: EnvStep) -> Transaction {
 
 /// The calls with another sender, time or value.
 pub(super) fn of_context(cx: &Context, call: &Transaction, clues: &Clues) -> Vec<Transaction> {
-    let demanded = clues.senders.iter().filter(|it| is_outsider(&cx.session.harness, **it));
+    let demanded = clues.senders.iter().filter(|sender| is_outsider(&cx.session.harness, **sender));
     let senders = demanded.chain(cx.generator.senders.iter().take(MAX_VARIED));
     let mut found = Vec::from_iter(senders.map(|&sender| Transaction { sender, ..call.clone() }));
     found.extend(WAITS.map(|seconds| later(call, EnvStep::of_seconds(seconds))));
@@ -53,7 +53,7 @@ pub(super) fn of_arguments(calls: &CallTable, call: &Transaction, clues: &Clues)
     let [owner, .., stranger] = World::senders()[..] else { return Vec::new() };
     let instances = calls.deployed().map(|(_, it)| it.address).take(MAX_VARIED);
     let accounts = [owner, stranger].into_iter().chain(instances).chain([Address::ZERO]);
-    let accounts: Vec<U256> = accounts.map(|it| it.into_word().into()).collect();
+    let accounts: Vec<U256> = accounts.map(|account| account.into_word().into()).collect();
     let mut found = with_words(calls, call, |ty, _| match ty {
         Type::Address | Type::Contract { .. } => accounts.clone(),
         Type::FixedBytes(_) => clues.constants.clone(),

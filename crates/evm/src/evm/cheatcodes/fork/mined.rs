@@ -32,7 +32,9 @@ pub(super) fn run(
     let (mut forked, mut logs) = (state.clone(), Vec::new());
     forked.select_fork(id, &[]);
     let chain_id = forked.forked_block().map_or(forked.chain_id(), |block| block.chain_id);
-    for transaction in transactions.iter().filter(|it| !SYSTEM_TYPES.contains(&it.kind.to()) && !reads::is_void()) {
+    for transaction in
+        transactions.iter().filter(|transaction| !SYSTEM_TYPES.contains(&transaction.kind.to()) && !reads::is_void())
+    {
         let mut context = Context::mainnet().with_db(forked.clone()).with_cfg(cfg.clone());
         context.cfg.chain_id = forked.chain_id();
         context.block.gas_limit = header.gas_limit.saturating_to();

@@ -50,7 +50,7 @@ pub(super) fn access(call: &CheatCall<'_>) -> Result<Arc<ForkAccess>, Missing> {
 pub(in crate::evm::cheatcodes) fn uses_forks(call: &CheatCall<'_>) -> bool {
     let calls = [".createFork(", ".createSelectFork(", ".rpc(", ".rpcJson("];
     let mut sources = call.build().into_iter().flat_map(|build| &build.sources);
-    let scan = || sources.any(|source| calls.iter().any(|it| source.text.contains(it)));
+    let scan = || sources.any(|source| calls.iter().any(|call| source.text.contains(call)));
     call.chain().fork.is_some() || *call.cheats.sources_use_forks.get_or_init(scan)
 }
 
@@ -90,7 +90,9 @@ fn chain(call: &mut CheatCall<'_>, alias: &str) -> Answer {
 
 fn active_source(call: &CheatCall<'_>) -> Result<Arc<Source>, CheatError> {
     let forks = call.machine.journaled_state.database.forks();
-    forks.and_then(|it| Some(it.list[it.active?].source.clone())).ok_or(CheatError::new("no active fork URL found"))
+    forks
+        .and_then(|forks| Some(forks.list[forks.active?].source.clone()))
+        .ok_or(CheatError::new("no active fork URL found"))
 }
 
 /// Sends the RPC method named by argument `at`. The preceding argument, if any, selects the endpoint.

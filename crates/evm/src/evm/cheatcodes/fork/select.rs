@@ -139,7 +139,8 @@ fn roll(call: &mut CheatCall<'_>, id: Option<U256>, at: At) -> Answer {
     if let At::Transaction(hash) = at {
         let FullBlock { header, transactions } = source.full_block(fork.block.number + 1)?;
         fork.moment = moment_of(&header, block.chain_id);
-        earlier = Some((header, Vec::from_iter(transactions.into_iter().take_while(|it| it.hash != hash))));
+        earlier =
+            Some((header, Vec::from_iter(transactions.into_iter().take_while(|transaction| transaction.hash != hash))));
     }
     let cfg = call.machine.cfg.clone();
     change_state(call, |state, created| {

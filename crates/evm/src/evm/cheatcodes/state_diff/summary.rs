@@ -47,7 +47,7 @@ fn changes(call: &CheatCall<'_>) -> Result<BTreeMap<Address, Changes>, CheatErro
         changes.label = state.labels.get(&account).cloned();
         // Init code tells apart contracts that differ only in their constructors.
         let creation = recorded(call)?.iter().rfind(|it| it.kind == AccessKind::Create && it.account == account);
-        let created = creation.and_then(|it| contracts::with_code(call, &it.data, Stage::Creation));
+        let created = creation.and_then(|creation| contracts::with_code(call, &creation.data, Stage::Creation));
         let Some((file, contract)) = created.or_else(|| contracts::deployed_at(call, account)) else { continue };
         changes.contract = Some(format!("{file}:{}", contract.name));
         if let Some(layout) = &contract.storage {

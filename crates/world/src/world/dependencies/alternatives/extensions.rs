@@ -44,7 +44,7 @@ impl Alternatives {
                 || self.all.interfaces[0]
                     .functions
                     .iter()
-                    .any(|it| it.can_change_state() && is_initializer(build, Some(main), it));
+                    .any(|function| function.can_change_state() && is_initializer(build, Some(main), function));
         for contract in if depends_on_creator { creators(build, programs, main) } else { Vec::new() } {
             let (before, blueprint) = (self.all.blueprints.len(), Blueprint::Contract(contract));
             let known = self.shared().find(|id| *self.all.blueprint(*id) == blueprint);
@@ -60,7 +60,7 @@ impl Alternatives {
 
     /// The instances that are no option of a swap.
     fn shared(&self) -> impl Iterator<Item = InstanceId> {
-        let is_optional = |id: &InstanceId| self.swaps.iter().flat_map(|it| &it.options).any(|it| it.contains(id));
+        let is_optional = |id: &InstanceId| self.swaps.iter().flat_map(|swap| &swap.options).any(|it| it.contains(id));
         self.ids_from(0).filter(move |id| !is_optional(id))
     }
 
@@ -76,11 +76,11 @@ impl Alternatives {
             served += 1;
             let Some(contract) = self.all.blueprint(id).contract() else { continue };
             let interface = self.all.interfaces[usize::from(id.0)].clone();
-            let functions = interface.functions.iter().filter(|it| {
-                it.can_change_state()
+            let functions = interface.functions.iter().filter(|function| {
+                function.can_change_state()
                     && (extension == Extension::Factory(id)
-                        || is_setter(it)
-                        || is_initializer(choice.build, Some(contract), it))
+                        || is_setter(function)
+                        || is_initializer(choice.build, Some(contract), function))
             });
             for (name, count) in [&interface.constructor].into_iter().chain(functions).flat_map(counted) {
                 self.supply(&mut swap, id, &name, count, first, choice);
@@ -115,7 +115,7 @@ impl Alternatives {
         }
         let mock = mock_for(name, choice);
         let fitting = swap.fitting.entry(name.to_owned()).or_insert_with(|| {
-            let is_retired = |id: &InstanceId| self.swaps.iter().any(|it| it.retired.contains(id));
+            let is_retired = |id: &InstanceId| self.swaps.iter().any(|swap| swap.retired.contains(id));
             // A vault is a token, but not its own asset.
             let others = self.shared().skip(usize::from(mock.is_some())).filter(|id| *id != user && !is_retired(id));
             others.filter(|id| can_be_given(self.all.blueprint(*id), name, choice)).collect()

@@ -13,13 +13,13 @@ use std::collections::BTreeSet;
 pub(super) fn may_break_a_check(build: &Build, programs: &Programs, contract: ContractId) -> bool {
     let program = programs.get(programs.id(contract, Stage::Runtime));
     let instructions = &program.instructions[..program.mapped_instructions()];
-    let mut reads = instructions.iter().filter(|it| matches!(it.opcode, BALANCE | SELFBALANCE));
+    let mut reads = instructions.iter().filter(|instruction| matches!(instruction.opcode, BALANCE | SELFBALANCE));
     if hook::is_in(&build.contract(contract).runtime.code) {
         return reads.next().is_some();
     }
     // A library such as OpenZeppelin's `Address` reads the balance only to see whether it can pay.
     let own_range = |pc| program.range(pc).filter(|it| !build.source(it.0).foreign);
-    let reads = Vec::from_iter(reads.filter_map(|it| own_range(it.pc)));
+    let reads = Vec::from_iter(reads.filter_map(|read| own_range(read.pc)));
     if reads.is_empty() {
         return false;
     }

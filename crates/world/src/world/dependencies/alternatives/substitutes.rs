@@ -56,7 +56,7 @@ impl Alternatives {
 
     /// Whether a swap replaces a stub with a real contract.
     pub(in crate::world) fn replaces_stand_in(&self, swap: &Swap) -> bool {
-        swap.substitutes.iter().any(|it| self.all.blueprint(it.0).contract().is_none())
+        swap.substitutes.iter().any(|substitute| self.all.blueprint(substitute.0).contract().is_none())
     }
 }
 
@@ -85,7 +85,7 @@ impl Dependencies {
             .iter()
             .any(|step| matches!(step, SetupStep::Call(it) if it.call.target == id && initializes(it.call.function)));
         let is_locked = !is_initialized
-            && interface.functions.iter().any(|it| it.can_change_state() && initializes(it.id))
+            && interface.functions.iter().any(|function| function.can_change_state() && initializes(function.id))
             && self.blueprints[0].implementation() != Some(id);
         is_locked.then(|| self.add(Blueprint::Proxy { implementation: id, contract, by: None }, choice))
     }
@@ -99,7 +99,7 @@ impl Dependencies {
         let wanted = counted(&constructor);
         let needed = |name: &str| -> usize {
             let rivals = wanted.iter().filter(|it| fits(&blueprint_of(it.0, &candidates(it.0, choice)), name, choice));
-            rivals.map(|it| it.1).sum()
+            rivals.map(|rival| rival.1).sum()
         };
         let likely = match wanted.iter().any(|(name, count)| needed(name) > *count) {
             true => Lack::Instances,
