@@ -4,7 +4,7 @@ use crate::support::{report::report, sandbox::Sandbox};
 use serde_json::Value;
 
 /// A Foundry project of these files.
-fn project(solc: &str, files: &[(&str, &str)]) -> Sandbox {
+pub(crate) fn project(solc: &str, files: &[(&str, &str)]) -> Sandbox {
     let files = files.iter().map(|(path, text)| format!("//- {path}\npragma solidity {solc};\n{text}\n"));
     Sandbox::new(&format!("//- foundry.toml\n{}", String::from_iter(files)))
 }
@@ -52,12 +52,12 @@ fn an_old_compiler_names_an_aliased_base_by_its_type() {
     assert_eq!(bases("^0.4.24", heir), ["New.sol:Door", "New.sol:Root"]);
 }
 
-fn fuzz(files: &[(&str, &str)], executions: u64) -> Value {
+pub(crate) fn fuzz(files: &[(&str, &str)], executions: u64) -> Value {
     report(&mut project("^0.8.20", files), Vec::new(), executions)
 }
 
 /// The severity and oracle of each error and warning.
-fn alarms(report: &Value) -> Vec<String> {
+pub(crate) fn alarms(report: &Value) -> Vec<String> {
     let findings = report["findings"].as_array().unwrap().iter();
     let all = findings
         .map(|finding| format!("{} {}", finding["severity"].as_str().unwrap(), finding["oracle"].as_str().unwrap()));

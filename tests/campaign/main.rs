@@ -22,6 +22,7 @@ mod scheduling;
 mod seeds;
 mod session;
 mod shrinking;
+mod spelling;
 mod targets;
 mod techniques;
 mod traces;

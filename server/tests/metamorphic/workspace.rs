@@ -63,7 +63,8 @@ impl<'a> Workspace<'a> {
         Err(format!("`bellwether {}` has {}: {}", arguments.join(" "), output.status, String::from_utf8_lossy(&text)))
     }
 
-    /// The findings of `bellwether fuzz` on a file, or on the project if `file` is empty. An error if a file does not compile.
+    /// The findings of `bellwether fuzz` on a file, or on the project if `file` is empty. Each copy of a
+    /// bug is one. An error if it cannot run, as when a file does not compile.
     pub(super) fn fuzz(&self, file: &str, executions: u64) -> Result<Vec<Value>, String> {
         let mut command = self.executable();
         command.arg("fuzz").arg(self.root().join(file)).arg("--corpus").arg(self.project.cache());
@@ -72,12 +73,19 @@ impl<'a> Workspace<'a> {
             .args([format!("--seed={}", self.plan.seed), format!("--executions={executions}")])
             .output()
             .unwrap();
-        let log = String::from_utf8_lossy(&output.stderr);
-        let report: Value = serde_json::from_slice(&output.stdout).map_err(|_| format!("no report: {log}"))?;
-        match report["errors"].as_array().and_then(|errors| errors.first()) {
-            Some(error) => Err(error.to_string()),
-            None => Ok(report["findings"].as_array().cloned().unwrap_or_default()),
+        let report: Value = serde_json::from_slice(&output.stdout).unwrap_or_default();
+        if !matches!(output.status.code(), Some(0 | 1)) {
+            return Err(format!("{} {}", report["errors"], String::from_utf8_lossy(&output.stderr)));
         }
+        let mut findings = Vec::new();
+        for finding in report["findings"].as_array().into_iter().flatten() {
+            for place in finding["places"].as_array().map_or(std::slice::from_ref(finding), Vec::as_slice) {
+                let mut copy = finding.clone();
+                (copy["file"], copy["line"]) = (place["file"].clone(), place["line"].clone());
+                findings.push(copy);
+            }
+        }
+        Ok(findings)
     }
 
     pub(super) fn build(&self) -> Build {

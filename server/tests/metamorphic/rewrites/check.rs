@@ -57,12 +57,9 @@ pub(crate) fn check(plan: &Plan<'_>, tally: &mut Tally) {
             candidates.find_map(|contract| Some((contract, rewriter(&original.site(&build, contract), &mut random)?)));
         let Some((contract, rewrite)) = found else { continue };
         let (file, started) = (&build.source(contract.source).name, Instant::now());
-        let before = baselines.entry(file).or_insert_with(|| {
-            original.workspace.restore_cache();
-            original.workspace.fuzz(file, EXECUTIONS[1]).unwrap()
-        });
+        let (scope, before) = baselines.entry(file).or_insert_with(|| original.baseline(file));
         let case = format!("{file}:{}, {}", contract.name, rewrite.description);
-        match original.differences(file, before, &rewrite) {
+        match original.differences(scope, before, &rewrite) {
             Ok(differences) if differences.is_empty() => {
                 tally.record(kind, case, started, Ok(format!("{} findings", before.len())));
             }
@@ -87,6 +84,15 @@ impl Original<'_> {
             && !source.is_test
             && self.sources.contains_key(&source.name)
             && findings.iter().any(is_in_it)
+    }
+
+    /// What to fuzz for a rewrite in a file, and its findings. That is the whole project if the file cannot be fuzzed alone.
+    fn baseline(&self, file: &str) -> (String, Vec<Value>) {
+        let run = |scope: &str| {
+            self.workspace.restore_cache();
+            self.workspace.fuzz(scope, EXECUTIONS[1]).map(|findings| (scope.to_owned(), findings))
+        };
+        run(file).ok().filter(|(_, findings)| !findings.is_empty()).unwrap_or_else(|| run("").unwrap())
     }
 
     fn site<'a>(&'a self, build: &'a Build, contract: &Contract) -> Site<'a> {

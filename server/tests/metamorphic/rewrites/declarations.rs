@@ -108,9 +108,9 @@ pub(super) fn rename(site: &Site<'_>, random: &mut ChaCha8Rng) -> Option<Rewrite
             }
         }
     }
-    // Settings name parameters.
+    // Settings name parameters, and `from` is a keyword in imports.
     let settings = std::fs::read_to_string(site.build.root.join("bellwether.toml")).unwrap_or_default();
-    names.retain(|name| !settings.contains(name) && !name.starts_with("__gap"));
+    names.retain(|name| !settings.contains(name) && !name.starts_with("__gap") && *name != "from");
     let names = names.into_iter().sample(random, MAX_NAMES);
     let mut rewrite = Rewrite::new(format!("other names for {names:?}"));
     for (file, text) in site.sources {

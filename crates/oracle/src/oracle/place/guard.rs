@@ -9,12 +9,13 @@ use bellwether_source::{
     syntax::Syntax,
 };
 
-/// Whether a place is in a pure function of a library.
+/// Whether a place is in a pure function of a library that computes a result. A function without one is a check of its own.
 pub(super) fn is_guard(build: &Build, place: &Place) -> bool {
     let definition = build.semantics().around((place.source, place.span)).enclosing_function();
     let is_in_library =
         matches!(definition.parent().syntax(), Syntax::Contract(owner) if owner.kind() == ContractKind::Library);
-    is_in_library && definition.as_function().is_some_and(|function| function.is_pure())
+    is_in_library
+        && definition.as_function().is_some_and(|function| function.is_pure() && function.returns().count() > 0)
 }
 
 /// The innermost call from outside the library on the path to a guard, or the guard itself if the path shows none
