@@ -11,20 +11,19 @@ use super::{
     model::{Discovery, Finding, TextRange},
     overwritten::owner,
     realism::most_real,
+    replay_record::{Attack, ReplayRecord},
     shrink::merged_repeats,
     story::describe_steps,
-    summary::Summary,
     turning_point::turning_point,
     wrapper::is_caused_by_wrapper,
 };
 use bellwether_evm::{
     code::{Line, Lines},
-    evm::{BlockSet, BlockVisit, Executor},
+    evm::{BlockVisit, Executor},
 };
 use bellwether_oracle::{
-    attack::LastCall,
     experiment::Law,
-    oracle::{Cause, OracleSet, Violation, function_place, is_attack, traits},
+    oracle::{Cause, OracleSet, Place, Violation, function_place, traits},
     witness::Witness,
 };
 use bellwether_source::{
@@ -34,7 +33,6 @@ use bellwether_source::{
 use bellwether_world::{
     harness::{Checkpoints, Harness},
     input::{Sequence, SetupStep},
-    world::PROXY_SLOTS,
 };
 use std::{collections::BTreeSet, ops::ControlFlow, sync::Arc};
 
@@ -207,70 +205,40 @@ fn describe_as_it_is(
     if !harness.calls.allows_all(&sequence) {
         return Err(Unproven::NotClaimed);
     }
-    let (mut executor, mut is_shown) = (harness.executor(), false);
-    let (mut steps, mut start, mut before) = (0, None, None);
-    let (mut passed, mut entered, mut blocks) = (Vec::new(), Vec::new(), BlockSet::default());
+    let mut executor = harness.executor();
     executor.set_instruments(oracles.instruments());
-    let (mut summary, mut is_void, mut fork) = (Summary::default(), false, None);
-    let mut executed = super::provisional::Executed::default();
+    let (mut replay, mut is_shown) = (ReplayRecord::default(), false);
     let story = describe_steps(harness, &sequence, &mut executor, |step, slots, names| {
-        executed.record(harness, step);
-        summary.record(harness, step, slots, names);
+        replay.record(harness, &sequence, step);
+        replay.summary.record(harness, step, slots, names);
         is_shown |= step.left == 0 && oracles.judge(step.executor, step.outcome).contains(&violation);
-        if steps == sequence.setup.steps().len() {
-            start = Some(step.before.clone());
-        }
-        if step.left == 0 {
-            entered.clone_from(&step.executor.observation().blocks);
-        }
-        if step.left == 0 || steps >= sequence.setup.steps().len() {
-            blocks.add(&step.executor.observation().blocks);
-        }
-        is_void |= step.outcome.is_void();
-        fork = step.executor.forked_block().cloned();
-        steps += 1;
-        before = Some(step.before.clone());
-        passed.push((step.before.clone(), step.after.clone(), step.executor.observation().writes.clone()));
     });
-    if is_void {
+    if replay.is_void {
         return Err(Unproven::NotClaimed);
     }
     if !is_shown {
         return Err(Unproven::NotShown);
     }
-    let last = sequence.transactions.last().zip(before.zip(start));
-    let last = last.map(|(transaction, (before, start))| LastCall { transaction, before, start });
-    let witness = oracles.triage(&violation, harness, &sequence, last).violation().ok_or(Unproven::NotClaimed)?;
-    let witness = executed.qualify(harness, Witness { fork, ..witness });
-    let is_last_at_fault = witness.blame.as_ref().is_none_or(|blame| blame.fault + 1 == sequence.transactions.len());
-    let attack = sequence.transactions.last().filter(|_| is_attack(violation.oracle) && is_last_at_fault);
-    let unchecked =
-        attack.zip(passed.last()).filter(|_| witness.culprit.is_none() && traits(violation.oracle).is_unauthorised);
-    let (hook, culprit) = unchecked.and_then(|(call, (before, ..))| empty_hook(harness, call, before)).unzip();
-    // The fix of a hook makes the call revert.
-    let law = witness.law.or(hook.map(|_| Law::Reverts));
-    let witness = Witness { culprit: witness.culprit.or(culprit), law, ..witness };
-    let blame = witness.blame.as_ref();
-    let faulty = blame
-        .zip(witness.sequence.as_ref())
-        .and_then(|(it, calls)| Some(function_place(harness, calls.get(it.fault)?.call)));
-    let call_site = hook.or(faulty).or_else(|| call_site(harness, executor.observation(), violation.place));
+
+    let triaged = oracles.triage(&violation, harness, &sequence, replay.last_call(&sequence));
+    let witness = triaged.violation().ok_or(Unproven::NotClaimed)?;
+    let mut witness = replay.executed.qualify(harness, Witness { fork: replay.fork.take(), ..witness });
+    let attack = replay.attack(&sequence, &violation, &witness);
+    let hook = attack.as_ref().and_then(|attack| blame_empty_hook(harness, attack, &violation, &mut witness));
+    let faulty = hook.or_else(|| faulty_function(harness, &witness));
+    let call_site = faulty.or_else(|| call_site(harness, executor.observation(), violation.place));
     let place = call_site.unwrap_or(violation.place);
     let source = harness.build.source(place.source);
-    let what = blame.map_or_else(|| title_of_cause(harness, violation.cause), |it| it.title.to_owned());
-    let upgrades = attack.zip(passed.last()).is_some_and(|(call, (before, after, _))| {
-        let proxy = call.at.unwrap_or(harness.calls.instance(call.call.target).address);
-        (blame.is_none() || hook.is_some()) && before.slot(proxy, PROXY_SLOTS[0]) != after.slot(proxy, PROXY_SLOTS[0])
-    });
-    let what = if upgrades { "anyone can upgrade the contract".to_owned() } else { what };
-    let annotation = witness.annotation.as_ref();
-    let what = annotation.and_then(|it| super::annotation::title(it, harness)).unwrap_or(what);
-    let comparison = annotation.map_or_else(
-        || compared(harness, &violation, &witness.values),
-        |it| super::annotation::comparison(it, harness),
-    );
+
+    let is_blamed_here = witness.blame.is_none() || hook.is_some();
+    let is_open_upgrade = is_blamed_here && attack.is_some_and(|attack| attack.upgrades(harness));
+    let what = title(harness, &violation, &witness, is_open_upgrade);
+    let comparison = match &witness.annotation {
+        Some(annotation) => super::annotation::comparison(annotation, harness),
+        None => compared(harness, &violation, &witness.values),
+    };
     let failing_check = failing_check(harness, executor.observation(), &witness.values);
-    let turning_point = turning_point(harness, &mut executor, oracles, (&sequence, &passed), &violation);
+    let turning_point = turning_point(harness, &mut executor, oracles, (&sequence, &replay.steps), &violation);
     let finding = Finding {
         id: identity::id(harness, &violation),
         violation,
@@ -288,11 +256,11 @@ fn describe_as_it_is(
         message: format!("{what}: {}{}", setup_prefix(harness, &sequence), story.calls(", ")),
         what,
         discovery,
-        summary: summary.of(harness, &sequence, &story),
+        summary: replay.summary.of(harness, &sequence, &story),
         call_site,
         sequence,
-        passed: lines_of(harness, &entered),
-        blocks,
+        passed: lines_of(harness, &replay.last_blocks),
+        blocks: replay.blocks,
         line_values: Arc::default(),
         shrunk: false,
         story,
@@ -301,6 +269,42 @@ fn describe_as_it_is(
         harness: harness.clone(),
     };
     Ok(finding)
+}
+
+/// If an unauthorised call got through an empty hook, records that in the witness and returns the hook's location.
+fn blame_empty_hook(
+    harness: &Harness,
+    attack: &Attack<'_>,
+    violation: &Violation,
+    witness: &mut Witness,
+) -> Option<Place> {
+    if witness.culprit.is_some() || !traits(violation.oracle).is_unauthorised {
+        return None;
+    }
+    let (hook, culprit) = empty_hook(harness, attack.call, attack.before)?;
+    witness.culprit = Some(culprit);
+    // The fix of a hook makes the call revert.
+    witness.law.get_or_insert(Law::Reverts);
+    Some(hook)
+}
+
+/// The function that a judge has blamed.
+fn faulty_function(harness: &Harness, witness: &Witness) -> Option<Place> {
+    let faulty = witness.sequence.as_ref()?.get(witness.blame.as_ref()?.fault)?;
+    Some(function_place(harness, faulty.call))
+}
+
+fn title(harness: &Harness, violation: &Violation, witness: &Witness, is_open_upgrade: bool) -> String {
+    if let Some(title) =
+        witness.annotation.as_ref().and_then(|annotation| super::annotation::title(annotation, harness))
+    {
+        return title;
+    }
+    match &witness.blame {
+        _ if is_open_upgrade => "anyone can upgrade the contract".to_owned(),
+        Some(blame) => blame.title.to_owned(),
+        None => title_of_cause(harness, violation.cause),
+    }
 }
 
 /// The lines of these blocks, in order.

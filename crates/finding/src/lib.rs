@@ -32,6 +32,7 @@ mod provisional;
 mod realism;
 mod regression;
 mod replay;
+mod replay_record;
 mod saved;
 mod shrink;
 mod signatures;

@@ -48,7 +48,7 @@ impl Saved {
         }
         if result.is_held() && !adapted.knows_addresses {
             let mut guesses = relocate::guesses(harness, &sequence).into_iter();
-            let found = guesses.find_map(|it| run(&it).violation().filter(|now| !self.is_lowered_by(now)));
+            let found = guesses.find_map(|guess| run(&guess).violation().filter(|now| !self.is_lowered_by(now)));
             result = found.map_or(result, Checked::Violated);
         }
         let mut lost = adapted.replaced.as_ref();

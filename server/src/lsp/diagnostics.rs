@@ -15,7 +15,6 @@ use super::{
 use bellwether::{
     compile::{self, AnnotationFix, Severity, SourceId, Span},
     finding::{BEHAVIOUR, Finding, MUTANT, Pattern, Step, TurningPoint},
-    fuzz::IdleIgnore,
     project::{CompilerDiagnostics, FileRole, Level, ProjectError},
 };
 use serde_json::Value;
@@ -70,7 +69,8 @@ pub(super) fn files(project: &FuzzedProject) -> BTreeSet<PathBuf> {
         );
         files.extend(compiled.project.warnings.iter().filter_map(|warning| warning.file.clone()));
     }
-    files.extend(results.behaviour.iter().flat_map(|it| &it.1.edits).map(|it| it.edit.source.path.clone()));
+    let edits = results.behaviour.iter().flat_map(|behaviour| &behaviour.1.edits);
+    files.extend(edits.map(|compared| compared.edit.source.path.clone()));
     files.extend(results.mutants.values().map(|(mutant, _)| mutant.source.path.clone()));
     files.extend(results.unused_suppressions().map(|idle| idle.path.clone()));
     files.extend(results.remarks().map(|(remark, _)| remark.path.clone()));
@@ -117,30 +117,11 @@ impl DiagnosticsContext<'_> {
         let left_out = results.not_fuzzed().filter(|contract| contract.source().path == path);
         diagnostics.extend(left_out.filter_map(|contract| self.of_left_out(results, contract)));
         if let Some(compiled) = &results.compiled {
-            let from_compiler = by_file
-                .compiler_diagnostics
-                .get(path)
-                .into_iter()
-                .flatten()
-                .filter(|diagnostic| is_wanted(compiled, diagnostic));
-            diagnostics.extend(from_compiler.filter_map(|diagnostic| self.of_compiler(compiled, diagnostic)));
+            let from_compiler = by_file.compiler_diagnostics.get(path).into_iter().flatten();
+            let wanted = from_compiler.filter(|diagnostic| is_wanted(compiled, diagnostic));
+            diagnostics.extend(wanted.filter_map(|diagnostic| self.of_compiler(compiled, diagnostic)));
             diagnostics.extend(self.of_invalid_annotations(compiled, path));
-            let warnings = compiled.project.warnings.iter().filter(|warning| warning.file.as_deref() == Some(path));
-            let severity = DiagnosticSeverity::WARNING;
-            diagnostics.extend(
-                warnings.filter_map(|warning| {
-                    self.on_line(compiled, path, warning.line, severity, warning.message.clone())
-                }),
-            );
-            let idle = results.unused_suppressions().filter(|idle| idle.path == path);
-            let hint = |idle: &IdleIgnore| {
-                self.on_line(compiled, path, Some(idle.line as usize), DiagnosticSeverity::HINT, idle.to_string())
-            };
-            diagnostics.extend(idle.filter_map(hint));
-            let remarks = results.remarks().filter(|(remark, _)| remark.path == path);
-            diagnostics.extend(remarks.filter_map(|(remark, level)| {
-                self.on_line(compiled, path, Some(remark.line as usize), severity_of(*level), remark.message.clone())
-            }));
+            diagnostics.extend(self.of_lines(results, compiled, path));
         }
         if let Some(failure) = results.failure.as_deref()
             && let Some((file, line)) = place_of_failure(failure)
@@ -148,6 +129,23 @@ impl DiagnosticsContext<'_> {
             && let BuildFailure::Project(error) = failure
         {
             diagnostics.push(ours(line, DiagnosticSeverity::ERROR, error.to_string()));
+        }
+        diagnostics
+    }
+
+    /// The diagnostics of whole lines: warnings about settings, unused suppressions and remarks.
+    fn of_lines(self, results: &Results, compiled: &Compiled, path: &Path) -> Vec<Diagnostic> {
+        let mut diagnostics = Vec::new();
+        let mut add =
+            |line, severity, message| diagnostics.extend(self.on_line(compiled, path, line, severity, message));
+        for warning in compiled.project.warnings.iter().filter(|warning| warning.file.as_deref() == Some(path)) {
+            add(warning.line, DiagnosticSeverity::WARNING, warning.message.clone());
+        }
+        for unused in results.unused_suppressions().filter(|unused| unused.path == path) {
+            add(Some(unused.line as usize), DiagnosticSeverity::HINT, unused.to_string());
+        }
+        for (remark, level) in results.remarks().filter(|(remark, _)| remark.path == path) {
+            add(Some(remark.line as usize), severity_of(*level), remark.message.clone());
         }
         diagnostics
     }

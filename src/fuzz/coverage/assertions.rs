@@ -7,6 +7,7 @@ use bellwether_evm::{
     evm::BlockSet,
 };
 use bellwether_oracle::oracle::Violation;
+use bellwether_oracle::oracle::{UserCheck, traits};
 use bellwether_source::compile::{NodeKind, SourceId, SourceRange};
 use bellwether_world::harness::Harness;
 use std::collections::BTreeSet;
@@ -25,8 +26,10 @@ pub(super) fn held(
     let held = assertions.filter(|span| {
         let entered = function.blocks.iter().filter(|block| is_entered(**block));
         let instructions = entered.flat_map(|block| program.instructions_of(program.block(*block)));
-        let mut places =
-            violations.iter().filter(|violation| violation.oracle == "assertion").map(|violation| violation.place);
+        let mut places = violations
+            .iter()
+            .filter(|violation| traits(violation.oracle).user_check == Some(UserCheck::Assertion))
+            .map(|violation| violation.place);
         instructions
             .filter_map(|instruction| program.range(instruction.pc))
             .any(|(of, part)| of == source && span.contains(part))

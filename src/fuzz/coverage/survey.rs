@@ -19,7 +19,7 @@ use crate::{
 };
 use bellwether_evm::code::{BlockId, ProgramId, ProgramOutline, Programs, Stage};
 use bellwether_oracle::{
-    oracle::{Place, Violation, enabled, traits},
+    oracle::{Place, UserCheck, Violation, enabled, traits},
     witness::Skip,
 };
 use bellwether_source::{
@@ -368,7 +368,9 @@ impl Worlds<'_> {
             let (covered, known) = harness.programs.get(id).covered_outcomes(&harness.build, branches, has_edge);
             Share { covered, known }
         };
-        let (checks_assertions, mut held_assertions) = (self.first().config().looks_for("assertion"), BTreeMap::new());
+        let checks_assertions =
+            enabled(&self.first().config()).any(|oracle| oracle.traits().user_check == Some(UserCheck::Assertion));
+        let mut held_assertions = BTreeMap::new();
         let (mut functions, mut passed, mut set_up) = (BTreeMap::new(), BTreeSet::new(), BTreeSet::new());
         let [_, runtime] = own_programs(harness);
         // For a function in both programs, the runtime code wins.

@@ -26,6 +26,7 @@ use bellwether_oracle::{
 };
 use bellwether_world::input::{CallId, Transaction};
 use std::{
+    cell::LazyCell,
     hash::{DefaultHasher, Hash, Hasher},
     sync::Arc,
 };
@@ -80,21 +81,21 @@ impl Context {
         }
         self.sampling.postpone(group, skipped, state, transaction);
         let (violations, missing) = reads::with_last_miss(|| self.oracles.judge_without(skipped, executor, outcome));
-        missing.into_iter().for_each(|missing| self.records.record_missing(transaction.call, missing));
-        for violation in violations {
-            // Other oracles would mistake a test's cheatcodes, force-sent ether or a gas limit for an exploit.
+        if let Some(missing) = missing {
+            self.records.record_missing(transaction.call, missing);
+        }
+        let harness = &session.harness;
+        // Only the user's own checks count after a test's cheatcodes, force-sent ether or a gas limit.
+        let is_artificial = LazyCell::new(|| {
             let mut calls = state.ancestors().filter_map(|state| Some(&state.from.as_ref()?.1)).chain([transaction]);
-            let is_test = |it: &Transaction| session.harness.is_test_call(it.call);
-            if !is_stated(violation.oracle)
-                && calls.any(|call| is_test(call) || session.harness.forces_ether(call) || call.gas_limit().is_some())
-            {
-                continue;
-            }
-            if !session.harness.calls.allows(transaction) {
+            calls.any(|call| harness.is_test_call(call.call) || harness.is_forced(call))
+        });
+        for violation in violations {
+            if !harness.calls.allows(transaction) || !is_stated(violation.oracle) && *is_artificial {
                 continue;
             }
             if traits(violation.oracle).fails_tests() {
-                let id = || finding_id(&session.harness, &violation);
+                let id = || finding_id(harness, &violation);
                 self.records.record_violation(transaction.call, violation, executor.observation(), id);
                 self.invariants.record_violation(transaction.call, violation);
             }

@@ -12,7 +12,7 @@ use bellwether_finding::{Discovery, Finding, Unproven};
 use bellwether_fork::budget::catch;
 use bellwether_oracle::{
     attack::LastCall,
-    oracle::{self, OracleSet, Violation},
+    oracle::{self, OracleSet, UserCheck, Violation},
     witness::Assumption,
 };
 use bellwether_source::{
@@ -91,29 +91,37 @@ impl Session {
         {
             return finding.shown_by_support(support);
         }
-        let place = finding.violation.place;
-        let names = place.names(build);
-        let is_in_helper = !oracle::is_harness(&self.harness) && products.support(names.file, names.contract).is_some();
-        let is_of_mock = finding.violation.oracle == "assertion"
-            && !self.harness.is_in_assertion_mode()
-            && (is_in_helper || place.is_all_of_its_function(build) || place.is_in_function_of_interface(build));
-        // A mock may expose internal functions, which need not keep the annotations of its base.
-        let may_be_of_mock = oracle::traits(finding.violation.oracle).user_check == Some(oracle::UserCheck::Annotation)
-            && !oracle::is_harness(&self.harness)
-            && products.support(names.file, names.contract).is_none();
-        let is_stated = oracle::is_stated(finding.violation.oracle) && !is_of_mock && !may_be_of_mock;
-        if is_stated || finding.level >= Level::Information {
+        let is_settled = finding.level >= Level::Information || self.keeps_level(&finding, products);
+        if is_settled || !has_production_contract(build, products) {
             return finding;
         }
-        if !has_production_contract(build, products) {
-            return finding;
-        }
+        let names = finding.violation.place.names(build);
         if let Some(support) = products.support(names.file, names.contract).map(str::to_owned) {
             return finding.of_support(&support);
         }
         match self.shown_by(&finding, products).or_else(|| self.paid_by_support(&finding, products)) {
             Some(support) => finding.shown_by_support(&support),
             None => finding,
+        }
+    }
+
+    /// Whether a finding is a user's check that counts wherever it fails.
+    fn keeps_level(&self, finding: &Finding, products: &Products) -> bool {
+        let (build, place) = (&self.harness.build, finding.violation.place);
+        let names = place.names(build);
+        let is_in_support = products.support(names.file, names.contract).is_some();
+        let is_harness = oracle::is_harness(&self.harness);
+        match oracle::traits(finding.violation.oracle).user_check {
+            Some(UserCheck::Assertion) => {
+                let is_in_helper = is_in_support && !is_harness;
+                let is_of_mock =
+                    is_in_helper || place.is_all_of_its_function(build) || place.is_in_function_of_interface(build);
+                self.harness.is_in_assertion_mode() || !is_of_mock
+            }
+            // A mock may expose internal functions, which need not keep the annotations of its base.
+            Some(UserCheck::Annotation) => is_harness || is_in_support,
+            Some(UserCheck::Test) => true,
+            None => false,
         }
     }
 

@@ -23,6 +23,7 @@ use bellwether_evm::{
 };
 use bellwether_finding::Finding;
 use bellwether_oracle::oracle::{self, OracleSet, Violation};
+use bellwether_oracle::oracle::{UserCheck, traits};
 use bellwether_source::{
     compile::SourceId,
     project::{Config, Level},
@@ -228,7 +229,7 @@ impl Session {
                     }
                     let mut violations = oracles.judge(step.executor, step.outcome).into_iter();
                     failed = violations
-                        .find(|violation| violation.oracle == "assertion")
+                        .find(|violation| traits(violation.oracle).user_check == Some(UserCheck::Assertion))
                         .map(|violation| (length, violation));
                 }
             });

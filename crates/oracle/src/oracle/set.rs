@@ -9,6 +9,7 @@ use super::{
     registry::{SAMPLED, sample_index},
     traits::{Traits, UserCheck},
     violations::Violations,
+    weight::Weight,
 };
 use crate::{
     attack::{LastCall, NOT_CHECKED, Roles},
@@ -244,10 +245,7 @@ impl OracleSet {
         let Some(&(oracle, ..)) = self.oracles.iter().find(|(oracle, ..)| oracle.meta().id == violation.oracle) else {
             return Checked::NotApplicable;
         };
-        let has_consent = |calls: &[Transaction]| {
-            harness.calls.signs && oracle.is_unauthorised() && calls.iter().any(|call| call.is_signed(&harness.calls))
-        };
-        if last.as_ref().is_some_and(|last| has_consent(std::slice::from_ref(last.transaction))) {
+        if last.as_ref().is_some_and(|last| has_consent(oracle, harness, std::slice::from_ref(last.transaction))) {
             return Checked::NotApplicable;
         }
         let mut executor = harness.executor();
@@ -264,23 +262,16 @@ impl OracleSet {
             let weight = oracle.weigh(violation, &mut trial);
             if trial.spare_waiting_deposits() { oracle.weigh(violation, &mut trial) } else { weight }
         });
-        let weight = weight.filter(|it| {
-            let calls = it.attack.as_ref().unwrap_or(&sequence.transactions);
-            let is_forced = calls.iter().any(|call| harness.forces_ether(call) || call.gas_limit().is_some());
-            !has_consent(calls) && (oracle.traits().user_check.is_some() || !is_forced)
-        });
         // An experiment that could not run proves nothing. A failed assertion needs no proof.
-        let weight = weight
-            .filter(|_| oracle.traits().user_check.is_some() || missing.is_none() && !trial.runner.is_exhausted());
-        if let Some(weight) = weight.as_ref().filter(|weight| {
-            weight.most.max(trial.witness.most()) < Level::Information
-                && trial.witness.blame.is_none()
-                && !trial.runner.is_exhausted()
-        }) {
+        let is_user_check = oracle.traits().user_check.is_some();
+        let is_proved = is_user_check || missing.is_none() && !trial.runner.is_exhausted();
+        let weight = weight.filter(|weight| {
             let calls = weight.attack.as_ref().unwrap_or(&sequence.transactions);
-            if let Some(assumption) = assumptions::needed(&mut trial, calls, violation, &weight.grounds) {
-                trial.witness.assume(assumption);
-            }
+            let is_forced = calls.iter().any(|call| harness.is_forced(call));
+            is_proved && !has_consent(oracle, harness, calls) && (is_user_check || !is_forced)
+        });
+        if let Some(weight) = &weight {
+            add_assumption(&mut trial, weight, sequence, violation);
         }
         let (runs, witness) = (trial.runner.runs().saturating_sub(trial.free_runs), std::mem::take(&mut trial.witness));
         let missing = missing.map(|why| Skip::new(NOT_CHECKED, format!("did not run: {why}"), ""));
@@ -333,6 +324,23 @@ impl OracleSet {
             self.oracles.iter().for_each(|(oracle, ..)| oracle.goals(&execution, &mut goals));
         }
         goals
+    }
+}
+
+/// Whether a signature authorises calls that the oracle would report as unauthorised.
+fn has_consent(oracle: &dyn Oracle, harness: &Harness, calls: &[Transaction]) -> bool {
+    harness.calls.signs && oracle.is_unauthorised() && calls.iter().any(|call| call.is_signed(&harness.calls))
+}
+
+/// Records what an error or a warning has to assume about its world.
+fn add_assumption(trial: &mut Trial<'_>, weight: &Weight, sequence: &Sequence, violation: &Violation) {
+    let is_severe = weight.most.max(trial.witness.most()) < Level::Information;
+    if !is_severe || trial.witness.blame.is_some() || trial.runner.is_exhausted() {
+        return;
+    }
+    let calls = weight.attack.as_ref().unwrap_or(&sequence.transactions);
+    if let Some(assumption) = assumptions::needed(trial, calls, violation, &weight.grounds) {
+        trial.witness.assume(assumption);
     }
 }
 

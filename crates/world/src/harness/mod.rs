@@ -402,6 +402,13 @@ impl Harness {
                 .is_none_or(|artifacts| artifacts.agree_with(self.contract, &other.build, other.contract))
     }
 
+    /// Whether a call force-sends ether or limits its gas. Only the user's own checks are judged after one: other oracles would
+    /// mistake it for an exploit.
+    #[doc(hidden)]
+    pub fn is_forced(&self, call: &crate::input::Transaction) -> bool {
+        self.forces_ether(call) || call.gas_limit().is_some()
+    }
+
     /// Whether a transaction or its callback forces ether into an account.
     #[doc(hidden)]
     pub fn forces_ether(&self, transaction: &crate::input::Transaction) -> bool {

@@ -96,17 +96,21 @@ impl Rebase<'_> {
     /// contracts, or the test contract has no tests and is a dedicated world or deploys a contract that no `known`
     /// suite does.
     fn suites_beside(&self, known: &[Arc<Harness>]) -> Vec<Arc<Harness>> {
-        let made: BTreeSet<ContractId> = known.iter().flat_map(|suite| suite.members_made_by_setup()).collect();
-        let deploys_more = |id: ContractId| {
-            let embedded = self.programs.embedded(self.programs.id(id, Stage::Runtime));
-            only_sets_up(self.build, id) && embedded.iter().any(|it| !made.contains(&self.programs.get(*it).contract))
+        let deployed: BTreeSet<ContractId> = known.iter().flat_map(|suite| suite.members_made_by_setup()).collect();
+        let deploys_more = |suite: ContractId| {
+            let embedded = self.programs.embedded(self.programs.id(suite, Stage::Runtime));
+            embedded.iter().any(|program| !deployed.contains(&self.programs.get(*program).contract))
         };
-        let is_wanted = |id: &ContractId| {
-            !self.options.contracts.is_empty() || deploys_more(*id) || is_dedicated_world(self.build, *id)
-        };
-        let is_known = |id: ContractId| known.iter().any(|suite| suite.contract == id);
-        let is_suite = |id: &ContractId| HarnessKind::of(self.build, *id) == HarnessKind::Test && !is_known(*id);
-        let suites: Vec<ContractId> = self.build.contract_ids().filter(is_wanted).filter(is_suite).collect();
+        let mut suites = Vec::new();
+        for id in self.build.contract_ids() {
+            let is_wanted = !self.options.contracts.is_empty()
+                || only_sets_up(self.build, id) && deploys_more(id)
+                || is_dedicated_world(self.build, id);
+            let is_known = known.iter().any(|suite| suite.contract == id);
+            if is_wanted && !is_known && HarnessKind::of(self.build, id) == HarnessKind::Test {
+                suites.push(id);
+            }
+        }
         let planned = self.planning.all(&suites);
         *self.campaign.unused_scripts.lock() =
             planned.iter().filter_map(|planned| unused_script(self.build, planned)).collect();

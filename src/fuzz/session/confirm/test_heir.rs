@@ -1,7 +1,7 @@
 //! An abstract contract that is fuzzed through a test's mock is not blamed for what the mock adds.
 
 use bellwether_finding::Finding;
-use bellwether_source::compile::{NodeKind, SourceId, SourceRange};
+use bellwether_source::compile::{SourceId, SourceRange};
 use bellwether_world::harness::HarnessKind;
 use std::collections::BTreeSet;
 
@@ -12,34 +12,19 @@ pub(super) fn needs_mock(finding: &Finding) -> bool {
     if !build.is_test_heir(harness.contract) || harness.kind() != HarnessKind::Contract {
         return false;
     }
-    let added = added_functions(finding);
-    let is_added =
-        |(source, span): SourceRange| added.iter().any(|((of, whole), _)| *of == source && whole.contains(span));
+    let view = build.semantics().view(harness.compiled());
+    let in_tests =
+        view.members().filter(|member| member.as_function().is_some() && build.source(member.source()).is_test);
+    let added = Vec::from_iter(in_tests.filter_map(|function| function.range()));
+    let is_added = |(source, span): SourceRange| added.iter().any(|(of, whole)| *of == source && whole.contains(span));
     // The optimizer leaves no code of an empty hook, so its call counts.
-    let calls_added = |(source, function): SourceRange| {
-        let nodes = build.source(source).ast.nodes.iter().filter(|node| function.contains(node.span));
-        let mut calls = nodes.filter(|node| matches!(node.kind, NodeKind::Call | NodeKind::Invocation));
-        calls.any(|call| added.iter().any(|(_, name)| *name == call.name))
+    let calls_added = |function: SourceRange| {
+        view.callees(view.semantics.at(function)).filter_map(|callee| callee.range()).any(is_added)
     };
     let place = finding.violation.place;
     is_added((place.source, place.span))
         || finding.sequence.transactions.iter().filter_map(|call| harness.definition(call.call)).any(is_added)
         || last_functions(finding).into_iter().any(|function| is_added(function) || calls_added(function))
-}
-
-/// The functions and modifiers that the contract defines in test files, with their names.
-fn added_functions(finding: &Finding) -> Vec<(SourceRange, &str)> {
-    let build = &finding.harness.build;
-    let mut added = Vec::new();
-    for (source, base) in build.semantics().bases_of(finding.harness.compiled()) {
-        let (ast, is_test) = (&build.source(source).ast, build.source(source).is_test);
-        let functions =
-            ast.nodes.iter().filter(|node| is_test && matches!(node.kind, NodeKind::Function | NodeKind::Modifier));
-        let of_base =
-            functions.filter(|node| ast.contract_at(node.span).is_some_and(|contract| contract.name == base.name));
-        added.extend(of_base.map(|node| ((source, node.span), node.name.as_str())));
-    }
-    added
 }
 
 /// The functions and modifiers that the finding's last step runs.
