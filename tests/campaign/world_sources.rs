@@ -50,6 +50,8 @@ fn a_library_contract_is_preferred_to_a_stub() {
         "\n//- lib/till/src/Till.sol\ncontract Till { uint public count; function ring() external { count++; } }";
     assert_eq!(failing_lines(&format!("{SHOP}{till}"), "Shop"), [6]);
     assert_eq!(failing_lines(SHOP, "Shop"), [0; 0]);
+    let aliased = SHOP.replace("ITill till", "Register till").replace("import ", "import {ITill as Register} from ");
+    assert_eq!(failing_lines(&format!("{aliased}{till}"), "Shop"), [6]);
 }
 
 #[test]

@@ -4,7 +4,7 @@
 use super::pragma::Pragma;
 use crate::syntax::Span;
 use solar_parse::Cursor;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The deepest nesting of brackets.
 const MAX_NESTING: usize = 256;
@@ -15,6 +15,8 @@ const MAX_OPERATORS: usize = 500;
 pub(super) struct Header {
     /// Import statements, each with its path as written.
     pub(super) imports: Vec<(Span, String)>,
+    /// The imported names that it gives an alias, by alias.
+    aliases: BTreeMap<String, String>,
     pub(super) pragmas: Vec<Pragma>,
     /// The contracts that it defines and that are not abstract.
     pub(super) contracts: Vec<String>,
@@ -66,6 +68,9 @@ impl Header {
                     }
                     directive = None;
                 }
+                (Some(_), ["{" | ",", name, "as"], alias) => {
+                    header.aliases.insert(alias.to_owned(), name.to_owned());
+                }
                 (Some(_), ..) => path = path.or(string.map(str::to_owned)),
                 (_, [_, before, "contract"], name) if before != "abstract" => header.contracts.push(name.to_owned()),
                 (_, [.., "library"], name) => header.libraries.push(name.to_owned()),
@@ -79,8 +84,14 @@ impl Header {
             }
             last = [last[1], last[2], token];
         }
+        header.deploys = header.deploys.iter().map(|name| header.imported_name(name).to_owned()).collect();
         header.deploys.extend(header.artifacts.iter().cloned());
         Ok(header)
+    }
+
+    /// The name that a word of this source has in the file that it is imported from.
+    pub(super) fn imported_name<'a>(&'a self, word: &'a str) -> &'a str {
+        self.aliases.get(word).map_or(word, String::as_str)
     }
 }
 
@@ -141,7 +152,7 @@ mod tests {
     fn directives_are_read_outside_of_comments_and_strings() {
         let header = Header::read(
             r#"pragma solidity >= 0.8.0; pragma abicoder v2; // import "no.sol";
-            import {A as B} from 'a.sol'; import "b.sol" as M;
+            import {A as B, E} from 'a.sol'; import "b.sol" as M;
             abstract contract Base {}
             contract T { function f() { g("import 'no.sol';"); new B(); type(C).creationCode; deployCode("F.sol:D"); "#,
         )
@@ -149,7 +160,7 @@ mod tests {
         assert_eq!(Vec::from_iter(header.imports.iter().map(|(_, path)| path)), ["a.sol", "b.sol"]);
         assert_eq!(header.pragmas, [Pragma::parse(">=0.8.0").unwrap()]);
         assert_eq!(header.contracts, ["T"]);
-        assert!(["B", "C", "D"].iter().all(|name| header.deploys.contains(*name)));
+        assert_eq!(Vec::from_iter(&header.deploys), ["A", "C", "D"]);
     }
 
     #[test]

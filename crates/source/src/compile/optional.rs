@@ -68,7 +68,7 @@ fn implementations(project: &Project, files: &Files) -> BTreeSet<PathBuf> {
                 path.is_file()
                     && file.role == FileRole::Contract
                     && project.role(path) == FileRole::Dependency
-                    && uses_type(&file.text, interface)
+                    && uses_type(file, interface)
                     && defines(path, name)
             }));
         }
@@ -81,9 +81,8 @@ fn parameter_types(project: &Project, files: &Files) -> BTreeSet<PathBuf> {
     let mut found = BTreeSet::new();
     for file in with_role(files, FileRole::Contract) {
         // Tokens have built-in mocks.
-        let is_taken = |name: &String| {
-            !name.starts_with("ERC") && !names::WRAPPED_ETHER.is_in(name) && takes_type(&file.text, name)
-        };
+        let is_taken =
+            |name: &String| !name.starts_with("ERC") && !names::WRAPPED_ETHER.is_in(name) && takes_type(file, name);
         let imported = file.imports.iter().filter_map(|name| files.get(name));
         let taken = imported.filter(|it| it.foreign && it.header.contracts.iter().any(is_taken));
         found.extend(taken.map(|it| it.path.clone()).filter(|path| project.role(path) == FileRole::Dependency));
@@ -91,22 +90,25 @@ fn parameter_types(project: &Project, files: &Files) -> BTreeSet<PathBuf> {
     found
 }
 
-/// Whether a source has a named parameter of a type.
-fn takes_type(text: &str, name: &str) -> bool {
-    tokens(text).windows(4).any(|it| {
-        matches!(it[0].text, "(" | ",")
-            && it[1].text == name
-            && it[2].text.starts_with(|first: char| first.is_alphabetic() || first == '_')
-            && matches!(it[3].text, ")" | ",")
+/// Whether a file has a named parameter of a type.
+fn takes_type(file: &File, name: &str) -> bool {
+    tokens(&file.text).windows(4).any(|window| {
+        let [before, ty, parameter, after] = window else { return false };
+        matches!(before.text, "(" | ",")
+            && file.header.imported_name(ty.text) == name
+            && is_identifier(parameter.text)
+            && matches!(after.text, ")" | ",")
     })
 }
 
-/// Whether a source converts to a type or declares a variable of it, and does not only inherit it.
-fn uses_type(text: &str, name: &str) -> bool {
-    let is_use = |next: &str| {
-        next == "(" || next.starts_with(char::is_alphabetic) && !["as", "from"].contains(&next) || next.starts_with('_')
-    };
-    tokens(text).windows(2).any(|pair| pair[0].text == name && is_use(pair[1].text))
+/// Whether a file converts to a type or declares a variable of it, and does not only inherit it.
+fn uses_type(file: &File, name: &str) -> bool {
+    let is_use = |next: &str| next == "(" || is_identifier(next) && !["as", "from"].contains(&next);
+    tokens(&file.text).windows(2).any(|pair| file.header.imported_name(pair[0].text) == name && is_use(pair[1].text))
+}
+
+fn is_identifier(word: &str) -> bool {
+    word.starts_with(|first: char| first.is_alphabetic() || first == '_')
 }
 
 fn defines(path: &Path, contract: &str) -> bool {
