@@ -45,6 +45,20 @@ fn an_old_librarys_check_without_a_result_is_an_assertion() {
 }
 
 #[test]
+fn a_guard_that_always_holds_may_be_split_over_functions() {
+    for guard in ["minus(balances[msg.sender], amount) >= 0", "atLeast(balances[msg.sender] - amount, 0)"] {
+        let code = format!(
+            "contract Club {{ mapping(address => uint) balances; bool public joined;
+                function minus(uint a, uint b) internal pure returns (uint) {{ return a - b; }}
+                function atLeast(uint a, uint b) internal pure returns (bool) {{ return a >= b; }}
+                function join(uint amount) public {{ require({guard}); joined = true; }} }}"
+        );
+        let report = report(&mut project("^0.4.24", &[("src/A.sol", &code)]), Vec::new(), 1_000);
+        assert_eq!(alarms(&report), ["error overflow"], "{guard}");
+    }
+}
+
+#[test]
 fn a_contract_without_a_syntax_tree_is_not_fully_checked() {
     let code = "contract A { uint x; function set(uint a) { x = a; } }";
     let unchecked =

@@ -10,7 +10,7 @@ use crate::{
     witness::{Arrival, Counterfactual, Difference, Place, Violation},
 };
 use alloy_primitives::U256;
-use bellwether_evm::evm::{Failure, FailureKind, Status, Wrap};
+use bellwether_evm::evm::{Branch, Failure, FailureKind, Operator, Status, Wrap};
 use bellwether_source::compile::OperationKind;
 use bellwether_world::{harness::Harness, input::Transaction, world::is_deployer};
 use revm::context::result::HaltReason;
@@ -53,7 +53,7 @@ pub(crate) fn saturate(
         return None;
     }
     let is_refused = !exact.succeeded();
-    let is_guard = !is_refused && always_holds(runner.harness, place);
+    let is_guard = !is_refused && (always_holds(runner.harness, place) || is_tested_for_sign(wrapped, &wrap));
     if is_guard {
         // The exact difference is negative, so the guard would have stopped the call.
         compared =
@@ -100,6 +100,17 @@ pub(crate) fn survives_capping(lab: &mut Lab<'_>, bits: usize, calls: Vec<Transa
 fn always_holds(harness: &Harness, place: Place) -> bool {
     let operations = &harness.build.source(place.source).ast.operations;
     operations.iter().any(|operation| operation.always_holds && operation.span == place.span)
+}
+
+/// Whether the run asks if an unsigned difference is below zero, as [`always_holds`] but in any function. The optimizer
+/// removes such a comparison if it sees the zero.
+fn is_tested_for_sign(wrapped: &Run, wrap: &Wrap) -> bool {
+    let asks_if_negative = |branch: &Branch| match branch.operator {
+        Operator::Less => branch.left == wrap.word() && branch.right.is_zero(),
+        Operator::Greater => branch.left.is_zero() && branch.right == wrap.word(),
+        _ => false,
+    };
+    wrap.kind == OperationKind::Subtract && !wrap.ty.signed && wrapped.branches.iter().any(asks_if_negative)
 }
 
 /// Whether the first branch that the runs take differently is an overflow check: it compares the result with an operand.
