@@ -6,6 +6,7 @@ mod support;
 mod annotations;
 mod attacks;
 mod blocks;
+mod callbacks;
 mod callees;
 mod checks;
 mod collisions;
@@ -29,6 +30,7 @@ mod releases;
 mod slots;
 mod storage;
 mod token_theft;
+mod truncation;
 mod upgrades;
 mod weights;
 

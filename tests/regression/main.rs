@@ -5,6 +5,7 @@
 
 mod annotations;
 mod batch;
+mod callbacks;
 mod collisions;
 mod contracts;
 mod exploits;

@@ -32,6 +32,7 @@ mod replay;
 mod report_schema;
 mod reports;
 mod reuse;
+mod sarif;
 mod saves;
 mod suggest;
 mod verdicts;
