@@ -40,7 +40,7 @@ pub(super) enum Room {
 #[derive(Debug, Default)]
 pub(super) struct Experiments {
     /// All work of the fuzzer, with its experiments.
-    pub(super) all_work: u64,
+    all_work: u64,
     spent: PerAccount<u64>,
     fruitless: PerAccount<u64>,
     is_during_edit: bool,
@@ -60,6 +60,15 @@ impl Experiments {
 
     pub(super) fn begin_slice(&mut self, session: &Session) {
         self.is_during_edit = session.is_due_for_edit() && !session.is_nearly_quiet();
+    }
+
+    /// Counts work of the fuzzer, of which experiments get their share.
+    pub(super) fn count_work(&mut self, work: u64) {
+        self.all_work += work;
+    }
+
+    pub(super) fn all_work(&self) -> u64 {
+        self.all_work
     }
 
     /// The work of all experiments.

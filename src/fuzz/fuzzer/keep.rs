@@ -10,11 +10,11 @@ use crate::{
     corpus::{Entry, Keys, PathInfo, Shared, State},
     search::KeepState,
 };
-use alloy_primitives::{Address, U256};
+use alloy_primitives::U256;
 use bellwether_evm::evm::{Executor, Outcome, SlotWrite, Status};
 use bellwether_repair::KnownCall;
 use bellwether_world::{
-    input::{Origin, Transaction, Type},
+    input::{Transaction, Type},
     world::is_deployer,
 };
 use rand::RngExt;
@@ -159,8 +159,6 @@ impl Context {
     /// that contract, and triage rejects what follows from that.
     fn passes_account_for_contract(&self, call: &Transaction) -> bool {
         let calls = &self.session.harness.calls;
-        let is_real =
-            |address: &Address| calls.at(*address).is_some_and(|id| calls.instance(id).origin != Origin::StandIn);
         let mut arguments = calls.function(call.call).inputs.iter().zip(&call.arguments);
         is_deployer(call.sender)
             && arguments.any(|(input, argument)| {
@@ -169,7 +167,7 @@ impl Context {
                 };
                 self.generator.senders.contains(&account)
                     && calls.at(account).is_none()
-                    && calls.fitting().get(name).into_iter().flatten().any(is_real)
+                    && calls.has_real_instance_of(name)
             })
     }
 

@@ -65,7 +65,7 @@ impl Fuzzer {
             let spent = before - budget.left();
             self.stages.count(spent);
             self.cx.clock += spent;
-            self.cx.experiments.all_work += meter.read(spent);
+            self.cx.experiments.count_work(meter.read(spent));
             if stepped.is_err() {
                 if let InFlight::Call(_, call) = &self.cx.in_flight {
                     self.cx.records.record_interrupted(call.call);
@@ -118,7 +118,7 @@ impl Fuzzer {
 
     /// All work so far, and the part of it that went to experiments.
     pub(crate) fn work(&self) -> (u64, u64) {
-        (self.cx.experiments.all_work, self.cx.experiments.spent())
+        (self.cx.experiments.all_work(), self.cx.experiments.spent())
     }
 
     /// Whether a recorded test has yet to be repeated.

@@ -34,7 +34,7 @@ use bellwether_world::{
 };
 use parking_lot::{Mutex, MutexGuard, RwLock};
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     sync::{
         Arc, OnceLock, Weak,
         atomic::{AtomicBool, AtomicU64, Ordering},
@@ -82,6 +82,8 @@ pub struct Session {
     pub(super) real_worlds: Mutex<Vec<Weak<Session>>>,
     /// For each file that defines its contract or a base, the inferred worlds of the contracts that are made of that file.
     pub(super) relatives: Mutex<BTreeMap<SourceId, Vec<Weak<Session>>>>,
+    /// The project's files that define its contract and the bases.
+    pub(super) own_files: OnceLock<BTreeSet<SourceId>>,
     support: AtomicBool,
     pub(super) tests_per_product: AtomicU64,
     /// The lookahead analysis, with the version of its targets; dropped when the targets no longer guide the fuzzers.
@@ -132,6 +134,7 @@ impl Session {
             has_other_world: AtomicBool::new(false),
             real_worlds: Mutex::default(),
             relatives: Mutex::default(),
+            own_files: OnceLock::new(),
             support: AtomicBool::new(false),
             tests_per_product: AtomicU64::new(1),
             lookahead: Mutex::default(),
@@ -178,6 +181,7 @@ impl Session {
             has_other_world: AtomicBool::new(false),
             real_worlds: Mutex::default(),
             relatives: Mutex::default(),
+            own_files: OnceLock::new(),
             support: AtomicBool::new(false),
             tests_per_product: AtomicU64::new(1),
             lookahead: Mutex::default(),

@@ -13,7 +13,10 @@ use bellwether_oracle::{
 use bellwether_source::{names::is_called_initializer, project::Products};
 use bellwether_world::{
     harness::{Action, Harness, WorldSource},
-    input::{Function, FunctionId, Origin, Sequence, Transaction, Type},
+    input::{
+        Function, FunctionId, Origin, Sequence, Transaction, Type,
+        packed::{has_part, holds},
+    },
     world::{is_deployer, replace_codeless},
 };
 
@@ -44,8 +47,7 @@ pub(super) fn trusted_contract(case: &Case, _: &mut OracleSet) -> Option<Suspici
             let is_trusted =
                 at < start && step.succeeded || at >= start && is_deployer(call.sender) && step.is_restricted(harness);
             if is_trusted && later.iter().any(|it| acts_as_contract(harness, it, account)) {
-                let mut fitting = table.fitting().get(name).into_iter().flatten().filter_map(|it| table.at(*it));
-                has_contract |= fitting.any(|id| table.instance(id).origin != Origin::StandIn);
+                has_contract |= table.has_real_instance_of(name);
                 suspects.push(at);
             }
         }
@@ -90,9 +92,8 @@ fn uses_factory_role(case: &Case, products: &Products, index: usize) -> Option<b
     let deployment = case.setup().iter().find(|it| it.after.has_code(address))?;
     deployment.nodes.iter().find(|node| node.target == address).filter(|node| node.caller == call.sender)?;
 
-    let has_sender = |bytes: &[u8]| bytes.windows(20).any(|window| window == call.sender.as_slice());
-    let is_immutable = has_sender(&deployment.after.code(address));
-    let is_stored = deployment.after.words(address).any(|word| has_sender(&word.to_be_bytes::<32>()));
+    let is_immutable = has_part(&deployment.after.code(address), call.sender.as_slice());
+    let is_stored = deployment.after.words(address).any(|word| holds(word, call.sender));
     let is_called = |it: &Function| factories.iter().any(|factory| has_selector(factory, it));
     let hands_over = harness.calls.instance(call.call.target).interface.functions.iter().any(|it| {
         let takes_account = it.can_change_state() && it.signature.ends_with("(address)");
@@ -129,10 +130,11 @@ fn passes_sender_check(harness: &Harness, step: &Executed) -> bool {
     if !compares_sender(&step.call) {
         return false;
     }
+    if !step.call.names(sender, &harness.calls) || step.is_restricted(harness) {
+        return true;
+    }
     let unnumbered = step.call.without_number(sender, &harness.calls);
-    !step.call.names(sender, &harness.calls)
-        || step.is_restricted(harness)
-        || unnumbered.is_some_and(|call| !call.names(sender, &harness.calls) && compares_sender(&call))
+    unnumbered.is_some_and(|call| !call.names(sender, &harness.calls) && compares_sender(&call))
 }
 
 /// A stand-in sends a call, which no attacker can do.

@@ -3,6 +3,7 @@
 use crate::experiment::{Asset, Record, Run};
 use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::{Preimage, Snapshot};
+use bellwether_world::input::packed::has_part;
 
 /// The maximum number of slots of a struct in one mapping entry. Heuristic.
 const MAX_MEMBERS: u64 = 16;
@@ -45,13 +46,4 @@ pub(crate) fn times_keyed(account: Address, slot: U256, preimages: &[Preimage]) 
 /// The hashes whose input contains an account.
 pub(crate) fn keys(account: Address, preimages: &[Preimage]) -> impl Iterator<Item = U256> {
     preimages.iter().filter(move |it| has_part(&it.bytes, account.as_slice())).map(|preimage| preimage.hash.into())
-}
-
-/// Whether a word contains an account, alone or packed with other values.
-pub(crate) fn holds(word: U256, account: Address) -> bool {
-    has_part(&word.to_be_bytes::<32>(), &account[..])
-}
-
-pub(crate) fn has_part(bytes: &[u8], part: &[u8]) -> bool {
-    bytes.windows(part.len()).any(|window| window == part)
 }

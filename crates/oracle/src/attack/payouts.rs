@@ -18,7 +18,7 @@ use crate::{
 use alloy_primitives::U256;
 use bellwether_source::names;
 use bellwether_world::{
-    input::{EnvStep, FunctionKind},
+    input::{EnvStep, FunctionKind, packed},
     world::is_deployer,
 };
 use std::{cmp::Ordering, collections::BTreeSet};
@@ -127,8 +127,7 @@ impl Attack {
             record.before.changes(&record.after).into_iter().any(|(contract, slot, old, new)| {
                 Some(contract) != self.payout.asset.token()
                     && run.records[self.first.max(at + 1)].before.slot(contract, slot) != old
-                    && (account_storage::is_keyed_by(sender, slot, &alone.preimages)
-                        || account_storage::holds(new, sender))
+                    && (account_storage::is_keyed_by(sender, slot, &alone.preimages) || packed::holds(new, sender))
             })
         });
         deposits

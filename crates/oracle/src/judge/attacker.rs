@@ -3,7 +3,6 @@
 use crate::{
     attack::{
         Lab, Sighting,
-        account_storage::has_part,
         calls::is_named,
         senders::{ROLES, Role, recast},
     },
@@ -14,7 +13,7 @@ use alloy_primitives::{Address, address};
 use bellwether_evm::evm::{FailureKind, Snapshot};
 use bellwether_world::{
     harness::Harness,
-    input::{Origin, Transaction},
+    input::{Origin, Transaction, packed::has_part},
     world::{STRANGERS_CONTRACT, is_deployer, users},
 };
 

@@ -2,7 +2,7 @@
 
 use super::judgement::{Judgement, first_violation, judged};
 use crate::{
-    attack::{Lab, Sighting, account_storage::has_part},
+    attack::{Lab, Sighting},
     experiment::{Asset, Divergence, Intervention, Override, Record, Runner, magnitude},
     witness::{Counterfactual, Moved, Mover, Place, RandomWord, Violation},
 };
@@ -13,7 +13,7 @@ use bellwether_evm::{
 };
 use bellwether_source::compile::SourceRange;
 use bellwether_world::{
-    input::Transaction,
+    input::{Transaction, packed::has_part},
     world::{ACTORS, World, is_actor},
 };
 use revm::bytecode::opcode;

@@ -1,12 +1,7 @@
 //! Facts about the preconditions of a sequence, which several judges share.
 
 use crate::{
-    attack::{
-        Lab, Sighting, UNIT,
-        account_storage::{has_part, is_keyed_by},
-        calls::sent_by,
-        senders::bystanders,
-    },
+    attack::{Lab, Sighting, UNIT, account_storage::is_keyed_by, calls::sent_by, senders::bystanders},
     experiment::{Intervention, Override, Record, Run, Scenario},
     witness::{Cause, Violation},
 };
@@ -15,7 +10,7 @@ use bellwether_evm::evm::{CallKind, signatures::SIGNERS};
 use bellwether_source::compile::NodeKind;
 use bellwether_world::{
     harness::Action,
-    input::{Deed, InstanceId, Origin, Reaction, Sequence, Transaction},
+    input::{Deed, InstanceId, Origin, Reaction, Sequence, Transaction, packed::has_part},
     world::{is_actor, is_deployer},
 };
 use std::collections::BTreeSet;

@@ -2,7 +2,7 @@
 
 use super::judgement::{Judgement, judged};
 use crate::{
-    attack::{Lab, Sighting, account_storage::has_part, senders::bystanders},
+    attack::{Lab, Sighting, senders::bystanders},
     experiment::{
         Asset,
         Intervention::{self, Insert, Replace},
@@ -12,7 +12,7 @@ use crate::{
 };
 use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::FailureKind;
-use bellwether_world::input::{Deed, EnvStep, Reaction, Transaction};
+use bellwether_world::input::{Deed, EnvStep, Reaction, Transaction, packed::has_part};
 
 /// Ether that an attacker's contract takes when the victim calls it.
 #[derive(Debug, Clone)]

@@ -2,13 +2,13 @@
 
 use super::attacker::{StrangerPower, Strangers, needs_grant};
 use crate::{
-    attack::{Lab, account_storage::has_part, calls::donation, effects::callee},
+    attack::{Lab, calls::donation, effects::callee},
     experiment::{Asset, Intervention::Replace, Scenario, Term},
     witness::Violation,
 };
 use alloy_primitives::U256;
 use bellwether_world::{
-    input::Transaction,
+    input::{Transaction, packed::has_part},
     world::{is_deployer, users},
 };
 

@@ -7,7 +7,7 @@ use super::{
 use crate::{
     attack::{
         Lab,
-        account_storage::{self, has_part},
+        account_storage::{self},
         calls::{self, donation, is_named},
         effects::{callee, is_customer, is_entry, is_plain, received, spent},
         exits::Position,
@@ -22,7 +22,10 @@ use crate::{
 use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::selectors::APPROVE;
 use bellwether_world::{
-    input::{EnvStep, Transaction},
+    input::{
+        EnvStep, Transaction,
+        packed::{self, has_part},
+    },
     world::{ACTORS, World, is_actor, is_deployer},
 };
 
@@ -278,7 +281,7 @@ pub(crate) fn forced_approval(lab: &mut Lab<'_>, scenario: &Scenario, last: &Run
         let (token, spender) = (approval.target, Address::from_slice(approval.input.get(16..36)?));
         // A plain forwarder holds no funds, and knows no token.
         let is_managed = has_part(&scenario.start.code(contract), &token[..])
-            || scenario.start.words(contract).any(|word| account_storage::holds(word, token));
+            || scenario.start.words(contract).any(|word| packed::holds(word, token));
         if !is_managed
             || !has_part(call.calldata(table).get(4..)?, &APPROVE)
             || !is_actor(spender)

@@ -8,7 +8,7 @@ use super::{
 use crate::{
     attack::{
         Lab,
-        account_storage::{self, holds},
+        account_storage::{self},
         calls::sent_by,
         effects::{has_effect, is_user, received},
     },
@@ -23,7 +23,10 @@ use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::{Branch, Edge, Operator, Snapshot, TEST_ADDRESS};
 use bellwether_source::{names::is_called_initializer, project::Level};
 use bellwether_world::{
-    input::{Deed, EnvStep, FunctionKind, InstanceId, Origin, Reaction, Transaction},
+    input::{
+        Deed, EnvStep, FunctionKind, InstanceId, Origin, Reaction, Transaction,
+        packed::{self, holds},
+    },
     world::{PROXY_SLOTS, World, attacker, is_deployer, users},
 };
 use std::rc::Rc;
@@ -251,7 +254,7 @@ pub(super) fn asks_mock_authority(lab: &mut Lab<'_>, record: &Record) -> bool {
         if harness.calls.instance(id).interface.is_token() {
             return false;
         }
-        let asks_mock = !is_stand_in(id) && is_mock(lab, id) && account_storage::has_part(&node.input, &sender[..]);
+        let asks_mock = !is_stand_in(id) && is_mock(lab, id) && packed::has_part(&node.input, &sender[..]);
         lab.has_mock_authority |= asks_mock;
         asks_mock || is_stand_in(id)
     })

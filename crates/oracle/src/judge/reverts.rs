@@ -4,7 +4,6 @@ use super::judgement::{Judgement, judged};
 use crate::{
     attack::{
         Lab,
-        account_storage::has_part,
         arguments::{others, others_together},
     },
     witness::Violation,
@@ -17,7 +16,7 @@ use bellwether_evm::{
 use bellwether_source::compile::NodeKind;
 use bellwether_world::{
     harness::Action,
-    input::{CallId, InstanceId, Transaction},
+    input::{CallId, InstanceId, Transaction, packed::has_part},
     world::ACTORS,
 };
 use revm::bytecode::opcode;

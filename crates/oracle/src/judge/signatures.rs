@@ -8,7 +8,7 @@ use super::{
 use crate::{
     attack::{
         Lab,
-        account_storage::{has_part, is_keyed_by},
+        account_storage::is_keyed_by,
         calls::with_word,
         effects::{callee, has_effect},
         signatures::{forgeries, invalid},
@@ -22,7 +22,7 @@ use bellwether_evm::evm::{
     signatures::{ECRECOVER, SIGNERS},
 };
 use bellwether_world::{
-    input::{Field, Transaction, Type},
+    input::{Field, Transaction, Type, packed::has_part},
     world::users,
 };
 

@@ -9,7 +9,7 @@ use super::{
 use crate::{
     attack::{
         Lab, UNIT,
-        account_storage::{entry_of, has_part, holds, is_keyed_by},
+        account_storage::{entry_of, is_keyed_by},
         calls::{by_outsider, moves, sent_by, variants, with_word},
         effects::{has_effect, is_entry, is_plain},
         numbers,
@@ -24,7 +24,10 @@ use crate::{
 use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::{CallKind, Snapshot};
 use bellwether_world::{
-    input::{EnvStep, Transaction},
+    input::{
+        EnvStep, Transaction,
+        packed::{has_part, holds},
+    },
     world::{ACTORS, World, is_actor},
 };
 use std::rc::Rc;

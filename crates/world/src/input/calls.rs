@@ -262,6 +262,13 @@ impl CallTable {
         &self.fitting
     }
 
+    /// Whether an instance that is not a stand-in fits a contract type.
+    #[doc(hidden)]
+    pub fn has_real_instance_of(&self, ty: &str) -> bool {
+        let mut fitting = self.fitting.get(ty).into_iter().flatten().filter_map(|address| self.at(*address));
+        fitting.any(|id| self.instance(id).origin != Origin::StandIn)
+    }
+
     /// All instances, the main one first.
     #[must_use]
     pub fn instances(&self) -> &[Instance] {

@@ -27,6 +27,8 @@ mod made_calls;
 pub mod mutate;
 mod nudge;
 mod number;
+#[doc(hidden)]
+pub mod packed;
 pub mod print;
 mod property;
 pub mod raw_string;

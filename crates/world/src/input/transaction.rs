@@ -8,6 +8,7 @@ use super::encode::{decode, encode};
 use super::env::{BlockReads, BlockWords, EnvStep};
 use super::error::InputError;
 use super::interface::{Function, FunctionKind};
+use super::packed;
 use super::types::Type;
 use super::value::Value;
 use super::words::{self, Position, Shape, ValuePart};
@@ -245,9 +246,7 @@ impl Transaction {
         let (function, mut changed) = (calls.function(self.call), self.clone());
         changed.replace_words(calls, |field, word| {
             let is_integer = matches!(field.leaf(function), Some(Type::Uint(_) | Type::Int(_)));
-            let has_account =
-                word.to_be_bytes::<32>().windows(Address::len_bytes()).any(|part| part == account.as_slice());
-            (is_integer && has_account).then_some(word >> 1)
+            (is_integer && packed::holds(word, account)).then_some(word >> 1)
         });
         (changed != *self).then_some(changed)
     }

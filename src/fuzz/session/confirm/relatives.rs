@@ -15,15 +15,20 @@ pub(crate) fn link_relatives(sessions: &Sessions) {
         let harness = &session.harness;
         harness.kind() == HarnessKind::Contract && !session.is_outdated && !harness.build.is_wrapper(harness.contract)
     };
-    let linked = Vec::from_iter(sessions.values().filter(is_linked).map(|session| (session, own_files(session))));
+    let linked = Vec::from_iter(
+        sessions
+            .values()
+            .filter(is_linked)
+            .map(|session| (session, session.own_files.get_or_init(|| own_files(session)))),
+    );
     let mut by_file: BTreeMap<SourceId, Vec<Weak<Session>>> = BTreeMap::new();
     for (session, files) in linked.iter().filter(|(session, _)| !session.harness.has_fixed_setup()) {
-        for file in files {
+        for file in *files {
             by_file.entry(*file).or_default().push(Arc::downgrade(session));
         }
     }
     for (session, files) in linked {
-        let relatives = files.into_iter().filter_map(|file| Some((file, by_file.get(&file)?.clone())));
+        let relatives = files.iter().filter_map(|file| Some((*file, by_file.get(file)?.clone())));
         *session.relatives.lock() = relatives.collect();
     }
 }
