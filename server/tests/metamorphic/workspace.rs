@@ -67,7 +67,9 @@ impl<'a> Workspace<'a> {
     /// bug is one. An error if it cannot run, as when a file does not compile.
     pub(super) fn fuzz(&self, file: &str, executions: u64) -> Result<Vec<Value>, String> {
         let mut command = self.executable();
-        command.arg("fuzz").arg(self.root().join(file)).arg("--corpus").arg(self.project.cache());
+        // With a trailing slash, the project would get another folder in the corpus than its files.
+        let path = if file.is_empty() { self.root() } else { self.root().join(file) };
+        command.arg("fuzz").arg(path).arg("--corpus").arg(self.project.cache());
         command.args(["--trust", "--format=json", "--workers=1"]);
         let output = command
             .args([format!("--seed={}", self.plan.seed), format!("--executions={executions}")])

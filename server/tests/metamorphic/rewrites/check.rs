@@ -92,7 +92,10 @@ impl Original<'_> {
             self.workspace.restore_cache();
             self.workspace.fuzz(scope, EXECUTIONS[1]).map(|findings| (scope.to_owned(), findings))
         };
-        run(file).ok().filter(|(_, findings)| !findings.is_empty()).unwrap_or_else(|| run("").unwrap())
+        let baseline = run(file).ok().filter(|(_, findings)| !findings.is_empty()).unwrap_or_else(|| run("").unwrap());
+        // The rewritten code starts with every sequence that showed a finding here.
+        self.workspace.save_cache();
+        baseline
     }
 
     fn site<'a>(&'a self, build: &'a Build, contract: &Contract) -> Site<'a> {
