@@ -7,7 +7,7 @@ use bellwether_source::{
     compile::{Build, Compiler, SourceId, wrapped_file},
     project::{Project, SolcChoice},
 };
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use std::{
     collections::BTreeSet,
     path::PathBuf,
@@ -104,11 +104,11 @@ impl<'a> Context<'a> {
 
     /// Compiles files and their imports, with some texts replaced. `None` if the run was stopped meanwhile, which may have killed solc.
     pub(super) fn compile(&self, files: impl IntoIterator<Item = PathBuf>, texts: &Texts) -> Option<Arc<Build>> {
-        let idle = lock(&self.idle).pop();
+        let idle = self.idle.lock().pop();
         let mut compiler = idle.unwrap_or_else(|| (self.request.compiler)().falling_back_like(self.request.build));
         let files = Vec::from_iter(files.into_iter().chain(texts.keys().cloned()).collect::<BTreeSet<_>>());
         let build = (!self.is_stopped()).then(|| compiler.build_baseline(&self.project, files, texts));
-        lock(&self.idle).push(compiler);
+        self.idle.lock().push(compiler);
         build.filter(|it| it.failed.is_empty() || !self.is_stopped()).map(Arc::new)
     }
 
@@ -130,7 +130,7 @@ impl<'a> Context<'a> {
                     && !stop()
                 {
                     let result = work(&mut state, item);
-                    let mut results = lock(&results);
+                    let mut results = results.lock();
                     results.push((at, result));
                     progress(stage, results.len(), items.len());
                 }
@@ -148,10 +148,6 @@ impl<'a> Context<'a> {
         results.sort_by_key(|(at, _)| *at);
         results
     }
-}
-
-pub(super) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock()
 }
 
 /// The sources that the contracts of a file may run: its imports, and all production code if it may ask for artifacts.

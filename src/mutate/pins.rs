@@ -2,7 +2,7 @@
 //! those that are the first to kill some mutant are kept. A candidate is shrunk, unless it then misses its mutant.
 
 use super::{
-    context::{Context, Mutation, lock},
+    context::{Context, Mutation},
     kill::{Testing, suite_contracts},
     mutant::Mutant,
     outcome::Outcome,
@@ -210,10 +210,10 @@ fn first_killers(
     let mutants = &Vec::from_iter(open.iter().map(|at| all[*at]));
     let notes = Testing { cx, original: build, unwritten, contracts, is_wanted, mutants }.run(&|at, outcome| {
         if let Outcome::Killed { by, .. } = outcome {
-            lock(&killers).insert(open[at], function_of(&by).to_owned());
+            killers.lock().insert(open[at], function_of(&by).to_owned());
         }
     });
-    let mut killers = std::mem::take(&mut *lock(&killers));
+    let mut killers = std::mem::take(&mut *killers.lock());
     for (index, candidate) in candidates.iter_mut().enumerate().filter(|(index, _)| open.contains(index)) {
         if notes.iter().any(|(_, note)| note.contains(&format!(".{} is left out", candidate.name))) {
             candidate.problem = Some("its test does not pass on the original code".to_owned());

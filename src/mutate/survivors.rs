@@ -2,7 +2,7 @@
 //! alone, and the behaviour diff starts from the sequences that reach its lines.
 
 use super::{
-    context::{Context, Stage, lock},
+    context::{Context, Stage},
     kill::not_compiled,
     mutant::Mutant,
     outcome::{Gap, Outcome, Search},
@@ -86,10 +86,10 @@ pub(super) fn search(cx: &Context<'_>, survivors: &[(&Mutant, bool)], record: &(
             return record(*at, not_compiled(&alone));
         }
         let function = (&mutant.source.name, mutant.function);
-        let earlier = lock(&found).get(&function).cloned().unwrap_or_default();
+        let earlier = found.lock().get(&function).cloned().unwrap_or_default();
         let search = search_one(cx, mutant, alone, &corpora, &earlier);
         if let Search::Found(gap) = &search {
-            lock(&found).entry(function).or_default().extend(gap.distinction.clone());
+            found.lock().entry(function).or_default().extend(gap.distinction.clone());
         }
         if matches!(search, Search::Found(_)) || !cx.is_stopped() {
             record(*at, Outcome::Survived { is_covered: *is_covered, search });

@@ -13,7 +13,7 @@ use super::{
     throttle::Limits,
 };
 use alloy_primitives::{U64, hex};
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use reqwest::Url;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
@@ -65,7 +65,7 @@ impl fmt::Display for Usage {
 
 /// The usage of each node and state file that this process has forked.
 pub fn usage() -> Vec<Usage> {
-    lock(&SOURCES).values().map(|source| source.usage()).collect()
+    SOURCES.lock().values().map(|source| source.usage()).collect()
 }
 
 impl Source {
@@ -77,7 +77,7 @@ impl Source {
         forge_cache: Option<&Path>,
     ) -> Arc<Self> {
         let key = (cache.to_owned(), format!("{url} {auth:?}"));
-        let known = lock(&SOURCES).get(&key).cloned();
+        let known = SOURCES.lock().get(&key).cloned();
         let source = known.unwrap_or_else(|| {
             let (cache, forge_cache) = (cache.join(FOLDER), forge_cache.map(Path::to_owned));
             let replies = Arc::new(Replies::open(Node::new(url, auth, limits), &cache));
@@ -88,7 +88,7 @@ impl Source {
                 forge_cache,
                 blocks: Mutex::default(),
             };
-            lock(&SOURCES).entry(key).or_insert_with(|| Arc::new(source)).clone()
+            SOURCES.lock().entry(key).or_insert_with(|| Arc::new(source)).clone()
         });
         source.replies.iter().for_each(|replies| replies.node.throttle.lock().limits = limits);
         source
@@ -97,7 +97,7 @@ impl Source {
     /// `chain_id` applies if no transaction in the file names a chain.
     pub(super) fn of_file(path: &Path, chain_id: Option<u64>) -> Result<Arc<Self>, Missing> {
         let key = (path.to_owned(), format!("{:?}", path.metadata().and_then(|it| it.modified()).ok()));
-        if let Some(known) = lock(&SOURCES).get(&key) {
+        if let Some(known) = SOURCES.lock().get(&key) {
             return Ok(known.clone());
         }
         let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
@@ -113,7 +113,7 @@ impl Source {
             [(number, Arc::new(RemoteBlock::new(chain_id, number, state.header, backing, state.entries)))].into(),
         );
         let source = Self { name, replies: None, cache: PathBuf::new(), forge_cache: None, blocks };
-        let mut sources = lock(&SOURCES);
+        let mut sources = SOURCES.lock();
         sources.retain(|other, _| other.0 != path || *other == key);
         Ok(sources.entry(key).or_insert_with(|| Arc::new(source)).clone())
     }
@@ -126,11 +126,11 @@ impl Source {
             (None, Some(replies)) => replies.latest()?,
             (None, None) => self.first_block(),
         };
-        if let Some(known) = lock(&self.blocks).get(&number) {
+        if let Some(known) = self.blocks.lock().get(&number) {
             return Ok(known.clone());
         }
         let block = self.open(number, likely_chain)?;
-        Ok(lock(&self.blocks).entry(number).or_insert_with(|| Arc::new(block)).clone())
+        Ok(self.blocks.lock().entry(number).or_insert_with(|| Arc::new(block)).clone())
     }
 
     /// Sends a read-only RPC request.
@@ -150,7 +150,7 @@ impl Source {
     }
 
     fn first_block(&self) -> u64 {
-        lock(&self.blocks).keys().next().copied().unwrap_or_default()
+        self.blocks.lock().keys().next().copied().unwrap_or_default()
     }
 
     fn replies(&self) -> Result<&Arc<Replies>, Missing> {
@@ -201,7 +201,7 @@ impl Source {
     #[doc(hidden)]
     pub fn usage(&self) -> Usage {
         let mut summary = format!("fork of {}", self.name);
-        let blocks = Vec::from_iter(lock(&self.blocks).values().cloned());
+        let blocks = Vec::from_iter(self.blocks.lock().values().cloned());
         for (at, block) in blocks.iter().enumerate().take(MAX_NAMED + 1) {
             let _ = match at {
                 0 => write!(summary, ", {block}"),
@@ -236,10 +236,6 @@ fn from_forge<'a>(
         }
     }
     found.pop().filter(|_| found.is_empty()).ok_or(None)
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock()
 }
 
 impl fmt::Debug for Source {

@@ -123,7 +123,7 @@ impl Processes {
         command.stderr(Stdio::piped());
         let process = self.start(command).map_err(RunError::Start)?;
         let (stdin, stdout) = process.pipes();
-        let stderr = lock(&process.child).wrapped.stderr().take();
+        let stderr = process.child.lock().wrapped.stderr().take();
         // One thread per pipe, so that a full pipe cannot deadlock.
         spawn("stdin", move || {
             // If the process exits early, its output has the reason.
@@ -163,14 +163,14 @@ impl Processes {
     }
 
     fn running(&self) -> MutexGuard<'_, Running> {
-        lock(&self.running)
+        self.running.lock()
     }
 }
 
 impl Process {
     /// Takes its stdin and stdout.
     pub(super) fn pipes(&self) -> (Option<ChildStdin>, Option<ChildStdout>) {
-        let mut child = lock(&self.child);
+        let mut child = self.child.lock();
         (child.wrapped.stdin().take(), child.wrapped.stdout().take())
     }
 
@@ -189,7 +189,7 @@ impl Drop for Process {
 }
 
 fn end(child: &Mutex<Child>) -> std::io::Result<ExitStatus> {
-    let mut child = lock(child);
+    let mut child = child.lock();
     if let Some(status) = child.ended {
         return Ok(status);
     }
@@ -200,10 +200,6 @@ fn end(child: &Mutex<Child>) -> std::io::Result<ExitStatus> {
     let status = child.wrapped.wait()?;
     child.ended = Some(status);
     Ok(status)
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock()
 }
 
 fn spawn<T: Send + 'static>(name: &str, work: impl FnOnce() -> T + Send + 'static) -> Result<(), RunError> {

@@ -8,7 +8,7 @@ use super::{
     process::{Process, Processes, RunError, Wait, describe_exit},
     search_path::Workspaces,
 };
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use semver::Version;
 use serde_json::Value;
 use std::{
@@ -300,7 +300,7 @@ impl Solc {
         match &self.kind {
             SolcKind::Native(path) => self.run(path, input, wait),
             SolcKind::Package { package, worker } => {
-                let mut kept = lock(worker);
+                let mut kept = worker.lock();
                 // A failed worker is dropped here, which kills it.
                 let mut worker = match kept.take() {
                     Some(worker) => worker,
@@ -456,10 +456,6 @@ fn read_lines(stdout: ChildStdout, lines: &Sender<std::io::Result<String>>) {
             return;
         }
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock()
 }
 
 #[cfg(test)]

@@ -14,7 +14,7 @@ use super::{
     solc::{Package, Solc, SolcEnvironment, SolcError, Timeouts},
 };
 use crate::project::SolcChoice;
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use semver::{Comparator, Op, Version, VersionReq};
 use std::{
     collections::BTreeMap,
@@ -170,22 +170,22 @@ fn stop_idle(toolchain: &Weak<Shared>, idle_events: &Receiver<()>) {
 impl Shared {
     /// Stops the compilers that have idled too long. Returns the time until the next check.
     fn stop_idle(&self) -> Option<Duration> {
-        let slots: Vec<_> = lock(&self.found).values().cloned().collect();
+        let slots: Vec<_> = self.found.lock().values().cloned().collect();
         let kept = slots.iter().filter_map(|slot| slot.try_lock()?.clone());
-        let warm = lock(&self.warm).clone();
+        let warm = self.warm.lock().clone();
         kept.filter_map(|solc| solc.stop_if_idle(warm.iter().any(|warm| warm.as_ptr() == Arc::as_ptr(&solc)))).min()
     }
 
     /// Downloads a native compiler, and checks that this system can run it.
     fn download(&self, version: &Version, npm: &Npm) -> Result<(), String> {
-        if lock(&self.server_failed).is_some_and(|at| at.elapsed() < self.limits.refetch) {
+        if self.server_failed.lock().is_some_and(|at| at.elapsed() < self.limits.refetch) {
             return Err("its server could not be reached a moment ago".to_owned());
         }
         tracing::info!(%version, "downloading a native solc");
         let downloads = Downloads::official(self.limits.fetch).ok_or(DownloadError::Unpublished);
         let path = downloads.and_then(|downloads| downloads.install(version, &npm.folder)).map_err(|error| {
             if matches!(error, DownloadError::Unreachable(_)) {
-                *lock(&self.server_failed) = Some(Instant::now());
+                *self.server_failed.lock() = Some(Instant::now());
             }
             error.to_string()
         })?;
@@ -233,8 +233,8 @@ impl ProjectToolchain {
     /// Begins a build: compilers that could not be started before are tried again.
     pub(super) fn begin(&mut self, offline: bool) {
         self.offline = offline;
-        lock(&self.failed).clear();
-        lock(&self.searched).clear();
+        self.failed.lock().clear();
+        self.searched.lock().clear();
     }
 
     /// The message for a compiler that failed. After [`Toolchain::stop`], nothing is wrong with it.
@@ -247,7 +247,7 @@ impl ProjectToolchain {
 
     /// Keeps this build's compilers loaded for the next save, until another project calls this method.
     pub(super) fn keep_warm(&self) {
-        *lock(&self.shared.warm) = lock(&self.searched).values().flatten().map(Arc::downgrade).collect();
+        *self.shared.warm.lock() = self.searched.lock().values().flatten().map(Arc::downgrade).collect();
         // The previously warm compilers may now be past their idle timeout.
         let _ = self.shared.idle.send(());
     }
@@ -266,7 +266,7 @@ impl ProjectToolchain {
     /// cache; else one that is downloaded.
     pub(super) fn find(&self, choice: Option<&SolcChoice>, requirements: &[VersionReq]) -> CompilerLookup {
         let key = format!("{choice:?} {requirements:?}");
-        if let Some(searched) = lock(&self.searched).get(&key) {
+        if let Some(searched) = self.searched.lock().get(&key) {
             return match searched {
                 Ok(solc) => CompilerLookup::Found(solc.clone()),
                 Err(error) => CompilerLookup::Missing(error.clone()),
@@ -279,7 +279,7 @@ impl ProjectToolchain {
             // Not cached: the download may finish before the next lookup.
             CompilerLookup::Pending(_) => return search,
         };
-        lock(&self.searched).insert(key, result);
+        self.searched.lock().insert(key, result);
         search
     }
 
@@ -437,11 +437,11 @@ impl ProjectToolchain {
         key: SolcKey,
         make: impl FnOnce(SolcEnvironment) -> Result<Solc, SolcError>,
     ) -> Result<Arc<Solc>, String> {
-        if let Some(error) = lock(&self.failed).get(&key) {
+        if let Some(error) = self.failed.lock().get(&key) {
             return Err(error.clone());
         }
-        let slot = lock(&self.shared.found).entry(key.clone()).or_default().clone();
-        let mut kept = lock(&slot);
+        let slot = self.shared.found.lock().entry(key.clone()).or_default().clone();
+        let mut kept = slot.lock();
         if let Some(solc) = &*kept {
             return Ok(solc.clone());
         }
@@ -457,7 +457,7 @@ impl ProjectToolchain {
                 Ok(solc)
             }
             Err(error) => {
-                lock(&self.failed).insert(key, error.clone());
+                self.failed.lock().insert(key, error.clone());
                 Err(error)
             }
         }
@@ -483,8 +483,8 @@ impl ProjectToolchain {
 
     /// Forgets an unresponsive compiler, so that the next lookup considers all candidates again.
     pub(super) fn forget(&self, solc: &Arc<Solc>) {
-        lock(&self.searched).clear();
-        lock(&self.shared.found).retain(|_, slot| {
+        self.searched.lock().clear();
+        self.shared.found.lock().retain(|_, slot| {
             // A locked slot is starting a different compiler.
             slot.try_lock().and_then(|kept| kept.clone()).is_none_or(|kept| !Arc::ptr_eq(&kept, solc))
         });
@@ -495,10 +495,6 @@ impl ProjectToolchain {
         let versions = entries.filter_map(|entry| Version::parse(entry.file_name().to_str()?).ok());
         versions.filter(|version| package_folder(&self.folder, version).join("package.json").is_file()).collect()
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock()
 }
 
 fn no_compiler(requirements: &[VersionReq], attempts: Vec<String>) -> NoCompiler {
