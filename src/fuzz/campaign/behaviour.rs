@@ -17,20 +17,27 @@ impl Campaign {
             let _rebasing = self.lock_rebase();
             (self.queue.generation(), self.sessions().clone())
         };
-        let current = sessions.values().map(|session| &session.harness).find(|it| it.build.id == build.id);
-        let (build, programs) = current.map_or_else(
-            || (build.clone(), Arc::new(Programs::of(build))),
-            |harness| (harness.build.clone(), harness.programs.clone()),
-        );
-        let (diff, wanted) = (Arc::new(Diff::new(baseline, build, programs, Box::new(on_change))), Arc::new(()));
-        let earlier = self.diff.lock().replace((diff.clone(), wanted.clone()));
-        let affected = sessions.into_values().filter(|session| diff.applies_to(&session.harness));
-        let earlier = earlier.as_ref().map(|(diff, _)| &**diff);
-        let differs = affected.map(|session| Differ::new(session, diff.clone(), earlier, Arc::downgrade(&wanted)));
-        let mut differs = Vec::from_iter(differs);
+        // The sessions have the same build, with its code already analysed.
+        let current = sessions.values().map(|session| &session.harness).find(|harness| harness.build.id == build.id);
+        let (build, programs) = match current {
+            Some(harness) => (harness.build.clone(), harness.programs.clone()),
+            None => (build.clone(), Arc::new(Programs::of(build))),
+        };
+        let diff = Arc::new(Diff::new(baseline, build, programs, Box::new(on_change)));
+        // The tasks end when the campaign drops this.
+        let wanted = Arc::new(());
+        let replaced = self.diff.lock().replace((diff.clone(), wanted.clone()));
+        let earlier_diff = replaced.as_ref().map(|(diff, _)| diff.as_ref());
+
+        let mut differs = Vec::new();
+        for session in sessions.into_values().filter(|session| diff.applies_to(&session.harness)) {
+            differs.push(Differ::new(session, diff.clone(), earlier_diff, Arc::downgrade(&wanted)));
+        }
         // Most edits show on the first sequences of a test's world.
-        differs
-            .sort_by_key(|differ| (differ.session.harness.suite().is_none(), differ.session.harness.has_fixed_setup()));
+        differs.sort_by_key(|differ| {
+            let harness = &differ.session.harness;
+            (harness.suite().is_none(), harness.has_fixed_setup())
+        });
         self.queue.add(generation, differs.into_iter().map(|differ| Task::diff(differ, generation)).collect());
     }
 

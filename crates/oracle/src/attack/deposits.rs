@@ -4,9 +4,9 @@
 use super::{effects::is_entry, subject::instance_at};
 use crate::experiment::Asset;
 use alloy_primitives::{Address, U256};
-use bellwether_evm::evm::selectors::{ROLL, WARP};
 use bellwether_evm::evm::{
-    CHEATCODE_ADDRESS, CallKind, CallNode, Instruments, Moment, Snapshot, selectors::TRANSFER_FROM,
+    CHEATCODE_ADDRESS, CallKind, CallNode, Instruments, Moment, Snapshot,
+    selectors::{ROLL, TRANSFER_FROM, WARP},
 };
 use bellwether_world::{
     harness::{Action, Harness},
@@ -51,9 +51,11 @@ impl SetupDeposits {
         if self.0.get().is_none() {
             let _ = self.0.set((harness.setup.clone(), genesis().then(harness, harness.setup.steps())));
         }
-        let known =
-            self.0.get().and_then(|(planned, it)| Some((it.clone(), setup.steps().strip_prefix(planned.steps())?)));
-        let (replayed, rest) = known.unwrap_or_else(|| (genesis(), setup.steps()));
+        let continued = self.0.get().and_then(|(planned, replayed)| {
+            let rest = setup.steps().strip_prefix(planned.steps())?;
+            Some((replayed.clone(), rest))
+        });
+        let (replayed, rest) = continued.unwrap_or_else(|| (genesis(), setup.steps()));
         replayed.then(harness, rest).deposits
     }
 }
@@ -78,11 +80,13 @@ impl Replayed {
         executor.set_instruments(&Instruments { calls: true, storage: true, ..Instruments::default() });
         for step in steps {
             self.now = harness.call(Action::of(step), self.state.moment()).moment;
-            self.state = harness.world.act(&mut executor, &harness.calls, Action::of(step), &self.state).1;
+            (_, self.state) = harness.world.act(&mut executor, &harness.calls, Action::of(step), &self.state);
             let mut nodes = executor.observation().calls.nodes();
             while let [node, rest @ ..] = nodes {
-                let (call, later) = nodes.split_at(1 + rest.iter().take_while(|it| it.depth > node.depth).count());
-                nodes = if !node.success || self.record(harness, call) { later } else { rest };
+                let subcalls = rest.iter().take_while(|inner| inner.depth > node.depth).count();
+                let (call, later) = nodes.split_at(1 + subcalls);
+                let skips_subcalls = !node.success || self.record(harness, call);
+                nodes = if skips_subcalls { later } else { rest };
             }
         }
         self
@@ -91,56 +95,100 @@ impl Replayed {
     /// Records a call, given with its subcalls. Returns false for test code, whose subcalls count in its place.
     fn record(&mut self, harness: &Harness, nodes: &[CallNode]) -> bool {
         let (node, table) = (&nodes[0], &harness.calls);
-        let argument = node.input.get(4..36).map(|word| U256::from_be_slice(word).saturating_to());
-        match node.selector().filter(|_| node.target == CHEATCODE_ADDRESS).zip(argument) {
-            Some((WARP, timestamp)) => self.now.timestamp = timestamp,
-            Some((ROLL, number)) => self.now.number = number,
-            _ => {}
-        }
+        self.follow_clock(node);
         let id = instance_at(harness, &self.state, node.target);
         let Some(id) = id.filter(|id| table.is_created(*id) || harness.is_called(node.target)) else { return false };
         if node.kind != CallKind::Call || writes(nodes).next().is_none() {
             return true;
         }
-        if let Some(deposit) = Transaction::decode(&node.input, id, table).ok().and_then(|it| self.deposit(it, nodes)) {
-            self.deposits.extend((self.deposits.len() < MAX_DEPOSITS).then_some(deposit));
+        let call = Transaction::decode(&node.input, id, table).ok();
+        if let Some(deposit) = call.and_then(|call| self.deposit(call, nodes)) {
+            if self.deposits.len() < MAX_DEPOSITS {
+                self.deposits.push(deposit);
+            }
             return true;
         }
-        let is_of_token = table.instance(id).interface.is_token()
-            && table.instance(id).interface.by_signature("approve(address,uint256)").is_some()
+        let interface = &table.instance(id).interface;
+        let is_of_token = interface.is_token()
+            && interface.by_signature("approve(address,uint256)").is_some()
             && harness.contract_of(id) != Some(harness.contract);
         if !is_of_token {
-            // A switch, such as one that closes deposits, moves nothing and sets no price.
-            let is_flag = |word: &[u8]| U256::from_be_slice(word) <= U256::ONE;
-            let is_switch = nodes[1..].iter().all(|it| it.kind != CallKind::Call)
-                && node.input.get(4..).unwrap_or_default().chunks(32).all(is_flag);
-            let disturbed = self.deposits.iter_mut().filter(|deposit| !is_switch || deposit.holder == node.caller);
-            disturbed.for_each(|it| it.is_at_rest = false);
-            self.active.push(node.caller);
+            self.disturb(nodes);
         }
         true
     }
 
+    /// Applies `vm.warp` and `vm.roll`.
+    fn follow_clock(&mut self, node: &CallNode) {
+        if node.target != CHEATCODE_ADDRESS {
+            return;
+        }
+        let Some(argument) = node.input.get(4..36).map(U256::from_be_slice) else { return };
+        match node.selector() {
+            Some(WARP) => self.now.timestamp = argument.saturating_to(),
+            Some(ROLL) => self.now.number = argument.saturating_to(),
+            _ => {}
+        }
+    }
+
+    /// Marks the deposits whose loss a call may explain.
+    fn disturb(&mut self, nodes: &[CallNode]) {
+        let (node, inner) = (&nodes[0], &nodes[1..]);
+        // A switch, such as one that closes deposits, moves nothing and sets no price.
+        let is_flag = |word: &[u8]| U256::from_be_slice(word) <= U256::ONE;
+        let arguments = node.input.get(4..).unwrap_or_default();
+        let is_switch = inner.iter().all(|call| call.kind != CallKind::Call) && arguments.chunks(32).all(is_flag);
+        for deposit in &mut self.deposits {
+            if !is_switch || deposit.holder == node.caller {
+                deposit.is_at_rest = false;
+            }
+        }
+        self.active.push(node.caller);
+    }
+
+    /// The call as a deposit: it takes one payment from its caller, and writes an entry outside of that token.
     fn deposit(&self, call: Transaction, nodes: &[CallNode]) -> Option<SetupDeposit> {
         let (node, inner) = nodes.split_first()?;
-        let pulled = inner.iter().filter(|it| it.success && it.kind == CallKind::Call).filter_map(|it| {
-            let is_pull = it.selector() == Some(TRANSFER_FROM) && it.input.get(16..36)? == &node.caller[..];
-            is_pull.then_some((Asset::Erc20(it.target), U256::from_be_slice(it.input.get(68..100)?)))
-        });
-        let payments = Vec::from_iter(pulled.chain([(Asset::Ether, node.value)]).filter(|it| !it.1.is_zero()));
+        let mut payments = Vec::from_iter(inner.iter().filter_map(|subcall| pulled_from(node.caller, subcall)));
+        payments.push((Asset::Ether, node.value));
+        payments.retain(|(_, amount)| !amount.is_zero());
         let [(asset, amount)] = payments[..] else { return None };
-        let credits = Vec::from_iter(writes(nodes).filter(|write| is_entry(write.1) && Some(write.0) != asset.token()));
+
+        let is_credit = |(account, slot): &(Address, U256)| is_entry(*slot) && Some(*account) != asset.token();
+        let credits = Vec::from_iter(writes(nodes).filter(is_credit));
+        if credits.is_empty() {
+            return None;
+        }
         let mut named = call.arguments.iter().filter_map(|argument| argument.as_address());
-        let holder = named.find(|it| !it.is_zero() && !self.state.has_code(*it)).unwrap_or(node.caller);
-        let (contract, is_at_rest) = (node.target, !self.active.contains(&holder));
-        let call = Transaction { sender: holder, ..call };
-        let deposit = SetupDeposit { holder, contract, asset, amount, call, credits, is_at_rest, made_at: self.now };
-        (!deposit.credits.is_empty()).then_some(deposit)
+        let holder = named.find(|account| !account.is_zero() && !self.state.has_code(*account)).unwrap_or(node.caller);
+        Some(SetupDeposit {
+            holder,
+            contract: node.target,
+            asset,
+            amount,
+            call: Transaction { sender: holder, ..call },
+            credits,
+            is_at_rest: !self.active.contains(&holder),
+            made_at: self.now,
+        })
     }
 }
 
+/// The token and amount, if a call is a successful `transferFrom(payer, …)`.
+fn pulled_from(payer: Address, call: &CallNode) -> Option<(Asset, U256)> {
+    if !call.success || call.kind != CallKind::Call || call.selector() != Some(TRANSFER_FROM) {
+        return None;
+    }
+    let (from, amount) = (call.input.get(16..36)?, call.input.get(68..100)?);
+    (from == payer.as_slice()).then(|| (Asset::Erc20(call.target), U256::from_be_slice(amount)))
+}
+
+/// The accounts and slots that some calls write.
 fn writes(nodes: &[CallNode]) -> impl Iterator<Item = (Address, U256)> {
-    nodes.iter().flat_map(|node| node.storage.iter().filter(|it| it.stored.is_some()).map(|it| (node.target, it.slot)))
+    nodes.iter().flat_map(|node| {
+        let stores = node.storage.iter().filter(|access| access.stored.is_some());
+        stores.map(|store| (node.target, store.slot))
+    })
 }
 
 #[cfg(test)]

@@ -38,7 +38,9 @@ impl Movement {
 
     /// Adds the changes of a later call.
     pub fn merge(&mut self, later: &Self) {
-        later.0.iter().for_each(|(quantity, amount)| self.add(quantity.clone(), *amount));
+        for (quantity, amount) in &later.0 {
+            self.add(quantity.clone(), *amount);
+        }
     }
 
     /// The rules whose sides changed by the same amount. Changes of one unit are skipped, since they are often
@@ -61,13 +63,15 @@ impl Movement {
         let mut all = Vec::from_iter(self.0.values().copied().chain([-Amount::ONE, Amount::ZERO, Amount::ONE]));
         all.sort();
         all.dedup();
-        let rank = |amount: &Amount| Amount::from_raw(U512::from(all.partition_point(|it| it < amount)));
+        let rank = |amount: &Amount| Amount::from_raw(U512::from(all.partition_point(|other| other < amount)));
         Self(self.0.iter().map(|(quantity, amount)| (quantity.clone(), rank(amount) - rank(&Amount::ZERO))).collect())
     }
 
     fn add(&mut self, quantity: Quantity, amount: Amount) {
         let sum = self.0.remove(&quantity).unwrap_or_default() + amount;
-        self.0.extend((!sum.is_zero()).then_some((quantity, sum)));
+        if !sum.is_zero() {
+            self.0.insert(quantity, sum);
+        }
     }
 }
 
@@ -91,7 +95,7 @@ impl Rule {
 
     /// Whether the rule holds for these values, or is preserved by these changes.
     pub fn holds(&self, movement: &Movement) -> bool {
-        let [left, right] = [&self.0, &self.1].map(|it| movement.0.get(it).copied().unwrap_or_default());
+        let [left, right] = [&self.0, &self.1].map(|quantity| movement.0.get(quantity).copied().unwrap_or_default());
         left == right || left > right && matches!(self.0, Quantity::Held(_))
     }
 }
@@ -113,8 +117,10 @@ struct Cell {
     root: U256,
     /// The number of enclosing mappings.
     depth: usize,
-    /// The byte offset within the variable or mapping entry, and the length.
-    bytes: (usize, usize),
+    /// The byte offset within the variable or mapping entry.
+    offset: usize,
+    /// The size in bytes.
+    length: usize,
 }
 
 impl Cell {
@@ -123,13 +129,14 @@ impl Cell {
             let found = preimages.iter().find(|preimage| U256::from_be_bytes(preimage.hash.0) == slot)?;
             Some(U256::from_be_bytes(*found.bytes.last_chunk::<32>()?))
         };
-        let entry = slot.wrapping_sub(U256::from(self.bytes.0 / 32));
+        let entry = slot.wrapping_sub(U256::from(self.offset / 32));
         (0..self.depth).try_fold(entry, |slot, _| parent(slot)) == Some(self.root)
     }
 
     fn value(&self, word: U256) -> Amount {
-        let (start, length) = self.bytes;
-        Amount::from_raw(U512::from((word >> (start % 32 * 8)) & (U256::MAX >> (256 - length * 8))))
+        let mask = U256::MAX >> (256 - self.length * 8);
+        let shifted = word >> (self.offset % 32 * 8);
+        Amount::from_raw(U512::from(shifted & mask))
     }
 }
 
@@ -164,12 +171,14 @@ impl AccountingLayout {
     /// variable, as a checkpoint of an index is, is never less than it after a write.
     pub fn adds_up(&self, Rule(sum, total): &Rule, states: [&Snapshot; 2], preimages: &[Preimage]) -> bool {
         let changed = self.changed(states, preimages);
-        let of = |quantity: &Quantity| changed.iter().find(|it| it.0 == quantity).map(|it| it.1[1]);
-        of(sum).zip(of(total)).is_some_and(|(entry, total)| entry < total)
+        let new_value =
+            |wanted: &Quantity| changed.iter().find(|(quantity, _)| *quantity == wanted).map(|(_, [_, new])| *new);
+        new_value(sum).zip(new_value(total)).is_some_and(|(entry, total)| entry < total)
     }
 
+    /// The old and new value of each cell that differs between two states.
     fn changed(&self, [before, after]: [&Snapshot; 2], preimages: &[Preimage]) -> Vec<(&Quantity, [Amount; 2])> {
-        let own = before.changes(after).into_iter().filter(|change| change.0 == self.account);
+        let own = before.changes(after).into_iter().filter(|(account, ..)| *account == self.account);
         let cells = own.flat_map(|(_, slot, old, new)| {
             let cells = self.cells.iter().filter(move |cell| cell.is_at(slot, preimages));
             cells.map(move |cell| (&cell.quantity, [old, new].map(|word| cell.value(word))))
@@ -179,7 +188,9 @@ impl AccountingLayout {
 
     /// Whether the contract has the variables of a rule.
     pub fn has(&self, Rule(left, right): &Rule) -> bool {
-        let has = |it: &Quantity| matches!(it, Quantity::Held(_)) || self.cells.iter().any(|cell| cell.quantity == *it);
+        let has = |quantity: &Quantity| {
+            matches!(quantity, Quantity::Held(_)) || self.cells.iter().any(|cell| cell.quantity == *quantity)
+        };
         has(left) && has(right)
     }
 
@@ -191,17 +202,13 @@ impl AccountingLayout {
         preimages: &[Preimage],
         ledger: &Ledger,
     ) -> (Movement, bool) {
-        let is_complete =
-            before.changes(after).into_iter().filter(|change| change.0 == self.account).all(|(_, slot, ..)| {
-                let mut starts =
-                    preimages.iter().map(|preimage| preimage.hash.into()).chain(self.roots.iter().copied());
-                slot.bit_len() <= 64 || starts.any(|start| slot.wrapping_sub(start) < U256::from(MAX_MEMBERS))
-            });
+        let mut own_changes = before.changes(after).into_iter().filter(|(account, ..)| *account == self.account);
+        let is_complete = own_changes.all(|(_, slot, ..)| self.is_attributable(slot, preimages));
         let mut movement = Movement::default();
         for (quantity, [old, new]) in self.changed([before, after], preimages) {
             movement.add(quantity.clone(), new - old);
         }
-        for (asset, _, amount) in ledger.entries().filter(|entry| entry.1 == self.account) {
+        for (asset, _, amount) in ledger.entries().filter(|(_, holder, _)| *holder == self.account) {
             let text = match asset {
                 Asset::Ether => Some("address(this).balance".to_owned()),
                 Asset::Erc20(token) if token != self.account => {
@@ -209,12 +216,21 @@ impl AccountingLayout {
                 }
                 _ => None,
             };
-            text.into_iter().for_each(|text| movement.add(Quantity::Held(text), amount));
+            if let Some(text) = text {
+                movement.add(Quantity::Held(text), amount);
+            }
         }
         (movement, is_complete)
     }
+
+    /// Whether a slot is that of a plain variable, or lies just behind a known hash or the start of a namespace.
+    fn is_attributable(&self, slot: U256, preimages: &[Preimage]) -> bool {
+        let mut starts = preimages.iter().map(|preimage| preimage.hash.into()).chain(self.roots.iter().copied());
+        slot.bit_len() <= 64 || starts.any(|start| slot.wrapping_sub(start) < U256::from(MAX_MEMBERS))
+    }
 }
 
+/// The unsigned numbers in a state variable: itself, the values of a mapping, or the members of a struct.
 fn cells(names: &StateNames, field: &StorageField) -> Vec<Cell> {
     let (mut item, mut depth) = (&field.ty, 0);
     while let StorageType::Mapping(_, inner) = item {
@@ -224,7 +240,7 @@ fn cells(names: &StateNames, field: &StorageField) -> Vec<Cell> {
         let StorageType::Value(ty, length) = ty else { return None };
         let quantity = if depth == 0 { Quantity::Variable(name) } else { Quantity::Sum(names.sum(&name)) };
         let root = (field.begin >> 5_usize).saturating_to();
-        ty.starts_with("uint").then_some(Cell { quantity, root, depth, bytes: (start, *length as usize) })
+        ty.starts_with("uint").then_some(Cell { quantity, root, depth, offset: start, length: *length as usize })
     };
     let StorageType::Struct(name) = item else {
         return Vec::from_iter(cell(field.name.clone(), item, usize::from(field.begin.byte(0) % 32)));

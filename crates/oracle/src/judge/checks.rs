@@ -50,31 +50,41 @@ pub(crate) fn last_outcome(lab: &mut Lab<'_>, violation: &Violation) -> Option<(
 pub(crate) fn guarded_call(lab: &mut Lab<'_>, violation: &Violation) -> Option<Transaction> {
     let other = other_arguments(lab, violation).ok()?;
     let (before, failing) = lab.last.as_ref().map(|last| (last.before.clone(), last.transaction))?;
-    let [done, all] = [failing, &other].map(|call| {
+    let [writes_before_check, all_writes] = [failing, &other].map(|call| {
         lab.run(&before, call);
         lab.runner.executor.observation().writes.len()
     });
-    if all <= done || done == 0 {
-        return (all > done).then_some(other);
+    if all_writes <= writes_before_check {
+        return None;
+    }
+    if writes_before_check == 0 {
+        return Some(other);
     }
     // Bookkeeping such as a checkpoint may come first, if the check compares an argument itself.
     let sides = failed_check(lab, &before, failing, violation)?.sides?;
     let words = failing.words(&lab.harness.calls);
-    sides.iter().any(|side| !side.word.is_zero() && words.iter().any(|(_, word)| *word == side.word)).then_some(other)
+    let is_argument = |side: &ComparedWord| !side.word.is_zero() && words.iter().any(|(_, word)| *word == side.word);
+    sides.iter().any(is_argument).then_some(other)
 }
 
 /// Whether the same call shows the violation right after the setup, or after the call that created its contract.
 pub(crate) fn fails_from_the_start(lab: &mut Lab<'_>, violation: &Violation) -> bool {
     let Some(last) = &lab.last else { return true };
     let (start, transaction) = (last.start.clone(), last.transaction.clone());
-    let is_created = transaction.at.filter(|at| !start.has_code(*at) && last.before.has_code(*at));
-    let start = is_created
-        .and_then(|at| {
-            let run = lab.runner.run(&lab.scenario()?)?;
-            run.records.iter().map(|record| &record.after).find(|state| state.has_code(at)).cloned()
-        })
-        .unwrap_or(start);
-    lab.run(&start, &transaction).iter().any(|(_, shown)| shown == violation)
+    let created = transaction.at.filter(|callee| !start.has_code(*callee) && last.before.has_code(*callee));
+    let start = created.and_then(|callee| first_state_with(lab, callee)).unwrap_or(start);
+    shows(lab, &start, &transaction, violation)
+}
+
+/// The state after the call that creates a contract.
+fn first_state_with(lab: &mut Lab<'_>, contract: Address) -> Option<Snapshot> {
+    let run = lab.runner.run(&lab.scenario()?)?;
+    run.records.iter().map(|record| &record.after).find(|state| state.has_code(contract)).cloned()
+}
+
+/// Runs a call. The executor then has its observation.
+fn shows(lab: &mut Lab<'_>, state: &Snapshot, call: &Transaction, violation: &Violation) -> bool {
+    lab.run(state, call).iter().any(|(_, shown)| shown == violation)
 }
 
 /// Whether the earlier calls only made the check reachable, and changed none of its operands.
@@ -89,38 +99,56 @@ pub(crate) fn is_only_reached(lab: &mut Lab<'_>, violation: &Violation) -> bool 
 fn checks_own_length(lab: &mut Lab<'_>, violation: &Violation) -> Option<bool> {
     let (table, last) = (&lab.harness.calls, lab.last.as_ref()?);
     let (start, before, call) = (last.start.clone(), last.before.clone(), last.transaction);
-    let mut lengths = call.words(table);
-    lengths
-        .retain(|(field, _)| matches!(field, Field::Argument { position, .. } if position.part == ValuePart::Length));
-    let check = lengths.first().and_then(|_| failed_check(lab, &before, call, violation))?;
-    let compared = |lab: &mut Lab<'_>, state: &Snapshot, call: &Transaction| {
-        lab.run(state, call).iter().find(|(_, shown)| shown == violation)?;
-        failing_branch(lab.runner.executor.observation()).map(|it| [it.left, it.right])
-    };
-    let (own, block) = (compared(lab, &before, call)?, check.block?);
-    let mut lengths = lengths.iter().filter(|(_, length)| *length == own[0].min(own[1])).take(MAX_LISTS);
-    let is_of_list = lengths.any(|(field, length)| {
-        with_word(table, call, field, *length + U256::ONE).is_some_and(|it| compared(lab, &before, &it) != Some(own))
+    let is_length =
+        |field: &Field| matches!(field, Field::Argument { position, .. } if position.part == ValuePart::Length);
+    let lengths = Vec::from_iter(call.words(table).into_iter().filter(|(field, _)| is_length(field)));
+    if lengths.is_empty() {
+        return None;
+    }
+    let check = failed_check(lab, &before, call, violation)?;
+    let operands = compared_words(lab, &before, call, violation)?;
+    let block = check.block?;
+
+    let smaller = operands[0].min(operands[1]);
+    let mut candidates = lengths.iter().filter(|(_, length)| *length == smaller).take(MAX_LISTS);
+    let is_of_list = candidates.any(|(field, length)| {
+        let longer = with_word(table, call, field, *length + U256::ONE);
+        longer.is_some_and(|longer| compared_words(lab, &before, &longer, violation) != Some(operands))
     });
-    let has_say = |&SlotAccess { address, slot }: &SlotAccess| {
-        [start.slot(address, slot), before.slot(address, slot).wrapping_add(U256::ONE)].into_iter().any(|word| {
-            compared(lab, &before.with_slot(address, slot, word), call) != Some(own)
-                && lab
-                    .runner
-                    .executor
-                    .observation()
-                    .blocks
-                    .iter()
-                    .any(|it| (it.program, it.block) == (check.program, block))
-        })
-    };
-    Some(is_of_list && check.reads.len() <= MAX_SLOTS && !check.reads.iter().any(has_say))
+    if !is_of_list || check.reads.len() > MAX_SLOTS {
+        return Some(false);
+    }
+    for &SlotAccess { address, slot } in &check.reads {
+        for word in [start.slot(address, slot), before.slot(address, slot).wrapping_add(U256::ONE)] {
+            let differs =
+                compared_words(lab, &before.with_slot(address, slot, word), call, violation) != Some(operands);
+            if differs && enters(lab.runner.executor.observation(), check.program, block) {
+                return Some(false);
+            }
+        }
+    }
+    Some(true)
+}
+
+/// The operands of the failing comparison, if a call shows the violation.
+fn compared_words(lab: &mut Lab<'_>, state: &Snapshot, call: &Transaction, violation: &Violation) -> Option<[U256; 2]> {
+    if !shows(lab, state, call, violation) {
+        return None;
+    }
+    failing_branch(lab.runner.executor.observation()).map(|branch| [branch.left, branch.right])
+}
+
+fn enters(seen: &Observation, program: ProgramId, block: BlockId) -> bool {
+    seen.blocks.iter().any(|visit| visit.program == program && visit.block == block)
+}
+
+fn is_failed_check(failure: &Failure) -> bool {
+    matches!(failure.kind, FailureKind::Panic(_) | FailureKind::Invalid)
 }
 
 /// The branch of the last check that failed. A proxy or another caller still branches as it passes the revert on.
 fn failing_branch(seen: &Observation) -> Option<&Branch> {
-    let failure =
-        seen.failures.iter().rfind(|failure| matches!(failure.kind, FailureKind::Panic(_) | FailureKind::Invalid))?;
+    let failure = seen.failures.iter().rfind(|failure| is_failed_check(failure))?;
     seen.branches.iter().rfind(|branch| branch.program == failure.program)
 }
 
@@ -135,29 +163,33 @@ fn has_untouched_operand(lab: &mut Lab<'_>, violation: &Violation) -> Option<boo
     let word = scenario.start.slot(address, slot);
     let is_untouched = run.records.iter().all(|record| record.before.slot(address, slot) == word)
         && seen.writes.iter().all(|write| (write.address, write.slot) != (address, slot));
-    let other = if check.left == word { check.right } else { Some(check.left).filter(|_| check.right == word)? };
-    let given = numbers(table, &run.last().transaction);
-    let is_given = other.is_zero() || given.iter().any(|it| it.1 == other);
+    let other = other_operand([check.left, check.right], word)?;
+    let call = &run.last().transaction;
+    let given = Vec::from_iter(numbers(table, call).into_iter().map(|(_, number)| number));
+    let is_given = other.is_zero() || given.contains(&other);
     let mut passes_above = |number: U256| {
         let larger = Override::Store(address, slot, number.saturating_add(U256::ONE));
         number == U256::MAX
             || lab.control(&scenario, &[Intervention::Override(scenario.last(), larger)], violation).is_held()
     };
     // The next entry of a batch would fail the same check.
-    let is_batch = run
-        .last()
-        .transaction
-        .arguments
-        .iter()
-        .any(|argument| argument.as_array().is_some_and(|items| items.len() > 1));
-    let largest = given.iter().map(|it| it.1).max().filter(|_| is_batch);
+    let is_batch = call.arguments.iter().any(|argument| argument.as_array().is_some_and(|items| items.len() > 1));
+    let largest = given.into_iter().max().filter(|_| is_batch);
     Some(is_untouched && is_given && (passes_above(other) || largest.is_some_and(passes_above)))
+}
+
+/// What `known` is compared with.
+fn other_operand([left, right]: [U256; 2], known: U256) -> Option<U256> {
+    if left == known { Some(right) } else { (right == known).then_some(left) }
 }
 
 /// Whether the called function divides by a zero argument, or by the length of an empty argument.
 fn divides_by_argument(lab: &mut Lab<'_>, violation: &Violation) -> Option<bool> {
     let (call, Place { source, span, .. }) = (lab.last.as_ref()?.transaction, violation.place);
-    lab.harness.definition(call.call).filter(|it| is_division(violation) && it.0 == source && it.1.contains(span))?;
+    let (file, function) = lab.harness.definition(call.call)?;
+    if !is_division(violation) || file != source || !function.contains(span) {
+        return None;
+    }
     let semantics = lab.harness.build.semantics();
     let (Syntax::Binary { right, .. } | Syntax::Assignment { right, .. }) = semantics.at((source, span)).syntax()
     else {
@@ -177,11 +209,12 @@ fn divides_by_argument(lab: &mut Lab<'_>, violation: &Violation) -> Option<bool>
 pub(crate) fn has_made_up_operand(lab: &mut Lab<'_>) -> Option<bool> {
     let (table, last) = (&lab.harness.calls, lab.last_call()?);
     let run = lab.runner.run(&last)?;
-    let (check, answer) =
-        (failing_branch(lab.runner.executor.observation())?, run.calls.iter().rfind(|call| call.success)?);
-    let is_made_up = is_actor(answer.target)
-        || table.at(answer.target).is_some_and(|it| table.instance(it).origin == Origin::StandIn);
-    Some(is_made_up && answer.output.chunks_exact(32).any(|it| U256::from_be_slice(it) == check.left.min(check.right)))
+    let check = failing_branch(lab.runner.executor.observation())?;
+    let answer = run.calls.iter().rfind(|call| call.success)?;
+    let is_stub = table.at(answer.target).is_some_and(|id| table.instance(id).origin == Origin::StandIn);
+    let is_returned =
+        answer.output.chunks_exact(32).any(|word| U256::from_be_slice(word) == check.left.min(check.right));
+    Some((is_actor(answer.target) || is_stub) && is_returned)
 }
 
 /// A call with other arguments that passes the check on the same state and reads the same slots.
@@ -224,17 +257,16 @@ pub(crate) fn accepted_sender(lab: &mut Lab<'_>, violation: &Violation) -> Optio
     let last = lab.last.as_ref().filter(|last| last.transaction.reaction.is_none())?;
     let (before, transaction) = (last.before.clone(), last.transaction.clone());
     let semantics = lab.harness.build.semantics();
-    let compares_caller = |node| matches!(Tree::syntax(node), Syntax::Binary { operator: "==", left, right } if [left, right].iter().any(|side| is_caller(&semantics, *side)));
+    let compares_caller = |node: Tree<'_>| match node.syntax() {
+        Syntax::Binary { operator: "==", left, right } => is_caller(&semantics, left) || is_caller(&semantics, right),
+        _ => false,
+    };
     if !asserted_condition(lab, violation)?.descendants().any(compares_caller) {
         return None;
     }
     let check = failed_check(lab, &before, &transaction, violation)?;
     let sender: U256 = transaction.sender.into_word().into();
-    let accepted = match check.sides?.map(|side| side.word) {
-        [one, other] if one == sender => other,
-        [one, other] if other == sender => one,
-        _ => return None,
-    };
+    let accepted = other_operand(check.sides?.map(|side| side.word), sender)?;
     let accepted = Address::from_word(accepted.into());
     let funded = before.with_balance(accepted, before.balance(accepted).max(transaction.value));
     let by_accepted = Transaction { sender: accepted, ..transaction };
@@ -266,38 +298,40 @@ fn failed_check(lab: &mut Lab<'_>, state: &Snapshot, call: &Transaction, violati
     let failure = observation.failures.get(failure)?;
     // Under a test, the failing contract is never the outermost frame.
     let program = lab.harness.programs.get(failure.program);
-    let mut blocks = failure.history.iter().rev().map(|block| program.block(*block));
-    let has_all = lab.harness.has_fixed_setup() && observation.length == observation.branches.len() as u64;
-    let deciding = blocks.find(|block| has_all && block.exit == Exit::Branch).map(|block| block.last);
+    let last_decision = failure.history.iter().rfind(|block| program.block(**block).exit == Exit::Branch).copied();
+    let has_all_branches = observation.length == observation.branches.len() as u64;
+    let deciding_pc = last_decision
+        .filter(|_| lab.harness.has_fixed_setup() && has_all_branches)
+        .map(|block| program.block(block).last);
     let is_own =
-        |branch: &&Branch| branch.program == failure.program && (failure.depth == 0 || Some(branch.pc) == deciding);
+        |branch: &&Branch| branch.program == failure.program && (failure.depth == 0 || Some(branch.pc) == deciding_pc);
     let decided = observation.branches.iter().rfind(is_own);
-    let (build, assertion) = (&lab.harness.build, (violation.place.source, violation.place.span));
-    let operands = decided.filter(|_| observation.length == observation.branches.len() as u64);
+
+    let assertion = (violation.place.source, violation.place.span);
+    let operands = decided.filter(|_| has_all_branches).and_then(|branch| {
+        operands::of_assertion(&lab.harness.build, program, (&failure.history[..], branch), assertion)
+    });
+    // The condition of an `invalid()` in assembly stands outside of it.
+    let guard_of_invalid = last_decision.filter(|_| violation.cause == Cause::Invalid(None));
     Some(FailedCheck {
-        operands: operands
-            .and_then(|branch| operands::of_assertion(build, program, (&failure.history[..], branch), assertion)),
         program: failure.program,
-        block: block_of(lab, failure, violation.place).or_else(|| {
-            // The condition of an `invalid()` in assembly stands outside of it.
-            let guard = failure.history.iter().rfind(|block| program.block(**block).exit == Exit::Branch);
-            guard.copied().filter(|_| violation.cause == Cause::Invalid(None))
-        }),
+        block: block_of(lab, failure, violation.place).or(guard_of_invalid),
         reads: observation.reads.iter().copied().collect(),
         sides: decided.map(ComparedWord::of_branch),
+        operands,
     })
 }
 
 /// The last basic block of an expression before its check. A passing call enters this block too.
 fn block_of(lab: &Lab<'_>, failure: &Failure, place: Place) -> Option<BlockId> {
     let program = lab.harness.programs.get(failure.program);
-    let last_with = |is_it: &dyn Fn(SourceRange) -> bool| {
-        let has_it = |block: &&BlockId| {
+    let last_with = |is_wanted: &dyn Fn(SourceRange) -> bool| {
+        let has_wanted = |block: &&BlockId| {
             let instructions = program.instructions_of(program.block(**block));
-            instructions.iter().filter_map(|instruction| program.range(instruction.pc)).any(is_it)
+            instructions.iter().filter_map(|instruction| program.range(instruction.pc)).any(is_wanted)
         };
         let decides = |block: &&BlockId| program.block(**block).exit == Exit::Branch;
-        failure.history.iter().rev().skip(1).skip_while(|block| !decides(block)).find(has_it).copied()
+        failure.history.iter().rev().skip(1).skip_while(|block| !decides(block)).find(has_wanted).copied()
     };
     let build = &lab.harness.build;
     last_with(&|(source, span)| source == place.source && place.span.contains(span)).or_else(|| {
@@ -310,16 +344,14 @@ fn block_of(lab: &Lab<'_>, failure: &Failure, place: Place) -> Option<BlockId> {
 
 /// Whether a call passes the check, fails no other, and reads the same slots. Otherwise it only avoids the check.
 fn passes(lab: &mut Lab<'_>, state: &Snapshot, call: &Transaction, violation: &Violation, check: &FailedCheck) -> bool {
-    let shows = lab.run(state, call).iter().any(|(_, shown)| shown == violation);
+    let still_fails = shows(lab, state, call, violation);
     let observation = lab.runner.executor.observation();
-    let fails = |failure: &Failure| matches!(failure.kind, FailureKind::Panic(_) | FailureKind::Invalid);
-    let enters = |block| observation.blocks.iter().any(|seen| (seen.program, seen.block) == (check.program, block));
     // A condition that short-circuits does not read the entry that the call then writes.
     let writes = |read: &SlotAccess| {
         observation.writes.iter().any(|write| (write.address, write.slot) == (read.address, read.slot))
     };
-    !shows
-        && !observation.failures.iter().any(fails)
-        && check.block.is_some_and(enters)
+    !still_fails
+        && !observation.failures.iter().any(is_failed_check)
+        && check.block.is_some_and(|block| enters(observation, check.program, block))
         && check.reads.iter().all(|read| observation.reads.contains(read) || writes(read))
 }

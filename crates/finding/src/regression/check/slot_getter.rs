@@ -59,7 +59,7 @@ fn find(
     is_wanted: impl Fn(U256) -> bool,
 ) -> Option<(Expr, U256)> {
     let (callee, mut executor) = (writer.name(account)?, replay.harness.executor());
-    let states = [expected, other].map(|word| replay.after.with_slot(account, slot, word));
+    let [with_expected, with_other] = [expected, other].map(|word| replay.after.with_slot(account, slot, word));
     let mut returned = |function: &Function, keys: &[U256], state: &Snapshot| {
         let data = function.selector().into_iter().chain(keys.iter().flat_map(U256::to_be_bytes::<32>));
         let target = CallTarget::Account(account, data.collect());
@@ -67,21 +67,30 @@ fn find(
         let word = outcome.output.first_chunk::<32>().filter(|_| outcome.status == Status::Success)?;
         Some(U256::from_be_bytes(*word))
     };
-    let mut views = Vec::from_iter(
-        writer.functions_at(account).filter(|function| function.state_mutability == StateMutability::View),
-    );
+    let is_view = |function: &&Function| function.state_mutability == StateMutability::View;
+    let mut views = Vec::from_iter(writer.functions_at(account).filter(is_view));
     views.sort_by_key(|view| view.inputs.len());
-    views.into_iter().find_map(|function| {
-        let (class, mask) = (result_class(function)?, mask(&function.outputs[0].ty).filter(|it| is_wanted(*it))?);
-        let classes = function.inputs.iter().map(|input| Class::of(&input.ty)).collect::<Option<Vec<_>>>()?;
-        let (keys, value) = key_lists(replay, classes.len()).into_iter().find_map(|keys| {
-            let (value, second) = (returned(function, &keys, &states[0])?, returned(function, &keys, &states[1])?);
-            let is_part = |byte: usize| [expected, other].map(|it| (it >> (8 * byte)) & mask) == [value, second];
-            (value != second && (0..32).any(is_part)).then_some((keys, value))
-        })?;
-        let keys = Vec::from_iter(classes.into_iter().zip(keys).map(|(class, key)| writer.literal(class, key)));
-        Some((writer.read((Some(account), &callee), &function.signature(), &keys, class), value))
-    })
+    for function in views {
+        let Some(class) = result_class(function) else { continue };
+        let Some(mask) = mask(&function.outputs[0].ty).filter(|mask| is_wanted(*mask)) else { continue };
+        let key_classes: Option<Vec<Class>> = function.inputs.iter().map(|input| Class::of(&input.ty)).collect();
+        let Some(key_classes) = key_classes else { continue };
+        for keys in key_lists(replay, key_classes.len()) {
+            let Some(value) = returned(function, &keys, &with_expected) else { continue };
+            let Some(other_value) = returned(function, &keys, &with_other) else { continue };
+            if value == other_value || !are_parts([value, other_value], [expected, other], mask) {
+                continue;
+            }
+            let keys = Vec::from_iter(key_classes.iter().zip(keys).map(|(class, key)| writer.literal(*class, key)));
+            return Some((writer.read((Some(account), &callee), &function.signature(), &keys, class), value));
+        }
+    }
+    None
+}
+
+/// Whether two values stand at the same byte offset of two words.
+fn are_parts(values: [U256; 2], words: [U256; 2], mask: U256) -> bool {
+    (0..32_usize).any(|byte| words.map(|word| (word >> (8 * byte)) & mask) == values)
 }
 
 /// The bits that a value of this ABI type takes in storage, if it is returned as it is stored.
