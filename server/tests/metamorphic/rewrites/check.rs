@@ -25,8 +25,10 @@ const REWRITES: [fn(&Site<'_>, &mut ChaCha8Rng) -> Option<Rewrite>; 7] = [
     expressions::value_type,
     declarations::rename,
 ];
-/// The transactions for each contract in the search for the original's findings, and in each later run.
-const EXECUTIONS: [u64; 2] = [20_000, 3_000];
+/// The transactions in the search for the original's findings, and in a second one if that finds none.
+const SEARCHES: [u64; 2] = [20_000, 100_000];
+/// The transactions in each later run.
+const EXECUTIONS: u64 = 3_000;
 
 struct Original<'a> {
     workspace: Workspace<'a>,
@@ -37,7 +39,7 @@ struct Original<'a> {
 pub(crate) fn check(plan: &Plan<'_>, tally: &mut Tally) {
     let (workspace, mut random) = (Workspace::new(plan), ChaCha8Rng::seed_from_u64(plan.seed));
     let original = Original { sources: workspace.sources(), workspace };
-    let findings = match original.workspace.fuzz("", EXECUTIONS[0]) {
+    let findings = match original.search() {
         Ok(findings) => findings,
         Err(why) => return tally.skip(why),
     };
@@ -74,6 +76,11 @@ pub(crate) fn check(plan: &Plan<'_>, tally: &mut Tally) {
 }
 
 impl Original<'_> {
+    fn search(&self) -> Result<Vec<Value>, String> {
+        let findings = self.workspace.fuzz("", SEARCHES[0])?;
+        if findings.is_empty() { self.workspace.fuzz("", SEARCHES[1]) } else { Ok(findings) }
+    }
+
     fn has_finding(&self, build: &Build, contract: &Contract, findings: &[Value]) -> bool {
         let source = build.source(contract.source);
         let lines = source.lines.line(contract.span.start)..=source.lines.line(contract.span.end);
@@ -90,7 +97,7 @@ impl Original<'_> {
     fn baseline(&self, file: &str) -> (String, Vec<Value>) {
         let run = |scope: &str| {
             self.workspace.restore_cache();
-            self.workspace.fuzz(scope, EXECUTIONS[1]).map(|findings| (scope.to_owned(), findings))
+            self.workspace.fuzz(scope, EXECUTIONS).map(|findings| (scope.to_owned(), findings))
         };
         let baseline = run(file).ok().filter(|(_, findings)| !findings.is_empty()).unwrap_or_else(|| run("").unwrap());
         // The rewritten code starts with every sequence that showed a finding here.
@@ -108,7 +115,7 @@ impl Original<'_> {
         let (workspace, changed) = (&self.workspace, rewrite.apply(&self.sources));
         workspace.restore_cache();
         workspace.write(&changed);
-        let after = workspace.fuzz(file, EXECUTIONS[1]);
+        let after = workspace.fuzz(file, EXECUTIONS);
         for file in changed.keys() {
             match self.sources.get(file) {
                 Some(text) => fs::write(workspace.root().join(file), text).unwrap(),
@@ -119,7 +126,7 @@ impl Original<'_> {
         let (mut lost, mut added) = (without(before, &after), without(&after, before));
         if !added.is_empty() {
             // The search may have been luckier. The original then has the finding too, given the new sequences.
-            let again = workspace.fuzz(file, EXECUTIONS[1])?;
+            let again = workspace.fuzz(file, EXECUTIONS)?;
             let (gained, known) = (without(&again, before), without(before, &again));
             added = without(&added, &gained);
             lost = without(&lost, &known);
