@@ -15,6 +15,7 @@ mod instruction;
 mod layout;
 mod lines;
 mod memo;
+mod namespace_faults;
 mod numbering;
 mod outline;
 mod predecessor;
@@ -48,6 +49,7 @@ pub use layout::{
 };
 pub use layout::{Lineage, PathStep, StoredValue, named_layout};
 pub use lines::{Line, Lines};
+pub use namespace_faults::{NamespaceFault, NamespaceStruct, namespace_faults};
 pub use numbering::Numbering;
 pub use outline::{FunctionOutline, ProgramOutline};
 #[doc(hidden)]

@@ -7,6 +7,7 @@ use super::{
     interface::{Needs, Oracle, Trial},
     layout_collision::LAYOUT_COLLISION,
     meta::{OracleMeta, oracle_meta},
+    slot_collision::SLOT_COLLISION,
     traits::Traits,
     violations::Violations,
     weight::Weight,
@@ -35,9 +36,16 @@ pub fn proxy_overlap(at: SourceRange) -> Violation {
     Violation { oracle: LAYOUT_COLLISION, cause: OVERLAP, ..layout_change(at) }
 }
 
-/// Whether a violation comes from comparing two layouts, so that no transaction shows it.
+const NAMESPACE: Cause = Cause::Other("namespace is not at a slot of its own");
+
+/// The `slot-collision` that the declaration of a namespace shows.
+pub fn namespace_fault(at: SourceRange) -> Violation {
+    Violation { oracle: SLOT_COLLISION, cause: NAMESPACE, ..layout_change(at) }
+}
+
+/// Whether a violation comes from layouts alone, so that no transaction shows it.
 pub fn is_layout_change(violation: &Violation) -> bool {
-    violation.oracle == META.id || violation.cause == OVERLAP
+    violation.oracle == META.id || [OVERLAP, NAMESPACE].contains(&violation.cause)
 }
 
 impl Oracle for LayoutChange {

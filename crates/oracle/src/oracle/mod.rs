@@ -50,10 +50,11 @@ pub use self::{
     entry::{contract_place, function_place},
     ether_theft::TOKENS_TAKEN,
     intent::is_harness,
-    layout_change::{LAYOUT_CHANGE, is_layout_change, layout_change, proxy_overlap},
+    layout_change::{LAYOUT_CHANGE, is_layout_change, layout_change, namespace_fault, proxy_overlap},
     layout_collision::LAYOUT_COLLISION,
     place::{Located, MergedCode, TracedFrames},
     registry::{SAMPLED, all, enabled, find, is_attack, is_stated, only, sample_index, sampled, traits},
+    slot_collision::SLOT_COLLISION,
     traits::{Traits, UserCheck},
 };
 pub use self::{

@@ -39,6 +39,9 @@ const MIN_NAME: usize = 3;
 
 const META: OracleMeta = oracle_meta!("slot-collision", "Two variables share a storage slot");
 
+/// The oracle's id, for the code that checks namespaces.
+pub const SLOT_COLLISION: &str = META.id;
+
 #[derive(Debug)]
 pub(super) struct SlotCollision;
 
@@ -105,6 +108,9 @@ impl Oracle for SlotCollision {
     }
 
     fn evidence(&self, violation: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {
+        if !matches!(violation.cause, Cause::Collision(..)) {
+            return Err("the declarations show it, and no call does");
+        }
         let code = BuildCode { build: &replay.harness.build, programs: &replay.harness.programs };
         let shown = replay.failures.iter().find_map(|failure| {
             let FailureKind::PlacedWrite(write) = failure.kind else { return None };

@@ -9,6 +9,7 @@ mod calls;
 mod hierarchy;
 mod model;
 mod names;
+mod passed_slots;
 mod references;
 
 pub use accesses::Access;

@@ -44,6 +44,7 @@ pub use proxied::{may_deploy_proxy, proxied_contracts};
 pub use slot_expression::{SlotExpression, SlotOperator, SlotValue};
 pub use span::{LineIndex, SourceId, SourceRange, Span};
 pub use storage_layout::value_bytes;
+pub(crate) use tree::{Call, CallKind};
 pub use tree::{ContractKind, Syntax, SyntaxTree, Tree};
 pub use upgrade_calls::upgrade_calls;
 pub(crate) use wrapper::{Wrapper, wrappers};

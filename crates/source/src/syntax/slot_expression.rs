@@ -111,7 +111,7 @@ impl SlotExpression {
     }
 
     /// Reads a Solidity expression. `local` resolves local variables.
-    pub(super) fn of_solidity(node: Tree<'_>, local: &dyn Fn(&str) -> Option<Self>) -> Self {
+    pub(crate) fn of_solidity(node: Tree<'_>, local: &dyn Fn(&str) -> Option<Self>) -> Self {
         Self::read_solidity(node, local, 0).unwrap_or(Self::Unknown)
     }
 

@@ -4,10 +4,11 @@
 use super::{
     owner::RawSlot,
     reader::{ClaimReader, Pointer, SlotUses},
+    scope::{Names, Scope, StatedSlot},
 };
 use crate::code::program::Program;
 use alloy_primitives::U256;
-use bellwether_source::compile::{Build, SourceId};
+use bellwether_source::compile::{Build, Contract, SlotExpression, SourceId, SourceRange, StructDeclaration};
 
 /// A struct at the slot that the code computes.
 #[derive(Debug, Clone)]
@@ -17,6 +18,24 @@ pub(in crate::code) struct PlacedStruct {
     /// The file that places it.
     pub(in crate::code) source: SourceId,
     pub(in crate::code) slot: U256,
+    /// The constant whose value is the slot.
+    pub(in crate::code) constant: Option<SourceRange>,
+    /// Whether the function that places it takes the slot as an argument.
+    pub(in crate::code) is_passed: bool,
+}
+
+impl PlacedStruct {
+    pub(in crate::code) fn declaration<'a>(&self, build: &'a Build) -> Option<(SourceId, &'a StructDeclaration)> {
+        build.nearest_imports(self.source).into_iter().find_map(|source| {
+            let mut structs = build.source(source).ast.declarations.structs.iter();
+            Some((source, structs.find(|declaration| declaration.name == self.name)?))
+        })
+    }
+
+    fn new(name: &str, source: SourceId, stated: &StatedSlot, is_passed: bool) -> Self {
+        let constant = stated.constant.filter(|_| stated.is_constant_alone);
+        Self { name: name.to_owned(), source, slot: stated.slot, constant, is_passed }
+    }
 }
 
 /// The structs of each of these programs.
@@ -32,7 +51,32 @@ pub(in crate::code) fn placed_structs<'a>(
 pub(in crate::code) fn placed_storage(build: &Build, program: &Program) -> (Vec<PlacedStruct>, Vec<RawSlot>) {
     let reader = ClaimReader::of(build);
     let SlotUses { pointers, raw, .. } = read(reader.as_ref(), program);
-    (structs(pointers), raw.into_iter().filter(|word| !word.is_transient).collect())
+    let mut placed = structs(pointers);
+    for passed in
+        reader.iter().flat_map(|reader| passed_structs(build, &reader.names, build.contract(program.contract)))
+    {
+        if !placed.iter().any(|known| known.name == passed.name && known.slot == passed.slot) {
+            placed.push(passed);
+        }
+    }
+    (placed, raw.into_iter().filter(|word| !word.is_transient).collect())
+}
+
+/// The structs that a contract places at constant slots which it passes as arguments.
+fn passed_structs<'a>(build: &'a Build, names: &Names<'a>, contract: &'a Contract) -> Vec<PlacedStruct> {
+    let deployed = names.lineage(contract.source, &contract.name);
+    let mut pointers = deployed.sources.iter().flat_map(|source| &build.source(*source).ast.placements.pointers);
+    if !pointers.any(|pointer| pointer.slot == SlotExpression::Unknown) {
+        return Vec::new();
+    }
+    let mut placed = Vec::new();
+    for passed in names.semantics.view(contract).passed_slots() {
+        let scope = Scope::of(names, passed.origin.source(), passed.origin.enclosing_contract().name(), &deployed);
+        if let Some(stated) = scope.slot(&passed.slot).filter(|stated| !stated.is_standard()) {
+            placed.push(PlacedStruct::new(passed.structure, passed.placed_in, &stated, true));
+        }
+    }
+    placed
 }
 
 fn read<'a>(reader: Option<&'a ClaimReader<'a>>, program: &Program) -> SlotUses {
@@ -41,7 +85,7 @@ fn read<'a>(reader: Option<&'a ClaimReader<'a>>, program: &Program) -> SlotUses 
 
 fn structs(pointers: Vec<Pointer>) -> Vec<PlacedStruct> {
     pointers
-        .into_iter()
-        .map(|pointer| PlacedStruct { name: pointer.structure, source: pointer.source, slot: pointer.stated.slot })
+        .iter()
+        .map(|pointer| PlacedStruct::new(&pointer.structure, pointer.source, &pointer.stated, false))
         .collect()
 }

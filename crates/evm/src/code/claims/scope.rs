@@ -33,6 +33,8 @@ pub struct StatedSlot {
     pub slot: U256,
     /// The constant in the expression, if there is exactly one.
     pub constant: Option<SourceRange>,
+    /// Whether the expression is only the name of a constant.
+    pub(super) is_constant_alone: bool,
     /// All constants that it depends on, transitively.
     roots: BTreeSet<SourceRange>,
 }
@@ -97,7 +99,8 @@ impl<'n, 'a> Scope<'n, 'a> {
     pub(super) fn slot(&self, expression: &SlotExpression) -> Option<StatedSlot> {
         let mut roots = BTreeSet::new();
         let slot = self.value(expression, &mut roots, 0)?.word()?;
-        Some(StatedSlot { slot, constant: self.constant_of(expression, 0), roots })
+        let is_constant_alone = matches!(expression, SlotExpression::Named(_));
+        Some(StatedSlot { slot, constant: self.constant_of(expression, 0), is_constant_alone, roots })
     }
 
     /// The constants that the contract, its bases and its sources declare, with their values.

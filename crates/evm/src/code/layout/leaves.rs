@@ -2,7 +2,7 @@
 //! [`Clash`] is a leaf of the new layout that overlaps a leaf of the old one.
 
 use super::{
-    compare::Change,
+    compare::{Change, ChangeKind},
     model::{Field, Layout, slot_and_byte},
     types::Type,
 };
@@ -98,6 +98,29 @@ impl Layout {
             read.iter().find(|after| after.variable == before.variable && after.part == before.part).cloned()
         };
         written.into_iter().filter_map(|before| Some(Clash { after: same(&before)?, before })).collect()
+    }
+
+    /// The leaves that `change` deletes.
+    #[doc(hidden)]
+    pub fn deleted(&self, change: &Change) -> Vec<Leaf> {
+        let fields = self.fields_of(change.namespace.as_deref());
+        let deleted = match (change.kind, change.before) {
+            (ChangeKind::NamespaceDeleted, _) => fields,
+            (ChangeKind::Deleted | ChangeKind::Replaced, Some(index)) => &fields[index..=index],
+            _ => &[],
+        };
+        deleted.iter().filter(|field| !field.is_gap()).flat_map(|field| self.leaves(field)).collect()
+    }
+
+    /// The leaves that hold an internal function, which is stored as an offset into the code.
+    #[doc(hidden)]
+    pub fn code_pointers(&self) -> Vec<Leaf> {
+        let variables = || self.fields.iter().chain(self.namespaces.values().flatten());
+        if !variables().chain(self.structs.values().flatten()).any(|field| field.type_name.contains("function (")) {
+            return Vec::new();
+        }
+        let leaves = variables().flat_map(|field| self.leaves(field));
+        leaves.filter(|leaf| leaf.ty == Type::Function { external: false }).collect()
     }
 
     /// The first `most` slots of each variable.

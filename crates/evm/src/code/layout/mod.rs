@@ -22,5 +22,6 @@ pub use model::Field;
 pub use model::Layout;
 pub use namespaces::named_layout;
 pub use read::Lineage;
+pub(super) use read::namespace_slot;
 pub use types::Type;
 pub use values::{PathStep, StoredValue};

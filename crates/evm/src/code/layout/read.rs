@@ -144,7 +144,7 @@ impl Layout {
 }
 
 /// The first slot of a namespace by ERC-7201 or ERC-8042; `None` for another formula.
-fn namespace_slot(annotation: &str) -> Option<U256> {
+pub(in crate::code) fn namespace_slot(annotation: &str) -> Option<U256> {
     let (formula, name) = annotation.split_once(':')?;
     let hash = U256::from_be_bytes(keccak256(name).0);
     match formula {
@@ -176,7 +176,7 @@ impl<'a> Lineage<'a> {
     }
 
     /// The structs that its contracts define.
-    pub(super) fn structs(&self, build: &'a Build) -> impl Iterator<Item = (SourceId, &'a StructDeclaration)> {
+    pub(in crate::code) fn structs(&self, build: &'a Build) -> impl Iterator<Item = (SourceId, &'a StructDeclaration)> {
         self.contracts.iter().flat_map(|(source, contract)| {
             let structs = build.source(*source).ast.declarations.structs.iter();
             let of_contract = |definition: &&StructDeclaration| {

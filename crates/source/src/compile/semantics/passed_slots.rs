@@ -1,0 +1,134 @@
+//! Follows the slot of a storage pointer back to the callers that pass it, as in `layout(POSITION)`.
+
+use super::calls::ContractView;
+use crate::{
+    compile::build::SourceId,
+    syntax::{Call, CallKind, PointerPlacement, SlotExpression, Syntax, Tree},
+};
+
+/// The longest chain of variables and calls that is followed. Heuristic.
+const MAX_DEPTH: usize = 8;
+
+/// A struct that one function places at a slot which another one chooses.
+#[derive(Debug, Clone)]
+pub struct PassedSlot<'a> {
+    /// The qualified name of the struct.
+    pub structure: &'a str,
+    /// The file that places it.
+    pub placed_in: SourceId,
+    /// The expression that chooses the slot. The names in `slot` are in its scope.
+    pub origin: Tree<'a>,
+    pub slot: SlotExpression,
+}
+
+impl<'a> ContractView<'a> {
+    /// The structs that the contract's functions place at a slot which is passed as an argument.
+    pub fn passed_slots(&self) -> Vec<PassedSlot<'a>> {
+        let entries = self.members().filter(|member| member.as_function().is_some() && member.is_public());
+        let code = self.reachable(entries);
+        let calls = code.iter().flat_map(|function| function.descendants()).filter_map(Tree::as_call).collect();
+        let flow = Flow { view: self, calls };
+        let mut passed = Vec::new();
+        for function in code {
+            for pointer in &self.semantics.build.source(function.source()).ast.placements.pointers {
+                let Some(variable) = slot_variable(function, pointer) else { continue };
+                passed.extend(flow.origins_of_variable(variable, 0).into_iter().map(|origin| PassedSlot {
+                    structure: &pointer.structure,
+                    placed_in: function.source(),
+                    origin,
+                    slot: slot_expression(origin),
+                }));
+            }
+        }
+        passed
+    }
+}
+
+/// The calls in a contract's code.
+struct Flow<'v, 'a> {
+    view: &'v ContractView<'a>,
+    calls: Vec<Call<'a>>,
+}
+
+impl<'a> Flow<'_, 'a> {
+    /// The expressions that a parameter or local variable gets its value from. Empty if it is assigned to.
+    fn origins_of_variable(&self, variable: Tree<'a>, depth: usize) -> Vec<Tree<'a>> {
+        let function = variable.enclosing_function();
+        let mut written = function.descendants().flat_map(Tree::written);
+        if depth > MAX_DEPTH || written.any(|target| target.referenced() == variable.id()) {
+            return Vec::new();
+        }
+        if let Syntax::Let { value, .. } = variable.parent().syntax() {
+            return self.origins(value, depth + 1);
+        }
+        let calls = self.calls.iter().filter(|call| self.view.targets(call.function()).contains(&function));
+        let arguments = calls.filter_map(|call| argument_for(*call, variable));
+        arguments.flat_map(|argument| self.origins(argument, depth + 1)).collect()
+    }
+
+    fn origins(&self, value: Tree<'a>, depth: usize) -> Vec<Tree<'a>> {
+        let value = unconverted(value);
+        if let Some(variable) = local_variable(value.enclosing_function(), value.name()) {
+            return self.origins_of_variable(variable, depth);
+        }
+        match value.as_call().and_then(|call| self.returned_argument(call)) {
+            Some(argument) if depth <= MAX_DEPTH => self.origins(argument, depth + 1),
+            _ => vec![value],
+        }
+    }
+
+    /// The argument that a call only converts and returns, as a function that wraps a slot in a value type does.
+    fn returned_argument(&self, call: Call<'a>) -> Option<Tree<'a>> {
+        let function = *self.view.targets(call.function()).first()?;
+        let Syntax::Return(value) = function.as_function()?.statements().only()?.syntax() else { return None };
+        argument_for(call, local_variable(function, unconverted(value).name())?)
+    }
+}
+
+/// The variable of a function that `pointer` takes its slot from, unless that slot is known without the callers.
+fn slot_variable<'a>(function: Tree<'a>, pointer: &PointerPlacement) -> Option<Tree<'a>> {
+    if pointer.slot != SlotExpression::Unknown || !function.span()?.contains(pointer.span) {
+        return None;
+    }
+    let mut assignments = function.descendants().filter(|node| node.span() == Some(pointer.span));
+    assignments.find_map(|node| match node.syntax() {
+        Syntax::YulAssignment { value, .. } => local_variable(function, value.name()),
+        _ => None,
+    })
+}
+
+fn local_variable<'a>(function: Tree<'a>, name: &str) -> Option<Tree<'a>> {
+    let mut variables = function.descendants().filter(|node| node.as_variable().is_some());
+    variables.find(|variable| !name.is_empty() && variable.name() == name)
+}
+
+/// What a call passes for a parameter of the function that it calls.
+fn argument_for<'a>(call: Call<'a>, parameter: Tree<'a>) -> Option<Tree<'a>> {
+    if let Some((_, argument)) = call.named_arguments().find(|(name, _)| *name == parameter.name()) {
+        return Some(argument);
+    }
+    let position =
+        parameter.enclosing_function().as_function()?.parameters().iter().position(|own| own == parameter)?;
+    let receiver = call.is_attached().then(|| call.callee.receiver());
+    receiver.into_iter().chain(call.arguments.iter()).nth(position)
+}
+
+/// An expression without the parentheses and the conversions between word types around it.
+fn unconverted(value: Tree<'_>) -> Tree<'_> {
+    let mut value = value.bare();
+    while let Some(call) = value.as_call() {
+        let is_word_conversion = call.kind == CallKind::Conversion && matches!(value.ty(), "bytes32" | "uint256");
+        let is_wrapping =
+            ["t_function_wrap", "t_function_unwrap"].iter().any(|kind| call.callee.type_identifier().starts_with(kind));
+        if !is_word_conversion && !is_wrapping {
+            break;
+        }
+        value = call.arguments.get(0).bare();
+    }
+    value
+}
+
+fn slot_expression(origin: Tree<'_>) -> SlotExpression {
+    let local = |name: &str| local_variable(origin.enclosing_function(), name).map(|_| SlotExpression::Unknown);
+    SlotExpression::of_solidity(origin, &local)
+}
