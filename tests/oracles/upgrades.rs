@@ -20,14 +20,14 @@ use std::{collections::BTreeMap, sync::Arc};
 const SOLC: &str = "0.8.37";
 
 /// A contract that is marked as upgradeable.
-fn vault(members: &str) -> String {
+pub(super) fn vault(members: &str) -> String {
     format!(
         "// SPDX-License-Identifier: MIT\npragma solidity ^0.8.20;\n\n/// @custom:oz-upgrades\ncontract Vault {{\n{members}\n}}\n"
     )
 }
 
 /// Findings as level, line, message and reason.
-fn told(findings: &[Arc<Finding>]) -> String {
+pub(super) fn told(findings: &[Arc<Finding>]) -> String {
     let layouts = findings.iter().filter(|finding| finding.violation.oracle == "layout-change");
     let tell = |finding: &Arc<Finding>| {
         format!("{} {}: {}\n  {}\n", finding.level.name(), finding.lines.line, finding.message, finding.because)
@@ -36,14 +36,14 @@ fn told(findings: &[Arc<Finding>]) -> String {
 }
 
 /// An upgrade from one source to another, in a campaign that fuzzes nothing.
-struct Upgraded {
+pub(super) struct Upgraded {
     sandbox: Sandbox,
     running: Running,
     generation: u64,
 }
 
 impl Upgraded {
-    fn start(before: &str) -> Self {
+    pub(super) fn start(before: &str) -> Self {
         let mut sandbox = Sandbox::new("");
         sandbox.write("foundry.toml", "[profile.default]\nsrc = \"src\"\n");
         sandbox.write("src/Vault.sol", before);
@@ -53,7 +53,7 @@ impl Upgraded {
         Self { sandbox, running, generation: 1 }
     }
 
-    fn to(&mut self, after: &str) -> Vec<Arc<Finding>> {
+    pub(super) fn to(&mut self, after: &str) -> Vec<Arc<Finding>> {
         self.sandbox.write("src/Vault.sol", after);
         self.generation += 1;
         self.running.rebase(&mut self.sandbox, self.generation);

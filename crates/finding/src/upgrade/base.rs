@@ -1,6 +1,6 @@
 //! Compares a contract's storage layout with that of its predecessor in an older build.
 
-use super::{changes, report};
+use super::{changes, last_upgrade, report};
 use crate::model::{Discovery, Finding};
 use bellwether_evm::code::{Programs, predecessors, upgrade_layouts};
 use bellwether_oracle::witness::{Checked, Skip};
@@ -38,7 +38,8 @@ pub(super) fn compare(
         doubt = planned.is_none().then_some("the old version cannot be deployed. Describe its deployment in `[world]`");
         planned
     };
-    let found = changes::findings(layouts, before, after, since, discovery);
+    let mut found = changes::findings(layouts, before, after, since, discovery);
+    found.extend(last_upgrade::finding(build.contract(old), after, since, discovery));
     let found = Vec::from_iter(found.into_iter().map(|it| doubt.into_iter().fold(it, report::doubtful).under(config)));
     if found.is_empty() { Checked::Held(()) } else { Checked::Violated(found) }
 }

@@ -2,12 +2,14 @@
 //! new code on the old storage; without a proof it is only a warning.
 
 use super::{
+    allowed::is_allowed,
+    getters::Loss,
     old_slot,
     proof::{Proof, Upgrade},
     report,
 };
 use crate::model::{Discovery, Finding};
-use bellwether_evm::code::{ChangeKind, Clash, Layout, LayoutChange, upgrade_layouts};
+use bellwether_evm::code::{ChangeKind, Clash, Layout, LayoutChange, Leaf, upgrade_layouts};
 use bellwether_oracle::{oracle::layout_change, witness::Witness};
 use bellwether_source::{compile::SourceRange, project::Level};
 use bellwether_world::harness::Harness;
@@ -36,7 +38,7 @@ fn layouts(before: &Harness, after: &Harness) -> Option<[Layout; 2]> {
     upgrade_layouts([before, after].map(|it| (&*it.build, &*it.programs, it.contract)))
 }
 
-/// The findings of an upgrade from one layout to another. `before` gives the old code, if there is any, and is called only if the layouts conflict.
+/// The findings of an upgrade from one layout to another. `before` gives the old code, if there is any, and is called only if the layouts conflict or hold a function.
 pub(super) fn findings<H: Borrow<Harness>>(
     layouts: Option<[Layout; 2]>,
     before: impl FnOnce() -> Option<H>,
@@ -47,7 +49,8 @@ pub(super) fn findings<H: Borrow<Harness>>(
     let Some([old, new]) = layouts else { return Vec::new() };
     let comparison = LayoutComparison { old, new, after, since, discovery };
     let changes = comparison.old.changes_to(&comparison.new);
-    if changes.is_empty() {
+    let pointers = comparison.new.code_pointers();
+    if changes.is_empty() && pointers.is_empty() {
         return Vec::new();
     }
     let before = before();
@@ -55,7 +58,12 @@ pub(super) fn findings<H: Borrow<Harness>>(
     let changes = changes
         .into_iter()
         .filter(|change| !upgrade.as_mut().is_some_and(|upgrade| comparison.is_harmless(change, upgrade)));
-    grouped(changes.collect()).iter().map(|group| comparison.finding(group, upgrade.as_mut())).collect()
+    let groups = grouped(changes.collect());
+    let mut found = Vec::from_iter(groups.iter().map(|group| comparison.finding(group, upgrade.as_mut())));
+    if let Some(upgrade) = upgrade.as_mut().filter(|_| found.is_empty()) {
+        found.extend(pointers.iter().filter_map(|pointer| comparison.stale_pointer(pointer, upgrade)));
+    }
+    found
 }
 
 /// Groups each change with the moves that follow it: an inserted variable shifts all later ones.
@@ -79,6 +87,8 @@ struct Claim {
     proof: Option<Proof>,
     /// Whether one variable reads another's data.
     is_other_variable: bool,
+    /// A function of the new version that may move the data.
+    migration: Option<String>,
 }
 
 /// Two layouts of one contract, and the context shared by their findings.
@@ -107,7 +117,28 @@ impl LayoutComparison<'_> {
         let because = self.because(group, &claim, &clashes);
         let finding = report::finding(harness, violation, most, claim.what, because, claim.proof, self.discovery);
         let old_slot = finding.stored.is_none().then(|| old_slot::find(harness, &kept, &clashes)).flatten();
-        Finding { witness: Arc::new(Witness { old_slot, ..Witness::default() }), ..finding }
+        let finding = Finding { witness: Arc::new(Witness { old_slot, ..Witness::default() }), ..finding };
+        match claim.migration {
+            Some(name) => report::doubtful(finding, &format!("`{name}` may move the value, if the upgrade calls it")),
+            None => finding,
+        }
+    }
+
+    /// The finding on a stored internal function whose code has moved.
+    fn stale_pointer(&self, pointer: &Leaf, upgrade: &mut Upgrade<'_>) -> Option<Finding> {
+        let (since, declaration) = (self.since, pointer.declaration?);
+        if is_allowed(self.after, Some(declaration), "internal-function-storage") {
+            return None;
+        }
+        let proof = upgrade.stale_pointer(pointer)?.proof;
+        let (most, effect) = match &proof {
+            Some(proof) => (Level::Error, format!("Run on what {since} stored, {}.", proof.description)),
+            None => (Level::Warning, format!("The setup of {since} stores another offset than this version's.")),
+        };
+        let what = format!("`{}` points into the old code after an upgrade", pointer.name);
+        let because =
+            format!("{effect} An internal function is stored as an offset into the code. Store an enum instead.");
+        Some(report::finding(self.after, layout_change(declaration), most, what, because, proof, self.discovery))
     }
 
     /// Whether running both builds shows that a retyped variable keeps its value, as an integer widened into spare
@@ -133,18 +164,24 @@ impl LayoutComparison<'_> {
         for clash in clashes {
             if let Some(proof) = upgrade.as_mut().and_then(|upgrade| upgrade.reads(clash)) {
                 let at = clash.after.declaration;
-                return Claim { at, what: reads(clash), proof: Some(proof), is_other_variable: true };
+                return Claim { at, what: reads(clash), proof: Some(proof), is_other_variable: true, migration: None };
             }
         }
         for clash in kept {
             if let Some(proof) = upgrade.as_mut().and_then(|upgrade| upgrade.differs(clash)) {
                 let what = format!("`{}` does not return what it stored before the upgrade", clash.before.name);
                 let at = clash.after.declaration;
-                return Claim { at, what, proof: Some(proof), is_other_variable: false };
+                return Claim { at, what, proof: Some(proof), is_other_variable: false, migration: None };
+            }
+        }
+        for leaf in group.iter().flat_map(|change| self.old.deleted(change)) {
+            if let Some(Loss { proof, getter, migration }) = upgrade.as_mut().and_then(|upgrade| upgrade.loses(&leaf)) {
+                let what = format!("{getter} no longer returns what `{}` stored", leaf.name);
+                return Claim { at: place, what, proof: Some(proof), is_other_variable: false, migration };
             }
         }
         let what = clashes.first().map_or_else(|| self.change(&group[0]), reads);
-        Claim { at: place, what, proof: None, is_other_variable: !clashes.is_empty() }
+        Claim { at: place, what, proof: None, is_other_variable: !clashes.is_empty(), migration: None }
     }
 
     /// The declaration to report: the new or changed variable, or else the one that now occupies the old slot.

@@ -1,10 +1,14 @@
 //! Findings that compare storage layouts: a contract with its earlier versions, and a proxy with its implementations. They need no
 //! search. A finding is an error only if running the code shows the effect.
 
+mod allowed;
 mod base;
 mod changes;
 mod facets;
+mod getters;
 mod initializer;
+mod last_upgrade;
+mod namespaces;
 mod old_slot;
 mod proof;
 mod proxy;
@@ -17,11 +21,11 @@ pub use changes::{LAST_COMMIT, upgrade_findings};
 use super::model::{Discovery, Finding};
 use bellwether_evm::code::{Delegates, Layout, Programs, proxied, upgrade_layouts};
 use bellwether_oracle::{
-    oracle::{LAYOUT_CHANGE, LAYOUT_COLLISION},
+    oracle::{LAYOUT_CHANGE, LAYOUT_COLLISION, SLOT_COLLISION},
     witness::{Checked, Skip},
 };
 use bellwether_source::{
-    compile::{Build, ContractId},
+    compile::{Build, ContractId, Span},
     project::Config,
     syntax::outline,
 };
@@ -88,6 +92,12 @@ impl LayoutChecks {
         report::moved(finding, harness)
     }
 
+    /// For a slot constant that does not match its namespace's id: its value in the finding's file, and the right literal.
+    #[doc(hidden)]
+    pub fn right_constant(finding: &Finding) -> Option<(Span, String)> {
+        namespaces::right_constant(finding)
+    }
+
     /// The comparisons with earlier versions that [`findings`](Self::findings) cannot make.
     #[doc(hidden)]
     pub fn skips(&self, harness: &Harness) -> Vec<Skip> {
@@ -148,6 +158,9 @@ impl LayoutChecks {
             found = proxy::findings(harness, config, discovery);
             found.extend(facets::findings(harness, self.delegates(harness, config), discovery));
         }
+        if config.looks_for(SLOT_COLLISION) {
+            found.extend(namespaces::findings(harness, discovery));
+        }
         for version in self.versions.iter().filter(|version| version.contract == harness.contract) {
             let Harness { build, programs, contract, .. } = &**harness;
             let (layouts, code) = match &version.earlier {
@@ -158,6 +171,9 @@ impl LayoutChecks {
             };
             let before = || Harness::with_config(harness.build.clone(), harness.programs.clone(), code?, config).ok();
             let mut findings = changes::findings(layouts, before, harness, &version.name, discovery);
+            findings.extend(
+                code.and_then(|old| last_upgrade::finding(build.contract(old), harness, &version.name, discovery)),
+            );
             if let Some(doubt) = version.doubt {
                 findings = findings.into_iter().take(1).map(|finding| report::doubtful(finding, doubt)).collect();
             }

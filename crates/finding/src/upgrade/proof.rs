@@ -18,19 +18,19 @@ use bellwether_world::{
 
 /// An old build with its storage, and the new build that replaces it.
 pub(super) struct Upgrade<'a> {
-    before: Running<'a>,
-    after: Running<'a>,
+    pub(super) before: Running<'a>,
+    pub(super) after: Running<'a>,
     /// The state after the new build's own setup.
-    fresh: Snapshot,
+    pub(super) fresh: Snapshot,
     /// False for a manifest, which has only the old layout. `before` then holds the new code and is never called.
-    has_old_code: bool,
+    pub(super) has_old_code: bool,
 }
 
 /// A build that runs on a state.
 pub(super) struct Running<'a> {
-    harness: &'a Harness,
-    executor: Executor,
-    state: Snapshot,
+    pub(super) harness: &'a Harness,
+    pub(super) executor: Executor,
+    pub(super) state: Snapshot,
 }
 
 /// A difference between two runs.
@@ -84,13 +84,12 @@ impl<'a> Upgrade<'a> {
 
     /// Proves that a variable now reads another's data: changing only the other variable changes its getter's result.
     pub(super) fn reads(&mut self, clash: &Clash) -> Option<Proof> {
-        let stored = |word: &Word, running: &Running<'_>| running.state.slot(running.main(), word.slot);
         for call in self.readers(&clash.after) {
             let is_getter = self.after.function(&call).name == clash.after.getter();
             // A function other than the getter may return several variables, so vary only the overlapping bytes.
             let mask = clash.before.mask() & if is_getter { U256::MAX } else { clash.after.mask() };
             let word = Word::of(&clash.before, mask)?;
-            let words = word.two(stored(&word, &self.before), &clash.before);
+            let words = word.two(self.before.stored(&word), &clash.before);
             let part = self.after.part(&call, &clash.after);
             let [one, other] = words.map(|value| part.of(&self.after.call_with(&call, &word, value)));
             let own = self.before.same(&call, self.after.harness);
@@ -124,7 +123,7 @@ impl<'a> Upgrade<'a> {
     pub(super) fn differs(&mut self, kept: &Clash) -> Option<Proof> {
         let word = Word::of(&kept.before, kept.before.mask()).filter(|_| self.has_old_code)?;
         let (own, call) = (self.before.getter(&kept.before)?, self.after.getter(&kept.after)?);
-        let stored = self.before.state.slot(self.before.main(), word.slot);
+        let stored = self.before.stored(&word);
         let [one, _] = word.two(stored, &kept.before);
         // The maximum value matters only if the new type is narrower.
         let is_cut = kept.after.mask().count_ones() < kept.before.mask().count_ones();
@@ -166,7 +165,7 @@ impl<'a> Upgrade<'a> {
         let kinds = |function: &Function| {
             Vec::from_iter(function.outputs.iter().map(|output| std::mem::discriminant(&output.ty)))
         };
-        let rest = self.before.state.slot(self.before.main(), word.slot) & !word.mask;
+        let rest = self.before.stored(&word) & !word.mask;
         let (own_part, part) = (self.before.part(&own, &kept.before), self.after.part(&call, &kept.after));
         kinds(self.before.function(&own)) == kinds(self.after.function(&call))
             && [U256::from(1) << word.mask.trailing_zeros(), word.mask].into_iter().all(|value| {
@@ -191,8 +190,7 @@ impl<'a> Upgrade<'a> {
     /// own setup.
     fn read_of_two(&self, call: &Transaction, word: &Word, leaf: &Leaf) -> Option<StoredRead> {
         let words = word.two(self.fresh.slot(self.after.main(), word.slot), leaf);
-        let mut fresh =
-            Running { harness: self.after.harness, executor: self.after.harness.executor(), state: self.fresh.clone() };
+        let mut fresh = Running::at(self.after.harness, self.fresh.clone());
         let [one, other] = words.map(|value| fresh.call_with(call, word, value));
         let list = word.only_list()?;
         let read = StoredRead { slot: word.slot, list, word: words[0], compared: Compared::With(words[1]) };
@@ -207,10 +205,19 @@ impl<'a> Running<'a> {
         Some(Self { harness, executor, state: state? })
     }
 
+    pub(super) fn at(harness: &'a Harness, state: Snapshot) -> Self {
+        Self { harness, executor: harness.executor(), state }
+    }
+
+    /// The whole slot of a variable.
+    pub(super) fn stored(&self, word: &Word) -> U256 {
+        self.state.slot(self.main(), word.slot)
+    }
+
     /// The calls that write or read the bytes shared with another contract's variable. A write ends the list.
     pub(super) fn uses(&mut self, Clash { before: variable, after }: &Clash) -> Vec<SlotUse> {
         let Some(word) = Word::of(variable, variable.mask() & after.mask()) else { return Vec::new() };
-        let rest = self.state.slot(self.main(), word.slot) & !word.mask;
+        let rest = self.stored(&word) & !word.mask;
         let sender = U256::from_be_slice(World::owner().as_slice()) << after.mask().trailing_zeros();
         let values = [U256::ZERO, sender, U256::MAX].map(|value| rest | (value & word.mask));
         let mut functions = Vec::from_iter(&self.harness.interface().functions);
@@ -220,7 +227,7 @@ impl<'a> Running<'a> {
         for function in functions {
             let (call, mut results) = (plain_call(function, sample_arguments(function)), Vec::new());
             let overwritten = values.into_iter().find(|value| {
-                results.push(Part(None).of(&self.call_with(&call, &word, *value)));
+                results.push(Part::WHOLE.of(&self.call_with(&call, &word, *value)));
                 !((self.executor.slot_after(self.main(), word.slot) ^ *value) & word.mask).is_zero()
             });
             let (effect, verb) = match (overwritten, results.iter().position(|result| *result != results[0])) {
@@ -243,7 +250,7 @@ impl<'a> Running<'a> {
         uses
     }
 
-    fn main(&self) -> Address {
+    pub(super) fn main(&self) -> Address {
         self.harness.calls.main().address
     }
 
@@ -252,7 +259,7 @@ impl<'a> Running<'a> {
     }
 
     /// The outcome of a call while this value is stored.
-    fn call_with(&mut self, call: &Transaction, word: &Word, value: U256) -> Outcome {
+    pub(super) fn call_with(&mut self, call: &Transaction, word: &Word, value: U256) -> Outcome {
         let main = self.main();
         let mut state = self.state.with_slot(main, word.slot, value);
         for list in &word.lists {
@@ -288,18 +295,18 @@ impl<'a> Running<'a> {
     }
 
     /// Translates a call of the harness `of` to this build, if the function exists here.
-    fn same(&self, call: &Transaction, of: &Harness) -> Option<Transaction> {
+    pub(super) fn same(&self, call: &Transaction, of: &Harness) -> Option<Transaction> {
         let signature = &of.calls.function(call.call).signature;
         let function = self.harness.calls.main().interface.by_signature(signature)?;
         Some(plain_call(function, call.arguments.clone()))
     }
 
-    fn format_call(&self, call: &Transaction) -> String {
+    pub(super) fn format_call(&self, call: &Transaction) -> String {
         format!("`{}`", crate::story::format_call(self.harness, call))
     }
 
     /// The result of a call as a verb phrase: `returns 5`, `fails`.
-    fn describe_result(&self, outcome: &Returned) -> String {
+    pub(super) fn describe_result(&self, outcome: &Returned) -> String {
         match (&outcome.status, outcome.output.as_ref()) {
             (Status::Success, word) if word.len() == 32 => format!("returns {}", number(U256::from_be_slice(word))),
             (Status::Success, bytes) => format!("returns {}", alloy_primitives::hex::encode_prefixed(bytes)),
@@ -309,21 +316,23 @@ impl<'a> Running<'a> {
 }
 
 /// The byte offset of the compared word in return data; `None` compares all of it.
-struct Part(Option<usize>);
+pub(super) struct Part(Option<usize>);
 
 /// The status of a call and the compared part of its return data.
 #[derive(Debug, PartialEq, Eq)]
-struct Returned {
-    status: Status,
+pub(super) struct Returned {
+    pub(super) status: Status,
     output: Bytes,
 }
 
 impl Part {
+    pub(super) const WHOLE: Self = Self(None);
+
     fn is_whole(&self) -> bool {
         self.0.is_none()
     }
 
-    fn of(&self, outcome: &Outcome) -> Returned {
+    pub(super) fn of(&self, outcome: &Outcome) -> Returned {
         let word = self.0.filter(|at| outcome.output.len() >= at + 32).map(|at| outcome.output.slice(at..at + 32));
         Returned { status: outcome.status.clone(), output: word.unwrap_or_else(|| outcome.output.clone()) }
     }
@@ -331,14 +340,14 @@ impl Part {
 
 impl Word {
     /// Locates the `mask` bytes of a variable or member, using the sample mapping keys passed to its getter.
-    fn of(leaf: &Leaf, mask: U256) -> Option<Self> {
+    pub(super) fn of(leaf: &Leaf, mask: U256) -> Option<Self> {
         let keys: Option<Vec<U256>> = leaf.keys().map(key_word).collect();
         let (slot, lists) = leaf.slot(&keys?)?;
         Some(Self { slot, mask, lists })
     }
 
     /// Two slot values that differ within the mask: the stored value (or a plausible nonzero one), and zero.
-    fn two(&self, stored: U256, leaf: &Leaf) -> [U256; 2] {
+    pub(super) fn two(&self, stored: U256, leaf: &Leaf) -> [U256; 2] {
         let rest = stored & !self.mask;
         let lowest = U256::from(1) << self.mask.trailing_zeros();
         let alice = U256::from_be_slice(ACTORS[1].address.as_slice()) << leaf.mask().trailing_zeros();
@@ -349,7 +358,7 @@ impl Word {
 
     /// The length slot of the array that must be non-empty. `Some(None)` if there is no such array, and `None` for
     /// several, which tests do not support.
-    fn only_list(&self) -> Option<Option<U256>> {
+    pub(super) fn only_list(&self) -> Option<Option<U256>> {
         (self.lists.len() < 2).then(|| self.lists.first().copied())
     }
 }

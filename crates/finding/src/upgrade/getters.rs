@@ -1,0 +1,134 @@
+//! Compares getters across an upgrade, on the values that the old version's setup stored.
+
+use super::proof::{Part, Proof, Running, Upgrade, Word, accessed_slots, plain_call, sample_arguments};
+use alloy_primitives::U256;
+use bellwether_evm::{code::Leaf, evm::Status};
+use bellwether_oracle::oracle::{Compared, StoredRead};
+use bellwether_world::{
+    harness::{Action, Harness},
+    input::{Function, FunctionKind, Transaction},
+};
+
+/// A getter that returns zero after the upgrade, because it reads another slot than before.
+pub(super) struct Loss {
+    pub(super) proof: Proof,
+    pub(super) getter: String,
+    /// A function of the new version that may copy the value.
+    pub(super) migration: Option<String>,
+}
+
+/// An offset into the old code that the new code jumps to.
+pub(super) struct StalePointer {
+    /// A getter that it changes, if there is one.
+    pub(super) proof: Option<Proof>,
+}
+
+impl Upgrade<'_> {
+    /// The loss of a variable that the new version does not declare.
+    pub(super) fn loses(&mut self, leaf: &Leaf) -> Option<Loss> {
+        let word = Word::of(leaf, leaf.mask()).filter(|_| self.has_old_code)?;
+        let stored = self.before.stored(&word);
+        if (stored & word.mask).is_zero() {
+            return None;
+        }
+        for old_call in plain_views(self.before.harness) {
+            let Some(call) = self.after.same(&old_call, self.before.harness) else { continue };
+            let [was, without] = [stored, stored & !word.mask]
+                .map(|value| Part::WHOLE.of(&self.before.call_with(&old_call, &word, value)));
+            let is = Part::WHOLE.of(&self.after.call_with(&call, &word, stored));
+            let read_slots = Vec::from_iter(accessed_slots(&self.after.executor, self.after.main()));
+            let returned_the_value = was.status == Status::Success && was != without;
+            if !returned_the_value || is != without || read_slots.is_empty() {
+                continue;
+            }
+            let description = format!(
+                "{} {} where it {} before the upgrade",
+                self.after.format_call(&call),
+                self.after.describe_result(&is),
+                self.before.describe_result(&was).replacen("returns", "returned", 1),
+            );
+            let read = self.read_of_old_slot([&old_call, &call], &word, leaf);
+            let getter = self.after.format_call(&call);
+            return Some(Loss {
+                proof: Proof { call, read, description },
+                getter,
+                migration: self.migration(&read_slots),
+            });
+        }
+        None
+    }
+
+    /// Whether the old setup stores another internal function in a variable than the new setup does.
+    pub(super) fn stale_pointer(&mut self, leaf: &Leaf) -> Option<StalePointer> {
+        let word = Word::of(leaf, leaf.mask()).filter(|_| self.has_old_code)?;
+        let stored = self.before.stored(&word);
+        let [old, new] = [stored, self.fresh.slot(self.after.main(), word.slot)].map(|value| value & word.mask);
+        if old.is_zero() || new.is_zero() || old == new {
+            return None;
+        }
+        let proof = plain_views(self.after.harness).into_iter().find_map(|call| {
+            let [upgraded, right] = [stored, stored & !word.mask | new]
+                .map(|value| Part::WHOLE.of(&self.after.call_with(&call, &word, value)));
+            let description = format!(
+                "{} {}, while it {} in a new deployment",
+                self.after.format_call(&call),
+                self.after.describe_result(&upgraded),
+                self.after.describe_result(&right),
+            );
+            (upgraded != right).then_some(Proof { call, read: None, description })
+        });
+        Some(StalePointer { proof })
+    }
+
+    /// A regression check that the new getter returns what is stored in the old slot. The value is not the setup's own, which
+    /// a new deployment returns anyway.
+    fn read_of_old_slot(
+        &mut self,
+        [old_call, call]: [&Transaction; 2],
+        word: &Word,
+        leaf: &Leaf,
+    ) -> Option<StoredRead> {
+        let [probe, _] = word.two(self.before.stored(word) & !word.mask, leaf);
+        let expected = self.before.call_with(old_call, word, probe).output;
+        let value = self.fresh.slot(self.after.main(), word.slot) & !word.mask | probe & word.mask;
+        let mut fresh = Running::at(self.after.harness, self.fresh.clone());
+        if fresh.call_with(call, word, value).output == expected {
+            return None;
+        }
+        let compared = Compared::Output(U256::from_be_bytes(<[u8; 32]>::try_from(expected.as_ref()).ok()?));
+        Some(StoredRead { slot: word.slot, list: word.only_list()?, word: value, compared })
+    }
+
+    /// A function that only the new version has, and that is a reinitializer or writes one of these slots.
+    fn migration(&mut self, slots: &[U256]) -> Option<String> {
+        let (old, harness, main) = (self.before.harness.interface(), self.after.harness, self.after.main());
+        let is_new = |function: &&Function| {
+            function.kind == FunctionKind::Function
+                && function.can_change_state()
+                && old.by_signature(&function.signature).is_none()
+        };
+        let migration = harness.interface().functions.iter().filter(is_new).find(|function| {
+            let call = plain_call(function, sample_arguments(function));
+            let Running { executor, state, .. } = &mut self.after;
+            let outcome = executor.run(state, &harness.call(Action::Call(&call), state.moment()));
+            let mut writes = executor.observation().writes.iter();
+            outcome.status == Status::Success
+                && writes.any(|write| write.address == main && slots.contains(&write.slot))
+                || is_reinitializer(harness, &call)
+        });
+        migration.map(|function| function.name.clone())
+    }
+}
+
+/// A call of each view function without parameters.
+fn plain_views(harness: &Harness) -> Vec<Transaction> {
+    let is_plain = |function: &&Function| {
+        function.kind == FunctionKind::Function && !function.can_change_state() && function.inputs.is_empty()
+    };
+    harness.interface().functions.iter().filter(is_plain).map(|function| plain_call(function, Vec::new())).collect()
+}
+
+fn is_reinitializer(harness: &Harness, call: &Transaction) -> bool {
+    let function = harness.definition(call.call).and_then(|range| harness.build.semantics().function_around(range));
+    function.is_some_and(|function| function.modifiers().any(|modifier| modifier == "reinitializer"))
+}
