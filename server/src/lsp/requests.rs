@@ -17,6 +17,7 @@ pub(super) mod mutant_actions;
 pub(super) mod record;
 pub(super) mod regression_test;
 pub(super) mod run_test;
+mod slot_actions;
 pub(super) mod suggestions;
 pub(super) mod test_check;
 mod world_actions;

@@ -6,8 +6,9 @@
 use crate::client::{
     Client,
     project::{Project, replacement},
+    uri,
 };
-use serde_json::Value;
+use serde_json::{Value, json};
 use std::{
     path::Path,
     process::{Command, Output},
@@ -108,6 +109,31 @@ fn a_base_that_does_not_compile_keeps_the_finding() {
         let shown = summary(shown).concat();
         shown.contains("1 5 `fee` now reads") && shown.contains("src/Vault.sol does not compile in the last commit")
     });
+    client.shut_down();
+}
+
+#[test]
+fn a_quick_fix_corrects_the_constant_of_a_namespace() {
+    let source = "// SPDX-License-Identifier: MIT
+pragma solidity ^0.8.20;
+contract Vault {
+    /// @custom:storage-location erc7201:example.main
+    struct Main { uint256 total; }
+    bytes32 constant SLOT = keccak256('example.main');
+    function total() external view returns (uint256) { Main storage $; bytes32 slot = SLOT; assembly { $.slot := slot } return $.total; }
+}
+";
+    let project = Project::files(&[("foundry.toml", ""), ("src/Vault.sol", source)]);
+    let vault = project.path("src/Vault.sol");
+    let mut client = Client::open_folder(&project.root(), project.options());
+    client.open(&vault);
+    let found = client.diagnostics_with(&vault, "the wrong constant", |shown| !shown.is_empty());
+    assert_eq!(summary(&found), ["2 5 `Vault.Main` is not at the slot of `erc7201:example.main`"]);
+    let request =
+        json!({ "textDocument": { "uri": uri(&vault) }, "range": found[0]["range"], "context": { "diagnostics": [] } });
+    let edit = &client.request("textDocument/codeAction", request)[0]["edit"]["changes"][uri(&vault)][0];
+    assert_eq!(edit["newText"], "0x183a6125c38840424c4a85fa12bab2ab606c4b6d0e7cc73c0c06ba5300eab500");
+    assert_eq!([&edit["range"]["start"]["character"], &edit["range"]["end"]["character"]], [28, 53]);
     client.shut_down();
 }
 

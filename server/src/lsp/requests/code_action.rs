@@ -8,7 +8,7 @@ use super::{
     ignore::{WrittenIgnore, ignore},
     mutant_actions,
     regression_test::{WrittenTest, checked_test, preview_test},
-    suggestions, world_actions,
+    slot_actions, suggestions, world_actions,
 };
 use crate::lsp::{
     client::command::{COPY_FINDING, OPEN_TRACE, SHOW_TEST, WRITE_IGNORE, WRITE_TEST},
@@ -62,6 +62,7 @@ pub(crate) fn code_actions(
             });
             if here || is_requested(finding) {
                 let diagnostics = shown(view, results, finding);
+                actions.extend(slot_actions::right_constant(view, finding));
                 actions.extend(generate_test(view, finding, &diagnostics));
                 actions.extend(ignore_finding(view, results, finding, &diagnostics));
                 if view.finding_commands {

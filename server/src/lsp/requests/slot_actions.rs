@@ -1,0 +1,22 @@
+//! The quick fix for a slot constant that does not match its ERC-7201 id.
+
+use crate::lsp::view::View;
+use bellwether::finding::{Finding, LayoutChecks};
+use tower_lsp_server::ls_types::{CodeAction, CodeActionKind, CodeActionOrCommand, TextEdit, WorkspaceEdit};
+
+/// `None` for another finding, and if the constant was edited since.
+pub(super) fn right_constant(view: &View, finding: &Finding) -> Option<CodeActionOrCommand> {
+    if !view.capabilities.code_action_literals {
+        return None;
+    }
+    let (value, literal) = LayoutChecks::right_constant(finding)?;
+    let text = &finding.harness.build.source(finding.violation.place.source).text;
+    let range = view.documents.tracker(&finding.path, text, None).locate(value)?.unedited()?;
+    let edits = [(view.documents.uri(&finding.path)?, vec![TextEdit::new(range, literal)])];
+    Some(CodeActionOrCommand::CodeAction(CodeAction {
+        title: "Use the slot of the namespace's id".to_owned(),
+        kind: Some(CodeActionKind::QUICKFIX),
+        edit: Some(WorkspaceEdit::new(edits.into())),
+        ..CodeAction::default()
+    }))
+}
