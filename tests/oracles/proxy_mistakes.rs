@@ -18,6 +18,7 @@ fn a_getter_that_loses_its_value_is_named() {
     let lost = "`owner()` no longer returns what `_owner` stored";
     let told = upgrade(OWNED, OWNED_IN_NAMESPACE);
     assert!(told.starts_with("error") && told.contains(lost), "{told}");
+    assert!(told.contains("`owner()` returns 0, although `_owner` holds owner"), "{told}");
     for migration in [
         "function migrate(address to) external { kept().owner = to; }",
         "modifier reinitializer(uint8) { _; } function migrate(uint256 key) external reinitializer(2) { require(key == 77); kept().owner = msg.sender; }",
@@ -25,6 +26,16 @@ fn a_getter_that_loses_its_value_is_named() {
         let told = upgrade(OWNED, &format!("{OWNED_IN_NAMESPACE} {migration}"));
         assert!(told.starts_with("warning") && told.contains("`migrate` may move the value"), "{told}");
     }
+}
+
+#[test]
+fn all_losses_are_one_finding_that_leads_with_an_address() {
+    let before = format!("uint256 _fee = 3; function fee() external view returns (uint256) {{ return _fee; }} {OWNED}");
+    let after = OWNED_IN_NAMESPACE.replace("address owner;", "address owner; uint256 fee;")
+        + "function fee() external view returns (uint256) { return kept().fee; }";
+    let told = upgrade(&before, &after);
+    assert_eq!(told.lines().count(), 2, "{told}");
+    assert!(told.starts_with("error 5: `owner()`") && told.contains("Also lost: `fee()`."), "{told}");
 }
 
 #[test]

@@ -2,14 +2,12 @@
 //! new code on the old storage; without a proof it is only a warning.
 
 use super::{
-    allowed::is_allowed,
-    getters::Loss,
     old_slot,
     proof::{Proof, Upgrade},
-    report,
+    report, stranded,
 };
 use crate::model::{Discovery, Finding};
-use bellwether_evm::code::{ChangeKind, Clash, Layout, LayoutChange, Leaf, upgrade_layouts};
+use bellwether_evm::code::{ChangeKind, Clash, Layout, LayoutChange, upgrade_layouts};
 use bellwether_oracle::{oracle::layout_change, witness::Witness};
 use bellwether_source::{compile::SourceRange, project::Level};
 use bellwether_world::harness::Harness;
@@ -58,10 +56,25 @@ pub(super) fn findings<H: Borrow<Harness>>(
     let changes = changes
         .into_iter()
         .filter(|change| !upgrade.as_mut().is_some_and(|upgrade| comparison.is_harmless(change, upgrade)));
-    let groups = grouped(changes.collect());
-    let mut found = Vec::from_iter(groups.iter().map(|group| comparison.finding(group, upgrade.as_mut())));
+    let (mut found, mut losses) = (Vec::new(), Vec::new());
+    for group in grouped(changes.collect()) {
+        let finding = comparison.finding(&group, upgrade.as_mut());
+        let known = losses.len();
+        if let Some(upgrade) = upgrade.as_mut().filter(|_| finding.most != Level::Error) {
+            let deleted = group.iter().flat_map(|change| comparison.old.deleted(change));
+            losses.extend(deleted.filter_map(|leaf| upgrade.loses(leaf)));
+        }
+        if losses.len() == known {
+            found.push(finding);
+        }
+    }
+    if let Some(lost) = stranded::losses(losses, after, since, discovery) {
+        found.retain(|finding| finding.id != lost.id || finding.most < lost.most);
+        found.insert(0, lost);
+    }
     if let Some(upgrade) = upgrade.as_mut().filter(|_| found.is_empty()) {
-        found.extend(pointers.iter().filter_map(|pointer| comparison.stale_pointer(pointer, upgrade)));
+        found
+            .extend(pointers.iter().filter_map(|pointer| stranded::pointer(pointer, upgrade, after, since, discovery)));
     }
     found
 }
@@ -87,8 +100,6 @@ struct Claim {
     proof: Option<Proof>,
     /// Whether one variable reads another's data.
     is_other_variable: bool,
-    /// A function of the new version that may move the data.
-    migration: Option<String>,
 }
 
 /// Two layouts of one contract, and the context shared by their findings.
@@ -117,28 +128,7 @@ impl LayoutComparison<'_> {
         let because = self.because(group, &claim, &clashes);
         let finding = report::finding(harness, violation, most, claim.what, because, claim.proof, self.discovery);
         let old_slot = finding.stored.is_none().then(|| old_slot::find(harness, &kept, &clashes)).flatten();
-        let finding = Finding { witness: Arc::new(Witness { old_slot, ..Witness::default() }), ..finding };
-        match claim.migration {
-            Some(name) => report::doubtful(finding, &format!("`{name}` may move the value, if the upgrade calls it")),
-            None => finding,
-        }
-    }
-
-    /// The finding on a stored internal function whose code has moved.
-    fn stale_pointer(&self, pointer: &Leaf, upgrade: &mut Upgrade<'_>) -> Option<Finding> {
-        let (since, declaration) = (self.since, pointer.declaration?);
-        if is_allowed(self.after, Some(declaration), "internal-function-storage") {
-            return None;
-        }
-        let proof = upgrade.stale_pointer(pointer)?.proof;
-        let (most, effect) = match &proof {
-            Some(proof) => (Level::Error, format!("Run on what {since} stored, {}.", proof.description)),
-            None => (Level::Warning, format!("The setup of {since} stores another offset than this version's.")),
-        };
-        let what = format!("`{}` points into the old code after an upgrade", pointer.name);
-        let because =
-            format!("{effect} An internal function is stored as an offset into the code. Store an enum instead.");
-        Some(report::finding(self.after, layout_change(declaration), most, what, because, proof, self.discovery))
+        Finding { witness: Arc::new(Witness { old_slot, ..Witness::default() }), ..finding }
     }
 
     /// Whether running both builds shows that a retyped variable keeps its value, as an integer widened into spare
@@ -164,24 +154,18 @@ impl LayoutComparison<'_> {
         for clash in clashes {
             if let Some(proof) = upgrade.as_mut().and_then(|upgrade| upgrade.reads(clash)) {
                 let at = clash.after.declaration;
-                return Claim { at, what: reads(clash), proof: Some(proof), is_other_variable: true, migration: None };
+                return Claim { at, what: reads(clash), proof: Some(proof), is_other_variable: true };
             }
         }
         for clash in kept {
             if let Some(proof) = upgrade.as_mut().and_then(|upgrade| upgrade.differs(clash)) {
                 let what = format!("`{}` does not return what it stored before the upgrade", clash.before.name);
                 let at = clash.after.declaration;
-                return Claim { at, what, proof: Some(proof), is_other_variable: false, migration: None };
-            }
-        }
-        for leaf in group.iter().flat_map(|change| self.old.deleted(change)) {
-            if let Some(Loss { proof, getter, migration }) = upgrade.as_mut().and_then(|upgrade| upgrade.loses(&leaf)) {
-                let what = format!("{getter} no longer returns what `{}` stored", leaf.name);
-                return Claim { at: place, what, proof: Some(proof), is_other_variable: false, migration };
+                return Claim { at, what, proof: Some(proof), is_other_variable: false };
             }
         }
         let what = clashes.first().map_or_else(|| self.change(&group[0]), reads);
-        Claim { at: place, what, proof: None, is_other_variable: !clashes.is_empty(), migration: None }
+        Claim { at: place, what, proof: None, is_other_variable: !clashes.is_empty() }
     }
 
     /// The declaration to report: the new or changed variable, or else the one that now occupies the old slot.

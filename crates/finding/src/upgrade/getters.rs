@@ -1,6 +1,6 @@
 //! Compares getters across an upgrade, on the values that the old version's setup stored.
 
-use super::proof::{Part, Proof, Running, Upgrade, Word, accessed_slots, plain_call, sample_arguments};
+use super::proof::{Part, Proof, Running, Upgrade, Word, accessed_slots, plain_call, sample_arguments, shown};
 use alloy_primitives::U256;
 use bellwether_evm::{code::Leaf, evm::Status};
 use bellwether_oracle::oracle::{Compared, StoredRead};
@@ -9,8 +9,10 @@ use bellwether_world::{
     input::{Function, FunctionKind, Transaction},
 };
 
-/// A getter that returns zero after the upgrade, because it reads another slot than before.
+/// A getter that finds nothing after the upgrade, because it reads another slot than before.
 pub(super) struct Loss {
+    /// The deleted variable.
+    pub(super) leaf: Leaf,
     pub(super) proof: Proof,
     pub(super) getter: String,
     /// A function of the new version that may copy the value.
@@ -25,8 +27,8 @@ pub(super) struct StalePointer {
 
 impl Upgrade<'_> {
     /// The loss of a variable that the new version does not declare.
-    pub(super) fn loses(&mut self, leaf: &Leaf) -> Option<Loss> {
-        let word = Word::of(leaf, leaf.mask()).filter(|_| self.has_old_code)?;
+    pub(super) fn loses(&mut self, leaf: Leaf) -> Option<Loss> {
+        let word = Word::of(&leaf, leaf.mask()).filter(|_| self.has_old_code)?;
         let stored = self.before.stored(&word);
         if (stored & word.mask).is_zero() {
             return None;
@@ -41,19 +43,19 @@ impl Upgrade<'_> {
             if !returned_the_value || is != without || read_slots.is_empty() {
                 continue;
             }
-            let description = format!(
-                "{} {} where it {} before the upgrade",
-                self.after.format_call(&call),
-                self.after.describe_result(&is),
-                self.before.describe_result(&was).replacen("returns", "returned", 1),
-            );
-            let read = self.read_of_old_slot([&old_call, &call], &word, leaf);
             let getter = self.after.format_call(&call);
-            return Some(Loss {
-                proof: Proof { call, read, description },
-                getter,
-                migration: self.migration(&read_slots),
-            });
+            let description = match is.output.len() {
+                32 => format!(
+                    "{getter} {}, although `{}` holds {}",
+                    self.after.describe_result(&is),
+                    leaf.name,
+                    shown(stored, &leaf)
+                ),
+                _ => format!("{getter} behaves as if `{}` had never been set", leaf.name),
+            };
+            let read = self.read_of_old_slot([&old_call, &call], &word, &leaf);
+            let migration = self.migration(&read_slots);
+            return Some(Loss { leaf, proof: Proof { call, read, description }, getter, migration });
         }
         None
     }

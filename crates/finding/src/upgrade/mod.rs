@@ -14,6 +14,7 @@ mod proof;
 mod proxy;
 mod report;
 mod sharing;
+mod stranded;
 mod versions;
 
 pub use changes::{LAST_COMMIT, upgrade_findings};

@@ -322,7 +322,7 @@ pub(super) struct Part(Option<usize>);
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Returned {
     pub(super) status: Status,
-    output: Bytes,
+    pub(super) output: Bytes,
 }
 
 impl Part {
@@ -407,7 +407,7 @@ fn key_word(ty: &bellwether_evm::code::StorageType) -> Option<U256> {
 }
 
 /// Formats a stored value.
-fn shown(word: U256, leaf: &Leaf) -> String {
+pub(super) fn shown(word: U256, leaf: &Leaf) -> String {
     let value = (word & leaf.mask()) >> leaf.mask().trailing_zeros();
     let named = ACTORS.iter().find(|actor| U256::from_be_slice(actor.address.as_slice()) == value);
     match named.filter(|_| leaf.is_address()) {
