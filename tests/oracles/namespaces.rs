@@ -87,6 +87,17 @@ fn a_slot_is_followed_through_arguments_libraries_and_value_types() {
 }
 
 #[test]
+fn a_slot_that_assembly_derives_from_an_argument_is_unknown() {
+    let members = "/// @custom:storage-location erc7201:example.main
+        struct Main { uint256 total; }
+        function at(bytes32 slot) private pure returns (Main storage $) {
+            assembly { mstore(0, sub(slot, 1)) slot := and(keccak256(0, 32), not(0xff)) $.slot := slot }
+        }
+        function total() external view returns (uint256) { return at(keccak256('example.main')).total; }";
+    assert_eq!(headlines(&static_findings(members)), [""; 0]);
+}
+
+#[test]
 fn a_namespace_of_one_word_may_be_read_through_a_general_struct() {
     let word = format!(
         "struct Word {{ uint256 value; }} bytes32 constant SLOT = {EXAMPLE_SLOT};

@@ -7,6 +7,7 @@ use bellwether_oracle::oracle::{Compared, StoredRead};
 use bellwether_world::{
     harness::{Action, Harness},
     input::{Function, FunctionKind, Transaction},
+    world::PROXY_SLOTS,
 };
 
 /// A getter that finds nothing after the upgrade, because it reads another slot than before.
@@ -38,7 +39,9 @@ impl Upgrade<'_> {
             let [was, without] = [stored, stored & !word.mask]
                 .map(|value| Part::WHOLE.of(&self.before.call_with(&old_call, &word, value)));
             let is = Part::WHOLE.of(&self.after.call_with(&call, &word, stored));
-            let read_slots = Vec::from_iter(accessed_slots(&self.after.executor, self.after.main()));
+            let read_slots = Vec::from_iter(
+                accessed_slots(&self.after.executor, self.after.main()).filter(|slot| !PROXY_SLOTS.contains(slot)),
+            );
             let returned_the_value = was.status == Status::Success && was != without;
             if !returned_the_value || is != without || read_slots.is_empty() {
                 continue;

@@ -55,7 +55,9 @@ fn place(harness: &Harness, fault: &NamespaceFault<'_>) -> Option<SourceRange> {
             (!own.is_empty()).then(|| own.into_iter().find(is_in_contract).unwrap_or(name)).filter(is_own)
         }
         NamespaceFault::Misplaced { namespace, constant, .. } => {
-            constant.iter().copied().chain([name_of(namespace)]).find(is_own)
+            // A dependency may let its users move a namespace, as OpenZeppelin's `Initializable` does.
+            let name = Some(name_of(namespace)).filter(is_own)?;
+            Some(constant.filter(is_own).unwrap_or(name))
         }
     }
 }

@@ -5,9 +5,10 @@ use crate::{
     compile::build::SourceId,
     syntax::{Call, CallKind, PointerPlacement, SlotExpression, Syntax, Tree},
 };
-
-/// The longest chain of variables and calls that is followed. Heuristic.
-const MAX_DEPTH: usize = 8;
+use std::{
+    cell::LazyCell,
+    collections::{HashMap, HashSet},
+};
 
 /// A struct that one function places at a slot which another one chooses.
 #[derive(Debug, Clone)]
@@ -26,13 +27,12 @@ impl<'a> ContractView<'a> {
     pub fn passed_slots(&self) -> Vec<PassedSlot<'a>> {
         let entries = self.members().filter(|member| member.as_function().is_some() && member.is_public());
         let code = self.reachable(entries);
-        let calls = code.iter().flat_map(|function| function.descendants()).filter_map(Tree::as_call).collect();
-        let flow = Flow { view: self, calls };
+        let flow = LazyCell::new(|| Flow::of(self, &code));
         let mut passed = Vec::new();
-        for function in code {
+        for function in code.iter().copied() {
             for pointer in &self.semantics.build.source(function.source()).ast.placements.pointers {
                 let Some(variable) = slot_variable(function, pointer) else { continue };
-                passed.extend(flow.origins_of_variable(variable, 0).into_iter().map(|origin| PassedSlot {
+                passed.extend(flow.origins(variable).into_iter().map(|origin| PassedSlot {
                     structure: &pointer.structure,
                     placed_in: function.source(),
                     origin,
@@ -44,37 +44,51 @@ impl<'a> ContractView<'a> {
     }
 }
 
-/// The calls in a contract's code.
+/// The flow of values through the internal calls of a contract.
 struct Flow<'v, 'a> {
     view: &'v ContractView<'a>,
-    calls: Vec<Call<'a>>,
+    /// The calls of each function.
+    calls: HashMap<Tree<'a>, Vec<Call<'a>>>,
 }
 
-impl<'a> Flow<'_, 'a> {
-    /// The expressions that a parameter or local variable gets its value from. Empty if it is assigned to.
-    fn origins_of_variable(&self, variable: Tree<'a>, depth: usize) -> Vec<Tree<'a>> {
-        let function = variable.enclosing_function();
-        let mut written = function.descendants().flat_map(Tree::written);
-        if depth > MAX_DEPTH || written.any(|target| target.referenced() == variable.id()) {
+impl<'v, 'a> Flow<'v, 'a> {
+    fn of(view: &'v ContractView<'a>, code: &[Tree<'a>]) -> Self {
+        let mut calls: HashMap<_, Vec<_>> = HashMap::new();
+        for call in code.iter().flat_map(|function| function.descendants()).filter_map(Tree::as_call) {
+            for target in view.targets(call.function()) {
+                calls.entry(target).or_default().push(call);
+            }
+        }
+        Self { view, calls }
+    }
+
+    /// The expressions that a variable gets its value from, through any number of other variables.
+    fn origins(&self, variable: Tree<'a>) -> Vec<Tree<'a>> {
+        let (mut open, mut seen, mut origins) = (self.values_of(variable), HashSet::from([variable]), Vec::new());
+        while let Some(value) = open.pop().map(unconverted) {
+            if let Some(variable) = local_variable(value.enclosing_function(), value.name()) {
+                if seen.insert(variable) {
+                    open.extend(self.values_of(variable));
+                }
+            } else if let Some(argument) = value.as_call().and_then(|call| self.returned_argument(call)) {
+                open.push(argument);
+            } else {
+                origins.push(value);
+            }
+        }
+        origins
+    }
+
+    /// The initial value of a local variable, or the arguments for a parameter. Empty if it is assigned to.
+    fn values_of(&self, variable: Tree<'a>) -> Vec<Tree<'a>> {
+        if is_assigned(variable) {
             return Vec::new();
         }
         if let Syntax::Let { value, .. } = variable.parent().syntax() {
-            return self.origins(value, depth + 1);
+            return vec![value];
         }
-        let calls = self.calls.iter().filter(|call| self.view.targets(call.function()).contains(&function));
-        let arguments = calls.filter_map(|call| argument_for(*call, variable));
-        arguments.flat_map(|argument| self.origins(argument, depth + 1)).collect()
-    }
-
-    fn origins(&self, value: Tree<'a>, depth: usize) -> Vec<Tree<'a>> {
-        let value = unconverted(value);
-        if let Some(variable) = local_variable(value.enclosing_function(), value.name()) {
-            return self.origins_of_variable(variable, depth);
-        }
-        match value.as_call().and_then(|call| self.returned_argument(call)) {
-            Some(argument) if depth <= MAX_DEPTH => self.origins(argument, depth + 1),
-            _ => vec![value],
-        }
+        let calls = self.calls.get(&variable.enclosing_function()).into_iter().flatten();
+        calls.filter_map(|call| argument_for(*call, variable)).collect()
     }
 
     /// The argument that a call only converts and returns, as a function that wraps a slot in a value type does.
@@ -100,6 +114,14 @@ fn slot_variable<'a>(function: Tree<'a>, pointer: &PointerPlacement) -> Option<T
 fn local_variable<'a>(function: Tree<'a>, name: &str) -> Option<Tree<'a>> {
     let mut variables = function.descendants().filter(|node| node.as_variable().is_some());
     variables.find(|variable| !name.is_empty() && variable.name() == name)
+}
+
+/// Whether its function assigns to a variable, in Solidity or in assembly.
+fn is_assigned(variable: Tree<'_>) -> bool {
+    variable.enclosing_function().descendants().any(|node| match node.syntax() {
+        Syntax::YulAssignment { variables, .. } => variables.iter().any(|target| target.name() == variable.name()),
+        _ => node.written().iter().any(|target| target.referenced() == variable.id()),
+    })
 }
 
 /// What a call passes for a parameter of the function that it calls.
