@@ -53,7 +53,9 @@ pub(crate) fn saturate(
         return None;
     }
     let is_refused = !exact.succeeded();
-    let is_guard = !is_refused && (always_holds(runner.harness, place) || is_tested_for_sign(wrapped, &wrap));
+    // A stored word meets a zero by chance too, as in the overflow check of `0 + word`.
+    let is_only_tested = compared.divergences.is_empty() && is_tested_for_sign(wrapped, &wrap);
+    let is_guard = !is_refused && (always_holds(runner.harness, place) || is_only_tested);
     if is_guard {
         // The exact difference is negative, so the guard would have stopped the call.
         compared =
@@ -110,7 +112,8 @@ fn is_tested_for_sign(wrapped: &Run, wrap: &Wrap) -> bool {
         Operator::Greater => branch.left.is_zero() && branch.right == wrap.word(),
         _ => false,
     };
-    wrap.kind == OperationKind::Subtract && !wrap.ty.signed && wrapped.branches.iter().any(asks_if_negative)
+    let mut in_source = wrapped.branches.iter().filter(|branch| branch.in_source);
+    wrap.kind == OperationKind::Subtract && !wrap.ty.signed && in_source.any(asks_if_negative)
 }
 
 /// Whether the first branch that the runs take differently is an overflow check: it compares the result with an operand.
