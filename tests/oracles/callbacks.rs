@@ -1,7 +1,6 @@
 //! The attacker's callback: its arguments, its return value and the checks that it has to pass.
 
 use crate::reentrancy::check;
-use crate::support::{sandbox::Sandbox, told};
 use expect_test::expect;
 
 /// A contract whose `settle` needs a reentrant call with one exact argument.
@@ -94,14 +93,15 @@ fn vouchers(close: &str) -> String {
 
 #[test]
 fn a_callback_reuses_arguments_that_succeeded() {
-    let mut sandbox = Sandbox::new("");
     let close =
         "(bool ok,) = msg.sender.call{value: vouchers[msg.sender]}(\"\"); require(ok); vouchers[msg.sender] = 0;";
-    sandbox.write("src/A.sol", &format!("pragma solidity ^0.8.0;\n{}", vouchers(close)));
-    expect![[r#"
+    check(
+        &vouchers(close),
+        expect![[r#"
         error[reentrancy] 11: call can be re-entered for a gain: deposit{value: 1 wei}(), deposit{value: 1 wei}(), close() (alice reenters with move(bob, 1, 77777)), close()
           Without reentrancy, the same calls leave the attackers with 1 wei less: the re-entered function reads stale state. Update state before the external call, or add a reentrancy guard.
-    "#]].assert_eq(&told::findings(&mut sandbox));
+    "#]],
+    );
 }
 
 #[test]

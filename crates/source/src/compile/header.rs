@@ -160,7 +160,7 @@ mod tests {
         assert_eq!(Vec::from_iter(header.imports.iter().map(|(_, path)| path)), ["a.sol", "b.sol"]);
         assert_eq!(header.pragmas, [Pragma::parse(">=0.8.0").unwrap()]);
         assert_eq!(header.contracts, ["T"]);
-        assert_eq!(Vec::from_iter(&header.deploys), ["A", "C", "D"]);
+        assert_eq!(["A", "B", "C", "D"].map(|name| header.deploys.contains(name)), [true, false, true, true]);
     }
 
     #[test]
