@@ -83,8 +83,10 @@ fn an_endless_setup_ends_with_the_run_and_is_named() {
     let test = "pragma solidity ^0.8.20;
         contract StuckTest { function setUp() public pure { while (true) {} } function test_it() public pure {} }";
     let project = Project::files(&[ENDLESS_GAS, DIAL, ("test/Stuck.t.sol", test)]);
-    let found = interrupted_after(&project, &["turn(77)"], "INT");
-    assert_eq!(found, (Some(130), "assertion can fail: turn(77)".to_owned()));
+    let (code, found) = interrupted_after(&project, &["turn(77)"], "INT");
+    assert_eq!((code, found.lines().count()), (Some(130), 1), "{found}");
+    // The signal may come before the sequence is shrunk.
+    assert!(found.starts_with("assertion can fail") && found.ends_with("turn(77)"), "{found}");
 
     // No finding is due within this time.
     let output = command(&project, "--seconds 1").output().unwrap();
