@@ -169,11 +169,8 @@ impl Npm {
 
     /// Installs a package in a folder of its own and then moves that into place, so that an interrupted install leaves nothing half-made.
     pub(super) fn install(&self, version: &Version) -> Result<(), String> {
-        let npm =
-            self.search.find("npm").ok_or_else(|| "there is no npm on PATH (install Node.js to get it)".to_owned())?;
-        if self.search.find("node").is_none() {
-            return Err("there is no node on PATH".to_owned());
-        }
+        let npm = self.search.find("npm").ok_or_else(|| needs_node_js("npm"))?;
+        self.search.find("node").ok_or_else(|| needs_node_js("node"))?;
         let staging = self.staging()?;
         let mut command = self.search.command(&npm, staging.path());
         command
@@ -195,6 +192,11 @@ impl Npm {
         let installed = package_folder(&self.folder, version).is_dir();
         installed.then_some(()).ok_or_else(|| "the package holds no compiler".to_owned())
     }
+}
+
+/// The error for a missing program of Node.js.
+pub(super) fn needs_node_js(program: &str) -> String {
+    format!("there is no {program} on PATH (install Node.js to get it)")
 }
 
 /// The line of npm's error that gives its cause. The first lines hold only codes, and the last ones advice and the path of the log.

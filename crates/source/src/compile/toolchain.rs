@@ -474,7 +474,7 @@ impl ProjectToolchain {
         if std::fs::read_to_string(&script).ok().as_deref() != Some(WORKER_SCRIPT) {
             write_atomically(&script, WORKER_SCRIPT).map_err(|error| format!("{}: {error}", script.display()))?;
         }
-        let node = self.on_path("node").ok_or_else(|| "there is no node on PATH".to_owned())?;
+        let node = self.on_path("node").ok_or_else(|| fetch::needs_node_js("node"))?;
         let folder = package_folder(&self.folder, version);
         let key =
             SolcKey { program: node.clone(), package: Some(folder.clone()), trusted: self.membership.is_trusted() };
