@@ -20,18 +20,18 @@
 
 mod table;
 
-use crate::support::{cache::solc_outputs, compilers, sandbox::Sandbox, tools};
+use crate::support::{compilers, sandbox::Sandbox};
 use alloy_primitives::{Bytes, U256};
 use bellwether::{
     code::{Program, Programs},
-    compile::{Build, Compiler, Severity, Timeouts, Toolchain, default_cache},
+    compile::{Build, Severity, default_cache},
     evm::{Branch, Call, CallTarget, Executor, MAX_BRANCHES, Operator, Snapshot, Status},
     harness::Harness,
     input::{Deployment, InstanceId, Setup},
     project::Project,
     world::World,
 };
-use std::{fmt::Write, path::Path, sync::Arc, time::Duration};
+use std::{fmt::Write, path::Path, sync::Arc};
 use table::{BODIES, CONDITIONS, CONSTANTS, LITERALS, PLACES, PLACES_OF_CONSTANTS, Row, TYPES};
 
 /// A function of the contract, and what its runs must record.
@@ -320,16 +320,7 @@ fn build(table: &Table, solc: &str, via_ir: bool, optimizer: bool) -> Arc<Build>
     write(&root.join("foundry.toml"), &config);
     write(&root.join("Table.sol"), &table.source(solc));
     let project = Project::load(&root).unwrap();
-    let mut compiler = if via_ir { patient_compiler(&root) } else { compilers::compiler(&root, true) };
-    Arc::new(compiler.build(&project))
-}
-
-/// Via-IR takes minutes for the table on a slow or busy machine, which is longer than a save may wait.
-fn patient_compiler(root: &Path) -> Compiler {
-    tools::require();
-    let timeouts = Timeouts { answer: Duration::from_secs(20 * 60), ..Timeouts::default() };
-    let toolchain = Toolchain::storing_outputs(timeouts, solc_outputs());
-    Compiler::sharing(&toolchain, &default_cache(), root, root, true)
+    Arc::new(compilers::compiler(&root, true).build(&project))
 }
 
 fn write(path: &Path, text: &str) {

@@ -2,7 +2,10 @@
 
 use super::{cache::solc_outputs, tools};
 use bellwether::compile::{Compiler, Timeouts, Toolchain, default_cache};
-use std::{path::Path, sync::Mutex};
+use std::{path::Path, sync::Mutex, time::Duration};
+
+/// Via-IR takes minutes for a large source on a slow or busy machine, which is longer than a save may wait.
+const ANSWER_LIMIT: Duration = Duration::from_secs(20 * 60);
 
 /// The toolchains of tests that have ended.
 static IDLE: Mutex<Vec<Toolchain>> = Mutex::new(Vec::new());
@@ -23,7 +26,7 @@ thread_local! {
 /// A toolchain that reuses the outputs of earlier runs.
 pub fn toolchain() -> Toolchain {
     tools::require();
-    Toolchain::storing_outputs(Timeouts::default(), solc_outputs())
+    Toolchain::storing_outputs(Timeouts { answer: ANSWER_LIMIT, ..Timeouts::default() }, solc_outputs())
 }
 
 /// A compiler for the project at `root`.
