@@ -14,11 +14,7 @@ use bellwether_world::{
     input::{brief::short, print::amount},
     world::is_actor,
 };
-use foundry_compilers::artifacts::StorageLayout;
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    sync::Arc,
-};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Lines shown for each kind of observable.
 const MAX_LINES: usize = 4;
@@ -108,17 +104,11 @@ impl Comparison<'_> {
 
     /// The contract that declares an account's variables. For a proxy, this is the implementation that writes them.
     fn contract_at(&self, address: Address) -> Option<ContractId> {
-        let Harness { programs, calls, .. } = self.harness;
+        let Harness { build, programs, calls, .. } = self.harness;
         let writers = self.sides[1].writes.iter().filter(|write| write.address == address).filter_map(|write| write.at);
-        let has_variables = |id: &ContractId| self.layout_of(*id).is_some_and(|layout| !layout.storage.is_empty());
+        let has_variables = |id: &ContractId| named_layout(build, *id).is_some_and(|layout| !layout.storage.is_empty());
         let writer = writers.map(|(program, _)| programs.get(program).contract).find(has_variables);
         writer.or_else(|| self.harness.contract_of(calls.at(address)?))
-    }
-
-    /// The current layout of a contract, with its namespaces.
-    fn layout_of(&self, contract: ContractId) -> Option<Arc<StorageLayout>> {
-        let build = &self.harness.build;
-        build.derived(("named layout", contract), || named_layout(build, contract))
     }
 
     fn stored(&self) -> Vec<Stored> {
@@ -140,7 +130,7 @@ impl Comparison<'_> {
             let stored = slots.flat_map(|slot| {
                 let preimages = &[&old.preimages[..], &new.preimages].concat();
                 let [before, after] = self.sides.map(|side| side.after.slot(address, slot));
-                let layout = contract.and_then(|id| self.layout_of(id));
+                let layout = contract.and_then(|id| named_layout(&self.harness.build, id));
                 let slots = Slots::new(layout.as_deref(), preimages, name);
                 let pairs = slots
                     .values(slot, before)

@@ -12,6 +12,10 @@ use std::sync::Arc;
 
 /// The storage layout of a contract, with the members of its namespaces as variables.
 pub fn named_layout(build: &Build, contract: ContractId) -> Option<Arc<StorageLayout>> {
+    build.derived(("named layout", contract), || with_namespaces(build, contract))
+}
+
+fn with_namespaces(build: &Build, contract: ContractId) -> Option<Arc<StorageLayout>> {
     let compiled = build.contract(contract).storage.clone()?;
     let mut structs = build.sources.iter().flat_map(|source| &source.ast.declarations.structs);
     let layout = structs.any(|it| it.namespace.is_some()).then(|| Layout::of(build, contract)).flatten();
