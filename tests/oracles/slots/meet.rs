@@ -254,8 +254,6 @@ fn structs_at_a_passed_position_collide_in_any_member() {
             libraries.concat()
         ),
         expect![[r#"
-            error[slot-collision] 7: `fee` of Fees.Data is written as `owner` of Owners.Data: new A()
-              The call writes `owner` of Owners.Data to slot 0x47dc25f21c7793543edaeb1ef19d41726ddbada967ae9a7980b9bd8a45228a5f, where `fee` of Fees.Data is kept: it was 0 and is 61453 now.
             error[slot-collision] 10: `owner` of Owners.Data is written as `fee` of Fees.Data: setFee(0)
               The call writes `fee` of Fees.Data to slot 0x47dc25f21c7793543edaeb1ef19d41726ddbada967ae9a7980b9bd8a45228a5f, where `owner` of Owners.Data is kept: it was owner and is 0x0000000000000000000000000000000000000000 now.
         "#]],

@@ -3,7 +3,7 @@
 
 use super::{
     owner::RawSlot,
-    reader::{ClaimReader, Pointer, SlotUses},
+    reader::{ClaimReader, PassedStruct, Pointer, SlotUses},
     scope::StatedSlot,
 };
 use crate::code::program::Program;
@@ -20,8 +20,8 @@ pub(in crate::code) struct PlacedStruct {
     pub(in crate::code) slot: U256,
     /// The constant whose value is the slot.
     pub(in crate::code) constant: Option<SourceRange>,
-    /// Whether it may be a general struct such as `AddressSlot`, whose function takes the slot as an argument.
-    pub(in crate::code) is_passed: bool,
+    /// Whether it has one word and its slot is passed as an argument, as for a general struct such as `AddressSlot`.
+    pub(in crate::code) is_passed_word: bool,
 }
 
 impl PlacedStruct {
@@ -29,9 +29,9 @@ impl PlacedStruct {
         build.semantics().struct_declarations(self.source, &self.name).next()
     }
 
-    fn new(name: &str, source: SourceId, stated: &StatedSlot, is_passed: bool) -> Self {
+    fn new(name: &str, source: SourceId, stated: &StatedSlot, is_passed_word: bool) -> Self {
         let constant = stated.constant.filter(|_| stated.is_constant_alone);
-        Self { name: name.to_owned(), source, slot: stated.slot, constant, is_passed }
+        Self { name: name.to_owned(), source, slot: stated.slot, constant, is_passed_word }
     }
 }
 
@@ -56,9 +56,9 @@ fn read_storage(build: &Build, program: &Program) -> (Vec<PlacedStruct>, Vec<Raw
     let contract = build.contract(program.contract);
     // The reader leaves out the passed structs of one word, which may be a namespace too.
     for reader in reader.iter().filter(|_| may_pass_slots(build, contract)) {
-        for (name, source, stated) in reader.passed(contract) {
-            if !placed.iter().any(|known| known.name == name && known.slot == stated.slot) {
-                placed.push(PlacedStruct::new(name, source, &stated, true));
+        for PassedStruct { structure, stated, source, is_word } in reader.passed(program.contract) {
+            if !placed.iter().any(|known| known.name == structure && known.slot == stated.slot) {
+                placed.push(PlacedStruct::new(&structure, source, &stated, is_word));
             }
         }
     }

@@ -14,13 +14,14 @@ use crate::code::{
 use alloy_primitives::U256;
 use bellwether_source::{
     compile::{
-        Build, Contract, ContractDeclaration, Node, NodeKind, Placements, SourceId, SourceRange, Span, WrittenHash,
+        Build, Contract, ContractDeclaration, ContractId, ContractView, Node, NodeKind, Placements, SourceId,
+        SourceRange, Span, WrittenHash,
     },
     syntax::Tree,
 };
 use revm::bytecode::opcode;
 use std::{
-    cell::LazyCell,
+    cell::{LazyCell, OnceCell},
     collections::{BTreeSet, HashMap},
     rc::Rc,
 };
@@ -49,6 +50,18 @@ pub(super) struct Pointer {
     pub(super) source: SourceId,
     /// Its name, and the names and types of its members.
     pub(super) members: String,
+}
+
+/// A struct at a constant slot that is passed as an argument to the function that places it.
+#[derive(Debug, Clone)]
+pub(super) struct PassedStruct {
+    /// Its qualified name.
+    pub(super) structure: String,
+    pub(super) stated: StatedSlot,
+    /// The file that places it.
+    pub(super) source: SourceId,
+    /// Whether it may be a general struct such as `AddressSlot`, whose slot is known by its constant.
+    pub(super) is_word: bool,
 }
 
 /// A function that uses explicit slots.
@@ -107,47 +120,52 @@ impl<'a> ClaimReader<'a> {
         }
         let deployed = deployed();
         let mut statements = SlotUses::default();
-        let mut used = BTreeSet::new();
+        let (mut used, view) = (BTreeSet::new(), OnceCell::new());
         for (source, index) in touched {
             let function = &self.functions[&source][index];
-            self.add(source, function, contract, &mut statements);
+            self.add(source, function, (contract, &view), &mut statements);
             let uses = self.build.source(source).ast.placements.uses.iter();
             used.extend(uses.filter(|known| known.function == function.span).map(|known| known.structure.as_str()));
         }
         self.add_used(&used, program, &deployed, &mut statements);
         if statements.places_by_argument {
-            for (structure, source, stated) in self.passed(contract) {
-                if self.is_more_than_a_word(source, structure) {
-                    self.add_pointer(source, structure, stated, &mut statements);
+            for PassedStruct { structure, stated, source, is_word } in self.passed(program.contract) {
+                // The constructor runs only a part of the contract's code.
+                if !is_word && (program.stage == Stage::Runtime || used.contains(structure.as_str())) {
+                    self.add_pointer(source, &structure, stated, &mut statements);
                 }
             }
         }
         Some(statements)
     }
 
-    /// The structs that a contract places at constant slots which it passes as arguments, each with the file that places it.
-    pub(super) fn passed(&self, contract: &'a Contract) -> Vec<(&'a str, SourceId, StatedSlot)> {
+    /// The structs that a contract places at constant slots which it passes as arguments.
+    pub(super) fn passed(&self, contract: ContractId) -> Vec<PassedStruct> {
+        self.build.derived(("passed structs", contract), || self.follow_passed_slots(self.build.contract(contract)))
+    }
+
+    fn follow_passed_slots(&self, contract: &'a Contract) -> Vec<PassedStruct> {
         let deployed = self.names.lineage(contract.source, &contract.name);
-        let mut placed = Vec::new();
+        let mut structs = Vec::new();
         for passed in self.names.semantics.view(contract).passed_slots() {
             let scope =
                 Scope::of(&self.names, passed.origin.source(), passed.origin.enclosing_contract().name(), &deployed);
             if let Some(stated) = scope.slot(&passed.slot).filter(|stated| !stated.is_standard()) {
-                placed.push((passed.structure, passed.placed_in, stated));
+                let (source, structure) = (passed.placed_in, passed.structure);
+                let is_word = self.is_word(source, structure);
+                structs.push(PassedStruct { structure: structure.to_owned(), stated, source, is_word });
             }
         }
-        placed
+        structs
     }
 
-    /// False for a general struct such as `AddressSlot`, whose slot is known by its constant.
-    fn is_more_than_a_word(&self, source: SourceId, structure: &str) -> bool {
+    /// Whether a struct has a single member, which is no mapping, struct or array.
+    fn is_word(&self, source: SourceId, structure: &str) -> bool {
         let Some((_, declaration)) = self.names.semantics.struct_declarations(source, structure).next() else {
-            return false;
+            return true;
         };
-        match &declaration.members[..] {
-            [only] => only.ty.starts_with("mapping(") || only.ty.starts_with("struct ") || only.ty.contains('['),
-            _ => true,
-        }
+        let [only] = &declaration.members[..] else { return false };
+        !only.ty.starts_with("mapping(") && !only.ty.starts_with("struct ") && !only.ty.contains('[')
     }
 
     /// Adds the pointers to `used` structs whose slots the program pushes.
@@ -211,7 +229,14 @@ impl<'a> ClaimReader<'a> {
         selectors.filter_map(definition).filter_map(index).collect()
     }
 
-    fn add(&'a self, source: SourceId, function: &'a Function, contract: &'a Contract, to: &mut SlotUses) {
+    /// Adds the slot uses of a function. The contract's `view` is made when a function first needs it.
+    fn add(
+        &'a self,
+        source: SourceId,
+        function: &'a Function,
+        (contract, view): (&'a Contract, &OnceCell<ContractView<'a>>),
+        to: &mut SlotUses,
+    ) {
         let deployed = self.names.lineage(contract.source, &contract.name);
         let scope = Scope::of(&self.names, source, &function.contract, &deployed);
         let Placements { pointers, accesses, mentions, calls, .. } = &self.build.source(source).ast.placements;
@@ -221,7 +246,7 @@ impl<'a> ClaimReader<'a> {
                 Some(stated) => self.add_pointer(source, &pointer.structure, stated, to),
                 None => {
                     to.computes_slots = true;
-                    to.places_by_argument |= self.is_more_than_a_word(source, &pointer.structure);
+                    to.places_by_argument |= !self.is_word(source, &pointer.structure);
                 }
             }
         }
@@ -243,9 +268,9 @@ impl<'a> ClaimReader<'a> {
                 None => {}
             }
         }
-        let view = LazyCell::new(|| self.names.semantics.view(contract));
         for call in calls.iter().filter(|call| is_inside(call.span) && self.takers.may_run(call)) {
-            for parameter in self.takers.parameters(&view, source, call) {
+            let view = view.get_or_init(|| self.names.semantics.view(contract));
+            for parameter in self.takers.parameters(view, source, call) {
                 let stated = call.arguments.get(parameter.index as usize).and_then(|slot| scope.slot(slot));
                 if let Some(stated) = stated.filter(|stated| !stated.is_standard()) {
                     let raw = self.raw_slot(to, stated, parameter.is_transient);
