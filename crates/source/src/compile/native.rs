@@ -1,4 +1,4 @@
-//! Downloads native compilers from the Solidity team's server into Bellwether's cache. svm's folder is only read: a new release there
+//! Downloads native compilers into Bellwether's cache, from the same places as forge. svm's folder is only read: a new release there
 //! would change the compiler of the user's next `forge build`.
 
 use super::cache_files::STAGED;
@@ -13,7 +13,13 @@ use std::{
     time::Duration,
 };
 
+/// The Solidity team's server.
 const SERVER: &str = "https://binaries.soliditylang.org";
+/// Builds for Arm that are older than the Solidity team's, at the commits that svm 0.5.32 pins.
+const OLD_LINUX_ARM: &str =
+    "https://raw.githubusercontent.com/nikitastupin/solc/2287d4326237172acf91ce42fd7ec18a67b7f512/linux/aarch64";
+const OLD_MACOS_ARM: &str =
+    "https://raw.githubusercontent.com/alloy-rs/solc-builds/e4b80d33bc4d015b2fc3583e217fbf248b2014e1/macosx/aarch64";
 /// The folder of the executables, beside the packages from npm.
 const FOLDER: &str = "native";
 /// The pauses before a request is repeated. Heuristic.
@@ -90,9 +96,7 @@ impl DownloadError {
             }
             Self::Certificate(_) => "add your proxy's certificate to the system's".to_owned(),
             Self::Status(_) | Self::Damaged => "the next run tries again".to_owned(),
-            Self::Unpublished | Self::DoesNotStart => {
-                format!("try `svm install {version}`, which has more builds for Arm, or put solc on PATH")
-            }
+            Self::Unpublished | Self::DoesNotStart => format!("put a build of solc {version} on PATH"),
             Self::NotSaved(_) => "free some space, or set `cache` to another folder".to_owned(),
         }
     }
@@ -120,16 +124,14 @@ pub(super) struct Downloads {
 }
 
 impl Downloads {
-    /// `None` on a system without native compilers. Apple's and Microsoft's Arm systems can run those for x64.
-    pub(super) fn official(limit: Duration) -> Option<Self> {
-        let platform = match (OS, ARCH) {
-            ("windows", _) => "windows-amd64",
-            ("macos", _) => "macosx-amd64",
-            ("linux", "x86_64") => "linux-amd64",
-            ("linux", "aarch64") => "linux-arm64",
-            _ => return None,
-        };
-        Some(Self { url: format!("{SERVER}/{platform}"), limit, pauses: PAUSES })
+    /// Where this system gets a release. `None` on a system without native compilers.
+    pub(super) fn of_release(version: &Version, limit: Duration) -> Option<Self> {
+        Some(Self { url: folder_url((OS, ARCH), version)?, limit, pauses: PAUSES })
+    }
+
+    /// The platform whose list has every release.
+    pub(super) fn with_all_releases(limit: Duration) -> Self {
+        Self { url: format!("{SERVER}/linux-amd64"), limit, pauses: PAUSES }
     }
 
     /// Sends each request once, for a caller that can do without the answer.
@@ -177,6 +179,20 @@ impl Downloads {
     }
 }
 
+/// The folder that has a release's executable for a system. Apple's and Microsoft's Arm systems can run those for x64.
+fn folder_url(system: (&str, &str), version: &Version) -> Option<String> {
+    let release = (version.major, version.minor, version.patch);
+    Some(match system {
+        ("windows", _) => format!("{SERVER}/windows-amd64"),
+        ("macos", "aarch64") if ((0, 8, 5)..(0, 8, 24)).contains(&release) => OLD_MACOS_ARM.to_owned(),
+        ("macos", _) => format!("{SERVER}/macosx-amd64"),
+        ("linux", "x86_64") => format!("{SERVER}/linux-amd64"),
+        ("linux", "aarch64") if release < (0, 8, 31) => OLD_LINUX_ARM.to_owned(),
+        ("linux", "aarch64") => format!("{SERVER}/linux-arm64"),
+        _ => return None,
+    })
+}
+
 /// Writes an executable in `folder` and moves it into place, so that it is never seen half written.
 fn save(bytes: &[u8], folder: &Path, path: &Path) -> std::io::Result<()> {
     std::fs::create_dir_all(folder.join(FOLDER))?;
@@ -198,15 +214,18 @@ mod tests {
         net::TcpListener,
     };
 
-    /// A server on loopback with a good 0.8.1, a damaged 0.8.2, a missing 0.8.3 and an archive of 0.8.4. Its
+    /// A server on loopback with a good 0.8.0 and 0.8.1, a damaged 0.8.2, a missing 0.8.3 and an archive of 0.8.4. Its
     /// first requests fail, and so do all without a User-Agent.
     fn server(failures: usize) -> Downloads {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
-        let checksum = hex::encode_prefixed(Sha256::digest("/good"));
+        // The lists of the older builds for Arm have no `0x`.
+        let checksum =
+            |patch| format!("{}{}", if patch == 0 { "" } else { "0x" }, hex::encode(Sha256::digest("/good")));
+        let build = |patch| json!({ "version": format!("0.8.{patch}"), "sha256": checksum(patch) });
         let list = json!({
-            "builds": Vec::from_iter((1..5).map(|it| json!({ "version": format!("0.8.{it}"), "sha256": checksum }))),
-            "releases": { "0.8.1": "good", "0.8.2": "damaged", "0.8.3": "missing", "0.8.4": "old.zip" },
+            "builds": Vec::from_iter((0..5).map(build)),
+            "releases": { "0.8.0": "good", "0.8.1": "good", "0.8.2": "damaged", "0.8.3": "missing", "0.8.4": "old.zip" },
         });
         std::thread::spawn(move || {
             for (number, mut stream) in listener.incoming().flatten().enumerate() {
@@ -222,6 +241,24 @@ mod tests {
             }
         });
         Downloads { url, limit: Duration::from_secs(60), pauses: &[Duration::ZERO; 2] }
+    }
+
+    #[test]
+    fn arm_gets_other_builds_only_where_the_solidity_team_has_none() {
+        for (system, patch, folder) in [
+            (("linux", "aarch64"), 30, OLD_LINUX_ARM),
+            (("linux", "aarch64"), 31, "/linux-arm64"),
+            (("linux", "x86_64"), 30, "/linux-amd64"),
+            (("macos", "aarch64"), 4, "/macosx-amd64"),
+            (("macos", "aarch64"), 5, OLD_MACOS_ARM),
+            (("macos", "aarch64"), 23, OLD_MACOS_ARM),
+            (("macos", "aarch64"), 24, "/macosx-amd64"),
+            (("macos", "x86_64"), 23, "/macosx-amd64"),
+        ] {
+            let url = folder_url(system, &Version::new(0, 8, patch)).unwrap();
+            assert_eq!(url.trim_start_matches(SERVER), folder, "{system:?} 0.8.{patch}");
+        }
+        assert_eq!(folder_url(("freebsd", "x86_64"), &Version::new(0, 8, 30)), None);
     }
 
     #[test]
@@ -249,5 +286,6 @@ mod tests {
         assert_eq!([install(4), install(5)], [Err(DownloadError::Unpublished), Err(DownloadError::Unpublished)]);
         assert_eq!(compilers(folder.path()), [(Version::new(0, 8, 1), good)].into());
         assert_eq!(folder.path().read_dir().unwrap().count(), 1);
+        assert!(install(0).is_ok());
     }
 }

@@ -194,7 +194,7 @@ impl Shared {
     fn fetch(&self, version: &Version, has_native: bool, npm: &Npm) -> Result<(), Vec<String>> {
         let mut attempts = Vec::new();
         match (native::is_enabled() && !has_native)
-            .then(|| self.download(version, Downloads::official(self.limits.fetch), npm))
+            .then(|| self.download(version, Downloads::of_release(version, self.limits.fetch), npm))
         {
             Some(Ok(())) => return Ok(()),
             Some(Err(error)) => attempts.push(format!("download of {version}: {error}")),
@@ -353,7 +353,7 @@ impl ProjectToolchain {
             return solc;
         }
         let (shared, wanted, npm) = (self.shared.clone(), version.clone(), self.npm());
-        let downloads = Downloads::official(self.shared.limits.fetch).map(Downloads::without_retries);
+        let downloads = Downloads::of_release(&version, self.shared.limits.fetch).map(Downloads::without_retries);
         let download = move || shared.download(&wanted, downloads, &npm).map_err(|error| vec![error]);
         self.shared.fetches.order((self.folder.clone(), version.clone()), download);
         if !self.shared.fetches.are_awaited() {
@@ -382,7 +382,8 @@ impl ProjectToolchain {
         if self.offline {
             return published::stored(&self.folder);
         }
-        let native = || Some(Downloads::official(fetch::LIST_LIMIT)?.without_retries().list().ok()?.into_versions());
+        let native =
+            || Some(Downloads::with_all_releases(fetch::LIST_LIMIT).without_retries().list().ok()?.into_versions());
         published::current(&self.folder, || self.npm().releases().or_else(native))
     }
 
