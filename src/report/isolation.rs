@@ -1,14 +1,15 @@
-//! Says when tests that pass here may fail under a newer forge, which isolates their calls by default.
+//! Says when invariants that hold here may fail under a newer forge, which isolates calls by default. Other tests are run both ways.
 
 use bellwether_evm::code::disassemble;
 use bellwether_source::{compile::Contract, project::ChainConfig};
 use bellwether_world::harness::{Harness, HarnessKind};
 use revm::bytecode::opcode;
 
-/// The note for a test contract that runs without isolation by a guess, and imports a contract that uses transient storage.
+/// The note for a test contract whose invariants run without isolation by a guess, if it imports code that uses transient storage.
 pub(super) fn note(project: &str, harness: &Harness) -> Option<String> {
     let is_guessed = harness.world.genesis.chain().is_some_and(|chain| ChainConfig::is_isolation_guessed(chain));
-    if harness.kind() != HarnessKind::Test || !is_guessed {
+    let has_invariants = harness.calls.rules().properties.iter().any(|property| property.kind.holds_in_all_states());
+    if harness.kind() != HarnessKind::Test || !is_guessed || !has_invariants {
         return None;
     }
     let build = &harness.build;
@@ -16,7 +17,7 @@ pub(super) fn note(project: &str, harness: &Harness) -> Option<String> {
     let mut contracts = imported.into_iter().flat_map(|source| build.contracts_in(source));
     contracts.any(|contract| writes_transient_storage(contract)).then(|| {
         format!(
-            "{project}: tests ran without isolation, as before forge 1.8; newer versions clear transient storage after \
+            "{project}: invariants ran without isolation, as before forge 1.8; newer versions clear transient storage after \
              each call of a test, so set `isolate` in foundry.toml"
         )
     })

@@ -45,14 +45,35 @@ fn a_longer_result_of_a_cheatcode_is_no_failure_of_the_test() {
 }
 
 #[test]
-fn tests_of_transient_storage_get_a_note_unless_isolation_is_decided() {
-    let test = "import '../src/Lock.sol'; contract LockTest { function test_it() public { new Lock().lock(); } }";
+fn invariants_on_transient_storage_get_a_note_unless_isolation_is_decided() {
+    let test = "import '../src/Lock.sol'; contract LockTest { function invariant_it() public { new Lock().lock(); } }";
     for (settings, store, has_note) in
         [("", "tstore", true), ("isolate = false", "tstore", false), ("", "sstore", false)]
     {
         let source = format!("contract Lock {{ function lock() external {{ assembly {{ {store}(0, 1) }} }} }}");
         let settings = format!("[profile.default]\n{settings}");
         let (_, text) = fuzz(&[("foundry.toml", &settings), ("src/Lock.sol", &source), ("test/Lock.t.sol", test)]);
-        assert_eq!(text.contains("tests ran without isolation"), has_note, "{text}");
+        assert_eq!(text.contains("invariants ran without isolation"), has_note, "{text}");
+    }
+}
+
+#[test]
+fn a_test_that_fails_only_with_isolation_is_named_unless_isolation_is_decided() {
+    let test = "
+        interface Vm { function warp(uint256 time) external; }
+        contract Gate { function pass() external returns (bool was) { assembly { was := tload(0) tstore(0, 1) } } }
+        contract GateTest {
+            Gate gate = new Gate();
+            function setUp() public { Vm(address(uint160(uint256(keccak256('hevm cheat code'))))).warp(77); }
+            function test_transient() public { gate.pass(); require(gate.pass()); }
+            function test_gas(uint8) public { uint gas = gasleft(); gate.pass(); require(gas - gasleft() < 20_000); }
+            function test_either() public { require(!gate.pass() && block.timestamp == 77); }
+        }";
+    for (settings, named) in [("", &["test_transient", "test_gas"][..]), ("isolate = false", &[])] {
+        let settings = format!("[profile.default]\nfuzz.runs = 8\n{settings}");
+        let (code, text) = fuzz(&[("foundry.toml", &settings), ("test/Gate.t.sol", test)]);
+        let remarks = text.lines().filter(|line| line.contains("passes without isolation"));
+        assert_eq!(Vec::from_iter(remarks.filter_map(|line| line.split('`').nth(1))), named, "{text}");
+        assert!(code == 0 && text.contains("3 passed"), "{text}");
     }
 }

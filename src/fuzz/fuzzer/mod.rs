@@ -20,6 +20,7 @@ mod frontier;
 mod guidance;
 mod histories;
 mod invariants;
+mod isolation;
 mod judge;
 mod keep;
 mod keys;

@@ -39,6 +39,8 @@ pub(crate) struct CallRecord {
     pub(crate) unjudged: BTreeMap<&'static str, Skip>,
     /// Whether a rule of a token standard was checked on a call, and held.
     pub(crate) held_standard: bool,
+    /// Whether a run of the test that passed fails with isolation.
+    pub(crate) fails_with_isolation: bool,
     /// The contracts, as `FILE:NAME`, whose upgrade validation was skipped in or before a call.
     pub(crate) unvalidated: BTreeSet<String>,
     /// The inputs that were dropped rather than kept waiting for a fork's state. They are not among the calls.
@@ -177,6 +179,10 @@ impl CallRecords {
         self.0.entry(call).or_default().held_standard = true;
     }
 
+    pub(crate) fn record_failure_with_isolation(&mut self, test: CallId) {
+        self.0.entry(test).or_default().fails_with_isolation = true;
+    }
+
     pub(crate) fn record_violation(
         &mut self,
         call: CallId,
@@ -189,6 +195,10 @@ impl CallRecords {
             failing_blocks.add(&observation.blocks);
             id()
         });
+    }
+
+    pub(crate) fn has_succeeded(&self, call: CallId) -> bool {
+        self.0.get(&call).is_some_and(|record| record.succeeded > 0)
     }
 
     /// The calls of a function that `vm.assume` rejected.
@@ -210,6 +220,7 @@ impl CallRecords {
             record.interrupted |= other.interrupted;
             record.unjudged.extend(other.unjudged);
             record.held_standard |= other.held_standard;
+            record.fails_with_isolation |= other.fails_with_isolation;
             record.unvalidated.extend(other.unvalidated);
             record.violations.extend(other.violations);
             record.failing_blocks.merge(&other.failing_blocks);

@@ -78,6 +78,13 @@ impl Session {
                 && record.succeeded == 0
             {
                 add_remark(*call, format!("`{name}` cannot be run: {why}"));
+            } else if record.fails_with_isolation && record.violations.is_empty() {
+                add_remark(
+                    *call,
+                    format!(
+                        "`{name}` passes without isolation, but fails with it, which is forge's default since 1.8; set `isolate` in foundry.toml"
+                    ),
+                );
             } else if call.target == InstanceId::MAIN
                 && harness.kind() == HarnessKind::Contract
                 && TOKEN_GETTERS.contains(&harness.calls.function(*call).signature.as_str())

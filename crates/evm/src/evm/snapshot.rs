@@ -370,6 +370,14 @@ impl Snapshot {
         Self { chain_id, ..self }
     }
 
+    /// The same state, in which each call of a test is a transaction of its own.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_isolation(self) -> Self {
+        let chain = self.chain.as_deref().map(|chain| Arc::new(ChainConfig { isolate: true, ..chain.clone() }));
+        Self { chain, ..self }
+    }
+
     /// `block.chainid`, unless a cheatcode has changed it.
     #[doc(hidden)]
     pub fn chain_id(&self) -> u64 {
