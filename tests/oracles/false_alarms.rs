@@ -320,6 +320,23 @@ fn an_id_that_equals_the_owners_address_is_not_the_owner() {
 }
 
 #[test]
+fn a_parameter_that_a_factory_holds_for_a_constructor_is_no_role() {
+    let factory = |constructor: &str, calls: &str| {
+        let source = format!(
+            "pragma solidity ^0.8.0; contract Pool {{ address public admin; constructor() {{ {constructor} }} }}
+            contract A {{ address public owner = msg.sender; uint fee;
+                function create() external {{ owner = msg.sender; new Pool(); }}
+                function setFee(uint next) external {{ require(msg.sender == owner); fee = next; }} }}"
+        );
+        reported(&source, calls)
+    };
+    let reads = "admin = A(msg.sender).owner();";
+    assert_eq!(factory(reads, "alice: create()"), "");
+    assert!(factory("", "alice: create()").contains("anyone can change the owner"));
+    assert!(factory(reads, "alice: create(); alice: setFee(7)").contains("anyone can take a privileged role"));
+}
+
+#[test]
 fn a_conversion_that_is_only_tested_for_zero_picks_the_low_bits() {
     let paths = |is_refused: &str| {
         let source = format!(

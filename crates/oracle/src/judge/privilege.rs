@@ -19,8 +19,8 @@ use crate::{
     },
     witness::{Checked::Violated, Witness},
 };
-use alloy_primitives::{Address, U256};
-use bellwether_evm::evm::{Branch, Edge, Operator, Snapshot, TEST_ADDRESS};
+use alloy_primitives::{Address, U256, keccak256};
+use bellwether_evm::evm::{Branch, CallKind, Edge, Operator, Snapshot, TEST_ADDRESS};
 use bellwether_source::{names::is_called_initializer, project::Level};
 use bellwether_world::{
     input::{
@@ -71,11 +71,19 @@ fn standard_role(lab: &mut Lab<'_>, whole: &Scenario, last: &Run) -> Judgement {
             let was = Term::before(owner.clone()).value(&mut lab.runner, run.last());
             was != Some(run.last().transaction.sender.into_word().into())
                 && law.breach(&mut lab.runner, run.last()).is_some()
+                && !is_read_by_constructor(run, &owner)
         };
         let Some(scenario) = changes(lab, last).then(|| alone(lab, whole, &changes)).flatten() else { return HELD };
         let loss = "`owner()` changes, although the owner made no call.".to_owned();
         Some(rated(lab, Witness::new(scenario, law.clone(), "anyone can change the owner", loss, REMEDY), &changes))
     })
+}
+
+/// Whether a contract that the last call creates reads a getter. A factory passes parameters in this way, so they are no roles.
+fn is_read_by_constructor(run: &Run, getter: &Query) -> bool {
+    let selector = &keccak256(&*getter.signature)[..4];
+    let reads = run.calls.iter().filter(|node| node.target == getter.contract && node.input.starts_with(selector));
+    reads.filter_map(|node| node.parent).any(|parent| run.calls[parent].kind == CallKind::Create)
 }
 
 /// The last call passes a check that, after setup, only a privileged account passes.
