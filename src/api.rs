@@ -43,7 +43,8 @@ pub mod compile {
     };
     #[doc(hidden)]
     pub use bellwether_source::compile::{
-        AnnotationFix, NameKind, SlowCompiler, SolcInput, Unsaved, annotation_completions, is_complete, solc_inputs,
+        AnnotationFix, NameKind, SlowCompiler, SolcInput, Unsaved, annotation_completions, has_rewritten_tests,
+        is_complete, solc_inputs,
     };
 }
 

@@ -3,7 +3,7 @@
 use super::check::Check;
 use crate::{lsp::remembered_trust, trust::REMEDY};
 use bellwether::{
-    compile::programs_in,
+    compile::{has_rewritten_tests, programs_in},
     project::{Layout, Project, ProjectError},
 };
 use std::path::Path;
@@ -37,6 +37,13 @@ pub(super) fn checks(mut project: Project, trusted: bool, checks: &mut Vec<Check
         } else {
             Check::problem("settings", warning.to_string(), "correct it; until then the default is used")
         });
+    }
+    if has_rewritten_tests(&project) {
+        checks.push(Check::note(
+            "artifacts",
+            "forge built with `dynamic_test_linking`, so tests that deploy a contract are compiled again here, once",
+            "to reuse forge's code for them, run `FOUNDRY_DYNAMIC_TEST_LINKING=false forge build`",
+        ));
     }
     trust(&mut project, trusted, checks);
     project

@@ -119,6 +119,18 @@ fn a_pre_release_has_to_be_installed() {
 }
 
 #[test]
+fn tests_that_forge_rewrote_get_a_note() {
+    let machine = Machine::new(&[("foundry.toml", "[profile.default]\n"), ("src/A.sol", SOURCE)]);
+    for preprocessed in [true, false] {
+        let paths = serde_json::json!({ "artifacts": "out", "build_infos": "out/build-info" });
+        let index = serde_json::json!({ "paths": paths, "files": {}, "preprocessed": preprocessed });
+        machine.write("project/cache/solidity-files-cache.json", &index.to_string());
+        let said = machine.said(&machine.doctor(&[]));
+        assert_eq!(said.contains("FOUNDRY_DYNAMIC_TEST_LINKING=false"), preprocessed, "{said}");
+    }
+}
+
+#[test]
 fn each_problem_is_reported_with_a_remedy() {
     let machine = Machine::new(&[
         ("foundry.toml", "[profile.default]\n"),

@@ -72,6 +72,8 @@ pub use crate::syntax::{
 };
 pub use crate::syntax::{Indirect, TRANSFERRED_TOKEN, used_indirectly};
 pub use annotations::{Annotations, Compiled as CompiledAnnotation};
+#[doc(hidden)]
+pub use artifacts::has_rewritten_tests;
 pub use build::{
     Build, Bytecode, Contract, ContractId, Diagnostic, Jump, LeftOut, Link, Severity, Source, SourceElement, SourceId,
     SourceRange,

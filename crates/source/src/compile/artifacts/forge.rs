@@ -23,6 +23,9 @@ use std::{
 pub(super) struct Index {
     paths: Paths,
     files: BTreeMap<String, Entry>,
+    /// Whether `dynamic_test_linking` was on.
+    #[serde(default)]
+    pub(super) preprocessed: bool,
     /// The build infos that were read, by id.
     #[serde(skip)]
     runs: Mutex<BTreeMap<String, Option<ForgeRun>>>,

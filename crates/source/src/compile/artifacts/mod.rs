@@ -47,6 +47,12 @@ pub(super) struct Reused {
 /// A compiler's version and its settings.
 type Wanted<'a> = (&'a Version, &'a Value);
 
+/// Whether forge's last build used `dynamic_test_linking`. It then compiles a rewritten text of each test that deploys a
+/// contract, and does not keep that text. Such code cannot be mapped to lines, so it is not reused.
+pub fn has_rewritten_tests(project: &Project) -> bool {
+    forge::Index::all(&project.outputs).iter().any(|index| index.preprocessed)
+}
+
 impl Artifacts {
     pub(super) fn new(project: &Project, graph: &Graph) -> Self {
         let plain = graph.files.values().filter(|file| file.annotations.is_empty());
