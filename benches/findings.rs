@@ -24,7 +24,7 @@ struct Report {
 
 #[derive(Deserialize)]
 struct Finding {
-    level: String,
+    severity: String,
     oracle: String,
     file: String,
     line: usize,
@@ -49,17 +49,18 @@ fn run() -> Result<(), Box<dyn Error>> {
     for project in projects {
         let name = project.file_name().unwrap_or_default().display();
         let output = Command::new(&executable).args(command).arg("--format=json").current_dir(&project).output()?;
-        let Ok(Report { findings }) = serde_json::from_slice(&output.stdout) else {
+        if output.stdout.is_empty() {
             say(&String::from_utf8_lossy(&output.stderr));
             line(&format!("| {name}: no report | | | | |"));
             continue;
-        };
+        }
+        let Report { findings } = serde_json::from_slice(&output.stdout).map_err(|error| format!("{name}: {error}"))?;
         let counts = counts(&findings);
         totals.iter_mut().zip(counts).for_each(|(total, count)| *total += count);
         line(&row(&name.to_string(), counts));
-        for Finding { level, oracle, file, line, message } in findings {
+        for Finding { severity, oracle, file, line, message } in findings {
             alarms.extend(
-                (level != "information").then(|| format!("- {name}/{file}:{line}: {level}[{oracle}] {message}")),
+                (severity != "information").then(|| format!("- {name}/{file}:{line}: {severity}[{oracle}] {message}")),
             );
         }
     }
@@ -68,10 +69,10 @@ fn run() -> Result<(), Box<dyn Error>> {
 }
 
 fn counts(findings: &[Finding]) -> [usize; 4] {
-    let of_level = |level: &str| findings.iter().filter(|finding| finding.level == level).count();
+    let count = |severity: &str| findings.iter().filter(|finding| finding.severity == severity).count();
     let assertions = findings.iter().filter(|finding| finding.oracle == "assertion");
     let lines = BTreeSet::from_iter(assertions.map(|finding| (&finding.file, finding.line)));
-    [of_level("error"), of_level("warning"), of_level("information"), lines.len()]
+    [count("error"), count("warning"), count("information"), lines.len()]
 }
 
 fn row(name: &str, counts: [usize; 4]) -> String {
