@@ -55,6 +55,25 @@ fn versions_are_paired_by_annotation_script_and_name() {
     }
 }
 
+#[test]
+fn a_string_at_a_passed_slot_is_compared() {
+    let version = |name: &str, members: &str, value: &str| {
+        format!(
+            "contract {name} is Uups {{ struct Data {{ {members} }} bytes32 constant SLOT = keccak256('gate');
+                function at(bytes32 slot) private pure returns (Data storage data) {{ assembly {{ data.slot := slot }} }}
+                function set() external {{ at(SLOT).label = {value}; }} }}"
+        )
+    };
+    let old = "uint256 label; uint256 toll;";
+    let upgrade = |members, value| {
+        let (gate, next) = (version("Gate", old, "7"), version("Next", members, value));
+        compare(&format!("{gate}\n/// @custom:oz-upgrades-from Gate\n{next}"), &[])
+    };
+    assert_eq!(upgrade(old, "8"), NONE);
+    let found = upgrade("string label;", "'a'");
+    assert!(found.iter().any(|finding| finding.contains("`label` is read as `string`")), "{found:?}");
+}
+
 /// A manifest with deployments whose variables are given as `Contract.name`.
 fn manifest(deployments: &[&[&str]]) -> String {
     let item = |name: &&str| {

@@ -27,10 +27,12 @@ pub fn upgrade_layouts(versions: [Compiled<'_>; 2]) -> Option<[Layout; 2]> {
         let read = |side: usize, it: &PlacedStruct| Layout::of_struct(versions[side].0, it.source, &it.name, it.slot);
         let Some(members) = read(0, placed).zip(read(1, successor)) else { continue };
         // A general struct of one word, such as `AddressSlot`, says nothing about a slot. Its constant is compared below.
-        let is_general = |side: usize, placed: &PlacedStruct| {
-            placed.is_passed_word && annotation(versions[side].0, placed).is_none()
+        let is_general = |side: usize, placed: &PlacedStruct, layout: &Layout| {
+            placed.is_passed_word
+                && layout.fields.iter().all(Field::is_value)
+                && annotation(versions[side].0, placed).is_none()
         };
-        if is_general(1, successor) || is_general(0, placed) && placed.name != successor.name {
+        if is_general(1, successor, &members.1) || is_general(0, placed, &members.0) && placed.name != successor.name {
             continue;
         }
         let name = annotation(versions[0].0, placed).unwrap_or(&placed.name);
