@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # `record.sh COMMIT EXECUTABLE` records what a release writes and accepts, for `cli/compatibility.rs`. Needs jq.
 # The folder COMMIT holds the release's bellwether.toml, and any sources to add to those of `project`.
-# Since 5e34eea8, the project COMMIT-tests is recorded too. So is each of these folders, if it exists: COMMIT-mutants;
+# Since 5e34eea8, the project COMMIT-tests is recorded too. So is each of these folders, if it exists: COMMIT-mutants; COMMIT-inputs;
 # COMMIT-recording, which needs the node_modules of Hardhat 2's test in HARDHAT_MODULES; COMMIT-fork, which needs anvil and curl.
 set -euo pipefail
 executable=$(realpath "$2")
@@ -85,9 +85,19 @@ if [ -d "$release-mutants" ]; then
   echo 'cache = "../mutants-cache"' >bellwether.toml
   "$executable" mutate --trust --workers 1 --seed 1 --executions 2000 --format json --write-tests |
     sed "s|$PWD|ROOT|g" >"$release-mutants/report.json"
-  cp ../mutants-cache/projects/*/mutants-1.json "$release-mutants"
+  cp ../mutants-cache/projects/*/mutants-*.json "$release-mutants"
   mkdir "$release-mutants/generated"
   cp test/*.bellwether.* "$release-mutants/generated"
+fi
+
+# Gas limits, proxies and long sequences: in findings, in a corpus and in a fleet's records.
+if [ -d "$release-inputs" ]; then
+  cd "$release-inputs"
+  rm -rf corpus findings shared
+  "$executable" fuzz . --workers 1 --seed 1 --executions 30000 --format json \
+    --out report.json --corpus corpus --findings findings || [ $? = 1 ]
+  "$executable" fuzz . --workers 1 --seed 1 --executions 30000 --join ./shared >/dev/null || [ $? = 1 ]
+  find shared -mindepth 1 -maxdepth 1 ! -name 1 -exec rm -rf {} +
 fi
 
 # A recording, and a corpus and findings in its worlds.
