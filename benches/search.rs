@@ -3,7 +3,7 @@
 
 mod support;
 
-use bellwether::project::Level;
+use bellwether_source::project::Level;
 use std::{path::Path, process::ExitCode};
 use support::{
     Mode,

@@ -7,10 +7,8 @@
 
 mod support;
 
-use bellwether::{
-    evm::{Call, Executor, Snapshot},
-    harness::Harness,
-};
+use bellwether_evm::evm::{Call, Executor, Snapshot};
+use bellwether_world::harness::Harness;
 use std::{
     hint::black_box,
     io::Write,
@@ -87,10 +85,10 @@ fn measure(harness: &Arc<Harness>, mode: Mode) -> Row {
     let mut executor = harness.executor();
     executor.start_tape();
     run_loop(harness, mode, &mut executor);
-    let tape = executor.take_tape();
+    let tape = executor.finish_tape();
 
     let mut bare = Executor::bare(harness.programs.clone(), version);
-    let gas = tape.iter().map(|(state, call)| bare.run(state, call).gas).sum::<u64>() / tape.len() as u64;
+    let gas = tape.iter().map(|(state, call)| bare.execute(state, call).gas).sum::<u64>() / tape.len() as u64;
     let (mut bares, mut observeds, mut loops, mut observed_ratios, mut loop_ratios) =
         (vec![], vec![], vec![], vec![], vec![]);
     for _ in 0..ROUNDS {
@@ -122,7 +120,7 @@ fn run_loop(harness: &Arc<Harness>, mode: Mode, executor: &mut Executor) {
 fn run_tape(executor: &mut Executor, tape: &[(Snapshot, Call)]) -> Duration {
     let started = Instant::now();
     for (state, call) in tape {
-        black_box(executor.run(state, call));
+        black_box(executor.execute(state, call));
     }
     started.elapsed()
 }

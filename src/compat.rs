@@ -11,46 +11,46 @@ pub mod archive {
     #[deprecated(note = "use `corpus::store::KeptFinding`")]
     pub type KeptFinding = crate::corpus::store::KeptFinding;
     #[deprecated(note = "use `harness::Key`")]
-    pub type Key = bellwether_world::harness::Key;
+    pub type Key = crate::harness::Key;
     #[deprecated(note = "use `corpus::store::Warn`")]
     pub type Warn = crate::corpus::store::Warn;
 }
 
 pub mod subject {
     #[deprecated(note = "use `harness::Harness`")]
-    pub type Subject = bellwether_world::harness::Harness;
-    #[deprecated(note = "use `harness::ExecutedStep`")]
-    pub type Step<'a> = bellwether_world::harness::ExecutedStep<'a>;
+    pub type Subject = crate::harness::Harness;
+    #[deprecated(note = "use `harness::Step`")]
+    pub type Step<'a> = crate::harness::Step<'a>;
 }
 
 pub mod code {
     #[deprecated(note = "use `code::CodeChange`")]
-    pub type Change = bellwether_evm::code::CodeChange;
+    pub type Change = crate::code::CodeChange;
     #[deprecated(note = "use `code::ContractLineage`")]
-    pub type Descent = bellwether_evm::code::ContractLineage;
+    pub type Descent = crate::code::ContractLineage;
     #[deprecated(note = "use `code::StackEffect`")]
-    pub type Leaves = bellwether_evm::code::StackEffect;
+    pub type Leaves = crate::code::StackEffect;
     #[deprecated(note = "use `code::WordOrigin`")]
-    pub type Origin = bellwether_evm::code::WordOrigin;
+    pub type Origin = crate::code::WordOrigin;
 }
 
 pub mod evm {
     use alloy_primitives::U256;
 
     #[deprecated(note = "use `evm::AccountState`")]
-    pub type Account = bellwether_evm::evm::AccountState;
+    pub type Account = crate::evm::AccountState;
     #[deprecated(note = "use `world::ActorRole`")]
-    pub type Role = bellwether_world::world::ActorRole;
+    pub type Role = crate::world::ActorRole;
     #[deprecated(note = "use `evm::TraceStep`")]
-    pub type Step = bellwether_evm::evm::TraceStep;
+    pub type Step = crate::evm::TraceStep;
     #[deprecated(note = "use `evm::CallTarget`")]
-    pub type Target = bellwether_evm::evm::CallTarget;
+    pub type Target = crate::evm::CallTarget;
     #[deprecated(note = "use `world::World`")]
-    pub type World = bellwether_world::world::World;
+    pub type World = crate::world::World;
     #[deprecated(note = "use `world::WorldError`")]
-    pub type WorldError = bellwether_world::world::WorldError;
+    pub type WorldError = crate::world::WorldError;
     #[deprecated(note = "use `oracle::SENTINEL_SLOT`")]
-    pub const PROBE: U256 = bellwether_oracle::oracle::SENTINEL_SLOT;
+    pub const PROBE: U256 = crate::oracle::SENTINEL_SLOT;
 
     #[deprecated(note = "use `oracle::SENTINEL_SLOT`")]
     pub fn probe_near(slot: U256) -> U256 {
@@ -59,17 +59,18 @@ pub mod evm {
 }
 
 pub mod finding {
-    use bellwether_finding::{Discovery, Finding, TextRange, describe, shows, shrink};
-    use bellwether_oracle::oracle::{OracleSet, Violation};
-    use bellwether_source::{
+    use crate::{
         compile::{SourceId, Span},
+        finding::{Discovery, Finding, TextRange, describe, shows, shrink},
+        harness::Harness,
+        input::Sequence,
+        oracle::{OracleSet, Violation},
         project::Level,
     };
-    use bellwether_world::{harness::Harness, input::Sequence};
     use std::sync::Arc;
 
     #[deprecated(note = "use `finding::TextRange`")]
-    pub type Lines = bellwether_finding::TextRange;
+    pub type Lines = crate::finding::TextRange;
 
     #[deprecated(note = "use `LineIndex::position`")]
     pub fn lines(harness: &Harness, source: SourceId, span: Span) -> TextRange {
@@ -114,44 +115,60 @@ pub mod fuzz {
     pub type Weight = crate::corpus::MemoryCharge;
 }
 
+pub mod input {
+    #[deprecated(note = "use `input::EnvStep`")]
+    pub type Delay = crate::input::EnvStep;
+    #[deprecated(note = "use `input::FunctionKind`")]
+    pub type Kind = crate::input::FunctionKind;
+    #[deprecated(note = "use `input::ValuePart`")]
+    pub type Part = crate::input::ValuePart;
+    #[deprecated(note = "use `input::ValueSource`")]
+    pub type Source<'a> = crate::input::ValueSource<'a>;
+}
+
+pub mod sequence {
+    #[allow(deprecated, reason = "the alias has two paths")]
+    pub use super::input::Delay;
+
+    #[deprecated(note = "use `input::Deployment`")]
+    pub type Deployment = crate::input::Deployment;
+    #[deprecated(note = "use `input::Field`")]
+    pub type Field = crate::input::Field;
+    #[deprecated(note = "use `input::Transaction`")]
+    pub type Transaction = crate::input::Transaction;
+}
+
 pub mod lookahead {
     #[deprecated(note = "use `lookahead::WorkCounts`")]
-    pub type Work = bellwether_analysis::lookahead::WorkCounts;
+    pub type Work = crate::lookahead::WorkCounts;
 }
 
 pub mod oracle {
     #[deprecated(note = "use `oracle::OracleSet`")]
-    pub type Bench = bellwether_oracle::oracle::OracleSet;
+    pub type Bench = crate::oracle::OracleSet;
     #[deprecated(note = "use `oracle::Execution`")]
-    pub type Scene<'a> = bellwether_oracle::oracle::Execution<'a>;
+    pub type Scene<'a> = crate::oracle::Execution<'a>;
     #[deprecated(note = "use `OracleMeta::id`")]
     pub const ARBITRARY_WRITE: &str = "arbitrary-write";
 }
 
 pub mod project {
     #[deprecated(note = "use `project::SettingKind`")]
-    pub type Kind = bellwether_source::project::SettingKind;
+    pub type Kind = crate::project::SettingKind;
     #[deprecated(note = "use `project::FileRole`")]
-    pub type Role = bellwether_source::project::FileRole;
+    pub type Role = crate::project::FileRole;
 
     #[deprecated(note = "use `OracleMeta::level`")]
-    pub fn default_level(oracle: &str) -> Option<bellwether_source::project::Level> {
-        bellwether_oracle::oracle::find(oracle).map(|oracle| oracle.meta().level)
+    pub fn default_level(oracle: &str) -> Option<crate::project::Level> {
+        crate::oracle::find(oracle).map(|oracle| oracle.meta().level)
     }
 }
 
 pub mod solve {
     #[deprecated(note = "use `solve::WorkBudget`")]
-    pub type Fuel = bellwether_analysis::solve::WorkBudget;
+    pub type Fuel = crate::solve::WorkBudget;
     #[deprecated(note = "use `solve::StepRange`")]
-    pub type Span = bellwether_analysis::solve::StepRange;
-}
-
-impl crate::corpus::Coverage {
-    #[deprecated(note = "use `has_edge`")]
-    pub fn has_side(&self, program: bellwether_evm::code::ProgramId, pc: u32, taken: bool) -> bool {
-        self.has_edge(program, pc, taken)
-    }
+    pub type Span = crate::solve::StepRange;
 }
 
 impl crate::fuzz::Campaign {

@@ -2,7 +2,9 @@
 //!
 //! Load a [`Project`](project::Project), compile it with a [`Compiler`](compile::Compiler), and give the build to a
 //! [`Campaign`](fuzz::Campaign). The campaign sends [`Event`](fuzz::Event)s until it is stopped, and takes a new build after each
-//! edit. Each [`Finding`](finding::Finding) has been replayed from a fresh deployment. `ARCHITECTURE.md` maps the modules.
+//! edit. Each [`Finding`](finding::Finding) has been replayed from a fresh deployment.
+//!
+//! This crate is the stable API. It re-exports or adapts the inner crates, which `ARCHITECTURE.md` maps.
 //!
 //! ```
 //! use bellwether::{
@@ -28,22 +30,23 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 
-mod api;
+pub mod code;
 mod compat;
+pub mod compile;
+mod convert;
 pub mod corpus;
 pub mod diff;
+pub mod evm;
+pub mod finding;
 pub mod fuzz;
-#[doc(hidden)]
-pub mod mutate;
-#[doc(hidden)]
-pub mod recorder;
+pub mod harness;
+pub mod input;
+pub mod lookahead;
+pub mod oracle;
+pub mod project;
 pub mod report;
-mod search;
-#[doc(hidden)]
-pub mod suggest;
+pub mod solve;
 pub mod tuning;
+pub mod world;
 
-pub use api::*;
-#[doc(hidden)]
-pub use bellwether_world::recording;
 pub use compat::{archive, subject};

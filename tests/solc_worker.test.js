@@ -13,7 +13,7 @@ const { after, before, describe, test } = require('node:test');
 const WORKER = path.join(__dirname, '..', 'crates', 'source', 'src', 'compile', 'solc_worker.js');
 const PACKAGES = process.env.BELLWETHER_TEST_PACKAGES;
 const NEWEST = '0.8.37';
-const RELEASES = ['0.4.11', '0.4.26', '0.5.17', '0.6.12', '0.7.6', NEWEST];
+const RELEASES = process.argv.length > 2 ? process.argv.slice(2) : [NEWEST];
 
 const COUNTER = 'contract Counter { uint count; function add(uint n) public returns (uint) { count += n; return count; } }';
 

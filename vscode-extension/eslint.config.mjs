@@ -18,4 +18,6 @@ export default tseslint.config(
   },
   // The hook of `bellwether record` is loaded with `--require`.
   { files: ["**/*.cjs"], rules: { "@typescript-eslint/no-require-imports": "off" } },
+  // The tests' scripts have no types.
+  { files: ["tests/support/*.cjs"], ...tseslint.configs.disableTypeChecked },
 );

@@ -10,7 +10,8 @@ use crate::{
     },
     without,
 };
-use bellwether::{fuzz::Techniques, harness::Harness};
+use bellwether_fuzzer::Techniques;
+use bellwether_world::harness::Harness;
 use std::sync::Arc;
 
 /// The transaction counts at which coverage is measured.

@@ -18,7 +18,9 @@ mod suite;
 #[path = "../support/mod.rs"]
 mod support;
 
-use bellwether::{fuzz::Techniques, harness::Harness, tuning::Tuning};
+use bellwether_fuzzer::Techniques;
+use bellwether_search::tuning::Tuning;
+use bellwether_world::harness::Harness;
 use std::{process::ExitCode, sync::Arc};
 use suite::{CASES, Case, EXAMPLES};
 use support::{

@@ -9,11 +9,9 @@ use crate::{
         statistics::{a12, mann_whitney, median},
     },
 };
-use bellwether::{
-    fuzz::{Fuzzer, Session, Techniques},
-    harness::Harness,
-    project::Config,
-};
+use bellwether_fuzzer::{Fuzzer, Session, Techniques};
+use bellwether_source::project::Config;
+use bellwether_world::harness::Harness;
 use std::{
     sync::Arc,
     time::{Duration, Instant},

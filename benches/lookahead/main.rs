@@ -10,11 +10,9 @@ mod search;
 #[path = "../support/mod.rs"]
 mod support;
 
-use bellwether::{
-    code::{BlockId, ProgramId},
-    fuzz::{Configuration, Targets, Techniques},
-    harness::Harness,
-};
+use bellwether_evm::code::{BlockId, ProgramId};
+use bellwether_fuzzer::{Configuration, Targets, Techniques};
+use bellwether_world::harness::Harness;
 use search::{Goal, runs};
 use std::process::ExitCode;
 use support::{

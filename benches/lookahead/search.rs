@@ -1,12 +1,10 @@
 //! A search: one worker fuzzes until a target is reached.
 
 use crate::support::{Search, report::parallel, runs::Runs};
-use bellwether::{
-    code::{BlockId, ProgramId},
-    fuzz::{Fuzzer, Session, Target, TargetState, Targets, Techniques},
-    harness::Harness,
-    project::Config,
-};
+use bellwether_evm::code::{BlockId, ProgramId};
+use bellwether_fuzzer::{Fuzzer, Session, Target, TargetState, Targets, Techniques};
+use bellwether_source::project::Config;
+use bellwether_world::harness::Harness;
 use std::{sync::Arc, time::Instant};
 
 /// Transactions between two checks of the target.

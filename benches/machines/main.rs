@@ -11,12 +11,12 @@ mod rivals;
 #[path = "../support/mod.rs"]
 mod support;
 
-use bellwether::{
-    code::Programs,
+use bellwether_evm::code::Programs;
+use bellwether_source::{
     compile::{Compiler, default_cache},
-    harness::Harness,
     project::Project,
 };
+use bellwether_world::harness::Harness;
 use generator::{Machine, Part, generate};
 use rivals::Rivals;
 use std::{fs, io, path::Path, process::ExitCode, sync::Arc};

@@ -6,10 +6,10 @@ use crate::{
     campaign::{build, options, run},
     support::report::{line, say},
 };
-use bellwether::{
+use bellwether_finding::Finding;
+use bellwether_fuzzer::Options;
+use bellwether_source::{
     compile::{Build, SourceRange, Span},
-    finding::Finding,
-    fuzz::Options,
     project::{Level, Project},
 };
 use serde::Deserialize;

@@ -4,7 +4,8 @@ use crate::{
     campaign::{build, fuzz_with_errors},
     support::{fixture, report::line},
 };
-use bellwether::{oracle::OracleMeta, project::Project};
+use bellwether_oracle::oracle::OracleMeta;
+use bellwether_source::project::Project;
 use std::{
     collections::{BTreeMap, BTreeSet},
     path::PathBuf,

@@ -22,6 +22,11 @@ mod campaign;
 mod compilers;
 mod dataset;
 mod fixtures;
+#[path = "../../tests/support/search_path.rs"]
+mod search_path;
+#[allow(dead_code, reason = "shared with the tests")]
+#[path = "../../tests/support/shared_solc.rs"]
+mod shared_solc;
 mod speed;
 #[path = "../support/mod.rs"]
 mod support;

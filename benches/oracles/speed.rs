@@ -1,12 +1,10 @@
 //! The cost of the oracles: throughput with all of them, relative to `assertion` alone.
 
 use crate::support::{Mode, fuzzer_judged, harness, report::line, statistics::median};
-use bellwether::{
-    code::Programs,
-    harness::Harness,
-    oracle::OracleMeta,
-    project::{Config, Level, Project},
-};
+use bellwether_evm::code::Programs;
+use bellwether_oracle::oracle::OracleMeta;
+use bellwether_source::project::{Config, Level, Project};
+use bellwether_world::harness::Harness;
 use std::{
     path::Path,
     sync::Arc,

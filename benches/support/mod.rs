@@ -8,16 +8,15 @@ pub mod report;
 pub mod runs;
 pub mod statistics;
 
-use bellwether::{
-    code::Programs,
+use bellwether_evm::{code::Programs, evm::Executor};
+use bellwether_finding::Finding;
+use bellwether_fuzzer::{Fuzzer, Session, Techniques};
+use bellwether_search::tuning::Tuning;
+use bellwether_source::{
     compile::{Compiler, default_cache},
-    evm::Executor,
-    finding::Finding,
-    fuzz::{Fuzzer, Session, Techniques},
-    harness::Harness,
     project::{Config, Project},
-    tuning::Tuning,
 };
+use bellwether_world::harness::Harness;
 use std::{
     collections::BTreeSet,
     path::{Path, PathBuf},

@@ -8,7 +8,7 @@ use walkdir::WalkDir;
 
 fn main() -> Result<()> {
     let mut hasher = DefaultHasher::new();
-    for folder in ["src/compile", "src/spec", "src/syntax"] {
+    for folder in ["src/compile", "src/spec", "../syntax/src"] {
         writeln!(stdout(), "cargo::rerun-if-changed={folder}")?;
         for entry in WalkDir::new(folder).sort_by_file_name() {
             let entry = entry?;

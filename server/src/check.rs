@@ -13,12 +13,10 @@ use crate::{
     search_arguments::SearchArguments,
 };
 use anyhow::{Result, bail};
-use bellwether::{
-    code::Programs,
-    compile::{Build, Timeouts, Toolchain},
-    finding::Finding,
-    report::{Known, Report, check::CheckOutput},
-};
+use bellwether_evm::code::Programs;
+use bellwether_finding::Finding;
+use bellwether_report::{Known, Report, check::CheckOutput};
+use bellwether_source::compile::{Build, Timeouts, Toolchain};
 use edits::Edits;
 use search::Search;
 use std::{

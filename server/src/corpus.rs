@@ -15,7 +15,7 @@ use crate::{
     output,
 };
 use anyhow::{Result, bail};
-use bellwether::report::counted;
+use bellwether_report::counted;
 use clap::Subcommand;
 use std::process::ExitCode;
 

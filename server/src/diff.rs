@@ -10,14 +10,12 @@ use crate::{
     user_file,
 };
 use anyhow::{Context, Result, bail};
-use bellwether::{
-    compile::Build,
-    diff::{DiffReport, focus_on_edits},
-    fuzz::{Campaign, Event, Lines, Options, verdict::Skip},
-    oracle,
-    project::Project,
-    report::DiffOutput,
-};
+use bellwether_campaign::Campaign;
+use bellwether_diff::{DiffReport, focus_on_edits};
+use bellwether_fuzzer::{Event, Lines, Options, verdict::Skip};
+use bellwether_oracle::oracle;
+use bellwether_report::DiffOutput;
+use bellwether_source::{compile::Build, project::Project};
 use clap::ValueEnum;
 use std::{
     path::{Path, PathBuf},

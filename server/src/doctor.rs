@@ -10,10 +10,12 @@ mod forks;
 mod program;
 mod project;
 
-use crate::fork_arguments::ForkArguments;
-use crate::output::{self, Format};
+use crate::{
+    fork_arguments::ForkArguments,
+    output::{self, Format},
+};
 use anyhow::Result;
-use bellwether::report::counted;
+use bellwether_report::counted;
 use check::{Check, State};
 use program::Programs;
 use serde_json::json;

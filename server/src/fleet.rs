@@ -5,7 +5,7 @@ use crate::{
     output::{self, Format},
 };
 use anyhow::{Result, bail};
-use bellwether::report::{counted, rate};
+use bellwether_report::{counted, rate};
 use clap::Subcommand;
 use console::Term;
 use serde_json::{Value, json};

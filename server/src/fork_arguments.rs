@@ -1,6 +1,6 @@
 //! The options that choose a fork, for each command that runs tests.
 
-use bellwether::project::{ForkSettings, Project};
+use bellwether_source::project::{ForkSettings, Project};
 
 #[derive(Clone, clap::Args)]
 pub(crate) struct ForkArguments {

@@ -27,11 +27,12 @@ use crate::{
 };
 use anyhow::{Context, Result, bail};
 use arguments::Format;
-use bellwether::{
+use bellwether_finding::{Finding, Saved, check_format};
+use bellwether_fuzzer::Options;
+use bellwether_report::{Report, ReportedFinding};
+use bellwether_source::{
     compile::{Timeouts, Toolchain},
-    finding::Finding,
-    fuzz::Options,
-    report::{Report, ReportedFinding},
+    project::read_any_encoding,
 };
 use budget::Budget;
 use known::{Baseline, known};
@@ -116,7 +117,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
         joined.leave();
         report.exchange = Some(joined.counts());
     }
-    let forks = bellwether::fork::usage();
+    let forks = bellwether_fork::fork::usage();
     forks.iter().for_each(|usage| output::note(&format!("note: {usage}")));
     if forks.is_empty() && arguments.fork.has_url() {
         output::note(
@@ -207,6 +208,11 @@ fn write_findings(findings: &[ReportedFinding], folder: &Path) -> Result<()> {
     std::fs::create_dir_all(folder).with_context(|| format!("{} cannot be made", folder.display()))?;
     for reported in findings {
         let file = folder.join(format!("{}.json", reported.finding.id));
+        let existing = read_any_encoding(&file).ok().and_then(|text| serde_json::from_str(&text).ok());
+        if let Some(Err(newer)) = existing.map(|json| check_format(&json, Saved::NEWEST_FORMAT)) {
+            output::note(&format!("warning: {} is not replaced: it {newer}", file.display()));
+            continue;
+        }
         let text = serde_json::to_string_pretty(&reported.to_json())? + "\n";
         write_file(&file, &text)?;
     }

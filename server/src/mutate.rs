@@ -10,12 +10,14 @@ use crate::{
     user_file,
 };
 use anyhow::{Context, Result, bail};
-use bellwether::{
+use bellwether_fuzzer::Lines;
+use bellwether_mutate::{
+    self as mutate, Mutant, MutateError, Mutation, Options, Outcome, Results, Stage, WrittenTests,
+};
+use bellwether_report::{MutationOutput, SurvivorListing};
+use bellwether_source::{
     compile::{Build, cache_folder, project_folder},
-    fuzz::Lines,
-    mutate::{self, Mutant, MutateError, Mutation, Options, Outcome, Results, Stage, WrittenTests},
     project::Project,
-    report::{MutationOutput, SurvivorListing},
 };
 use clap::ValueEnum;
 use parking_lot::Mutex;

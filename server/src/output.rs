@@ -1,7 +1,7 @@
 //! Command line output: the only writer to standard output and standard error outside the language server. A closed
 //! pipe is not an error. The live line is a progress line at the bottom of the terminal, redrawn in place.
 
-use bellwether::finding::escape_terminal;
+use bellwether_finding::escape_terminal;
 use clap::ValueEnum;
 use console::Term;
 use parking_lot::Mutex;

@@ -11,12 +11,12 @@ use crate::{
     output,
 };
 use anyhow::{Context, Result, bail, ensure};
-use bellwether::{
+use bellwether_recorder::{Capture, verify};
+use bellwether_source::{
     compile::{Compiler, cache_folder},
     project::Project,
-    recorder::{Capture, verify},
-    recording::{FOLDER, Recording},
 };
+use bellwether_world::recording::{FOLDER, Recording};
 use std::{ffi::OsString, fs, io::Write, path::Path, process::ExitCode, sync::Arc, time::Duration};
 
 /// The arguments of `bellwether record`.

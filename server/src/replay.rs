@@ -2,16 +2,18 @@
 
 use crate::{baseline::LayoutBaseline, fork_arguments::ForkArguments, output, reported_findings, trust};
 use anyhow::{Context, Result, anyhow, bail};
-use bellwether::{
-    code::Programs,
+use bellwether_evm::code::Programs;
+use bellwether_finding::{Finding, FindingError, LayoutChecks, NOT_REPLAYED, Saved, describe, trace};
+use bellwether_fork::fork::with_missing_state;
+use bellwether_fuzzer::verdict::{Checked, Skip};
+use bellwether_oracle::oracle::{self, OracleSet};
+use bellwether_source::{
     compile::{Build, Compiler, cache_folder},
-    finding::{Finding, FindingError, LayoutChecks, NOT_REPLAYED, Saved, describe, trace},
-    fork::with_missing_state,
-    fuzz::verdict::{Checked, Skip},
+    project::{Project, read_any_encoding},
+};
+use bellwether_world::{
     harness::{Harness, ProxyWorld},
     input::Sequence,
-    oracle::{self, OracleSet},
-    project::{Project, read_any_encoding},
     world::Plans,
 };
 use std::{

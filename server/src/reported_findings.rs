@@ -2,10 +2,10 @@
 
 use crate::user_file;
 use anyhow::{Result, bail};
-use bellwether::{
+use bellwether_report::Report;
+use bellwether_source::{
     compile::{cache_folder, project_folder},
     project::Project,
-    report::Report,
 };
 use std::{
     fs,

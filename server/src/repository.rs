@@ -5,7 +5,7 @@
 //! `merge-base`, `ls-tree`, `ls-files` and `cat-file` are used.
 
 use anyhow::{Context, Result, anyhow, bail};
-use bellwether::compile;
+use bellwether_source::compile;
 use std::{
     collections::BTreeMap,
     io::{Seek, Write},

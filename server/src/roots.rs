@@ -1,7 +1,7 @@
 //! Resolves command line paths to projects, and projects to their folders in a corpus.
 
 use anyhow::{Result, bail};
-use bellwether::{
+use bellwether_source::{
     compile::folder_of_spelling,
     project::{FileIdentity, Project},
 };

@@ -3,7 +3,7 @@
 
 use crate::{search_arguments::SearchArguments, trust, user_file};
 use anyhow::{Context, Result};
-use bellwether::{
+use bellwether_source::{
     compile::{Compiler, Timeouts, Toolchain},
     project::{Config, Project},
 };

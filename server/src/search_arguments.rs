@@ -2,7 +2,7 @@
 
 use crate::{fork_arguments::ForkArguments, seed::random_seed};
 use anyhow::{Result, bail};
-use bellwether::compile::Build;
+use bellwether_source::compile::Build;
 use std::{path::Path, thread::available_parallelism};
 
 #[derive(Debug, clap::Args)]

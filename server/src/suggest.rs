@@ -9,14 +9,15 @@ use crate::{
     search_arguments::SearchArguments,
 };
 use anyhow::{Result, bail};
-use bellwether::{
+use bellwether_campaign::Campaign;
+use bellwether_fuzzer::{Event, Options};
+use bellwether_oracle::oracle::{self, UserCheck};
+use bellwether_rules::Suggestions;
+use bellwether_source::{
     compile::{Build, ContractId},
-    fuzz::{Campaign, Event, Options},
-    harness::HarnessKind,
-    oracle::{self, UserCheck},
     project::Config,
-    suggest::Suggestions,
 };
+use bellwether_world::harness::HarnessKind;
 use serde_json::json;
 use std::{
     collections::BTreeMap,

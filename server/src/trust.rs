@@ -3,9 +3,9 @@
 
 use crate::output;
 use anyhow::Result;
-use bellwether::{
+use bellwether_search::corpus::store::CorpusStore;
+use bellwether_source::{
     compile::{cache_folder, programs_in, project_folder},
-    corpus::store::CorpusStore,
     project::{Project, ProjectWarning},
 };
 use std::path::Path;

@@ -8,10 +8,10 @@ use crate::{
     user_file,
 };
 use anyhow::{Context, Result, anyhow, bail};
-use bellwether::{
+use bellwether_finding::{FileChange, Finding, RegressionError, TestFiles, Verified, host_path, regression_path};
+use bellwether_search::corpus::store::{FORM, Kind};
+use bellwether_source::{
     compile::{Compiler, cache_folder},
-    corpus::store::{FORM, Kind},
-    finding::{FileChange, Finding, RegressionError, TestFiles, Verified, host_path, regression_path},
     project::Project,
 };
 use std::{

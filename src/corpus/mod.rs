@@ -1,31 +1,15 @@
-//! `corpus` holds everything worth replaying, in memory and on disk: states and entries, the corpus that fuzzers of a
-//! session share, coverage, the memory account, and the files that outlive the process. Picking an entry, and using it, is
-//! decided elsewhere.
+//! States, entries and coverage, in memory and on disk.
 
-mod coverage;
-mod entry;
-pub mod exchange;
 pub mod formats;
-mod inherited;
-mod keys;
-mod local;
-pub(crate) mod memory;
-mod objective;
-mod replay;
-#[cfg(test)]
-pub(crate) mod sample;
-mod shared;
 mod state;
 pub mod store;
 
-pub use coverage::{Coverage, ReachedBy, Share};
-pub use entry::Entry;
-pub(crate) use entry::{LookaheadResult, PathInfo};
-pub(crate) use inherited::InheritedCorpus;
-pub use keys::Keys;
-pub(crate) use local::LocalCorpus;
-pub use memory::{MemoryAccount, MemoryCharge};
-pub use objective::Objective;
-pub(crate) use replay::{PrefixHash, ReplayQueue};
-pub(crate) use shared::{Shared, SharedCorpus};
-pub use state::State;
+pub use self::state::{Entry, State};
+pub use bellwether_search::corpus::{Coverage, Keys, MemoryAccount, MemoryCharge, Objective, ReachedBy, Share};
+
+/// Corpus sync between machines.
+pub mod exchange {
+    pub use bellwether_search::corpus::exchange::{
+        Counts, Exchange, GoalPart, MAX_RECORD, Mailbox, Record, Refusal, Topic,
+    };
+}

@@ -1,12 +1,12 @@
-//! A [`State`] is a snapshot worth starting from, and the sequence that reached it. States share their common prefix.
+//! The released [`State`] and [`Entry`].
 
-use super::{
-    keys::Keys,
-    memory::{self, MemoryAccount, MemoryCharge},
+use crate::{
+    convert::ToEngine,
+    corpus::{Keys, MemoryAccount},
+    evm::Snapshot,
+    input::{Sequence, Setup, Transaction},
 };
-use bellwether_evm::evm::Snapshot;
-use bellwether_repair::KnownCall;
-use bellwether_world::input::{Sequence, Setup, Transaction};
+use bellwether_search::corpus as engine;
 use std::sync::Arc;
 
 /// A state of the chain, and the sequence that reached it.
@@ -22,42 +22,15 @@ pub struct State {
     pub keys: Keys,
     /// The number of transactions that led here.
     pub depth: usize,
-    /// The last call that succeeded on the way here, linked to the earlier ones. These may have moved into the setup.
-    pub(crate) last_step: Option<Arc<KnownCall>>,
-    /// Like `depth`, but with the calls of a test that are in the setup.
-    pub(crate) length: usize,
-    /// Whether it follows a step that no finding may need, such as one of a test that no transaction can make.
-    pub(crate) is_impossible: bool,
-    /// The memory charge of the difference from the state before.
-    pub(crate) charge: MemoryCharge,
+    /// Holds the memory charge.
+    engine: Arc<engine::State>,
 }
 
 impl State {
     /// The state right after a setup.
     pub fn root(snapshot: Snapshot, setup: Setup, meter: &Arc<MemoryAccount>) -> Self {
-        let charge = meter.charge(size_of::<Self>() as u64 + memory::of_setup(&setup) + snapshot.bytes_beside(None));
-        Self::charged_root(snapshot, setup, charge)
-    }
-
-    /// The state after a setup that shares a prefix, and so most accounts, with the setup of `base`.
-    pub(crate) fn root_beside(base: &Self, snapshot: Snapshot, setup: Setup, meter: &Arc<MemoryAccount>) -> Self {
-        let own = size_of::<Self>() as u64 + memory::of_setup(&setup);
-        let charge = meter.charge(own + snapshot.bytes_beside(Some(&base.snapshot)));
-        Self::charged_root(snapshot, setup, charge)
-    }
-
-    fn charged_root(snapshot: Snapshot, setup: Setup, charge: MemoryCharge) -> Self {
-        Self {
-            snapshot,
-            setup: Arc::new(setup),
-            from: None,
-            keys: Keys::default(),
-            depth: 0,
-            last_step: None,
-            length: 0,
-            is_impossible: false,
-            charge,
-        }
+        let engine = Arc::new(engine::State::root(snapshot.clone(), setup.to_engine(), meter));
+        Self { snapshot, setup: Arc::new(setup), from: None, keys: Keys::default(), depth: 0, engine }
     }
 
     /// The state after a transaction that produced these keys.
@@ -68,58 +41,24 @@ impl State {
         snapshot: Snapshot,
         meter: &Arc<MemoryAccount>,
     ) -> Self {
-        let own = size_of::<Self>() as u64 + memory::of_transaction(&transaction) + keys.bytes();
-        let charge = meter.charge(own + snapshot.bytes_beside(Some(&before.snapshot)));
+        let engine =
+            engine::State::after(&before.engine, transaction.to_engine(), keys.clone(), snapshot.clone(), meter);
         Self {
             snapshot,
             setup: before.setup.clone(),
-            charge,
-            keys,
             from: Some((before.clone(), transaction)),
+            keys,
             depth: before.depth + 1,
-            last_step: before.last_step.clone(),
-            length: before.length + 1,
-            is_impossible: before.is_impossible,
+            engine: Arc::new(engine),
         }
-    }
-
-    /// Adds the record of the transaction that led here.
-    pub(crate) fn with_step(self, step: KnownCall, meter: &Arc<MemoryAccount>) -> Self {
-        let charge = meter.charge(self.charge.bytes() + step.bytes() + memory::of_transaction(&step.call));
-        Self { last_step: Some(Arc::new(step)), charge, ..self }
-    }
-
-    /// The steps after the setup, in order, each with the state before it.
-    pub(crate) fn steps(&self) -> Vec<(Arc<Self>, Arc<KnownCall>)> {
-        let mut steps = Vec::from_iter(self.ancestors().filter_map(Self::own_step));
-        steps.reverse();
-        steps
-    }
-
-    /// The step that led here, with the state before it. `None` after a setup, a test or a mere delay.
-    pub(crate) fn own_step(&self) -> Option<(Arc<Self>, Arc<KnownCall>)> {
-        let ((before, _), step) = (self.from.as_ref()?, self.last_step.as_ref()?);
-        let is_inherited = before.last_step.as_ref().is_some_and(|earlier| Arc::ptr_eq(earlier, step));
-        (!is_inherited).then(|| (before.clone(), step.clone()))
-    }
-
-    /// This state, and those before it back to the deployment.
-    pub(crate) fn ancestors(&self) -> impl Iterator<Item = &Self> {
-        std::iter::successors(Some(self), |state| state.from.as_ref().map(|(before, _)| &**before))
-    }
-
-    /// The last `count` transactions that led here, or fewer, in order.
-    pub(crate) fn last_calls(&self, count: usize) -> Vec<&Transaction> {
-        let calls = self.ancestors().filter_map(|state| state.from.as_ref()).map(|(_, call)| call);
-        let mut calls: Vec<_> = calls.take(count).collect();
-        calls.reverse();
-        calls
     }
 
     /// The sequence that leads here.
     pub fn sequence(&self) -> Sequence {
-        let transactions = self.last_calls(self.depth).into_iter().cloned().collect();
-        Sequence { setup: (*self.setup).clone(), transactions }
+        let steps = std::iter::successors(self.from.as_ref(), |(before, _)| before.from.as_ref());
+        let mut transactions = Vec::from_iter(steps.map(|(_, call)| call.clone()));
+        transactions.reverse();
+        Sequence { setup: Setup::clone(&self.setup), transactions }
     }
 
     /// The sequence that leads here, and then `transaction`.
@@ -140,4 +79,22 @@ impl State {
         }
         state.clone()
     }
+}
+
+/// A transaction that took a new path, with the state that it started from.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Entry {
+    /// The state that it starts from.
+    pub state: Arc<State>,
+    /// The call.
+    pub transaction: Transaction,
+    /// The path id.
+    pub path: u64,
+    /// The hash of its set of edges.
+    pub edges: u64,
+    /// The number of branches.
+    pub length: u64,
+    /// Whether the transaction added coverage.
+    pub covers_more: bool,
 }

@@ -1,8 +1,12 @@
-//! An [`Event`] is a message that a campaign sends while it runs.
+//! The released [`Event`].
 
-use bellwether_finding::Finding;
-use bellwether_source::compile::{Build, ContractId};
-use bellwether_world::harness::Harness;
+use crate::{
+    compile::{Build, ContractId},
+    convert::{IntoReleased, ToEngine},
+    finding::Finding,
+    harness::Harness,
+};
+use bellwether_fuzzer as engine;
 use std::sync::Arc;
 
 /// A message from a running campaign. Each event carries a build generation; events of older generations are stale.
@@ -75,5 +79,60 @@ pub enum Event {
     },
 }
 
+impl IntoReleased for engine::Event {
+    type Released = Event;
+
+    fn into_released(self) -> Event {
+        match self {
+            Self::Found { generation, finding } => Event::Found { generation, finding: finding.into_released() },
+            Self::Shrunk { generation, finding } => Event::Shrunk { generation, finding: finding.into_released() },
+            Self::Fixed { generation, id } => Event::Fixed { generation, id },
+            Self::Undeployable { generation, harness, why } => {
+                Event::Undeployable { generation, harness: harness.into_released(), why }
+            }
+            Self::Worldless { generation, build, contract, why } => {
+                Event::Worldless { generation, build, contract, why }
+            }
+            Self::Oversized { generation, harness, what } => {
+                Event::Oversized { generation, harness: harness.into_released(), what }
+            }
+            Self::Panicked { generation, contract, report } => Event::Panicked { generation, contract, report },
+            Self::Quiet { generation } => Event::Quiet { generation },
+        }
+    }
+}
+
+impl ToEngine for Event {
+    type Engine = engine::Event;
+
+    fn to_engine(&self) -> Self::Engine {
+        match self.clone() {
+            Self::Found { generation, finding } => engine::Event::Found { generation, finding: finding.to_engine() },
+            Self::Shrunk { generation, finding } => engine::Event::Shrunk { generation, finding: finding.to_engine() },
+            Self::Fixed { generation, id } => engine::Event::Fixed { generation, id },
+            Self::Undeployable { generation, harness, why } => {
+                engine::Event::Undeployable { generation, harness: harness.to_engine(), why }
+            }
+            Self::Worldless { generation, build, contract, why } => {
+                engine::Event::Worldless { generation, build, contract, why }
+            }
+            Self::Oversized { generation, harness, what } => {
+                engine::Event::Oversized { generation, harness: harness.to_engine(), what }
+            }
+            Self::Panicked { generation, contract, report } => engine::Event::Panicked { generation, contract, report },
+            Self::Quiet { generation } => engine::Event::Quiet { generation },
+        }
+    }
+}
+
 /// The receiver of a campaign's events. Called from the threads of the pool: it must not block.
 pub type EventSink = Arc<dyn Fn(Event) + Send + Sync>;
+
+impl ToEngine for EventSink {
+    type Engine = engine::EventSink;
+
+    fn to_engine(&self) -> Self::Engine {
+        let listener = self.clone();
+        Arc::new(move |event| listener(event.into_released()))
+    }
+}

@@ -1,128 +1,123 @@
-//! [`Options`] are the settings of a campaign: how it fuzzes, and which contracts.
+//! The released [`Options`] and [`Targets`].
 
-use super::{target::Targets, techniques::Techniques};
 use crate::{
+    code::{BlockId, ProgramId},
+    compile::{Build, ContractId, SourceId},
+    convert::{IntoReleased, ToEngine, mirror},
     corpus::{exchange::Exchange, store::CorpusStore},
-    tuning::overrides,
+    fuzz::{Lines, Target, TargetState, Techniques},
+    harness::Harness,
 };
-use bellwether_source::compile::{Build, ContractId, Source};
-use bellwether_world::harness::{Harness, HarnessKind};
-use std::{ops::RangeInclusive, path::PathBuf, sync::Arc};
+use bellwether_fuzzer as engine;
+use std::{ops::RangeInclusive, sync::Arc};
 
-/// The default of [`Options::quiet_after`], in transactions. Heuristic.
-pub(super) const QUIET_AFTER: u64 = 1_000_000;
-
-/// How to fuzz.
-#[derive(Debug, Clone)]
-pub struct Options {
-    /// The number of threads; at least one is started.
-    pub workers: usize,
-    /// The seed of all random numbers.
-    pub seed: u64,
-    /// The total transaction budget, if any. Shrinking is not counted, and may use at most 10 billion more gas once the
-    /// budget is spent.
-    pub executions: Option<u64>,
-    /// Whether to stop fuzzing a contract once its coverage has plateaued.
-    pub until_quiet: bool,
-    /// A contract is quiet (its coverage has plateaued) after this many transactions without new coverage or findings,
-    /// provided its total is at least three times the count at the last discovery. A million by default; a tenth is
-    /// enough at full branch coverage.
-    pub quiet_after: u64,
-    /// The contracts to fuzz, as `NAME`, `path.sol:NAME`, or `path.sol:*` for those of a file. Empty means all.
-    pub contracts: Vec<String>,
-    /// Lines to be reached. If empty, a contract without an earlier build gets the targets of a first build.
-    pub targets: Vec<Lines>,
-    /// The techniques that are switched on.
-    pub techniques: Techniques,
-    /// Whether the threads run at the lowest priority, except just after a build. In a shared pool, the pool's setting counts.
-    pub background: bool,
-    /// Whether to only replay the stored corpus, without fuzzing. The run ends if `until_quiet` is set.
-    pub replays_only: bool,
-    /// The store that persists corpus and findings. With `None`, they are lost when the process exits.
-    pub archive: Option<Arc<CorpusStore>>,
-    /// Syncs corpus and findings with other machines, if set.
-    pub exchange: Option<Arc<dyn Exchange>>,
-}
-
-/// Lines of a source.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Lines {
-    /// The absolute path of the source.
-    pub file: PathBuf,
-    /// The lines, counted from 1.
-    pub lines: RangeInclusive<usize>,
+mirror! {
+    /// How to fuzz.
+    #[derive(Debug, Clone)]
+    pub struct Options copies engine::Options {
+        /// The number of threads; at least one is started.
+        pub workers: usize,
+        /// The seed of all random numbers.
+        pub seed: u64,
+        /// The total transaction budget, if any. Shrinking is not counted, and may use at most 10 billion more gas once the
+        /// budget is spent.
+        pub executions: Option<u64>,
+        /// Whether to stop fuzzing a contract once its coverage has plateaued.
+        pub until_quiet: bool,
+        /// A contract is quiet (its coverage has plateaued) after this many transactions without new coverage or findings,
+        /// provided its total is at least three times the count at the last discovery. A million by default; a tenth is
+        /// enough at full branch coverage.
+        pub quiet_after: u64,
+        /// The contracts to fuzz, as `NAME`, `path.sol:NAME`, or `path.sol:*` for those of a file. Empty means all.
+        pub contracts: Vec<String>,
+        /// Lines to be reached. If empty, a contract without an earlier build gets the targets of a first build.
+        pub targets: Vec<Lines>,
+        /// The techniques that are switched on.
+        pub techniques: Techniques,
+        /// Whether the threads run at the lowest priority, except just after a build. In a shared pool, the pool's setting counts.
+        pub background: bool,
+        /// Whether to only replay the stored corpus, without fuzzing. The run ends if `until_quiet` is set.
+        pub replays_only: bool,
+        /// The store that persists corpus and findings. With `None`, they are lost when the process exits.
+        pub archive: Option<Arc<CorpusStore>> => twin,
+        /// Syncs corpus and findings with other machines, if set.
+        pub exchange: Option<Arc<dyn Exchange>>,
+    }
 }
 
 impl Default for Options {
     fn default() -> Self {
-        Self {
-            workers: 0,
-            seed: 0,
-            executions: None,
-            until_quiet: false,
-            quiet_after: overrides::quiet_after().unwrap_or(QUIET_AFTER),
-            contracts: Vec::new(),
-            targets: Vec::new(),
-            techniques: Techniques::default(),
-            background: false,
-            replays_only: false,
-            archive: None,
-            exchange: None,
-        }
+        engine::Options::default().into_released()
     }
 }
 
 impl Options {
     /// The targets of a contract: the wanted lines that are part of its code, or those of a first build if no lines are wanted.
     pub fn targets_of(&self, harness: &Harness) -> Targets {
-        if self.targets.is_empty() {
-            return Targets::of_first_build(harness);
-        }
-        let places = self
-            .targets
-            .iter()
-            .filter_map(|wanted| Some((harness.build.source_at(&wanted.file)?, wanted.lines.clone())));
-        Targets::of_places(harness, &places.collect::<Vec<_>>())
+        self.to_engine().targets_of(&harness.to_engine()).into_released()
     }
 
     /// The contracts of a build to fuzz: the project's deployable contracts that these options select. A contract in a
     /// test file must have tests or properties, stand in for an abstract contract, or be selected by name.
     pub fn contracts_of(&self, build: &Build) -> Vec<ContractId> {
-        build.contract_ids().filter(|id| self.wants(build, *id)).collect()
+        self.to_engine().contracts_of(build)
+    }
+}
+
+/// The targets of one contract and their states.
+#[derive(Debug, Default)]
+pub struct Targets {
+    pub(crate) engine: Arc<engine::Targets>,
+}
+
+impl Targets {
+    /// The targets of a first build: failing assertions and panics first, then all lines. A large world leaves out some
+    /// dependencies, which have sessions of their own.
+    pub fn of_first_build(harness: &Harness) -> Self {
+        engine::Targets::of_first_build(&harness.to_engine()).into_released()
     }
 
-    fn wants(&self, build: &Build, id: ContractId) -> bool {
-        let contract = build.contract(id);
-        let states_something = || {
-            self.contracts.iter().any(|contract| !contract.ends_with(":*"))
-                || HarnessKind::of(build, id) != HarnessKind::Contract
-                || build.is_test_heir(id)
-        };
-        let source = build.source(if build.is_wrapper(id) { build.shown_at(id).0 } else { contract.source });
-        if !contract.is_deployable()
-            || (bellwether_world::world::foundry::is_deselected(build, id)
-                && HarnessKind::of(build, id) == HarnessKind::Test)
-            || (self.contracts.is_empty() && bellwether_world::world::crytic::is_scaffolding(build, id))
-            || (source.foreign && !(source.is_test && states_something()))
-        {
-            return false;
-        }
-        let is_base_selected = |base: ContractId| {
-            let base = build.contract(base);
-            self.selects(build.source(base.source), &base.name)
-        };
-        self.contracts.is_empty()
-            || self.selects(source, &contract.name)
-            || build.stood_in_for(id).into_iter().any(is_base_selected)
+    /// Targets for these blocks, grouped by line; a failing assertion is a separate target. A constructor block also
+    /// adds the blocks that read the slots and immutables it sets.
+    pub fn of_blocks(harness: &Harness, blocks: impl IntoIterator<Item = (ProgramId, BlockId)>) -> Self {
+        engine::Targets::of_blocks(&harness.to_engine(), blocks).into_released()
     }
 
-    /// Whether one of `contracts` names a contract of this source.
-    fn selects(&self, source: &Source, contract: &str) -> bool {
-        self.contracts.iter().any(|wanted| match wanted.rsplit_once(':') {
-            Some((file, name)) => {
-                (name == "*" || contract == name) && (source.name == file || source.path.ends_with(file))
-            }
-            None => contract == wanted,
-        })
+    /// Targets for these lines of a source.
+    pub fn of_lines(harness: &Harness, source: SourceId, lines: RangeInclusive<usize>) -> Self {
+        engine::Targets::of_lines(&harness.to_engine(), source, lines).into_released()
+    }
+
+    /// Targets for lines of several sources, and for the assertions on them.
+    pub fn of_places(harness: &Harness, wanted: &[(SourceId, RangeInclusive<usize>)]) -> Self {
+        engine::Targets::of_places(&harness.to_engine(), wanted).into_released()
+    }
+
+    /// All targets, sorted by source and line. In a first build, failure targets come first.
+    pub fn list(&self) -> &[Target] {
+        self.engine.list()
+    }
+
+    /// The state of each target, in the same order.
+    pub fn states(&self) -> Vec<TargetState> {
+        self.engine.states()
+    }
+
+    /// Whether there are no targets.
+    pub fn is_empty(&self) -> bool {
+        self.engine.is_empty()
+    }
+
+    /// The number of open targets.
+    pub fn open(&self) -> usize {
+        self.engine.open()
+    }
+}
+
+impl IntoReleased for engine::Targets {
+    type Released = Targets;
+
+    fn into_released(self) -> Targets {
+        Targets { engine: Arc::new(self) }
     }
 }

@@ -7,12 +7,11 @@ use crate::support::{
     running::until_quiet,
     sandbox::Sandbox,
 };
-use bellwether::{
-    corpus::store::CorpusStore,
-    finding::Finding,
-    fuzz::{Campaign, Event, Options},
-    project::{Config, Level},
-};
+use bellwether_campaign::Campaign;
+use bellwether_finding::Finding;
+use bellwether_fuzzer::{Event, Options};
+use bellwether_search::corpus::store::CorpusStore;
+use bellwether_source::project::{Config, Level};
 use std::{
     collections::BTreeMap,
     fs,

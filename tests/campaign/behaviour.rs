@@ -1,12 +1,15 @@
 //! The behaviour diff between two builds.
 
-use crate::support::{campaign::start, forge::forge_test, sandbox::Sandbox, search::search_until};
-use bellwether::{
-    compile::Compiler,
-    diff::{DiffReport, Version},
-    finding::{Verified, VerifyError},
-    fuzz::{Event, Options},
+use crate::support::{
+    campaign::start,
+    forge::forge_test,
+    sandbox::Sandbox,
+    search::{assert_rate, search_until},
 };
+use bellwether_diff::{DiffReport, Version};
+use bellwether_finding::{Verified, VerifyError};
+use bellwether_fuzzer::{Event, Options};
+use bellwether_source::compile::Compiler;
 
 const BANK: &str = "pragma solidity ^0.8.20;
 contract Bank {
@@ -265,8 +268,8 @@ fn under_forge_a_pinned_behaviour_passes_on_its_version_only() {
     let has_all =
         |report: &DiffReport| functions.iter().all(|name| report.changes.iter().any(|it| it.function == *name));
     // Some seeds miss the change of `withdraw`.
-    let mut runs = (1..=5).map(|seed| diff_with_seed(seed, 8_000, "", BANK, &edits));
-    let (sandbox, report) = runs.find(|(_, report)| has_all(report)).expect("a seed finds every change");
+    let search = |seed| Some(diff_with_seed(seed, 8_000, "", BANK, &edits)).filter(|(_, report)| has_all(report));
+    let (sandbox, report) = assert_rate(5, 8, search).remove(0);
     let mut text = String::new();
     for function in functions {
         let change = report.changes.iter().find(|change| change.function == function).unwrap();

@@ -3,12 +3,11 @@
 use crate::support::{
     campaign::{fuzz_contracts, options, start},
     sandbox::Sandbox,
+    search::assert_rate,
 };
-use bellwether::{
-    finding::Finding,
-    fuzz::{Event, Options},
-    input::{Sequence, print::display_call},
-};
+use bellwether_finding::Finding;
+use bellwether_fuzzer::{Event, Options};
+use bellwether_world::input::{Sequence, print::display_call};
 use std::sync::Arc;
 
 /// The transactions within which each check has to break. A usual seed needs a tenth of them.
@@ -17,11 +16,11 @@ const BUDGET: u64 = 30_000;
 /// The first failing assertion, property or annotation of the contract `A`, once it is shrunk.
 #[track_caller]
 fn broken(source: &str) -> Arc<Finding> {
-    broken_with_seed(1, source)
+    broken_with_seed(1, source).expect("the check breaks")
 }
 
 #[track_caller]
-fn broken_with_seed(seed: u64, source: &str) -> Arc<Finding> {
+fn broken_with_seed(seed: u64, source: &str) -> Option<Arc<Finding>> {
     let mut sandbox = Sandbox::single(source);
     let build = sandbox.build();
     assert!(!build.has_errors(), "{:#?}", build.diagnostics);
@@ -34,7 +33,7 @@ fn broken_with_seed(seed: u64, source: &str) -> Arc<Finding> {
         _ => None,
     });
     campaign.stop();
-    found.expect("the check breaks")
+    found
 }
 
 fn calls(finding: &Finding) -> Vec<String> {
@@ -182,7 +181,7 @@ fn a_gas_limit_is_found_and_saved() {
             "{LOG} contract A {{ Log log = new Log(); uint sent;
             function send() external {{ {body} }} function check() external view {{ assert(sent == 0); }} }}"
         ));
-        let (limit, json) = (finding.sequence.transactions[0].gas_limit().unwrap(), finding.to_json("."));
+        let (limit, json) = (finding.sequence.transactions[0].gas_limit.unwrap(), finding.to_json("."));
         assert_eq!(calls(&finding), [&format!("send{{gas: {limit}}}()"), "check()"]);
         assert_eq!((&json["format"], &json["sequence"][1]["gas_limit"]), (&3.into(), &limit.into()));
         assert_eq!(Sequence::from_json(&json["sequence"], &finding.harness.calls).unwrap(), finding.sequence);
@@ -223,15 +222,13 @@ fn the_arrays_of_a_batch_grow_together() {
 
 #[test]
 fn users_pool_their_balances_for_a_larger_amount() {
-    // About one seed in eight needs more than the budget.
-    let finding = broken_with_seed(
-        3,
-        "contract A { mapping(address => uint) minted; mapping(address => uint) balances;
+    let source = "contract A { mapping(address => uint) minted; mapping(address => uint) balances;
             function mint(uint amount) external { minted[msg.sender] += amount; require(minted[msg.sender] <= 7e20); balances[msg.sender] += amount; }
             function transfer(address to, uint amount) external { balances[msg.sender] -= amount; balances[to] += amount; }
-            function burn(uint amount) external { balances[msg.sender] -= amount; assert(amount < 1e21); } }",
-    );
-    assert!(functions(&finding).contains("mint mint transfer"), "{:?}", calls(&finding));
+            function burn(uint amount) external { balances[msg.sender] -= amount; assert(amount < 1e21); } }";
+    for finding in assert_rate(5, 8, |seed| broken_with_seed(seed, source)) {
+        assert!(functions(&finding).contains("mint mint transfer"), "{:?}", calls(&finding));
+    }
 }
 
 /// An account as the registry would pass every guard, and its findings are rejected.

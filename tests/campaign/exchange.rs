@@ -7,12 +7,10 @@ use crate::support::{
     sandbox::Sandbox,
 };
 use alloy_primitives::{U256, keccak256};
-use bellwether::{
-    corpus::{
-        exchange::{Counts, Exchange, Mailbox, Record, Topic},
-        store::Kind,
-    },
-    fuzz::Options,
+use bellwether_fuzzer::Options;
+use bellwether_search::corpus::{
+    exchange::{Counts, Exchange, Mailbox, Record, Topic},
+    store::Kind,
 };
 use serde_json::{Value, json};
 use std::{

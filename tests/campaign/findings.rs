@@ -1,12 +1,10 @@
 //! How findings are displayed, saved and read back.
 
 use crate::support::{campaign::first_finding, recordings, sandbox::Sandbox};
-use bellwether::{
-    finding::{Discovery, Finding, Pattern, Saved, distinct, last_violations, patterns},
-    oracle::{self, OracleSet},
-    project::{Config, Level},
-    report::ReportedFinding,
-};
+use bellwether_finding::{Discovery, Finding, Pattern, Saved, distinct, last_violations, patterns};
+use bellwether_oracle::oracle::{self, OracleSet};
+use bellwether_report::ReportedFinding;
+use bellwether_source::project::{Config, Level};
 use expect_test::expect;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 

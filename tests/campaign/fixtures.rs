@@ -9,15 +9,15 @@ use crate::support::{
     campaign::{Ended, build, fuzz_build},
     counterexamples, fixture, projects,
 };
-use bellwether::{
-    finding::Finding,
-    project::{Project, SolcChoice},
-};
+use bellwether_finding::Finding;
+use bellwether_source::project::{Project, SolcChoice};
 use semver::Version;
 use std::{collections::BTreeSet, path::Path, sync::Arc};
 
 /// Transactions per contract.
 const EXECUTIONS: u64 = 500;
+/// The same for the ignored tests.
+const LONG_SEARCH: u64 = 5_000;
 
 type Notes = BTreeSet<(String, u32, String)>;
 
@@ -77,9 +77,17 @@ fn load(root: &Path, configure: impl Fn(&mut Project)) -> Project {
 
 fn check(root: &Path, configure: impl Fn(&mut Project)) {
     let project = load(root, configure);
-    let goals = notes(&project, "GOAL");
-    let demanded: Notes = findings(&project).difference(&goals).cloned().collect();
-    assert_eq!(demanded, notes(&project, "ERROR"), "{}", root.display());
+    assert_matches_notes(&project, &findings(&project));
+}
+
+fn check_long_search(folder: &str) {
+    let project = Project::load(&fixture(folder)).unwrap();
+    let ended = counterexamples::replay(folder, &build(&project), &project.config, LONG_SEARCH);
+    assert_matches_notes(&project, &places(&ended.findings));
+}
+
+fn assert_matches_notes(project: &Project, found: &Notes) {
+    assert_eq!(found - &notes(project, "GOAL"), notes(project, "ERROR"), "{}", project.root.display());
 }
 
 /// One test for each fixture: every note of it is found, and nothing else.
@@ -94,6 +102,14 @@ macro_rules! notes_are_found {
                 check(&fixture($folder), |_| {});
             }
         )*
+
+        mod long_search {$(
+            #[test]
+            #[ignore = "a long search for false alarms"]
+            fn $name() {
+                super::check_long_search($folder);
+            }
+        )*}
 
         #[test]
         fn every_fixture_has_its_test() {
@@ -143,6 +159,7 @@ notes_are_found! {
 }
 
 #[test]
+#[ignore = "repeats other tests with the optimizer"]
 fn locations_are_exact_with_the_optimizer() {
     for name in ["places", "checks", "wallet", "takeover", "payments", "overflow", "calls", "slots"] {
         check(&fixture(name), |project| project.compiler.optimizer = Some(true));
@@ -193,6 +210,7 @@ fn messages_of(contract: &str) -> &'static [&'static str] {
 }
 
 #[test]
+#[ignore = "a sweep over releases of solc"]
 fn locations_are_exact_before_0_8_despite_merged_code() {
     for (major, minor, patch) in RELEASES {
         for optimizer in [false, true] {

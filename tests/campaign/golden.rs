@@ -6,15 +6,17 @@
 
 use crate::support::{campaign::build, fixture, projects};
 use alloy_primitives::{hex, keccak256};
-use bellwether::{
+use bellwether_evm::{
     code::Programs,
-    compile::ContractId,
     evm::{Call, CallTarget, Snapshot},
-    finding,
-    fuzz::{Fuzzer, Session},
-    harness::Harness,
+};
+use bellwether_finding as finding;
+use bellwether_fuzzer::{Fuzzer, Session};
+use bellwether_source::{
+    compile::ContractId,
     project::{Config, Project},
 };
+use bellwether_world::harness::Harness;
 use std::{
     collections::{BTreeMap, BTreeSet},
     fmt::Write as _,
@@ -100,7 +102,7 @@ fn session(harness: &Arc<Harness>, seed: u64) -> String {
     let mut executor = harness.executor();
     executor.start_tape();
     Fuzzer::new(session.clone(), 0).run(&mut executor, TRANSACTIONS, TRANSACTIONS, &|| false);
-    let tape = executor.take_tape();
+    let tape = executor.finish_tape();
     let branches = session.coverage.alone().branches(harness.contract);
     let mut line = format!(
         "calls {} ({}), {} paths, {}/{} branches",

@@ -6,10 +6,9 @@ use crate::support::{
     running::{Running, until_quiet},
     sandbox::Sandbox,
 };
-use bellwether::{
-    fuzz::{Campaign, Event},
-    project::Config,
-};
+use bellwether_campaign::Campaign;
+use bellwether_fuzzer::Event;
+use bellwether_source::project::Config;
 use std::sync::Arc;
 
 const CLEAN: &str = "contract A { uint256 n; function f() external payable { n++; } }";

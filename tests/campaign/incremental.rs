@@ -1,10 +1,8 @@
 //! Incremental builds: what a save waits for, and that linked tests behave like recompiled ones.
 
 use crate::support::{campaign::fuzz_build, running::Running, sandbox::Sandbox};
-use bellwether::{
-    compile::{Build, Compiler, CompilerEvent, IncrementalCompiler},
-    finding::Finding,
-};
+use bellwether_finding::Finding;
+use bellwether_source::compile::{Build, Compiler, CompilerEvent, IncrementalCompiler};
 use std::{
     sync::{Arc, mpsc},
     time::Duration,

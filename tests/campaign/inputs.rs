@@ -5,7 +5,7 @@ use crate::support::{
     recordings,
     sandbox::Sandbox,
 };
-use bellwether::project::Config;
+use bellwether_source::project::Config;
 
 /// The calls with which the assertion of contract `A` fails.
 fn found(body: &str) -> String {
@@ -175,6 +175,6 @@ fn shrinking_keeps_the_attackers_code_at_its_own_account() {
     // The recorded finding is not shrunk, and names the attacker in its argument.
     let finding = recordings::findings(&Sandbox::new(source).build(), &Config::default(), &[]).remove(0);
     assert!(finding.shrunk);
-    let reaction = finding.sequence.transactions[0].reaction.as_ref().unwrap();
-    assert!(bellwether::world::is_actor(reaction.account), "{}", finding.message);
+    let callback = finding.sequence.transactions[0].callback.as_ref().unwrap();
+    assert!(bellwether_world::world::is_actor(callback.account), "{}", finding.message);
 }

@@ -3,14 +3,15 @@
 
 use crate::support::{campaign, projects, sandbox::Sandbox};
 use alloy_primitives::{U256, keccak256};
-use bellwether::{
+use bellwether_analysis::lookahead::{Ahead, Lookahead, SplitPoint};
+use bellwether_evm::{
     code::{BlockId, ProgramId, Programs, Stage},
-    compile::Build,
     evm::{Call, CallTarget, Executor, Observation, Snapshot, Status},
+};
+use bellwether_source::{compile::Build, project::Project};
+use bellwether_world::{
     harness::{Action, Harness},
     input::{Generator, Setup},
-    lookahead::{Ahead, Lookahead, SplitPoint},
-    project::Project,
     world::World,
 };
 use rand::{RngExt, SeedableRng};
@@ -61,7 +62,7 @@ fn transactions(harness: &Harness, seed: u64, count: u64, mut each: impl FnMut(&
         }
         let Some(transaction) = generator.any_transaction(&mut rng) else { return };
         let call = harness.call(Action::Call(&transaction), state.moment());
-        executor.run(state, &call);
+        executor.execute(state, &call);
         *state = executor.commit();
         each(&executor);
     }
@@ -129,6 +130,7 @@ fn check_fixtures(configure: impl Fn(&mut Project)) {
 }
 
 #[test]
+#[ignore = "a long search"]
 fn nothing_declared_unreachable_is_entered() {
     check_fixtures(|_| {});
 }
@@ -213,8 +215,15 @@ impl Marked {
         arguments.iter().for_each(|word| data.extend(U256::from(*word).to_be_bytes::<32>()));
         let state = &self.deployed;
         let target = CallTarget::Account(self.harness.calls.main().address, data.into());
-        let call = Call { sender: World::owner(), target, value: U256::ZERO, moment: state.moment(), scripted: None };
-        let outcome = self.executor.run(state, &call);
+        let call = Call {
+            sender: World::owner(),
+            target,
+            value: U256::ZERO,
+            moment: state.moment(),
+            gas_limit: None,
+            scripted: None,
+        };
+        let outcome = self.executor.execute(state, &call);
         assert_eq!(outcome.status, Status::Success, "{signature} {arguments:?}");
     }
 

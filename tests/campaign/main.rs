@@ -7,6 +7,7 @@ mod archive;
 mod behaviour;
 mod deep;
 mod exchange;
+mod facade;
 mod findings;
 mod fixtures;
 mod golden;

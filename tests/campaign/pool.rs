@@ -6,11 +6,9 @@ use crate::support::{
     running::until_quiet,
     sandbox::Sandbox,
 };
-use bellwether::{
-    compile::Build,
-    fuzz::{Campaign, Event, Focus, Options, Pool},
-    project::Config,
-};
+use bellwether_campaign::{Campaign, Focus, Pool};
+use bellwether_fuzzer::{Event, Options};
+use bellwether_source::{compile::Build, project::Config};
 use std::{path::PathBuf, sync::Arc, time::Duration};
 
 const SLOTS: &str = "contract Slots {
@@ -69,6 +67,7 @@ fn race(pool: &Pool, others: &[Member], budget: u64) -> Vec<u64> {
 }
 
 #[test]
+#[ignore = "a load test"]
 fn active_campaigns_get_equal_shares() {
     let pool = Pool::new(false);
     let two_contracts = format!("{SLOTS} contract Other {{ uint256 public n; function up() external {{ n++; }} }}");
@@ -169,6 +168,7 @@ const HOARD: &str = "contract Hoard {
 }";
 
 #[test]
+#[ignore = "a load test"]
 fn campaigns_share_one_memory_limit() {
     let pool = Pool::new(false);
     let bound = |megabytes| Config { memory: Some(megabytes), ..Config::default() };

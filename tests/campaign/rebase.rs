@@ -5,7 +5,7 @@ use crate::support::{
     running::{Running, kinds, until_quiet},
     sandbox::Sandbox,
 };
-use bellwether::fuzz::{Event, Options, TargetState};
+use bellwether_fuzzer::{Event, Options, TargetState};
 use std::{collections::BTreeMap, sync::Arc};
 
 const HEAD: &str = "// SPDX-License-Identifier: MIT\npragma solidity ^0.8.20;\n";

@@ -6,10 +6,9 @@ use crate::support::{
     running::{Running, until_quiet},
     sandbox::Sandbox,
 };
-use bellwether::{
-    fuzz::{Campaign, ContractSurvey, Event, Options, shrunk},
-    project::Config,
-};
+use bellwether_campaign::Campaign;
+use bellwether_fuzzer::{ContractSurvey, Event, Options, shrunk};
+use bellwether_source::project::Config;
 use std::{
     collections::BTreeMap,
     sync::{Arc, Mutex, mpsc},

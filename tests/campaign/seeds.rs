@@ -6,7 +6,7 @@ use crate::support::{
     sandbox::Sandbox,
 };
 use alloy_primitives::{U256, keccak256};
-use bellwether::finding::Finding;
+use bellwether_finding::Finding;
 
 /// Enough transactions for the sequences next to an edit, which are replayed before any search.
 const REPLAYED_FIRST: u64 = 32;

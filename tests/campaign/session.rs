@@ -6,11 +6,10 @@ use crate::support::{
     running::{QUIET_AFTER, Running, until_quiet},
     sandbox::Sandbox,
 };
-use bellwether::{
-    fuzz::{Campaign, Event, Focus, Options},
-    input::Sequence,
-    project::{Config, Level},
-};
+use bellwether_campaign::{Campaign, Focus};
+use bellwether_fuzzer::{Event, Options};
+use bellwether_source::project::{Config, Level};
+use bellwether_world::input::Sequence;
 use std::sync::{Arc, OnceLock, mpsc};
 
 const COUNTER: &str = "contract Counter {

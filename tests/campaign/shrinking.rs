@@ -2,13 +2,13 @@
 
 use crate::support::{campaign::fuzz_build, sandbox::Sandbox};
 use alloy_primitives::{Address, U256, keccak256};
-use bellwether::{
-    code::Programs,
-    finding::{Finding, Shrinker, last_violations, shows, shrink, tell},
+use bellwether_evm::code::Programs;
+use bellwether_finding::{Finding, Shrinker, last_violations, shows, shrink, tell};
+use bellwether_oracle::oracle::{self, OracleSet};
+use bellwether_source::project::{Config, Level};
+use bellwether_world::{
     harness::Harness,
-    input::{Deed, Generator, Reaction, Sequence, Setup, Transaction, Value},
-    oracle::{self, OracleSet},
-    project::{Config, Level},
+    input::{Callback, CallbackAction, Generator, Sequence, Setup, Transaction, Value},
     world::{ACTORS, World},
 };
 use rand::SeedableRng;
@@ -241,13 +241,13 @@ fn a_bug_shrinks_to_one_counterexample() {
     }
     // A callback is kept only if the failure needs it.
     let refuse = |sequence: &mut Sequence| {
-        sequence.transactions[0].reaction = Some(Box::new(Reaction::new(bob, Deed::Refuse)));
+        sequence.transactions[0].callback = Some(Box::new(Callback::new(bob, CallbackAction::Revert)));
     };
     let calls = [(owner, "first()"), (owner, "second()"), (owner, "check()")];
     assert_eq!(shrunk_calls(order, &calls, refuse), "first(), second(), check()");
     let later = |sequence: &mut Sequence| {
         let call = sequence.transactions.remove(1);
-        sequence.transactions[0].reaction = Some(Box::new(Reaction::new(owner, Deed::Call(Box::new(call)))));
+        sequence.transactions[0].callback = Some(Box::new(Callback::new(owner, CallbackAction::Call(Box::new(call)))));
     };
     let called = "contract A { bool one; bool two;
         function first() external { one = true; payable(msg.sender).call(\"\"); } function second() external { two = true; }

@@ -1,14 +1,10 @@
 //! Targets: how they are chosen, and how a session reaches them or proves them unreachable.
 
-use crate::support;
-use crate::support::{campaign::median, sandbox::Sandbox};
-use bellwether::{
-    code::{Programs, Stage},
-    compile::SourceId,
-    fuzz::{Configuration, Fuzzer, Session, TargetState, Targets, Techniques},
-    harness::Harness,
-    project::Config,
-};
+use crate::support::{self, campaign::median, sandbox::Sandbox};
+use bellwether_evm::code::{Programs, Stage};
+use bellwether_fuzzer::{Configuration, Fuzzer, Session, TargetState, Targets, Techniques};
+use bellwether_source::{compile::SourceId, project::Config};
+use bellwether_world::harness::Harness;
 use std::sync::Arc;
 
 fn harness(contract: &str) -> Arc<Harness> {
@@ -20,7 +16,7 @@ fn harness(contract: &str) -> Arc<Harness> {
 
 /// The lines of the targets, negated for failures.
 fn lines(targets: &Targets) -> Vec<i64> {
-    let line = |target: &bellwether::fuzz::Target| i64::from(target.line) * if target.fails { -1 } else { 1 };
+    let line = |target: &bellwether_fuzzer::Target| i64::from(target.line) * if target.fails { -1 } else { 1 };
     targets.list().iter().map(line).collect()
 }
 
@@ -164,6 +160,7 @@ const STAIRS: &str = "contract A {
 }";
 
 #[test]
+#[ignore = "a long search"]
 fn branches_guarding_a_target_are_solved_first() {
     let harness = harness(STAIRS);
     let reached = |lookahead, seed| {
@@ -180,11 +177,12 @@ fn branches_guarding_a_target_are_solved_first() {
 
 /// Lookahead skips paths that lead to no target, so it reaches the rare branch sooner.
 #[test]
+#[ignore = "a long search"]
 fn configurations_differ_and_are_deterministic() {
     let mill = support::fixture("mill").join("src/Mill.sol");
     let text = std::fs::read_to_string(mill).unwrap();
     let harness = harness(&text[text.find("contract Mill").unwrap()..].replace("contract Mill", "contract A"));
-    let asserts = |target: &&bellwether::fuzz::Target| {
+    let asserts = |target: &&bellwether_fuzzer::Target| {
         let text = &harness.build.source(target.source).text;
         target.fails && text.lines().nth(target.line as usize - 1).unwrap().contains("assert(")
     };

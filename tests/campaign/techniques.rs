@@ -5,11 +5,8 @@ use crate::support::{
     campaign::{SEEDS, start},
     sandbox::Sandbox,
 };
-use bellwether::{
-    compile::Build,
-    fuzz::{Event, Options, Techniques},
-    project::Config,
-};
+use bellwether_fuzzer::{Event, Options, Techniques};
+use bellwether_source::{compile::Build, project::Config};
 use std::sync::Arc;
 
 /// Transactions per campaign. Heuristic: a few times what the technique needs.

@@ -1,9 +1,9 @@
 //! A snapshot test of a finding's trace.
 
 use crate::support::sandbox::Sandbox;
-use bellwether::{
-    code::Programs,
-    finding::trace,
+use bellwether_evm::code::Programs;
+use bellwether_finding::trace;
+use bellwether_world::{
     harness::Harness,
     input::{InstanceId, Sequence, Transaction},
     world::World,

@@ -6,10 +6,9 @@ use crate::support::{
     sandbox::Sandbox,
 };
 use alloy_primitives::B256;
-use bellwether::{
-    fuzz::{Campaign, Event, Options},
-    project::Config,
-};
+use bellwether_campaign::Campaign;
+use bellwether_fuzzer::{Event, Options};
+use bellwether_source::project::Config;
 use expect_test::{Expect, expect};
 
 /// Enough transactions for unreachability proofs: twice the tuning's `late_proofs`.

@@ -1,7 +1,9 @@
 //! Generated wrappers for libraries, free functions and abstract contracts.
 
 use crate::support::{campaign::fuzz_build, sandbox::Sandbox};
-use bellwether::{code::Programs, compile::Build, harness::Harness, project::Config};
+use bellwether_evm::code::Programs;
+use bellwether_source::{compile::Build, project::Config};
+use bellwether_world::harness::Harness;
 use std::sync::Arc;
 
 const STACK: &str = "library Stack { struct S { uint[] items; }

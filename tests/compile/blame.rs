@@ -1,7 +1,7 @@
 //! A file is left out of a build only for an error in itself or its imports. Each cause is reported once.
 
 use crate::support::sandbox::Sandbox;
-use bellwether::compile::{Build, Severity};
+use bellwether_source::compile::{Build, Severity};
 
 fn names(build: &Build) -> Vec<&str> {
     build.contracts.iter().map(|contract| contract.name.as_str()).collect()

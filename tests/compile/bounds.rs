@@ -1,7 +1,7 @@
 //! Sources must be regular files of bounded size, and must lie inside the workspace unless it is trusted.
 
 use crate::support::sandbox::Sandbox;
-use bellwether::compile::{Build, Severity};
+use bellwether_source::compile::{Build, Severity};
 use std::fs::File;
 
 fn errors(build: &Build) -> Vec<String> {

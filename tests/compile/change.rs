@@ -5,7 +5,7 @@ use crate::support::{
     edit::{Built, Edit, PIPELINES, PRAGMA, Pipeline, pipelines},
     sandbox::Sandbox,
 };
-use bellwether::code::ContractLineage;
+use bellwether_evm::code::ContractLineage;
 use std::collections::BTreeSet;
 
 #[track_caller]
@@ -315,11 +315,13 @@ fn edits_are_located_by_text_when_settings_change(via_ir: bool) {
 }
 
 #[test]
+#[ignore = "a sweep over releases of solc"]
 fn edits_are_located_with_solc_0_4_and_0_7() {
     check_releases(["0.4.26", "0.7.6"]);
 }
 
 #[test]
+#[ignore = "a sweep over releases of solc"]
 fn edits_are_located_with_solc_0_5_and_0_6() {
     check_releases(["0.5.17", "0.6.12"]);
 }

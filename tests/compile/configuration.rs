@@ -6,7 +6,7 @@ use crate::support::{
     sandbox::Sandbox,
 };
 use alloy_primitives::{hex, keccak256};
-use bellwether::{
+use bellwether_source::{
     compile::{Build, Contract},
     project::EvmVersion,
 };

@@ -2,7 +2,7 @@
 //! solc's.
 
 use crate::support::{npm, sandbox::Sandbox};
-use bellwether::code::{ChangeKind, Layout};
+use bellwether_evm::code::{ChangeKind, Layout};
 use serde_json::{Value, json};
 use std::{
     io::Write,
@@ -440,6 +440,7 @@ fn plain(identifier: &str) -> String {
 }
 
 #[test]
+#[ignore = "a sweep over releases of solc"]
 fn layouts_computed_for_old_compilers_match_solcs() {
     let told = storage_layout("0.5.17");
     assert_eq!(told["storage"].as_array().unwrap().len(), 22);

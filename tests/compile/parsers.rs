@@ -1,7 +1,8 @@
 //! Seeded mutation fuzzing of the readers of configuration files, source headers and other fuzzers' corpora.
 //! `PROPTEST_CASES` makes the run longer.
 
-use bellwether::{compile::needed_compilers, corpus::formats, project::Project};
+use bellwether_search::corpus::formats;
+use bellwether_source::{compile::needed_compilers, project::Project};
 use proptest::{
     prelude::*,
     sample::{Index, select},

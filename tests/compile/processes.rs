@@ -7,7 +7,7 @@ use crate::support::{
     poll::{poll, poll_until},
     sandbox::Sandbox,
 };
-use bellwether::{
+use bellwether_source::{
     compile::{Build, Compiler, IncrementalCompiler, Severity, Timeouts, Toolchain},
     project::Project,
 };

@@ -1,8 +1,7 @@
 //! Compiling projects: versions, imports, libraries, error isolation and the cache.
 
-use crate::support;
-use crate::support::sandbox::Sandbox;
-use bellwether::compile::{Build, ContractKind, Severity};
+use crate::support::{self, sandbox::Sandbox};
+use bellwether_source::compile::{Build, ContractKind, Severity};
 
 fn errors(build: &Build) -> Vec<String> {
     let errors = build.diagnostics.iter().filter(|diagnostic| diagnostic.severity == Severity::Error);
@@ -236,7 +235,8 @@ fn unusable_files_affect_only_their_importers() {
     // The files that compiled are cached and fuzzed.
     sandbox.restart();
     assert_eq!(sandbox.build().id, build.id);
-    let ended = support::campaign::fuzz_with_errors(&build, &bellwether::project::Config::default(), 1, 200, &[]);
+    let ended =
+        support::campaign::fuzz_with_errors(&build, &bellwether_source::project::Config::default(), 1, 200, &[]);
     assert_eq!(ended.findings.len(), 1);
 }
 

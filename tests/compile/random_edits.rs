@@ -5,7 +5,7 @@ use crate::support::{
     fixture,
     sandbox::Sandbox,
 };
-use bellwether::code::{ContractLineage, Programs};
+use bellwether_evm::code::{ContractLineage, Programs};
 use proptest::{prelude::any, test_runner::TestRunner};
 use std::{collections::BTreeMap, path::Path, sync::Arc};
 
@@ -184,6 +184,7 @@ fn edits_stay_local() {
 }
 
 #[test]
+#[ignore = "repeats other tests with the optimizer"]
 fn edits_stay_local_with_the_optimizer() {
     check(PIPELINES[1], 60, 250);
 }

@@ -1,8 +1,8 @@
 //! `Semantics` on real compiler output. Definitions and their uses are in different files, as solc's ids do not reach there.
 
 use crate::support::sandbox::Sandbox;
-use bellwether::compile::{Build, SourceId};
-use bellwether_source::syntax::{Syntax, Tree, hazards};
+use bellwether_source::compile::{Build, SourceId};
+use bellwether_syntax::{Syntax, Tree, hazards};
 use std::sync::Arc;
 
 const LIBRARY: &str = "

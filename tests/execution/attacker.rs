@@ -2,10 +2,8 @@
 
 use crate::support::sandbox::Sandbox;
 use alloy_primitives::{Address, Bytes, U256, hex};
-use bellwether::{
-    evm::{Call, CallTarget, Executor, START, Scripted, Snapshot, Status},
-    world::{World, attacker},
-};
+use bellwether_evm::evm::{Call, CallTarget, Executor, START, Scripted, Snapshot, Status};
+use bellwether_world::world::{World, attacker};
 use std::sync::Arc;
 
 #[test]
@@ -36,16 +34,17 @@ fn paid(gas: u16, times: usize) -> (U256, U256) {
     let storage = [U256::from(1), heir.into_word().into(), U256::from(5), U256::ZERO];
     let storage = (0_u64..).map(U256::from).zip(storage).collect();
     let scripted = Scripted { account: attacker, code: attacker::code(), storage };
-    let programs = Arc::new(bellwether::code::Programs::of(&bellwether::compile::Build::default()));
+    let programs = Arc::new(bellwether_evm::code::Programs::of(&bellwether_source::compile::Build::default()));
     let mut executor = Executor::new(programs, Default::default());
     let call = Call {
         sender: World::owner(),
         target: CallTarget::Account(payer, Bytes::new()),
         value: U256::ZERO,
         moment: START,
+        gas_limit: None,
         scripted: Some(Box::new(scripted)),
     };
-    assert_eq!(executor.run(&state, &call).status, Status::Success);
+    assert_eq!(executor.execute(&state, &call).status, Status::Success);
     let after = executor.commit();
     assert_eq!(after.balance(attacker) + after.balance(heir), U256::from(7 * times));
     (after.slot(attacker, U256::ZERO), after.balance(heir))

@@ -7,7 +7,7 @@ use crate::support::{
     tools,
 };
 use alloy_primitives::{Address, Bytes, U256, keccak256};
-use bellwether::evm::{
+use bellwether_evm::evm::{
     ASSUME, CHEATCODE_ADDRESS, CONSOLE_ADDRESS, CallTarget, Executor, FailureKind, Snapshot, Status, Support,
     TEST_ADDRESS, cheatcode_document, cheatcode_interface, cheatcodes,
 };
@@ -220,9 +220,9 @@ fn the_gas_price_covers_the_base_fee_outside_tests() {
     let mut call = call(&state, function("price()"));
     call.moment.base_fee = 7;
     let mut executor = Executor::new(FORWARDER.programs.clone(), Default::default());
-    assert_eq!(executor.run(&state, &call).output[31], 7);
+    assert_eq!(executor.execute(&state, &call).output[31], 7);
     executor.set_cheatcodes(true);
-    assert_eq!(executor.run(&state, &call).output[31], 0);
+    assert_eq!(executor.execute(&state, &call).output[31], 0);
 }
 
 #[test]
@@ -424,9 +424,9 @@ fn snapshots_hold_the_cheatcode_state_of_successful_calls() {
     let tests = Tests::single(KEEPS);
     let Ready { mut executor, state } = tests.ready(tests.build.find_contract("", "A").unwrap()).unwrap();
     let run = |executor: &mut Executor, state: &Snapshot, name: &str| {
-        let outcome = executor.run(state, &call(state, function(&format!("{name}()"))));
+        let outcome = executor.execute(state, &call(state, function(&format!("{name}()"))));
         let looked_at = executor.after().clone();
-        executor.run(state, &call(state, function(&format!("{name}()"))));
+        executor.execute(state, &call(state, function(&format!("{name}()"))));
         let after = executor.commit();
         assert!(looked_at == after, "it can be looked at before it is committed");
         (outcome.status, after)
@@ -516,7 +516,7 @@ proptest! {
                 alloy_dyn_abi::DynSolValue::Uint(U256::from(how), 256),
             ]);
             let data = [&selector[..4], &arguments.abi_encode_params()].concat();
-            let outcome = executor.run(&state, &call(&state, CallTarget::Account(TEST_ADDRESS, data.into())));
+            let outcome = executor.execute(&state, &call(&state, CallTarget::Account(TEST_ADDRESS, data.into())));
             prop_assert!(outcome.output.as_ref() != ASSUME);
             prop_assert!(executor.observation().console.len() < 10);
             state = executor.commit();

@@ -4,11 +4,9 @@ use crate::support::{
     campaign::{Ended, fuzz_build, fuzz_with_errors, start},
     sandbox::Sandbox,
 };
-use bellwether::{
-    finding::Finding,
-    fuzz::{Event, Options},
-    project::{Config, Level},
-};
+use bellwether_finding::Finding;
+use bellwether_fuzzer::{Event, Options};
+use bellwether_source::project::{Config, Level};
 use expect_test::expect;
 use std::sync::Arc;
 
@@ -280,6 +278,7 @@ const HOARD: &str = "contract Hoard {
 }";
 
 #[test]
+#[ignore = "a load test"]
 fn the_corpus_respects_its_memory_limit() {
     let build = Sandbox::single(HOARD).build();
     let keep = |memory: u64| {
@@ -298,6 +297,7 @@ fn the_corpus_respects_its_memory_limit() {
 }
 
 #[test]
+#[ignore = "a load test"]
 fn a_lower_memory_limit_applies_while_running() {
     let build = Sandbox::single(HOARD).build();
     let options = Options { workers: 2, seed: 1, executions: Some(40_000), until_quiet: true, ..Options::default() };

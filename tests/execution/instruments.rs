@@ -3,13 +3,14 @@
 
 use crate::support::{campaign, fixture, sandbox::Sandbox};
 use alloy_primitives::{Address, U256, keccak256};
-use bellwether::{
+use bellwether_evm::{
     code::Programs,
-    compile::Build,
     evm::{CHEATCODE_ADDRESS, Call, CallNode, CallTarget, Executor, Instruments, Outcome, Snapshot, Status},
+};
+use bellwether_source::{compile::Build, project::Project};
+use bellwether_world::{
     harness::{Action, Harness},
     input::{CallId, EnvStep, Generator, InstanceId, Setup, Transaction, Value},
-    project::Project,
     world::World,
 };
 use proptest::prelude::*;
@@ -66,11 +67,11 @@ fn executors(harness: &Harness) -> Vec<Executor> {
 /// How a transaction ends under each executor, with the state that it leaves.
 fn ends(executors: &mut [Executor], state: &Snapshot, call: &Call) -> Vec<(Outcome, Snapshot)> {
     let end = |executor: &mut Executor| {
-        let outcome = executor.run(state, call);
+        let outcome = executor.execute(state, call);
         let after = executor.after().clone();
-        assert_eq!((executor.before(), executor.call()), (state, Some(call)));
+        assert_eq!((executor.before(), executor.last_call()), (state, Some(call)));
         assert!(executor.commit() == after && *executor.after() == after, "it can be looked at before it is committed");
-        executor.run(state, call);
+        executor.execute(state, call);
         for (address, slot, _, word) in state.changes(&after) {
             assert_eq!(executor.slot_after(address, slot), word, "a slot can be looked at without the rest");
         }
@@ -169,17 +170,18 @@ fn the_call_tree_has_storage_accesses_and_logs() {
         target,
         value: U256::from(value),
         moment: genesis.moment(),
+        gas_limit: None,
         scripted: None,
     };
     let code = harness.world.creation(InstanceId::MAIN).clone();
     let creation = call(World::owner(), CallTarget::Create(harness.calls.main().address, code), 0);
-    let own = executor.run(genesis, &creation).created.unwrap();
+    let own = executor.execute(genesis, &creation).created.unwrap();
     let state = executor.commit();
     assert_eq!(executor.observation().calls.nodes(), [], "nobody asked for calls");
 
     let selector = keccak256("run()")[..4].to_vec();
     let call = call(World::senders()[0], CallTarget::Account(own, selector.into()), 3);
-    let run = |executor: &mut Executor| executor.run(&state, &call);
+    let run = |executor: &mut Executor| executor.execute(&state, &call);
     executor.set_instruments(&Instruments::ALL);
     let outcome = run(&mut executor);
     assert_eq!(outcome.status, Status::Success);
@@ -241,9 +243,10 @@ fn cheatcodes_work_only_when_enabled() {
             value: U256::ZERO,
             env: EnvStep::default(),
             at: None,
-            reaction: None,
+            gas_limit: None,
+            callback: None,
         };
-        executor.run(&root, &harness.call(Action::Call(&transaction), root.moment()));
+        executor.execute(&root, &harness.call(Action::Call(&transaction), root.moment()));
         executor.after().slot(at, U256::ZERO).to::<u64>()
     };
     let chain_id = &keccak256("getChainId()")[..4];

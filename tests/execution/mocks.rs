@@ -1,14 +1,13 @@
 //! Worlds without tests: built-in mocks, inferred types, ranking, and their stability from build to build.
 
 use crate::support::{campaign::fuzz_contracts, running::Running, sandbox::Sandbox};
-use bellwether::{
-    code::Programs,
-    evm::Status,
-    finding::told_setup_calls,
+use bellwether_evm::{code::Programs, evm::Status};
+use bellwether_finding::told_setup_calls;
+use bellwether_report::Report;
+use bellwether_source::project::Config;
+use bellwether_world::{
     harness::Harness,
     input::{InstanceId, Sequence},
-    project::Config,
-    report::Report,
     world::{Plans, World},
 };
 use serde_json::{Value, json};

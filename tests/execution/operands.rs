@@ -22,13 +22,17 @@ mod table;
 
 use crate::support::{compilers, sandbox::Sandbox};
 use alloy_primitives::{Bytes, U256};
-use bellwether::{
+use bellwether_evm::{
     code::{Program, Programs},
-    compile::{Build, Severity, default_cache},
     evm::{Branch, Call, CallTarget, Executor, MAX_BRANCHES, Operator, Snapshot, Status},
+};
+use bellwether_source::{
+    compile::{Build, Severity, default_cache},
+    project::Project,
+};
+use bellwether_world::{
     harness::Harness,
     input::{Deployment, InstanceId, Setup},
-    project::Project,
     world::World,
 };
 use std::{fmt::Write, path::Path, sync::Arc};
@@ -288,9 +292,15 @@ impl Ready {
         let mut data = function.selector().to_vec();
         words.iter().for_each(|word| data.extend(word.to_be_bytes::<32>()));
         let target = CallTarget::Account(self.address, Bytes::from(data));
-        let call =
-            Call { sender: World::owner(), target, value: U256::ZERO, moment: self.state.moment(), scripted: None };
-        self.executor.run(&self.state, &call).status
+        let call = Call {
+            sender: World::owner(),
+            target,
+            value: U256::ZERO,
+            moment: self.state.moment(),
+            gas_limit: None,
+            scripted: None,
+        };
+        self.executor.execute(&self.state, &call).status
     }
 
     /// The branches of the last call in user code, and with `added` also in generated code.
@@ -383,11 +393,17 @@ macro_rules! configurations {
 }
 
 configurations! {
+    #[ignore = "a sweep over releases of solc"]
     legacy_0_4_11 => ("0.4.11", false, [false, true]),
+    #[ignore = "a sweep over releases of solc"]
     legacy_0_4_26 => ("0.4.26", false, [false, true]),
+    #[ignore = "a sweep over releases of solc"]
     legacy_0_5_17 => ("0.5.17", false, [false, true]),
+    #[ignore = "a sweep over releases of solc"]
     legacy_0_6_12 => ("0.6.12", false, [false, true]),
+    #[ignore = "a sweep over releases of solc"]
     legacy_0_7_6 => ("0.7.6", false, [false, true]),
+    #[ignore = "a sweep over releases of solc"]
     legacy_0_8_0 => ("0.8.0", false, [false, true]),
     legacy_0_8_37 => ("0.8.37", false, [false, true]),
     #[ignore = "compiles via-IR, which takes long with solc from npm"]

@@ -6,11 +6,9 @@ use crate::support::{
     running::Running,
     sandbox::Sandbox,
 };
-use bellwether::{
-    finding::{Finding, TestChange, regression_path, regression_test},
-    harness::HarnessKind,
-    project::Project,
-};
+use bellwether_finding::{Finding, TestChange, regression_path, regression_test};
+use bellwether_source::project::Project;
+use bellwether_world::harness::HarnessKind;
 use expect_test::{Expect, expect};
 use std::{
     collections::{BTreeMap, BTreeSet},

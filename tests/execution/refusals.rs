@@ -5,7 +5,7 @@ use crate::support::{
     campaign::{fuzz_build, fuzz_with_errors},
     sandbox::Sandbox,
 };
-use bellwether::project::Config;
+use bellwether_source::project::Config;
 
 const TOKEN: &str = "interface IToken {
     function decimals() external view returns (uint8);

@@ -7,9 +7,9 @@ use crate::support::{
     running::Running,
     sandbox::Sandbox,
 };
-use bellwether::{
-    finding::{Finding, TestChange, regression_path, regression_test},
-    fuzz::Event,
+use bellwether_finding::{Finding, TestChange, regression_path, regression_test};
+use bellwether_fuzzer::Event;
+use bellwether_world::{
     harness::Harness,
     input::{CallId, Setup},
 };
@@ -142,7 +142,7 @@ fn recorded(sandbox: &mut Sandbox) -> Vec<Arc<Finding>> {
 /// A contract in the world that `VaultTest` sets up.
 fn made(sandbox: &mut Sandbox, file: &str, contract: &str) -> Harness {
     let build = sandbox.build();
-    let programs = Arc::new(bellwether::code::Programs::of(&build));
+    let programs = Arc::new(bellwether_evm::code::Programs::of(&build));
     let of = |file: &str, contract: &str| build.find_contract(file, contract).unwrap();
     let suite = Harness::new(build.clone(), programs, of("test/Vault.t.sol", "VaultTest")).unwrap();
     Harness::made_in(&suite, of(file, contract)).unwrap()

@@ -1,11 +1,12 @@
 //! A differential test of snapshots against revm's own database, on the same random transactions.
 
-use crate::support;
-use crate::support::{fixture, sandbox::Sandbox};
+use crate::support::{self, fixture, sandbox::Sandbox};
 use alloy_primitives::U256;
-use bellwether::{
+use bellwether_evm::{
     code::Programs,
     evm::{CallTarget, Executor, Snapshot},
+};
+use bellwether_world::{
     harness::{Action, Harness},
     input::{Generator, Setup},
     world::{ACTORS, INITIAL_BALANCE, World},
@@ -60,7 +61,7 @@ fn genesis() -> Database {
 }
 
 /// Runs a call on revm's own database, by its own handler and instructions.
-fn commit(database: &mut Database, call: &bellwether::evm::Call) -> bool {
+fn commit(database: &mut Database, call: &bellwether_evm::evm::Call) -> bool {
     let (kind, data, gas_limit) = match &call.target {
         CallTarget::Account(address, data) => (TxKind::Call(*address), data.clone(), 10_000_000),
         CallTarget::Create(_, code) => (TxKind::Create, code.clone(), 400_000_000),
@@ -106,17 +107,17 @@ fn check(harness: &Harness, seed: u64, transactions: usize) {
     for number in 0..transactions {
         let transaction = generator.any_transaction(&mut rng).expect("a function");
         let call = harness.call(Action::Call(&transaction), state.moment());
-        let outcome = executor.run(&state, &call);
+        let outcome = executor.execute(&state, &call);
         state = executor.commit();
         let succeeded = commit(&mut database, &call);
-        assert_eq!(outcome.status == bellwether::evm::Status::Success, succeeded, "{name} {seed} {number}");
+        assert_eq!(outcome.status == bellwether_evm::evm::Status::Success, succeeded, "{name} {seed} {number}");
         assert_same(&state, &database, &format!("{name} {seed} {number}"));
     }
 }
 
 #[test]
 fn snapshots_match_revms_database() {
-    let project = bellwether::project::Project::load(&fixture("token")).unwrap();
+    let project = bellwether_source::project::Project::load(&fixture("token")).unwrap();
     let fixtures = support::campaign::build(&project);
     let crowd = Sandbox::single(CROWD).build();
     for (build, contract, transactions) in [(fixtures, "TokenFixed", 100), (crowd, "A", 300)] {

@@ -2,10 +2,8 @@
 
 use crate::support::sandbox::Sandbox;
 use alloy_primitives::{Address, Bytes, U256};
-use bellwether::{
-    evm::{Call, CallTarget, Executor, START, Snapshot, Status},
-    world::{World, stand_in},
-};
+use bellwether_evm::evm::{Call, CallTarget, Executor, START, Snapshot, Status};
+use bellwether_world::world::{World, stand_in};
 use std::sync::Arc;
 
 /// Bytes of creation code before the runtime code.
@@ -41,12 +39,14 @@ fn the_stub_returns_the_last_data_set_or_zeros() {
         .with_balance(World::owner(), U256::MAX >> 1)
         .with_code(at, runtime.into())
         .with_code(caller, forward.into());
-    let programs = Arc::new(bellwether::code::Programs::of(&bellwether::compile::Build::default()));
+    let programs = Arc::new(bellwether_evm::code::Programs::of(&bellwether_source::compile::Build::default()));
     let mut executor = Executor::new(programs, Default::default());
     let mut call = |state: &Snapshot, to: Address, data: Vec<u8>| {
         let target = CallTarget::Account(to, Bytes::from(data));
-        let outcome = executor
-            .run(state, &Call { sender: World::owner(), target, value: U256::ZERO, moment: START, scripted: None });
+        let outcome = executor.execute(
+            state,
+            &Call { sender: World::owner(), target, value: U256::ZERO, moment: START, gas_limit: None, scripted: None },
+        );
         assert_eq!(outcome.status, Status::Success);
         (outcome.output, executor.commit())
     };

@@ -5,7 +5,8 @@ use crate::support::{
     running::Running,
     sandbox::Sandbox,
 };
-use bellwether::{finding::Saved, world::World};
+use bellwether_finding::Saved;
+use bellwether_world::world::World;
 use serde_json::Value;
 
 const FOUNDRY: &str = "//- foundry.toml\n[profile.default]\n";

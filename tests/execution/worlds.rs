@@ -2,12 +2,12 @@
 //! it.
 
 use crate::support::{campaign::fuzz_contracts, sandbox::Sandbox};
-use bellwether::{
-    code::Programs,
-    finding::told_setup_calls,
+use bellwether_evm::code::Programs;
+use bellwether_finding::told_setup_calls;
+use bellwether_source::project::Config;
+use bellwether_world::{
     harness::{Checkpoints, Harness},
     input::Sequence,
-    project::Config,
     world::Plans,
 };
 use std::{ops::ControlFlow, path::Path, sync::Arc};
@@ -272,7 +272,7 @@ fn hard_coded_addresses_get_code() {
     let harness = harness(source);
     let told: Vec<String> = harness.members().iter().map(ToString::to_string).collect();
     assert_eq!(told, ["C = C()", "registry = Registry()"]);
-    let registry = harness.calls.instance(bellwether::input::InstanceId(1));
+    let registry = harness.calls.instance(bellwether_world::input::InstanceId(1));
     assert_eq!(registry.address.to_string(), "0x1820a4B7618BdE71Dce8cdc73aAB6C95905faD24");
     // Without an implementation, the address gets a stub. An address in unused code is ignored.
     let source = "interface IRouter { function fee() external view returns (uint256); }

@@ -9,11 +9,8 @@ use crate::support::{
     sandbox::Sandbox,
     search::search_until,
 };
-use bellwether::{
-    compile::Build,
-    fuzz::{Event, verdict::Verdict},
-    project::Config,
-};
+use bellwether_fuzzer::{Event, verdict::Verdict};
+use bellwether_source::{compile::Build, project::Config};
 use std::{collections::BTreeMap, sync::Arc};
 
 /// The fewest transactions after which an annotation may count as holding.
@@ -42,7 +39,7 @@ fn verdicts_after(executions: u64, build: &Arc<Build>) -> (BTreeMap<u32, String>
         verdicts.insert(build.source(annotation.range.0).lines.line(annotation.range.1.start), word);
     }
     campaign.stop();
-    let describe = |it: &Arc<bellwether::finding::Finding>| {
+    let describe = |it: &Arc<bellwether_finding::Finding>| {
         let related = it.related().iter().map(|((source, span), _)| span.text(&build.source(*source).text));
         format!(
             "{} | {} | {} | {}",
@@ -110,6 +107,7 @@ fn a_finding_has_the_values_the_calls_and_the_write() {
 }
 
 #[test]
+#[ignore = "a sweep over releases of solc"]
 fn old_compilers_and_the_optimizer_give_the_same_verdicts() {
     for (pragma, settings) in [
         ("0.4.26", ""),

@@ -124,7 +124,8 @@ fn an_upgrade_after_a_proxy_takeover_is_reported() {
             fallback() external { (bool ok,) = code.delegatecall(msg.data); require(ok); } }",
     );
     // The seed decides whether `access-control` reports the same takeover too.
-    let (config, _) = bellwether::project::Config::from_json(&serde_json::json!({ "oracles.access-control": "off" }));
+    let (config, _) =
+        bellwether_source::project::Config::from_json(&serde_json::json!({ "oracles.access-control": "off" }));
     expect![[r#"
         error[layout-collision] 3: `owner` of A is written as `curator` of Logic: become()
           Code run by DELEGATECALL stores a different variable in the same slot, so each overwrites the other. Move the proxy's variables to ERC-1967 slots, or declare them first in both contracts.

@@ -1,7 +1,7 @@
 //! The opt-in `checked-arithmetic` oracle. The other compiler checks are tested in `tests/oracles/weights.rs`.
 
 use crate::support::{pipeline_settings, sandbox::Sandbox, told};
-use bellwether::project::Config;
+use bellwether_source::project::Config;
 use expect_test::{Expect, expect};
 
 /// Compares the findings with `checked-arithmetic` on, without and with the optimizer.

@@ -6,7 +6,7 @@ use crate::{
     support::{exploits::signed, sandbox::Sandbox, sequences, told},
 };
 use alloy_primitives::U256;
-use bellwether::input::{Deed, Reaction, Transaction};
+use bellwether_world::input::{Callback, CallbackAction, Transaction};
 use std::cell::OnceCell;
 
 #[test]
@@ -66,7 +66,10 @@ fn any_account_that_makes_up_its_balances_is_a_lying_token() {
         let found = told::text(&given::findings_after(&build, "A", &calls, |call| {
             let (account, answer) =
                 (call.arguments[0].as_address().unwrap(), call.arguments[1].as_uint().map(|it| it.0));
-            Transaction { reaction: Some(Box::new(Reaction { account, deed: Deed::Answer, answer })), ..call }
+            Transaction {
+                callback: Some(Box::new(Callback { account, action: CallbackAction::Answer, answer })),
+                ..call
+            }
         }));
         assert!(found.starts_with(if is_token { "information[overflow]" } else { "error[overflow]" }), "{found}");
         assert_eq!(found.contains("misreports its balances"), is_token, "{found}");
@@ -126,7 +129,7 @@ fn an_overflow_of_the_owners_making_is_no_error() {
     let build = Sandbox::new(&format!("//- src/A.sol\n{source}")).build();
     let found = told::text(&given::findings_after(&build, "A", "set(bob, 0); alice: sync(bob)", |call| {
         let (account, answer) = (call.arguments[0].as_address().unwrap(), Some(U256::from(10001)));
-        Transaction { reaction: Some(Box::new(Reaction { account, deed: Deed::Answer, answer })), ..call }
+        Transaction { callback: Some(Box::new(Callback { account, action: CallbackAction::Answer, answer })), ..call }
     }));
     assert_eq!(found, "");
 }
@@ -145,8 +148,9 @@ fn a_loan_that_is_repaid_by_minting_a_test_token_is_no_gain() {
         let first = OnceCell::new();
         told::text(&given::findings_after(&Sandbox::single(source).build(), "A", calls, |call| {
             let first = first.get_or_init(|| call.clone());
-            let reaction = Reaction { account: call.sender, deed: Deed::Call(Box::new(first.clone())), answer: None };
-            Transaction { reaction: (*first != call).then(|| Box::new(reaction)), ..call }
+            let callback =
+                Callback { account: call.sender, action: CallbackAction::Call(Box::new(first.clone())), answer: None };
+            Transaction { callback: (*first != call).then(|| Box::new(callback)), ..call }
         }))
     };
     assert_eq!(repaid_by(source, "alice: coin.mint(this, 5); alice: lend(5)"), "");
@@ -167,15 +171,15 @@ fn withdrawals_that_a_callback_requests_and_collects_are_no_gain() {
         ))
         .build();
         // If only the first request leaves the callback, the withdrawal after it reverts, and the rest never runs.
-        let callback = "request(100); withdraw(); request(100); withdraw()";
-        let callback = sequences::parse(&sequences::harness(&build, "A"), callback).transactions;
+        let inner = "request(100); withdraw(); request(100); withdraw()";
+        let inner = sequences::parse(&sequences::harness(&build, "A"), inner).transactions;
         let calls = "bob: deposit{value: 900}(); alice: deposit{value: 300}(); alice: request(100); alice: withdraw()";
         let found = given::findings_after(&build, "A", calls, |call| {
-            if call.call != callback[1].call {
+            if call.call != inner[1].call {
                 return call;
             }
-            let reaction = Some(Box::new(Reaction::new(call.sender, Deed::Answer)));
-            Transaction { reaction, ..call }.with_callback_calls(callback.iter().cloned())
+            let callback = Some(Box::new(Callback::new(call.sender, CallbackAction::Answer)));
+            Transaction { callback, ..call }.with_callback_calls(inner.iter().cloned())
         });
         told::text(&found)
     };
@@ -239,8 +243,8 @@ fn a_contract_is_not_blamed_for_what_a_callback_does_to_another_token() {
         let (first, calls) = (OnceCell::new(), format!("alice: {callback}; bob: notify(owner, alice)"));
         told::text(&given::findings_after(&Sandbox::single(&source).build(), "A", &calls, |call| {
             let first = first.get_or_init(|| call.clone());
-            let reaction = Reaction::new(first.sender, Deed::Call(Box::new(first.clone())));
-            Transaction { reaction: (*first != call).then(|| Box::new(reaction)), ..call }
+            let callback = Callback::new(first.sender, CallbackAction::Call(Box::new(first.clone())));
+            Transaction { callback: (*first != call).then(|| Box::new(callback)), ..call }
         }))
     };
     assert!(found("coin.burn(about, 1);", "mockCoin.approve(bob, 1)").contains("another account's tokens"));
@@ -278,8 +282,8 @@ fn a_token_is_not_blamed_for_a_callback_that_an_earlier_transaction_set_up() {
             (OnceCell::new(), format!("alice: mint(); mint(); safeTransferFrom(owner, {recipient}, 1)"));
         told::text(&given::findings_after(&Sandbox::single(&source).build(), "A", &calls, |call| {
             let first = first.get_or_init(|| call.clone());
-            let reaction = Reaction::new(first.sender, Deed::Call(Box::new(first.clone())));
-            Transaction { reaction: (*first != call && call.arguments.is_empty()).then(|| Box::new(reaction)), ..call }
+            let callback = Callback::new(first.sender, CallbackAction::Call(Box::new(first.clone())));
+            Transaction { callback: (*first != call && call.arguments.is_empty()).then(|| Box::new(callback)), ..call }
         }))
     };
     assert!(found(2, "bob").contains("transfer does not credit the recipient"));
@@ -301,7 +305,10 @@ fn a_setting_that_its_holders_wallet_approves_is_not_open() {
             "alice: set(alice, 0); bob: set(alice, 5)",
             |call| {
                 let is_own = call.arguments[0] == call.sender.into();
-                Transaction { reaction: is_own.then(|| Box::new(Reaction::new(call.sender, Deed::Answer))), ..call }
+                Transaction {
+                    callback: is_own.then(|| Box::new(Callback::new(call.sender, CallbackAction::Answer))),
+                    ..call
+                }
             },
         ))
     };

@@ -1,7 +1,7 @@
 //! A function that kept a token standard is checked again after other functions.
 
 use crate::support::{campaign, sandbox::Sandbox, told};
-use bellwether::project::{Config, Level};
+use bellwether_source::project::{Config, Level};
 
 const VAULT: &str = "contract Coin { uint public totalSupply = 1e27; mapping(address => uint) public balanceOf;
     mapping(address => mapping(address => uint)) public allowance;
@@ -24,6 +24,7 @@ contract Vault { Coin public asset; address manager = msg.sender;
         totalAssets -= n; totalSupply -= shares; balanceOf[from] -= shares; asset.transfer(to, n); } }";
 
 #[test]
+#[ignore = "a long search"]
 fn rounding_that_needs_a_yield_is_found_with_every_seed() {
     let build = Sandbox::single(VAULT).build();
     let config = Config { oracles: [("profit".to_owned(), Level::Off)].into(), ..Config::default() };

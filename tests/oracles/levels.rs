@@ -4,7 +4,7 @@ use crate::{
     given::{explained, findings, findings_after, verdict},
     support::{sandbox::Sandbox, sequences, told},
 };
-use bellwether::input::{Deed, Reaction, Transaction};
+use bellwether_world::input::{Callback, CallbackAction, Transaction};
 
 /// Asserts that the calls on contract `A` give one finding, which begins and ends like this.
 #[track_caller]
@@ -165,7 +165,8 @@ fn a_proxy_whose_initializer_needs_a_contract_is_information() {
 
     let build = sandbox.build();
     let bob = sequences::parse(&sequences::harness(&build, "A"), "bob: fallback(0x)").transactions[0].sender;
-    let as_contract = |call| Transaction { reaction: Some(Box::new(Reaction::new(bob, Deed::Answer))), ..call };
+    let as_contract =
+        |call| Transaction { callback: Some(Box::new(Callback::new(bob, CallbackAction::Answer))), ..call };
     for calls in ["alice: bind(bob, 0x); alice: fallback(0x)", "alice: bind(bob, 0x); carol: fallback(0x)"] {
         let text = told::text(&findings_after(&build, "A", calls, as_contract));
         assert!(text.starts_with("information[delegatecall]"), "{calls}: {text}");

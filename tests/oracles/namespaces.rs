@@ -3,7 +3,7 @@
 #![cfg(unix)]
 
 use crate::upgrades::{Upgraded, vault};
-use bellwether::finding::{Finding, LayoutChecks};
+use bellwether_finding::{Finding, LayoutChecks};
 use std::sync::Arc;
 
 /// The ERC-7201 slot of `example.main`, from the standard.

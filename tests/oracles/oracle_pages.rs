@@ -2,10 +2,10 @@
 //! example is clean. `BELLWETHER_UPDATE=1` regenerates the index.
 
 use crate::support::{recordings, sandbox::Sandbox};
-use bellwether::{
+use bellwether_finding::Finding;
+use bellwether_oracle::oracle::OracleMeta;
+use bellwether_source::{
     compile::Severity,
-    finding::Finding,
-    oracle::OracleMeta,
     project::{Config, Level},
 };
 use std::{

@@ -1,9 +1,11 @@
 //! Overflows, and near misses that are intended or unreachable.
 
-use crate::given;
-use crate::support::{campaign, sandbox::Sandbox, told};
+use crate::{
+    given,
+    support::{campaign, sandbox::Sandbox, told},
+};
 use alloy_primitives::U256;
-use bellwether::project::Config;
+use bellwether_source::project::Config;
 use expect_test::{Expect, expect};
 
 /// Compares the level, oracle, line, message and explanation of each finding.

@@ -6,14 +6,16 @@ use crate::support::{
     counterexamples, given,
     sandbox::Sandbox,
 };
-use bellwether::{
-    code::Programs,
+use bellwether_evm::code::Programs;
+use bellwether_finding::{self as finding, Finding, Saved};
+use bellwether_oracle::oracle::{self, OracleSet, Place, PlaceKind, Violation};
+use bellwether_source::{
     compile::Build,
-    finding::{self, Finding, Saved},
+    project::{Config, Level, Project},
+};
+use bellwether_world::{
     harness::Harness,
     input::{Sequence, Transaction},
-    oracle::{self, OracleSet, Place, PlaceKind, Violation},
-    project::{Config, Level, Project},
     world::World,
 };
 use expect_test::{Expect, expect};

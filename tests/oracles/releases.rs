@@ -2,7 +2,7 @@
 //! release, the optimizer and via-IR generate different code for checks, fallbacks and calls.
 
 use crate::support::{recordings, sandbox::Sandbox};
-use bellwether::{
+use bellwether_source::{
     compile::Severity,
     project::{Config, Level},
 };
@@ -405,6 +405,7 @@ fn check(columns: &[(&str, &str, &str)], expected: Expect) {
 }
 
 #[test]
+#[ignore = "a sweep over releases of solc"]
 fn oracles_separate_bugs_from_near_misses_in_each_release() {
     check(
         &[

@@ -1,12 +1,10 @@
 //! Layout comparisons within one tree (versions, manifests, proxies), uninitialised pointers and merged writes.
 
 use crate::support::{campaign::fuzz_build, sandbox::Sandbox};
-use bellwether::{
-    code::Programs,
-    finding::{Discovery, LayoutChecks},
-    harness::Harness,
-    project::Config,
-};
+use bellwether_evm::code::Programs;
+use bellwether_finding::{Discovery, LayoutChecks};
+use bellwether_source::project::Config;
+use bellwether_world::harness::Harness;
 use serde_json::{Value, json};
 use std::sync::Arc;
 

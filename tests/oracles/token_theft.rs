@@ -1,7 +1,7 @@
 //! Theft of tokens, and intended payouts.
 
 use crate::support::{recordings, sandbox::Sandbox, token::TOKEN, told};
-use bellwether::project::Config;
+use bellwether_source::project::Config;
 use expect_test::{Expect, expect};
 
 /// Compares the findings in a contract that uses `Token`.

@@ -9,11 +9,9 @@ use crate::support::{
     running::Running,
     sandbox::Sandbox,
 };
-use bellwether::{
-    finding::{Finding, TestChange, regression_path, regression_test},
-    fuzz::Event,
-    project::Project,
-};
+use bellwether_finding::{Finding, TestChange, regression_path, regression_test};
+use bellwether_fuzzer::Event;
+use bellwether_source::project::Project;
 use expect_test::{Expect, expect};
 use std::{collections::BTreeMap, sync::Arc};
 

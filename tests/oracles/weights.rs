@@ -2,7 +2,8 @@
 //! calls caused is a bug.
 
 use crate::support::{recordings, sandbox::Sandbox, told};
-use bellwether::{finding::patterns, project::Config};
+use bellwether_finding::patterns;
+use bellwether_source::project::Config;
 use expect_test::{Expect, expect};
 
 /// Compares the level, oracle, line, message and explanation of each finding.

@@ -4,7 +4,7 @@ use crate::{
     support::forge::forge_test,
     workplace::{FOUNDRY, SOLC, Workplace, assert_red, copy, write},
 };
-use bellwether::finding::Finding;
+use bellwether_finding::Finding;
 use std::path::PathBuf;
 use tempfile::TempDir;
 

@@ -1,12 +1,12 @@
 //! Tests for findings that need an attacker's contract.
 
-use crate::oracles::add_case;
 use crate::{
     batch::Batch,
+    oracles::add_case,
     support::recordings,
     workplace::{FOUNDRY, SOLC, Workplace, address, write},
 };
-use bellwether::finding::Finding;
+use bellwether_finding::Finding;
 use serde_json::{Value, json};
 
 #[test]
@@ -147,16 +147,16 @@ contract Wallet {
 }
 ";
     let place = Workplace::of_files([FOUNDRY, ("src/All.sol", contracts)]);
-    let call = |contract: &str, function: &str, arguments: Value, reaction: Value| {
+    let call = |contract: &str, function: &str, arguments: Value, callback: Value| {
         json!([
             { "function": "constructor()", "args": [], "sender": address("owner"), "value": "0" },
             { "contract": contract, "function": function, "args": arguments, "sender": address("owner"), "value": "0",
-              "reaction": reaction },
+              "reaction": callback },
         ])
     };
-    let reacts = |contract: &str, function: &str, deed: &str| {
-        let reaction = json!({ "account": address("alice"), "deed": deed });
-        place.finding_by(&place.harness("", contract), &call(contract, function, json!([address("alice")]), reaction))
+    let reacts = |contract: &str, function: &str, action: &str| {
+        let callback = json!({ "account": address("alice"), "deed": action });
+        place.finding_by(&place.harness("", contract), &call(contract, function, json!([address("alice")]), callback))
     };
     let pay = json!({ "function": "pay(address,uint256)", "args": [address("alice"), "1"], "sender": address("alice"),
         "value": "0" });

@@ -30,6 +30,7 @@ fn failures_at_all_kinds_of_locations() {
 }
 
 #[test]
+#[ignore = "a sweep over releases of solc"]
 fn contracts_for_older_compilers() {
     let legacy = Workplace::of_fixture("legacy");
     let findings = [

@@ -6,7 +6,8 @@ use crate::{
     workplace::{FOUNDRY, SOLC, Workplace, address, deployed, step, take_twin, write},
 };
 use alloy_primitives::{B256, U256, keccak256};
-use bellwether::{finding::Finding, oracle::SENTINEL_SLOT};
+use bellwether_finding::Finding;
+use bellwether_oracle::oracle::SENTINEL_SLOT;
 
 #[test]
 fn several_findings_of_one_contract_share_a_file() {

@@ -4,7 +4,8 @@ use crate::{
     support::recordings,
     workplace::{FOUNDRY, Workplace, deployed, step},
 };
-use bellwether::{finding::Saved, project::Level};
+use bellwether_finding::Saved;
+use bellwether_source::project::Level;
 
 const LIBRARY: &str = "pragma solidity ^0.8.20;
 abstract contract Capped {

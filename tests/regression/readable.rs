@@ -4,7 +4,7 @@ use crate::{
     support::{forge::forge_test, sequences},
     workplace::{FOUNDRY, SOLC, Workplace, address, deployed, step, write},
 };
-use bellwether::finding::{Finding, regression_path};
+use bellwether_finding::{Finding, regression_path};
 
 fn place(source: &str, more: &[(&str, &str)]) -> Workplace {
     Workplace::with(|root| {

@@ -4,10 +4,8 @@ use crate::{
     support::{campaign::fuzz_with_errors, forge::forge_test, search::search_until},
     workplace::{FOUNDRY, SOLC, Workplace, write},
 };
-use bellwether::{
-    finding::{Finding, Saved, tell},
-    input::{Setup, SetupStep},
-};
+use bellwether_finding::{Finding, Saved, tell};
+use bellwether_world::input::{Setup, SetupStep};
 
 /// No search guesses the key. `settle` fails between `open` and `close`, where no test ends.
 const DESK: &str = r#"pragma solidity ^0.8.20;

@@ -8,16 +8,14 @@ use crate::support::{
     forge::{ForgeOutcome, forge_test, unformatted_lines},
 };
 use alloy_dyn_abi::DynSolType;
-use bellwether::{
-    code::Programs,
+use bellwether_evm::code::Programs;
+use bellwether_finding::{Discovery, Finding, TestFiles, Verified, describe, last_violations, regression_path, tell};
+use bellwether_oracle::oracle::{self, OracleSet, Violation};
+use bellwether_source::{
     compile::{Build, Compiler, Severity},
-    finding::{Discovery, Finding, TestFiles, Verified, describe, last_violations, regression_path, tell},
-    harness::Harness,
-    input::Sequence,
-    oracle::{self, OracleSet, Violation},
     project::{Level, Project},
-    world::World,
 };
+use bellwether_world::{harness::Harness, input::Sequence, world::World};
 use serde_json::{Value, json};
 use std::{path::Path, sync::Arc};
 use tempfile::TempDir;

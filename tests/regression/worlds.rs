@@ -1,9 +1,11 @@
 //! Regression tests for contracts with dependencies.
 
-use crate::support::counterexamples::replay;
-use crate::workplace::{SOLC, Step, Workplace, address, step, take_twin, write};
-use bellwether::{
-    finding::Finding,
+use crate::{
+    support::counterexamples::replay,
+    workplace::{SOLC, Step, Workplace, address, step, take_twin, write},
+};
+use bellwether_finding::Finding;
+use bellwether_world::{
     input::{InstanceId, Sequence},
     world::World,
 };

@@ -1,6 +1,7 @@
-//! `cargo test -p CRATE` and `cargo build` must reuse the dependencies that `cargo test --workspace` built. Packages optimise them all.
+//! `cargo test -p CRATE` and `cargo build` must reuse the dependencies that `cargo test --workspace` built.
 
-use std::{collections::BTreeSet, process::Command};
+use crate::files::files;
+use std::{collections::BTreeSet, fs, path::Path, process::Command};
 
 /// Each package of a build, with its features.
 fn packages(selection: &[&str]) -> BTreeSet<String> {
@@ -23,15 +24,23 @@ fn every_build_selects_the_same_features() {
 }
 
 #[test]
-fn the_dist_profile_optimises_every_crate_that_the_release_profile_does_not() {
-    let manifest = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/Cargo.toml")).unwrap();
-    let crates = |profile: &str, levels: &[&str]| {
-        let table =
-            manifest.split_once(&format!("[profile.{profile}.package]")).unwrap().1.split("\n[").next().unwrap();
-        let entries = table.lines().filter_map(|line| line.split_once(".opt-level = "));
-        BTreeSet::from_iter(entries.filter(|(_, level)| levels.contains(level)).map(|(name, _)| name))
-    };
-    let slow = crates("release", &["0", "1", "\"s\"", "\"z\""]);
-    assert!(slow.contains("bellwether-server"), "{slow:?}");
-    assert_eq!(slow, crates("dist", &["2", "3"]));
+fn the_executable_is_built_without_the_facade() {
+    let executable = packages(&["--package", "bellwether-server"]);
+    assert!(executable.iter().any(|package| package.starts_with("bellwether-fuzzer ")));
+    assert!(!executable.iter().any(|package| package.starts_with("bellwether ")));
+}
+
+#[test]
+fn the_unit_tests_of_each_crate_have_one_target() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let read = |file: &Path| fs::read_to_string(file).unwrap();
+    let targets = read(&root.join("tools/unit-tests/Cargo.toml"));
+    for entry in fs::read_dir(root.join("crates")).unwrap() {
+        let folder = entry.unwrap().path();
+        if files(&folder.join("src")).iter().any(|file| read(file).contains("#[test]")) {
+            let has_own_target = !read(&folder.join("Cargo.toml")).contains("\ntest = false");
+            let is_listed = targets.contains(&format!("crates/{}/src/lib.rs", folder.file_name().unwrap().display()));
+            assert_ne!(has_own_target, is_listed, "{}: see tools/unit-tests", folder.display());
+        }
+    }
 }

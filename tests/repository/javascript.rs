@@ -25,6 +25,12 @@ fn solc_worker_tests_pass() {
 }
 
 #[test]
+#[ignore = "a sweep over releases of solc"]
+fn solc_worker_tests_pass_with_older_releases() {
+    run(".", "node", &["tests/solc_worker.test.js", "0.4.11", "0.4.26", "0.5.17", "0.6.12", "0.7.6"]);
+}
+
+#[test]
 fn doc_links_resolve() {
     run(".", "node", &["--test", "tests/links.test.js"]);
 }

@@ -4,23 +4,24 @@
 #[path = "../../server/tests/imports/mod.rs"]
 mod imports;
 
+use crate::files::files;
 use imports::Imports;
 use std::{collections::BTreeSet, path::Path};
 
 /// The modules of each crate that has several layers, lowest first. A module may import only from itself and from earlier ones.
 const LAYERS: [(&str, &[&str]); 7] = [
     ("crates/fork", &["budget", "fork"]),
-    ("crates/source", &["names", "syntax", "project", "spec", "compile"]),
+    ("crates/source", &["names", "project", "spec", "compile"]),
     ("crates/evm", &["code", "evm"]),
     ("crates/analysis", &["solve", "lookahead"]),
     ("crates/world", &["recording", "input", "world", "harness"]),
     ("crates/oracle", &["experiment", "witness", "attack", "judge", "oracle"]),
-    (".", &["tuning", "corpus", "search", "diff", "fuzz", "mutate", "suggest", "recorder", "report"]),
+    ("crates/search", &["tuning", "corpus", "search"]),
 ];
 
 fn imports(folder: &Path) -> Imports {
     // Re-exports and aliases cross layers. The `deprecated` lint keeps the engine from using the aliases.
-    Imports::of_crates(&[folder.join("src")]).without("api").without("compat")
+    Imports::of_crates(&[folder.join("src")]).without("compat")
 }
 
 #[test]
@@ -46,6 +47,18 @@ fn modules_import_only_from_lower_layers() {
 fn files_of_one_module_do_not_import_each_other_in_a_cycle() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let crates = std::fs::read_dir(root.join("crates")).unwrap().map(|entry| entry.unwrap().path());
-    let cycles = Vec::from_iter(crates.chain([root.to_owned()]).flat_map(|folder| imports(&folder).cycles()));
+    let cycles = Vec::from_iter(crates.flat_map(|folder| imports(&folder).cycles()));
     assert!(cycles.is_empty(), "imports in a cycle:\n{}", cycles.join("\n\n"));
+}
+
+/// A larger crate has several jobs, and takes long to build again after each change.
+#[test]
+fn no_crate_has_more_than_35_000_lines() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let crates = std::fs::read_dir(root.join("crates")).unwrap().map(|entry| entry.unwrap().path());
+    for folder in crates.chain([root.to_owned(), root.join("server")]) {
+        let sources = files(&folder.join("src")).into_iter().filter(|file| file.extension() == Some("rs".as_ref()));
+        let lines: usize = sources.map(|file| std::fs::read_to_string(file).unwrap().lines().count()).sum();
+        assert!((1..=35_000).contains(&lines), "{} has {lines} lines", folder.display());
+    }
 }

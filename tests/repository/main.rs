@@ -4,6 +4,9 @@
 #[path = "../support/cache.rs"]
 mod cache;
 #[allow(dead_code, reason = "shared with other tests")]
+#[path = "../support/files.rs"]
+mod files;
+#[allow(dead_code, reason = "shared with other tests")]
 #[path = "../support/tools.rs"]
 mod tools;
 

@@ -1,10 +1,8 @@
 //! Checks that the VS Code extension's manifest and `docs/settings.md` match `SETTINGS`. `BELLWETHER_UPDATE=1` regenerates them.
 //! Scopes and enum descriptions exist only in the manifest, and are preserved.
 
-use bellwether::{
-    oracle::SETTINGS,
-    project::{Level, Scope, Setting, SettingKind},
-};
+use bellwether_oracle::oracle::SETTINGS;
+use bellwether_source::project::{Level, Scope, Setting, SettingKind};
 use serde_json::{Map, Value, json};
 use std::path::{Path, PathBuf};
 

@@ -1,6 +1,6 @@
 //! The download cache of the tests: `BELLWETHER_TEST_CACHE`, or else a folder in the platform's cache.
 
-use bellwether::compile::default_cache;
+use bellwether_source::compile::default_cache;
 use std::{
     fs::File,
     path::{Path, PathBuf},

@@ -1,9 +1,10 @@
 //! A campaign with one worker, run until its budget is spent.
 
-use bellwether::{
+use bellwether_campaign::Campaign;
+use bellwether_finding::Finding;
+use bellwether_fuzzer::{Event, Options, Progress};
+use bellwether_source::{
     compile::{Build, Severity},
-    finding::Finding,
-    fuzz::{Campaign, Event, Options, Progress},
     project::{Config, Project},
 };
 use std::sync::{Arc, mpsc};

@@ -1,7 +1,7 @@
 //! Solc processes and outputs that tests share. Loading solc takes far longer than compiling a small contract.
 
-use super::{cache::solc_outputs, tools};
-use bellwether::compile::{Compiler, Timeouts, Toolchain, default_cache};
+use super::{cache::solc_outputs, shared_solc, tools};
+use bellwether_source::compile::{Compiler, Timeouts, Toolchain, default_cache};
 use std::{path::Path, sync::Mutex, time::Duration};
 
 /// Via-IR takes minutes for a large source on a slow or busy machine, which is longer than a save may wait.
@@ -23,10 +23,10 @@ thread_local! {
     static LEASE: Lease = Lease(IDLE.lock().unwrap().pop().unwrap_or_else(toolchain));
 }
 
-/// A toolchain that reuses the outputs of earlier runs.
+/// A toolchain that uses the shared compilers, and the outputs of earlier runs.
 pub fn toolchain() -> Toolchain {
     tools::require();
-    Toolchain::storing_outputs(Timeouts { answer: ANSWER_LIMIT, ..Timeouts::default() }, solc_outputs())
+    Toolchain::for_tests(Timeouts { answer: ANSWER_LIMIT, ..Timeouts::default() }, solc_outputs(), shared_solc::node())
 }
 
 /// A compiler for the project at `root`.

@@ -7,7 +7,10 @@ use super::{
     campaign::{Ended, options, run},
     files::texts,
 };
-use bellwether::{compile::Build, corpus::store::CorpusStore, finding::Finding, fuzz::Options, project::Config};
+use bellwether_finding::Finding;
+use bellwether_fuzzer::Options;
+use bellwether_search::corpus::store::CorpusStore;
+use bellwether_source::{compile::Build, project::Config};
 use serde_json::{Value, json};
 use std::{
     io::Write,

@@ -1,10 +1,8 @@
 //! An [`Edit`] holds two builds and their bytecode diff, for one of the compiler [`PIPELINES`].
 
 use super::sandbox::Sandbox;
-use bellwether::{
-    code::{BlockId, CodeChange, Program, ProgramId, Programs, Stage},
-    compile::{Build, ContractId, NodeKind, Severity},
-};
+use bellwether_evm::code::{BlockId, CodeChange, Program, ProgramId, Programs, Stage};
+use bellwether_source::compile::{Build, ContractId, NodeKind, Severity};
 use std::{collections::BTreeSet, sync::Arc};
 
 /// The compiler's code generation settings.

@@ -8,7 +8,7 @@
 
 pub use super::cache::cache;
 use super::{cache::provide_script, shared_solc, tools};
-use bellwether::{
+use bellwether_source::{
     compile::{Compiler, default_cache},
     project::Project,
 };

@@ -1,7 +1,11 @@
 //! Given call sequences: their triage, and campaigns that start from them.
 
 use super::{campaign::assert_compiles, running::until_quiet, sandbox::Sandbox, sequences, told};
-use bellwether::{compile::Build, evm::Status, finding::Finding, fuzz::Options, input::Transaction, project::Config};
+use bellwether_evm::evm::Status;
+use bellwether_finding::Finding;
+use bellwether_fuzzer::Options;
+use bellwether_source::{compile::Build, project::Config};
+use bellwether_world::input::Transaction;
 use expect_test::Expect;
 use std::sync::Arc;
 

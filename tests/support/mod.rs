@@ -30,6 +30,10 @@ pub mod tools;
 
 use std::path::{Path, PathBuf};
 
+/// The executable's allocator. The search allocates much, and the system's is slower.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 /// `fixtures/NAME`.
 pub fn fixture(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("fixtures").join(name)

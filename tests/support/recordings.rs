@@ -13,10 +13,12 @@ use super::{
     told::text,
 };
 use alloy_primitives::{hex, keccak256};
-use bellwether::{
-    code::Programs, compile::Build, corpus::store::CorpusStore, finding::Finding, fuzz::Options, harness::Harness,
-    input::Sequence, project::Config,
-};
+use bellwether_evm::code::Programs;
+use bellwether_finding::Finding;
+use bellwether_fuzzer::Options;
+use bellwether_search::corpus::store::CorpusStore;
+use bellwether_source::{compile::Build, project::Config};
+use bellwether_world::{harness::Harness, input::Sequence};
 use serde_json::{Value, json};
 use std::{
     collections::BTreeMap,

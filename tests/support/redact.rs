@@ -1,7 +1,7 @@
 //! Redacts the unstable parts of snapshots: folders, times, and transaction counts, which any change of the search
 //! affects.
 
-use bellwether::compile::default_cache;
+use bellwether_source::compile::default_cache;
 use std::path::Path;
 
 /// The text between each pair is replaced by `…`.

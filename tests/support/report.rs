@@ -1,10 +1,8 @@
 //! The JSON report of a short run with one worker.
 
 use super::{running::Running, sandbox::Sandbox};
-use bellwether::{
-    fuzz::{Event, Options},
-    report::Report,
-};
+use bellwether_fuzzer::{Event, Options};
+use bellwether_report::Report;
 use serde_json::Value;
 use std::time::Duration;
 

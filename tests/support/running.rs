@@ -4,11 +4,10 @@ use super::{
     campaign::{Events, assert_compiles, assert_ran, start},
     sandbox::Sandbox,
 };
-use bellwether::{
-    compile::Build,
-    finding::Finding,
-    fuzz::{Campaign, Event, Options, Progress},
-};
+use bellwether_campaign::Campaign;
+use bellwether_finding::Finding;
+use bellwether_fuzzer::{Event, Options, Progress};
+use bellwether_source::compile::Build;
 use std::sync::Arc;
 
 /// Transactions without new coverage after which a contract idles. Heuristic: a fiftieth of the engine's default.

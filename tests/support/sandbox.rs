@@ -1,7 +1,7 @@
 //! A temporary project built from an inline fixture. It shares solc processes with other tests, but no compiled files.
 
 use super::compilers::compiler;
-use bellwether::{
+use bellwether_source::{
     compile::{Build, Compiler, default_cache, project_folder},
     project::Project,
 };

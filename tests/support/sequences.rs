@@ -1,14 +1,13 @@
 //! Call sequences that a test writes out: calls as in `bellwether.toml`, separated by semicolons.
 
-use bellwether::{
-    code::Programs,
-    compile::Build,
-    corpus::store::CorpusStore,
-    finding::{self, Discovery, Finding},
+use bellwether_evm::code::Programs;
+use bellwether_finding::{self as finding, Discovery, Finding};
+use bellwether_oracle::oracle::{self, OracleSet};
+use bellwether_search::corpus::store::CorpusStore;
+use bellwether_source::{compile::Build, project::Config};
+use bellwether_world::{
     harness::Harness,
     input::{Sequence, Transaction},
-    oracle::{self, OracleSet},
-    project::Config,
     world::{ACTORS, World},
 };
 use std::{path::Path, sync::Arc};

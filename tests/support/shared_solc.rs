@@ -1,31 +1,43 @@
-//! Loaded compilers for all the processes that a test executable starts: forge's runs and Bellwether's. Loading solc
-//! takes about a second, and compiling a test's contract a small part of that.
+//! Loaded compilers for all test executables, and for the runs of forge and Bellwether that they start. Loading solc takes
+//! about a second, and Node spends ten more on optimising it, while a test's contract compiles in a small part of that.
 //!
-//! `shared_solc.sh` connects on loopback and names a release. The rest is the protocol of `solc_worker.js`.
+//! `shared_solc.cjs` is the server, which the first executable starts. `shared_solc.sh` stands in for `node` and connects to it.
 
 use super::{
-    cache::{cache, provide_script},
+    cache::{cache, lock, provide_script},
     search_path::on_path,
 };
-use bellwether::compile::default_cache;
+use alloy_primitives::{hex, keccak256};
+use bellwether_source::compile::default_cache;
 use std::{
     collections::BTreeMap,
     env,
     ffi::OsString,
-    io::{self, BufRead, BufReader, Write},
-    net::{TcpListener, TcpStream},
+    fs,
+    io::{BufRead, BufReader, Read, Write},
+    net::TcpStream,
     path::{Path, PathBuf},
-    process::{Child, ChildStdout, Command, Stdio},
-    sync::{LazyLock, Mutex},
+    process::{Command, Stdio},
+    sync::LazyLock,
+    time::Duration,
 };
 
-/// The workers that are not compiling, by release. They end with this process, which holds their input.
-static IDLE: Mutex<BTreeMap<String, Vec<Worker>>> = Mutex::new(BTreeMap::new());
+const SERVER: &str = include_str!("shared_solc.cjs");
+const CLIENT: &str = include_str!("shared_solc.sh");
+const WORKER: &str = include_str!("../../crates/source/src/compile/solc_worker.js");
 
-/// The variables with which a command uses the shared compilers. There are none on Windows, which cannot run the script.
+/// The `node` that uses the shared compilers. There is none on Windows, which cannot run the script.
+pub fn node() -> Option<PathBuf> {
+    static CONNECTION: LazyLock<(PathBuf, TcpStream)> = LazyLock::new(connect);
+    cfg!(unix).then(|| CONNECTION.0.join("node"))
+}
+
+/// The variables with which a command uses the shared compilers.
 pub fn environment() -> BTreeMap<&'static str, OsString> {
-    static VARIABLES: LazyLock<BTreeMap<&str, OsString>> = LazyLock::new(start);
-    if cfg!(unix) { VARIABLES.clone() } else { BTreeMap::new() }
+    let Some(node) = node() else { return BTreeMap::new() };
+    let path = env::var_os("PATH").unwrap();
+    let folders = [node.parent().unwrap().to_owned()].into_iter().chain(env::split_paths(&path));
+    BTreeMap::from([("PATH", env::join_paths(folders).unwrap())])
 }
 
 /// The engine's script that runs a solc package.
@@ -35,75 +47,46 @@ pub fn worker_script() -> PathBuf {
     folders.map(|folder| folder.join("crates/source/src/compile/solc_worker.js")).find(|path| path.is_file()).unwrap()
 }
 
-fn start() -> BTreeMap<&'static str, OsString> {
-    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    let port = listener.local_addr().unwrap().port();
-    std::thread::spawn(move || {
-        for client in listener.incoming().flatten() {
-            // A client may be killed at any time.
-            std::thread::spawn(move || drop(serve(&client)));
-        }
+/// The folder of a running server, and a connection that keeps it alive.
+fn connect() -> (PathBuf, TcpStream) {
+    let node = on_path("node").unwrap();
+    let compilers = default_cache().join("solc");
+    let client = CLIENT.replace("@NODE@", node.to_str().unwrap()).replace("@COMPILERS@", compilers.to_str().unwrap());
+    // An edited script gets a new server.
+    let version = hex::encode(&keccak256([SERVER, &client, WORKER].concat())[..6]);
+    let folder = cache().join("shared-solc").join(version);
+
+    let _lock = lock("shared-solc");
+    for (name, text) in [("node", client.as_str()), ("server.cjs", SERVER), ("solc_worker.js", WORKER)] {
+        provide_script(&folder.join(name), text);
+    }
+    let connection = hold(&folder).unwrap_or_else(|| {
+        start_server(&node, &folder, &compilers);
+        hold(&folder).expect("shared_solc.cjs answers")
     });
-    let folder = cache().join("shared-solc");
-    provide_script(&folder.join("node"), include_str!("shared_solc.sh"));
-    let path = env::join_paths([folder].into_iter().chain(env::split_paths(&env::var_os("PATH").unwrap()))).unwrap();
-    BTreeMap::from([
-        ("PATH", path),
-        ("SHARED_SOLC_NODE", on_path("node").unwrap().into()),
-        ("SHARED_SOLC_PORT", port.to_string().into()),
-        ("SHARED_SOLC_FOLDER", default_cache().join("solc").into()),
-    ])
+    (folder, connection)
 }
 
-fn serve(mut client: &TcpStream) -> io::Result<()> {
-    client.set_nodelay(true)?;
-    let mut requests = BufReader::new(client);
-    let release = read_line(&mut requests)?.trim().to_owned();
-    // Any local user can connect, and must not choose the code that runs.
-    if !release.split('.').all(|number| number.parse::<u8>().is_ok()) {
-        return Err(io::ErrorKind::InvalidInput.into());
-    }
-    client.write_all(with_worker(&release, |worker| Ok(worker.greeting.clone()))?.as_bytes())?;
-    loop {
-        let request = read_line(&mut requests)?;
-        client.write_all(with_worker(&release, |worker| worker.compile(&request))?.as_bytes())?;
-    }
+/// Connects to the server of a folder; `None` if it has ended.
+fn hold(folder: &Path) -> Option<TcpStream> {
+    let port: u16 = fs::read_to_string(folder.join("port")).ok()?.trim().parse().ok()?;
+    let mut server = TcpStream::connect(("127.0.0.1", port)).ok()?;
+    server.set_read_timeout(Some(Duration::from_secs(10))).ok()?;
+    server.write_all(b"hold\n").ok()?;
+    let mut answer = [0; 5];
+    server.read_exact(&mut answer).ok()?;
+    (&answer == b"held\n").then_some(server)
 }
 
-/// Runs `work` on an idle worker, or else on a new one.
-fn with_worker(release: &str, work: impl FnOnce(&mut Worker) -> io::Result<String>) -> io::Result<String> {
-    let idle = IDLE.lock().unwrap().get_mut(release).and_then(Vec::pop);
-    let mut worker = idle.map_or_else(|| Worker::start(release), Ok)?;
-    let answer = work(&mut worker)?;
-    IDLE.lock().unwrap().entry(release.to_owned()).or_default().push(worker);
-    Ok(answer)
-}
-
-struct Worker {
-    process: Child,
-    answers: BufReader<ChildStdout>,
-    /// Its first line, which has its version.
-    greeting: String,
-}
-
-impl Worker {
-    fn start(release: &str) -> io::Result<Self> {
-        let mut node = Command::new("node");
-        node.arg(worker_script()).arg(default_cache().join("solc").join(release).join("node_modules/solc"));
-        let mut process = node.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn()?;
-        let mut answers = BufReader::new(process.stdout.take().unwrap());
-        Ok(Self { greeting: read_line(&mut answers)?, process, answers })
-    }
-
-    fn compile(&mut self, request: &str) -> io::Result<String> {
-        self.process.stdin.as_mut().unwrap().write_all(request.as_bytes())?;
-        read_line(&mut self.answers)
-    }
-}
-
-/// A whole line, with its line break.
-fn read_line(reader: &mut impl BufRead) -> io::Result<String> {
-    let mut line = String::new();
-    reader.read_line(&mut line)?;
-    if line.ends_with('\n') { Ok(line) } else { Err(io::ErrorKind::UnexpectedEof.into()) }
+#[allow(clippy::zombie_processes, reason = "the server outlives this process")]
+fn start_server(node: &Path, folder: &Path, compilers: &Path) {
+    let mut command = Command::new(node);
+    command.args(["server.cjs", "./solc_worker.js"]).arg(compilers).current_dir(folder);
+    // Ctrl-C in one run of the tests must not end the compilers of another.
+    #[cfg(unix)]
+    std::os::unix::process::CommandExt::process_group(&mut command, 0);
+    let mut server = command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
+    let mut port = String::new();
+    BufReader::new(server.stdout.take().unwrap()).read_line(&mut port).unwrap();
+    fs::write(folder.join("port"), port).unwrap();
 }

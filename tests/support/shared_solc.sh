@@ -1,14 +1,16 @@
 #!/usr/bin/env bash
-# Stands first on PATH as `node`, and relays the input of `solc_worker.js PACKAGE` to shared_solc.rs. Anything else runs in Node.
+# Stands first on PATH as `node`, and relays the input of `solc_worker.js PACKAGE` to shared_solc.cjs. Anything else runs in Node.
+node='@NODE@' compilers='@COMPILERS@'
 package=${2-}
 release=${package%/node_modules/solc}
 release=${release##*/}
-if [[ ${1-} != */solc_worker.js || $* == *--version* || ! $package -ef $SHARED_SOLC_FOLDER/$release/node_modules/solc ]]; then
+if [[ ${1-} != */solc_worker.js || $* == *--version* || ! $package -ef $compilers/$release/node_modules/solc ]]; then
   # A version manager's `node` may search PATH again.
-  PATH=${PATH//"${0%/*}:"/} exec "$SHARED_SOLC_NODE" "$@"
+  PATH=${PATH//"${0%/*}:"/} exec "$node" "$@"
 fi
 
-exec 3<>"/dev/tcp/127.0.0.1/$SHARED_SOLC_PORT"
+read -r port <"${0%/*}/port"
+exec 3<>"/dev/tcp/127.0.0.1/$port"
 echo "$release" >&3
 if [[ $* == *--standard-json* ]]; then
   echo "{\"id\":0,\"input\":$(tr -d '\n')}" >&3

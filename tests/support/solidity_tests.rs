@@ -2,14 +2,14 @@
 
 use super::sandbox::Sandbox;
 use alloy_primitives::{U256, keccak256};
-use bellwether::{
+use bellwether_evm::{
     code::Programs,
-    compile::{Build, ContractId},
     evm::{
         BuildArtifacts, Call, CallTarget, DEFAULT_SENDER, Executor, Outcome, Snapshot, Status, TEST_ADDRESS, TEST_GAS,
     },
-    world::World,
 };
+use bellwether_source::compile::{Build, ContractId};
+use bellwether_world::world::World;
 use std::{
     collections::BTreeMap,
     path::{Path, PathBuf},
@@ -116,13 +116,13 @@ impl Tests {
         self.world.iter().for_each(|world| world.prepare(&mut executor));
         let genesis = self.world.as_ref().map_or_else(Snapshot::for_tests, |world| world.genesis.clone());
         let creation = CallTarget::Create(TEST_ADDRESS, contract.creation.code.clone());
-        let outcome = executor.run(&genesis, &call(&genesis, creation));
+        let outcome = executor.execute(&genesis, &call(&genesis, creation));
         if outcome.status != Status::Success {
             return Err(format!("constructor: {}", reason(&outcome)));
         }
         let mut state = executor.commit();
         if contract.abi.function("setUp").is_some() {
-            let outcome = executor.run(&state, &call(&state, function("setUp()")));
+            let outcome = executor.execute(&state, &call(&state, function("setUp()")));
             if outcome.status != Status::Success {
                 return Err(format!("setUp: {}", reason(&outcome)));
             }
@@ -156,12 +156,12 @@ impl Ready {
 
     /// Calls a function of the test contract.
     pub fn call(&mut self, signature: &str) -> Outcome {
-        self.executor.run(&self.state, &call(&self.state, function(signature)))
+        self.executor.execute(&self.state, &call(&self.state, function(signature)))
     }
 }
 
 pub fn call(state: &Snapshot, target: CallTarget) -> Call {
-    Call { sender: DEFAULT_SENDER, target, value: U256::ZERO, moment: state.moment(), scripted: None }
+    Call { sender: DEFAULT_SENDER, target, value: U256::ZERO, moment: state.moment(), gas_limit: None, scripted: None }
 }
 
 pub fn function(signature: &str) -> CallTarget {

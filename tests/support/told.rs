@@ -1,7 +1,8 @@
 //! The findings in a sandbox, as text for snapshot tests.
 
 use super::{recordings, sandbox::Sandbox};
-use bellwether::{finding::Finding, project::Config};
+use bellwether_finding::Finding;
+use bellwether_source::project::Config;
 use std::sync::Arc;
 
 /// The findings of all contracts, each as level, oracle, line, message and reason.

@@ -3,7 +3,7 @@
 
 use super::cache::{cache, lock};
 use alloy_primitives::{hex, keccak256};
-use bellwether::compile::default_cache;
+use bellwether_source::compile::default_cache;
 use std::{
     fs,
     io::{self, Write},

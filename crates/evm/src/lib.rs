@@ -7,5 +7,5 @@
 //! This is an inner crate of `bellwether`, with no stable API of its own.
 
 pub mod code;
-mod compat;
+pub mod compat;
 pub mod evm;

@@ -74,7 +74,6 @@ fn print(harness: &Harness, class: Class, word: U256) -> String {
 impl Finding {
     /// The function to show for a broken annotation: the annotated function, or else the last function called. `None`
     /// for an annotation inside a function body.
-    #[doc(hidden)]
     pub fn annotated_function(&self) -> Option<SourceRange> {
         let annotation = self.harness.programs.annotations().all.get(&self.witness.annotation.as_ref()?.id)?;
         let Annotation { anchor, kind, .. } = &annotation.written;

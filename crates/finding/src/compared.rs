@@ -8,10 +8,8 @@ use bellwether_oracle::{
     oracle::{ComparedWord, Grounds, StatedComparison, StatedSides, Violation},
     witness::operands::operands,
 };
-use bellwether_source::{
-    compile::{Contract, SourceId, SourceRange},
-    syntax::BinaryComparison,
-};
+use bellwether_source::compile::{Contract, SourceId, SourceRange};
+use bellwether_syntax::BinaryComparison;
 use bellwether_world::{
     harness::Harness,
     input::{brief::short, print::on_one_line},

@@ -8,7 +8,8 @@ use bellwether_oracle::{
     oracle::{Place, PlaceKind},
     witness::Culprit,
 };
-use bellwether_source::{compile::Span, syntax::Tree};
+use bellwether_source::compile::Span;
+use bellwether_syntax::Tree;
 use bellwether_world::{
     harness::{Action, Harness},
     input::Transaction,
@@ -47,7 +48,7 @@ fn ignores_sender(harness: &Harness, call: &Transaction, before: &Snapshot) -> b
     let mut executor = harness.executor();
     executor.set_detailed(true);
     let call = Call { sender: OUTSIDER, ..harness.call(Action::Call(call), before.moment()) };
-    let outcome = executor.run(&before.with_balance(OUTSIDER, call.value), &call);
+    let outcome = executor.execute(&before.with_balance(OUTSIDER, call.value), &call);
     let is_key = |bytes: &[u8]| bytes.windows(20).any(|window| window == OUTSIDER.as_slice());
     outcome.status == Status::Success
         && !executor.observation().preimages.iter().any(|preimage| is_key(&preimage.bytes))

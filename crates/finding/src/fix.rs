@@ -8,7 +8,6 @@ use bellwether_oracle::{
 
 impl Finding {
     /// The fix; `None` if the cause is not known, or if the explanation has a judge's own advice.
-    #[doc(hidden)]
     pub fn fix(&self) -> Option<&'static str> {
         if let Some(Culprit::EmptyHook { .. }) = self.witness.culprit {
             return Some("Check the caller in this function, with a modifier such as `onlyOwner`.");
@@ -22,7 +21,6 @@ impl Finding {
     }
 
     /// The contract that declares the faulty code. The fuzzed contract may merely inherit, call or test that code.
-    #[doc(hidden)]
     pub fn contract_at_fault(&self) -> &str {
         let place = self.place();
         self.harness

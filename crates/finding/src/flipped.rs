@@ -49,7 +49,6 @@ impl Finding {
 
 impl Saved {
     /// Replays the recording of a flipped call on a harness's build.
-    #[doc(hidden)]
     pub fn flip_on(&self, harness: &Arc<Harness>, project: &Project) -> Checked<(), Finding> {
         let Some(file) = self.flipped_in() else { return Checked::NotApplicable };
         let history = match History::of_file(&project.root, file, (&harness.build, &harness.programs)) {

@@ -9,8 +9,8 @@ use bellwether_oracle::oracle::{OracleMeta, Violation};
 use bellwether_source::{
     compile::{Build, Comments, LineIndex, NodeKind, Source, SourceId, Span},
     project::{CONFIG_FILE, Config, IgnoreRule, suggestion},
-    syntax::outline,
 };
+use bellwether_syntax::outline;
 use std::ops::RangeInclusive;
 
 /// The prefix of a suppression comment.

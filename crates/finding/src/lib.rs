@@ -20,6 +20,7 @@ mod explain;
 mod failing_check;
 mod fix;
 mod flipped;
+mod format;
 mod funding;
 mod identity;
 mod ignore;
@@ -64,6 +65,7 @@ pub use confirm::{Unproven, appraise, describe, last_violations, shows, shows_wh
 pub use distinct::distinct;
 pub use escape::{escape_markdown, escape_terminal};
 pub use flipped::flipped_findings;
+pub use format::{NewerFormat, UPDATE_BELLWETHER, check_format};
 pub use identity::id as finding_id;
 pub use ignore::{
     BEHAVIOUR, IgnoreComment, IgnoreMistake, Ignored, IgnoredBy, ignore_comments, ignore_mistakes, ignored_lines,
@@ -72,19 +74,17 @@ pub use line_values::LineValues;
 pub use model::{Discovery, Finding, TextRange};
 pub use pattern::{Pattern, patterns};
 pub use realism::{can_send, is_possible_step};
-#[doc(hidden)]
 pub use regression::{FileChange, GeneratedTest, Pin, TestFiles, host_of, host_path};
 pub use regression::{
     RegressionError, RegressionTest, TestChange, Verified, VerifyError, regression_path, regression_test,
     regression_test_at,
 };
 pub use replay::{NOT_REPLAYED, RESTORE_WORLD};
-pub use saved::{FindingError, Saved};
+pub use saved::{FindingError, ReadError, Saved};
 pub use shrink::{Shrinker, shrink};
 pub use story::{Change, Story, StoryStep, tell, told_setup_calls};
 pub use story::{ending, format_call};
 pub use trace::{trace, trace_of_calls};
 pub use turning_point::TurningPoint;
 pub use upgrade::{LAST_COMMIT, LayoutChecks, upgrade_findings};
-#[doc(hidden)]
 pub mod scaffold;

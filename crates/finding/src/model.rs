@@ -88,24 +88,19 @@ pub struct Finding {
     /// The lines that its last call ran, in order.
     pub passed: Vec<Line>,
     /// The basic blocks that the calls entered, or that the failing setup step entered if there are no calls.
-    #[doc(hidden)]
     pub blocks: BlockSet,
     /// The values on the lines that it ran, computed on first use.
-    #[doc(hidden)]
     pub line_values: Arc<OnceLock<Vec<LineValues>>>,
     /// Whether shrinking has finished: until then a shorter sequence may follow, under the same id.
     pub shrunk: bool,
     /// The sequence in readable form.
     pub story: Story,
     /// The abridged counterexample.
-    #[doc(hidden)]
     pub summary: Story,
     /// The project code that leads to a violation in a dependency. If set, `file`, `path`, `span` and `lines` refer to
     /// this location.
-    #[doc(hidden)]
     pub call_site: Option<Place>,
     /// Why the sequence shows a bug.
-    #[doc(hidden)]
     pub witness: Arc<Witness>,
     /// For an invariant, the call that broke it.
     pub turning_point: Option<TurningPoint>,
@@ -140,45 +135,38 @@ impl Finding {
     }
 
     /// The assertion or call at which a test fails.
-    #[doc(hidden)]
     pub fn failing_check(&self) -> Option<SourceRange> {
         self.witness.failing_check
     }
 
     /// Whether another sequence may show the bug at a higher level, or in a more real world.
-    #[doc(hidden)]
     pub fn is_provisional(&self) -> bool {
         !self.witness.caveats.is_empty() || self.is_invented()
     }
 
     /// The id that it would have in the world of the named test contract, or else in the inferred one.
-    #[doc(hidden)]
     pub fn id_in(&self, suite: Option<&str>) -> String {
         super::identity::id_in(&self.harness, &self.violation, suite)
     }
 
     /// The source of the world that it needs.
-    #[doc(hidden)]
     pub fn source(&self) -> WorldSource {
         if self.witness.assumptions.is_empty() { self.harness.source() } else { WorldSource::Varied }
     }
 
     /// Whether it needs an assumption that the project contradicts.
-    #[doc(hidden)]
     pub fn is_contradicted(&self) -> bool {
         self.witness.assumptions.iter().any(|assumption| assumption.cap() == Level::Off)
     }
 
     /// Whether its world is less real than the planned one. The planner's arguments are as invented as the fuzzer's,
     /// unless the latter fail the check by themselves.
-    #[doc(hidden)]
     pub fn is_invented(&self) -> bool {
         self.harness.source().is_real() && !self.source().is_real()
             || self.witness.assumptions.contains(&Assumption::FailingSetup)
     }
 
     /// Orders one session's counterexamples for a bug, the best first.
-    #[doc(hidden)]
     pub fn rank(&self) -> (Level, bool, Level) {
         (self.most.max(Level::Warning), self.is_invented(), self.most)
     }
@@ -219,14 +207,12 @@ impl Finding {
     /// Lowers a finding in a test, mock or example to information. `support` is the folder, file or contract name that
     /// marks it as one.
     #[must_use]
-    #[doc(hidden)]
     pub fn of_support(self, support: &str) -> Self {
         self.for_information(&format!("since `{support}` says that this is a test, a mock or an example"))
     }
 
     /// Lowers a finding in production code to information if it needs calls of a test, mock or example.
     #[must_use]
-    #[doc(hidden)]
     pub fn shown_by_support(self, support: &str) -> Self {
         let reason = "since it is shown only by calling functions of a test, a mock or an example, as";
         self.for_information(&format!("{reason} `{support}` says"))
@@ -257,7 +243,6 @@ impl Finding {
     }
 
     /// Whether it is information that only says why it is no bug: a check rejects invalid arguments, or any call.
-    #[doc(hidden)]
     pub fn dismisses_itself(&self) -> bool {
         self.level >= Level::Information
             && matches!(self.witness.values, Grounds::OtherArguments(_) | Grounds::FromTheStart)

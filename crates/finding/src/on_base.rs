@@ -17,7 +17,6 @@ use std::sync::Arc;
 
 impl Finding {
     /// Whether its calls fail in the same way, and at least as seriously, on an earlier build with these programs.
-    #[doc(hidden)]
     pub fn fails_on(&self, before: &Arc<Build>, programs: &Arc<Programs>, config: &Config) -> bool {
         if let Some(steps) = &self.witness.flipped {
             return Self::flips_on(steps, before, programs);

@@ -10,8 +10,8 @@ use bellwether_oracle::witness::{Skip, Witness};
 use bellwether_source::{
     compile::{Build, SourceId, Span},
     project::Level,
-    syntax::hazards::{self, Hazard},
 };
+use bellwether_syntax::hazards::{self, Hazard};
 use bellwether_world::{
     harness::{ExecutedStep, Harness},
     input::Sequence,
@@ -21,7 +21,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 impl Finding {
     /// Why the failure does not count until the final build confirms it.
-    #[doc(hidden)]
     pub fn pending(&self) -> Option<Skip> {
         let reason = format!(
             "it fails on a provisional build of {}, and the final build may differ",

@@ -40,7 +40,6 @@ use bellwether_world::{harness::Harness, input::Sequence};
 use draft::Target;
 pub(crate) use draft::import_path;
 pub use error::RegressionError;
-#[doc(hidden)]
 pub use generate::{FileChange, GeneratedTest, Pin, TestFiles, host_of, host_path};
 pub use placement::TestChange;
 use plan::Plan;

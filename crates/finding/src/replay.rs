@@ -24,7 +24,6 @@ const MAX_REPAIRS: usize = 8;
 impl Saved {
     /// Replays the finding's calls. `confirm` makes the finding from the violations of a sequence's last call.
     /// `NotApplicable` means that the failing function was deleted.
-    #[doc(hidden)]
     pub fn replay(
         &self,
         harness: &Harness,
@@ -87,7 +86,6 @@ impl Saved {
     }
 
     /// Why the finding cannot be replayed on a build, if its contract or its test has no bytecode there.
-    #[doc(hidden)]
     pub fn not_compiled(&self, build: &Build) -> Option<Skip> {
         let file = self.files().find(|file| build.failed.contains(*file))?;
         let is_due = build.later.contains(file) || build.pending.values().any(|files| files.contains(file));

@@ -1,10 +1,10 @@
 //! Writes and reads the JSON of a saved finding, including older formats. The corpus store and FINDING.json use it; for
-//! the latter, `report/json.rs` adds the build and the wall-clock time. A later format only adds fields, so every release
-//! reads it.
+//! the latter, the report adds the build and the wall-clock time. A finding gets the lowest format that can hold it.
 
 use super::{
     compared::ComparedValue,
     confirm::text_range,
+    format::{NewerFormat, check_format},
     model::{Discovery, Finding},
     moved::find_contract,
     turning_point::TurningPoint,
@@ -28,6 +28,17 @@ const FORMAT: u64 = 2;
 const FORMAT_WITH_GAS_LIMIT: u64 = 3;
 /// Adds `proxy`, `upgraded_from` and `recorded_test`. Only a finding with one of those has this format.
 const FORMAT_WITH_ORIGIN: u64 = 4;
+/// Allows `gas_limit` and `reaction` in one call. Only a finding with such a call has this format.
+const FORMAT_WITH_LIMITED_CALLBACK: u64 = 5;
+
+/// A reason why a saved finding cannot be read.
+#[derive(Debug, thiserror::Error)]
+pub enum ReadError {
+    #[error(transparent)]
+    Newer(#[from] NewerFormat),
+    #[error(transparent)]
+    Invalid(#[from] FindingError),
+}
 
 /// A reason why a saved finding cannot be used.
 #[derive(Debug, thiserror::Error)]
@@ -99,7 +110,7 @@ impl Finding {
             step["result"] = json!(story_step.result);
         }
         let mut finding = json!({
-            "format": if self.sequence.has_gas_limit() { FORMAT_WITH_GAS_LIMIT } else { FORMAT },
+            "format": self.format(),
             "id": self.id,
             "oracle": self.violation.oracle,
             "swc": self.swc(),
@@ -128,7 +139,6 @@ impl Finding {
             finding["assumptions"] = self.witness.assumptions.iter().map(ToString::to_string).collect();
         }
         if let Some(proxied) = self.harness.proxied() {
-            finding["format"] = json!(FORMAT_WITH_ORIGIN);
             finding["proxy"] = json!(proxied.world.name());
             if let Some(old) = &proxied.old {
                 finding["upgraded_from"] = json!(old.name);
@@ -138,7 +148,6 @@ impl Finding {
             finding["suite_file"] = json!(file);
         }
         if let Some(flipped) = &self.witness.flipped {
-            finding["format"] = json!(FORMAT_WITH_ORIGIN);
             finding["recorded_test"] = json!({ "recording": flipped.file, "title": flipped.title });
         }
         if let Some((file, line)) = self.dependency_line() {
@@ -163,6 +172,18 @@ impl Finding {
         }
         finding
     }
+
+    fn format(&self) -> u64 {
+        if self.sequence.transactions.iter().any(|call| call.gas_limit.is_some() && call.callback.is_some()) {
+            FORMAT_WITH_LIMITED_CALLBACK
+        } else if self.harness.proxied().is_some() || self.witness.flipped.is_some() {
+            FORMAT_WITH_ORIGIN
+        } else if self.sequence.has_gas_limit() {
+            FORMAT_WITH_GAS_LIMIT
+        } else {
+            FORMAT
+        }
+    }
 }
 
 fn value(ComparedValue { expression, value }: &ComparedValue) -> Value {
@@ -170,12 +191,16 @@ fn value(ComparedValue { expression, value }: &ComparedValue) -> Value {
 }
 
 impl Saved {
+    /// The newest format that this release reads.
+    pub const NEWEST_FORMAT: u64 = FORMAT_WITH_LIMITED_CALLBACK;
+
     /// Reads the JSON form.
     ///
     /// # Errors
     ///
-    /// Names the field that is missing or malformed.
-    pub fn read(json: &Value) -> Result<Self, FindingError> {
+    /// If the format is newer than this release, or a field is missing or malformed.
+    pub fn read(json: &Value) -> Result<Self, ReadError> {
+        check_format(json, Self::NEWEST_FORMAT)?;
         let text = |field: &'static str| {
             json.get(field).and_then(Value::as_str).map(str::to_owned).ok_or(FindingError::Field { field })
         };
@@ -240,25 +265,21 @@ impl Saved {
     }
 
     /// The kind of its world, if that was made for a proxy.
-    #[doc(hidden)]
     pub fn proxy_world(&self) -> Option<ProxyWorld> {
         self.proxy
     }
 
     /// The file of the recording, if the finding is a call of it that has flipped.
-    #[doc(hidden)]
     pub fn flipped_in(&self) -> Option<&str> {
         self.flipped_in.as_deref()
     }
 
     /// The file of the recording that makes the world, if one does. It is stored as `suite` and `suite_file`.
-    #[doc(hidden)]
     pub fn recording(&self) -> Option<&str> {
         self.suite.as_ref().map(|(file, _)| file.as_str()).filter(|file| Harness::is_recording(file))
     }
 
     /// The harness of `contract` in the world of `suite`; `None` if the suite no longer creates the contract.
-    #[doc(hidden)]
     pub fn harness_in(&self, suite: &Harness, contract: ContractId) -> Option<Harness> {
         let created = self.sequence.as_array().into_iter().flatten().filter_map(|call| match call.get("address") {
             Some(_) => call.get("target_contract").or(call.get("contract"))?.as_str(),
@@ -278,7 +299,6 @@ impl Saved {
     }
 
     /// The sequence, converted to a world that may have changed. The error names a malformed field.
-    #[doc(hidden)]
     pub fn adapted(&self, calls: &CallTable) -> Result<Adapted, String> {
         Adapted::read_with(&self.sequence, &self.addresses, &self.contract, calls)
     }
@@ -291,20 +311,17 @@ impl Saved {
     }
 
     /// Whether a replay proves only a lower level than the saved one.
-    #[doc(hidden)]
     pub fn is_lowered_by(&self, now: &Finding) -> bool {
         self.level.is_some_and(|level| level < now.most)
     }
 
     /// Its level under these settings; `None` if it is suppressed or switched off.
-    #[doc(hidden)]
     pub fn level_under(&self, config: &Config) -> Option<Level> {
         let level = self.level.unwrap_or(Level::Information).max(config.level(self.oracle));
         (level != Level::Off && !self.is_ignored).then_some(level)
     }
 
     /// The key of the session that found it.
-    #[doc(hidden)]
     pub fn key(&self) -> Key {
         Key {
             file: self.contract_file.clone(),
@@ -314,13 +331,11 @@ impl Saved {
     }
 
     /// The files of its contract and its test contract.
-    #[doc(hidden)]
     pub fn files(&self) -> impl Iterator<Item = &str> {
         [wrapped_file(&self.contract_file)].into_iter().chain(self.suite.as_ref().map(|(file, _)| file.as_str()))
     }
 
     /// The file of a build in which to show it: its own, or else its contract's.
-    #[doc(hidden)]
     pub fn file_in<'a>(&'a self, build: &'a Build) -> Option<&'a str> {
         let is_known =
             |file: &&str| build.failed.contains(*file) || build.sources.iter().any(|source| source.name == *file);
@@ -344,7 +359,6 @@ impl Saved {
     }
 
     /// This finding among those of a layout comparison. Its id changes if its file is moved.
-    #[doc(hidden)]
     pub fn among(&self, build: &Build, findings: Vec<Finding>) -> Option<Finding> {
         let is_it =
             |it: &Finding| it.id == self.id || it.violation.oracle == self.oracle && self.has_moved(build, &self.file);
@@ -362,7 +376,6 @@ impl Saved {
 
     /// Matches a replay's violations to this saved finding: by id, or else the likeliest violation that `describe`
     /// confirms. A fleet's record lacks the cause and the failing dependency, so only the id identifies it.
-    #[doc(hidden)]
     pub fn identify(
         &self,
         build: &Build,

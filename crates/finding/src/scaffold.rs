@@ -6,8 +6,8 @@ use super::regression::{import_path, source_type};
 use bellwether_source::{
     compile::{Build, ContractId},
     project::Project,
-    syntax::tokens::pragmas,
 };
+use bellwether_syntax::tokens::pragmas;
 use bellwether_world::input::{Function, FunctionKind, Interface, Type, print::solidity_string, text::to_text};
 use heck::ToLowerCamelCase;
 use std::{fmt::Write, path::PathBuf};

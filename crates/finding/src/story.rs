@@ -16,8 +16,8 @@ use bellwether_source::compile::{SourceId, Span};
 use bellwether_world::{
     harness::{self, Action, Harness},
     input::{
-        BlockWords, Deed, Deployment, EnvStep, FunctionKind, InstanceId, Origin, Sequence, SetupStep, Transaction,
-        Type,
+        BlockWords, CallbackAction, Deployment, EnvStep, FunctionKind, InstanceId, Origin, Sequence, SetupStep,
+        Transaction, Type,
         brief::short,
         print::{Names, amount, brief, display_call, duration},
     },
@@ -413,25 +413,25 @@ pub(super) fn step_ending(harness: &Harness, step: &harness::ExecutedStep<'_>) -
 /// Formats a call with its callback.
 pub(super) fn call(harness: &Harness, call: &Transaction, name: &dyn Fn(Address) -> Option<String>) -> String {
     let call_text = plain_call(harness, call, name);
-    let Some(reaction) = call.callback() else { return call_text };
-    let reentrant_sender = sender(name, reaction.account);
+    let Some(callback) = call.callback.as_deref() else { return call_text };
+    let reentrant_sender = sender(name, callback.account);
     // The attacker's contract may be the transaction's target, in which case the calldata is irrelevant.
-    let call_text = if call.at == Some(reaction.account) { format!("a call of {reentrant_sender}") } else { call_text };
-    let deed = match &reaction.deed {
-        Deed::Refuse => "reverts".to_owned(),
-        Deed::BurnGas => "uses up all gas".to_owned(),
-        Deed::Bomb => "returns too much data to copy".to_owned(),
-        Deed::Answer => "accepts the call".to_owned(),
-        Deed::Repeat => "reenters with the same call".to_owned(),
-        Deed::Call(_) => {
+    let call_text = if call.at == Some(callback.account) { format!("a call of {reentrant_sender}") } else { call_text };
+    let action = match &callback.action {
+        CallbackAction::Revert => "reverts".to_owned(),
+        CallbackAction::BurnGas => "uses up all gas".to_owned(),
+        CallbackAction::Bomb => "returns too much data to copy".to_owned(),
+        CallbackAction::Answer => "accepts the call".to_owned(),
+        CallbackAction::Repeat => "reenters with the same call".to_owned(),
+        CallbackAction::Call(_) => {
             format!(
                 "reenters with {}",
                 Vec::from_iter(call.callback_calls().map(|call| plain_call(harness, call, name))).join(", then ")
             )
         }
     };
-    let answer = reaction.answer.map(|word| format!(" and returns {}", short(&number(word)))).unwrap_or_default();
-    format!("{call_text} ({reentrant_sender} {deed}{answer})")
+    let answer = callback.answer.map(|word| format!(" and returns {}", short(&number(word)))).unwrap_or_default();
+    format!("{call_text} ({reentrant_sender} {action}{answer})")
 }
 
 /// Formats a call, naming any target but the main instance: `token.mint(alice, 5)`. Setting a stub's return value reads

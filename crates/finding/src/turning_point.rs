@@ -70,7 +70,7 @@ struct PropertyCheck<'a> {
 impl PropertyCheck<'_> {
     fn holds_in(&mut self, state: &Snapshot) -> bool {
         let call = self.harness.call(Action::Call(self.property), state.moment());
-        let outcome = self.executor.run(state, &call);
+        let outcome = self.executor.execute(state, &call);
         !self.oracles.judge(self.executor, &outcome).contains(self.violation)
     }
 }

@@ -6,7 +6,6 @@
 //! This is an inner crate of `bellwether`, with no stable API of its own.
 
 pub mod attack;
-mod compat;
 pub mod experiment;
 pub mod judge;
 pub mod oracle;

@@ -56,7 +56,7 @@ impl Renaming {
             let Some((_, new)) = self.0.get(&old) else { continue };
             let is_reference = match field.leaf(function) {
                 Some(ty) => old.bit_len() > SMALL_BITS || !ty.is_address() && guards.may_be_key(call.call, &field),
-                None => field == Field::Sender && call.callback().is_none(),
+                None => field == Field::Sender && call.callback.is_none(),
             };
             if is_reference {
                 generator.set_word(&mut renamed, &field, *new);

@@ -144,7 +144,7 @@ fn written_places(executor: &Executor, before: &Snapshot, after: &Snapshot) -> V
             break;
         }
     }
-    if let Some(&CallTarget::Account(address, _)) = executor.call().map(|call| &call.target)
+    if let Some(&CallTarget::Account(address, _)) = executor.last_call().map(|call| &call.target)
         && before.balance(address) != after.balance(address)
     {
         places.push(Place::of(SlotAccess { address, slot: BALANCE_SLOT }, &[]));

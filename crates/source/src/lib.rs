@@ -1,7 +1,7 @@
 //! From a folder of Solidity to a build.
 //!
 //! [`project`] reads the layout and the settings. [`compile`] finds solc, caches its output, and assembles a
-//! [`Build`](compile::Build). Ask [`Semantics`](compile::Semantics) what compiled code means; it returns the trees of [`syntax`].
+//! [`Build`](compile::Build). Ask [`Semantics`](compile::Semantics) what compiled code means; it returns the trees of [`bellwether_syntax`].
 //! [`spec`] turns annotations into code, and [`names`] lists the words from which an author's intent is guessed.
 //!
 //! This is an inner crate of `bellwether`, with no stable API of its own.
@@ -10,4 +10,3 @@ pub mod compile;
 pub mod names;
 pub mod project;
 pub mod spec;
-pub mod syntax;

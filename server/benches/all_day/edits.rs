@@ -1,7 +1,7 @@
 //! [`Edits`] are the texts of a day's saves. Ten saves in a row change one file, each in one place, so the code does not grow.
 
 use crate::sites::{Site, sites};
-use bellwether::{
+use bellwether_source::{
     compile::{Compiler, default_cache},
     project::Project,
 };

@@ -14,7 +14,7 @@ mod sites;
 #[path = "../../tests/support/mod.rs"]
 mod support;
 
-use bellwether::compile::{default_cache, project_folder};
+use bellwether_source::compile::{default_cache, project_folder};
 use clap::{Parser, value_parser};
 use client::Client;
 use edits::Edits;

@@ -2,7 +2,7 @@
 
 use crate::Arguments;
 use anyhow::{Context, Result, ensure};
-use bellwether::compile::{default_cache, project_folder};
+use bellwether_source::compile::{default_cache, project_folder};
 use serde_json::Value;
 use std::{
     fs,

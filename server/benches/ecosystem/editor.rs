@@ -10,7 +10,7 @@ use crate::{
     results::{Column, Measured},
     watch::{Peak, SAMPLE, watch},
 };
-use bellwether::{
+use bellwether_source::{
     compile::{SolcInput, default_cache, solc_inputs},
     project::FileRole,
 };

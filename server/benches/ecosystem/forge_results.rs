@@ -7,7 +7,7 @@ use crate::{
     copy::results_in,
     watch::watch,
 };
-use bellwether::compile::{SolcInput, solc_inputs};
+use bellwether_source::compile::{SolcInput, solc_inputs};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::{

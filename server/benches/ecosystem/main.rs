@@ -34,7 +34,7 @@ mod verdicts;
 mod watch;
 
 use anyhow::{Context, Result, ensure};
-use bellwether::project::Project;
+use bellwether_source::project::Project;
 use clap::{Parser, ValueEnum};
 use copy::ProjectCopy;
 use results::{Column, Measured, Run};

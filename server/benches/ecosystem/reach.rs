@@ -9,7 +9,7 @@ use crate::{
     results::{Column, Measured},
     watch::watch,
 };
-use bellwether::project::FileRole;
+use bellwether_source::project::FileRole;
 use serde_json::Value;
 use std::{fs, time::Duration};
 

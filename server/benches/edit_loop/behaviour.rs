@@ -3,7 +3,7 @@
 use crate::{
     Arguments,
     copy::{ProjectCopy, results},
-    editor::{Editor, Reaction},
+    editor::{Callback, Editor},
     mutants::Mutant,
 };
 use std::{
@@ -22,9 +22,9 @@ pub(crate) fn run(arguments: &Arguments, copy: &ProjectCopy, work: &Path, all: &
     let (mut editor, mut rows) = (Editor::open(copy, arguments), Vec::new());
     for (preserves, count) in [(false, count), (true, count / MUTANTS_PER_REFACTORING)] {
         let tried = all.iter().filter(|it| it.preserves() == preserves).filter_map(|mutant| {
-            let reaction = editor.try_mutant(mutant)?;
-            print(format!("{}\n    {:.2?} {}", mutant.label(&copy.read(&mutant.file)), reaction.shown, reaction.text));
-            Some((mutant, reaction))
+            let callback = editor.try_mutant(mutant)?;
+            print(format!("{}\n    {:.2?} {}", mutant.label(&copy.read(&mutant.file)), callback.shown, callback.text));
+            Some((mutant, callback))
         });
         rows.extend(tried.take(count));
     }
@@ -46,14 +46,14 @@ pub(crate) fn run(arguments: &Arguments, copy: &ProjectCopy, work: &Path, all: &
         let (killed, survivors) = (with(true), with(false));
         print(format!("killed by the tests: {}\nnot killed: {}", share(&killed), share(&survivors)));
         for (title, rows, is_shown) in [("only the tests", killed, false), ("only the diff", survivors, true)] {
-            let rows = rows.iter().filter(|(_, reaction)| reaction.shown.is_some() == is_shown);
+            let rows = rows.iter().filter(|(_, callback)| callback.shown.is_some() == is_shown);
             rows.for_each(|(mutant, _)| print(format!("{title}: {}", label(mutant))));
         }
     }
 }
 
-fn share(rows: &[&(&Mutant, Reaction)]) -> String {
-    let mut times: Vec<Duration> = rows.iter().filter_map(|(_, reaction)| reaction.shown).collect();
+fn share(rows: &[&(&Mutant, Callback)]) -> String {
+    let mut times: Vec<Duration> = rows.iter().filter_map(|(_, callback)| callback.shown).collect();
     times.sort();
     let median = times.get(times.len() / 2).map(|time| format!(", median {time:.2?} after the build"));
     format!("{} of {} shown{}", times.len(), rows.len(), median.unwrap_or_default())

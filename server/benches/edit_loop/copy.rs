@@ -5,7 +5,7 @@ use crate::{
     client::project::{copy, newest_compiler},
     forge::forge_command,
 };
-use bellwether::{
+use bellwether_source::{
     compile::{Build, Compiler, WantedCompiler, default_cache, needed_compilers, project_folder},
     project::{FileRole, Project},
 };

@@ -27,7 +27,7 @@ const POLL: Duration = Duration::from_millis(100);
 const PAUSE: Duration = Duration::from_millis(1_200);
 
 /// What the editor showed for one mutant.
-pub(crate) struct Reaction {
+pub(crate) struct Callback {
     /// The time from the build to a change of behaviour.
     pub(crate) shown: Option<Duration>,
     /// The lenses of the behaviour diff.
@@ -109,7 +109,7 @@ impl<'a> Editor<'a> {
     }
 
     /// Saves a mutant, then the original text. `None` if the mutant does not compile.
-    pub(crate) fn try_mutant(&mut self, mutant: &Mutant) -> Option<Reaction> {
+    pub(crate) fn try_mutant(&mut self, mutant: &Mutant) -> Option<Callback> {
         let (client, path) = (&mut self.client, self.copy.root.join(&mutant.file));
         let (original, document) = (client.open(&path), json!({ "textDocument": { "uri": uri(&path) } }));
         save(client, &path, &mutant.apply(&original));
@@ -129,7 +129,7 @@ impl<'a> Editor<'a> {
         client.next_build();
         std::thread::sleep(PAUSE / 2);
         client.discard_unread();
-        (answer != Some(false)).then_some(Reaction { shown, text })
+        (answer != Some(false)).then_some(Callback { shown, text })
     }
 
     /// Ends the server. Returns its memory and its log.

@@ -20,7 +20,7 @@ mod sites;
 mod support;
 mod timed_forge;
 
-use bellwether::compile::{Compiler, default_cache};
+use bellwether_source::compile::{Compiler, default_cache};
 use clap::{ArgGroup, Parser};
 use copy::ProjectCopy;
 use std::{

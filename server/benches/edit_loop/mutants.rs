@@ -1,9 +1,9 @@
 //! Mechanical edits of production code: the [`Mutant`]s of `bellwether mutate`, and refactorings, which must not change behaviour.
 
 use crate::sites::{Site, sites};
-use bellwether::{
+use bellwether_mutate::{MutantKind, mutants_of, production_sources};
+use bellwether_source::{
     compile::{Build, NodeKind, Source, Span},
-    mutate::{MutantKind, mutants_of, production_sources},
     project::Project,
 };
 use rand::{SeedableRng, seq::SliceRandom};

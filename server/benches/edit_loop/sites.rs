@@ -1,6 +1,6 @@
 //! A [`Site`] is a line of production code that begins a statement, so that an assertion can be inserted before it.
 
-use bellwether::{
+use bellwether_source::{
     compile::{Build, Node, NodeKind, Source, Span},
     project::Project,
 };

@@ -6,13 +6,10 @@ use crate::{
     row::{Row, Test, Version},
 };
 use anyhow::{Context, Result, ensure};
-use bellwether::{
-    code::Programs,
-    compile::Build,
-    finding::{Finding, GeneratedTest, TestFiles, host_path, regression_path},
-    fuzz::Options,
-    project::Project,
-};
+use bellwether_evm::code::Programs;
+use bellwether_finding::{Finding, GeneratedTest, TestFiles, host_path, regression_path};
+use bellwether_fuzzer::Options;
+use bellwether_source::{compile::Build, project::Project};
 use std::{
     collections::BTreeSet,
     fs,

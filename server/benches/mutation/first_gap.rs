@@ -4,7 +4,7 @@ use crate::{
     copy::ProjectCopy,
     process::{own_time, processor_time},
 };
-use bellwether::compile::{default_cache, project_folder};
+use bellwether_source::compile::{default_cache, project_folder};
 use std::{
     io::{BufRead, BufReader},
     path::Path,

@@ -14,10 +14,8 @@ mod process;
 #[path = "../../tests/support/mod.rs"]
 mod support;
 
-use bellwether::{
-    compile::{Compiler, default_cache, project_folder},
-    mutate::{Mutant, mutants_of, production_sources},
-};
+use bellwether_mutate::{Mutant, mutants_of, production_sources};
+use bellwether_source::compile::{Compiler, default_cache, project_folder};
 use clap::Parser;
 use copy::{ProjectCopy, results_in};
 use measured::{Cost, measure};

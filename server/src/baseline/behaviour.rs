@@ -2,12 +2,12 @@
 
 use super::revision::{Baseline, Job, first_error, is_written, without_via_ir};
 use anyhow::{Result, bail};
-use bellwether::{
+use bellwether_diff::files_with_edited_code;
+use bellwether_source::{
     compile::{Build, Compiler, Source, SourceId},
-    diff::files_with_edited_code,
-    harness::HarnessKind,
     project::Project,
 };
+use bellwether_world::harness::HarnessKind;
 use std::{collections::BTreeSet, path::Path, sync::Arc};
 
 impl Baseline {

@@ -3,10 +3,10 @@
 use super::revision::{Baseline, commit, first_error};
 use crate::output;
 use anyhow::Result;
-use bellwether::{
-    code::Programs,
+use bellwether_evm::code::Programs;
+use bellwether_finding::Finding;
+use bellwether_source::{
     compile::{Build, Compiler, SourceId, Toolchain},
-    finding::Finding,
     project::Project,
 };
 use std::{

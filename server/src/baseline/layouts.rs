@@ -2,11 +2,12 @@
 //! Nothing is compiled if they are unchanged.
 
 use super::revision::{Baseline, commit};
-use bellwether::{
-    code::may_be_upgraded,
+use bellwether_campaign::Campaign;
+use bellwether_evm::code::may_be_upgraded;
+use bellwether_finding::{LAST_COMMIT, LayoutChecks};
+use bellwether_fuzzer::verdict::Skip;
+use bellwether_source::{
     compile::{Build, Compiler, Timeouts, Toolchain, cache_folder},
-    finding::{LAST_COMMIT, LayoutChecks},
-    fuzz::{Campaign, verdict::Skip},
     project::{FileRole, Project, read_text},
 };
 use std::{

@@ -1,7 +1,7 @@
 //! The folders outside of a project's root that it imports from, such as the other packages of a monorepo. They belong to the
 //! base revision too.
 
-use bellwether::project::{FileIdentity, Project};
+use bellwether_source::project::{FileIdentity, Project};
 use std::{
     collections::BTreeSet,
     path::{Path, PathBuf},

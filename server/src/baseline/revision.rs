@@ -7,7 +7,7 @@ use super::{
 };
 use crate::repository::Repository;
 use anyhow::{Result, anyhow, bail};
-use bellwether::{
+use bellwether_source::{
     compile::{Build, Compiler, Severity, Source, SourceId},
     project::{FileIdentity, FileMap, FileRole, Project, read_text},
 };

@@ -2,10 +2,8 @@
 
 use crate::repository::{self, Repository};
 use anyhow::Result;
-use bellwether::{
-    project::{FileIdentity, Project, SolcChoice, read_any_encoding},
-    recording,
-};
+use bellwether_source::project::{FileIdentity, Project, SolcChoice, read_any_encoding};
+use bellwether_world::recording;
 use std::{collections::BTreeMap, fs, path::Path};
 
 /// The files that decide how sources are compiled.

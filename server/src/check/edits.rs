@@ -7,9 +7,9 @@ use crate::{
     repository::Repository,
 };
 use anyhow::Result;
-use bellwether::{
+use bellwether_fuzzer::Lines;
+use bellwether_source::{
     compile::{Build, NodeKind, Source, SourceId},
-    fuzz::Lines,
     project::{FileRole, Project},
 };
 use std::{

@@ -11,13 +11,12 @@ use crate::{
     search_arguments::SearchArguments,
 };
 use anyhow::{Context, Result};
-use bellwether::{
-    compile::{Build, cache_folder},
-    corpus::store::CorpusStore,
-    finding::Finding,
-    fuzz::{Campaign, Event, Options},
-    report::check::CheckOutput,
-};
+use bellwether_campaign::Campaign;
+use bellwether_finding::Finding;
+use bellwether_fuzzer::{Event, Options};
+use bellwether_report::check::CheckOutput;
+use bellwether_search::corpus::store::CorpusStore;
+use bellwether_source::compile::{Build, cache_folder};
 use std::{
     path::Path,
     sync::{Arc, mpsc::Receiver},

@@ -3,15 +3,12 @@
 use super::{harnesses::Subject, store::open_store};
 use crate::{output, user_file};
 use anyhow::{Context, Result, bail};
-use bellwether::{
-    corpus::{
-        formats::{self, Expressed, Inexpressible, write},
-        store::CorpusStore,
-    },
-    harness::Harness,
-    input::Sequence,
-    report::counted,
+use bellwether_report::counted;
+use bellwether_search::corpus::{
+    formats::{self, Expressed, Inexpressible, write},
+    store::CorpusStore,
 };
+use bellwether_world::{harness::Harness, input::Sequence};
 use clap::ValueEnum;
 use std::{
     collections::BTreeMap,

@@ -2,7 +2,9 @@
 
 use super::projects::CorpusProject;
 use anyhow::{Result, bail};
-use bellwether::{code::Programs, fuzz::Options, harness::Harness};
+use bellwether_evm::code::Programs;
+use bellwether_fuzzer::Options;
+use bellwether_world::harness::Harness;
 use std::{path::PathBuf, sync::Arc};
 
 /// The projects and contracts that a corpus belongs to.

@@ -4,15 +4,13 @@
 use super::{harnesses::Subject, store::open_store};
 use crate::output;
 use anyhow::{Context, Result, bail};
-use bellwether::{
-    corpus::{
-        formats::{Adopted, Adoption, ForeignCall, read},
-        store::CorpusStore,
-    },
-    harness::Harness,
-    project::{MAX_MIB, read_bytes},
-    report::counted,
+use bellwether_report::counted;
+use bellwether_search::corpus::{
+    formats::{Adopted, Adoption, ForeignCall, read},
+    store::CorpusStore,
 };
+use bellwether_source::project::{MAX_MIB, read_bytes};
+use bellwether_world::harness::Harness;
 use flate2::read::GzDecoder;
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -4,7 +4,7 @@ use crate::{
     exchange::{Address, Copied},
     output,
 };
-use bellwether::report::counted;
+use bellwether_report::counted;
 
 /// Prints which records were skipped, and why.
 pub(super) fn warn(from: &Address, Copied { refused, of_other_version, .. }: &Copied) {

@@ -6,12 +6,11 @@ use crate::{
     output,
 };
 use anyhow::{Context, Result, bail};
-use bellwether::{
-    compile::Build,
-    corpus::store::{FORM, Kind},
-    fuzz::{Campaign, Event, Options},
-    report::counted,
-};
+use bellwether_campaign::Campaign;
+use bellwether_fuzzer::{Event, Options};
+use bellwether_report::counted;
+use bellwether_search::corpus::store::{FORM, Kind};
+use bellwether_source::compile::Build;
 use std::{
     path::{Path, PathBuf},
     sync::Arc,

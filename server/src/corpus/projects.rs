@@ -5,9 +5,9 @@ use crate::{
     trust,
 };
 use anyhow::Result;
-use bellwether::{
+use bellwether_search::corpus::store::FORM;
+use bellwether_source::{
     compile::{Build, Compiler, cache_folder},
-    corpus::store::FORM,
     project::Project,
 };
 use std::{

@@ -2,7 +2,7 @@
 
 use crate::output;
 use anyhow::{Context, Result};
-use bellwether::corpus::store::CorpusStore;
+use bellwether_search::corpus::store::CorpusStore;
 use std::path::Path;
 
 /// Opens a user-supplied corpus folder. `project` is the project root, as recorded in findings.

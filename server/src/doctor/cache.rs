@@ -1,7 +1,7 @@
 //! Checks that the cache folder is writable, and reports its size.
 
 use super::check::Check;
-use bellwether::{compile::cache_folder, project::Project};
+use bellwether_source::{compile::cache_folder, project::Project};
 use std::{io, path::Path};
 
 /// Checks the folder.

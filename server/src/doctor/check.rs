@@ -1,6 +1,6 @@
 //! A [`Check`] is one result of `bellwether doctor`: a status, a message and, if needed, a remedy.
 
-use bellwether::finding::escape_terminal;
+use bellwether_finding::escape_terminal;
 use serde_json::{Value, json};
 
 /// The status of a check.

@@ -4,7 +4,7 @@ use super::{
     check::Check,
     program::{Programs, number},
 };
-use bellwether::{
+use bellwether_source::{
     compile::{NeededCompiler, SlowCompiler, WantedCompiler, cache_folder, needed_compilers},
     project::Project,
 };

@@ -1,7 +1,7 @@
 //! Checks that the project's RPC endpoints respond. They are contacted only with `--trust`.
 
 use super::check::Check;
-use bellwether::{compile::cache_folder, project::Project};
+use bellwether_source::{compile::cache_folder, project::Project};
 
 pub(super) fn checks(project: &Project, trusted: bool, checks: &mut Vec<Check>) {
     let forks = project.check_forks(trusted, &cache_folder(project));

@@ -1,6 +1,6 @@
 //! Queries the versions of programs on PATH. Programs inside an untrusted project are skipped.
 
-use bellwether::compile::command;
+use bellwether_source::compile::command;
 use std::{
     io::Read,
     path::PathBuf,

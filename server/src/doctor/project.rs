@@ -2,7 +2,7 @@
 
 use super::check::Check;
 use crate::{lsp::remembered_trust, trust::REMEDY};
-use bellwether::{
+use bellwether_source::{
     compile::{has_rewritten_tests, programs_in},
     project::{Layout, Project, ProjectError},
 };

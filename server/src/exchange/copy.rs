@@ -2,7 +2,7 @@
 
 use super::{address::Address, link::Link, record_name::RecordName, store_error::StoreError};
 use anyhow::{Context, Result, anyhow};
-use bellwether::corpus::exchange::{Exchange, Mailbox, Topic};
+use bellwether_search::corpus::exchange::{Exchange, Mailbox, Topic};
 use std::{path::PathBuf, time::Duration};
 
 /// The number of contracts whose records are in memory at once. Heuristic.

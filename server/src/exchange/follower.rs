@@ -5,7 +5,7 @@ use super::{
     address::Address,
     transport::{SyncListener, Transport},
 };
-use bellwether::corpus::exchange::Mailbox;
+use bellwether_search::corpus::exchange::Mailbox;
 use std::{sync::Arc, thread::JoinHandle};
 use tokio::sync::watch;
 

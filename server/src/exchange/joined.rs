@@ -9,7 +9,7 @@ use super::{
     transport::{SyncListener, Transport},
 };
 use anyhow::{Context, Result, anyhow};
-use bellwether::corpus::exchange::{Counts, Exchange, Mailbox};
+use bellwether_search::corpus::exchange::{Counts, Exchange, Mailbox};
 use parking_lot::{Mutex, MutexGuard};
 use std::{
     sync::{Arc, mpsc},

@@ -10,7 +10,7 @@ use super::{
     sent::{Sent, Stored},
     store_error::StoreError,
 };
-use bellwether::corpus::exchange::{Mailbox, Record, Topic};
+use bellwether_search::corpus::exchange::{Mailbox, Record, Topic};
 use std::{collections::BTreeSet, time::Duration};
 
 /// A connection to a shared store.

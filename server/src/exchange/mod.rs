@@ -1,5 +1,5 @@
 //! Corpus sync between machines, through a folder, an object store bucket or a NATS server. The engine is unaware of
-//! these backends: it sees only the [mailbox](bellwether::corpus::exchange::Mailbox), which this module drains and
+//! these backends: it sees only the [mailbox](bellwether_search::corpus::exchange::Mailbox), which this module drains and
 //! fills.
 
 mod account;

@@ -23,7 +23,7 @@ use async_nats::{
         stream::{Config, DiscardPolicy, LastRawMessageErrorKind, Stream},
     },
 };
-use bellwether::corpus::{
+use bellwether_search::corpus::{
     exchange::{MAX_RECORD, Mailbox, Record, Topic},
     store::{FORM, Kind},
 };

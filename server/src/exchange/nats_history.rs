@@ -1,6 +1,6 @@
 //! A local copy of a stream's recent records, for republishing if the server loses its data.
 
-use bellwether::corpus::{exchange::Record, store::Kind};
+use bellwether_search::corpus::{exchange::Record, store::Kind};
 use std::collections::VecDeque;
 
 /// The size limit per record kind, in bytes. Heuristic.

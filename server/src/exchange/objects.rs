@@ -10,7 +10,7 @@ use super::{
     sent::{Sent, Stored},
     store_error::StoreError,
 };
-use bellwether::corpus::{
+use bellwether_search::corpus::{
     exchange::{MAX_RECORD, Mailbox, Record, Refusal, Topic},
     store::{CorpusStore, FORM, Kind},
 };

@@ -1,7 +1,7 @@
 //! A [`RecordName`] identifies a stored record. [`OtherFormats`] detects records in another version's format.
 
 use super::store_error::StoreError;
-use bellwether::corpus::{
+use bellwether_search::corpus::{
     exchange::{Record, Topic},
     store::{FORM, Kind},
 };

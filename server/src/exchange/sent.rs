@@ -1,7 +1,7 @@
 //! The results of sending records and of listing a store.
 
 use super::record_name::RecordName;
-use bellwether::corpus::exchange::Record;
+use bellwether_search::corpus::exchange::Record;
 
 /// The result of sending records.
 #[derive(Debug, Default)]

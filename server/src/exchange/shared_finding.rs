@@ -1,6 +1,6 @@
 //! A [`SharedFinding`] is the part of a finding's record that is needed to list it.
 
-use bellwether::corpus::exchange::Record;
+use bellwether_search::corpus::exchange::Record;
 use serde::Deserialize;
 
 /// A finding that a machine shared. It has not been verified.

@@ -8,7 +8,7 @@ use super::{
     machine::{Machine, MachineRank},
     store_error::{StoreError, TRY_AGAIN},
 };
-use bellwether::corpus::exchange::Mailbox;
+use bellwether_search::corpus::exchange::Mailbox;
 use parking_lot::Mutex;
 use std::{
     sync::Arc,

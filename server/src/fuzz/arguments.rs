@@ -3,12 +3,10 @@
 use super::{cost::CostLimit, wanted::Wanted};
 use crate::{exchange::Address, fork_arguments::ForkArguments, output, roots::roots, user_file};
 use anyhow::{Context, Result, anyhow, bail};
-use bellwether::{
-    corpus::store::CorpusStore,
-    fuzz::{Configuration, Options, Techniques},
-    oracle::OracleMeta,
-    project::{Config, Level, Project, check_glob},
-};
+use bellwether_fuzzer::{Configuration, Options, Techniques};
+use bellwether_oracle::oracle::OracleMeta;
+use bellwether_search::corpus::store::CorpusStore;
+use bellwether_source::project::{Config, Level, Project, check_glob};
 use clap::{ArgAction, ValueEnum};
 use std::{
     io::IsTerminal,
@@ -368,7 +366,7 @@ impl Arguments {
     }
 
     /// The EVM version that was given.
-    pub(crate) fn evm_version(&self) -> Result<Option<bellwether::project::EvmVersion>> {
+    pub(crate) fn evm_version(&self) -> Result<Option<bellwether_source::project::EvmVersion>> {
         self.evm_version
             .as_deref()
             .map(|name| {

@@ -1,9 +1,9 @@
 //! The [`Builds`] of a run that fuzzes the sources while solc still works on the tests, or on the via-IR build.
 
 use anyhow::{Context, Result};
-use bellwether::{
+use bellwether_finding::Finding;
+use bellwether_source::{
     compile::{Build, Compiler, CompilerEvent, IncrementalCompiler},
-    finding::Finding,
     project::Project,
 };
 use std::{

@@ -2,7 +2,7 @@
 
 use crate::repository::{Repository, names};
 use anyhow::{Context, Result};
-use bellwether::compile::LineIndex;
+use bellwether_source::compile::LineIndex;
 use imara_diff::{Algorithm, Diff, InternedInput};
 use std::{
     ops::RangeInclusive,

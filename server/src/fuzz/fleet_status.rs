@@ -1,11 +1,10 @@
 //! Collects the status that a run publishes to its fleet.
 
 use crate::exchange::{Blocks, GrowthPoint, Joined, Machine, MachineContract};
-use bellwether::{
-    code::{Program, Stage},
-    fuzz::{BlockState, Campaign, Survey},
-    harness::Harness,
-};
+use bellwether_campaign::Campaign;
+use bellwether_evm::code::{Program, Stage};
+use bellwether_fuzzer::{BlockState, Survey};
+use bellwether_world::harness::Harness;
 use std::time::{Duration, Instant};
 
 /// How often the status is collected. Heuristic: more often than it is sent.

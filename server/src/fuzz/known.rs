@@ -4,7 +4,9 @@
 use super::arguments::Arguments;
 use crate::baseline::OldFindings;
 use anyhow::{Context, Result, anyhow, bail};
-use bellwether::{finding::Finding, project::read_any_encoding, report::Known};
+use bellwether_finding::{Finding, Saved, check_format};
+use bellwether_report::Known;
+use bellwether_source::project::read_any_encoding;
 use serde_json::Value;
 use std::{
     collections::BTreeSet,
@@ -33,6 +35,10 @@ impl Baseline {
             let in_file = || format!("--baseline {}", file.display());
             let text = read_any_encoding(&file).with_context(|| format!("{}: cannot be read", in_file()))?;
             let json: Value = serde_json::from_str(&text).with_context(|| format!("{}: is not JSON", in_file()))?;
+            let listed = ["findings", "ignored"].into_iter().filter_map(|key| json[key].as_array()).flatten();
+            for finding in listed.chain([&json]) {
+                check_format(finding, Saved::NEWEST_FORMAT).with_context(in_file)?;
+            }
             ids.extend(ids_of(&json).ok_or_else(|| {
                 anyhow!(
                     "{}: is neither a report of `bellwether fuzz --format json` nor a finding of `--findings`; write it again",

@@ -12,14 +12,17 @@ use crate::{
     trust,
 };
 use anyhow::{Context, Result};
-use bellwether::{
+use bellwether_campaign::Campaign;
+use bellwether_finding::Finding;
+use bellwether_fuzzer::{Event, Lines, Options};
+use bellwether_report::{Known, Report};
+use bellwether_search::corpus::store::CorpusStore;
+use bellwether_source::{
     compile::{Build, Compiler, ContractId, Toolchain},
-    corpus::store::CorpusStore,
-    finding::Finding,
-    fuzz::{Campaign, Event, Lines, Options},
-    harness::HarnessKind,
     project::Project,
-    report::{Known, Report},
+};
+use bellwether_world::{
+    harness::HarnessKind,
     world::{unknown_contracts, unknown_harness_names},
 };
 use std::{

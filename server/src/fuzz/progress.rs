@@ -2,12 +2,11 @@
 
 use super::arguments::{Arguments, ProgressStyle};
 use crate::output;
-use bellwether::{
-    compile::{CompileStage, Listener, Span},
-    finding::Finding,
-    fuzz::{Campaign, TargetState},
-    report::{Report, counted, rate},
-};
+use bellwether_campaign::Campaign;
+use bellwether_finding::Finding;
+use bellwether_fuzzer::TargetState;
+use bellwether_report::{Report, counted, rate};
+use bellwether_source::compile::{CompileStage, Listener, Span};
 use parking_lot::Mutex;
 use std::{
     collections::BTreeSet,

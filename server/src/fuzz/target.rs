@@ -2,13 +2,13 @@
 
 use super::{arguments::Arguments, changed::changed, prepared::Prepared, wanted::Wanted};
 use anyhow::{Result, bail};
-use bellwether::{
-    code::Programs,
+use bellwether_evm::code::Programs;
+use bellwether_fuzzer::{Lines, Options, Targets};
+use bellwether_source::{
     compile::{Build, Source, SourceId},
-    fuzz::{Lines, Options, Targets},
-    harness::Harness,
     project::{Config, FileIdentity},
 };
+use bellwether_world::harness::Harness;
 use std::{collections::BTreeSet, ops::RangeInclusive, path::Path, sync::Arc};
 
 /// Sets each project's target lines, and deselects the contracts that contain none.

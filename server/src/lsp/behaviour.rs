@@ -1,7 +1,9 @@
 //! The behaviour diff in the editor: a diagnostic and a hover on each edit that changes behaviour.
 
 use super::{documents::Documents, project::results::Results};
-use bellwether::{diff::Change, finding::BEHAVIOUR, project::Level};
+use bellwether_diff::Change;
+use bellwether_finding::BEHAVIOUR;
+use bellwether_source::project::Level;
 use std::{path::Path, sync::Arc};
 use tower_lsp_server::ls_types::{Diagnostic, DiagnosticSeverity, NumberOrString, Range};
 

@@ -2,9 +2,9 @@
 //! requests for it, and `coverage_updates.rs` pushes it for open files.
 
 use super::{client::coverage::FileCoverage, documents::Documents, project::results::Results};
-use bellwether::{
+use bellwether_fuzzer::{BlockState, verdict::Verdict};
+use bellwether_source::{
     compile::{Source, Span},
-    fuzz::{BlockState, verdict::Verdict},
     project::FileRole,
 };
 use std::{

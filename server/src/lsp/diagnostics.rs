@@ -12,9 +12,9 @@ use super::{
         targets::{TargetLines, UnreachedLine},
     },
 };
-use bellwether::{
+use bellwether_finding::{BEHAVIOUR, Finding, MUTANT, Pattern, StoryStep, TurningPoint};
+use bellwether_source::{
     compile::{self, AnnotationFix, Severity, SourceId, Span},
-    finding::{BEHAVIOUR, Finding, MUTANT, Pattern, Step, TurningPoint},
     project::{CompilerDiagnostics, FileRole, Level, ProjectError},
 };
 use serde_json::Value;
@@ -284,7 +284,7 @@ impl DiagnosticsContext<'_> {
 
     /// Related information for one call, located at the called function. A deployment, or a call of a built-in mock,
     /// is located at the contract.
-    fn related(self, finding: &Finding, index: usize, step: &Step) -> Option<DiagnosticRelatedInformation> {
+    fn related(self, finding: &Finding, index: usize, step: &StoryStep) -> Option<DiagnosticRelatedInformation> {
         let contract = finding.harness.compiled();
         let definition = step.definition.unwrap_or((contract.source, contract.span));
         let location = self.location(finding, finding.harness.build.shown_range(definition))?;

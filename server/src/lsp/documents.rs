@@ -4,7 +4,7 @@
 pub(super) mod edit;
 pub(super) mod position;
 
-use bellwether::compile::Span;
+use bellwether_source::compile::Span;
 use edit::{Anchor, Edit};
 use position::{Encoding, is_line_end};
 use ropey::Rope;

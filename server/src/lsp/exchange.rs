@@ -3,10 +3,8 @@
 
 use super::event::ServerEvent;
 use crate::exchange::{Address, Follower, SyncEvent};
-use bellwether::{
-    corpus::exchange::{Exchange, Mailbox},
-    project::Config,
-};
+use bellwether_search::corpus::exchange::{Exchange, Mailbox};
+use bellwether_source::project::Config;
 use std::{
     path::Path,
     sync::{Arc, mpsc::Sender},

@@ -2,7 +2,7 @@
 //! editor, so it is inferred from requests until the client sends `bellwether/activeEditor`.
 
 use super::uri::path_of;
-use bellwether::fuzz::Focus;
+use bellwether_campaign::Focus;
 use serde::Deserialize;
 use std::path::{Path, PathBuf};
 use tower_lsp_server::ls_types::Uri;

@@ -7,7 +7,7 @@ use super::{
     project::results::Results,
     throttle::{Throttle, are_same},
 };
-use bellwether::compile::Span;
+use bellwether_source::compile::Span;
 use std::{
     collections::{BTreeMap, BTreeSet},
     path::PathBuf,

@@ -12,11 +12,9 @@ use super::{
         results::Results,
     },
 };
-use bellwether::{
-    compile::{Source, Span},
-    finding::Finding,
-    fuzz::{ContractSurvey, FunctionSurvey, verdict::Test},
-};
+use bellwether_finding::Finding;
+use bellwether_fuzzer::{ContractSurvey, FunctionSurvey, verdict::Test};
+use bellwether_source::compile::{Source, Span};
 pub(super) use lens::{Lens, head};
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -4,12 +4,10 @@ use super::{
     documents::Documents,
     project::{mutation::Mutated, results::Results},
 };
-use bellwether::{
-    compile::{Source, Span},
-    finding::MUTANT,
-    mutate::{Mutant, Outcome, Score},
-    report::counted,
-};
+use bellwether_finding::MUTANT;
+use bellwether_mutate::{Mutant, Outcome, Score};
+use bellwether_report::counted;
+use bellwether_source::compile::{Source, Span};
 use std::{collections::BTreeMap, path::Path};
 use tower_lsp_server::ls_types::{Diagnostic, DiagnosticSeverity, MessageType, NumberOrString, Range};
 

@@ -1,7 +1,7 @@
 //! The oracle documentation that diagnostic codes link to. It is embedded in the executable, so it matches its version
 //! and works offline, and is written to the user's cache folder on first use.
 
-use bellwether::compile::default_cache;
+use bellwether_source::compile::default_cache;
 use std::{
     io::{self, Write},
     path::{Path, PathBuf},
@@ -85,7 +85,7 @@ fn write(folder: &Path) -> io::Result<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use bellwether::oracle;
+    use bellwether_oracle::oracle;
 
     #[test]
     fn each_oracle_has_a_page_whose_links_resolve() {

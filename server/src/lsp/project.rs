@@ -20,9 +20,9 @@ mod typing;
 
 use super::client::{settings::ClientSettings, status::Counts};
 use super::documents::Documents;
-use bellwether::{
+use bellwether_campaign::{Campaign, Focus};
+use bellwether_source::{
     compile::Unsaved,
-    fuzz::{Campaign, Focus},
     project::{Config, Run},
 };
 use build::{BuildOrder, Extent};

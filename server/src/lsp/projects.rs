@@ -20,11 +20,8 @@ use super::{
     },
     spelling,
 };
-use bellwether::{
-    compile::Toolchain,
-    fuzz::{Focus, Pool},
-    project::FileIdentity,
-};
+use bellwether_campaign::{Focus, Pool};
+use bellwether_source::{compile::Toolchain, project::FileIdentity};
 use std::{
     collections::{BTreeMap, BTreeSet},
     path::{Path, PathBuf},
@@ -382,7 +379,7 @@ impl Projects {
         let rate = throughputs.iter().map(|throughput| throughput.per_second).sum();
         let problems = self.iter().flat_map(|project| project.results().problems());
         let mut messages: Vec<String> = self.iter().filter_map(FuzzedProject::compiling).chain(problems).collect();
-        messages.extend(bellwether::fork::usage().iter().map(ToString::to_string));
+        messages.extend(bellwether_fork::fork::usage().iter().map(ToString::to_string));
         if self.on_battery {
             messages.insert(0, "on battery".to_owned());
         }

@@ -2,7 +2,7 @@
 //! symbolic link or has another case. The way back is `Documents::uri`.
 
 use super::project::results::Results;
-use bellwether::project::FileIdentity;
+use bellwether_source::project::FileIdentity;
 use std::{
     path::{Path, PathBuf},
     sync::Arc,

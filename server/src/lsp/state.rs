@@ -30,7 +30,7 @@ use super::{
     view::View,
     workspace::{self, Workspace},
 };
-use bellwether::compile::{Timeouts, Toolchain};
+use bellwether_source::compile::{Timeouts, Toolchain};
 use serde_json::Value;
 use std::{
     path::{Path, PathBuf},

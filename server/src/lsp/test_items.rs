@@ -7,10 +7,8 @@ use super::{
     project::{measured::state, results::Results},
     throttle::{Throttle, are_same},
 };
-use bellwether::{
-    finding::Finding,
-    fuzz::verdict::{Test, TestFailure, TestStatus},
-};
+use bellwether_finding::Finding;
+use bellwether_fuzzer::verdict::{Test, TestFailure, TestStatus};
 use std::{collections::HashMap, sync::Arc, time::Instant};
 use tower_lsp_server::ls_types::Location;
 

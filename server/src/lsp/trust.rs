@@ -2,7 +2,7 @@
 //! then the user's stored answer; the default is untrusted. The user is asked once for each workspace that needs trust,
 //! and the answer arrives as an event.
 
-use bellwether::compile;
+use bellwether_source::compile;
 use serde_json::{Value, json};
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -6,10 +6,8 @@ use super::{
     project::build::{Enclosing, Extent},
     uri::path_of,
 };
-use bellwether::{
-    project::{CONFIG_FILE, FileIdentity, Project},
-    recording,
-};
+use bellwether_source::project::{CONFIG_FILE, FileIdentity, Project};
+use bellwether_world::recording;
 use serde_json::{Value, json};
 use std::{
     path::{Path, PathBuf},
@@ -203,7 +201,7 @@ pub(super) fn is_configuration(path: &Path) -> bool {
     let name = path.file_name().map(|name| name.to_string_lossy()).unwrap_or_default();
     CONFIGURATION.contains(&name.as_ref())
         || name.starts_with("hardhat.config.")
-        || bellwether::project::Project::is_harness_config(path)
+        || bellwether_source::project::Project::is_harness_config(path)
 }
 
 #[cfg(test)]

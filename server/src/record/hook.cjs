@@ -1,5 +1,5 @@
 // Preloaded into every Node.js process of `bellwether record`. It watches Hardhat's providers and appends their mined
-// transactions to a log, one file per provider, which `src/recorder/log.rs` reads. Its own requests only read, and it
+// transactions to a log, one file per provider, which `crates/recorder/src/log.rs` reads. Its own requests only read, and it
 // logs neither keys nor the signatures of transactions.
 "use strict";
 

@@ -137,7 +137,8 @@ fn an_unwritable_output_is_refused_before_anything_is_compiled() {
 #[test]
 fn an_unwritable_cache_is_named_and_the_run_goes_on() {
     let project = Project::files(&[DIAL]);
-    let cache = bellwether::compile::project_folder(&bellwether::compile::default_cache(), &project.root());
+    let cache =
+        bellwether_source::compile::project_folder(&bellwether_source::compile::default_cache(), &project.root());
     std::fs::create_dir_all(cache.parent().unwrap()).unwrap();
     std::os::unix::fs::symlink("/proc/none", &cache).unwrap();
     let output = command(&project, "--executions 2000").output().unwrap();

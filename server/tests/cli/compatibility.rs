@@ -1,6 +1,7 @@
 //! What released versions wrote and accepted still works. The data in `tests/releases` comes from their executables
 //! (see `record.sh`), and is never updated to make a test pass.
 
+mod formats;
 mod mutants;
 
 use crate::{
@@ -9,9 +10,10 @@ use crate::{
     support::{assert_fuzzed, compilers::compiler, files::files},
 };
 use alloy_primitives::{hex, keccak256};
-use bellwether::{
-    code::Programs, compile::project_folder, corpus::store::CorpusStore, harness::Harness, project::Config,
-};
+use bellwether_evm::code::Programs;
+use bellwether_search::corpus::store::CorpusStore;
+use bellwether_source::{compile::project_folder, project::Config};
+use bellwether_world::harness::Harness;
 use serde_json::{Value, json};
 use std::{
     collections::BTreeSet,
@@ -21,13 +23,15 @@ use std::{
     sync::Arc,
 };
 
-const RELEASES: [&str; 5] = ["4b5604b", "5b796c7", "82cbfae", "5e34eea8", "ba83c839"];
+const RELEASES: [&str; 6] = ["4b5604b", "5b796c7", "82cbfae", "5e34eea8", "ba83c839", "95989edc"];
 /// The index of the first release with samples of signatures, callbacks with several calls, a fleet and accepted behaviour.
 const FULLY_SAMPLED: usize = 2;
 /// The samples with test steps, annotation findings and generated tests.
-const WITH_TESTS: [&str; 2] = ["5e34eea8-tests", "ba83c839-tests"];
-/// The sample with a recording, and with a corpus and a finding in its world.
-const WITH_RECORDING: &str = "ba83c839-recording";
+const WITH_TESTS: [&str; 3] = ["5e34eea8-tests", "ba83c839-tests", "95989edc-tests"];
+/// The samples with a recording, and with a corpus and a finding in its world.
+const WITH_RECORDING: [&str; 2] = ["ba83c839-recording", "95989edc-recording"];
+/// The sample with gas limits, proxies and sequences of 65 calls.
+const WITH_INPUTS: &str = "95989edc-inputs";
 
 fn recorded(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/releases").join(name)
@@ -51,7 +55,7 @@ fn sample(name: &str) -> Project {
 }
 
 fn projects_with_findings() -> impl Iterator<Item = Project> {
-    projects().into_iter().chain(WITH_TESTS.map(sample)).chain([sample(WITH_RECORDING)])
+    projects().into_iter().chain(WITH_TESTS.map(sample)).chain(WITH_RECORDING.map(sample)).chain([sample(WITH_INPUTS)])
 }
 
 fn edit(project: &Project, file: &str, old: &str, new: &str) {
@@ -116,7 +120,7 @@ fn every_call_of_a_stored_corpus_is_loaded() {
         let stored = files(&project.path("corpus"));
         let stored: BTreeSet<_> = stored.iter().map(|file| calls(&read(file)["sequence"])).collect();
         assert!(stored.len() > 5);
-        let sources = bellwether::project::Project::load(&project.root()).unwrap();
+        let sources = bellwether_source::project::Project::load(&project.root()).unwrap();
         let build = Arc::new(compiler(&sources.root, true).build(&sources));
         let programs = Arc::new(Programs::of(&build));
         let store = CorpusStore::in_folder(&project.path("corpus"), ".", Box::new(|text| panic!("{text}"))).unwrap();
@@ -267,8 +271,8 @@ fn the_findings_of_a_fleet_load() {
     let ids = |report: &Value| -> BTreeSet<String> {
         report["findings"].as_array().unwrap().iter().map(|finding| finding["id"].to_string()).collect()
     };
-    for project in &projects()[FULLY_SAMPLED..] {
-        let new = run(project, "fuzz . --corpus shared --workers 1 --executions 1 --format json --quiet", 1);
+    for project in projects().into_iter().skip(FULLY_SAMPLED).chain([sample(WITH_INPUTS)]) {
+        let new = run(&project, "fuzz . --corpus shared --workers 1 --executions 1 --format json --quiet", 1);
         assert_eq!(ids(&serde_json::from_str(&new).unwrap()), ids(&read(&project.path("report.json"))));
     }
 }
@@ -359,10 +363,10 @@ fn a_stored_fork_cache_is_read_without_a_request() {
 
 /// The samples were recorded from Hardhat 2, and have every kind of step.
 #[test]
-fn a_recording_of_format_1_loads_completely_and_deploys_its_contract() {
-    for project in ["recording-1", WITH_RECORDING].map(sample) {
+fn a_recording_loads_completely_and_deploys_its_contract() {
+    for project in WITH_RECORDING.into_iter().chain(["recording-1"]).map(sample) {
         let file = project.path("bellwether-recordings/npx-hardhat-test.json");
-        let written = bellwether::recording::Recording::read(&file).unwrap().to_text();
+        let written = bellwether_world::recording::Recording::read(&file).unwrap().to_text();
         assert_eq!(serde_json::from_str::<Value>(&written).unwrap(), read(&file));
         let report = fuzz(&project, "--executions 3000", 1);
         assert!(report["findings"].as_array().unwrap().iter().any(|it| it["oracle"] == "assertion"), "{report:#}");
@@ -371,14 +375,15 @@ fn a_recording_of_format_1_loads_completely_and_deploys_its_contract() {
 
 #[test]
 fn a_finding_and_a_corpus_in_a_recorded_world_replay() {
-    let project = sample(WITH_RECORDING);
-    let old = read(&project.path("report.json"));
-    let finding = format!("findings/{}.json", old["findings"][0]["id"].as_str().unwrap());
-    run(&project, &format!("replay {finding}"), 0);
-    resume(&project, "--findings again", 1);
-    let (old, new) = (read(&project.path(&finding)), read(&project.path(&finding.replace("findings", "again"))));
-    for (key, value) in old.as_object().unwrap() {
-        let may_change = ["elapsed_ms", "build", "message", "because", "values"].contains(&key.as_str());
-        assert!(may_change || new[key] == *value, "{key}: {new:#}");
+    for project in WITH_RECORDING.map(sample) {
+        let old = read(&project.path("report.json"));
+        let finding = format!("findings/{}.json", old["findings"][0]["id"].as_str().unwrap());
+        run(&project, &format!("replay {finding}"), 0);
+        resume(&project, "--findings again", 1);
+        let (old, new) = (read(&project.path(&finding)), read(&project.path(&finding.replace("findings", "again"))));
+        for (key, value) in old.as_object().unwrap() {
+            let may_change = ["elapsed_ms", "build", "message", "because", "values"].contains(&key.as_str());
+            assert!(may_change || new[key] == *value, "{key}: {new:#}");
+        }
     }
 }

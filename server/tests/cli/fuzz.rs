@@ -1,9 +1,6 @@
 //! The command line: exit codes, text and JSON reports, saved findings, and error messages.
 
-use crate::support::assert_fuzzed;
-use crate::support::files::texts;
-use crate::support::given;
-use crate::support::redact::redact;
+use crate::support::{assert_fuzzed, files::texts, given, redact::redact};
 use expect_test::{Expect, expect};
 use serde_json::Value;
 use std::{
@@ -342,7 +339,7 @@ fn each_project_has_its_own_corpus_and_without_the_option_there_is_none() {
     run(&["fuzz", "packages"]);
     for project in ["packages/a", "packages/b"] {
         let root = folder.path().join(project).canonicalize().unwrap();
-        let cache = bellwether::compile::project_folder(&bellwether::compile::default_cache(), &root);
+        let cache = bellwether_source::compile::project_folder(&bellwether_source::compile::default_cache(), &root);
         assert!(cache.join("build").exists() && !cache.join("archive").exists());
     }
     run(&["fuzz", "packages", "--corpus", "kept"]);
@@ -532,8 +529,8 @@ fn help_groups_options_and_lists_oracles_and_techniques() {
         assert!(help.contains(&format!("\n{heading}\n")), "no {heading:?} in\n{help}");
     }
     let listed = |names: Vec<&str>| names.join(", ");
-    let oracles = listed(bellwether::oracle::OracleMeta::ids().collect());
-    for names in [oracles, listed(bellwether::fuzz::Techniques::NAMES.to_vec())] {
+    let oracles = listed(bellwether_oracle::oracle::OracleMeta::ids().collect());
+    for names in [oracles, listed(bellwether_fuzzer::Techniques::NAMES.to_vec())] {
         let words: Vec<&str> = names.split(' ').collect();
         let help: Vec<&str> = help.split_whitespace().collect();
         assert!(

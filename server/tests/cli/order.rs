@@ -1,7 +1,8 @@
 //! The likeliest answer comes first: findings, the tests that ran the edit, the corpus, and then the search.
 
 use crate::client::project::Project;
-use bellwether::fuzz::{Campaign, Event, Options};
+use bellwether_campaign::Campaign;
+use bellwether_fuzzer::{Event, Options};
 use serde_json::Value;
 use std::sync::{Arc, mpsc};
 
@@ -52,7 +53,7 @@ fn findings_after(project: &Project, edits: &[(&str, &str)], contracts: &[&str])
     let campaign = Campaign::start(options, Arc::new(move |event| drop(send.send(event)))).unwrap();
     let mut compiler = crate::support::compilers::compiler(&project.root(), false);
     let mut fuzz = |generation| {
-        let loaded = bellwether::project::Project::load(&project.root()).unwrap();
+        let loaded = bellwether_source::project::Project::load(&project.root()).unwrap();
         let build = Arc::new(compiler.build(&loaded));
         assert!(!build.has_errors(), "{:?}", build.diagnostics);
         campaign.rebase(&build, &loaded.config, generation);

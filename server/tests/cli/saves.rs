@@ -92,7 +92,7 @@ fn a_restart_reuses_plans_unless_they_are_damaged() {
         client.shut_down_while_fuzzing().contains("world rehearsed")
     };
     assert_eq!([searches(), searches()], [true, false]);
-    let plans = bellwether::compile::project_folder(&project.cache(), &project.root()).join("plans");
+    let plans = bellwether_source::compile::project_folder(&project.cache(), &project.root()).join("plans");
     let still_json = |bytes| String::from_utf8(bytes).unwrap().replace("true", "false").into_bytes();
     assert_eq!(damage(&plans, &still_json), 2);
     assert_eq!([searches(), searches()], [true, false]);
@@ -103,7 +103,7 @@ fn an_edited_world_is_carried_over_and_planned_afresh_later() {
     let project = Project::files(&[("foundry.toml", ""), (FILE, SHOP)]);
     let (mut client, shop) = (Client::open_folder(&project.root(), project.options()), project.path(FILE));
     wait_for_assertion(&mut client, &shop, "sell(7)");
-    let plans = bellwether::compile::project_folder(&project.cache(), &project.root()).join("plans");
+    let plans = bellwether_source::compile::project_folder(&project.cache(), &project.root()).join("plans");
     fs::remove_dir_all(&plans).unwrap();
     // The planner's own call of `sell` now reverts.
     client.save(&shop, &SHOP.replace("assert(n != 7)", "assert(n != 93); require(n == 94)"));
@@ -201,7 +201,7 @@ fn a_stale_or_damaged_compile_cache_gives_no_verdict() {
     };
     run("1", "passed", false);
     run("2", "failed", false);
-    let build = bellwether::compile::project_folder(&project.cache(), &project.root()).join("build");
+    let build = bellwether_source::compile::project_folder(&project.cache(), &project.root()).join("build");
     assert!(damage(&build, &|bytes| bytes[..bytes.len() / 2].to_vec()) >= 3);
     run("1", "passed", true);
 }

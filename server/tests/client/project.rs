@@ -37,7 +37,7 @@ impl Project {
 
     /// Has the server run these calls of a contract before it searches.
     pub(crate) fn given(self, contract: &str, calls: &str) -> Self {
-        let corpus = bellwether::compile::project_folder(&self.cache(), &self.root()).join("archive");
+        let corpus = bellwether_source::compile::project_folder(&self.cache(), &self.root()).join("archive");
         given::store(&corpus, &self.root(), contract, calls);
         self
     }
@@ -180,7 +180,7 @@ pub(crate) fn copy(from: &Path, to: &Path) {
 
 #[cfg(unix)]
 fn share_compilers(cache: &Path) {
-    let compilers = bellwether::compile::default_cache().join("solc");
+    let compilers = bellwether_source::compile::default_cache().join("solc");
     std::fs::create_dir_all(&compilers).unwrap();
     std::fs::create_dir_all(cache).unwrap();
     std::os::unix::fs::symlink(compilers, cache.join("solc")).unwrap();
@@ -188,7 +188,7 @@ fn share_compilers(cache: &Path) {
 
 /// The newest compiler: its version, and the folder of its package.
 pub(crate) fn newest_compiler() -> (String, PathBuf) {
-    use bellwether::{compile, project};
+    use bellwether_source::{compile, project};
     let folder = tempfile::tempdir().unwrap();
     std::fs::write(folder.path().join("A.sol"), "pragma solidity ^0.8.20;\ncontract A {}").unwrap();
     let cache = compile::default_cache();

@@ -1,14 +1,15 @@
 //! Corpus sync through a NATS server and emulators of S3, Google Cloud Storage and Azure, with outages, killed machines
 //! and authentication.
 
-use crate::machines::{
-    FEW, OTHER, Place, Running, bellwether, command, end_together, folder, fuzz, ids, number, numbers, read, several,
-    share, shared, stages, status, stored,
+use crate::{
+    machines::{
+        FEW, OTHER, Place, Running, bellwether, command, end_together, folder, fuzz, ids, number, numbers, read,
+        several, share, shared, stages, status, stored,
+    },
+    servers::{self, poll::poll_until, proxy::Proxy},
+    support::files::files,
 };
-use crate::servers;
-use crate::servers::{poll::poll_until, proxy::Proxy};
-use crate::support::files::files;
-use bellwether::corpus::{
+use bellwether_search::corpus::{
     exchange::{MAX_RECORD, Record, Topic},
     store::Kind,
 };

@@ -4,7 +4,7 @@
 #![cfg(target_os = "linux")]
 
 use crate::support::{QUIET_AFTER, forge};
-use bellwether::compile::default_cache;
+use bellwether_source::compile::default_cache;
 use std::{path::Path, process::Command};
 
 #[test]

@@ -243,6 +243,7 @@ fn deleting_a_folder_clears_its_findings() {
 }
 
 #[test]
+#[ignore = "a load test"]
 fn a_five_megabyte_file_works() {
     let comment = "// A line of a comment that says nothing at all.\n".repeat(110_000);
     let project = Project::files(&[("src/A.sol", &format!("{comment}{}", failing("A")))]);

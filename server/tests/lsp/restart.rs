@@ -190,7 +190,7 @@ fn a_new_cache_folder_gets_the_corpus_and_findings() {
     let other = project.cache().with_file_name("other");
     std::fs::create_dir(&other).unwrap();
     #[cfg(unix)]
-    std::os::unix::fs::symlink(bellwether::compile::default_cache().join("solc"), other.join("solc")).unwrap();
+    std::os::unix::fs::symlink(bellwether_source::compile::default_cache().join("solc"), other.join("solc")).unwrap();
     let mut settings = project.options();
     settings["cache"] = json!(other);
     settings["oracles"] = json!({ "assertion": "warning" });

@@ -1,8 +1,8 @@
 //! Changed settings take effect in the running server, and keep its findings and corpus.
 
-use crate::client;
-use crate::client::{Client, project::Project};
-use bellwether::{oracle::SETTINGS, project::Scope};
+use crate::client::{self, Client, project::Project};
+use bellwether_oracle::oracle::SETTINGS;
+use bellwether_source::project::Scope;
 use serde_json::{Value, json};
 use std::path::Path;
 

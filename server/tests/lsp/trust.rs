@@ -33,7 +33,7 @@ impl Workspace {
         files.iter().for_each(|(name, text)| project.write(name, text));
         let user = tempfile::tempdir().unwrap();
         std::fs::create_dir_all(user.path().join("cache/bellwether")).unwrap();
-        let compilers = bellwether::compile::default_cache().join("solc");
+        let compilers = bellwether_source::compile::default_cache().join("solc");
         std::os::unix::fs::symlink(compilers, user.path().join("cache/bellwether/solc")).unwrap();
         Self { project, user }
     }

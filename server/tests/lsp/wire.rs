@@ -283,6 +283,7 @@ mod linux {
     }
 
     #[test]
+    #[ignore = "a load test"]
     fn unread_notifications_neither_grow_memory_nor_block_exit() {
         let project = Project::fixture("vault");
         let vault = project.path("src/Vault.sol");

@@ -5,7 +5,7 @@ use crate::{
     client::project::{Project, copy},
     support::cache::solc_outputs,
 };
-use bellwether::compile::{Build, Compiler};
+use bellwether_source::compile::{Build, Compiler};
 use serde_json::Value;
 use std::{
     fs,
@@ -37,7 +37,7 @@ impl<'a> Workspace<'a> {
 
     /// The project's own contracts and tests.
     pub(super) fn sources(&self) -> Sources {
-        let project = bellwether::project::Project::load(&self.root()).unwrap();
+        let project = bellwether_source::project::Project::load(&self.root()).unwrap();
         let files = project.files_and_tests();
         files.iter().map(|file| (project.relative(file), fs::read_to_string(file).unwrap())).collect()
     }
@@ -91,7 +91,7 @@ impl<'a> Workspace<'a> {
     }
 
     pub(super) fn build(&self) -> Build {
-        let project = bellwether::project::Project::load(&self.root()).unwrap();
+        let project = bellwether_source::project::Project::load(&self.root()).unwrap();
         Compiler::new(&self.project.cache(), &project.root, true).build_linked(&project)
     }
 

@@ -2,7 +2,7 @@
 //! depend on which calls the search finds.
 
 use super::{compilers::compiler, sequences};
-use bellwether::{compile::Build, project::Project};
+use bellwether_source::{compile::Build, project::Project};
 use std::{path::Path, sync::Arc};
 
 /// Stores calls, such as `add(5); alice: check()`, for a contract of the project at `root`.

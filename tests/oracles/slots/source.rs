@@ -1,7 +1,7 @@
 //! Explicit storage slots are read from the source, whatever the compiler settings.
 
 use crate::support::{sandbox::Sandbox, told};
-use bellwether::compile::SlotExpression;
+use bellwether_source::compile::SlotExpression;
 use expect_test::expect;
 
 /// One collision of each kind.

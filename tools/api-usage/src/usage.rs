@@ -80,6 +80,10 @@ fn impl_uses(printer: Printer<'_>, ty: &Value) -> Vec<String> {
     let blocks = list(&ty["impls"]).map(|id| &printer.api.item(id)["inner"]["impl"]);
     for block in blocks.filter(|it| it["blanket_impl"].is_null() && it["is_negative"] == false) {
         let this = Printer { elided: "'i", ..printer }.ty(&block["for"]);
+        // Such as `From<Released>` for a type of the engine, which no user can name.
+        if this == "_" {
+            continue;
+        }
         let printer = Printer { this: &this, ..printer };
         let members = list(&block["items"]).map(|id| printer.api.item(id));
         if block["trait"].is_null() {

@@ -23,7 +23,6 @@ mod targets;
 #[cfg(test)]
 mod tests;
 
-#[doc(hidden)]
 pub use arithmetic::{evaluate, is_arithmetic};
 
 use alloy_primitives::{U256, map::HashMap, map::HashSet};

@@ -1,9 +1,7 @@
 //! Recognises proxies. A DELEGATECALL opcode is not enough: linked libraries and `multicall` have one too.
 
-use bellwether_source::{
-    compile::{Build, ContractId},
-    syntax::{Syntax, Tree},
-};
+use bellwether_source::compile::{Build, ContractId};
+use bellwether_syntax::{Syntax, Tree};
 
 /// Whether a contract's fallback reaches a `delegatecall`.
 pub fn forwards_calls(build: &Build, contract: ContractId) -> bool {

@@ -37,7 +37,6 @@ pub use condition::{Conditions, StackEffect, Test, WordOrigin};
 pub use contract_types::{ContractTypes, Kept};
 pub use definitions::Definitions;
 pub use delegates::Delegates;
-#[doc(hidden)]
 pub use delegates::may_be_upgraded;
 pub use forwarding::forwards_calls;
 pub use instruction::{Instruction, disassemble};
@@ -52,7 +51,6 @@ pub use lines::{Line, Lines};
 pub use namespace_faults::{NamespaceFault, NamespaceStruct, namespace_faults};
 pub use numbering::Numbering;
 pub use outline::{FunctionOutline, ProgramOutline};
-#[doc(hidden)]
 pub use predecessor::predecessor;
 pub use predecessor::predecessors;
 pub use program::PANIC_SELECTOR;

@@ -4,8 +4,8 @@ use super::forwarding::forwards_calls;
 use bellwether_source::{
     compile::{Build, ContractId},
     project::openzeppelin::{deployment_files, package_files},
-    syntax::{may_deploy_proxy, proxied_contracts},
 };
+use bellwether_syntax::{may_deploy_proxy, proxied_contracts};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The project's own contracts behind a proxy. Files that the build lacks, such as scripts, are read from disk.

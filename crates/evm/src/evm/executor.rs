@@ -79,6 +79,8 @@ pub struct Call {
     pub value: U256,
     /// The block in which it runs.
     pub moment: Moment,
+    /// The gas limit, if the sender chose a low one.
+    pub gas_limit: Option<u64>,
     /// An EOA that has code during this transaction.
     pub scripted: Option<Box<Scripted>>,
 }
@@ -95,6 +97,8 @@ pub struct Executor {
     runs: u64,
     /// The last call.
     call: Option<Call>,
+    /// The last call as the released API lends it, made on request.
+    pub(crate) released_call: OnceCell<crate::compat::Call>,
     /// The state after the last call, computed lazily.
     after: OnceCell<Snapshot>,
     /// Whether the last call succeeded.
@@ -176,6 +180,7 @@ impl Executor {
             entered: None,
             runs: 0,
             call: None,
+            released_call: OnceCell::new(),
             after: OnceCell::new(),
             succeeded: false,
             call_gas: CALL_GAS,
@@ -191,7 +196,8 @@ impl Executor {
     }
 
     /// The calls kept since [`Executor::start_tape`].
-    pub fn take_tape(&mut self) -> Vec<(Snapshot, Call)> {
+    #[doc(hidden)]
+    pub fn finish_tape(&mut self) -> Vec<(Snapshot, Call)> {
         self.tape.take().unwrap_or_default()
     }
 
@@ -208,14 +214,16 @@ impl Executor {
     }
 
     /// Runs `call` on `state` without modifying it. A scripted account keeps its code in the resulting state.
-    pub fn run(&mut self, state: &Snapshot, call: &Call) -> Outcome {
+    #[doc(hidden)]
+    pub fn execute(&mut self, state: &Snapshot, call: &Call) -> Outcome {
         let gas = state.chain().map_or(self.call_gas, |chain| chain.call_gas);
         let outcome = self.run_with_gas(state, call, gas);
         let is_default = gas == CALL_GAS && state.chain().is_none() && matches!(call.target, CallTarget::Account(..));
         // A runaway loop has more branches than legitimate work of this cost, which is mostly storage.
         let is_work =
             (1..MAX_BRANCHES).contains(&self.observation().branches.len()) && !self.observation().writes.is_empty();
-        if is_default && is_work && call.scripted.is_none() && !self.succeeded && self.lacks_gas(&outcome, gas) {
+        let is_plain = call.gas_limit.is_none() && call.scripted.is_none();
+        if is_default && is_work && is_plain && !self.succeeded && self.lacks_gas(&outcome, gas) {
             return self.run_with_gas(state, call, RETRY_GAS);
         }
         outcome
@@ -232,7 +240,7 @@ impl Executor {
     #[doc(hidden)]
     pub fn trace(&mut self, state: &Snapshot, call: &Call, shadow: Box<Shadow>) -> Box<Shadow> {
         self.evm.shadow = Some(shadow);
-        self.run(state, call);
+        self.execute(state, call);
         self.evm.shadow.take().unwrap_or_default()
     }
 
@@ -252,8 +260,8 @@ impl Executor {
     /// then with real signatures.
     #[doc(hidden)]
     pub fn run_with_gas(&mut self, state: &Snapshot, call: &Call, gas: u64) -> Outcome {
-        if let Some(limit) = call.scripted.as_ref().and_then(|scripted| scripted.gas_limit()) {
-            return self.run_with_chosen_limit(state, &Call { scripted: None, ..call.clone() }, limit.min(gas));
+        if let Some(limit) = call.gas_limit {
+            return self.run_with_chosen_limit(state, &Call { gas_limit: None, ..call.clone() }, limit.min(gas));
         }
         self.runs += 1;
         if let Some(tape) = &mut self.tape {
@@ -286,7 +294,7 @@ impl Executor {
 
     fn transact(&mut self, state: &Snapshot, call: &Call, data: Bytes, call_gas: u64) -> Outcome {
         budget::spend(TRANSACTION_BLOCKS + data.len() as u64 / BYTES_PER_BLOCK);
-        let outcome = reads::transaction(|| self.execute(state, call, data, call_gas));
+        let outcome = reads::transaction(|| self.run_handler(state, call, data, call_gas));
         // A run that the budget halted has no outcome.
         budget::check();
         let outcome = outcome.unwrap_or_else(|missing| self.discard(state, &missing));
@@ -316,7 +324,7 @@ impl Executor {
         Outcome::failed(Status::Refused, missing.to_string().into_bytes().into(), 0)
     }
 
-    fn execute(&mut self, state: &Snapshot, call: &Call, data: Bytes, call_gas: u64) -> Outcome {
+    fn run_handler(&mut self, state: &Snapshot, call: &Call, data: Bytes, call_gas: u64) -> Outcome {
         let chain = state.chain();
         self.evm.set_spec(chain.and_then(|chain| chain.evm_version).map_or(self.spec, spec));
 
@@ -332,7 +340,9 @@ impl Executor {
         ctx.chain.replaced = None;
         ctx.chain.recorder.begin();
         ctx.chain.checker.iter_mut().for_each(|checker| checker.begin());
-        (self.call, self.after) = (Some(call.clone()), OnceCell::new());
+        self.call = Some(call.clone());
+        self.released_call.take();
+        self.after.take();
         cheatcodes::set_block(&mut ctx.block, call.moment);
         let (kind, gas_limit) = match &call.target {
             CallTarget::Account(address, _) => (TxKind::Call(*address), call_gas),

@@ -55,7 +55,6 @@ pub use cheatcode_state::{
     ASSUME, Artifacts, BuildArtifacts, CHEATCODE_ADDRESS, CONSOLE_ADDRESS, CREATE2_FACTORY, DEFAULT_SENDER,
     FAILED_SLOT, SKIP, TEST_ADDRESS, TEST_GAS,
 };
-#[doc(hidden)]
 pub use cheatcodes::console::text as console_text;
 pub use cheatcodes::with_secrets as cheatcode_with_secrets;
 pub use cheatcodes::{

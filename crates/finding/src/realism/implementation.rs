@@ -102,7 +102,7 @@ fn redirected(sequence: &Sequence, from: InstanceId, to: InstanceId) -> Sequence
             if call.call.target == from {
                 call.call.target = to;
             }
-            next = call.call_back_mut();
+            next = call.callback_call_mut();
         }
     }
     sequence

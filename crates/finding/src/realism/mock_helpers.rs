@@ -144,7 +144,16 @@ fn read(
     let mut data = keccak256(signature)[..4].to_vec();
     data.extend(accounts.iter().flat_map(|account| account.into_word().0));
     let target = CallTarget::Account(token, data.into());
-    let outcome = executor
-        .run(state, &Call { sender: Address::ZERO, target, value: U256::ZERO, moment: state.moment(), scripted: None });
+    let outcome = executor.execute(
+        state,
+        &Call {
+            sender: Address::ZERO,
+            target,
+            value: U256::ZERO,
+            moment: state.moment(),
+            gas_limit: None,
+            scripted: None,
+        },
+    );
     outcome.output.get(..32).filter(|_| outcome.status == Status::Success).map(U256::from_be_slice)
 }

@@ -9,7 +9,7 @@ use alloy_primitives::U256;
 use bellwether_oracle::oracle::{self, OracleSet};
 use bellwether_world::{
     harness::HarnessKind,
-    input::{CallId, Deed, Sequence, Setup, SetupStep, Transaction, Value},
+    input::{CallId, CallbackAction, Sequence, Setup, SetupStep, Transaction, Value},
 };
 use std::{cmp::Reverse, collections::BTreeMap};
 
@@ -102,7 +102,7 @@ fn each_small(call: &mut Transaction, visit: &mut dyn FnMut(Amount, &mut U256)) 
             visit(Some((call.call, at)), number);
         }
     }
-    if let Some(Deed::Call(callback)) = call.reaction.as_mut().map(|reaction| &mut reaction.deed) {
+    if let Some(CallbackAction::Call(callback)) = call.callback.as_mut().map(|callback| &mut callback.action) {
         each_small(callback, visit);
     }
 }

@@ -5,8 +5,8 @@ use super::script::{Script, deployed_by};
 use bellwether_source::{
     compile::{Build, ContractId, SourceId},
     project::release_of,
-    syntax::tokens::pragmas,
 };
+use bellwether_syntax::tokens::pragmas;
 use bellwether_world::{harness::Harness, input::SetupStep};
 use foundry_compilers::resolver::parse::SolData;
 use semver::Version;

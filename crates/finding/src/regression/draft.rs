@@ -22,8 +22,8 @@ use bellwether_evm::evm::CHEATCODE_ADDRESS;
 use bellwether_source::{
     compile::{Build, Contract, NodeKind, Source, SourceId},
     project::{Layout, Project, SolcChoice},
-    syntax::tokens::{pragmas, tokens},
 };
+use bellwether_syntax::tokens::{pragmas, tokens};
 use bellwether_world::{
     harness::Harness,
     input::{Instance, Origin, SetupStep, print::on_one_line},

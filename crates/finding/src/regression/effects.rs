@@ -27,7 +27,7 @@ impl Effects {
         let is_succeeding_call = replay.outcome.status == Status::Success && !replay.is_deployment;
         let has_output = slots.is_empty() && is_succeeding_call && !replay.outcome.output.is_empty();
         // A fix may reject only the callback, whose revert the attacker hides.
-        let has_callback = replay.transaction.as_ref().is_some_and(|call| call.callback().is_some());
+        let has_callback = replay.transaction.as_ref().is_some_and(|call| call.callback.is_some());
         if slots.is_empty() || has_callback {
             let writes = replay.writes.iter().map(|write| SlotAccess { address: write.address, slot: write.slot });
             slots.extend(writes.filter(|write| !is_actor(write.address) && (has_callback || is_changed(write))));

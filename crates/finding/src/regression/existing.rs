@@ -1,7 +1,7 @@
 //! An [`Existing`] is a read-only view of a test file, which the user may have edited: its contracts, their members, and the places
 //! where more can be inserted.
 
-use bellwether_source::syntax::{
+use bellwether_syntax::{
     ContractOutline, Span, outline,
     tokens::{Token, tokens},
 };

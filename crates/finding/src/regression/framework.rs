@@ -4,10 +4,10 @@
 use bellwether_source::{
     compile::{Build, Contract},
     project::{Project, read_text},
-    syntax::{
-        Tree,
-        tokens::{pragmas, tokens},
-    },
+};
+use bellwether_syntax::{
+    Tree,
+    tokens::{pragmas, tokens},
 };
 use foundry_compilers::resolver::parse::SolData;
 use semver::Version;

@@ -2,10 +2,8 @@
 //! run all of those once more.
 
 use super::model::uses;
-use bellwether_source::{
-    compile::{Build, Contract, NodeKind, Span},
-    syntax::tokens::tokens,
-};
+use bellwether_source::compile::{Build, Contract, NodeKind, Span};
+use bellwether_syntax::tokens::tokens;
 use bellwether_world::input::PropertyKind;
 use std::collections::BTreeSet;
 

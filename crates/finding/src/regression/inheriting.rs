@@ -5,10 +5,8 @@ use crate::{confirm::shows, model::Finding};
 use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::{Call, CallTarget, DEFAULT_SENDER, Snapshot, Status, TEST_ADDRESS};
 use bellwether_oracle::oracle::{self, OracleSet};
-use bellwether_source::{
-    compile::{Build, Contract, ContractId},
-    syntax::Tree,
-};
+use bellwether_source::compile::{Build, Contract, ContractId};
+use bellwether_syntax::Tree;
 use bellwether_world::{
     harness::{Harness, HarnessKind},
     input::{CallId, Sequence, SetupStep},
@@ -130,9 +128,15 @@ pub(super) fn getters(
                 && function.outputs.first().is_some_and(|output| output.ty.is_address());
             let Some(selector) = function.selector.filter(|_| is_getter) else { continue };
             let target = CallTarget::Account(owner, selector.into());
-            let call =
-                Call { sender: DEFAULT_SENDER, target, value: U256::ZERO, moment: state.moment(), scripted: None };
-            let outcome = executor.run(state, &call);
+            let call = Call {
+                sender: DEFAULT_SENDER,
+                target,
+                value: U256::ZERO,
+                moment: state.moment(),
+                gas_limit: None,
+                scripted: None,
+            };
+            let outcome = executor.execute(state, &call);
             let Some(word) = outcome.output.first_chunk::<32>().filter(|_| outcome.status == Status::Success) else {
                 continue;
             };

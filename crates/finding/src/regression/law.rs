@@ -208,7 +208,7 @@ impl Derivation<'_, '_> {
     /// The right value counts the calls of a callback, which a reentrancy guard rejects.
     fn excusing_guards(&self, mut law: Law) -> Law {
         let last = self.last();
-        let attacker = last.transaction.as_ref().and_then(|call| Some(call.callback()?.account));
+        let attacker = last.transaction.as_ref().and_then(|call| Some(call.callback.as_deref()?.account));
         if let Some(account) = attacker.filter(|account| attacker::has_succeeded(&last.after, *account)) {
             let (term, reason) = (Term::Has(Effect::Callback(account)), "Rejecting the reentrant call is a valid fix.");
             law.unless.push(Excuse { term, below: U256::ONE, reason });
@@ -286,8 +286,8 @@ impl Derivation<'_, '_> {
             }
             _ if traits(violation.oracle).never_pays => Some(Law::never(Effect::LockedEther(None))),
             _ => witness.random_word.map(|word| self.of_random_word(word)).or_else(|| {
-                // A fix rejects the callback, or changes what it gains.
-                last.transaction.as_ref()?.reaction.as_ref().map(|_| same_results())
+                // A fix rejects the callback or the gas limit, or changes what it gains.
+                (!last.transaction.as_ref()?.is_plain()).then(same_results)
             }),
         }
     }

@@ -2,7 +2,8 @@
 //! the built-in mocks. A test gets only the items that it uses.
 
 use super::model::{Item, uses};
-use bellwether_source::{project::Project, syntax::tokens::tokens};
+use bellwether_source::project::Project;
+use bellwether_syntax::tokens::tokens;
 use bellwether_world::world::MOCKS_SOURCE;
 use semver::Version;
 use std::path::{Path, PathBuf};

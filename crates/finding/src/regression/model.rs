@@ -1,7 +1,7 @@
 //! The model of a generated test: [`TestStep`]s that arrange and act, and a [`Check`] that asserts. It holds Solidity expressions, but no
 //! layout, and does not know which test framework the project has.
 
-use bellwether_source::syntax::tokens::tokens;
+use bellwether_syntax::tokens::tokens;
 
 /// A statement of a test.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -51,8 +51,10 @@ impl Ended<'_> {
         let ending = Ending { states: self.states, outcome: self.outcome, address: &|address| self.at(address) };
         let word = term.value_at(&ending, &mut |(state, moment), contract, data, index| {
             let target = CallTarget::Account(contract, data.into());
-            let outcome = executor
-                .run(state, &Call { sender: DEFAULT_SENDER, target, value: U256::ZERO, moment, scripted: None });
+            let outcome = executor.execute(
+                state,
+                &Call { sender: DEFAULT_SENDER, target, value: U256::ZERO, moment, gas_limit: None, scripted: None },
+            );
             words(&outcome.output).nth(index).filter(|_| outcome.status == Status::Success)
         });
         word.map(|word| self.unmoved(word))

@@ -1,10 +1,8 @@
 //! An [`OwnProxy`] is the `ERC1967Proxy` of the project's dependencies. A test deploys that, as the project would, in place of a proxy
 //! of ours.
 
-use bellwether_source::{
-    project::{Project, read_text},
-    syntax::tokens::pragmas,
-};
+use bellwether_source::project::{Project, read_text};
+use bellwether_syntax::tokens::pragmas;
 use foundry_compilers::resolver::parse::SolData;
 use semver::Version;
 use std::path::PathBuf;

@@ -7,7 +7,7 @@ use super::{
     model::Item,
     print::wrap::{WIDTH, comment_line},
 };
-use bellwether_source::syntax::{ContractOutline, tokens::renamed};
+use bellwether_syntax::{ContractOutline, tokens::renamed};
 
 /// The change that adds a test to a file.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -360,7 +360,7 @@ impl<'a> Plan<'a> {
         let is_test = self.harness.calls.instance(call.call.target).address == self.harness.test_address();
         let is_attackers = steps.last().and_then(transaction).is_some_and(|last| last.sender == call.sender);
         let is_deposit = !call.value.is_zero() && call.arguments.is_empty();
-        is_exploit(finding) && !is_test && (is_attackers && !is_deposit || call.reaction.is_some())
+        is_exploit(finding) && !is_test && (is_attackers && !is_deposit || !call.is_plain())
     }
 
     /// The unprivileged account that makes an exploit.
@@ -368,8 +368,8 @@ impl<'a> Plan<'a> {
         let (Purpose::Finding(finding), Some(SetupStep::Call(last))) = (self.purpose, self.script.steps.last()) else {
             return None;
         };
-        let account = last.reaction.as_ref().map_or(last.sender, |it| it.account);
-        let is_attack = last.reaction.is_some() || is_attack(finding.violation.oracle);
+        let account = last.callback.as_ref().map_or(last.sender, |it| it.account);
+        let is_attack = last.callback.is_some() || is_attack(finding.violation.oracle);
         Some(account).filter(|it| is_attack && users().any(|user| user == *it))
     }
 }

@@ -12,7 +12,7 @@ use bellwether_evm::evm::{Snapshot, signatures::Signer};
 use bellwether_source::names::is_called_initializer;
 use bellwether_world::{
     harness::Harness,
-    input::{Deed, EnvStep, InstanceId, SetupStep},
+    input::{CallbackAction, EnvStep, InstanceId, SetupStep},
 };
 use rehearsal::{Rehearsal, RehearsalResult};
 
@@ -105,8 +105,8 @@ impl Shrinker<'_> {
 
     /// Whether an account gets the attacker's code.
     fn reacts(&self, account: Address) -> bool {
-        let mut reactions = self.script.own().iter().filter_map(|step| transaction(step)?.callback());
-        reactions.any(|reaction| reaction.account == account)
+        let mut callbacks = self.script.own().iter().filter_map(|step| transaction(step)?.callback.as_deref());
+        callbacks.any(|callback| callback.account == account)
     }
 
     /// Removes runs of setup steps, long ones and late ones first.
@@ -206,9 +206,9 @@ impl Shrinker<'_> {
             };
             values.extend((sender(step) == account).then_some(value));
             let Some(call) = transaction(step) else { continue };
-            if let Some(reaction) = call.reaction.as_ref().filter(|reaction| reaction.account == account) {
+            if let Some(callback) = call.callback.as_ref().filter(|callback| callback.account == account) {
                 values.extend(call.callback_calls().map(|call| call.value));
-                values.extend((reaction.deed == Deed::Repeat).then_some(value));
+                values.extend((callback.action == CallbackAction::Repeat).then_some(value));
             }
         }
         values.into_iter().fold(U256::ZERO, U256::saturating_add)

@@ -60,7 +60,8 @@ pub(super) fn find(
     let mut returned = |function: &Function, keys: &[U256], state: &Snapshot| {
         let data = function.selector().into_iter().chain(keys.iter().flat_map(U256::to_be_bytes::<32>));
         let target = CallTarget::Account(account, data.collect());
-        let outcome = executor.run(state, &Call { target, value: U256::ZERO, scripted: None, ..last.call.clone() });
+        let outcome = executor
+            .execute(state, &Call { target, value: U256::ZERO, gas_limit: None, scripted: None, ..last.call.clone() });
         let output = if outcome.status == Status::Success { &outcome.output[..] } else { &[] };
         Vec::from_iter(output.chunks_exact(32).map(U256::from_be_slice))
     };

@@ -11,8 +11,8 @@ use alloy_json_abi::{InternalType, JsonAbi, Param, StateMutability};
 use bellwether_source::{
     compile::{ContractId, SourceId},
     project::release_of,
-    syntax::Tree,
 };
+use bellwether_syntax::Tree;
 use bellwether_world::{
     harness::Harness,
     input::{

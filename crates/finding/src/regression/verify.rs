@@ -211,8 +211,15 @@ fn run(
     let address = state.test_address();
     let calls = functions.map(|function| CallTarget::Account(address, function.selector().0.into()));
     for target in std::iter::once(CallTarget::Create(address, world.creations[0].clone())).chain(calls) {
-        let call = Call { sender: DEFAULT_SENDER, target, value: U256::ZERO, moment: state.moment(), scripted: None };
-        let outcome = executor.run(&state, &call);
+        let call = Call {
+            sender: DEFAULT_SENDER,
+            target,
+            value: U256::ZERO,
+            moment: state.moment(),
+            gas_limit: None,
+            scripted: None,
+        };
+        let outcome = executor.execute(&state, &call);
         state = executor.commit();
         match TestResult::of(&outcome, executor.observation(), state.has_failed()) {
             TestResult::Passed => {}

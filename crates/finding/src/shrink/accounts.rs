@@ -54,8 +54,8 @@ impl Attempt<'_> {
 
     /// Whether `to` may replace `from`. An account with a callback must stay unprivileged.
     fn may_be(&self, from: Address, to: Address) -> bool {
-        let mut reactions = self.best.transactions.iter().filter_map(|transaction| transaction.reaction.as_ref());
-        !is_deployer(to) || !reactions.any(|reaction| reaction.account == from)
+        let mut callbacks = self.best.transactions.iter().filter_map(|transaction| transaction.callback.as_ref());
+        !is_deployer(to) || !callbacks.any(|callback| callback.account == from)
     }
 
     /// Replaces an address that is passed in several places by an account, wherever it is passed.
@@ -84,8 +84,8 @@ impl Attempt<'_> {
                 let addresses = words.filter(|(field, _)| is_address(call, calls, field));
                 all.extend(addresses.map(|(_, word)| Address::from_word(word.into())));
             }
-            let reaction = transaction.callback().filter(|_| part == Part::Whole);
-            all.extend(reaction.map(|reaction| reaction.account));
+            let callback = transaction.callback.as_deref().filter(|_| part == Part::Whole);
+            all.extend(callback.map(|callback| callback.account));
         }
         all
     }
@@ -133,9 +133,9 @@ fn renamed(sequence: &Sequence, calls: &CallTable, part: Part, from: Address, to
     let mut sequence = sequence.clone();
     let [was, is] = [from, to].map(|address| U256::from_be_slice(address.as_slice()));
     for transaction in &mut sequence.transactions {
-        let reaction = transaction.reaction.as_mut().filter(|_| part == Part::Whole);
-        if let Some(reaction) = reaction.filter(|reaction| reaction.account == from) {
-            reaction.account = to;
+        let callback = transaction.callback.as_mut().filter(|_| part == Part::Whole);
+        if let Some(callback) = callback.filter(|callback| callback.account == from) {
+            callback.account = to;
         }
         for caller in [Caller::Sender, Caller::Called] {
             let Some(call) = caller.call_mut(transaction) else { continue };

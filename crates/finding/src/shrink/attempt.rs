@@ -8,8 +8,8 @@ use bellwether_world::input::print::FEW_FIELDS;
 use bellwether_world::{
     harness::{Harness, HarnessKind},
     input::{
-        BlockWords, CallId, Deed, EnvStep, Field, FunctionKind, Position, Reaction, Sequence, Shape, Transaction, Type,
-        Value, ValuePart, set_word, words,
+        BlockWords, CallId, Callback, CallbackAction, EnvStep, Field, FunctionKind, Position, Sequence, Shape,
+        Transaction, Type, Value, ValuePart, set_word, words,
     },
     world::World,
 };
@@ -214,27 +214,36 @@ impl Attempt<'_> {
         })
     }
 
-    /// Removes each callback, reduces it to its return value, or moves its call after the transaction.
-    pub(super) fn drop_reactions(&mut self) {
+    /// Removes each gas limit. Removes each callback, reduces it to its return value, or moves its call after the transaction.
+    pub(super) fn drop_callbacks(&mut self) {
         for index in 0..self.best.transactions.len() {
+            self.drop_gas_limit(index);
             self.drop_callback_calls(index);
-            let Some(reaction) = self.best.transactions[index].reaction.clone() else { continue };
+            let Some(callback) = self.best.transactions[index].callback.clone() else { continue };
             let mut candidate = self.best.clone();
-            candidate.transactions[index].reaction = None;
-            // The least gas that works here would not work under forge, or after the smallest edit.
-            if self.keep(candidate.clone()) || self.best.transactions[index].gas_limit().is_some() {
+            candidate.transactions[index].callback = None;
+            if self.keep(candidate.clone()) {
                 continue;
             }
             self.simplify_answer(index);
             if self.only_answers(index) {
                 continue;
             }
-            if let Deed::Call(call) = reaction.deed
-                && call.reaction.is_none()
+            if let CallbackAction::Call(call) = callback.action
+                && call.is_plain()
             {
-                candidate.transactions.insert(index + 1, Transaction { sender: reaction.account, ..*call });
+                candidate.transactions.insert(index + 1, Transaction { sender: callback.account, ..*call });
                 self.keep(candidate);
             }
+        }
+    }
+
+    /// A limit is never lowered: the least gas that works here would not work under forge, or after the smallest edit.
+    fn drop_gas_limit(&mut self, index: usize) {
+        if self.best.transactions[index].gas_limit.is_some() {
+            let mut candidate = self.best.clone();
+            candidate.transactions[index].gas_limit = None;
+            self.keep(candidate);
         }
     }
 
@@ -252,30 +261,31 @@ impl Attempt<'_> {
     /// Tries removing the call from a callback that has a custom return value. Returns whether the sequence still
     /// fails.
     fn only_answers(&mut self, index: usize) -> bool {
-        let reaction = self.best.transactions[index].reaction.as_deref();
-        let does_both = reaction
-            .is_some_and(|reaction| reaction.answer.is_some() && matches!(reaction.deed, Deed::Repeat | Deed::Call(_)));
-        does_both && self.edit_reaction(index, |reaction| reaction.deed = Deed::Answer)
+        let callback = self.best.transactions[index].callback.as_deref();
+        let does_both = callback.is_some_and(|callback| {
+            callback.answer.is_some() && matches!(callback.action, CallbackAction::Repeat | CallbackAction::Call(_))
+        });
+        does_both && self.edit_callback(index, |callback| callback.action = CallbackAction::Answer)
     }
 
     /// Resets a callback's return value to the default for token hooks, or else lowers it while the sequence fails.
     fn simplify_answer(&mut self, index: usize) {
-        if !self.edit_reaction(index, |reaction| reaction.answer = None) {
+        if !self.edit_callback(index, |callback| callback.answer = None) {
             self.descend(
                 Toward::Zero,
-                |best| best.transactions.get(index)?.reaction.as_ref()?.answer,
+                |best| best.transactions.get(index)?.callback.as_ref()?.answer,
                 |best, word| {
-                    let reaction = best.transactions.get_mut(index).and_then(|call| call.reaction.as_mut());
-                    reaction.map(|reaction| reaction.answer = Some(word)).is_some()
+                    let callback = best.transactions.get_mut(index).and_then(|call| call.callback.as_mut());
+                    callback.map(|callback| callback.answer = Some(word)).is_some()
                 },
             );
         }
     }
 
-    fn edit_reaction(&mut self, index: usize, change: impl FnOnce(&mut Reaction)) -> bool {
+    fn edit_callback(&mut self, index: usize, change: impl FnOnce(&mut Callback)) -> bool {
         self.edit(index, |call| {
-            if let Some(reaction) = &mut call.reaction {
-                change(reaction);
+            if let Some(callback) = &mut call.callback {
+                change(callback);
             }
         })
     }
@@ -354,8 +364,8 @@ impl Attempt<'_> {
                 self.lower(index, Caller::Sender, &field);
             }
         }
-        let call_back = self.best.transactions[index].call_back();
-        for (field, _) in call_back.map(|call| call.words(&self.harness.calls)).unwrap_or_default() {
+        let callback_call = self.best.transactions[index].callback_call();
+        for (field, _) in callback_call.map(|call| call.words(&self.harness.calls)).unwrap_or_default() {
             if matches!(field, Field::Argument { .. } | Field::Value) {
                 self.lower(index, Caller::Called, &field);
             }

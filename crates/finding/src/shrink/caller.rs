@@ -15,14 +15,14 @@ impl Caller {
     pub(super) fn call(self, transaction: &Transaction) -> Option<&Transaction> {
         match self {
             Self::Sender => Some(transaction),
-            Self::Called => transaction.call_back(),
+            Self::Called => transaction.callback_call(),
         }
     }
 
     pub(super) fn call_mut(self, transaction: &mut Transaction) -> Option<&mut Transaction> {
         match self {
             Self::Sender => Some(transaction),
-            Self::Called => transaction.call_back_mut(),
+            Self::Called => transaction.callback_call_mut(),
         }
     }
 }

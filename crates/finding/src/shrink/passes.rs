@@ -18,7 +18,7 @@ const PASSES: [Pass; 20] = [
     Pass::Sequence(|it| it.drop_test_steps()),
     Pass::Length,
     Pass::Call(|attempt, call| attempt.shrink_with_repair(call)),
-    Pass::Sequence(|it| it.drop_reactions()),
+    Pass::Sequence(|it| it.drop_callbacks()),
     Pass::Sequence(|it| it.rename_accounts()),
     Pass::Sequence(|it| it.rename_created()),
     Pass::Sequence(|it| it.lower_together()),

@@ -13,8 +13,8 @@ use bellwether_oracle::{
 use bellwether_source::{
     compile::{Build, ContractId, Span},
     project::Config,
-    syntax::outline,
 };
+use bellwether_syntax::outline;
 use bellwether_world::harness::{Harness, Key};
 use parking_lot::Mutex;
 use std::{
@@ -38,10 +38,8 @@ impl std::panic::RefUnwindSafe for LayoutChecks {}
 
 impl LayoutChecks {
     /// The label of a skipped comparison.
-    #[doc(hidden)]
     pub const NOT_COMPARED: &str = base::NOT_COMPARED;
     /// The label of a comparison whose base is still compiling.
-    #[doc(hidden)]
     pub const PENDING: &str = "pending";
 
     /// Pairs the contract versions in a build, using also the scripts and OpenZeppelin Upgrades manifests under its
@@ -54,7 +52,6 @@ impl LayoutChecks {
     }
 
     /// Compares a contract with its predecessor in an older build, given with its programs and its name in messages.
-    #[doc(hidden)]
     pub fn compare_with_base(
         base: (&Arc<Build>, &Arc<Programs>, &str),
         harness: &Arc<Harness>,
@@ -65,26 +62,22 @@ impl LayoutChecks {
     }
 
     /// Whether a file lost a contract between two texts, so that it may hold the predecessor of one elsewhere.
-    #[doc(hidden)]
     pub fn has_lost_contract(before: &str, after: &str) -> bool {
         let names = |text| BTreeSet::from_iter(outline(text).into_iter().map(|contract| contract.name));
         !before.lines().eq(after.lines()) && !names(before).is_subset(&names(after))
     }
 
     /// Carries a finding over to a build on which its comparison was skipped.
-    #[doc(hidden)]
     pub fn kept(finding: &Finding, harness: &Arc<Harness>) -> Finding {
         report::moved(finding, harness)
     }
 
     /// For a slot constant that does not match its namespace's id: its value in the finding's file, and the right literal.
-    #[doc(hidden)]
     pub fn right_constant(finding: &Finding) -> Option<(Span, String)> {
         namespaces::right_constant(finding)
     }
 
     /// The comparisons with earlier versions that [`findings`](Self::findings) cannot make.
-    #[doc(hidden)]
     pub fn skips(&self, harness: &Harness) -> Vec<Skip> {
         let lacks_layout = |id| harness.programs.layout(&harness.build, id).is_none();
         let unknown = self.versions.iter().filter(|version| {
@@ -100,7 +93,6 @@ impl LayoutChecks {
     }
 
     /// Whether a contract runs on a proxy's storage: it is marked as upgradeable, or is the target of a `delegatecall`.
-    #[doc(hidden)]
     pub fn is_upgradeable(&self, harness: &Harness, config: &Config) -> bool {
         Layout::is_upgradeable(&harness.build, harness.contract)
             || self.proxied.contains(&harness.contract)
@@ -108,7 +100,6 @@ impl LayoutChecks {
     }
 
     /// Whether an unmarked contract may be upgradeable: it needs initializing, and the project has a proxy.
-    #[doc(hidden)]
     pub fn may_be_upgradeable(&self, harness: &Harness, config: &Config) -> bool {
         if !self.delegates(harness, config).possible.contains(&harness.contract) {
             return false;
@@ -121,7 +112,6 @@ impl LayoutChecks {
     }
 
     /// Lowers a finding of a contract that only [may be upgradeable](Self::may_be_upgradeable).
-    #[doc(hidden)]
     pub fn lowered(finding: Finding) -> Finding {
         let doubt = "only its initializer and the project's proxy suggest that it is upgraded. Confirm it with `/// @custom:oz-upgrades`";
         report::doubtful(finding, doubt)

@@ -117,7 +117,7 @@ impl Upgrade<'_> {
         let migration = harness.interface().functions.iter().filter(is_new).find(|function| {
             let call = plain_call(function, sample_arguments(function));
             let Running { executor, state, .. } = &mut self.after;
-            let outcome = executor.run(state, &harness.call(Action::Call(&call), state.moment()));
+            let outcome = executor.execute(state, &harness.call(Action::Call(&call), state.moment()));
             let mut writes = executor.observation().writes.iter();
             outcome.status == Status::Success
                 && writes.any(|write| write.address == main && slots.contains(&write.slot))

@@ -12,7 +12,8 @@ pub(super) fn needs_initializing(harness: &Harness) -> bool {
     harness.set_up(&mut harness.executor(), &harness.setup, |step| {
         let is_own = step.action.transaction().is_some_and(|it| it.call.target == InstanceId::MAIN);
         if is_own && step.outcome.status == Status::Success {
-            found |= again.run(step.after, &harness.call(step.action, step.after.moment())).status != Status::Success;
+            found |=
+                again.execute(step.after, &harness.call(step.action, step.after.moment())).status != Status::Success;
         }
     });
     found

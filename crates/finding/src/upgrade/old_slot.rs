@@ -114,7 +114,7 @@ impl Search<'_> {
     }
 
     fn run(&mut self, state: &Snapshot, call: &Transaction) -> Snapshot {
-        self.executor.run(state, &self.harness.call(Action::Call(call), state.moment()));
+        self.executor.execute(state, &self.harness.call(Action::Call(call), state.moment()));
         self.executor.after().clone()
     }
 

@@ -265,7 +265,7 @@ impl<'a> Running<'a> {
             state = state.with_slot(main, *list, length);
         }
         let call = self.harness.call(Action::Call(call), state.moment());
-        self.executor.run(&state, &call)
+        self.executor.execute(&state, &call)
     }
 
     /// The call that returns a part of a variable, if the contract has its getter.
@@ -380,7 +380,16 @@ pub(super) fn plain_views(harness: &Harness) -> Vec<Transaction> {
 /// A call sent by the deployer.
 pub(super) fn plain_call(function: &Function, arguments: Vec<Value>) -> Transaction {
     let (call, sender) = (CallId::main(function.id), World::owner());
-    Transaction { call, arguments, sender, value: U256::ZERO, env: EnvStep::default(), at: None, reaction: None }
+    Transaction {
+        call,
+        arguments,
+        sender,
+        value: U256::ZERO,
+        env: EnvStep::default(),
+        at: None,
+        gas_limit: None,
+        callback: None,
+    }
 }
 
 /// Arguments that are sample mapping keys, as far as their types have one.

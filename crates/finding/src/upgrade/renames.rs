@@ -6,7 +6,8 @@ use super::{
 };
 use alloy_primitives::U256;
 use bellwether_evm::{code::Clash, evm::Status};
-use bellwether_source::{compile::SourceRange, syntax::Tree};
+use bellwether_source::compile::SourceRange;
+use bellwether_syntax::Tree;
 use bellwether_world::{harness::Harness, input::FunctionKind, world::is_initializer};
 
 /// Why a renamed variable still means what it did. `parts` pairs its parts under the old and the new name.

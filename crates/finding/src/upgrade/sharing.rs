@@ -71,7 +71,10 @@ fn access(harness: &Harness, contract: ContractId, slot: U256) -> Option<Functio
         };
         encode(&Vec::from_iter(function.inputs.iter().map(|input| input.ty.zero())), &mut data);
         let (target, moment) = (CallTarget::Account(SCRATCH, data.into()), state.moment());
-        executor.run(&state, &Call { sender: DEFAULT_SENDER, target, value: U256::ZERO, moment, scripted: None });
+        executor.execute(
+            &state,
+            &Call { sender: DEFAULT_SENDER, target, value: U256::ZERO, moment, gas_limit: None, scripted: None },
+        );
         accessed_slots(&executor, SCRATCH).any(|it| it == slot)
     })
 }

@@ -70,7 +70,6 @@ fn describe(layout: &Layout, fields: &[StorageField], slot: U256) -> String {
 
 impl Finding {
     /// For a layout change, both layouts as a Markdown table.
-    #[doc(hidden)]
     pub fn layouts_as_markdown(&self) -> Option<String> {
         let LayoutTable { since, rows, omitted } = self.witness.layouts.as_ref()?;
         let cell = |text: &str| if text.is_empty() { String::new() } else { code_span(text) };
@@ -85,7 +84,6 @@ impl Finding {
     }
 
     /// For a layout change, both layouts in columns of text, indented by two spaces.
-    #[doc(hidden)]
     pub fn layouts_as_text(&self) -> Option<String> {
         let LayoutTable { since, rows, omitted } = self.witness.layouts.as_ref()?;
         let head = SlotRow { slot: "slot".to_owned(), old: format!("in {since}"), new: "now".to_owned() };

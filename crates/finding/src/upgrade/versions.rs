@@ -9,8 +9,8 @@ use bellwether_source::{
         Config,
         openzeppelin::{self, DeployedLayout},
     },
-    syntax::{natspec_tag, upgrade_calls},
 };
+use bellwether_syntax::{natspec_tag, upgrade_calls};
 use std::{
     cell::LazyCell,
     cmp::Reverse,

@@ -25,7 +25,6 @@ pub(super) type Base<'a> = (&'a Arc<Build>, &'a Arc<Programs>, &'a str);
 
 impl LayoutChecks {
     /// The harness of an inferred world's contract in one kind of world behind a proxy. `NotApplicable` if it needs none.
-    #[doc(hidden)]
     pub fn proxy_world(
         &self,
         (inferred, world): (&Arc<Harness>, ProxyWorld),
@@ -57,13 +56,11 @@ impl LayoutChecks {
     }
 
     /// Whether a contract may have any world behind a proxy. It runs nothing.
-    #[doc(hidden)]
     pub fn may_need_proxy_world(&self, inferred: &Harness, config: &Config) -> bool {
         self.has_earlier_version(inferred.contract) || self.is_upgradeable(inferred, config)
     }
 
     /// Whether only a contract's code decides if it needs a world behind a new proxy.
-    #[doc(hidden)]
     pub fn has_planned_new_proxy(&self, inferred: &Harness, config: &Config) -> bool {
         config.looks_for(PROXY_STATE) && self.is_behind_proxy(inferred, config)
     }

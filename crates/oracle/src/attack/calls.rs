@@ -33,7 +33,7 @@ pub(crate) fn sent_by(table: &CallTable, call: &Transaction, sender: Address) ->
 
 /// The call with `account` in place of every actor, without a delay or a callback.
 pub(crate) fn own(table: &CallTable, call: &Transaction, account: Address) -> Transaction {
-    let mut copy = Transaction { env: EnvStep::default(), reaction: None, ..call.clone() };
+    let mut copy = Transaction { env: EnvStep::default(), gas_limit: None, callback: None, ..call.clone() };
     map_accounts(table, &mut copy, &|it| if is_actor(it) || it == call.sender { account } else { it });
     copy
 }

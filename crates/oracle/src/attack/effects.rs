@@ -27,7 +27,7 @@ pub(crate) fn callee(table: &CallTable, call: &Transaction) -> Address {
 
 /// Whether a call is plain: not a mock's return value, and without a callback or a signature.
 pub(crate) fn is_plain(table: &CallTable, call: &Transaction) -> bool {
-    table.function(call.call).kind != FunctionKind::Answer && call.reaction.is_none() && !call.is_signed(table)
+    table.function(call.call).kind != FunctionKind::Answer && call.is_plain() && !call.is_signed(table)
 }
 
 /// The first asset that an account receives from others, and how much.

@@ -12,11 +12,11 @@ use crate::{
 use alloy_primitives::U256;
 use bellwether_world::{
     harness::Harness,
-    input::{Deed, EnvStep, Reaction, Transaction},
+    input::{Callback, CallbackAction, EnvStep, Transaction},
 };
 
 /// Whether the violation disappears in every order without reentrancy, and without the callback.
-pub(crate) fn needs_callback(lab: &mut Lab<'_>, violation: &Violation) -> bool {
+pub fn needs_callback(lab: &mut Lab<'_>, violation: &Violation) -> bool {
     let Some(open) = lab.sequence.transactions.iter().position(Transaction::calls_back) else { return false };
     let Some(scenario) = lab.scenario() else { return false };
     let mut flat = orders(lab.harness, &scenario, open).into_iter().chain([React(open, None)]);
@@ -33,14 +33,15 @@ pub(crate) fn orders(harness: &Harness, scenario: &Scenario, open: usize) -> Vec
 /// A call, and then each call of its callback, if that makes several. A pair moves only the first one, so a later call
 /// that needs it would fail for that reason alone.
 fn one_by_one(open: &Transaction) -> Option<Vec<Transaction>> {
-    let sender = open.reaction.as_ref().filter(|_| open.callback_calls().count() > 1)?.account;
+    let sender = open.callback.as_ref().filter(|_| open.callback_calls().count() > 1)?.account;
     let inner = open.callback_calls().map(|call| Transaction {
         sender,
         env: EnvStep::default(),
-        reaction: None,
+        gas_limit: None,
+        callback: None,
         ..call.clone()
     });
-    Some(std::iter::once(Transaction { reaction: None, ..open.clone() }).chain(inner).collect())
+    Some(std::iter::once(Transaction { gas_limit: None, callback: None, ..open.clone() }).chain(inner).collect())
 }
 
 /// Whether the last call fails unless the callee calls back, as a flash loan does.
@@ -59,24 +60,26 @@ pub(crate) fn succeeds(lab: &mut Lab<'_>, scenario: &Scenario, calls: Vec<Transa
 /// A call and its callback as two transactions. The attacker has no code, or accepts every call as hooks require. Where
 /// `tx.origin` is read, the callback is also made with the origin that it had.
 pub(crate) fn pairs(harness: &Harness, open: &Transaction) -> Vec<[Transaction; 2]> {
-    let Some(reaction) = open.reaction.as_deref().filter(|_| open.calls_back()) else { return Vec::new() };
-    let reacting = |call: &Transaction, deed| Transaction {
-        reaction: Some(Box::new(Reaction { deed, ..*reaction })),
+    let Some(callback) = open.callback.as_deref().filter(|_| open.calls_back()) else { return Vec::new() };
+    let reacting = |call: &Transaction, action| Transaction {
+        callback: Some(Box::new(Callback { action, ..*callback })),
         ..call.clone()
     };
-    let outer = Transaction { reaction: None, ..open.clone() };
-    let first = open.call_back().unwrap_or(&outer).clone();
-    let inner = Transaction { sender: reaction.account, env: EnvStep::default(), reaction: None, ..first };
+    let outer = Transaction { gas_limit: None, callback: None, ..open.clone() };
+    let first = open.callback_call().unwrap_or(&outer).clone();
+    let inner =
+        Transaction { sender: callback.account, env: EnvStep::default(), gas_limit: None, callback: None, ..first };
     let rest = Vec::from_iter(open.callback_calls().skip(1).cloned());
     if !rest.is_empty() {
         // The callback keeps its later calls, since they may repay a loan.
         return vec![[open.with_callback_calls(rest.into_iter()), inner]];
     }
-    let mut pairs = vec![[outer.clone(), inner.clone()], [&outer, &inner].map(|call| reacting(call, Deed::Answer))];
+    let mut pairs =
+        vec![[outer.clone(), inner.clone()], [&outer, &inner].map(|call| reacting(call, CallbackAction::Answer))];
     if harness.reads_origin() {
-        let relay = reacting(&inner, Deed::Call(Box::new(inner.clone())));
+        let relay = reacting(&inner, CallbackAction::Call(Box::new(inner.clone())));
         let relay = Transaction { sender: outer.sender, value: U256::ZERO, at: Some(inner.sender), ..relay };
-        pairs.extend([outer.clone(), reacting(&outer, Deed::Answer)].map(|outer| [outer, relay.clone()]));
+        pairs.extend([outer.clone(), reacting(&outer, CallbackAction::Answer)].map(|outer| [outer, relay.clone()]));
     }
     pairs
 }

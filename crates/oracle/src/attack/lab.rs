@@ -140,9 +140,9 @@ impl<'a> Lab<'a> {
         self.last.is_none()
     }
 
-    /// Whether any transaction has an attacker callback.
-    pub fn has_reaction(&self) -> bool {
-        self.sequence.transactions.iter().any(|transaction| transaction.reaction.is_some())
+    /// Whether any transaction has an attacker callback or a gas limit.
+    pub fn has_callback_or_gas_limit(&self) -> bool {
+        self.sequence.transactions.iter().any(|transaction| !transaction.is_plain())
     }
 
     /// Records the experiment that proves the violation.

@@ -9,7 +9,7 @@ mod control;
 mod deposits;
 pub mod effects;
 pub(crate) mod exits;
-pub(crate) mod flatten;
+pub mod flatten;
 mod focus;
 mod funding;
 pub(crate) mod gain;

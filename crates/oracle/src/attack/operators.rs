@@ -16,7 +16,7 @@ use crate::experiment::{
 use alloy_primitives::{B256, U256, keccak256};
 use bellwether_evm::evm::{CallKind, selectors::BALANCE_OF};
 use bellwether_world::{
-    input::{BlockWords, Deed, EnvStep, Reaction, Transaction, Value},
+    input::{BlockWords, Callback, CallbackAction, EnvStep, Transaction, Value},
     world::{World, users},
 };
 use std::collections::BTreeSet;
@@ -259,7 +259,7 @@ pub(crate) fn refusals(lab: &Lab<'_>, scenario: &Scenario, run: &Run) -> Vec<Sce
     let others = BTreeSet::from_iter(called.filter(|it| is_user(*it) && *it != run.last().transaction.sender));
     others
         .into_iter()
-        .map(|other| lab.vary(scenario, &[React(scenario.last(), Some(Reaction::new(other, Deed::Refuse)))]))
+        .map(|other| lab.vary(scenario, &[React(scenario.last(), Some(Callback::new(other, CallbackAction::Revert)))]))
         .collect()
 }
 

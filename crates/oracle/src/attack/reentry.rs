@@ -16,7 +16,7 @@ use crate::{
 };
 use alloy_primitives::{Address, U256};
 use bellwether_world::{
-    input::{Deed, FunctionKind, Reaction, Transaction, Value},
+    input::{Callback, CallbackAction, FunctionKind, Transaction, Value},
     world::{World, users},
 };
 use std::collections::BTreeSet;
@@ -25,19 +25,20 @@ use std::collections::BTreeSet;
 const MAX_HELD: (usize, usize) = (2, 128);
 
 /// The user that is called at the violation, as an account that only accepts the call.
-pub(crate) fn called(lab: &mut Lab<'_>, scenario: &Scenario, violation: &Violation) -> Option<Reaction> {
-    if let Some(reaction) = scenario.calls.last()?.reaction.as_deref() {
-        return Some(Reaction { deed: Deed::Answer, ..*reaction });
+pub(crate) fn called(lab: &mut Lab<'_>, scenario: &Scenario, violation: &Violation) -> Option<Callback> {
+    let last = scenario.calls.last().filter(|call| call.gas_limit.is_none())?;
+    if let Some(callback) = last.callback.as_deref() {
+        return Some(Callback { action: CallbackAction::Answer, ..*callback });
     }
     let callee = lab.sighting(scenario, violation)?.failure.kind.decisive()?;
-    users().any(|user| user == callee).then(|| Reaction::new(callee, Deed::Answer))
+    users().any(|user| user == callee).then(|| Callback::new(callee, CallbackAction::Answer))
 }
 
 /// The scenario with each callback that the callee may make during the last call.
 pub(crate) fn callbacks(
     lab: &mut Lab<'_>,
     scenario: &Scenario,
-    callee: &Reaction,
+    callee: &Callback,
     accomplice: Address,
 ) -> Vec<Scenario> {
     let Some(run) = lab.runner.run(scenario) else { return Vec::new() };
@@ -59,9 +60,10 @@ pub(crate) fn callbacks(
         held,
         made: lab.made,
     };
-    let calls = open.calls_back().into_iter().chain(open.paying_calls_back()).map(|call| Deed::Call(Box::new(call)));
-    let reacting = |deed| lab.vary(scenario, &[React(scenario.last(), Some(Reaction { deed, ..*callee }))]);
-    [Deed::Repeat].into_iter().chain(calls).map(reacting).collect()
+    let calls =
+        open.calls_back().into_iter().chain(open.paying_calls_back()).map(|call| CallbackAction::Call(Box::new(call)));
+    let reacting = |action| lab.vary(scenario, &[React(scenario.last(), Some(Callback { action, ..*callee }))]);
+    [CallbackAction::Repeat].into_iter().chain(calls).map(reacting).collect()
 }
 
 /// Tries callbacks that draw on ether until the judge accepts one. A victim may deposit first, and an accomplice may repeat the last call.

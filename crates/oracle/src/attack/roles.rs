@@ -41,7 +41,7 @@ impl Roles {
         let differences =
             || seen.writes.iter().map(|write| write.value.abs_diff(before.slot(write.address, write.slot)));
         let pays_ether = sends_ether(seen);
-        if call.reaction.is_some() || !pays_ether && differences().all(|difference| difference.is_zero()) {
+        if !call.is_plain() || !pays_ether && differences().all(|difference| difference.is_zero()) {
             return;
         }
         let transfers = || Transfer::all(&outcome.logs).filter(|it| !it.amount.is_zero());

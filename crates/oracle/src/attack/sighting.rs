@@ -55,7 +55,8 @@ impl Lab<'_> {
 
     /// Runs one transaction on a state, and returns its violations.
     pub(crate) fn run(&mut self, state: &Snapshot, transaction: &Transaction) -> Vec<(usize, Violation)> {
-        let outcome = self.runner.executor.run(state, &self.harness.call(Action::Call(transaction), state.moment()));
+        let outcome =
+            self.runner.executor.execute(state, &self.harness.call(Action::Call(transaction), state.moment()));
         (self.detect)(&self.runner.executor, &outcome)
     }
 

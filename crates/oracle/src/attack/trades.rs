@@ -13,7 +13,7 @@ use super::{
 use crate::experiment::{Asset, Run, Scenario, Term, Transfer};
 use alloy_primitives::{Address, U256};
 use bellwether_world::{
-    input::{Deed, EnvStep, InstanceId, Reaction, Transaction, Value},
+    input::{Callback, CallbackAction, EnvStep, InstanceId, Transaction, Value},
     world::World,
 };
 
@@ -46,8 +46,12 @@ impl Ordinary {
         let mut calls = Vec::from_iter(contracts.into_iter().map(|at| {
             let mut call = single.clone();
             *leaves(&mut call)[at] = Value::Address(self.attacker);
-            call.reaction =
-                Some(Box::new(Reaction { account: self.attacker, deed: Deed::Answer, answer: Some(U256::ONE) }));
+            call.gas_limit = None;
+            call.callback = Some(Box::new(Callback {
+                account: self.attacker,
+                action: CallbackAction::Answer,
+                answer: Some(U256::ONE),
+            }));
             call
         }));
         let ledger = lab.runner.ledger(self.run.last());

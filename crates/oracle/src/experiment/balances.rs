@@ -144,7 +144,8 @@ impl Balances {
     ) -> Option<U256> {
         let executor = self.executor.get_or_insert_with(|| harness.executor());
         executor.set_call_gas(READ_GAS);
-        let outcome = executor.run(state, &Call { sender, target, value: U256::ZERO, moment, scripted: None });
+        let outcome = executor
+            .execute(state, &Call { sender, target, value: U256::ZERO, moment, gas_limit: None, scripted: None });
         (outcome.status == Status::Success && outcome.output.len() == 32).then(|| U256::from_be_slice(&outcome.output))
     }
 }

@@ -6,7 +6,7 @@ use bellwether_evm::{
     code::ProgramId,
     evm::{Moment, Snapshot},
 };
-use bellwether_world::input::{CallTable, EnvStep, FunctionKind, Reaction, Transaction, Type};
+use bellwether_world::input::{CallTable, Callback, EnvStep, FunctionKind, Transaction, Type};
 use std::{ops::Range, rc::Rc};
 
 /// Transactions to run on a state.
@@ -36,7 +36,7 @@ pub(crate) enum Intervention {
     /// Sets the time that passes before calls.
     Delay(Select, EnvStep),
     /// Sets what an account does when it is called during a transaction.
-    React(usize, Option<Reaction>),
+    React(usize, Option<Callback>),
     Override(usize, Override),
 }
 
@@ -133,7 +133,10 @@ impl Scenario {
                 });
             }),
             Intervention::Delay(select, env) => self.edit(select, |call| call.env = *env),
-            Intervention::React(at, reaction) => self.calls[*at].reaction = reaction.clone().map(Box::new),
+            Intervention::React(at, callback) => {
+                self.calls[*at].gas_limit = None;
+                self.calls[*at].callback = callback.clone().map(Box::new);
+            }
             Intervention::Override(at, condition) => self.overrides.push((*at, condition.clone())),
         }
     }
@@ -168,10 +171,10 @@ pub fn map_accounts(table: &CallTable, call: &mut Transaction, map: &dyn Fn(Addr
             (map(account) != account).then(|| map(account).into_word().into())
         });
     }
-    if let Some(reaction) = &mut call.reaction {
-        reaction.account = map(reaction.account);
+    if let Some(callback) = &mut call.callback {
+        callback.account = map(callback.account);
     }
-    if let Some(callback) = call.call_back_mut() {
+    if let Some(callback) = call.callback_call_mut() {
         map_accounts(table, callback, map);
     }
 }

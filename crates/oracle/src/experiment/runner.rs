@@ -94,8 +94,8 @@ impl<'a> Runner<'a> {
     /// Whether a getter reverts.
     pub(super) fn reverts(&mut self, state: &Snapshot, contract: Address, data: Vec<u8>) -> bool {
         let (target, moment) = (CallTarget::Account(contract, data.into()), state.moment());
-        let call = Call { sender: TEST_ADDRESS, target, value: U256::ZERO, moment, scripted: None };
-        self.executor.run(state, &call).status == Status::Revert
+        let call = Call { sender: TEST_ADDRESS, target, value: U256::ZERO, moment, gas_limit: None, scripted: None };
+        self.executor.execute(state, &call).status == Status::Revert
     }
 
     /// The ledger of a whole run.
@@ -124,7 +124,7 @@ impl<'a> Runner<'a> {
         }
         self.executor.saturate(saturated);
         self.executor.set_detailed(at == scenario.last());
-        let outcome = self.executor.run(&before, &call);
+        let outcome = self.executor.execute(&before, &call);
         self.executor.set_detailed(false);
         self.executor.saturate(None);
         if matches!(outcome.status, Status::Success | Status::Revert | Status::Halt(HaltReason::OutOfGas(_))) {

@@ -152,11 +152,16 @@ impl Query {
 
     /// The calldata, given the value of each argument.
     pub(super) fn calldata(&self, mut value: impl FnMut(&Term) -> Option<U256>) -> Option<Vec<u8>> {
-        let mut data = keccak256(&*self.signature)[..4].to_vec();
+        let mut data = self.selector().to_vec();
         for argument in &self.arguments {
             data.extend(value(argument)?.to_be_bytes::<32>());
         }
         Some(data)
+    }
+
+    pub(crate) fn selector(&self) -> [u8; 4] {
+        let [a, b, c, d, ..] = keccak256(&*self.signature).0;
+        [a, b, c, d]
     }
 }
 

@@ -101,8 +101,15 @@ impl TokenName {
             }
             Source::Getter(selector) => {
                 let target = CallTarget::Account(account, selector.into());
-                let call = Call { sender: account, target, value: U256::ZERO, moment: state.moment(), scripted: None };
-                let outcome = Some(executor.run(state, &call)).filter(|it| it.status == Status::Success)?;
+                let call = Call {
+                    sender: account,
+                    target,
+                    value: U256::ZERO,
+                    moment: state.moment(),
+                    gas_limit: None,
+                    scripted: None,
+                };
+                let outcome = Some(executor.execute(state, &call)).filter(|it| it.status == Status::Success)?;
                 outcome.output.get(12..32).map(Address::from_slice)
             }
             Source::Immutable => {

@@ -19,7 +19,7 @@ use revm::context::result::HaltReason;
 const MIN_HASH_BITS: u16 = 32;
 
 /// The effect of the wrapped result. It holds if there is no effect or the code checks for the overflow.
-pub(crate) fn difference(lab: &mut Lab<'_>, violation: &Violation) -> Judgement<Difference> {
+pub fn difference(lab: &mut Lab<'_>, violation: &Violation) -> Judgement<Difference> {
     judged(lab, |lab| {
         let scenario = lab.last_call()?;
         let failure = lab.sighting(&scenario, violation)?.failure;
@@ -79,7 +79,7 @@ pub(crate) fn saturate(
 }
 
 /// Whether the violation stays once the deployer's arguments are capped at `bits` bits.
-pub(crate) fn survives_capping(lab: &mut Lab<'_>, bits: usize, calls: Vec<Transaction>, violation: &Violation) -> bool {
+pub fn survives_capping(lab: &mut Lab<'_>, bits: usize, calls: Vec<Transaction>, violation: &Violation) -> bool {
     let (most, mut capped) = (!(U256::MAX << bits), calls.clone());
     for call in capped.iter_mut().filter(|call| is_deployer(call.sender)) {
         map_amounts(&lab.harness.calls, call, |amount| amount.min(most));

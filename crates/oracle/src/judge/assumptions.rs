@@ -64,7 +64,7 @@ pub(crate) fn needs_only_dependencies(
 
 /// Whether the violation needs a malicious contract that only a privileged account can install.
 fn needs_appointed_contract(lab: &mut Lab<'_>, violation: &Violation) -> bool {
-    lab.has_reaction()
+    lab.has_callback_or_gas_limit()
         && attacker::unprivileged(lab, violation).power == StrangerPower::None
         && lab.gap(false).is_none()
 }
@@ -125,7 +125,7 @@ fn names_own_contract(lab: &Lab<'_>) -> bool {
     let is_own = |(field, word): &(Field, U256)| {
         let account = Address::from_word((*word).into());
         let has_code =
-            last.start.has_code(account) || call.reaction.as_ref().is_some_and(|reaction| reaction.account == account);
+            last.start.has_code(account) || call.callback.as_ref().is_some_and(|callback| callback.account == account);
         matches!(field.leaf(function), Some(Type::Contract { .. })) && is_actor(account) && has_code
     };
     call.words(table).iter().any(is_own)

@@ -45,7 +45,7 @@ const MAX_TARGETS: usize = 4;
 const UNUSED_ADDRESS: Address = address!("0xb16b00b59d2f4e71c3085a66e7129c407df32895");
 
 /// Replays the sequence with each unprivileged user as the attacker.
-pub(crate) fn unprivileged(lab: &mut Lab<'_>, violation: &Violation) -> Strangers {
+pub fn unprivileged(lab: &mut Lab<'_>, violation: &Violation) -> Strangers {
     in_roles(lab, &lab.sequence.transactions, &ROLES[..4], violation)
 }
 
@@ -77,7 +77,7 @@ fn is_permitted_by_stand_in(lab: &mut Lab<'_>, attack: &[Transaction]) -> bool {
 }
 
 /// Like `unprivileged`, for an attack that may need another user's calls.
-pub(crate) fn unprivileged_with_victims(lab: &mut Lab<'_>, violation: &Violation) -> Strangers {
+pub fn unprivileged_with_victims(lab: &mut Lab<'_>, violation: &Violation) -> Strangers {
     in_roles(lab, &lab.sequence.transactions, &ROLES, violation)
 }
 

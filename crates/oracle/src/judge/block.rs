@@ -35,8 +35,8 @@ const DRAW_BITS: usize = 32;
 
 /// A block in which the last call pays other accounts, and the transactions that show it. The recipient must alternate
 /// from block to block, or depend on a hash of block values: a deadline changes it only once.
-pub(crate) fn payout(lab: &mut Lab<'_>, mover: Mover, violation: &Violation) -> Judgement<(Moved, Vec<Transaction>)> {
-    let Some(scenario) = lab.scenario().filter(|it| it.calls[it.last()].reaction.is_none()) else {
+pub fn payout(lab: &mut Lab<'_>, mover: Mover, violation: &Violation) -> Judgement<(Moved, Vec<Transaction>)> {
+    let Some(scenario) = lab.scenario().filter(|it| it.calls[it.last()].is_plain()) else {
         return Judgement::NotApplicable;
     };
     // Equal deposits come from different accounts, so that there are several possible winners.
@@ -94,7 +94,7 @@ pub(crate) fn draw_at(lab: &mut Lab<'_>, mover: Mover, place: Place) -> Option<(
     reads.retain(|it| it.at.0 == read.at.0);
     lab.witness.related = related(&reads);
     let executor = &mut lab.runner.executor;
-    let (call, before) = (executor.call()?.clone(), executor.before().clone());
+    let (call, before) = (executor.last_call()?.clone(), executor.before().clone());
     if read.is_random {
         let (draw, slot) = draw(executor, mover)?;
         lab.witness.random_word = random_word(executor, (&before, &call), mover, slot);
@@ -102,7 +102,7 @@ pub(crate) fn draw_at(lab: &mut Lab<'_>, mover: Mover, place: Place) -> Option<(
     }
     let shifted = |executor: &mut Executor, before: &Snapshot, call: &Call, by: i64| {
         executor.shift_block_read(Some((read.at, by.unsigned_abs())));
-        let outcome = executor.run(before, call);
+        let outcome = executor.execute(before, call);
         executor.shift_block_read(None);
         outcome
     };
@@ -130,7 +130,7 @@ fn random_word(
     slot: Option<SlotAccess>,
 ) -> Option<RandomWord> {
     let mut word_at = |moment| {
-        let outcome = executor.run(before, &Call { moment, ..call.clone() });
+        let outcome = executor.execute(before, &Call { moment, ..call.clone() });
         let returned = || outcome.output.get(..32).map(U256::from_be_slice);
         let word = slot.map_or_else(returned, |it| Some(executor.slot_after(it.address, it.slot)));
         word.filter(|_| outcome.status == Status::Success)
@@ -143,7 +143,7 @@ fn random_word(
 /// The draw that the executor's last call makes over the next blocks.
 fn draw(executor: &mut Executor, mover: Mover) -> Option<(Draw, Option<SlotAccess>)> {
     draw_under(executor, |executor, before, call, by| {
-        executor.run(before, &Call { moment: mover.moved(call.moment, by), ..call.clone() })
+        executor.execute(before, &Call { moment: mover.moved(call.moment, by), ..call.clone() })
     })
 }
 
@@ -153,7 +153,7 @@ fn draw_under(
     executor: &mut Executor,
     shifted: impl Fn(&mut Executor, &Snapshot, &Call, i64) -> Outcome,
 ) -> Option<(Draw, Option<SlotAccess>)> {
-    let (call, before) = (executor.call()?.clone(), executor.before().clone());
+    let (call, before) = (executor.last_call()?.clone(), executor.before().clone());
     let (mut slots, mut ends, mut returned) = (BTreeSet::new(), Vec::new(), Vec::new());
     for by in 0..=MOST {
         let outcome = shifted(executor, &before, &call, by);

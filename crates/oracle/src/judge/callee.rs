@@ -14,12 +14,12 @@ use alloy_primitives::Address;
 use bellwether_evm::evm::FailureKind;
 use bellwether_source::project::Level;
 use bellwether_world::{
-    input::{Deed, Reaction, Transaction},
+    input::{Callback, CallbackAction, Transaction},
     world::INITIAL_BALANCE,
 };
 
 /// The transactions in which the called account reverts, if the caller does not notice.
-pub(crate) fn ignores_recipient(lab: &mut Lab<'_>, violation: &Violation) -> Judgement<Vec<Transaction>> {
+pub fn ignores_recipient(lab: &mut Lab<'_>, violation: &Violation) -> Judgement<Vec<Transaction>> {
     judged(lab, |lab| {
         let mut accepted = lab.vary(&lab.last_call()?, &[React(0, None)]);
         let Sighting { run, failure } = lab.sighting(&accepted, violation)?;
@@ -36,7 +36,7 @@ pub(crate) fn ignores_recipient(lab: &mut Lab<'_>, violation: &Violation) -> Jud
         {
             return None;
         }
-        let reverts = Some(Reaction::new(to, Deed::Refuse));
+        let reverts = Some(Callback::new(to, CallbackAction::Revert));
         let refused = lab.vary(&accepted, &[React(0, reverts.clone())]);
         // Logging a failed payment does not refund it.
         let events = if pays { Observable::EventKinds } else { Observable::Events };
@@ -51,9 +51,9 @@ pub(crate) fn ignores_recipient(lab: &mut Lab<'_>, violation: &Violation) -> Jud
 }
 
 /// Violated if the caller behaves as if the failing contract had succeeded and returned its revert data.
-pub(crate) fn ignores_contract(lab: &mut Lab<'_>, violation: &Violation) -> Judgement<()> {
+pub fn ignores_contract(lab: &mut Lab<'_>, violation: &Violation) -> Judgement<()> {
     judged(lab, |lab| {
-        let scenario = lab.last_call().filter(|it| it.calls[0].reaction.is_none())?;
+        let scenario = lab.last_call().filter(|it| it.calls[0].is_plain())?;
         let failing = lab.sighting(&scenario, violation)?;
         let FailureKind::FailedCall { to: callee, pays, .. } = failing.failure.kind else { return None };
         let mut calls = failing.run.calls.iter();

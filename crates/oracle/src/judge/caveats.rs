@@ -10,7 +10,7 @@ use bellwether_evm::evm::{CallKind, signatures::SIGNERS};
 use bellwether_source::compile::NodeKind;
 use bellwether_world::{
     harness::Action,
-    input::{Deed, InstanceId, Origin, Reaction, Sequence, Transaction, packed::has_part},
+    input::{Callback, CallbackAction, InstanceId, Origin, Sequence, Transaction, packed::has_part},
     world::{is_actor, is_deployer},
 };
 use std::collections::BTreeSet;
@@ -85,7 +85,7 @@ pub(crate) fn initializer(lab: &mut Lab<'_>, attack: &Scenario, violation: &Viol
     let mut earlier = sent_by(table, call, rival);
     if let Some(code) = chosen.filter(|it| call.names(*it, table)) {
         earlier.put_in_place(code, rival, table);
-        earlier.reaction = Some(Box::new(Reaction::new(rival, Deed::Answer)));
+        earlier.callback = Some(Box::new(Callback::new(rival, CallbackAction::Answer)));
     }
     let late = lab.vary(attack, &[Intervention::Insert(first, vec![earlier])]);
     let run = lab.runner.run(&late)?;

@@ -11,10 +11,8 @@ use bellwether_evm::{
     code::{BlockId, Exit, ProgramId},
     evm::{Branch, Failure, FailureKind, Observation, Outcome, SlotAccess, Snapshot},
 };
-use bellwether_source::{
-    compile::{Node, Semantics, SourceRange},
-    syntax::{Syntax, Tree},
-};
+use bellwether_source::compile::{Node, Semantics, SourceRange};
+use bellwether_syntax::{Syntax, Tree};
 use bellwether_world::{
     input::{Field, Origin, PropertyKind, Transaction, ValuePart},
     world::is_actor,
@@ -40,7 +38,7 @@ struct FailedCheck {
 }
 
 /// The last call's property kind and outcome, if it shows the violation.
-pub(crate) fn last_outcome(lab: &mut Lab<'_>, violation: &Violation) -> Option<(Option<PropertyKind>, Outcome)> {
+pub fn last_outcome(lab: &mut Lab<'_>, violation: &Violation) -> Option<(Option<PropertyKind>, Outcome)> {
     let kind = lab.harness.calls.property(lab.last.as_ref()?.transaction.call);
     let outcome = lab.replay_last_step()?;
     (lab.detect)(&lab.runner.executor, &outcome).iter().any(|(_, shown)| shown == violation).then_some((kind, outcome))
@@ -68,7 +66,7 @@ pub(crate) fn guarded_call(lab: &mut Lab<'_>, violation: &Violation) -> Option<T
 }
 
 /// Whether the same call shows the violation right after the setup, or after the call that created its contract.
-pub(crate) fn fails_from_the_start(lab: &mut Lab<'_>, violation: &Violation) -> bool {
+pub fn fails_from_the_start(lab: &mut Lab<'_>, violation: &Violation) -> bool {
     let Some(last) = &lab.last else { return true };
     let (start, transaction) = (last.start.clone(), last.transaction.clone());
     let created = transaction.at.filter(|callee| !start.has_code(*callee) && last.before.has_code(*callee));
@@ -222,7 +220,7 @@ pub(crate) fn has_made_up_operand(lab: &mut Lab<'_>) -> Option<bool> {
 /// # Errors
 ///
 /// The number of calls that were tried.
-pub(crate) fn other_arguments(lab: &mut Lab<'_>, violation: &Violation) -> Result<Transaction, usize> {
+pub fn other_arguments(lab: &mut Lab<'_>, violation: &Violation) -> Result<Transaction, usize> {
     let Some(last) = &lab.last else { return Err(0) };
     let (before, transaction) = (last.before.clone(), last.transaction.clone());
     let Some(check) = failed_check(lab, &before, &transaction, violation) else { return Err(0) };
@@ -245,7 +243,7 @@ pub(crate) fn fails_in_every_call(lab: &mut Lab<'_>, violation: &Violation) -> O
 }
 
 /// The two sides of the comparison in the failing expression; none if it is not one comparison of the called contract itself.
-pub(crate) fn sides(lab: &mut Lab<'_>, violation: &Violation) -> Option<[ComparedWord; 2]> {
+pub fn sides(lab: &mut Lab<'_>, violation: &Violation) -> Option<[ComparedWord; 2]> {
     let last = lab.last.as_ref()?;
     let (before, transaction) = (last.before.clone(), last.transaction.clone());
     asserted_condition(lab, violation)?;
@@ -253,8 +251,8 @@ pub(crate) fn sides(lab: &mut Lab<'_>, violation: &Violation) -> Option<[Compare
 }
 
 /// The account that an assertion requires as `msg.sender`, if the assertion checks nothing else.
-pub(crate) fn accepted_sender(lab: &mut Lab<'_>, violation: &Violation) -> Option<Address> {
-    let last = lab.last.as_ref().filter(|last| last.transaction.reaction.is_none())?;
+pub fn accepted_sender(lab: &mut Lab<'_>, violation: &Violation) -> Option<Address> {
+    let last = lab.last.as_ref().filter(|last| last.transaction.is_plain())?;
     let (before, transaction) = (last.before.clone(), last.transaction.clone());
     let semantics = lab.harness.build.semantics();
     let compares_caller = |node: Tree<'_>| match node.syntax() {

@@ -12,7 +12,7 @@ use crate::{
 };
 use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::FailureKind;
-use bellwether_world::input::{Deed, EnvStep, Reaction, Transaction, packed::has_part};
+use bellwether_world::input::{Callback, CallbackAction, EnvStep, Transaction, packed::has_part};
 
 /// Ether that an attacker's contract takes when the victim calls it.
 #[derive(Debug, Clone)]
@@ -37,20 +37,21 @@ pub struct Copied {
 }
 
 /// The attacker's contract is paid if the last sender calls it, and not if a third account does.
-pub(crate) fn phishing(lab: &mut Lab<'_>, violation: &Violation) -> Judgement<Trick> {
+pub fn phishing(lab: &mut Lab<'_>, violation: &Violation) -> Judgement<Trick> {
     judged(lab, |lab| {
         let last = lab.last.as_ref()?.transaction;
-        let inner = match &last.reaction {
+        let inner = match &last.callback {
+            None if last.gas_limit.is_some() => return None,
             None => last,
-            Some(reaction) => last.call_back().filter(|_| last.at == Some(reaction.account))?,
+            Some(callback) => last.callback_call().filter(|_| last.at == Some(callback.account))?,
         };
         let scenario = (inner.value.is_zero() && last.value.is_zero()).then(|| lab.minimal(violation))??;
         let [attacker, third, ..] = bystanders(&scenario.calls).collect::<Vec<_>>()[..] else { return None };
         let mut inner = Transaction { sender: attacker, env: EnvStep::default(), ..inner.clone() };
         inner.put_in_place(lab.sighting(&scenario, violation)?.failure.kind.decisive()?, attacker, &lab.harness.calls);
         let [attack, control] = [last.sender, third].map(|sender| {
-            let reaction = Some(Box::new(Reaction::new(attacker, Deed::Call(Box::new(inner.clone())))));
-            let phishing_call = Transaction { sender, env: last.env, at: Some(attacker), reaction, ..inner.clone() };
+            let callback = Some(Box::new(Callback::new(attacker, CallbackAction::Call(Box::new(inner.clone())))));
+            let phishing_call = Transaction { sender, env: last.env, at: Some(attacker), callback, ..inner.clone() };
             lab.vary(&scenario, &[Replace(scenario.last(), vec![phishing_call])])
         });
         let (_, taken) = paid(lab, &attack, attacker, violation)?;
@@ -63,7 +64,7 @@ pub(crate) fn phishing(lab: &mut Lab<'_>, violation: &Violation) -> Judgement<Tr
 }
 
 /// A front-runner copies a call that reveals a secret and is paid, after which the original sender is not.
-pub(crate) fn front_running(lab: &mut Lab<'_>, violation: &Violation) -> Judgement<Copied> {
+pub fn front_running(lab: &mut Lab<'_>, violation: &Violation) -> Judgement<Copied> {
     judged(lab, |lab| {
         let scenario = reveals_secret(lab)?.then(|| lab.minimal(violation))??;
         let (last, earlier) = scenario.calls.split_last()?;

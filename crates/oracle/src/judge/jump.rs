@@ -9,12 +9,12 @@ use bellwether_evm::evm::FailureKind;
 use bellwether_world::{input::Transaction, world::is_deployer};
 
 /// Whether the destination follows the last call's input.
-pub(crate) fn follows_caller(lab: &mut Lab<'_>, violation: &Violation) -> bool {
+pub fn follows_caller(lab: &mut Lab<'_>, violation: &Violation) -> bool {
     lab.last_call().is_some_and(|last| follows(lab, &last, 0, violation))
 }
 
 /// Whether the destination follows the input of one of the deployer's calls.
-pub(crate) fn follows_deployer(lab: &mut Lab<'_>, attack: &[Transaction], violation: &Violation) -> bool {
+pub fn follows_deployer(lab: &mut Lab<'_>, attack: &[Transaction], violation: &Violation) -> bool {
     let Some(scenario) = lab.scenario_of(attack.to_vec()) else { return false };
     let destination = lab.sighting(&scenario, violation).and_then(|it| match it.failure.kind {
         FailureKind::WildJump { to } => u32::try_from(to).ok(),

@@ -25,7 +25,7 @@ use bellwether_evm::{
     evm::{Branch, Edge, Operator, Status},
 };
 use bellwether_world::{
-    input::{Deed, EnvStep, Transaction},
+    input::{CallbackAction, EnvStep, Transaction},
     world::users,
 };
 
@@ -258,7 +258,7 @@ fn is_final(lab: &mut Lab<'_>, attack: &Scenario, run: &Run, honest: &Run) -> bo
 pub(crate) fn refusal(lab: &mut Lab<'_>, attack: &Scenario) -> Judgement {
     judged(lab, |lab| {
         let (table, call) = (&lab.harness.calls, attack.calls.last()?);
-        let attacker = call.reaction.as_ref().filter(|reaction| reaction.deed == Deed::Refuse)?.account;
+        let attacker = call.callback.as_ref().filter(|callback| callback.action == CallbackAction::Revert)?.account;
         if attack.calls.iter().any(|call| call.sender != attacker && call.names(attacker, table))
             || attacker == call.sender
         {

@@ -179,7 +179,7 @@ fn tokens(lab: &mut Lab<'_>, run: &Run) -> Judgement {
         };
         let Transfer { from: victim, asset, .. } = Transfer::all(&run.last().outcome.logs).find(is_foreign)?;
         // An account that handles a callback consents to the transfer.
-        if call.reaction.as_ref().is_some_and(|reaction| reaction.account == victim) {
+        if call.callback.as_ref().is_some_and(|callback| callback.account == victim) {
             return None;
         }
         let is_own_token = asset.token() == Some(lab.subject.address);
@@ -231,7 +231,7 @@ pub(crate) fn forced_loan(lab: &mut Lab<'_>, scenario: &Scenario, last: &Run) ->
         let contracts =
             table.deployed().filter(|(id, _)| lab.harness.contract_of(*id).is_some()).map(|it| it.1.address);
         Some(first_violation(Vec::from_iter(contracts), |victim| {
-            let mut loan = Transaction { reaction: None, ..call.clone() };
+            let mut loan = Transaction { gas_limit: None, callback: None, ..call.clone() };
             loan.put_in_place(borrower, victim, table);
             let Some(funds) = donation(lab, asset, (World::owner(), victim), fee) else { return NotApplicable };
             let attack = lab

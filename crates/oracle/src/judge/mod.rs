@@ -1,32 +1,32 @@
 //! Judges decide whether a call sequence is an exploit, by the assets and the storage that it changes. They do not know how it was
 //! found. A judge that is given an exploit's own calls returns them unchanged.
 
-pub(crate) mod arithmetic;
+pub mod arithmetic;
 pub(crate) mod assumptions;
-pub(crate) mod attacker;
-pub(crate) mod block;
-pub(crate) mod callee;
+pub mod attacker;
+pub mod block;
+pub mod callee;
 pub(crate) mod caveats;
-pub(crate) mod checks;
-pub(crate) mod gain;
+pub mod checks;
+pub mod gain;
 pub(crate) mod growth;
-pub(crate) mod hijack;
+pub mod hijack;
 pub(crate) mod holders;
 mod interference;
 pub(crate) mod isolation;
 mod judgement;
-pub(crate) mod jump;
+pub mod jump;
 pub(crate) mod liveness;
 pub(crate) mod loss;
 pub(crate) mod operands;
 pub(crate) mod privilege;
 pub(crate) mod restrictions;
-pub(crate) mod reverts;
+pub mod reverts;
 mod search;
 pub(crate) mod settings;
 pub(crate) mod signatures;
 pub(crate) mod solvency;
-pub(crate) mod stale;
+pub mod stale;
 pub(crate) mod stranded;
 pub(crate) mod unguarded;
 

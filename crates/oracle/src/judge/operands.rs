@@ -15,7 +15,7 @@ use bellwether_evm::evm::{
     selectors::{BALANCE_OF, TRANSFER_FROM},
 };
 use bellwether_world::{
-    input::Deed,
+    input::CallbackAction,
     world::{STRANGERS_CONTRACT, is_actor},
 };
 
@@ -27,8 +27,8 @@ const MAX_AMOUNT_BITS: usize = 128;
 /// call back if it reports a balance, or takes an amount of more than `MAX_AMOUNT_BITS` bits.
 pub(crate) fn needs_invented_token(lab: &mut Lab<'_>, violation: &Violation) -> bool {
     let table = &lab.harness.calls;
-    let has_own_contract =
-        lab.has_reaction() || lab.sequence.transactions.iter().any(|call| call.names(STRANGERS_CONTRACT, table));
+    let has_own_contract = lab.has_callback_or_gas_limit()
+        || lab.sequence.transactions.iter().any(|call| call.names(STRANGERS_CONTRACT, table));
     let Some(run) = has_own_contract.then(|| lab.minimal(violation)).flatten().and_then(|it| lab.runner.run(&it))
     else {
         return false;
@@ -38,7 +38,7 @@ pub(crate) fn needs_invented_token(lab: &mut Lab<'_>, violation: &Violation) -> 
         let amount = call.input.last_chunk::<32>().map_or(U256::ZERO, |word| U256::from_be_bytes(*word));
         call.selector() == Some(BALANCE_OF) || amount.bit_len() > MAX_AMOUNT_BITS
     };
-    let calls_back = run.records.iter().any(|record| record.transaction.call_back().is_some());
+    let calls_back = run.records.iter().any(|record| record.transaction.callback_call().is_some());
     let attacker = run.last().transaction.sender;
     token_calls.iter().any(|call| !calls_back || is_lie(call))
         && received(&lab.ledger_of(&run, attacker), attacker).is_none()
@@ -46,7 +46,7 @@ pub(crate) fn needs_invented_token(lab: &mut Lab<'_>, violation: &Violation) -> 
 
 /// The assumption of an overflow that needs return values from an attacker's contract in the place of a dependency.
 pub(crate) fn needs_attackers_answers(lab: &mut Lab<'_>, violation: &Violation) -> Option<Assumption> {
-    let scenario = lab.has_reaction().then(|| lab.minimal(violation))??;
+    let scenario = lab.has_callback_or_gas_limit().then(|| lab.minimal(violation))??;
     let run = lab.runner.run(&scenario)?;
     // A payment to an account does not make it a dependency.
     let mut is_chosen = |account| {
@@ -59,8 +59,8 @@ pub(crate) fn needs_attackers_answers(lab: &mut Lab<'_>, violation: &Violation) 
     let mut answering = scenario
         .calls
         .iter()
-        .filter_map(|call| call.reaction.as_ref())
-        .filter(|it| it.answer.is_some() || it.deed == Deed::Answer);
+        .filter_map(|call| call.callback.as_ref())
+        .filter(|it| it.answer.is_some() || it.action == CallbackAction::Answer);
     answering.any(|it| is_chosen(it.account)).then_some(Assumption::AccountAsContract)
 }
 
@@ -69,7 +69,7 @@ fn calls_of_invented_token(lab: &mut Lab<'_>, run: &Run) -> Vec<CallNode> {
     let mut found = Vec::new();
     for record in &run.records {
         // In a test's world, the test contract and its accounts can have callbacks too.
-        let answering = record.transaction.reaction.as_ref().map(|reaction| reaction.account);
+        let answering = record.transaction.callback.as_ref().map(|callback| callback.account);
         let calls = lab.runner.run(&record.scenario()).into_iter().flat_map(|run| run.calls);
         found.extend(calls.filter(|call| {
             (is_actor(call.target) || call.target == STRANGERS_CONTRACT || Some(call.target) == answering)

@@ -19,12 +19,12 @@ use crate::{
     },
     witness::{Checked::Violated, Witness},
 };
-use alloy_primitives::{Address, U256, keccak256};
+use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::{Branch, CallKind, Edge, Operator, Snapshot, TEST_ADDRESS};
 use bellwether_source::{names::is_called_initializer, project::Level};
 use bellwether_world::{
     input::{
-        Deed, EnvStep, FunctionKind, InstanceId, Origin, Reaction, Transaction,
+        Callback, CallbackAction, EnvStep, FunctionKind, InstanceId, Origin, Transaction,
         packed::{self, holds},
     },
     world::{PROXY_SLOTS, World, attacker, is_deployer, users},
@@ -81,7 +81,7 @@ fn standard_role(lab: &mut Lab<'_>, whole: &Scenario, last: &Run) -> Judgement {
 
 /// Whether a contract that the last call creates reads a getter. A factory passes parameters in this way, so they are no roles.
 fn is_read_by_constructor(run: &Run, getter: &Query) -> bool {
-    let selector = &keccak256(&*getter.signature)[..4];
+    let selector = &getter.selector();
     let reads = run.calls.iter().filter(|node| node.target == getter.contract && node.input.starts_with(selector));
     reads.filter_map(|node| node.parent).any(|parent| run.calls[parent].kind == CallKind::Create)
 }
@@ -90,8 +90,7 @@ fn is_read_by_constructor(run: &Run, getter: &Query) -> bool {
 fn guarded_call(lab: &mut Lab<'_>, whole: &Scenario, last: &Run) -> Judgement {
     judged(lab, |lab| {
         let call = Transaction { env: EnvStep::default(), ..last.last().transaction.clone() };
-        let at_start =
-            lab.scenario_of(vec![call.clone()]).filter(|_| call.reaction.is_none() && whole.calls.len() > 1)?;
+        let at_start = lab.scenario_of(vec![call.clone()]).filter(|_| call.is_plain() && whole.calls.len() > 1)?;
         let denied = lab.runner.run(&at_start).filter(|run| !has_effect(run.last()))?;
         if denied.succeeded() && !has_effect(last.last()) {
             return None;
@@ -202,8 +201,9 @@ fn vacant_guard(
 pub(crate) fn origin_check(lab: &mut Lab<'_>, last: &Run) -> Judgement {
     judged(lab, |lab| {
         let (table, outer) = (&lab.harness.calls, &last.last().transaction);
-        let inner = outer.call_back().filter(|_| outer.at.is_some_and(is_user)).unwrap_or(outer);
-        let direct = Transaction { sender: outer.sender, reaction: None, value: U256::ZERO, ..inner.clone() };
+        let inner = outer.callback_call().filter(|_| outer.at.is_some_and(is_user)).unwrap_or(outer);
+        let direct =
+            Transaction { sender: outer.sender, gas_limit: None, callback: None, value: U256::ZERO, ..inner.clone() };
         let attacker = users().find(|user| !direct.names(*user, table)).filter(|_| lab.harness.reads_origin())?;
         let scenario = lab.scenario()?;
         let mut instead = |call: Transaction| lab.success(&scenario, &[Replace(scenario.last(), vec![call])]);
@@ -212,8 +212,8 @@ pub(crate) fn origin_check(lab: &mut Lab<'_>, last: &Run) -> Judgement {
             return None;
         }
         let callback = Transaction { sender: attacker, env: EnvStep::default(), ..direct.clone() };
-        let reaction = Some(Box::new(Reaction::new(attacker, Deed::Call(Box::new(callback)))));
-        let relayed = Transaction { at: Some(attacker), reaction, ..direct };
+        let callback = Some(Box::new(Callback::new(attacker, CallbackAction::Call(Box::new(callback)))));
+        let relayed = Transaction { at: Some(attacker), callback, ..direct };
         if !instead(relayed.clone()).is_some_and(|run| attacker::has_succeeded(run.end(), attacker)) {
             return HELD;
         }
@@ -304,7 +304,7 @@ fn rated(lab: &mut Lab<'_>, exploit: Witness, goal: Goal<'_>) -> Judgement {
         // A transparent proxy does not forward the calls of its admin.
         let rivals = [World::owner()].into_iter().chain(users().find(|user| *user != attacker));
         // The call may need a callback that only the attacker has.
-        let rivals = rivals.chain(first.reaction.is_some().then_some(attacker));
+        let rivals = rivals.chain((!first.is_plain()).then_some(attacker));
         let name = &harness.calls.function(first.call).name;
         let mut is_initializer = false;
         for sender in rivals.filter(|_| is_called_initializer(name)) {

@@ -50,9 +50,9 @@ const SELECTOR: usize = 4;
 const WORD: usize = 32;
 
 /// Violated if the callee reverts for every argument and sender, and depends only on calldata that does not come from storage.
-pub(crate) fn judge(lab: &mut Lab<'_>, violation: &Violation) -> Judgement<()> {
+pub fn judge(lab: &mut Lab<'_>, violation: &Violation) -> Judgement<()> {
     judged(lab, |lab| {
-        let last = lab.last.as_ref().filter(|last| last.transaction.reaction.is_none())?;
+        let last = lab.last.as_ref().filter(|last| last.transaction.is_plain())?;
         let (before, transaction) = (last.before.clone(), last.transaction.clone());
         lab.runner.executor.set_detailed(true);
         let reverted = reverted_call(lab, &before, &transaction, violation);
@@ -122,7 +122,7 @@ fn accepts_others(lab: &mut Lab<'_>, state: &Snapshot, reverted: &RevertedCall, 
     let (mut furthest, mut depth) = (reverted.input.clone(), 0);
     while let Some(input) = open.pop_front() {
         let target = CallTarget::Account(by, input.clone());
-        let outcome = lab.runner.executor.run(state, &Call { target, ..call.clone() });
+        let outcome = lab.runner.executor.execute(state, &Call { target, ..call.clone() });
         let observation = lab.runner.executor.observation();
         let nodes = observation.calls.nodes();
         if outcome.status == Status::Success || (!nodes.is_empty() && reads_state(nodes, 0)) {
@@ -144,7 +144,7 @@ fn accepts_others(lab: &mut Lab<'_>, state: &Snapshot, reverted: &RevertedCall, 
         }
     }
     let mut rejection = |input: Bytes| {
-        lab.runner.executor.run(state, &Call { target: CallTarget::Account(by, input), ..call.clone() });
+        lab.runner.executor.execute(state, &Call { target: CallTarget::Account(by, input), ..call.clone() });
         let seen = lab.runner.executor.observation();
         // A function such as that of a Merkle proof hides its comparison behind a `bool`.
         (seen.path, (seen.branches.last().copied(), seen.preimages.last().map(|preimage| preimage.hash)))
@@ -174,7 +174,7 @@ fn reverted_call(
     violation: &Violation,
 ) -> Option<RevertedCall> {
     let call = lab.harness.call(Action::Call(transaction), state.moment());
-    let outcome = lab.runner.executor.run(state, &call);
+    let outcome = lab.runner.executor.execute(state, &call);
     let (index, _) = (lab.detect)(&lab.runner.executor, &outcome).into_iter().find(|(_, shown)| shown == violation)?;
     let observation = lab.runner.executor.observation();
     let FailureKind::Refused { account, by } = observation.failures.get(index)?.kind else { return None };
@@ -246,7 +246,7 @@ fn passes_on(
     // A small divisor and a large dividend both give a nonzero quotient.
     let mut others = CHANGES.iter().map(|change| changed(word, *change, reverted.by)).chain([U256::ONE, LARGE]);
     others.any(|other| {
-        lab.runner.executor.run(&state.with_slot(account, slot, other), call);
+        lab.runner.executor.execute(&state.with_slot(account, slot, other), call);
         let nodes = lab.runner.executor.observation().calls.nodes();
         nodes.iter().any(|node| reverted.is_asked_by(node) && node.input != reverted.input)
     })

@@ -235,9 +235,7 @@ pub(crate) fn zero_signer(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
 /// run takes another path and still ends in the same state. An optional signature does neither.
 pub(crate) fn any_signer(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
     judged(lab, |lab| {
-        let real = lab
-            .success(scenario, &[])
-            .filter(|it| has_effect(it.last()) && it.last().transaction.reaction.is_none())?;
+        let real = lab.success(scenario, &[]).filter(|it| has_effect(it.last()) && it.last().transaction.is_plain())?;
         let signer_of = |run: &Run| {
             let mut recoveries = run.calls.iter().filter(|call| call.code == ECRECOVER && call.output.len() == 32);
             recoveries.next().map(|it| Address::from_slice(&it.output[12..]))

@@ -12,20 +12,20 @@ use crate::{
 use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::{CallEvent, CallTree, Snapshot};
 use bellwether_world::{
-    input::{CallId, CallTable, Deed, EnvStep, FunctionKind, Reaction, Transaction, Type},
+    input::{CallId, CallTable, Callback, CallbackAction, EnvStep, FunctionKind, Transaction, Type},
     world::{is_actor, users},
 };
 use std::collections::BTreeSet;
 
 /// The stale state that a callback at the violation leaves or reads, and the transactions that show it.
-pub(crate) fn stale_state(lab: &mut Lab<'_>, violation: &Violation) -> Judgement<(OutOfOrder, Vec<Transaction>)> {
+pub fn stale_state(lab: &mut Lab<'_>, violation: &Violation) -> Judgement<(OutOfOrder, Vec<Transaction>)> {
     judged(lab, |lab| {
         Some(first_violation(attacks(lab, violation)?, |attack| {
             let Some(Sighting { run, .. }) = lab.sighting(&attack, violation) else { return Judgement::NotApplicable };
             let found = match run
                 .last()
                 .transaction
-                .call_back()
+                .callback_call()
                 .filter(|it| !lab.harness.calls.function(it.call).can_change_state())
             {
                 Some(getter) => inconsistent_read(lab, getter, &run),
@@ -46,8 +46,8 @@ fn attacks(lab: &mut Lab<'_>, violation: &Violation) -> Option<Vec<Scenario>> {
         attacks.extend(table.calls().iter().filter(|call| is_getter(table, **call)).map(|call| {
             let mut getter = Transaction { env: last.env, ..Transaction::with_nothing(*call, callee.account, table) };
             getter.put_in_place(Address::ZERO, callee.account, table);
-            let reaction = Reaction { deed: Deed::Call(Box::new(getter)), ..callee };
-            lab.vary(&scenario, &[Intervention::React(scenario.last(), Some(reaction))])
+            let callback = Callback { action: CallbackAction::Call(Box::new(getter)), ..callee };
+            lab.vary(&scenario, &[Intervention::React(scenario.last(), Some(callback))])
         }));
     }
     Some(attacks)
@@ -69,7 +69,7 @@ fn inconsistent_write(lab: &mut Lab<'_>, attack: &Scenario, run: &Run) -> Option
     let interventions = &flatten::orders(lab.harness, attack, attack.last());
     let experiment =
         Experiment { scenario: attack, interventions, observables: &[Observable::Storage], relation: Relation::Equal };
-    let callee = run.last().transaction.reaction.as_ref()?.account;
+    let callee = run.last().transaction.callback.as_ref()?.account;
     let mut all = flatten::against_all(lab, experiment, run, |divergence| {
         matches!(*divergence, Divergence::Slot { account, slot, words }
             if account != callee && !is_actor(account) && words[0] != run.last().before.slot(account, slot))

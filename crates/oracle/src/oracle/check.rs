@@ -98,9 +98,10 @@ fn panics_again(replay: &Replay<'_>, code: u64) -> bool {
             target: CallTarget::Account(call.target, call.input.clone()),
             value: call.value,
             moment: replay.after.moment(),
+            gas_limit: None,
             scripted: None,
         };
-        is_panic(&executor.run(&replay.after, &call), code)
+        is_panic(&executor.execute(&replay.after, &call), code)
     })
 }
 

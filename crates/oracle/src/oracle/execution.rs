@@ -42,7 +42,7 @@ impl<'a> Execution<'a> {
         executor: &'a Executor,
         outcome: &'a Outcome,
     ) -> Option<Self> {
-        Some(Self { build, programs, harness, call: executor.call()?, outcome, executor })
+        Some(Self { build, programs, harness, call: executor.last_call()?, outcome, executor })
     }
 
     /// The state before the transaction.

@@ -18,8 +18,8 @@ use bellwether_evm::{
 use bellwether_source::{
     compile::{Build, ContractId, ContractKind, Span},
     project::Level,
-    syntax::Syntax,
 };
+use bellwether_syntax::Syntax;
 use bellwether_world::{input::CallTable, world::is_deployer};
 use revm::bytecode::opcode;
 use std::sync::Arc;

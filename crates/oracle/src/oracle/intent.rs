@@ -6,8 +6,8 @@ use bellwether_source::{
     compile::{Build, OperationKind, Span},
     names,
     project::PlaceNames,
-    syntax::Comments,
 };
+use bellwether_syntax::Comments;
 use bellwether_world::harness::{Harness, HarnessKind};
 
 /// Bits of a packed timestamp. Heuristic.

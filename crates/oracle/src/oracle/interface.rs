@@ -19,7 +19,6 @@ pub trait Oracle: Send + Sync + std::fmt::Debug {
     fn meta(&self) -> &'static OracleMeta;
 
     /// The kind of the oracle's findings.
-    #[doc(hidden)]
     fn traits(&self) -> Traits {
         Traits::default()
     }
@@ -43,13 +42,11 @@ pub trait Oracle: Send + Sync + std::fmt::Debug {
     }
 
     /// Whether the oracle reports actions that their sender may not take. A signature counts as authorisation.
-    #[doc(hidden)]
     fn is_unauthorised(&self) -> bool {
         self.traits().is_unauthorised
     }
 
     /// Whether the last call of the oracle's findings is the attacker's.
-    #[doc(hidden)]
     fn is_attack(&self) -> bool {
         self.is_unauthorised() || self.traits().ends_in_attack
     }

@@ -29,10 +29,8 @@ use bellwether_evm::{
     code::{BlockId, ProgramId},
     evm::{Failure, FailureKind},
 };
-use bellwether_source::{
-    compile::{Ast, Jump, Node, NodeKind, SourceRange},
-    syntax::Syntax,
-};
+use bellwether_source::compile::{Ast, Jump, Node, NodeKind, SourceRange};
+use bellwether_syntax::Syntax;
 use std::collections::BTreeMap;
 
 /// Program, byte offset, kind of failure, selector of the call, and the blocks that led there.

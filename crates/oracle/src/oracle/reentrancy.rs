@@ -23,7 +23,7 @@ use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::{CallNode, FailureKind, Instruments, Status};
 use bellwether_source::project::Level;
 use bellwether_world::{
-    input::{Deed, Reaction},
+    input::{Callback, CallbackAction},
     world::{ACTORS, INITIAL_BALANCE, attacker, is_actor, users},
 };
 
@@ -148,7 +148,7 @@ fn gains_internal_balance(violation: &Violation) -> bool {
 impl Replay<'_> {
     /// The view function that the attacker's callback calls.
     fn view_in_callback(&self) -> Option<Evidence> {
-        let Deed::Call(asked) = &self.transaction.as_ref()?.reaction.as_deref()?.deed else { return None };
+        let CallbackAction::Call(asked) = &self.transaction.as_ref()?.callback.as_deref()?.action else { return None };
         let calls = &self.harness.calls;
         let function = calls.function(asked.call);
         let selector = function.selector.filter(|_| !function.can_change_state())?;
@@ -159,7 +159,7 @@ impl Replay<'_> {
     /// A storage value that the call leaves only with its callback.
     fn left_by_callback(&self) -> Option<Evidence> {
         let (mut runner, scenario) = self.experiment().ok()?;
-        let accepts = Reaction { deed: Deed::Answer, ..*scenario.calls[0].reaction.as_deref()? };
+        let accepts = Callback { action: CallbackAction::Answer, ..*scenario.calls[0].callback.as_deref()? };
         let experiment = Experiment {
             scenario: &scenario,
             interventions: &[Intervention::React(0, Some(accepts))],

@@ -53,7 +53,6 @@ pub struct OracleSet {
     /// Calls that triage reuses as callbacks.
     made: Arc<MadeCalls>,
     /// The observed role of each function.
-    #[doc(hidden)]
     pub roles: Arc<Roles>,
     /// The result of the latest triage, until it is taken.
     last_triage: Checked<(), ()>,
@@ -61,13 +60,10 @@ pub struct OracleSet {
     /// The code that experiments ran since it was last taken.
     entered: BlockSet,
     /// Whether sampled oracles search for attacks.
-    #[doc(hidden)]
     pub may_search: bool,
     /// Distinguishes the project's production contracts from its mocks.
-    #[doc(hidden)]
     pub products: Arc<Products>,
     /// For each initializer that was looked up, the deploy script that sends it in a transaction of its own.
-    #[doc(hidden)]
     pub scripts: BTreeMap<CallId, Option<String>>,
 }
 
@@ -125,13 +121,11 @@ impl OracleSet {
     }
 
     /// Applies a project's `include` setting.
-    #[doc(hidden)]
     pub fn under(self, config: &Config) -> Self {
         Self { products: Arc::new(self.build.products(config)), ..self }
     }
 
     /// Whether the set contains a sampled oracle.
-    #[doc(hidden)]
     pub fn samples(&self) -> bool {
         self.oracles.iter().any(|(.., sampled)| sampled.is_some())
     }
@@ -148,7 +142,6 @@ impl OracleSet {
     }
 
     /// Like `judge`, but skips some of the sampled oracles.
-    #[doc(hidden)]
     pub fn judge_without(
         &mut self,
         skipped: [bool; SAMPLED],
@@ -195,7 +188,6 @@ impl OracleSet {
     }
 
     /// Triages a violation in the last step of a sequence. `last` is `None` if that step belongs to the setup.
-    #[doc(hidden)]
     pub fn triage(
         &mut self,
         violation: &Violation,
@@ -220,25 +212,21 @@ impl OracleSet {
     }
 
     /// The result of the latest triage since the last call.
-    #[doc(hidden)]
     pub fn take_triage(&mut self) -> Checked<(), ()> {
         std::mem::replace(&mut self.last_triage, Checked::NotApplicable)
     }
 
     /// The code that experiments ran since the last call.
-    #[doc(hidden)]
     pub fn take_entered(&mut self) -> BlockSet {
         std::mem::take(&mut self.entered)
     }
 
     /// Another violation that the latest triage came across, with the transactions that show it after the same setup.
-    #[doc(hidden)]
     pub fn take_referral(&mut self) -> Option<(Violation, Vec<Transaction>)> {
         self.referral.take()
     }
 
     /// Records that the latest triage's witness was set aside.
-    #[doc(hidden)]
     pub fn skip_triage(&mut self, reason: String, remedy: &'static str) {
         self.last_triage = Checked::skipped(NOT_CHECKED, reason, remedy);
     }
@@ -294,31 +282,26 @@ impl OracleSet {
     }
 
     /// Records a call that led to a new state, for triage to reuse as a callback.
-    #[doc(hidden)]
     pub fn record_made(&mut self, transaction: &Transaction, calls: &CallTable) {
         Arc::make_mut(&mut self.made).note(transaction, calls);
     }
 
     /// The transactions spent on triage.
-    #[doc(hidden)]
     pub fn runs(&self) -> u64 {
         self.runs
     }
 
     /// The calls that led to new states.
-    #[doc(hidden)]
     pub fn made(&self) -> &MadeCalls {
         &self.made
     }
 
     /// Takes over the calls and roles that another set has learned.
-    #[doc(hidden)]
     pub fn in_place_of(self, others: &mut Self) -> Self {
         Self { made: std::mem::take(&mut others.made), roles: std::mem::take(&mut others.roles), ..self }
     }
 
     /// The transactions spent on triage since the last call.
-    #[doc(hidden)]
     pub fn take_trial_runs(&mut self) -> u64 {
         std::mem::take(&mut self.trial_runs)
     }

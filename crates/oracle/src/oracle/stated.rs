@@ -12,10 +12,8 @@ use bellwether_evm::{
     code::{BlockId, Program, ProgramId},
     evm::{CallTarget, Comparison, MAX_TRACE, Observation, Operator, Outcome, Status},
 };
-use bellwether_source::{
-    compile::{Build, NodeKind, Semantics, SourceId, SourceRange, Span},
-    syntax::{Syntax, Tree},
-};
+use bellwether_source::compile::{Build, NodeKind, Semantics, SourceId, SourceRange, Span};
+use bellwether_syntax::{Syntax, Tree};
 use bellwether_world::harness::{Action, Harness};
 use revm::bytecode::opcode;
 
@@ -43,7 +41,7 @@ pub(super) fn stated_comparison(trial: &mut Trial<'_>, ended: &Outcome) -> Optio
     let call = trial.harness.call(Action::Call(last.transaction), last.before.moment());
     let CallTarget::Account(account, _) = &call.target else { return None };
     trial.runner.executor.set_detailed(true);
-    trial.runner.executor.run(&last.before, &call);
+    trial.runner.executor.execute(&last.before, &call);
     trial.runner.executor.set_detailed(false);
     let observation = trial.runner.executor.observation();
     let run = PropertyRun {

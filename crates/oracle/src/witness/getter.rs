@@ -74,6 +74,7 @@ impl Getter {
             target: CallTarget::Account(contract, self.calldata()),
             value: U256::ZERO,
             moment: state.moment(),
+            gas_limit: None,
             scripted: None,
         }
     }
@@ -85,7 +86,7 @@ impl Replay<'_> {
         let mut executor = self.harness.executor();
         let call = getter.call(self.harness, self.call.sender, &self.after);
         let mut returned = |state| {
-            let outcome = executor.run(state, &call);
+            let outcome = executor.execute(state, &call);
             (outcome.status == Status::Success && !outcome.output.is_empty()).then_some(outcome.output)
         };
         let (before, after) = (returned(&self.before), returned(&self.after));

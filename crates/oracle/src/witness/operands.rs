@@ -6,10 +6,8 @@ use bellwether_evm::{
     code::{BlockId, Exit, Instruction, Program},
     evm::{Branch, Operator},
 };
-use bellwether_source::{
-    compile::{Build, Jump, NodeKind, SourceRange},
-    syntax::BinaryComparison,
-};
+use bellwether_source::compile::{Build, Jump, NodeKind, SourceRange};
+use bellwether_syntax::BinaryComparison;
 use revm::bytecode::opcode;
 
 /// A side of a comparison.

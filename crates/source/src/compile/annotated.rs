@@ -8,14 +8,11 @@ use super::{
     solc::SolcError,
     standard_json::{self, Request, read_source_map},
 };
-use crate::{
-    spec::{
-        AFTER, Annotation, AnnotationId, BEFORE, Instrumenter, Kind, Location, Rewritten, SourceFile, Visible,
-        unknown_name,
-    },
-    syntax::{Span, SyntaxTree, Tree},
+use crate::spec::{
+    AFTER, Annotation, AnnotationId, BEFORE, Instrumenter, Kind, Location, Rewritten, SourceFile, Visible, unknown_name,
 };
 use alloy_primitives::keccak256;
+use bellwether_syntax::{Span, SyntaxTree, Tree};
 use foundry_compilers::artifacts::Error;
 use semver::Version;
 use serde_json::{Map, Value, json};

@@ -8,11 +8,9 @@ use super::{
     closures::FileId,
     graph::Graph,
 };
-use crate::{
-    spec::{Annotation, AnnotationId, Expression, Operand},
-    syntax::tokens::tokens,
-};
+use crate::spec::{Annotation, AnnotationId, Expression, Operand};
 use alloy_primitives::{U256, keccak256};
+use bellwether_syntax::tokens::tokens;
 use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Debug, Default)]

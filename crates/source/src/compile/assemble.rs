@@ -11,7 +11,7 @@ use super::{
     standard_json,
 };
 use crate::project::{FileRole, Project};
-use crate::syntax::{ContractKind, LineIndex, NodeKind};
+use bellwether_syntax::{ContractKind, LineIndex, NodeKind};
 use semver::Version;
 use serde_json::Value;
 use std::{

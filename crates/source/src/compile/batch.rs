@@ -24,7 +24,7 @@ use super::{
     standard_json::{self, CodeGeneration, Request},
 };
 use crate::project::{EvmVersion, FileRole, ProfileId, Project};
-use crate::syntax::storage_layout;
+use bellwether_syntax::storage_layout;
 use fixedbitset::FixedBitSet;
 use reuse::Graft;
 use serde_json::Value;
@@ -609,5 +609,5 @@ fn source_ids(output: &Value) -> HashMap<String, u32> {
 }
 
 fn line_of(file: &File, offset: u32) -> usize {
-    crate::syntax::LineIndex::new(&file.text).line(offset) as usize
+    bellwether_syntax::LineIndex::new(&file.text).line(offset) as usize
 }

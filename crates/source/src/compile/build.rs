@@ -2,10 +2,10 @@
 //! and the compiler's diagnostics. It is immutable, and knows nothing of how it was made.
 
 use crate::project::{PropertyConfigs, TestConfig};
-use crate::syntax::{Ast, ContractKind, LineIndex, Span, tokens::find_word};
-pub use crate::syntax::{SourceId, SourceRange};
 use alloy_json_abi::JsonAbi;
 use alloy_primitives::{Address, Bytes};
+use bellwether_syntax::{Ast, ContractKind, LineIndex, Span, tokens::find_word};
+pub use bellwether_syntax::{SourceId, SourceRange};
 use foundry_compilers::artifacts::{EvmVersion, StorageLayout};
 use semver::Version;
 use std::{

@@ -2,15 +2,13 @@
 //! change between compilations.
 
 use super::build::Diagnostic;
-use crate::{
-    spec::{AnnotationId, Operand},
-    syntax::{
-        Ast,
-        file_semantics::FileSemantics,
-        tree::{StoredTree, Tree},
-    },
-};
+use crate::spec::{AnnotationId, Operand};
 use alloy_primitives::B256;
+use bellwether_syntax::{
+    Ast,
+    file_semantics::FileSemantics,
+    tree::{StoredTree, Tree},
+};
 use semver::Version;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;

@@ -9,10 +9,8 @@ use super::{
     annotations::Annotations,
     build::{Build, Contract, ContractId, SourceId, SourceRange},
 };
-use crate::{
-    project::{Project, ToolSettings},
-    syntax::file_semantics::FileSemantics,
-};
+use crate::project::{Project, ToolSettings};
+use bellwether_syntax::file_semantics::FileSemantics;
 use derived::Derived;
 pub(super) use on_demand::OnDemand;
 use parking_lot::Mutex;

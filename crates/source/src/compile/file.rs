@@ -4,8 +4,8 @@ use super::{cache::hash, header::Header};
 use crate::{
     project::FileRole,
     spec::{self, Annotation, Macros},
-    syntax::Span,
 };
+use bellwether_syntax::Span;
 use std::{collections::BTreeSet, path::PathBuf, sync::Arc};
 
 /// One file of the graph.

@@ -8,7 +8,7 @@ use super::{
     inlining::Inlining,
     stub::Stub,
 };
-use crate::syntax::NodeKind;
+use bellwether_syntax::NodeKind;
 use std::collections::BTreeSet;
 
 /// The `tests` that hold a stub and call `gasleft()`. A mention in code that they never use does not count: every copy of ds-test

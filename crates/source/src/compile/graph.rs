@@ -12,9 +12,11 @@ use super::{
     wrapped_files::{self, Wrapped},
     wrappers,
 };
-use crate::project::{FileMap, FileRole, MAX_MIB, Project, read_bytes};
-use crate::spec::Macros;
-use crate::syntax::Span;
+use crate::{
+    project::{FileMap, FileRole, MAX_MIB, Project, read_bytes},
+    spec::Macros,
+};
+use bellwether_syntax::Span;
 use foundry_compilers::artifacts::remappings::Remapping;
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -2,7 +2,7 @@
 //! tokens without recursion, so it works for every Solidity version, for broken code and for any nesting.
 
 use super::pragma::Pragma;
-use crate::syntax::Span;
+use bellwether_syntax::Span;
 use solar_parse::Cursor;
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -135,7 +135,7 @@ pub(super) fn items<'a, 'b>(mut tokens: &'b [&'a str]) -> impl Iterator<Item = (
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::syntax::tokens::tokens;
+    use bellwether_syntax::tokens::tokens;
 
     const VAULT: &str = "uint constant FEE = 1; struct P { uint a; }
         contract Vault is Base(P({c: 2})) {

@@ -12,7 +12,7 @@ use super::{
     wrappers::{is_wrapper, not_fuzzed},
 };
 use crate::project::{FileRole, Project, read_text};
-use crate::syntax::Span;
+use bellwether_syntax::Span;
 use std::{
     collections::{BTreeMap, BTreeSet},
     path::Path,

@@ -8,7 +8,7 @@ use super::{
     standard_json,
 };
 use crate::project::Project;
-use crate::syntax::Span;
+use bellwether_syntax::Span;
 use foundry_compilers::artifacts;
 use serde_json::Value;
 

@@ -61,19 +61,17 @@ mod versions;
 mod wrapped_files;
 mod wrappers;
 
-#[doc(hidden)]
 pub use crate::spec::{AnnotationFix, NameKind, annotation_completions};
-pub use crate::syntax::{
+pub use annotations::{Annotations, Compiled as CompiledAnnotation};
+pub use artifacts::has_rewritten_tests;
+pub use bellwether_syntax::{
     AddressFlow, Ast, Comments, ContractDeclaration, ContractKind, Decider, Decision, Declarations, Enum, Holder,
     IntegerType, LineIndex, MemberWrite, Node, NodeKind, Operation, OperationKind, Parameters, Placements,
     PointerPlacement, RawAccess, SlotCall, SlotConstant, SlotExpression, SlotMention, SlotOperator, SlotParameter,
     SlotValue, Span, StructDeclaration, StructUse, Uses, VariableDeclaration, WrittenHash, is_gap, used_as,
     value_bytes,
 };
-pub use crate::syntax::{Indirect, TRANSFERRED_TOKEN, used_indirectly};
-pub use annotations::{Annotations, Compiled as CompiledAnnotation};
-#[doc(hidden)]
-pub use artifacts::has_rewritten_tests;
+pub use bellwether_syntax::{Indirect, TRANSFERRED_TOKEN, used_indirectly};
 pub use build::{
     Build, Bytecode, Contract, ContractId, Diagnostic, Jump, LeftOut, Link, Severity, Source, SourceElement, SourceId,
     SourceRange,
@@ -82,17 +80,14 @@ pub use cache::{cache_folder, default_cache, folder_of_spelling, hash, project_f
 pub use cache_files::{sweep, write_atomically};
 pub use compiler::Compiler;
 pub use evict::{StoredFile, folders, surplus};
-#[doc(hidden)]
 pub use fallback::SlowCompiler;
 pub use incremental::{CompilerEvent, IncrementalCompiler};
-#[doc(hidden)]
 pub use incremental::{Unsaved, is_complete};
 pub use needed::{NeededCompiler, WantedCompiler};
 pub use progress::{CompileStage, Listener};
 pub use search_path::{command, programs_in};
 pub use semantics::{Access, ContractView, DeclaredContract, Reference, Semantics};
 pub use solc::{Files, NO_ANSWER, SolcError, Timeouts};
-#[doc(hidden)]
 pub use solc_input::{SolcInput, solc_inputs};
 pub use standard_json::read_source_map;
 pub use stub::Stub;

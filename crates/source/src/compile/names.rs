@@ -81,7 +81,9 @@ impl Names {
         for expression in
             file.annotations.iter().flat_map(|annotation| annotation.kind.expressions()).map(ToString::to_string)
         {
-            names.add_uses(&Vec::from_iter(crate::syntax::tokens::tokens(&expression).iter().map(|token| token.text)));
+            names.add_uses(&Vec::from_iter(
+                bellwether_syntax::tokens::tokens(&expression).iter().map(|token| token.text),
+            ));
         }
         if !file.annotations.is_empty() {
             names.contracts.extend(names.interfaces.clone());

@@ -5,8 +5,8 @@ use super::{file::File, header::Header};
 use crate::{
     names,
     project::{FileRole, Project, read_text},
-    syntax::tokens::tokens,
 };
+use bellwether_syntax::tokens::tokens;
 use std::{
     collections::{BTreeMap, BTreeSet},
     path::{Path, PathBuf},

@@ -1,10 +1,8 @@
 //! Finds the contracts whose structure shows production code, although their name suggests a mock.
 
 use super::build::{Build, Contract};
-use crate::{
-    project::{Config, Products},
-    syntax::{ContractKind, Syntax, Tree},
-};
+use crate::project::{Config, Products};
+use bellwether_syntax::{ContractKind, Syntax, Tree};
 
 impl Build {
     /// Like [`Config::products`], but a contract's structure overrides its name.

@@ -7,8 +7,8 @@ use super::{
     metadata::{Emitted, Pinned},
 };
 use crate::project::{CodeOptions, release_of};
-use crate::syntax::Span;
 use alloy_primitives::Bytes;
+use bellwether_syntax::Span;
 use foundry_compilers::artifacts::{self, EvmVersion, sourcemap};
 use semver::Version;
 use serde_json::{Map, Value, json};

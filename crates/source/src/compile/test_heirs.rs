@@ -2,8 +2,8 @@
 //! through a *test heir*: a mock in a test file that inherits it.
 
 use super::build::{Build, ContractId};
-use crate::syntax::{ContractKind, NodeKind};
 use alloy_json_abi::StateMutability;
+use bellwether_syntax::{ContractKind, NodeKind};
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,

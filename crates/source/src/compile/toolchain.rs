@@ -64,6 +64,8 @@ struct Shared {
     idle: Sender<()>,
     /// The folder of the [`OutputStore`]s.
     outputs: Option<PathBuf>,
+    /// Replaces the `node` on PATH.
+    node: Option<PathBuf>,
 }
 
 /// Holds a compiler, and is locked while it starts.
@@ -92,22 +94,28 @@ pub(super) enum CompilerLookup {
 impl Toolchain {
     /// A toolchain that blocks: a build waits for compilers that have to be fetched.
     pub fn waiting(limits: Timeouts) -> Self {
-        Self::new(limits, None, None)
+        Self::new(limits, None, None, None)
     }
 
     /// A toolchain that does not block: a build compiles what it can. Whenever a compiler was fetched, or could not be,
     /// `listener` is called on the thread that fetched it, and the next build finds the compiler.
     pub fn telling(limits: Timeouts, listener: impl Fn() + Send + Sync + 'static) -> Self {
-        Self::new(limits, Some(Box::new(listener)), None)
+        Self::new(limits, Some(Box::new(listener)), None, None)
     }
 
-    /// [`Toolchain::waiting`] for tests: it stores solc's outputs in `folder` by their inputs, and reuses them.
+    /// [`Toolchain::waiting`] for tests: it stores solc's outputs in `folder` by their inputs, and reuses them. It runs
+    /// packages with `node`, if that is given.
     #[doc(hidden)]
-    pub fn storing_outputs(limits: Timeouts, folder: PathBuf) -> Self {
-        Self::new(limits, None, Some(folder))
+    pub fn for_tests(limits: Timeouts, folder: PathBuf, node: Option<PathBuf>) -> Self {
+        Self::new(limits, None, Some(folder), node)
     }
 
-    fn new(limits: Timeouts, listener: Option<fetch::FetchListener>, outputs: Option<PathBuf>) -> Self {
+    fn new(
+        limits: Timeouts,
+        listener: Option<fetch::FetchListener>,
+        outputs: Option<PathBuf>,
+        node: Option<PathBuf>,
+    ) -> Self {
         let (idle, idle_events) = channel();
         let shared = Arc::new(Shared {
             processes: Processes::default(),
@@ -119,6 +127,7 @@ impl Toolchain {
             native_attempts: NativeAttempts::new(limits.refetch),
             idle,
             outputs: outputs.or_else(|| std::env::var_os(output_store::VARIABLE).map(PathBuf::from)),
+            node,
         });
         let weak = Arc::downgrade(&shared);
         if let Err(error) =
@@ -475,7 +484,8 @@ impl ProjectToolchain {
         if std::fs::read_to_string(&script).ok().as_deref() != Some(WORKER_SCRIPT) {
             write_atomically(&script, WORKER_SCRIPT).map_err(|error| format!("{}: {error}", script.display()))?;
         }
-        let node = self.on_path("node").ok_or_else(|| fetch::needs_node_js("node"))?;
+        let node = self.shared.node.clone().or_else(|| self.on_path("node"));
+        let node = node.ok_or_else(|| fetch::needs_node_js("node"))?;
         let folder = package_folder(&self.folder, version);
         let key =
             SolcKey { program: node.clone(), package: Some(folder.clone()), trusted: self.membership.is_trusted() };

@@ -5,7 +5,7 @@ use super::{
     build::{Build, ContractId, SourceRange},
     wrapped_files::Wrapped,
 };
-use crate::syntax::{MADE_BY, NodeKind, Wrapper, wrappers};
+use bellwether_syntax::{MADE_BY, NodeKind, Wrapper, wrappers};
 use std::path::Path;
 
 /// The wrapped file's name for a wrapper source. Other names are returned unchanged.

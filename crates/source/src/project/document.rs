@@ -197,7 +197,6 @@ pub(super) fn read(file: &Path) -> io::Result<String> {
 /// # Errors
 ///
 /// If it cannot be read, or is no text.
-#[doc(hidden)]
 pub fn read_any_encoding(file: &Path) -> io::Result<String> {
     let utf16 = |bytes: &[u8], unit: fn([u8; 2]) -> u16| {
         let (pairs, rest) = bytes.as_chunks();

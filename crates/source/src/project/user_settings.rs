@@ -4,7 +4,6 @@
 use super::{config::Config, fork_settings::ForkSettings};
 
 /// The settings of a `bellwether.toml` or an editor.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct UserSettings {
     pub config: Config,

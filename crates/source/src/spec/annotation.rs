@@ -1,8 +1,8 @@
 //! The types of a parsed annotation.
 
 use super::expression::Expression;
-use crate::syntax::Span;
 use alloy_primitives::keccak256;
+use bellwether_syntax::Span;
 use serde::{Deserialize, Serialize};
 
 /// Identifies an annotation in bytecode: a 32-bit hash of the file name, and the annotation's 16-bit index in that

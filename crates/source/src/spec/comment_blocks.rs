@@ -1,7 +1,7 @@
 //! A [`Block`] is a run of comments with no code between them. Its text has the comment markers blanked, so that an
 //! annotation can span lines and keep its offsets.
 
-use crate::syntax::{Comments, Span};
+use bellwether_syntax::{Comments, Span};
 use std::ops::Range;
 
 /// The most bytes that are read for one annotation.

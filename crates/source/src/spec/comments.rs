@@ -9,7 +9,7 @@ use super::{
     near_miss::NearMiss,
     parser::{Parsed, SyntaxError, parse},
 };
-use crate::syntax::{self, Span};
+use bellwether_syntax::{self as syntax, Span};
 use std::cell::LazyCell;
 
 const TAG: &str = "@custom:scribble";

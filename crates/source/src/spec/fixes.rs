@@ -7,7 +7,7 @@ use super::{
     near_miss::NearMiss,
     unknown_name,
 };
-use crate::syntax::Span;
+use bellwether_syntax::Span;
 
 /// The edits of a quick fix.
 #[derive(Debug)]

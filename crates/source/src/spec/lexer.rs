@@ -35,7 +35,7 @@ pub(super) fn tokens(text: &str, mut at: usize) -> impl Iterator<Item = Token<'_
         let rest = text[at..].trim_start();
         let (start, first) = (text.len() - rest.len(), rest.chars().next()?);
         let length = match first {
-            '"' | '\'' => crate::syntax::tokens::string_length(rest),
+            '"' | '\'' => bellwether_syntax::tokens::string_length(rest),
             '0'..='9' => number_length(rest),
             _ if is_word(first) => rest.find(|it| !is_word(it)).unwrap_or(rest.len()),
             _ => SYMBOLS.iter().find(|it| rest.starts_with(**it)).map_or(first.len_utf8(), |it| it.len()),

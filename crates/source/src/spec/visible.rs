@@ -2,7 +2,7 @@
 //! They serve completion and "did you mean"; solc decides what is valid.
 
 use super::lexer::is_word;
-use crate::syntax::tokens::{Token, tokens};
+use bellwether_syntax::tokens::{Token, tokens};
 use std::{cell::OnceCell, collections::BTreeSet, ops::Range};
 
 const CONTRACTS: [&str; 3] = ["contract", "interface", "library"];

@@ -16,7 +16,6 @@ impl Harness {
     }
 
     /// The kind of the contract at an address. A proxy or a clone has the kind of its implementation.
-    #[doc(hidden)]
     pub fn kind_at(&self, state: &Snapshot, address: Address) -> Option<InstanceId> {
         let code_at = |address| state.has_code(address).then(|| state.code(address));
         let code = code_at(address)?;

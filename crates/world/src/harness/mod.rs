@@ -18,7 +18,6 @@ mod step;
 
 pub use checkpoints::Checkpoints;
 pub use members::Member;
-#[doc(hidden)]
 pub use proxy_world::ProxyWorld;
 pub use recorded::RecordedRun;
 pub use source::WorldSource;
@@ -50,7 +49,7 @@ use std::{
 };
 
 /// A contract, ready to be deployed and called.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Harness {
     /// The build that it belongs to.
     pub build: Arc<Build>,
@@ -75,7 +74,6 @@ pub struct Harness {
     crytic: Option<Arc<CryticConfig>>,
     /// The call tree of each setup step, recorded when a test is first replayed. Shared by all sessions that this test
     /// contract seeds.
-    #[doc(hidden)]
     pub recorded_setup: OnceLock<Option<Vec<RecordedRun>>>,
     /// For a contract fuzzed in a test's world, the test contract whose `setUp()` builds it.
     suite: Option<ContractId>,
@@ -84,8 +82,7 @@ pub struct Harness {
 }
 
 /// What a harness behind a proxy knows beyond its plan.
-#[doc(hidden)]
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Proxied {
     pub world: ProxyWorld,
     /// A new deployment of the contract, which accepts the same transactions.
@@ -237,7 +234,6 @@ impl Harness {
     }
 
     /// Whether a call runs a test of the suite that builds the world. Only the first call of a sequence can.
-    #[doc(hidden)]
     pub fn is_test_call(&self, call: CallId) -> bool {
         self.suite.is_some() && self.contract_of(call.target) == self.suite
     }
@@ -264,26 +260,22 @@ impl Harness {
     }
 
     /// The senders that shrinking prefers: all except the last sender tier of an invariant test.
-    #[doc(hidden)]
     pub fn main_senders(&self) -> Vec<Address> {
         let crowd = self.calls.test_rules().and_then(|rules| rules.sender_tiers.iter().nth_back(1));
         self.senders().into_iter().take(crowd.map_or(usize::MAX, |start| *start)).collect()
     }
 
     /// Whether each function is a test that fails if an assertion does.
-    #[doc(hidden)]
     pub fn is_in_assertion_mode(&self) -> bool {
         self.crytic().is_some_and(CryticConfig::tests_assertions)
     }
 
     /// The configuration of an Echidna or Medusa harness.
-    #[doc(hidden)]
     pub fn crytic(&self) -> Option<&CryticConfig> {
         self.crytic.as_deref()
     }
 
     /// The name of an account in findings.
-    #[doc(hidden)]
     pub fn name_of(&self, address: Address) -> Option<String> {
         let address = if address == bellwether_evm::evm::TEST_ADDRESS { self.test_address() } else { address };
         match World::account(address, &self.calls) {
@@ -297,7 +289,6 @@ impl Harness {
     }
 
     /// Where a test contract is deployed in its world.
-    #[doc(hidden)]
     pub fn test_address(&self) -> Address {
         self.world.genesis.test_address()
     }
@@ -330,7 +321,6 @@ impl Harness {
     }
 
     /// The blueprint of an instance.
-    #[doc(hidden)]
     pub fn blueprint(&self, instance: InstanceId) -> &Blueprint {
         &self.blueprints[usize::from(instance.0)]
     }
@@ -366,7 +356,6 @@ impl Harness {
     }
 
     /// The planned setup that `setup` is a variation of. A stored finding may use dependencies that mocks have replaced since.
-    #[doc(hidden)]
     pub fn planned_setup(&self, setup: &Setup) -> &Setup {
         let covers = |declared: &&Setup| {
             setup.deployments().count() > 1
@@ -379,7 +368,6 @@ impl Harness {
 
     /// Adapts a stored corpus sequence to the current configuration. Findings get no calls added, since shrinking has
     /// removed the unneeded calls.
-    #[doc(hidden)]
     pub fn conform(&self, sequence: Sequence) -> Sequence {
         let mut sequence = self.calls.conform(sequence);
         if !self.has_fixed_setup() && self.proxied.is_none() {
@@ -441,22 +429,19 @@ impl Harness {
 
     /// Whether a call force-sends ether or limits its gas. Only the user's own checks are judged after one: other oracles would
     /// mistake it for an exploit.
-    #[doc(hidden)]
     pub fn is_forced(&self, call: &crate::input::Transaction) -> bool {
-        self.forces_ether(call) || call.gas_limit().is_some()
+        self.forces_ether(call) || call.gas_limit.is_some()
     }
 
     /// Whether a transaction or its callback forces ether into an account.
-    #[doc(hidden)]
     pub fn forces_ether(&self, transaction: &crate::input::Transaction) -> bool {
         let mut calls = std::iter::once(transaction).chain(transaction.callback_calls());
         calls.any(|call| self.blueprint(call.call.target).forces_ether())
     }
 
     /// Whether a call gives a library a struct from calldata, although the library has a function that makes one.
-    #[doc(hidden)]
     pub fn forges_struct(&self, call: CallId) -> bool {
-        let with_maker = format!("{}{}", self.calls.function(call).name, bellwether_source::syntax::MADE_BY);
+        let with_maker = format!("{}{}", self.calls.function(call).name, bellwether_syntax::MADE_BY);
         let functions = &self.calls.instance(call.target).interface.functions;
         self.build.is_wrapper(self.contract) && functions.iter().any(|function| function.name.starts_with(&with_maker))
     }

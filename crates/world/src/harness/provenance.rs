@@ -8,7 +8,6 @@ use crate::{
 
 impl Harness {
     /// The source of the planned setup.
-    #[doc(hidden)]
     pub fn source(&self) -> WorldSource {
         if self.kind == HarnessKind::Properties
             || self.suite.is_some_and(|suite| is_dedicated_world(&self.build, suite))
@@ -24,14 +23,12 @@ impl Harness {
     }
 
     /// Whether a deploy script builds the world, so that each of its calls is a transaction on a real chain.
-    #[doc(hidden)]
     pub fn is_scripted(&self) -> bool {
         self.suite.is_some_and(|suite| is_script(&self.build, suite))
             || self.recorded().is_some_and(|it| has_no_tests(&it.history.recording))
     }
 
     /// The worlds of the project's deploy scripts, and of its recorded deployments of this contract, each with its name.
-    #[doc(hidden)]
     pub fn deployments(&self) -> impl Iterator<Item = (String, Self)> {
         let Self { build, programs, contract, .. } = self;
         let scripts = build.contract_ids().filter(|id| is_script(build, *id)).filter_map(|id| {

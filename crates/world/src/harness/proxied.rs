@@ -19,7 +19,6 @@ use std::sync::{Arc, OnceLock};
 
 impl Harness {
     /// The contract of an inferred world behind a new proxy; `None` if that leaves no variable unset.
-    #[doc(hidden)]
     pub fn behind_new_proxy(inferred: &Arc<Self>, config: &Config) -> Option<Self> {
         if !may_have_unset_variables(&inferred.build, inferred.contract) {
             return None;
@@ -37,7 +36,6 @@ impl Harness {
     }
 
     /// The contract of an inferred world behind a proxy that is upgraded from `old`.
-    #[doc(hidden)]
     pub fn upgraded(
         inferred: &Arc<Self>,
         (world, old): (ProxyWorld, OldVersion),
@@ -62,25 +60,21 @@ impl Harness {
     }
 
     /// `None` unless the harness was made for a proxy. An inferred world may have a proxy too.
-    #[doc(hidden)]
     pub fn proxied(&self) -> Option<&Proxied> {
         self.proxied.as_ref()
     }
 
     /// The version that the proxy is upgraded from.
-    #[doc(hidden)]
     pub fn upgraded_from(&self) -> Option<&OldVersion> {
         self.proxied()?.old.as_ref()
     }
 
     /// The index of the first step after the deployment of an upgraded world: a call on the old version, or the upgrade.
-    #[doc(hidden)]
     pub fn history_start(&self, steps: &[SetupStep]) -> Option<usize> {
         Some(self.calls.proxy_rules()?.parts(steps)?.start.len())
     }
 
     /// A transaction as a call on the old version; `None` if that lacks the function.
-    #[doc(hidden)]
     pub fn on_old_version(&self, call: &Transaction) -> Option<Transaction> {
         let old = self.calls.proxy_rules()?.upgrade.as_ref()?.old;
         if call.call.target != InstanceId::MAIN {
@@ -90,7 +84,6 @@ impl Harness {
     }
 
     /// The calls of a sequence's history on the current version, without those of functions that it lacks.
-    #[doc(hidden)]
     pub fn history_on_new_version(&self, sequence: &Sequence) -> Vec<Transaction> {
         let rules = self.calls.proxy_rules();
         let old = rules.and_then(|rules| rules.upgrade.as_ref()).map(|upgrade| upgrade.old);
@@ -106,7 +99,6 @@ impl Harness {
     }
 
     /// The calls of a sequence, history included, after the setup of a new deployment.
-    #[doc(hidden)]
     pub fn on_new_deployment(&self, sequence: &Sequence) -> Option<(&Arc<Self>, Sequence)> {
         let fresh = &self.proxied()?.fresh;
         let transactions = [self.history_on_new_version(sequence), sequence.transactions.clone()].concat();

@@ -3,7 +3,7 @@
 use bellwether_evm::evm::{CallNode, Constructor, Executor, Moment, Snapshot};
 
 /// The calls of a transaction.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct RecordedRun {
     /// The block environment at the start of the transaction.
     pub moment: Moment,
@@ -17,7 +17,7 @@ impl RecordedRun {
     pub fn of(executor: &Executor, after: Snapshot) -> Self {
         let calls = &executor.observation().calls;
         Self {
-            moment: executor.call().map_or(executor.before().moment(), |call| call.moment),
+            moment: executor.last_call().map_or(executor.before().moment(), |call| call.moment),
             nodes: calls.nodes().to_vec(),
             constructors: calls.constructors.clone(),
             after,

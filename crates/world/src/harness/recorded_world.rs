@@ -11,14 +11,12 @@ use std::{path::Path, sync::Arc};
 
 impl Harness {
     /// `None` if no recorded fixture deploys the contract on the history's build.
-    #[doc(hidden)]
     pub fn recorded_in(history: &Arc<History>, contract: ContractId) -> Option<Self> {
         let (plan, recorded) = RecordedWorld::plan(history, contract)?;
         Some(Self { recorded: Some(recorded), ..Self::observed(&history.build, &history.programs, contract, plan) })
     }
 
     /// Reads the recording `file` of the project at `root`. The error says why it gives the contract no world.
-    #[doc(hidden)]
     pub fn recorded_at(
         root: &Path,
         file: &str,
@@ -41,26 +39,22 @@ impl Harness {
     }
 
     /// The harness of a contract of another build, in the same recording.
-    #[doc(hidden)]
     pub fn recorded_on(&self, build: &Arc<Build>, programs: &Arc<Programs>, contract: ContractId) -> Option<Self> {
         let History { file, recording, .. } = &*self.recorded()?.history;
         Self::recorded_in(&Arc::new(History::new(build, programs, file, recording).ok()?), contract)
     }
 
     /// The recording that makes the world, if one does.
-    #[doc(hidden)]
     pub fn recorded(&self) -> Option<&RecordedWorld> {
         self.recorded.as_ref()
     }
 
     /// The name of the test contract, or the file of the recording, that makes a production contract's world.
-    #[doc(hidden)]
     pub fn observed_in(&self) -> Option<&str> {
         self.suite().map(|it| it.name.as_str()).or(self.recorded().map(|it| it.history.file.as_str()))
     }
 
     /// Words the result of [`observed_in`](Self::observed_in).
-    #[doc(hidden)]
     pub fn describe_observed(origin: &str) -> String {
         match Self::is_recording(origin) {
             true => format!("the world of the recording {origin}"),
@@ -69,13 +63,11 @@ impl Harness {
     }
 
     /// Whether the origin of a world is a recording, and not a test contract or its source.
-    #[doc(hidden)]
     pub fn is_recording(origin: &str) -> bool {
         crate::recording::is_recording(origin.as_ref())
     }
 
     /// The recorded tests, which are translated on first use.
-    #[doc(hidden)]
     pub fn recorded_seeds(&self) -> &[RecordedSeed] {
         self.recorded().map_or(&[], |recorded| {
             recorded.seeds(self.as_set_up_world(), || {

@@ -22,7 +22,6 @@ const MAX_KINDS: usize = 12;
 
 impl Harness {
     /// The world of a test contract.
-    #[doc(hidden)]
     pub fn as_set_up_world(&self) -> SetUpWorld<'_> {
         SetUpWorld { world: &self.world, calls: &self.calls, setup: &self.setup, blueprints: &self.blueprints }
     }
@@ -34,13 +33,11 @@ impl Harness {
 
     /// Like `made_in`, but falls back to the state after one of the suite's tests. Contracts deployed by the tests of
     /// the `seeding` suites are callable too.
-    #[doc(hidden)]
     pub fn made_by_tests(suite: &Self, contract: ContractId, seeding: &[Arc<Self>]) -> Option<Self> {
         Self::made_with_kinds(suite, contract, &created_kinds(suite, seeding.iter().map(Arc::as_ref)))
     }
 
     /// Like `made_by_tests`, for a stored sequence. `names` lists the contracts that the sequence creates and calls.
-    #[doc(hidden)]
     pub fn made_for(suite: &Self, contract: ContractId, names: &BTreeSet<&str>) -> Option<Self> {
         let (build, mut kinds) = (&suite.build, created_kinds(suite, [suite]));
         for name in names {
@@ -62,7 +59,6 @@ impl Harness {
     }
 
     /// Whether its code can create a contract.
-    #[doc(hidden)]
     pub fn can_create(&self, contract: ContractId) -> bool {
         self.code.contains(&self.programs.first_like(self.programs.id(contract, Stage::Creation)))
     }

@@ -11,20 +11,17 @@ use bellwether_evm::evm::{CHEATCODE_ADDRESS, TEST_ADDRESS};
 
 impl Harness {
     /// The instance that stands for the cheatcodes, in a world that a test contract makes.
-    #[doc(hidden)]
     pub fn cheatcodes(&self) -> Option<InstanceId> {
         let last = InstanceId(self.calls.instances().len() as u16 - 1);
         (self.calls.instance(last).address == CHEATCODE_ADDRESS).then_some(last)
     }
 
     /// The cheatcode that a call invokes, if any.
-    #[doc(hidden)]
     pub fn cheat_step(&self, call: CallId) -> Option<CheatStep> {
         CheatStep::of(&self.calls.function(call).signature).filter(|_| Some(call.target) == self.cheatcodes())
     }
 
     /// The call of a cheatcode by the test contract.
-    #[doc(hidden)]
     pub fn cheat_call(&self, signature: &str, arguments: Vec<Value>) -> Option<Transaction> {
         let target = self.cheatcodes()?;
         let function = self.calls.instance(target).interface.by_signature(signature)?.id;
@@ -35,18 +32,15 @@ impl Harness {
     }
 
     /// A marker step that names the test from which the surrounding steps were recorded.
-    #[doc(hidden)]
     pub fn mark(&self, test: &str) -> Option<Transaction> {
         self.cheat_call(MARK, vec![Value::Address(CHEATCODE_ADDRESS), Value::String(test.to_owned())])
     }
 
-    #[doc(hidden)]
     pub fn is_mark(&self, step: &SetupStep) -> bool {
         matches!(step, SetupStep::Call(call) if self.cheat_step(call.call) == Some(CheatStep::Mark))
     }
 
     /// The setup steps that replay a test. A recorded fixture ends with a mark that labels the test address.
-    #[doc(hidden)]
     pub fn test_steps<'a>(&self, setup: &'a Setup) -> &'a [SetupStep] {
         if self.recorded.is_some() {
             let is_of_fixture = |step: &SetupStep| {
@@ -64,7 +58,6 @@ impl Harness {
     }
 
     /// The test that a setup partly replays, as `Contract.function`.
-    #[doc(hidden)]
     pub fn repeated_test<'a>(&self, setup: &'a Setup) -> Option<&'a str> {
         match self.test_steps(setup).iter().rfind(|step| self.is_mark(step))? {
             SetupStep::Call(mark) => mark.arguments.last()?.as_str(),
@@ -73,7 +66,6 @@ impl Harness {
     }
 
     /// Whether the fuzzer calls the instance at an address.
-    #[doc(hidden)]
     pub fn is_called(&self, address: Address) -> bool {
         self.calls.at(address).is_some_and(|id| self.calls.calls().iter().any(|call| call.target == id))
     }

@@ -11,7 +11,7 @@ use super::{
     interface::{Function, FunctionId, FunctionKind, Interface},
     sequence::Sequence,
     setup::{Deployment, Setup, SetupStep},
-    transaction::{Deed, Reaction, Transaction},
+    transaction::{Callback, CallbackAction, Transaction},
     types::{Parameter, Type},
     value::Value,
 };
@@ -67,32 +67,44 @@ impl Adaptation {
     /// The converted call; `None` if its function or its instance is gone.
     #[must_use]
     pub fn transaction(&self, transaction: &Transaction) -> Option<Transaction> {
-        let Transaction { call, arguments, sender, value, env, at, reaction } = transaction;
+        let Transaction { call, arguments, sender, value, env, at, gas_limit, callback } = transaction;
         let (target, interfaces) = self.instance(call.target)?;
         let way = interfaces.functions.get(usize::from(call.function.0))?.as_ref()?;
         let (arguments, value) = (self.arguments(way, arguments), way.value(*value));
         let call = CallId { target, function: way.to };
-        let reaction = match reaction {
-            Some(reaction) => Some(Box::new(self.reaction(reaction)?)),
+        let callback = match callback {
+            Some(callback) => Some(Box::new(self.callback(callback)?)),
             None => None,
         };
-        Some(Transaction { call, arguments, value, sender: self.follow(*sender), env: *env, at: *at, reaction })
+        Some(Transaction {
+            call,
+            arguments,
+            value,
+            sender: self.follow(*sender),
+            env: *env,
+            at: *at,
+            gas_limit: *gas_limit,
+            callback,
+        })
     }
 
     /// The function's id in the new table; `None` if it or its instance is gone.
-    #[doc(hidden)]
     pub fn call(&self, call: CallId) -> Option<CallId> {
         let (target, interfaces) = self.instance(call.target)?;
         let function = interfaces.functions.get(usize::from(call.function.0))?.as_ref()?.to;
         Some(CallId { target, function })
     }
 
-    fn reaction(&self, reaction: &Reaction) -> Option<Reaction> {
-        let deed = match &reaction.deed {
-            Deed::Call(call) => Deed::Call(Box::new(self.transaction(call)?)),
-            Deed::Refuse | Deed::BurnGas | Deed::Bomb | Deed::Answer | Deed::Repeat => reaction.deed.clone(),
+    fn callback(&self, callback: &Callback) -> Option<Callback> {
+        let action = match &callback.action {
+            CallbackAction::Call(call) => CallbackAction::Call(Box::new(self.transaction(call)?)),
+            CallbackAction::Revert
+            | CallbackAction::BurnGas
+            | CallbackAction::Bomb
+            | CallbackAction::Answer
+            | CallbackAction::Repeat => callback.action.clone(),
         };
-        Some(Reaction { account: reaction.account, deed, answer: reaction.answer })
+        Some(Callback { account: callback.account, action, answer: callback.answer })
     }
 
     fn deployment(&self, deployment: &Deployment) -> Option<Deployment> {
@@ -300,7 +312,8 @@ mod tests {
             value,
             env: EnvStep::default(),
             at: None,
-            reaction: None,
+            gas_limit: None,
+            callback: None,
         }
     }
 

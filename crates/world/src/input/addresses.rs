@@ -5,7 +5,6 @@ use alloy_primitives::Address;
 
 impl Sequence {
     /// A copy in which `visit` has seen, and may have changed, each sender, target address and address argument.
-    #[doc(hidden)]
     pub fn with_addresses(&self, mut visit: impl FnMut(&mut Address)) -> Self {
         let (mut steps, mut transactions) = (self.setup.as_calls(), self.transactions.clone());
         steps.iter_mut().chain(&mut transactions).for_each(|call| in_call(call, &mut visit));
@@ -16,7 +15,7 @@ impl Sequence {
 fn in_call(call: &mut Transaction, visit: &mut dyn FnMut(&mut Address)) {
     call.at.iter_mut().chain([&mut call.sender]).for_each(&mut *visit);
     call.arguments.iter_mut().for_each(|value| in_value(value, visit));
-    if let Some(callback) = call.call_back_mut() {
+    if let Some(callback) = call.callback_call_mut() {
         in_call(callback, visit);
     }
 }

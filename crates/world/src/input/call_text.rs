@@ -71,7 +71,8 @@ impl Transaction {
                         value,
                         env: EnvStep::default(),
                         at: None,
-                        reaction: None,
+                        gas_limit: None,
+                        callback: None,
                     });
                 }
                 Err(problem) => mistake = format!("`{}`: {problem}", found.signature),

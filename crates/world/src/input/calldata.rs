@@ -15,7 +15,6 @@ use super::{packed, words};
 
 impl Transaction {
     /// Decodes `data`, if it is the exact encoding of a call to one of the world's functions.
-    #[doc(hidden)]
     pub fn encoded_by(data: &[u8], calls: &CallTable) -> Option<Self> {
         let selector = *data.first_chunk::<4>()?;
         (0..).zip(calls.instances()).find_map(|(index, instance)| {
@@ -25,13 +24,11 @@ impl Transaction {
     }
 
     /// Whether a word belongs to an argument that is calldata of a function of the world.
-    #[doc(hidden)]
     pub fn is_nested_call(&self, field: &Field, calls: &CallTable) -> bool {
         matches!(field, Field::Argument { index, .. } if self.has_call_at(usize::from(*index), calls))
     }
 
     /// Whether this argument is calldata of a function of the world.
-    #[doc(hidden)]
     pub fn has_call_at(&self, argument: usize, calls: &CallTable) -> bool {
         self.arguments
             .get(argument)
@@ -43,7 +40,16 @@ impl Transaction {
     #[must_use]
     pub fn with_nothing(call: CallId, sender: Address, calls: &CallTable) -> Self {
         let arguments = calls.function(call).inputs.iter().map(|input| input.ty.zero()).collect();
-        Self { call, arguments, sender, value: U256::ZERO, env: EnvStep::default(), at: None, reaction: None }
+        Self {
+            call,
+            arguments,
+            sender,
+            value: U256::ZERO,
+            env: EnvStep::default(),
+            at: None,
+            gas_limit: None,
+            callback: None,
+        }
     }
 
     /// The calldata.
@@ -87,7 +93,7 @@ impl Transaction {
         };
         let call = CallId { target, function: function.id };
         let (sender, value, env) = (Address::ZERO, U256::ZERO, EnvStep::default());
-        Ok(Self { call, arguments, sender, value, env, at: None, reaction: None })
+        Ok(Self { call, arguments, sender, value, env, at: None, gas_limit: None, callback: None })
     }
 
     /// Every fuzzed word: the arguments, the value (if payable or nonzero), the sender, the delay, and the block fields
@@ -113,12 +119,11 @@ impl Transaction {
         let word: U256 = account.into_word().into();
         let mut arguments = self.arguments.iter().zip(&calls.function(self.call).inputs);
         arguments.any(|(value, parameter)| words::contains(value, &parameter.ty, word))
-            || self.call_back().is_some_and(|call| call.names(account, calls))
+            || self.callback_call().is_some_and(|call| call.names(account, calls))
     }
 
     /// This call with other values for the integers that contain an account's bytes; `None` if it has none. The fuzzer's
     /// accounts have small addresses, so an id or an amount can equal one by chance.
-    #[doc(hidden)]
     pub fn without_number(&self, account: Address, calls: &CallTable) -> Option<Self> {
         let (function, mut changed) = (calls.function(self.call), self.clone());
         changed.replace_words(calls, |field, word| {

@@ -175,7 +175,6 @@ impl<'a> Decoder<'a> {
 }
 
 /// Whether this is the default value of its type.
-#[doc(hidden)]
 pub fn is_default(value: &Value) -> bool {
     match value {
         Value::Tuple(items) | Value::FixedArray(items) => items.iter().all(is_default),

@@ -16,7 +16,7 @@ use super::interface::Function;
 use super::mutate::mutate;
 use super::number;
 use super::setup::Deployment;
-use super::transaction::{Deed, Field, Transaction};
+use super::transaction::{CallbackAction, Field, Transaction};
 use super::types::Type;
 use super::value::{self, Fitting, Value, ValueSource, arguments};
 
@@ -30,7 +30,6 @@ const ETHER: u128 = 1_000_000_000_000_000_000;
 pub const MAX_SECONDS: u64 = 10 * 365 * 86_400;
 
 /// The last date that a call waits for, however far away: the last that fits 32 bits, in which many contracts store time.
-#[doc(hidden)]
 pub const LAST_DATE: u64 = u32::MAX as u64;
 /// The number of blocks in [`MAX_SECONDS`].
 const MAX_BLOCKS: u64 = MAX_SECONDS / EnvStep::BLOCK_TIME;
@@ -127,7 +126,8 @@ impl Generator {
                 value: U256::ZERO,
                 env: bare.filter(|_| !is_property).map_or_else(EnvStep::default, |most| invariant_delay(rng, most)),
                 at: None,
-                reaction: None,
+                gas_limit: None,
+                callback: None,
             };
         }
         // A non-payable function should revert on ether. Test that in one of a hundred calls.
@@ -149,7 +149,8 @@ impl Generator {
             value: if pays { self.ether(rng) } else { U256::ZERO },
             env: if rng.random_range(0..delay_odds) == 0 { self.env_step(rng) } else { EnvStep::default() },
             at: None,
-            reaction: None,
+            gas_limit: None,
+            callback: None,
         }
     }
 
@@ -206,15 +207,15 @@ impl Generator {
     /// without arguments or belongs to an invariant test. Returns `None` if the attacker's callback was mutated
     /// instead.
     pub fn mutate_transaction<R: Rng + ?Sized>(&self, rng: &mut R, transaction: &mut Transaction) -> Option<Field> {
-        if self.mutate_reaction(rng, transaction) {
+        if self.mutate_callback(rng, transaction) {
             return None;
         }
         Some(self.mutate_call(rng, transaction))
     }
 
     /// A third of the time, mutates the attacker's callback: one word of its call, the whole call, or its return value.
-    fn mutate_reaction<R: Rng + ?Sized>(&self, rng: &mut R, transaction: &mut Transaction) -> bool {
-        if transaction.reaction.is_none() || rng.random_range(0..3u32) > 0 {
+    fn mutate_callback<R: Rng + ?Sized>(&self, rng: &mut R, transaction: &mut Transaction) -> bool {
+        if transaction.is_plain() || rng.random_range(0..3u32) > 0 {
             return false;
         }
         if (1..MAX_CALLBACK_CALLS).contains(&transaction.callback_calls().count())
@@ -226,9 +227,9 @@ impl Generator {
             *transaction = transaction.with_callback_calls(calls.into_iter());
             return true;
         }
-        let Some(reaction) = transaction.reaction.as_deref_mut() else { return false };
-        match &mut reaction.deed {
-            Deed::Call(call) => {
+        let Some(callback) = transaction.callback.as_deref_mut() else { return false };
+        match &mut callback.action {
+            CallbackAction::Call(call) => {
                 let function = self.calls.function(call.call);
                 match rng.random_range(0..8u32) {
                     0 => {
@@ -236,8 +237,8 @@ impl Generator {
                         let Some(other) = other.filter(|other| !self.calls.is_created(other.call.target)) else {
                             return false;
                         };
-                        let (sender, rest) = (reaction.account, call.reaction.take());
-                        **call = Transaction { sender, env: EnvStep::default(), reaction: rest, ..other };
+                        let (sender, rest) = (callback.account, call.callback.take());
+                        **call = Transaction { sender, env: EnvStep::default(), callback: rest, ..other };
                         true
                     }
                     1 if function.is_payable() => {
@@ -247,13 +248,13 @@ impl Generator {
                     _ => self.mutate_argument(rng, function, &mut call.arguments).is_some(),
                 }
             }
-            Deed::Answer => {
-                let old = reaction.answer.unwrap_or_default();
+            CallbackAction::Answer => {
+                let old = callback.answer.unwrap_or_default();
                 let drawn = |rng: &mut R| number::number(rng, 256, &self.dictionary);
-                reaction.answer = Some(number::step(rng, old, 256, &self.dictionary, drawn));
+                callback.answer = Some(number::step(rng, old, 256, &self.dictionary, drawn));
                 true
             }
-            Deed::Refuse | Deed::BurnGas | Deed::Bomb | Deed::Repeat => false,
+            CallbackAction::Revert | CallbackAction::BurnGas | CallbackAction::Bomb | CallbackAction::Repeat => false,
         }
     }
 
@@ -319,7 +320,6 @@ impl Generator {
     }
 
     /// Makes a call wait from `now` until `date`. Returns `false` and changes nothing if it cannot.
-    #[doc(hidden)]
     pub fn wait_until(&self, transaction: &mut Transaction, now: u64, date: u64) -> bool {
         if !(now..=LAST_DATE).contains(&date) || self.calls.property(transaction.call).is_some() {
             return false;
@@ -390,7 +390,6 @@ impl Generator {
     }
 
     /// A random delay in seconds: usually up to weeks, rarely years, or a code constant that may be a duration.
-    #[doc(hidden)]
     pub fn seconds<R: Rng + ?Sized>(&self, rng: &mut R) -> u64 {
         match rng.random_range(0..10u32) {
             0..4 => *TIMES.choose(rng).unwrap_or(&1) + rng.random_range(0..2u64),

@@ -1,9 +1,6 @@
 //! An [`Interface`] lists the functions of a contract, from its ABI: named functions in a fixed order, `receive` and
 //! `fallback`, and the constructor. It does not know addresses, code or storage, and it holds no values.
 
-#[allow(deprecated)]
-pub use crate::compat::input::Kind;
-
 use alloy_json_abi::{JsonAbi, Param, StateMutability};
 
 use super::types::{Parameter, Type};

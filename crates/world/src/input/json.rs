@@ -12,7 +12,7 @@ use super::interface::{Function, FunctionKind};
 use super::sequence::Sequence;
 use super::setup::{Deployment, Setup, SetupStep};
 use super::text;
-use super::transaction::{Deed, Reaction, Transaction};
+use super::transaction::{Callback, CallbackAction, Transaction};
 use super::types::Parameter;
 use super::value::Value;
 
@@ -26,10 +26,11 @@ impl Transaction {
         if let Some(at) = self.at {
             json["address"] = json!(at.to_string());
         }
-        if let Some(gas) = self.gas_limit() {
+        if let Some(gas) = self.gas_limit {
             json["gas_limit"] = json!(gas);
-        } else if let Some(reaction) = &self.reaction {
-            json["reaction"] = reaction.to_json(calls);
+        }
+        if let Some(callback) = &self.callback {
+            json["reaction"] = callback.to_json(calls);
         }
         json
     }
@@ -50,32 +51,27 @@ impl Transaction {
         let env = EnvStep { seconds, blocks, block: block(json)? };
         let call = CallId { target, function: function.id };
         let at = optional(json, "address", address)?;
-        let reaction = object(json)?.get("reaction").map(|reaction| Reaction::from_json(reaction, calls));
-        let reaction = reaction.transpose()?.map(Box::new);
-        let parsed = Self { call, arguments, sender: address(json, "sender")?, value: value(json)?, env, at, reaction };
-        match optional(json, "gas_limit", count)? {
-            None => Ok(parsed),
-            Some(_) if parsed.reaction.is_some() => {
-                Err(InputError::invalid("gas_limit", "expected no `reaction` beside it"))
-            }
-            Some(gas) => Ok(parsed.with_gas_limit(gas)),
-        }
+        let callback = object(json)?.get("reaction").map(|callback| Callback::from_json(callback, calls));
+        let callback = callback.transpose()?.map(Box::new);
+        let sender = address(json, "sender")?;
+        let gas_limit = optional(json, "gas_limit", count)?;
+        Ok(Self { call, arguments, sender, value: value(json)?, env, at, gas_limit, callback })
     }
 }
 
-impl Reaction {
+impl Callback {
     /// The JSON form: the account, its action, and its call and return value if it has them.
     fn to_json(&self, calls: &CallTable) -> Json {
-        let deed = match &self.deed {
-            Deed::Refuse => "refuse",
-            Deed::BurnGas => "burn-gas",
-            Deed::Bomb => "bomb",
-            Deed::Answer => "answer",
-            Deed::Repeat => "repeat",
-            Deed::Call(_) => "call",
+        let action = match &self.action {
+            CallbackAction::Revert => "refuse",
+            CallbackAction::BurnGas => "burn-gas",
+            CallbackAction::Bomb => "bomb",
+            CallbackAction::Answer => "answer",
+            CallbackAction::Repeat => "repeat",
+            CallbackAction::Call(_) => "call",
         };
-        let mut json = json!({ "account": self.account.to_string(), "deed": deed });
-        if let Deed::Call(call) = &self.deed {
+        let mut json = json!({ "account": self.account.to_string(), "deed": action });
+        if let CallbackAction::Call(call) = &self.action {
             json["call"] = call.to_json(calls);
         }
         if let Some(answer) = self.answer {
@@ -85,15 +81,15 @@ impl Reaction {
     }
 
     fn from_json(json: &Json, calls: &CallTable) -> Result<Self, InputError> {
-        let deed = match string(json, "deed")? {
-            "refuse" => Deed::Refuse,
-            "burn-gas" => Deed::BurnGas,
-            "bomb" => Deed::Bomb,
-            "answer" => Deed::Answer,
-            "repeat" => Deed::Repeat,
+        let action = match string(json, "deed")? {
+            "refuse" => CallbackAction::Revert,
+            "burn-gas" => CallbackAction::BurnGas,
+            "bomb" => CallbackAction::Bomb,
+            "answer" => CallbackAction::Answer,
+            "repeat" => CallbackAction::Repeat,
             "call" => {
                 let call = object(json)?.get("call").ok_or_else(|| InputError::Missing { field: "call".to_owned() })?;
-                Deed::Call(Box::new(Transaction::from_json(call, calls)?))
+                CallbackAction::Call(Box::new(Transaction::from_json(call, calls)?))
             }
             other => {
                 let found = text::shortened(other);
@@ -104,7 +100,7 @@ impl Reaction {
             }
         };
         let answer = optional(json, "answer", any_word)?;
-        Ok(Self { account: address(json, "account")?, deed, answer })
+        Ok(Self { account: address(json, "account")?, action, answer })
     }
 }
 

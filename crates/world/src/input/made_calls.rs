@@ -12,7 +12,7 @@ impl MadeCalls {
     /// Records a call that reached a new state. Skips instances that a run created, which other states may lack.
     pub fn note(&mut self, transaction: &Transaction, calls: &CallTable) {
         let call = transaction.call;
-        let is_kept = transaction.reaction.is_none() && calls.can_change_state(call) && !calls.is_created(call.target);
+        let is_kept = transaction.is_plain() && calls.can_change_state(call) && !calls.is_created(call.target);
         if is_kept {
             self.0.insert(call, transaction.clone());
         }
@@ -29,7 +29,7 @@ mod tests {
     use super::*;
     use crate::input::{
         calls::InstanceId,
-        transaction::{Deed, Reaction},
+        transaction::{Callback, CallbackAction},
         value::Value,
     };
     use alloy_primitives::{Address, U256};
@@ -44,9 +44,9 @@ mod tests {
             arguments: vec![Value::Uint(U256::from(number), 256)],
             ..Transaction::with_nothing(call(index), sender, &calls)
         };
-        let reaction = Some(Box::new(Reaction::new(sender, Deed::Repeat)));
+        let callback = Some(Box::new(Callback::new(sender, CallbackAction::Repeat)));
         let mut known = MadeCalls::default();
-        for transaction in [made(0, 1), made(0, 2), Transaction { reaction, ..made(0, 3) }, made(1, 4)] {
+        for transaction in [made(0, 1), made(0, 2), Transaction { callback, ..made(0, 3) }, made(1, 4)] {
             known.note(&transaction, &calls);
         }
         assert_eq!(known.of(call(0)), Some(&made(0, 2)));

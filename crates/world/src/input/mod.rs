@@ -17,7 +17,6 @@ pub mod encode;
 pub mod env;
 mod error;
 mod fixtures;
-mod gas_limit;
 pub mod generate;
 mod identity;
 mod ids;
@@ -29,7 +28,6 @@ mod made_calls;
 pub mod mutate;
 mod nudge;
 mod number;
-#[doc(hidden)]
 pub mod packed;
 pub mod print;
 mod property;
@@ -52,8 +50,6 @@ pub mod words;
 #[cfg(test)]
 mod proptests;
 
-pub use crate::compat::input::*;
-
 pub use adapt::Adaptation;
 pub use calls::{CallId, CallRules, CallTable, Delays, Instance, InstanceId, Origin, Property};
 pub use dictionary::Dictionary;
@@ -66,7 +62,6 @@ pub use leaves::{addresses_mut, replace_text, text as text_of};
 pub use made_calls::MadeCalls;
 pub use mutate::mutate;
 pub use property::PropertyKind;
-#[doc(hidden)]
 pub use proxy_rules::{ProxyRules, SetupParts, UpgradeSteps};
 pub use sequence::Sequence;
 pub use setup::{Deployment, Setup, SetupStep};
@@ -74,7 +69,7 @@ pub use signed::takes_signature;
 pub use stored::Adapted;
 pub use test_rules::Omission;
 pub(crate) use test_rules::{FixedSetup, TestRules};
-pub use transaction::{Deed, Field, Reaction, Transaction};
+pub use transaction::{Callback, CallbackAction, Field, Transaction};
 pub use types::{Parameter, Type};
 pub use value::{Fitting, Value, ValueSource};
 pub use words::{Position, Shape, ValuePart, set_word, words};

@@ -34,7 +34,6 @@ pub fn brief(value: &Value, ty: &Type, names: Names<'_>) -> String {
 }
 
 /// Structs with at most this many fields are shown in full, including zero fields.
-#[doc(hidden)]
 pub const FEW_FIELDS: usize = 3;
 
 /// How values are shown.
@@ -130,7 +129,7 @@ pub fn display_call(transaction: &Transaction, calls: &CallTable, names: Names<'
         })
         .collect();
     let value = (!transaction.value.is_zero()).then(|| format!("value: {}", short(&amount(transaction.value))));
-    let options = Vec::from_iter(value.into_iter().chain(transaction.gas_limit().map(|gas| format!("gas: {gas}"))));
+    let options = Vec::from_iter(value.into_iter().chain(transaction.gas_limit.map(|gas| format!("gas: {gas}"))));
     let options = if options.is_empty() { String::new() } else { format!("{{{}}}", options.join(", ")) };
     format!("{}{options}({})", function.name, arguments.join(", "))
 }
@@ -182,7 +181,6 @@ pub fn counted(count: u64, noun: &str) -> String {
 }
 
 /// The first names in backticks, and the number of the others: `` `a`, `b`, `c` and 4 more ``.
-#[doc(hidden)]
 pub fn listed(names: &[impl AsRef<str>]) -> String {
     const MAX_NAMED: usize = 3;
     let (named, rest) = names.split_at(names.len().min(MAX_NAMED));

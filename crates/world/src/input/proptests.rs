@@ -138,7 +138,7 @@ proptest! {
             value: U256::ZERO,
             env: EnvStep::default(),
             at: None,
-            reaction: None,
+            gas_limit: None, callback: None,
         };
         prop_assert_eq!(Transaction::decode(&transaction.calldata(&interface), InstanceId::MAIN, &interface), Ok(transaction));
     }
@@ -276,7 +276,8 @@ fn any_sequence(calls: &CallTable, seed: u64) -> Sequence {
         value: U256::from(rng.next_u64()),
         env: EnvStep { seconds: rng.next_u64(), blocks: rng.next_u64(), block: any_block(&mut rng) },
         at: None,
-        reaction: None,
+        gas_limit: None,
+        callback: None,
     });
     Sequence { transactions: transactions.collect(), setup: Setup::of(deployment) }
 }

@@ -10,7 +10,7 @@ use super::{
     sequence::Sequence,
     setup::{Deployment, Setup, SetupStep},
     test_rules::FixedSetup,
-    transaction::{Deed, Transaction},
+    transaction::{CallbackAction, Transaction},
     value::Value,
 };
 use alloy_primitives::U256;
@@ -26,7 +26,10 @@ impl CallTable {
             input.ty.clamp_enums(argument);
         }
         if self.property(call).is_some() {
-            (transaction.value, transaction.env, transaction.reaction) = (U256::ZERO, EnvStep::default(), None);
+            transaction.value = U256::ZERO;
+            transaction.env = EnvStep::default();
+            transaction.gas_limit = None;
+            transaction.callback = None;
             transaction.sender = rules.caller.unwrap_or(transaction.sender);
             if let Some(rows @ [first, ..]) = self.rows(call)
                 && !rows.contains(&transaction.arguments)
@@ -49,11 +52,12 @@ impl CallTable {
         env.blocks = env.blocks.min(blocks.unwrap_or(u64::MAX));
         if tests.has_handlers {
             env.block = Default::default();
+            transaction.gas_limit = None;
         }
-        transaction.reaction.take_if(|reaction| {
+        transaction.callback.take_if(|callback| {
             // `allows` checks the callback's remaining calls recursively.
             let is_forbidden = |inner: &Transaction| self.property(inner.call).is_some() || !self.allows(inner);
-            tests.has_handlers || matches!(&reaction.deed, Deed::Call(inner) if is_forbidden(inner))
+            tests.has_handlers || matches!(&callback.action, CallbackAction::Call(inner) if is_forbidden(inner))
         });
         rules.allowed.as_ref().is_none_or(|allowed| allowed.contains(&call))
     }
@@ -149,15 +153,15 @@ impl CallTable {
         let deployments = fixed.deployments.iter().cloned().filter_map(|(address, arguments, value)| {
             Some(SetupStep::Deploy(Deployment { instance: self.at(address)?, arguments, sender, value }))
         });
-        let (arguments, value, env, at, reaction) = Default::default();
         let call = fixed.set_up.map(CallId::main).map(|call| Transaction {
             call,
-            arguments,
+            arguments: Vec::new(),
             sender,
-            value,
-            env,
-            at,
-            reaction,
+            value: U256::ZERO,
+            env: EnvStep::default(),
+            at: None,
+            gas_limit: None,
+            callback: None,
         });
         Setup::new(deployments.chain(call.map(SetupStep::Call)).collect()).expect("the harness is deployed once")
     }

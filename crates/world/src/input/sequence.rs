@@ -1,8 +1,6 @@
 //! A [`Sequence`] is a setup followed by transactions: the fuzzer's input, and a finding's counterexample.
 
-pub use crate::compat::sequence::*;
-
-use super::{setup::Setup, transaction};
+use super::{setup::Setup, transaction::Transaction};
 
 /// A setup and the transactions after it.
 #[derive(Clone, Debug, PartialEq)]
@@ -10,7 +8,7 @@ pub struct Sequence {
     /// The steps that create the world.
     pub setup: Setup,
     /// The calls after it, in order.
-    pub transactions: Vec<transaction::Transaction>,
+    pub transactions: Vec<Transaction>,
 }
 
 impl Sequence {
@@ -21,9 +19,13 @@ impl Sequence {
         self.setup.steps().len() + self.transactions.len()
     }
 
+    /// Whether a call has a gas limit.
+    pub fn has_gas_limit(&self) -> bool {
+        self.transactions.iter().any(|call| call.gas_limit.is_some())
+    }
+
     /// The last step, unless it is a deployment.
-    #[doc(hidden)]
-    pub fn last_call(&self) -> Option<&transaction::Transaction> {
+    pub fn last_call(&self) -> Option<&Transaction> {
         self.transactions.last().or_else(|| self.setup.call(self.setup.steps().len() - 1))
     }
 }

@@ -124,7 +124,8 @@ impl Setup {
                 value: *value,
                 env: EnvStep::default(),
                 at: None,
-                reaction: None,
+                gas_limit: None,
+                callback: None,
             },
         };
         self.steps.iter().map(as_call).collect()

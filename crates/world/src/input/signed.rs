@@ -107,7 +107,6 @@ fn packed_placeholder(signer: u8, serial: u8) -> Vec<u8> {
 
 impl Transaction {
     /// If the function takes a signature, has the first signer sign, and passes that signer as the first address.
-    #[doc(hidden)]
     pub fn sign_plainly(&mut self, calls: &CallTable) {
         let parameters = &calls.function(self.call).inputs;
         if !takes_signature(parameters) {
@@ -123,7 +122,6 @@ impl Transaction {
     }
 
     /// Whether the transaction carries a signature, which implies the signer's consent.
-    #[doc(hidden)]
     pub fn is_signed(&self, calls: &CallTable) -> bool {
         has_placeholder(&self.calldata(calls))
     }
@@ -131,7 +129,6 @@ impl Transaction {
 
 impl Setup {
     /// The setup in which the first signer replaces `owner`, and the signers replace `accounts` in lists.
-    #[doc(hidden)]
     pub fn with_signers(&self, owner: Address, accounts: &[Address]) -> Option<Self> {
         let mut steps = self.steps().to_vec();
         for step in &mut steps {

@@ -30,10 +30,10 @@ impl Generator {
             account => account,
         };
         transaction.sender = swapped(transaction.sender);
-        if let Some(reaction) = &mut transaction.reaction {
-            reaction.account = swapped(reaction.account);
+        if let Some(callback) = &mut transaction.callback {
+            callback.account = swapped(callback.account);
         }
-        if let Some(call) = transaction.call_back_mut() {
+        if let Some(call) = transaction.callback_call_mut() {
             self.swap(call, one, other);
         }
         let [one, other] = [one, other].map(|account| U256::from_be_slice(account.as_slice()));

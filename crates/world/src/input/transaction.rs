@@ -25,34 +25,36 @@ pub struct Transaction {
     pub env: EnvStep,
     /// The target address, for an instance that a run creates. `None` means the instance's own address.
     pub at: Option<Address>,
-    /// The attacker's callback during the transaction, or its [gas limit](Self::gas_limit).
-    pub reaction: Option<Box<Reaction>>,
+    /// The gas limit, if the sender chose a low one. A call inside a callback has none of its own.
+    pub gas_limit: Option<u64>,
+    /// The attacker's callback during the transaction.
+    pub callback: Option<Box<Callback>>,
 }
 
 /// An attacker callback: an actor's account gets code, which runs when a contract calls it during the transaction.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Reaction {
+pub struct Callback {
     /// The account that gets code.
     pub account: Address,
     /// Its action.
-    pub deed: Deed,
+    pub action: CallbackAction,
     /// Its return value. `None` returns the selector that it is called with, as token hooks require.
     pub answer: Option<U256>,
 }
 
-impl Reaction {
+impl Callback {
     /// A callback with this action, which returns the selector that it is called with.
     #[must_use]
-    pub fn new(account: Address, deed: Deed) -> Self {
-        Self { account, deed, answer: None }
+    pub fn new(account: Address, action: CallbackAction) -> Self {
+        Self { account, action, answer: None }
     }
 }
 
 /// The action of an attacker callback.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Deed {
+pub enum CallbackAction {
     /// Reverts on every call.
-    Refuse,
+    Revert,
     /// Consumes all gas of every call.
     BurnGas,
     /// A returndata bomb: returns as many bytes as the gas of each call pays for.
@@ -62,7 +64,7 @@ pub enum Deed {
     /// Re-enters with the transaction's own call, the first time that it is called.
     Repeat,
     /// Makes this call from the account, without delay, the first time that it is called. If that call has a
-    /// [callback](Transaction::call_back) of its own, the account makes that call next.
+    /// [callback](Transaction::callback_call) of its own, the account makes that call next.
     Call(Box<Transaction>),
 }
 
@@ -93,44 +95,64 @@ pub enum Field {
 }
 
 impl Transaction {
+    /// Whether it has neither a gas limit nor a callback.
+    #[must_use]
+    pub fn is_plain(&self) -> bool {
+        self.gas_limit.is_none() && self.callback.is_none()
+    }
+
+    /// The same call with this gas limit.
+    #[must_use]
+    pub fn with_gas_limit(self, gas: u64) -> Self {
+        Self { gas_limit: Some(gas), ..self }
+    }
+
     /// Whether its callback makes a reentrant call.
     #[must_use]
     pub fn calls_back(&self) -> bool {
-        self.reaction.as_ref().is_some_and(|reaction| matches!(reaction.deed, Deed::Repeat | Deed::Call(_)))
+        self.callback
+            .as_ref()
+            .is_some_and(|callback| matches!(callback.action, CallbackAction::Repeat | CallbackAction::Call(_)))
     }
 
     /// The first call of its callback, unless the callback repeats the transaction.
     #[must_use]
-    pub fn call_back(&self) -> Option<&Self> {
-        match &self.reaction.as_ref()?.deed {
-            Deed::Call(call) => Some(call),
-            Deed::Refuse | Deed::BurnGas | Deed::Bomb | Deed::Answer | Deed::Repeat => None,
+    pub fn callback_call(&self) -> Option<&Self> {
+        match &self.callback.as_ref()?.action {
+            CallbackAction::Call(call) => Some(call),
+            CallbackAction::Revert
+            | CallbackAction::BurnGas
+            | CallbackAction::Bomb
+            | CallbackAction::Answer
+            | CallbackAction::Repeat => None,
         }
     }
 
     /// All calls of its callback, in order.
-    #[doc(hidden)]
     pub fn callback_calls(&self) -> impl Iterator<Item = &Self> {
-        std::iter::successors(self.call_back(), |call| call.call_back())
+        std::iter::successors(self.callback_call(), |call| call.callback_call())
     }
 
     /// Copies the transaction with a callback that makes these calls. With no calls, the callback only returns.
-    #[doc(hidden)]
     pub fn with_callback_calls(&self, calls: impl DoubleEndedIterator<Item = Self>) -> Self {
-        let Some(&Reaction { account, answer, .. }) = self.reaction.as_deref() else { return self.clone() };
-        let reaction = calls.rfold(None, |reaction, call| {
-            let call = Self { sender: account, env: EnvStep::default(), reaction, ..call };
-            Some(Box::new(Reaction { account, deed: Deed::Call(Box::new(call)), answer }))
+        let Some(&Callback { account, answer, .. }) = self.callback.as_deref() else { return self.clone() };
+        let callback = calls.rfold(None, |callback, call| {
+            let call = Self { sender: account, env: EnvStep::default(), gas_limit: None, callback, ..call };
+            Some(Box::new(Callback { account, action: CallbackAction::Call(Box::new(call)), answer }))
         });
-        let answers = || Box::new(Reaction { account, deed: Deed::Answer, answer });
-        Self { reaction: Some(reaction.unwrap_or_else(answers)), ..self.clone() }
+        let answers = || Box::new(Callback { account, action: CallbackAction::Answer, answer });
+        Self { callback: Some(callback.unwrap_or_else(answers)), ..self.clone() }
     }
 
     /// A mutable reference to the callback's first call.
-    pub fn call_back_mut(&mut self) -> Option<&mut Self> {
-        match &mut self.reaction.as_mut()?.deed {
-            Deed::Call(call) => Some(call),
-            Deed::Refuse | Deed::BurnGas | Deed::Bomb | Deed::Answer | Deed::Repeat => None,
+    pub fn callback_call_mut(&mut self) -> Option<&mut Self> {
+        match &mut self.callback.as_mut()?.action {
+            CallbackAction::Call(call) => Some(call),
+            CallbackAction::Revert
+            | CallbackAction::BurnGas
+            | CallbackAction::Bomb
+            | CallbackAction::Answer
+            | CallbackAction::Repeat => None,
         }
     }
 

@@ -1,9 +1,6 @@
 //! A [`Value`] is a typed ABI value. This module generates fresh ones: interesting numbers, existing accounts, short
 //! arrays and printable strings. It does not change values (that is `mutate`) and knows no calls.
 
-#[allow(deprecated)]
-pub use crate::compat::input::Source;
-
 use std::collections::BTreeMap;
 
 use alloy_primitives::{Address, B256, Function, I256, U256};

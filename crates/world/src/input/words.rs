@@ -1,9 +1,6 @@
 //! A view of a value as 256-bit words with positions, so that input prediction and shrinking can read and set them
 //! without knowing types. A word is set exactly or not at all.
 
-#[allow(deprecated)]
-pub use crate::compat::input::Part;
-
 use alloy_primitives::{Address, B256, Function, I256, U256};
 
 use super::leaves::text;

@@ -55,12 +55,13 @@ impl World {
                 transaction.encode_into(calls, &mut data);
                 let address = transaction.at.unwrap_or_else(|| calls.instance(transaction.call.target).address);
                 let scripted =
-                    transaction.reaction.as_deref().map(|reaction| attacker::script(reaction, transaction, calls));
+                    transaction.callback.as_deref().map(|callback| attacker::script(callback, transaction, calls));
                 let target = CallTarget::Account(address, Bytes::from(data));
                 (target, transaction.value, later(now, transaction.env), scripted.map(Box::new))
             }
         };
-        Call { sender: action.sender(), target, value, moment, scripted }
+        let gas_limit = action.transaction().and_then(|transaction| transaction.gas_limit);
+        Call { sender: action.sender(), target, value, moment, gas_limit, scripted }
     }
 
     /// The result of an action on a state, and the state after it: unchanged except for the time if it failed.
@@ -71,7 +72,7 @@ impl World {
         action: Action<'_>,
         state: &Snapshot,
     ) -> (Outcome, Snapshot) {
-        let outcome = executor.run(state, &self.call(calls, action, state.moment()));
+        let outcome = executor.execute(state, &self.call(calls, action, state.moment()));
         // Committing empties the journal, not the observation.
         let after = executor.commit();
         (outcome, after)

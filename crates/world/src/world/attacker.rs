@@ -1,7 +1,7 @@
 //! The attacker contract: code that is placed at an actor's address and runs a scripted callback. The bytecode is
 //! checked in beside its source, `attacker.sol`; a test recompiles it.
 
-use crate::input::{CallTable, Deed, Reaction, Transaction};
+use crate::input::{CallTable, Callback, CallbackAction, Transaction};
 use alloy_primitives::{Address, B256, Bytes, U256, hex};
 use bellwether_evm::evm::{AccountCode, Scripted, Snapshot};
 use std::sync::LazyLock;
@@ -10,7 +10,6 @@ use std::sync::LazyLock;
 pub const SOURCE: &str = include_str!("attacker.sol");
 
 /// Its runtime code, as solc 0.8.30 makes it for Byzantium with 200 optimizer runs and without metadata.
-#[doc(hidden)]
 pub const CODE: &str = include_str!("attacker.hex");
 
 /// Code that reverts on every call: `revert(0, 0)`.
@@ -27,7 +26,6 @@ const BOMB: [u8; 39] = hex!("60405b8060089004018080026208000090048160089004015a1
 pub const SUCCESS_SLOT: U256 = U256::ZERO;
 /// The values of that slot before the call, and after it succeeded.
 const READY: U256 = U256::ONE;
-#[doc(hidden)]
 pub const SUCCEEDED: U256 = U256::from_limbs([3, 0, 0, 0]);
 
 /// The first slots of a script without a call.
@@ -51,18 +49,15 @@ pub fn code() -> AccountCode {
 }
 
 /// The code and storage that make an account run a callback.
-pub fn script(reaction: &Reaction, transaction: &Transaction, calls: &CallTable) -> Scripted {
-    if let Some(gas) = transaction.gas_limit() {
-        return Scripted::of_gas_limit(gas);
-    }
-    let Reaction { account, deed, answer } = reaction;
-    let made: Vec<&Transaction> = match deed {
-        Deed::Refuse => return coded(*account, &REFUSING),
-        Deed::BurnGas => return coded(*account, &BURNING),
-        Deed::Bomb => return coded(*account, &BOMBING),
-        Deed::Answer => return scripted(*account, NO_CALL, *answer, Vec::new()),
-        Deed::Repeat => vec![transaction],
-        Deed::Call(call) => std::iter::once(&**call).chain(call.callback_calls()).collect(),
+pub fn script(callback: &Callback, transaction: &Transaction, calls: &CallTable) -> Scripted {
+    let Callback { account, action, answer } = callback;
+    let made: Vec<&Transaction> = match action {
+        CallbackAction::Revert => return coded(*account, &REFUSING),
+        CallbackAction::BurnGas => return coded(*account, &BURNING),
+        CallbackAction::Bomb => return coded(*account, &BOMBING),
+        CallbackAction::Answer => return scripted(*account, NO_CALL, *answer, Vec::new()),
+        CallbackAction::Repeat => vec![transaction],
+        CallbackAction::Call(call) => std::iter::once(&**call).chain(call.callback_calls()).collect(),
     };
     let mut words = Vec::new();
     for call in made {

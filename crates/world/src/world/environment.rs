@@ -103,7 +103,6 @@ pub struct World {
     /// The EOAs whose addresses a test contract stores.
     pub people: Vec<Address>,
     /// Sequences that succeed after the planned setup.
-    #[doc(hidden)]
     pub seeds: Arc<[Vec<Transaction>]>,
     /// The setup derived from declared parameter types, if the planned setup uses other dependencies.
     pub(crate) declared_setup: Option<Setup>,
@@ -114,17 +113,14 @@ pub struct World {
     /// The EVM hard fork.
     version: EvmVersion,
     /// The artifacts that cheatcodes look up by name; `None` without cheatcodes.
-    #[doc(hidden)]
     pub artifacts: Option<Arc<BuildArtifacts>>,
     /// Whether `vm.expectRevert` accepts a revert in the test's own frame.
     allows_internal_reverts: bool,
     /// Whether only the test contract may use cheatcodes, and fuzzed calls may not.
     only_tests_cheat: bool,
     /// Why the setup of the test contract fails. No call can follow it then.
-    #[doc(hidden)]
     pub setup_failure: Option<String>,
     /// Whether that failure is reported on the setup itself, as a failing test.
-    #[doc(hidden)]
     pub reports_setup: bool,
 }
 
@@ -153,7 +149,6 @@ impl World {
     }
 
     /// Like `of_tests`, with an explicit chain configuration.
-    #[doc(hidden)]
     pub fn of_tests_on(
         chain: &ChainConfig,
         build: &Arc<Build>,
@@ -391,9 +386,10 @@ impl Linker<'_> {
                 target: CallTarget::Create(address, code),
                 value: U256::ZERO,
                 moment: state.moment(),
+                gas_limit: None,
                 scripted: None,
             };
-            let outcome = executor.run(state, &call);
+            let outcome = executor.execute(state, &call);
             match outcome.status {
                 Status::Success => {
                     *state = executor.commit().with_preset(address);

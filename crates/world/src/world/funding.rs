@@ -151,5 +151,14 @@ struct Token {
 }
 
 fn transaction(call: CallId, sender: Address, arguments: Vec<Value>) -> Transaction {
-    Transaction { call, arguments, sender, value: U256::ZERO, env: EnvStep::default(), at: None, reaction: None }
+    Transaction {
+        call,
+        arguments,
+        sender,
+        value: U256::ZERO,
+        env: EnvStep::default(),
+        at: None,
+        gas_limit: None,
+        callback: None,
+    }
 }

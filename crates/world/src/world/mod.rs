@@ -34,12 +34,10 @@ mod plan;
 mod plan_store;
 mod planner;
 mod plans;
-#[doc(hidden)]
 pub mod proxied;
 mod proxies;
 mod proxy_targets;
 mod ranking;
-#[doc(hidden)]
 pub mod recorded;
 mod registration;
 mod registries;
@@ -59,11 +57,9 @@ pub use crytic::unknown_harness_names;
 pub use environment::{Account, World, WorldError};
 pub use implementations::are_namesakes;
 pub use inherited::inherited_definition;
-#[doc(hidden)]
 pub use initializer::{InitializerModifier, initializer_modifier, is_initializer};
 pub use mocks::MOCKS_SOURCE;
 pub use plan::Plan;
-#[doc(hidden)]
 pub use plan_store::EXECUTABLE;
 pub(crate) use planner::plan_behind_proxy;
 pub use plans::Plans;

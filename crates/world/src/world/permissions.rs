@@ -216,8 +216,15 @@ impl Permissions {
     fn progress(&mut self, Denial { call, .. }: &Denial, state: &Snapshot) -> Progress {
         let state = state.with_balance(call.caller, state.balance(call.caller).max(call.value));
         let target = CallTarget::Account(call.target, call.input.clone());
-        let call = Call { sender: call.caller, target, value: call.value, moment: state.moment(), scripted: None };
-        let outcome = self.executor.run(&state, &call);
+        let call = Call {
+            sender: call.caller,
+            target,
+            value: call.value,
+            moment: state.moment(),
+            gas_limit: None,
+            scripted: None,
+        };
+        let outcome = self.executor.execute(&state, &call);
         self.gas += outcome.gas;
         let seen = self.executor.observation();
         let branches = BTreeSet::from_iter(seen.branches.iter().map(|branch| (branch.program, branch.pc))).len();

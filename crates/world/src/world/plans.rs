@@ -88,19 +88,16 @@ impl Plans {
     }
 
     /// Stores searches in a project's cache folder, and carries plans over to each build that is passed to `retain`.
-    #[doc(hidden)]
     pub fn keep_in(&self, folder: &Path) {
         self.lock().store = Some(PlanStore::new(folder));
     }
 
     /// The recordings as they ran on the last build.
-    #[doc(hidden)]
     pub fn replays(&self) -> &Replays {
         &self.replays
     }
 
     /// Runs the search that was put off for a contract, if any. Returns whether it found another plan.
-    #[doc(hidden)]
     pub fn replan(&self, build: &Arc<Build>, programs: &Arc<Programs>, main: ContractId) -> bool {
         let Some(KeptPlan { plan, config, .. }) = self.kept(build, main).filter(|it| it.is_doubtful) else {
             return false;

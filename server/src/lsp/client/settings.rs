@@ -2,7 +2,7 @@
 //! `workspace/didChangeConfiguration` or `workspace/configuration`. The engine's settings table defines the keys. A
 //! project's `bellwether.toml` is loaded separately, with the project.
 
-use bellwether::project::UserSettings;
+use bellwether_source::project::UserSettings;
 use serde_json::Value;
 
 /// This server's section in the client's settings.
@@ -69,7 +69,7 @@ impl ClientSettings {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use bellwether::project::Config;
+    use bellwether_source::project::Config;
     use serde_json::json;
 
     #[test]

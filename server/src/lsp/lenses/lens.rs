@@ -1,6 +1,6 @@
 //! The type of a [`Lens`].
 
-use bellwether::compile::{Source, Span};
+use bellwether_source::compile::{Source, Span};
 
 /// A code lens, with spans in the compiled text.
 #[derive(Debug)]

@@ -1,15 +1,12 @@
 //! The titles and explanations of code lenses. A check mark means that the verdict holds on the current code.
 
 use crate::lsp::client::test_item::TestCounts;
-use bellwether::{
-    fuzz::{
-        ContractSurvey, FunctionSurvey, NeverSucceeded, Share,
-        verdict::{AnnotationVerdict, Test, TestStatus, Verdict, summary},
-    },
-    harness::HarnessKind,
-    input::print::grouped,
-    report::counted,
+use bellwether_fuzzer::{
+    ContractSurvey, FunctionSurvey, NeverSucceeded, Share,
+    verdict::{AnnotationVerdict, Test, TestStatus, Verdict, summary},
 };
+use bellwether_report::counted;
+use bellwether_world::{harness::HarnessKind, input::print::grouped};
 
 /// The title for a contract whose assertions are all proved.
 pub(super) const PROVED: &str = "proved: no assertion here can fail within this world";

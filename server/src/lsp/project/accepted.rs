@@ -1,12 +1,19 @@
 //! Stores the sources whose behaviour the user accepted, so that they stay the baseline after a restart.
 
 use crate::{baseline::Texts, user_file};
-use bellwether::{
+use bellwether_finding::NewerFormat;
+use bellwether_source::{
     compile::{Build, cache_folder, project_folder},
     project::Project,
 };
 use serde::{Deserialize, Serialize};
-use std::{collections::BTreeMap, fs, path::PathBuf};
+use std::{
+    collections::BTreeMap,
+    fs,
+    path::{Path, PathBuf},
+};
+
+const FORMAT: u64 = 1;
 
 #[derive(Serialize, Deserialize)]
 struct Accepted {
@@ -16,7 +23,7 @@ struct Accepted {
 }
 
 fn file(project: &Project) -> PathBuf {
-    project_folder(&cache_folder(project), &project.root).join("accepted-1.json")
+    project_folder(&cache_folder(project), &project.root).join(format!("accepted-{FORMAT}.json"))
 }
 
 /// Stores a build's sources, excluding dependencies. A failure is only logged: the acceptance is then lost on restart.
@@ -41,6 +48,7 @@ pub(super) fn forget(project: &Project) {
 /// Loads the sources accepted in place of `commit`. Deletes sources that were accepted for a different commit.
 pub(super) fn load(project: &Project, commit: &str) -> Option<Texts> {
     let file = file(project);
+    warn_of_newer_formats(&file);
     let accepted: Accepted = serde_json::from_slice(&fs::read(&file).ok()?)
         .inspect_err(|error| tracing::warn!("cannot read {}: {error}; accept the behaviour again", file.display()))
         .ok()?;
@@ -56,4 +64,19 @@ pub(super) fn load(project: &Project, commit: &str) -> Option<Texts> {
             .map(|(path, text)| (project.root.join(project.relative(&path)), text.into()))
             .collect(),
     )
+}
+
+/// Each format has its own file beside ours, so that of a later release is never opened or replaced.
+fn warn_of_newer_formats(own: &Path) {
+    for file in own.with_file_name("").read_dir().into_iter().flatten().flatten() {
+        if let Some(format) = format_of(&file.file_name().to_string_lossy())
+            && format > FORMAT
+        {
+            tracing::warn!("{} {}", file.path().display(), NewerFormat { found: format.to_string(), newest: FORMAT });
+        }
+    }
+}
+
+fn format_of(file_name: &str) -> Option<u64> {
+    file_name.strip_prefix("accepted-")?.strip_suffix(".json")?.parse().ok()
 }

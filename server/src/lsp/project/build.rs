@@ -3,9 +3,9 @@
 
 use super::test_verifier::TestVerifier;
 use crate::lsp::client::settings::ClientSettings;
-use bellwether::{
+use bellwether_campaign::Campaign;
+use bellwether_source::{
     compile::{Build, Unsaved},
-    fuzz::Campaign,
     project::{Project, ProjectError},
 };
 use std::{

@@ -14,14 +14,15 @@ use crate::{
     lsp::{client::phases::Clock, panics::panic_message, trust::REMEDY},
     seed::random_seed,
 };
-use bellwether::{
+use bellwether_campaign::{Campaign, Pool};
+use bellwether_finding::ignore_mistakes;
+use bellwether_fuzzer::{Options, Techniques};
+use bellwether_search::corpus::{exchange::Exchange, store::CorpusStore};
+use bellwether_source::{
     compile::{self, Build, Compiler, CompilerEvent, IncrementalCompiler, Timeouts, Toolchain, Unsaved, programs_in},
-    corpus::{exchange::Exchange, store::CorpusStore},
-    finding::ignore_mistakes,
-    fuzz::{Campaign, Options, Pool, Techniques},
     project::{Config, FileRole, Project, ProjectWarning, Run},
-    world::{unknown_contracts, unknown_harness_names},
 };
+use bellwether_world::world::{unknown_contracts, unknown_harness_names};
 use std::{
     collections::{BTreeMap, BTreeSet},
     panic::{AssertUnwindSafe, catch_unwind},
@@ -437,7 +438,8 @@ impl BuildLoop {
     fn apply_config(&mut self, campaign: &Campaign, build: &Build, config: &Config) -> bool {
         let now = (build.id.clone(), config.clone());
         // Force a rebase after an RPC failure, since the endpoint may have recovered.
-        let last = self.last.replace(now).filter(|_| bellwether::fork::usage().iter().all(|it| it.failure.is_none()));
+        let last =
+            self.last.replace(now).filter(|_| bellwether_fork::fork::usage().iter().all(|it| it.failure.is_none()));
         match last {
             Some((id, before)) if id == build.id && !Campaign::needs_rebase(&before, config) => {
                 campaign.configure(config);

@@ -7,9 +7,9 @@ use super::{
 };
 use crate::baseline::{self, Baseline};
 use anyhow::{Result, anyhow};
-use bellwether::{
+use bellwether_campaign::Campaign;
+use bellwether_source::{
     compile::{Build, Compiler, Timeouts, Toolchain, cache_folder},
-    fuzz::Campaign,
     project::Project,
 };
 use std::{

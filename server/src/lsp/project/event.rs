@@ -1,7 +1,10 @@
 //! A [`ProjectEvent`] comes from a project's builder thread or fuzzing threads.
 
 use super::{build::Built, measured::Measured, mutation::Mutated};
-use bellwether::{compile::CompilerEvent, finding::Finding, fuzz, harness::Harness};
+use bellwether_finding::Finding;
+use bellwether_fuzzer as fuzz;
+use bellwether_source::compile::CompilerEvent;
+use bellwether_world::harness::Harness;
 use std::sync::Arc;
 
 /// A project's id, assigned in order of opening and never reused.

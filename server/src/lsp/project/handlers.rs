@@ -11,13 +11,10 @@ use super::{
     timeline::Answer,
 };
 use crate::lsp::client::log::CLIENT_LOG;
-use bellwether::{
-    compile::CompilerEvent,
-    diff::DiffReport,
-    finding::Finding,
-    fuzz::{Event as Fuzzed, Remark},
-    project::Level,
-};
+use bellwether_diff::DiffReport;
+use bellwether_finding::Finding;
+use bellwether_fuzzer::{Event as Fuzzed, Remark};
+use bellwether_source::{compile::CompilerEvent, project::Level};
 use std::{
     sync::Arc,
     time::{Duration, Instant},

@@ -1,8 +1,9 @@
 //! [`Measured`] is a snapshot of a campaign's coverage and test results.
 
 use crate::lsp::client::test_item::{TestCounts, TestState};
-use bellwether::fuzz::{
-    Campaign, Survey,
+use bellwether_campaign::Campaign;
+use bellwether_fuzzer::{
+    Survey,
     verdict::{Test, TestStatus, Tests},
 };
 

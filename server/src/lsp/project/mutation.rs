@@ -7,11 +7,9 @@ use crate::{
     mutate::{EXECUTIONS, store_path},
     seed::random_seed,
 };
-use bellwether::{
-    compile::{Build, Compiler, Source, Timeouts, Toolchain, cache_folder},
-    fuzz::Lines,
-    mutate::{self, Mutant, Mutation, Options, Outcome},
-};
+use bellwether_fuzzer::Lines;
+use bellwether_mutate::{self as mutate, Mutant, Mutation, Options, Outcome};
+use bellwether_source::compile::{Build, Compiler, Source, Timeouts, Toolchain, cache_folder};
 use std::{
     collections::{BTreeSet, VecDeque},
     panic::{AssertUnwindSafe, catch_unwind},

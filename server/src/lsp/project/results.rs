@@ -9,16 +9,16 @@ use crate::lsp::{
     client::test_item::TestCounts,
     documents::{Documents, TrackedRange},
 };
-use bellwether::{
+use bellwether_campaign::IdleIgnore;
+use bellwether_diff::DiffReport;
+use bellwether_finding::{Finding, Pattern, distinct, patterns};
+use bellwether_fuzzer::{Remark, Survey};
+use bellwether_mutate::{Mutant, Outcome};
+use bellwether_source::{
     compile::{self, Build, ContractId, Source},
-    diff::DiffReport,
-    finding::{Finding, Pattern, distinct, patterns},
-    fuzz::{IdleIgnore, Remark, Survey},
-    harness::Harness,
-    mutate::{Mutant, Outcome},
-    project::FileRole,
-    project::Level,
+    project::{FileRole, Level},
 };
+use bellwether_world::harness::Harness;
 use std::{
     collections::{BTreeMap, BTreeSet},
     path::{Path, PathBuf},

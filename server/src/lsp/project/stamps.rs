@@ -1,10 +1,10 @@
 //! [`Stamps`] notice changes on disk for a client that does not watch files: a checkout, a move, an installed dependency.
 
-use bellwether::{
+use bellwether_source::{
     compile::Build,
     project::{CONFIG_FILE, Project, read_text},
-    recording,
 };
+use bellwether_world::recording;
 use std::{
     collections::BTreeMap,
     fs,

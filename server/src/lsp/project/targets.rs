@@ -2,10 +2,8 @@
 //! counts once. On request, unreached lines are shown as hints until the next save.
 
 use crate::lsp::client::status::Counts;
-use bellwether::{
-    compile::Span,
-    fuzz::{TargetReport, TargetState},
-};
+use bellwether_fuzzer::{TargetReport, TargetState};
+use bellwether_source::compile::Span;
 use std::{
     collections::BTreeMap,
     path::{Path, PathBuf},
@@ -129,7 +127,8 @@ impl TargetLines {
 
 /// The span of a 1-based line, without surrounding whitespace.
 fn line_of(text: &str, line: u32) -> Span {
-    let start = bellwether::compile::LineIndex::new(text).start(line.max(1)).map_or(text.len(), |start| start as usize);
+    let start =
+        bellwether_source::compile::LineIndex::new(text).start(line.max(1)).map_or(text.len(), |start| start as usize);
     let line = text[start..].split(['\n', '\r']).next().unwrap_or_default();
     let start = start + line.len() - line.trim_start().len();
     Span::new(start as u32, (start + line.trim().len()) as u32)

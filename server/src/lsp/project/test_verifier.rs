@@ -1,13 +1,13 @@
 //! Drafts and runs the generated tests of one build. A separate compiler is used, so that builds on save are not
 //! delayed.
 
-use bellwether::{
+use bellwether_finding::{Finding, GeneratedTest, RegressionError, TestFiles, Verified, VerifyError};
+use bellwether_fuzzer::shrunk;
+use bellwether_source::{
     compile::{Compiler, Timeouts, Toolchain, cache_folder},
-    finding::{Finding, GeneratedTest, RegressionError, TestFiles, Verified, VerifyError},
-    fuzz::shrunk,
-    input::Sequence,
     project::Project,
 };
+use bellwether_world::input::Sequence;
 use parking_lot::Mutex;
 use std::{collections::HashMap, path::PathBuf, sync::Arc};
 

@@ -2,7 +2,9 @@
 //! the last test, and the end of the edit's search. A second line has the share that each kind of work has had since the build.
 
 use crate::lsp::client::phases::{Clock, FIRST_OF_WORKERS, PHASES, Times};
-use bellwether::{compile::Build, finding::Finding, fuzz::Campaign};
+use bellwether_campaign::Campaign;
+use bellwether_finding::Finding;
+use bellwether_source::compile::Build;
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::{Arc, Weak},

@@ -2,7 +2,7 @@
 
 use super::results::Results;
 use crate::lsp::documents::Documents;
-use bellwether::finding::{Finding, ignored_lines};
+use bellwether_finding::{Finding, ignored_lines};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The ids of the findings that a comment in an open document ignores.

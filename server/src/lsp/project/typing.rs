@@ -2,7 +2,7 @@
 
 use super::FuzzedProject;
 use crate::lsp::{client::settings::ClientSettings, documents::Documents};
-use bellwether::{compile::is_complete, project::Run};
+use bellwether_source::{compile::is_complete, project::Run};
 use std::path::Path;
 
 impl FuzzedProject {

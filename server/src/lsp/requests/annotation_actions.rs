@@ -2,7 +2,7 @@
 
 use super::quick_fix::quick_fix;
 use crate::lsp::view::View;
-use bellwether::compile::AnnotationFix;
+use bellwether_source::compile::AnnotationFix;
 use std::path::Path;
 use tower_lsp_server::ls_types::{CodeActionOrCommand, Range, TextEdit};
 

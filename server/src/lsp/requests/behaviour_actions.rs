@@ -14,11 +14,9 @@ use crate::lsp::{
     project::results::Results,
     view::View,
 };
-use bellwether::{
-    diff::{Change, Version},
-    finding::BEHAVIOUR,
-    project::Level,
-};
+use bellwether_diff::{Change, Version};
+use bellwether_finding::BEHAVIOUR;
+use bellwether_source::project::Level;
 use serde_json::{Value, json};
 use std::path::Path;
 use tower_lsp_server::ls_types::{CodeAction, CodeActionKind, CodeActionOrCommand, Command, Range};

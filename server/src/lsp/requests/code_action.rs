@@ -17,7 +17,7 @@ use crate::lsp::{
     project::results::Results,
     view::View,
 };
-use bellwether::finding::Finding;
+use bellwether_finding::Finding;
 use serde_json::{Value, json};
 use std::path::Path;
 use tower_lsp_server::ls_types::{

@@ -1,7 +1,7 @@
 //! `textDocument/completion`: the keywords and names in annotations. Solidity itself is left to other extensions.
 
 use crate::lsp::view::View;
-use bellwether::compile::{NameKind, annotation_completions};
+use bellwether_source::compile::{NameKind, annotation_completions};
 use std::path::Path;
 use tower_lsp_server::ls_types::{
     CompletionItem, CompletionItemKind, CompletionResponse, CompletionTextEdit, Position, Range, TextEdit,

@@ -18,7 +18,8 @@ use crate::lsp::{
     uri::path_of,
     view::View,
 };
-use bellwether::{finding::Finding, project::Project};
+use bellwether_finding::Finding;
+use bellwether_source::project::Project;
 use serde::Deserialize;
 use serde_json::Value;
 use tower_lsp_server::ls_types::{ExecuteCommandParams, MessageType, Range, Uri};

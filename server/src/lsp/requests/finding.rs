@@ -1,7 +1,8 @@
 //! `bellwether/trace` and `bellwether/finding`: a finding by its id, as the trace of its calls or as JSON.
 
 use crate::lsp::{project::results::Results, view::View};
-use bellwether::{finding::Finding, project::Project};
+use bellwether_finding::Finding;
+use bellwether_source::project::Project;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use tower_lsp_server::ls_types::Uri;

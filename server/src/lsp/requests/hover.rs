@@ -8,11 +8,9 @@ use crate::lsp::{
     mutants,
     view::View,
 };
-use bellwether::{
-    finding::{Finding, Step, escape_markdown, told_setup_calls},
-    harness::{Harness, Member},
-    report::counted,
-};
+use bellwether_finding::{Finding, StoryStep, escape_markdown, told_setup_calls};
+use bellwether_report::counted;
+use bellwether_world::harness::{Harness, Member};
 use std::{fmt::Write, path::Path};
 use tower_lsp_server::ls_types::{Hover, HoverContents, MarkupContent, MarkupKind, Position, Range};
 
@@ -164,7 +162,7 @@ fn render(finding: &Finding, detail: Detail, markdown: bool, view: &View) -> Str
 }
 
 /// A link to the definition of a step's function or, for a deployment, its contract.
-fn link(finding: &Finding, step: &Step, documents: &Documents) -> Option<String> {
+fn link(finding: &Finding, step: &StoryStep, documents: &Documents) -> Option<String> {
     let build = &finding.harness.build;
     let (source, span) =
         step.definition.map_or_else(|| build.shown_at(finding.harness.contract), |it| build.shown_range(it));

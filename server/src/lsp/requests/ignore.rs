@@ -3,10 +3,8 @@
 
 use super::file_edits::insertion;
 use crate::lsp::{client::capabilities::Capabilities, documents::Documents, project::results::Results};
-use bellwether::{
-    compile::{Comments, Source, Span},
-    finding::Finding,
-};
+use bellwether_finding::Finding;
+use bellwether_source::compile::{Comments, Source, Span};
 use ropey::Rope;
 use tower_lsp_server::ls_types::{Position, Range, TextEdit, Uri, WorkspaceEdit};
 

@@ -2,7 +2,7 @@
 //! finding's line, and on other lines with `inlayValues`.
 
 use crate::lsp::{documents::TrackedRange, view::View};
-use bellwether::finding::Finding;
+use bellwether_finding::Finding;
 use std::{collections::BTreeMap, path::Path};
 use tower_lsp_server::ls_types::{InlayHint, InlayHintLabel, Position, Range};
 

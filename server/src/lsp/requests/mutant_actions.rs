@@ -17,10 +17,8 @@ use crate::{
         view::View,
     },
 };
-use bellwether::{
-    finding::GeneratedTest,
-    mutate::{self, Mutation, Options},
-};
+use bellwether_finding::GeneratedTest;
+use bellwether_mutate::{self as mutate, Mutation, Options};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::{path::Path, sync::Arc};

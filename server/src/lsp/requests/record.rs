@@ -6,7 +6,7 @@ use crate::lsp::{
     project::build::Compiled,
     view::View,
 };
-use bellwether::project::{Project, read_text};
+use bellwether_source::project::{Project, read_text};
 use serde_json::{Value, json};
 use std::{
     io::{self, BufRead, BufReader},

@@ -5,7 +5,7 @@ use crate::lsp::{
     test_items,
     view::View,
 };
-use bellwether::finding::Finding;
+use bellwether_finding::Finding;
 use serde::{Deserialize, Serialize};
 
 pub(crate) const METHOD: &str = "bellwether/runTest";

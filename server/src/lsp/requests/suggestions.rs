@@ -9,11 +9,9 @@ use crate::{
     },
     seed::random_seed,
 };
-use bellwether::{
-    compile::{Build, Span},
-    harness::HarnessKind,
-    suggest::{Suggestion, Suggestions},
-};
+use bellwether_rules::{Suggestion, Suggestions};
+use bellwether_source::compile::{Build, Span};
+use bellwether_world::harness::HarnessKind;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::{

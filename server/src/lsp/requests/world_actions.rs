@@ -2,13 +2,15 @@
 
 use super::{file_edits, record};
 use crate::lsp::{client::command::SHOW_TEST, lenses::head, project::results::Results, view::View};
-use bellwether::{
-    code::Programs,
+use bellwether_evm::code::Programs;
+use bellwether_finding::{FileChange, TestFiles, scaffold};
+use bellwether_source::{
     compile::{Build, ContractId, SourceRange},
-    finding::{FileChange, TestFiles, scaffold},
+    project::{CONFIG_FILE, Project},
+};
+use bellwether_world::{
     harness::{Harness, HarnessKind},
     input::Setup,
-    project::{CONFIG_FILE, Project},
 };
 use ropey::Rope;
 use serde_json::json;

@@ -22,9 +22,10 @@ pub(super) struct Run {
 impl Workspace {
     pub(super) fn new(node: &Node, sources: &[(&str, &str)]) -> Self {
         let workspace = Self(tempfile::tempdir().unwrap());
-        let names = bellwether::evm::cheatcodes().map(|it| it.name());
+        let names = bellwether_evm::evm::cheatcodes().map(|it| it.name());
         let used = Vec::from_iter(names.filter(|name| sources.iter().any(|it| it.1.contains(&format!("vm.{name}(")))));
-        let (interface, address) = (bellwether::evm::cheatcode_interface(&used), bellwether::evm::CHEATCODE_ADDRESS);
+        let (interface, address) =
+            (bellwether_evm::evm::cheatcode_interface(&used), bellwether_evm::evm::CHEATCODE_ADDRESS);
         workspace
             .write("test/Vm.sol", &format!("pragma solidity ^0.8.20;\n{interface}Vm constant vm = Vm({address});"));
         workspace.write("src/Interfaces.sol", include_str!("Interfaces.sol"));

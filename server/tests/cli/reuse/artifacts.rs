@@ -2,7 +2,7 @@
 
 use super::workspace::{Editor, SOLC, Workspace};
 use crate::support::forge::forge_command;
-use bellwether::compile::Build;
+use bellwether_source::compile::Build;
 use serde_json::{Value, json};
 use std::{fs, process::Command, time::Duration};
 

@@ -1,8 +1,8 @@
 //! Old compilers shift the source maps of a contract that is compiled together with its factory.
 
-use crate::{client::project::Project as Files, support::cache::solc_outputs};
-use bellwether::{
-    compile::{Compiler, Timeouts, Toolchain, default_cache},
+use crate::{client::project::Project as Files, support::compilers::toolchain};
+use bellwether_source::{
+    compile::{Compiler, default_cache},
     project::Project,
 };
 
@@ -10,7 +10,7 @@ use bellwether::{
 fn a_factory_does_not_change_the_source_map_of_its_product() {
     let product = "pragma solidity 0.5.17;
         contract A { uint128 a; uint128 b; function f(uint128 x) external { a += x; b -= a; } }";
-    let toolchain = Toolchain::storing_outputs(Timeouts::default(), solc_outputs());
+    let toolchain = toolchain();
     let [alone, created] = ["", "contract Factory { function f() external { new A(); } }"].map(|factory| {
         let text = format!("{product}{factory}");
         let files = Files::files(&[("foundry.toml", "[profile.default]\noptimizer = true"), ("src/A.sol", &text)]);

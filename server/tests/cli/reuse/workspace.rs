@@ -1,7 +1,7 @@
 //! A project in a repository, with a compiler that logs its inputs.
 
 use crate::{changed::Repository, support::forge};
-use bellwether::{
+use bellwether_source::{
     compile::{Build, Compiler, CompilerEvent, IncrementalCompiler},
     project::{Config, Project},
 };

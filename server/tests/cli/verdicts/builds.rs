@@ -146,7 +146,7 @@ fn every_hardhat_config_is_read_and_marks_a_root_in_the_editors() {
         include_str!("../../../../editors/helix/languages.toml"),
         include_str!("../../../../editors/nvim/lsp/bellwether.lua"),
     ];
-    for name in bellwether::project::Project::HARDHAT_CONFIGS {
+    for name in bellwether_source::project::Project::HARDHAT_CONFIGS {
         assert!(editors.iter().all(|text| text.contains(name)), "{name}");
     }
     for (extension, export) in [
@@ -164,7 +164,7 @@ fn every_hardhat_config_is_read_and_marks_a_root_in_the_editors() {
             ("code/A.sol", ""),
             ("drafts/B.sol", ""),
         ]);
-        let opened = bellwether::project::Project::open(&project.path("code/A.sol"), None).unwrap();
+        let opened = bellwether_source::project::Project::open(&project.path("code/A.sol"), None).unwrap();
         assert_eq!(
             Vec::from_iter(opened.files().iter().map(|it| opened.relative(it))),
             ["code/A.sol"],

@@ -5,7 +5,7 @@ use crate::{
     base::Repository,
     client::{Client, project::Project, uri},
 };
-use bellwether::compile::{folder_of_spelling, project_folder};
+use bellwether_source::compile::{folder_of_spelling, project_folder};
 use serde_json::{Value, json};
 use std::{
     fs,
@@ -198,6 +198,6 @@ fn no_spelling_lets_an_import_leave_an_untrusted_workspace() {
 #[test]
 fn remappings_are_read_with_any_line_ending() {
     let project = Project::files(&[("remappings.txt", "a/=x/\rb/=y/\r\nc/=z/\n")]);
-    let remappings = bellwether::project::Project::load(&project.root()).unwrap().remappings;
+    let remappings = bellwether_source::project::Project::load(&project.root()).unwrap().remappings;
     assert_eq!(Vec::from_iter(remappings.iter().map(|it| &it.name)), ["a/", "b/", "c/"]);
 }

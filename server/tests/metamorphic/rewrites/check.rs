@@ -9,7 +9,7 @@ use crate::metamorphic::{
     plan::{Plan, Tally},
     workspace::Workspace,
 };
-use bellwether::compile::{Build, Contract};
+use bellwether_source::compile::{Build, Contract};
 use rand::{SeedableRng, seq::IndexedRandom};
 use rand_chacha::ChaCha8Rng;
 use serde_json::Value;

@@ -4,8 +4,8 @@ use super::{
     expressions::{is_value_type, is_without_effects},
     site::{Rewrite, Site},
 };
-use bellwether::compile::Span;
-use bellwether_source::syntax::{Syntax, Tree};
+use bellwether_source::compile::Span;
+use bellwether_syntax::{Syntax, Tree};
 use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 

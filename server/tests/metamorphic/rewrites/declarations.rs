@@ -1,8 +1,8 @@
 //! Rewrites of names and of inheritance.
 
 use super::site::{Rewrite, Site};
-use bellwether::compile::{SourceId, Span};
-use bellwether_source::syntax::{Syntax, Tree, tokens::tokens};
+use bellwether_source::compile::{SourceId, Span};
+use bellwether_syntax::{Syntax, Tree, tokens::tokens};
 use rand::seq::IteratorRandom;
 use rand_chacha::ChaCha8Rng;
 use std::collections::BTreeSet;

@@ -1,8 +1,8 @@
 //! The rewrite of a state variable's type, and what it and others ask about expressions.
 
 use super::site::{Rewrite, Site};
-use bellwether::compile::Span;
-use bellwether_source::syntax::{Syntax, Tree};
+use bellwether_source::compile::Span;
+use bellwether_syntax::{Syntax, Tree};
 use rand::seq::IteratorRandom;
 use rand_chacha::ChaCha8Rng;
 

@@ -1,8 +1,8 @@
 //! A [`Site`] is the contract that a rewrite changes, and a [`Rewrite`] holds the edits.
 
 use crate::metamorphic::edits::Sources;
-use bellwether::compile::{Build, Source, Span};
-use bellwether_source::{compile::Semantics, syntax::Tree};
+use bellwether_source::compile::{Build, Semantics, Source, Span};
+use bellwether_syntax::Tree;
 use std::{collections::BTreeMap, path::Path};
 
 pub(super) struct Site<'a> {

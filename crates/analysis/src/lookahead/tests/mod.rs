@@ -101,9 +101,10 @@ impl Deployed {
             target: CallTarget::Create(address, init),
             value: U256::ZERO,
             moment,
+            gas_limit: None,
             scripted: None,
         };
-        let outcome = executor.run(&Snapshot::empty(moment), &call);
+        let outcome = executor.execute(&Snapshot::empty(moment), &call);
         assert_eq!(outcome.status, Status::Success, "it is deployed");
         let state = executor.commit();
         executor.set_detailed(true);
@@ -117,8 +118,15 @@ impl Deployed {
 
     fn call(&mut self, data: &[u8]) -> Outcome {
         let target = CallTarget::Account(self.address, Bytes::copy_from_slice(data));
-        let call = Call { sender: SENDER, target, value: U256::ZERO, moment: self.state.moment(), scripted: None };
-        self.executor.run(&self.state, &call)
+        let call = Call {
+            sender: SENDER,
+            target,
+            value: U256::ZERO,
+            moment: self.state.moment(),
+            gas_limit: None,
+            scripted: None,
+        };
+        self.executor.execute(&self.state, &call)
     }
 
     /// The block at a label.

@@ -2,10 +2,8 @@
 //! or inherited function keeps its identity.
 
 use crate::code::program::Program;
-use bellwether_source::{
-    compile::{Build, Contract, Node, NodeKind, SourceId, Span},
-    syntax::tokens::{tokens, without_comments},
-};
+use bellwether_source::compile::{Build, Contract, Node, NodeKind, SourceId, Span};
+use bellwether_syntax::tokens::{tokens, without_comments};
 use std::{
     collections::{BTreeMap, HashMap, hash_map::DefaultHasher},
     hash::{Hash, Hasher},

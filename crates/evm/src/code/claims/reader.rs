@@ -12,13 +12,11 @@ use crate::code::{
     program::{Program, Stage},
 };
 use alloy_primitives::U256;
-use bellwether_source::{
-    compile::{
-        Build, Contract, ContractDeclaration, ContractId, ContractView, Node, NodeKind, Placements, SourceId,
-        SourceRange, Span, WrittenHash,
-    },
-    syntax::Tree,
+use bellwether_source::compile::{
+    Build, Contract, ContractDeclaration, ContractId, ContractView, Node, NodeKind, Placements, SourceId, SourceRange,
+    Span, WrittenHash,
 };
+use bellwether_syntax::Tree;
 use revm::bytecode::opcode;
 use std::{
     cell::{LazyCell, OnceCell},

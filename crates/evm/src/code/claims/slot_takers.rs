@@ -1,9 +1,7 @@
 //! [`SlotTakers`] finds the functions that use a parameter as a slot, and the calls that run them.
 
-use bellwether_source::{
-    compile::{Build, ContractView, Placements, SlotCall, SlotParameter, SourceId},
-    syntax::Tree,
-};
+use bellwether_source::compile::{Build, ContractView, Placements, SlotCall, SlotParameter, SourceId};
+use bellwether_syntax::Tree;
 use std::collections::BTreeSet;
 
 pub(super) struct SlotTakers<'a> {

@@ -10,7 +10,7 @@ use bellwether_source::compile::{
     Build, Contract, ContractId, Declarations, DeclaredContract, SourceId, SourceRange, StructDeclaration,
     VariableDeclaration,
 };
-use bellwether_source::syntax::natspec_tag;
+use bellwether_syntax::natspec_tag;
 use std::collections::{BTreeMap, BTreeSet};
 
 const RENAMED_FROM: &str = "@custom:oz-renamed-from";

@@ -1,10 +1,8 @@
 //! Finds the Solidity expression of a frame's latest call. This works with all instruments off.
 
 use crate::code::{Programs, Stage};
-use bellwether_source::{
-    compile::{Build, SourceRange},
-    syntax::{Syntax, Tree},
-};
+use bellwether_source::compile::{Build, SourceRange};
+use bellwether_syntax::{Syntax, Tree};
 use revm::interpreter::{interpreter::ExtBytecode, interpreter_types::Jumps};
 
 /// The source range of the call that a frame is making, or has just returned from.

@@ -106,8 +106,9 @@ impl Executor {
         self.runs
     }
 
-    /// The last call; `None` before the first.
-    pub fn call(&self) -> Option<&Call> {
+    /// The last call, without its gas limit; `None` before the first.
+    #[doc(hidden)]
+    pub fn last_call(&self) -> Option<&Call> {
         self.call.as_ref()
     }
 

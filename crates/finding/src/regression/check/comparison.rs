@@ -109,7 +109,8 @@ fn of_output(terms: &Terms<'_, '_>, law: &Law, data: &[u8]) -> Check {
         _ => state,
     });
     // A typed call that reverts would end the test before its assertion.
-    let succeeds = law.given.is_empty() || last.harness.executor().run(&given, &last.call).status == Status::Success;
+    let succeeds =
+        law.given.is_empty() || last.harness.executor().execute(&given, &last.call).status == Status::Success;
     let (ending, claims) = output::returns(terms.writer, last, data, succeeds);
     let after = match law.relation {
         Relation::Differs => {

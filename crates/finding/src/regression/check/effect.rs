@@ -134,7 +134,7 @@ fn no_failure(terms: &Terms<'_, '_>, failure: CheckFailure) -> Check {
 /// During the callback, a view must revert, or return what it returns before or after the call.
 fn no_stale_read(terms: &mut Terms<'_, '_>, query: &Query) -> Result<Check> {
     let (writer, call) = (terms.writer, terms.replayed.last.transaction.as_ref());
-    let attacker = call.and_then(|call| call.reaction.as_ref()).ok_or(RegressionError::Gone)?.account;
+    let attacker = call.and_then(|call| call.callback.as_ref()).ok_or(RegressionError::Gone)?.account;
     let (callee, data) = (writer.address(query.contract), terms.calldata(query));
     let [before, afterwards, seen, is_stable] = ["before", "afterwards", "seen", "isStable"].map(|it| writer.local(it));
     Ok(Check {

@@ -1,6 +1,6 @@
 //! Breaks a statement that is too long for one line where `forge fmt` breaks it, and escapes paths and comments.
 
-use bellwether_source::syntax::tokens::tokens;
+use bellwether_syntax::tokens::tokens;
 use bellwether_world::input::print;
 use std::fmt::Write;
 

@@ -72,7 +72,7 @@ impl<'a> Rehearsal<'a> {
             if !needs.blocks {
                 call.moment.number = now.number;
             }
-            let outcome = self.executor.run(&state, &call);
+            let outcome = self.executor.execute(&state, &call);
             self.gas += outcome.gas;
             let (observation, signatures) = (self.executor.observation(), self.executor.signatures());
             let digests = signatures.iter().map(|signature| signature.digest).collect();

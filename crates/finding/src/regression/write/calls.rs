@@ -22,7 +22,7 @@ use alloy_primitives::{Address, U256, hex};
 use bellwether_evm::evm::{CHEATCODE_ADDRESS, DEFAULT_SENDER};
 use bellwether_world::{
     harness::Action,
-    input::{Deed, FunctionKind, InstanceId, SetupStep, Transaction, encode::decode, print::amount},
+    input::{CallbackAction, FunctionKind, InstanceId, SetupStep, Transaction, encode::decode, print::amount},
 };
 
 /// The number of local variables from which the arguments of a call get a scope of their own, to spare the stack.
@@ -149,7 +149,7 @@ impl Writer<'_> {
             None => form.write(role, &mut step),
         }
         let is_crowded = self.is_set_up || locals >= MAX_LOCALS && created.is_none();
-        match !arguments.is_empty() && is_crowded && call.reaction.is_none() && !matches!(role, Role::Checked(_)) {
+        match !arguments.is_empty() && is_crowded && call.is_plain() && !matches!(role, Role::Checked(_)) {
             true => step.act = vec![Statement::Block(String::new(), [arguments, step.act].concat())],
             false => step.prepare = [arguments, step.prepare].concat(),
         }
@@ -186,7 +186,7 @@ impl Writer<'_> {
 
     fn form(&self, call: &Transaction, replayed: &ReplayedStep, role: Role<'_>) -> Form {
         let (callee, check) = (self.callee(call), if let Role::Checked(check) = role { Some(check) } else { None });
-        let limit = call.gas_limit().map(|gas| grouped(&gas.to_string()));
+        let limit = call.gas_limit.map(|gas| grouped(&gas.to_string()));
         let gas = limit.as_deref().or(check.and_then(|check| check.gas));
         let (address, options) = (self.address(callee), options(call.value, gas));
         let result = match check.map(|it| &it.ending) {
@@ -194,7 +194,7 @@ impl Writer<'_> {
             _ => replayed.created.filter(|_| check.is_none()).map(|_| "address"),
         };
         // Any call makes the attacker's contract act.
-        if call.reaction.as_ref().is_some_and(|reaction| reaction.account == callee) {
+        if call.callback.as_ref().is_some_and(|callback| callback.account == callee) {
             return Form::LowLevel(format!("{address}.call{options}(\"\")"));
         }
         let may_be_typed = replayed.before.has_code(callee)
@@ -315,16 +315,16 @@ impl Writer<'_> {
 
     /// Turns an account into the attacker's contract, if the call has a callback.
     fn attacker(&self, call: &Transaction, role: Role<'_>, step: &mut TestStep) {
-        let Some(reaction) = call.callback() else { return };
-        let (contract, callbacks) = match &reaction.deed {
-            Deed::Refuse => ("Rejecter", Vec::new()),
-            Deed::BurnGas => ("GasBurner", Vec::new()),
-            Deed::Bomb => ("ReturnBomb", Vec::new()),
-            Deed::Answer => ("Attacker", Vec::new()),
-            Deed::Repeat => ("Attacker", vec![call]),
-            Deed::Call(_) => ("Attacker", call.callback_calls().collect()),
+        let Some(callback) = call.callback.as_deref() else { return };
+        let (contract, callbacks) = match &callback.action {
+            CallbackAction::Revert => ("Rejecter", Vec::new()),
+            CallbackAction::BurnGas => ("GasBurner", Vec::new()),
+            CallbackAction::Bomb => ("ReturnBomb", Vec::new()),
+            CallbackAction::Answer => ("Attacker", Vec::new()),
+            CallbackAction::Repeat => ("Attacker", vec![call]),
+            CallbackAction::Call(_) => ("Attacker", call.callback_calls().collect()),
         };
-        let account = self.address(reaction.account);
+        let account = self.address(callback.account);
         step.prepare.push(simple!("vm.etch({account}, type({contract}).runtimeCode)"));
         let attacker = format!("Attacker(payable({account}))");
         let read = if let Role::Checked(check) = role { check.read_in_callback.as_ref() } else { None };
@@ -333,7 +333,7 @@ impl Writer<'_> {
             let (callee, value) = (self.address(self.callee(callback)), amount(callback.value));
             step.prepare.push(simple!("{attacker}.callBack({callee}, {value}, {})", self.data(callback)));
         }
-        let answer = reaction.answer.filter(|_| contract == "Attacker");
+        let answer = callback.answer.filter(|_| contract == "Attacker");
         step.prepare.extend(answer.map(|word| simple!("{attacker}.answerWith({word:#066x})")));
     }
 }

@@ -101,7 +101,7 @@ impl Writer<'_> {
             self.types.borrow().own_proxy.is_some() && !matches!(self.place(deployment), Place::Fixed(_));
         let is_plain = (call.call.target, call.sender, call.env) == (id, deployment.sender, EnvStep::default())
             && call.value.is_zero()
-            && call.reaction.is_none()
+            && call.is_plain()
             && replayed.succeeded
             && replayed.signatures.is_empty();
         let needs_itself = call.names(calls.instance(id).address, calls);

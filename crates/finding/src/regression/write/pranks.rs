@@ -1,7 +1,7 @@
 //! Lays out steps: consecutive steps of one sender share a prank, and steps that repeat for each account become a loop.
 
 use crate::regression::model::{Statement, TestStep, simple};
-use bellwether_source::syntax::tokens::renamed;
+use bellwether_syntax::tokens::renamed;
 use bellwether_world::world::ACTORS;
 
 /// The state variable with all accounts.

@@ -5,9 +5,9 @@ pub(crate) mod claims;
 mod control;
 mod depositors;
 pub(crate) mod inflation;
-pub(crate) mod reentry;
+pub mod reentry;
 pub(crate) mod rounding;
-pub(crate) mod theft;
+pub mod theft;
 
 use self::control::{Cause, is_riskless};
 use super::{
@@ -34,7 +34,7 @@ use crate::{
 };
 use alloy_primitives::{Address, U256};
 use bellwether_world::{
-    input::{Deed, EnvStep, FunctionKind, Transaction},
+    input::{CallbackAction, EnvStep, FunctionKind, Transaction},
     world::is_actor,
 };
 
@@ -105,8 +105,8 @@ fn explained(lab: &mut Lab<'_>, scenario: &Scenario, found: Gain) -> Judgement {
 /// The contract trusts a caller-supplied contract, and pays out deposits.
 fn own_contract(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, found: &Gain) -> Option<Cause> {
     let (table, call) = (&lab.harness.calls, scenario.calls.last()?);
-    call.reaction.as_ref().filter(|reaction| {
-        reaction.account == call.sender && reaction.deed == Deed::Answer && reaction.answer.is_some()
+    call.callback.as_ref().filter(|callback| {
+        callback.account == call.sender && callback.action == CallbackAction::Answer && callback.answer.is_some()
     })?;
     // A router forwards its leftover balance, which is not a deposit.
     let is_deposit = |it: &Transaction| {
@@ -117,7 +117,7 @@ fn own_contract(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, found: &Gai
             || !lab.runner.ledger(record).change(found.asset, callee(table, call)).is_positive()
     });
     let mut silent = call.clone();
-    silent.reaction.as_mut()?.answer = Some(U256::ZERO);
+    silent.callback.as_mut()?.answer = Some(U256::ZERO);
     (are_deposits && gain(lab, &lab.vary(scenario, &[Replace(scenario.last(), vec![silent])])).is_none()).then_some((
         "the contract trusts a contract that the caller names",
         from,
@@ -131,7 +131,7 @@ fn refund(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, found: &Gain) -> 
     let seller = payer(ledger, found.asset).filter(|it| is_actor(*it) && found.asset.token().is_some())?;
     let unpaid = Transaction {
         value: U256::ZERO,
-        ..scenario.calls.last().filter(|call| from == scenario.last() && call.reaction.is_none())?.clone()
+        ..scenario.calls.last().filter(|call| from == scenario.last() && call.is_plain())?.clone()
     };
     (received(ledger, seller).is_none() && lab.success(scenario, &[Replace(scenario.last(), vec![unpaid])]).is_none())
         .then_some(("the buyer gets the price back", from, "Pay the seller."))

@@ -18,7 +18,7 @@ use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::selectors::{BALANCE_OF, TRANSFER, TRANSFER_FROM};
 use bellwether_source::project::Level;
 use bellwether_world::{
-    input::{Deed, Reaction, Transaction},
+    input::{Callback, CallbackAction, Transaction},
     world::users,
 };
 use std::collections::BTreeSet;
@@ -38,17 +38,21 @@ pub struct Reentry {
 }
 
 /// An attack that gains ether.
-pub(crate) fn ether_gain(lab: &mut Lab<'_>, violation: &Violation) -> Judgement<Reentry> {
+pub fn ether_gain(lab: &mut Lab<'_>, violation: &Violation) -> Judgement<Reentry> {
     judged(lab, |lab| {
         let scenario = lab.scenario()?;
         let judge = |lab: &mut Lab<'_>, attack| gains_ether(lab, attack, violation);
-        let gain = if lab.has_reaction() { judge(lab, scenario) } else { on_deposits(lab, scenario, violation, judge) };
+        let gain = if lab.has_callback_or_gas_limit() {
+            judge(lab, scenario)
+        } else {
+            on_deposits(lab, scenario, violation, judge)
+        };
         gain.map(Judgement::Violated)
     })
 }
 
 /// An attack after which the attacker has more assets or internal balances than after any order or subset of its calls.
-pub(crate) fn any_gain(lab: &mut Lab<'_>, violation: &Violation) -> Judgement<Vec<Transaction>> {
+pub fn any_gain(lab: &mut Lab<'_>, violation: &Violation) -> Judgement<Vec<Transaction>> {
     judged(lab, |lab| {
         let mut uncashed = None;
         let cashed = on_balances(lab, lab.scenario()?, violation, |lab, attack| {
@@ -69,11 +73,11 @@ pub(crate) fn any_gain(lab: &mut Lab<'_>, violation: &Violation) -> Judgement<Ve
 }
 
 fn gains_ether(lab: &mut Lab<'_>, attack: Scenario, violation: &Violation) -> Option<Reentry> {
-    let open = attack.calls.iter().rposition(|call| call.reaction.is_some())?;
+    let open = attack.calls.iter().rposition(|call| call.callback.is_some())?;
     let actor = attack.calls[open]
-        .reaction
+        .callback
         .as_ref()
-        .filter(|reaction| attack.calls[open].at != Some(reaction.account))?
+        .filter(|callback| attack.calls[open].at != Some(callback.account))?
         .account;
     let attackers = Vec::from_iter(BTreeSet::from_iter(attack.calls[open..].iter().map(|it| it.sender).chain([actor])));
     let run = lab.sighting(&attack, violation)?.run;
@@ -108,9 +112,9 @@ fn gains_ether(lab: &mut Lab<'_>, attack: Scenario, violation: &Violation) -> Op
 fn token_entries(lab: &mut Lab<'_>, attack: &Scenario, run: &Run, actor: Address) -> Option<BTreeSet<(Address, U256)>> {
     run.calls.iter().find(|it| it.target == actor && it.selector().is_some_and(|it| TOKEN_CALLS.contains(&it)))?;
     let outer = &attack.calls[attack.last()];
-    let reaction = Some(Box::new(Reaction { deed: Deed::Answer, ..*outer.reaction.as_deref()? }));
+    let callback = Some(Box::new(Callback { action: CallbackAction::Answer, ..*outer.callback.as_deref()? }));
     let sender = if outer.sender == actor { users().find(|user| *user != actor)? } else { outer.sender };
-    let plain = Replace(attack.last(), vec![Transaction { sender, reaction, ..outer.clone() }]);
+    let plain = Replace(attack.last(), vec![Transaction { sender, callback, ..outer.clone() }]);
     let run = lab.runner.run(&lab.vary(attack, &[plain]))?;
     Some(run.last().before.changes(run.end()).into_iter().map(|change| (change.0, change.1)).collect())
 }
@@ -118,7 +122,7 @@ fn token_entries(lab: &mut Lab<'_>, attack: &Scenario, run: &Run, actor: Address
 /// The proof of a gain, and whether the attacker can cash it in.
 fn is_ahead(lab: &mut Lab<'_>, attack: &Scenario, violation: &Violation) -> Option<(Counterfactual, bool)> {
     let (run, open) = (lab.sighting(attack, violation)?.run, attack.last());
-    let actor = attack.calls[open].reaction.as_ref()?.account;
+    let actor = attack.calls[open].callback.as_ref()?.account;
     let mut interventions = flatten::orders(lab.harness, attack, open);
     interventions.extend(flatten::subsets(lab.harness, attack));
     let observables = &[Observable::Storage, Observable::Holdings(vec![actor])];
@@ -141,7 +145,7 @@ fn is_ahead(lab: &mut Lab<'_>, attack: &Scenario, violation: &Violation) -> Opti
         _ => false,
     })?;
     // Minting directly on a token models a purchase.
-    let buys = attack.calls[open].call_back().is_some_and(|it| lab.subject.is_of_other_token(it.call))
+    let buys = attack.calls[open].callback_call().is_some_and(|it| lab.subject.is_of_other_token(it.call))
         && Transfer::all(&run.last().outcome.logs).any(|it| it.from.is_zero() && it.to != actor);
     let pays = buys || lab.runner.ledger(run.last()).has_loss(&[actor]) || account_storage::is_debited(actor, &run);
     if pays && flatten::expects_callback(lab, attack) {

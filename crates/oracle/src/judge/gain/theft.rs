@@ -48,7 +48,7 @@ pub struct Theft {
 }
 
 /// The theft at a violation, if every user can commit it without another account's consent.
-pub(crate) fn theft(lab: &mut Lab<'_>, violation: &Violation) -> Judgement<Theft> {
+pub fn theft(lab: &mut Lab<'_>, violation: &Violation) -> Judgement<Theft> {
     judged(lab, |lab| {
         let payout = Payout::of(lab, &lab.last_call()?, violation)?;
         let whole = lab.scenario()?;

@@ -17,7 +17,7 @@ pub(super) fn rejects_input(lab: &Lab<'_>, violation: &Violation, grounds: &Grou
     let mut executor = harness.executor();
     executor.set_detailed(true);
     let call = harness.call(Action::Call(last.transaction), last.before.moment());
-    let outcome = executor.run(&last.before, &call);
+    let outcome = executor.execute(&last.before, &call);
 
     // The sender may have had the call forwarded, by a wallet or a proposal.
     let sent =
@@ -47,5 +47,5 @@ pub(super) fn rejects_input(lab: &Lab<'_>, violation: &Violation, grounds: &Grou
         value: U256::ZERO,
         ..call
     };
-    Some(is_forwarded && !outcome.output.is_empty() && executor.run(&last.start, &direct).output == outcome.output)
+    Some(is_forwarded && !outcome.output.is_empty() && executor.execute(&last.start, &direct).output == outcome.output)
 }

@@ -4,10 +4,8 @@
 use super::frame_position::Walker;
 use crate::witness::Place;
 use bellwether_evm::code::BlockId;
-use bellwether_source::{
-    compile::{Build, ContractKind, NodeKind, SourceRange, wrapped_file},
-    syntax::Syntax,
-};
+use bellwether_source::compile::{Build, ContractKind, NodeKind, SourceRange, wrapped_file};
+use bellwether_syntax::Syntax;
 
 /// Whether a place is in a pure function of a library that computes a result. A function without one is a check of its own.
 pub(super) fn is_guard(build: &Build, place: &Place) -> bool {

@@ -19,10 +19,8 @@ use bellwether_evm::{
     code::{Block, BlockId, Exit, Program, ProgramId},
     evm::Failure,
 };
-use bellwether_source::{
-    compile::{Build, NodeKind, SourceRange, Span},
-    syntax,
-};
+use bellwether_source::compile::{Build, NodeKind, SourceRange, Span};
+use bellwether_syntax as syntax;
 use revm::bytecode::opcode;
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -14,10 +14,8 @@ use bellwether_evm::{
     code::{BlockId, Program, ProgramId, Programs, Stage},
     evm::BlockVisit,
 };
-use bellwether_source::{
-    compile::{Build, ContractView, Node, NodeKind, SourceRange, Span},
-    syntax::Tree,
-};
+use bellwether_source::compile::{Build, ContractView, Node, NodeKind, SourceRange, Span};
+use bellwether_syntax::Tree;
 use revm::bytecode::opcode;
 use std::{
     cell::OnceCell,

@@ -2,10 +2,8 @@
 //! definition that a call names, and the functions that a frame may have been called for.
 
 use bellwether_evm::code::Program;
-use bellwether_source::{
-    compile::{Build, Node, NodeKind, SourceId, SourceRange},
-    syntax,
-};
+use bellwether_source::compile::{Build, Node, NodeKind, SourceId, SourceRange};
+use bellwether_syntax as syntax;
 use std::collections::BTreeMap;
 
 /// An index of the nodes of all sources.

@@ -1,16 +1,14 @@
 //! Fills the cache from another tool's artifacts. solc only analyses those files.
 
-use crate::{
-    compile::{
-        artifacts::Reused,
-        closures::FileId,
-        compiled::{CompiledFile, Embedding},
-        graph::Graph,
-        inlining::Inputs,
-        link,
-    },
-    syntax::ContractKind,
+use crate::compile::{
+    artifacts::Reused,
+    closures::FileId,
+    compiled::{CompiledFile, Embedding},
+    graph::Graph,
+    inlining::Inputs,
+    link,
 };
+use bellwether_syntax::ContractKind;
 use serde_json::{Value, json};
 use std::{collections::BTreeMap, rc::Rc};
 

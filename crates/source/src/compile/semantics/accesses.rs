@@ -1,7 +1,7 @@
 //! An [`Access`] is a read or a write of storage in the source: `positions[id].debt`.
 
 use super::model::Semantics;
-use crate::syntax::{Span, Syntax, Tree};
+use bellwether_syntax::{Span, Syntax, Tree};
 use std::collections::HashMap;
 
 #[derive(Debug, Clone)]

@@ -1,10 +1,8 @@
 //! A [`ContractView`] is the code of one deployed contract. It follows internal calls, with the contract's overrides.
 
 use super::model::Semantics;
-use crate::{
-    compile::build::{Contract, SourceRange},
-    syntax::{NodeKind, Syntax, Tree},
-};
+use crate::compile::build::{Contract, SourceRange};
+use bellwether_syntax::{NodeKind, Syntax, Tree};
 use std::collections::HashSet;
 
 #[derive(Debug, Clone)]

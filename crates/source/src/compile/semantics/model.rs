@@ -4,10 +4,8 @@ use super::{
     hierarchy::Hierarchy,
     names::{self, ContractIndex},
 };
-use crate::{
-    compile::build::{Build, Contract, SourceId, SourceRange},
-    syntax::{BinaryComparison, ContractDeclaration, Syntax, Tree, tree::Function},
-};
+use crate::compile::build::{Build, Contract, SourceId, SourceRange};
+use bellwether_syntax::{BinaryComparison, ContractDeclaration, Syntax, Tree, tree::Function};
 use std::sync::Arc;
 
 /// A contract's declaration, with its source.

@@ -1,9 +1,7 @@
 //! Resolves file-level names through imports. This needs no tree.
 
-use crate::{
-    compile::build::{Build, SourceId},
-    syntax::file_semantics::Binding,
-};
+use crate::compile::build::{Build, SourceId};
+use bellwether_syntax::file_semantics::Binding;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 /// A contract's source, and its index among that source's declarations.

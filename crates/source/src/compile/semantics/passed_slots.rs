@@ -1,10 +1,8 @@
 //! Follows the slot of a storage pointer back to the callers that pass it, as in `layout(POSITION)`.
 
 use super::calls::ContractView;
-use crate::{
-    compile::build::SourceId,
-    syntax::{Call, CallKind, PointerPlacement, SlotExpression, Syntax, Tree},
-};
+use crate::compile::build::SourceId;
+use bellwether_syntax::{Call, CallKind, PointerPlacement, SlotExpression, Syntax, Tree};
 use std::{
     cell::LazyCell,
     collections::{HashMap, HashSet},

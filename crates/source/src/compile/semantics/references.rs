@@ -4,10 +4,8 @@ use super::{
     model::Semantics,
     names::{self, Symbol},
 };
-use crate::{
-    compile::build::SourceId,
-    syntax::{ContractKind, NodeKind, Span, StructDeclaration, Syntax, Tree, file_semantics::Binding},
-};
+use crate::compile::build::SourceId;
+use bellwether_syntax::{ContractKind, NodeKind, Span, StructDeclaration, Syntax, Tree, file_semantics::Binding};
 
 /// The use of a name, in Solidity or in assembly.
 #[derive(Debug, Clone, Copy)]

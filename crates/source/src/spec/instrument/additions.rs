@@ -7,12 +7,10 @@ use super::{
     scope::Variable,
     targets::Host,
 };
-use crate::{
-    spec::hook::{Calculation, Hook, Operation},
-    syntax::{
-        Span,
-        tree::{Syntax, Tree},
-    },
+use crate::spec::hook::{Calculation, Hook, Operation};
+use bellwether_syntax::{
+    Span,
+    tree::{Syntax, Tree},
 };
 use std::collections::{BTreeMap, BTreeSet};
 

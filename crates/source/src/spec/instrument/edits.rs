@@ -1,6 +1,7 @@
 //! [`Edits`] of a source give a [`Rewritten`] one, whose ranges map back to the original.
 
-use crate::{spec::annotation::AnnotationId, syntax::Span};
+use crate::spec::annotation::AnnotationId;
+use bellwether_syntax::Span;
 use std::{cmp::Reverse, ops::Range};
 
 /// The origin of a range of rewritten text.

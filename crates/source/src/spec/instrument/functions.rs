@@ -6,7 +6,7 @@ use super::{
     runtime::DOCUMENTATION,
     targets::Host,
 };
-use crate::syntax::{
+use bellwether_syntax::{
     Span,
     tokens::{Token, tokens},
     tree::{Function, Tree},

@@ -2,11 +2,9 @@
 //! import that type.
 
 use super::targets::SourceFile;
-use crate::{
-    spec::lexer::is_word,
-    syntax::tree::{Syntax, Tree},
-};
+use crate::spec::lexer::is_word;
 use alloy_primitives::{hex, keccak256};
+use bellwether_syntax::tree::{Syntax, Tree};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 /// The start of the name under which a type is imported.

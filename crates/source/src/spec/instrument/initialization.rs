@@ -5,12 +5,10 @@ use super::{
     state::Declared,
     writer::Writer,
 };
-use crate::{
-    spec::{hook::Operation, types::Type},
-    syntax::{
-        ContractKind, INITIALIZERS,
-        tree::{Syntax, Tree},
-    },
+use crate::spec::{hook::Operation, types::Type};
+use bellwether_syntax::{
+    ContractKind, INITIALIZERS,
+    tree::{Syntax, Tree},
 };
 
 /// A flag of the initializer modifier.

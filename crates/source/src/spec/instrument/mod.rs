@@ -31,7 +31,7 @@ pub(crate) use targets::SourceFile;
 pub use writer::{Operand, Role};
 
 use super::{annotation::AnnotationId, types::Type};
-use crate::syntax::{SyntaxTree, Tree};
+use bellwether_syntax::{SyntaxTree, Tree};
 use pass::{Knowledge, Pass};
 use semver::Version;
 use serde_json::Value;

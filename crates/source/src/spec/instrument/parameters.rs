@@ -6,12 +6,10 @@ use super::{
     targets::Host,
     writer::Writer,
 };
-use crate::{
-    spec::{annotation::Kind, expression::Expression, types::Type},
-    syntax::{
-        ContractKind,
-        tree::{Syntax, Tree},
-    },
+use crate::spec::{annotation::Kind, expression::Expression, types::Type};
+use bellwether_syntax::{
+    ContractKind,
+    tree::{Syntax, Tree},
 };
 
 impl<'a> Writer<'a> {

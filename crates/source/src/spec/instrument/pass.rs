@@ -11,17 +11,15 @@ use super::{
     writer::{Fork, Operand, Writer},
     writes::{Write, writes},
 };
-use crate::{
-    spec::{
-        annotation::{Annotation, AnnotationId, AssignedStep, Kind, RevertKeyword},
-        expression::Expression,
-        hook::Operation,
-        types::{Class, Type},
-    },
-    syntax::{
-        ContractKind, Span,
-        tree::{Syntax, Tree},
-    },
+use crate::spec::{
+    annotation::{Annotation, AnnotationId, AssignedStep, Kind, RevertKeyword},
+    expression::Expression,
+    hook::Operation,
+    types::{Class, Type},
+};
+use bellwether_syntax::{
+    ContractKind, Span,
+    tree::{Syntax, Tree},
 };
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 

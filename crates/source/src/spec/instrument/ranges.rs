@@ -6,14 +6,12 @@ use super::{
     targets::{Visit, deleted_from},
     writer::{Writer, declare},
 };
-use crate::{
-    spec::{
-        expression::Expression,
-        hook::{Operation, keys},
-        types::Type,
-    },
-    syntax::{ContractKind, tree::Syntax},
+use crate::spec::{
+    expression::Expression,
+    hook::{Operation, keys},
+    types::Type,
 };
+use bellwether_syntax::{ContractKind, tree::Syntax};
 
 /// The integers in nested arrays and mappings.
 pub(super) struct Elements {

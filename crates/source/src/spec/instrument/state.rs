@@ -7,12 +7,10 @@ use super::{
     targets::{Host, StateVariable},
     writer::{Getter, Writer},
 };
-use crate::{
-    spec::{expression::Expression, types::Type},
-    syntax::{
-        namespace,
-        tree::{Syntax, Tree},
-    },
+use crate::spec::{expression::Expression, types::Type};
+use bellwether_syntax::{
+    namespace,
+    tree::{Syntax, Tree},
 };
 
 const GLOBALS: [&str; 5] = ["abi", "block", "msg", "this", "tx"];

@@ -4,15 +4,13 @@ use super::{
     runtime::Runtime,
     scope::{Result, invalid},
 };
-use crate::{
-    spec::{
-        annotation::{Annotation, Member},
-        types::Type,
-    },
-    syntax::{
-        Comments, ContractKind, Span, namespace,
-        tree::{Syntax, Tree},
-    },
+use crate::spec::{
+    annotation::{Annotation, Member},
+    types::Type,
+};
+use bellwether_syntax::{
+    Comments, ContractKind, Span, namespace,
+    tree::{Syntax, Tree},
 };
 use semver::Version;
 

@@ -4,12 +4,10 @@ use super::{
     scope::{Result, invalid},
     targets::{Host, Visit, visits},
 };
-use crate::{
-    spec::{annotation::AssignedStep, types::Type},
-    syntax::{
-        LineIndex,
-        tree::{CallKind, Syntax, Tree},
-    },
+use crate::spec::{annotation::AssignedStep, types::Type};
+use bellwether_syntax::{
+    LineIndex,
+    tree::{CallKind, Syntax, Tree},
 };
 
 /// An assignment, `++`, `--`, `delete`, `push` or `pop`.

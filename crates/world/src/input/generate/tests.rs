@@ -2,7 +2,7 @@ use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 
 use super::*;
-use crate::input::transaction::Reaction;
+use crate::input::transaction::Callback;
 
 fn bank() -> Generator {
     let calls = CallTable::sample(&[
@@ -96,32 +96,35 @@ fn callbacks_are_sometimes_mutated() {
     let bank = Generator::new(Arc::new(calls), vec![Address::repeat_byte(1), Address::repeat_byte(2)], vec![]);
     let [lend, settle] = [0, 1].map(|index| CallId::main(bank.calls.main().interface.functions[index].id));
     let account = Address::repeat_byte(3);
-    let call_back = Transaction { value: U256::ONE, ..Transaction::with_nothing(settle, account, &bank.calls) };
-    let reacting = |deed: Deed| {
-        let reaction = Some(Box::new(Reaction::new(account, deed)));
-        Transaction { reaction, ..Transaction::with_nothing(lend, Address::repeat_byte(1), &bank.calls) }
+    let callback_call = Transaction { value: U256::ONE, ..Transaction::with_nothing(settle, account, &bank.calls) };
+    let reacting = |action: CallbackAction| {
+        let callback = Some(Box::new(Callback::new(account, action)));
+        Transaction { callback, ..Transaction::with_nothing(lend, Address::repeat_byte(1), &bank.calls) }
     };
     let mut rng = ChaCha8Rng::seed_from_u64(1);
     let mut changed = |before: &Transaction| {
         let mut after = before.clone();
         let field = bank.mutate_transaction(&mut rng, &mut after);
-        assert_eq!(field.is_none(), after.reaction != before.reaction, "one thing changes");
+        assert_eq!(field.is_none(), after.callback != before.callback, "one thing changes");
         assert_eq!(
             field.is_none(),
-            Transaction { reaction: None, ..after.clone() } == Transaction { reaction: None, ..before.clone() }
+            Transaction { gas_limit: None, callback: None, ..after.clone() }
+                == Transaction { gas_limit: None, callback: None, ..before.clone() }
         );
         after
     };
-    let calling = reacting(Deed::Call(Box::new(call_back.clone())));
-    let all: Vec<Transaction> =
-        (0..300).filter_map(|_| changed(&calling).call_back().cloned()).filter(|call| *call != call_back).collect();
+    let calling = reacting(CallbackAction::Call(Box::new(callback_call.clone())));
+    let all: Vec<Transaction> = (0..300)
+        .filter_map(|_| changed(&calling).callback_call().cloned())
+        .filter(|call| *call != callback_call)
+        .collect();
     assert!(all.iter().all(|call| call.sender == account));
     assert!(all.iter().any(|call| call.call == lend));
-    assert!(all.iter().any(|call| call.call == settle && call.arguments != call_back.arguments));
+    assert!(all.iter().any(|call| call.call == settle && call.arguments != callback_call.arguments));
     assert!(all.iter().any(|call| call.call == settle && call.value > U256::ONE));
-    let answering = reacting(Deed::Answer);
-    let answers = (0..30).filter_map(|_| changed(&answering).reaction?.answer);
+    let answering = reacting(CallbackAction::Answer);
+    let answers = (0..30).filter_map(|_| changed(&answering).callback?.answer);
     assert!(answers.count() > 3);
-    let refusing = reacting(Deed::Refuse);
-    assert!((0..30).all(|_| changed(&refusing).reaction == refusing.reaction));
+    let refusing = reacting(CallbackAction::Revert);
+    assert!((0..30).all(|_| changed(&refusing).callback == refusing.callback));
 }

@@ -12,7 +12,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 impl Sequence {
     /// The name, contract and address of each instance that an argument or a sender refers to.
-    #[doc(hidden)]
     pub fn addresses_to_json(&self, calls: &CallTable) -> Json {
         let mut used = BTreeSet::new();
         self.with_addresses(|address| used.extend(calls.at(*address)));

@@ -210,9 +210,9 @@ fn world(
     for (code, address) in &config.bytecodes {
         let (target, moment) = (CallTarget::Create(*address, code.clone()), world.genesis.moment());
         let mut executor = world.executor(programs);
-        let outcome = executor.run(
+        let outcome = executor.execute(
             &world.genesis,
-            &Call { sender: config.deployer(), target, value: U256::ZERO, moment, scripted: None },
+            &Call { sender: config.deployer(), target, value: U256::ZERO, moment, gas_limit: None, scripted: None },
         );
         if outcome.status != Status::Success {
             return Err(mistake(

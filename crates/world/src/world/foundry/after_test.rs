@@ -65,9 +65,15 @@ impl SetUpWorld<'_> {
 }
 
 /// A test call as forge makes it: from the default sender, without value, delay or callback.
-#[doc(hidden)]
 pub fn as_forge_calls(test: Transaction) -> Transaction {
-    Transaction { sender: DEFAULT_SENDER, value: U256::ZERO, env: EnvStep::default(), reaction: None, ..test }
+    Transaction {
+        sender: DEFAULT_SENDER,
+        value: U256::ZERO,
+        env: EnvStep::default(),
+        gas_limit: None,
+        callback: None,
+        ..test
+    }
 }
 
 /// Whether a test neither overwrites nor mocks the contract at `made`, and makes no call as another contract.

@@ -11,7 +11,6 @@ use std::sync::{Arc, LazyLock};
 
 /// The kind of a replayed cheatcode.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[doc(hidden)]
 pub enum CheatStep {
     /// Names the test that the steps come from.
     Mark,
@@ -24,7 +23,6 @@ pub enum CheatStep {
 }
 
 pub(crate) const MARK: &str = "label(address,string)";
-#[doc(hidden)]
 pub const DEPLOY: &str = "deployCode(string,bytes,uint256)";
 
 const STEPS: [(&str, CheatStep); 11] = [

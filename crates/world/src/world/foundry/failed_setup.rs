@@ -39,7 +39,7 @@ pub(super) fn plan(
         }
         plan.world.reports_setup = true;
     }
-    let is_constructor = executor.call().is_some_and(|call| matches!(call.target, CallTarget::Create(..)));
+    let is_constructor = executor.last_call().is_some_and(|call| matches!(call.target, CallTarget::Create(..)));
     if let Some(deployment) = plan.setup.main().filter(|_| is_constructor) {
         plan.setup = Setup::of(deployment.clone());
     }

@@ -9,7 +9,6 @@ use revm::bytecode::opcode;
 const CHEATCODE_PHRASE: &[u8] = b"hevm cheat code";
 
 /// Whether code refers to the cheatcode address, and so may reach states that are impossible on a chain.
-#[doc(hidden)]
 pub fn may_cheat(code: &[u8]) -> bool {
     let has = |part: &[u8]| memmem::find(code, part).is_some();
     has(CHEATCODE_ADDRESS.as_slice()) || has(CHEATCODE_PHRASE)

@@ -121,7 +121,14 @@ impl Inputs<'_> {
 /// Calls the test contract from forge's default sender. Returns the output, or `None` if the call fails.
 pub(super) fn call(executor: &mut Executor, state: &Snapshot, data: Vec<u8>) -> Option<Bytes> {
     let target = CallTarget::Account(state.test_address(), data.into());
-    let call = Call { sender: DEFAULT_SENDER, target, value: U256::ZERO, moment: state.moment(), scripted: None };
-    let outcome = executor.run(state, &call);
+    let call = Call {
+        sender: DEFAULT_SENDER,
+        target,
+        value: U256::ZERO,
+        moment: state.moment(),
+        gas_limit: None,
+        scripted: None,
+    };
+    let outcome = executor.execute(state, &call);
     (outcome.status == Status::Success).then_some(outcome.output)
 }

@@ -58,7 +58,6 @@ impl SetUpWorld<'_> {
     }
 
     /// The contract that is used at each address. An implementation is used only through its proxies.
-    #[doc(hidden)]
     pub fn contracts(self) -> Vec<(Address, ContractId)> {
         let used = self.instances().into_iter().filter(|(_, it)| !is_implementation(self.world, it.address));
         used.filter_map(|(like, it)| Some((it.address, self.blueprints[like].contract()?))).collect()

@@ -135,7 +135,8 @@ fn setup(interface: &Interface, is_script: bool) -> Setup {
         value: U256::ZERO,
         env: EnvStep::default(),
         at: None,
-        reaction: None,
+        gas_limit: None,
+        callback: None,
     };
     let functions = ["setUp()"].into_iter().chain(is_script.then_some("run()"));
     let set_up =

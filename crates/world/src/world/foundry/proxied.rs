@@ -20,7 +20,14 @@ pub(super) fn implementations(world: &World, programs: &Arc<Programs>, state: &S
     let implementation = |proxy: Address| {
         let target = CallTarget::Account(proxy, Bytes::from_static(&UNKNOWN));
         // The console address is never a proxy admin, and a fork need not fetch it.
-        let call = Call { sender: CONSOLE_ADDRESS, target, value: U256::ZERO, moment: state.moment(), scripted: None };
+        let call = Call {
+            sender: CONSOLE_ADDRESS,
+            target,
+            value: U256::ZERO,
+            moment: state.moment(),
+            gas_limit: None,
+            scripted: None,
+        };
         executor.run_with_gas(state, &call, GAS);
         let mut calls = executor.observation().calls.nodes().iter();
         let last = calls

@@ -51,7 +51,7 @@ pub(in crate::world) fn set_up(
             };
             executor.set_instruments(&Instruments { calls_out: true, ..Instruments::default() });
             executor.set_detailed(true);
-            executor.run(&state, &world.call(calls, action, state.moment()));
+            executor.execute(&state, &world.call(calls, action, state.moment()));
             let told = describe_failure(&outcome, build);
             let place = failing_place(executor, build, programs).map(|(source, span)| {
                 let source = build.source(source);

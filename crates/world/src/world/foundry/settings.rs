@@ -12,7 +12,6 @@ use bellwether_source::{
 };
 
 /// Whether a contract is a test contract without a test to run: it has none, or `match_*` and `no_match_*` leave none.
-#[doc(hidden)]
 pub fn is_deselected(build: &Build, id: ContractId) -> bool {
     let (tools, (file, name)) = (build.tools(), build.qualified_name(id));
     let functions = build.contract(id).abi.functions();

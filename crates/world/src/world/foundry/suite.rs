@@ -21,19 +21,16 @@ pub fn is_suite(build: &Build, id: ContractId) -> bool {
 }
 
 /// Whether a contract in a test file has a `setUp()` and no tests, or is a deploy script. Its world serves the contracts that it deploys.
-#[doc(hidden)]
 pub fn only_sets_up(build: &Build, id: ContractId) -> bool {
     has_no_tests_but(build, id, "setUp") || is_script(build, id)
 }
 
 /// Whether a contract exists only to build a world: it has a `setUp()`, no tests and no derived contracts.
-#[doc(hidden)]
 pub fn is_dedicated_world(build: &Build, id: ContractId) -> bool {
     has_no_tests_but(build, id, "setUp") && build.semantics().heirs_of(build.contract(id)).next().is_none()
 }
 
 /// Whether a contract is a deploy script: it has a `run()` and uses cheatcodes.
-#[doc(hidden)]
 pub fn is_script(build: &Build, id: ContractId) -> bool {
     has_no_tests_but(build, id, "run") && may_cheat(&build.contract(id).runtime.code)
 }

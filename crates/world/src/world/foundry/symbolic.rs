@@ -10,7 +10,6 @@ use std::collections::BTreeSet;
 /// the contract must have `setUp()` or `IS_TEST`. Then `prove…` counts if the contract has no forge tests, and both
 /// prefixes count if `foundry.toml` enables symbolic tests. In a contract with forge tests, a function that the
 /// contract calls is a helper.
-#[doc(hidden)]
 pub fn symbolic_tests(build: &Build, id: ContractId) -> BTreeSet<&str> {
     let abi = &build.contract(id).abi;
     let starts = |name: &str, prefixes: &[&str]| prefixes.iter().any(|prefix| name.starts_with(prefix));

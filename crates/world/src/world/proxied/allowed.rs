@@ -1,9 +1,7 @@
 //! Reads `@custom:oz-upgrades-unsafe-allow`.
 
-use bellwether_source::{
-    compile::{Build, ContractId, SourceRange},
-    syntax::Tree,
-};
+use bellwether_source::compile::{Build, ContractId, SourceRange};
+use bellwether_syntax::Tree;
 
 const TAG: &str = "@custom:oz-upgrades-unsafe-allow";
 

@@ -1,9 +1,7 @@
 //! [`Assignments`] say which of a contract's code writes each state variable or struct member.
 
-use bellwether_source::{
-    compile::{Build, ContractId, ContractView, SourceRange},
-    syntax::{Syntax, Tree},
-};
+use bellwether_source::compile::{Build, ContractId, ContractView, SourceRange};
+use bellwether_syntax::{Syntax, Tree};
 use std::collections::HashSet;
 
 /// The code in which a write stands, or that calls it.

@@ -93,7 +93,7 @@ fn check_dependencies(proxy: &OldProxy, executor: &mut Executor, states: [&Snaps
     for function in plan.calls.main().interface.functions.iter().filter(is_getter) {
         let call = Transaction::with_nothing(CallId::main(function.id), World::owner(), &plan.calls);
         let [old, new] = states.map(|state| {
-            let outcome = executor.run(state, &plan.world.call(&plan.calls, Action::Call(&call), state.moment()));
+            let outcome = executor.execute(state, &plan.world.call(&plan.calls, Action::Call(&call), state.moment()));
             let word = <[u8; 32]>::try_from(&outcome.output[..]).ok().filter(|_| outcome.status == Status::Success)?;
             let mut dependencies = plan.calls.deployed().map(|(_, instance)| instance.address);
             dependencies.find(|address| address.into_word() == word)

@@ -151,7 +151,7 @@ impl ProxyPlan {
         let mut rng = ChaCha8Rng::seed_from_u64(1);
         let draw = |_| {
             let call = generator.transaction(&mut rng, id);
-            Transaction { value: U256::ZERO, env: EnvStep::default(), reaction: None, ..call }
+            Transaction { value: U256::ZERO, env: EnvStep::default(), gas_limit: None, callback: None, ..call }
         };
         let mut drawn = Vec::from_iter((0..if function.inputs.is_empty() { 1 } else { TRIES }).map(draw));
         Defaults::new(&generator, self.calls.main().address).replace_all(&mut drawn[0].arguments, &function.inputs);

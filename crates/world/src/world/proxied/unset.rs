@@ -20,10 +20,8 @@ use bellwether_evm::{
     code::{Layout, PathStep, Programs, StorageField, StorageType, StoredValue, upgrade_layouts},
     evm::{Executor, Preimage, START, SlotAccess, Snapshot},
 };
-use bellwether_source::{
-    compile::{Build, ContractId, SourceRange},
-    syntax::Tree,
-};
+use bellwether_source::compile::{Build, ContractId, SourceRange};
+use bellwether_syntax::Tree;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The most slots of a struct or an array that are searched for a mapping's value. Heuristic.

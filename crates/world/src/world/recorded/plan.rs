@@ -31,7 +31,7 @@ const MAX_SENDERS: usize = 8;
 const MAX_CREATED: usize = 64;
 
 /// The tests of one contract in a recording.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct RecordedWorld {
     /// The replayed recording.
     pub history: Arc<History>,

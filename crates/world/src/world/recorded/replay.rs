@@ -409,7 +409,10 @@ impl Replay<'_> {
             None => CallTarget::Account(step.target, data.clone()),
         };
         let moment = Moment { timestamp: step.time, number: step.block, ..head.state.moment() };
-        self.executor.run(&head.state, &Call { sender: step.sender, target, value: step.value, moment, scripted: None })
+        self.executor.execute(
+            &head.state,
+            &Call { sender: step.sender, target, value: step.value, moment, gas_limit: None, scripted: None },
+        )
     }
 
     /// Adds the contracts that a step's code created, and pairs them with the recorded ones.

@@ -19,7 +19,7 @@ use bellwether_evm::evm::{CHEATCODE_ADDRESS, Executor, Snapshot, TEST_ADDRESS};
 const MAX_TITLE: usize = 100;
 
 /// One recorded test.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct RecordedSeed {
     /// Its title.
     pub name: String,

@@ -19,7 +19,6 @@ const MAX_VARIED: usize = 12;
 
 impl Generator {
     /// A call with default arguments, in which each amount is 1 and each plain address is the sender's.
-    #[doc(hidden)]
     pub fn modest_call(&self, call: CallId, sender: Address) -> Transaction {
         Transaction { value: U256::ZERO, ..default_call(self, call, [sender; 2], 1) }
     }

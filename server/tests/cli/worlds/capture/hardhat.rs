@@ -7,7 +7,7 @@ use crate::{
         executable, npm,
     },
 };
-use bellwether::recording::{Action, Recording, Step};
+use bellwether_world::recording::{Action, Recording, Step};
 use std::{env, ffi::OsString, path::Path, process::Command};
 
 const TWO: &str = "hardhat@2.29.1 ethers@6.17.0 @nomicfoundation/hardhat-ethers@3.1.3 \

@@ -1,11 +1,11 @@
 //! Decides whether a world needs an instance that forces ether into accounts.
 
 use bellwether_evm::code::{Programs, Stage};
-use bellwether_source::syntax::{Syntax, Tree};
 use bellwether_source::{
     compile::{Build, ContractId, NodeKind, Semantics, SourceRange},
     spec::hook,
 };
+use bellwether_syntax::{Syntax, Tree};
 use revm::bytecode::opcode::{BALANCE, SELFBALANCE};
 use std::collections::BTreeSet;
 

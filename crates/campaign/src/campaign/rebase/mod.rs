@@ -1,0 +1,266 @@
+//! Rebasing moves the sessions of a campaign to a new build. If a contract runs the same code as before, whatever its name,
+//! file and lines are now, its session continues and only the findings are replayed. If the code changed, a new session replays
+//! the old corpus, entries that reached new code first, with the changed blocks as targets. A new contract is seeded with the
+//! corpus of a removed or changed contract that shares functions with it.
+//!
+//! Sessions that the last change ended are kept as retired sessions: if the next change undoes it, they continue.
+//!
+//! The findings that the edit may affect are replayed and reported before any fuzzer runs, and the others right after the
+//! fuzzers have started (`postponed.rs`). Slow replays and duplicates are left to the workers: if several worlds found
+//! the same bug, only one of the findings is replayed at once.
+
+mod carry;
+mod flips;
+mod lineage;
+mod postponed;
+mod proxies;
+mod turn;
+mod worlds;
+
+use super::{
+    model::Campaign,
+    oversize::oversize,
+    planning::{Planned, Planning},
+    recordings::Recordings,
+};
+use crate::pool::task;
+use bellwether_finding::distinct;
+use bellwether_fuzzer::{
+    Event, Session,
+    session::{
+        link_relatives, link_worlds, retry_in_real_worlds,
+        sessions::{Sessions, rank_support},
+    },
+};
+use bellwether_search::corpus::exchange::Topic;
+use bellwether_source::{
+    compile::{Build, ContractId},
+    project::Config,
+};
+use bellwether_world::harness::{HarnessKind, Key};
+use lineage::Contract;
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+use turn::Rebase;
+
+impl Campaign {
+    /// Moves every session to a new build. Findings are replayed before this returns; those that still fail and those that are
+    /// fixed have been reported by then. Only slow replays, and duplicates of a finding that still fails, come later. Contracts
+    /// whose sources failed to compile keep their last session; sessions whose code did not change continue.
+    pub fn rebase(&self, build: &Arc<Build>, config: &Config, generation: u64) {
+        self.rebase_until(build, config, generation, Arc::new(|| false));
+    }
+
+    /// Like `rebase`, but stops planning worlds once `stop` returns true. New contracts left unplanned get no world. If
+    /// a contract with a session is left unplanned, the campaign stays on its old build and this returns false.
+    pub fn rebase_until(
+        &self,
+        build: &Arc<Build>,
+        config: &Config,
+        generation: u64,
+        stop: Arc<dyn Fn() -> bool + Send + Sync>,
+    ) -> bool {
+        let _rebasing = self.lock_rebase();
+        let numbered = self.numbering.lock().programs(build);
+        let (options, programs) = (self.options(), Arc::new(numbered));
+        let retired = self.retired.lock().clone();
+        self.plans.retain(build);
+        let mut orphans = self.orphans().clone();
+        orphans.begin(build, config, options.archive.as_deref());
+        let of_retired = Vec::from_iter(retired.values().flat_map(|session| session.findings()));
+        let shown = self.findings().into_iter().chain(distinct(&of_retired).into_iter().cloned()).collect();
+        let mut turn = Rebase {
+            campaign: self,
+            options,
+            config,
+            build,
+            planning: Planning { plans: &self.plans, build, programs: programs.clone(), config, stop },
+            programs,
+            generation,
+            changes: Vec::new(),
+            flips: Vec::new(),
+            retired,
+            ended: Sessions::new(),
+            back: Vec::new(),
+            worldless: BTreeMap::new(),
+            orphans,
+            made: BTreeSet::new(),
+            suites: Vec::new(),
+            edits: Vec::new(),
+            edit: None,
+            edited: Vec::new(),
+            shown,
+            postponed: Vec::new(),
+        };
+        let ids = turn.options.contracts_of(build);
+        // With a transaction budget, all contracts start together, so that the budget is spent deterministically.
+        if self.sessions().is_empty() && turn.retired.is_empty() && turn.options.executions.is_none() {
+            turn.first_build(ids);
+            return true;
+        }
+        // The fuzzers go on with the old build meanwhile.
+        let planning = &turn.planning;
+        let (planned, recordings) = rayon::join(|| planning.all(&ids), || Recordings::plan(planning, &ids));
+        let has_session = |id: ContractId| {
+            self.sessions().keys().any(|key| (key.file.as_str(), key.name.as_str()) == build.qualified_name(id))
+        };
+        let is_interrupted = planned.iter().any(|(id, planned)| planned.is_err() && has_session(*id))
+            || recordings.is_interrupted
+                && self.sessions().values().any(|session| session.harness.recorded().is_some());
+        if !is_interrupted {
+            turn.later_build(planned, recordings);
+        }
+        !is_interrupted
+    }
+}
+
+impl Rebase<'_> {
+    /// Opens a session for each contract as soon as its world is planned: the open file first, then tests, then
+    /// production contracts.
+    fn first_build(&mut self, mut ids: Vec<ContractId>) {
+        let (queue, products) = (&self.campaign.queue, self.build.products(self.config));
+        let looked = queue.looked();
+        ids.sort_by_cached_key(|id| {
+            let (file, name) = self.build.qualified_name(*id);
+            let path = &self.build.source(self.build.shown_at(*id).0).path;
+            let is_test = HarnessKind::of(self.build, *id) == HarnessKind::Test;
+            (looked.as_ref() != Some(path), !is_test, products.support(file, name).is_some())
+        });
+        self.campaign.history().set_build(self.build);
+        queue.begin(self.generation);
+        queue.expect_more(true);
+        let (planning, mut sessions) = (self.planning.clone(), Sessions::new());
+        let mut add = |planned, is_last| {
+            let (mut contracts, mut new) = (self.contracts(planned, &mut Sessions::new()), Sessions::new());
+            if is_last {
+                self.add_set_up_worlds(
+                    &sessions,
+                    Recordings::plan(&planning, &ids),
+                    &mut contracts,
+                    &mut Sessions::new(),
+                );
+            }
+            self.open(contracts, &mut new);
+            sessions.extend(new.clone());
+            if is_last {
+                let behind_proxies = self.proxy_worlds(&sessions, &mut Sessions::new());
+                self.open(behind_proxies, &mut new);
+                sessions.extend(new.clone());
+                self.report_flips(&sessions);
+                self.settle_orphans(&sessions);
+            }
+            queue.expect_more(!is_last);
+            self.start(&sessions, &new);
+        };
+        let last = planning.in_parts(&ids, |planned| add(planned, false));
+        add(last, true);
+    }
+
+    /// Moves the sessions to the planned worlds.
+    fn later_build(&mut self, planned: Vec<Planned>, recordings: Recordings) {
+        let campaign = self.campaign;
+        campaign.queue.begin(self.generation);
+        // Records the tests that pass on the old build.
+        campaign.tests();
+        campaign.history().set_build(self.build);
+        let recomputed = campaign.recomputed_findings();
+        let (mut old, mut sessions) = (campaign.sessions().clone(), Sessions::new());
+        let mut contracts = self.contracts(planned, &mut old);
+        self.add_set_up_worlds(&sessions, recordings, &mut contracts, &mut old);
+        self.open(contracts, &mut sessions);
+        let behind_proxies = self.proxy_worlds(&sessions, &mut old);
+        self.open(behind_proxies, &mut sessions);
+        for (key, session) in old {
+            if self.is_of_last_good_code(&key, &session) {
+                let harness = session.harness.clone();
+                let lineage = self.lineage(&key, Some(session), &harness);
+                let session = self.session(harness, lineage);
+                campaign.compare_layout(&session, self.config);
+                sessions.insert(key, session);
+            } else {
+                self.orphans.add(&session, self.build);
+                self.ended.insert(key, session);
+            }
+        }
+        self.report_flips(&sessions);
+        self.settle_orphans(&sessions);
+        if !self.ended.is_empty() || !self.back.is_empty() {
+            *campaign.retired.lock() = std::mem::take(&mut self.ended);
+        }
+        campaign.queue.expect_more(false);
+        self.start(&sessions, &sessions);
+        self.report_fixed((&recomputed - &campaign.recomputed_findings()).into_iter().collect());
+    }
+
+    /// Replays the findings that waited for one of these sessions, and keeps the others.
+    fn settle_orphans(&mut self, sessions: &Sessions) {
+        let selected = self.options.contracts_of(self.build);
+        let missing_proxy = |key: &Key| self.campaign.baseline.lock().missing.skip(key);
+        let gone = self.orphans.settle(self.build, sessions, &selected, &self.worldless, missing_proxy);
+        *self.campaign.orphans() = std::mem::take(&mut self.orphans);
+        self.report_fixed(gone);
+    }
+
+    /// Opens a session for each of these contracts.
+    fn open(&mut self, mut contracts: Vec<Contract>, sessions: &mut Sessions) {
+        // A new world takes its targets from the others.
+        contracts.sort_by_key(|contract| contract.lineage.is_new());
+        if let Some(exchange) = &self.options.exchange {
+            exchange.subscribe(&contracts.iter().map(|contract| Topic::of(&contract.key)).collect::<Vec<_>>());
+        }
+        for Contract { key, harness, lineage } in contracts {
+            // Tests are never deployed on a chain, and a contract that a test deploys is reported by its own session.
+            let is_reported = !harness.has_fixed_setup() && harness.proxied().is_none();
+            if let Some(what) = oversize(&harness).filter(|_| is_reported) {
+                (self.campaign.listener)(Event::Oversized {
+                    generation: self.generation,
+                    harness: harness.clone(),
+                    what,
+                });
+            }
+            let is_new = lineage.is_new();
+            let session = self.session(harness, lineage);
+            if !is_new && session.edit.is_some() && session.has_own_edit() {
+                self.edited.push(session.clone());
+            }
+            self.campaign.compare_layout(&session, self.config);
+            sessions.insert(key, session);
+        }
+    }
+
+    /// Starts a fuzzer for each of the `new` sessions, which `sessions` already includes. The pool adds more for idle threads.
+    fn start(&mut self, sessions: &Sessions, new: &Sessions) {
+        let (campaign, queue) = (self.campaign, &self.campaign.queue);
+        rank_support(sessions, self.config);
+        link_relatives(sessions);
+        let (linked, has_postponed) = (link_worlds(sessions), !self.postponed.is_empty());
+        if has_postponed {
+            queue.expect_more(true);
+        } else {
+            retry_in_real_worlds(&linked);
+        }
+        campaign.share_memory(sessions, self.config);
+        campaign.sessions().clone_from(sessions);
+        let lacks_fuzzer = |session: &&Arc<Session>| {
+            let is_back = self.back.iter().any(|back| Arc::ptr_eq(back, session));
+            !session.is_quiet() && (is_back || session.shared.fuzzers() == 0)
+        };
+        let mut tasks = queue.unpark();
+        tasks.extend(new.values().filter(lacks_fuzzer).map(task::fuzzer));
+        let mut tasks = task::interleaved(tasks, sessions);
+        tasks.extend(new.values().filter_map(task::shrink));
+        if self.edit.is_some() || !self.back.is_empty() {
+            queue.reset_usage();
+        }
+        campaign.pool.bring_to_foreground();
+        queue.fill(self.generation, tasks);
+        if has_postponed {
+            self.replay_postponed(sessions);
+            retry_in_real_worlds(&linked);
+            queue.expect_more(false);
+            queue.fill(self.generation, sessions.values().filter_map(task::shrink).collect());
+        }
+    }
+}

@@ -1,0 +1,120 @@
+//! Adds the worlds that tests and recordings make for the contracts of a build.
+
+use super::{lineage::Contract, turn::Rebase};
+use crate::campaign::{planning::unused_script, recordings::Recordings, suite_choice};
+use bellwether_evm::code::Stage;
+use bellwether_fuzzer::{
+    Event,
+    session::sessions::{Sessions, is_product},
+};
+use bellwether_source::compile::ContractId;
+use bellwether_world::{
+    harness::{Harness, HarnessKind, Key},
+    world::foundry::{is_dedicated_world, only_sets_up},
+};
+use std::{collections::BTreeSet, sync::Arc};
+
+impl Rebase<'_> {
+    /// Adds each production contract that a test's `setUp()` deploys, in that test's world, in addition to its inferred
+    /// world. Reports the contracts that have no world at all.
+    pub(super) fn add_set_up_worlds(
+        &mut self,
+        opened: &Sessions,
+        recordings: Recordings,
+        contracts: &mut Vec<Contract>,
+        old: &mut Sessions,
+    ) {
+        let harnesses = contracts.iter().map(|contract| &contract.harness);
+        let harnesses = opened.values().map(|session| &session.harness).chain(harnesses);
+        let suites = harnesses.filter(|harness| harness.kind() == HarnessKind::Test);
+        let mut suites: Vec<Arc<Harness>> = suites.cloned().collect();
+        // A generated test repeats a finding, in a world that is fuzzed already.
+        let is_written = |suite: &Arc<Harness>| !self.build.source(suite.compiled().source).is_generated_test();
+        suites.retain(is_written);
+        suites.extend(self.suites_beside(&suites).into_iter().filter(is_written));
+        let products = self.build.products(self.config);
+        let is_product = |id: &ContractId| is_product(self.build, &products, *id);
+        for id in self.options.contracts_of(self.build).into_iter().filter(is_product) {
+            let seeding = suite_choice::seeding(&suites, id);
+            let worlds =
+                self.worlds_for(id, &suites, old).filter_map(|suite| Harness::made_by_tests(suite, id, &seeding));
+            for harness in worlds.map(Arc::new) {
+                let key = harness.key();
+                let lineage = self.lineage(&key, old.remove(&key), &harness);
+                contracts.push(Contract { key, harness, lineage });
+                self.made.insert(id);
+            }
+        }
+        self.suites = suites;
+        self.add_recorded_worlds(recordings, contracts, old);
+        for session in opened.values().filter(|session| self.made.contains(&session.harness.contract)) {
+            session.set_has_other_world();
+        }
+        for (contract, why) in self.worldless.clone() {
+            if !self.made.contains(&contract) {
+                self.campaign.history().add_worldless(contract, why.clone());
+                let (generation, build) = (self.generation, self.build.clone());
+                (self.campaign.listener)(Event::Worldless { generation, build, contract, why });
+            }
+        }
+    }
+
+    /// Adds each contract that a recording deploys, in that recording's world.
+    fn add_recorded_worlds(&mut self, recordings: Recordings, contracts: &mut Vec<Contract>, old: &mut Sessions) {
+        let Recordings { worlds, remarks, gaps, flips, .. } = recordings;
+        (*self.campaign.recording_gaps.lock(), self.flips) = (gaps, flips);
+        self.campaign.unused_scripts.lock().extend(remarks);
+        for harness in worlds.into_iter().map(Arc::new) {
+            let key = harness.key();
+            self.made.insert(harness.contract);
+            if !old.get(&key).is_some_and(|session| self.is_of_last_good_code(&key, session)) {
+                let lineage = self.lineage(&key, old.remove(&key), &harness);
+                contracts.push(Contract { key, harness, lineage });
+            }
+        }
+    }
+
+    /// The test contracts in whose worlds a contract is fuzzed: the best ones, and earlier ones that have findings.
+    fn worlds_for<'s>(
+        &self,
+        id: ContractId,
+        suites: &'s [Arc<Harness>],
+        old: &Sessions,
+    ) -> impl Iterator<Item = &'s Harness> + use<'s> {
+        let has_findings = |suite: &Harness| {
+            let ((file, name), suite) = (self.build.qualified_name(id), suite.key());
+            let key = Key { file: file.to_owned(), name: name.to_owned(), suite: Some((suite.file, suite.name)) };
+            self.orphans.awaits(&key)
+                || old.get(&key).is_some_and(|it| !it.findings().is_empty() || !it.findings.undecided().is_empty())
+        };
+        let best = suite_choice::best(suites, id);
+        let chosen =
+            suites.iter().map(Arc::as_ref).filter(|suite| best.contains(&suite.contract) || has_findings(suite));
+        chosen.collect::<Vec<_>>().into_iter()
+    }
+
+    /// The test contracts that provide worlds but are not fuzzed themselves. Either the options select only other
+    /// contracts, or the test contract has no tests and is a dedicated world or deploys a contract that no `known`
+    /// suite does.
+    fn suites_beside(&self, known: &[Arc<Harness>]) -> Vec<Arc<Harness>> {
+        let deployed: BTreeSet<ContractId> = known.iter().flat_map(|suite| suite.members_made_by_setup()).collect();
+        let deploys_more = |suite: ContractId| {
+            let embedded = self.programs.embedded(self.programs.id(suite, Stage::Runtime));
+            embedded.iter().any(|program| !deployed.contains(&self.programs.get(*program).contract))
+        };
+        let mut suites = Vec::new();
+        for id in self.build.contract_ids() {
+            let is_wanted = !self.options.contracts.is_empty()
+                || only_sets_up(self.build, id) && deploys_more(id)
+                || is_dedicated_world(self.build, id);
+            let is_known = known.iter().any(|suite| suite.contract == id);
+            if is_wanted && !is_known && HarnessKind::of(self.build, id) == HarnessKind::Test {
+                suites.push(id);
+            }
+        }
+        let planned = self.planning.all(&suites);
+        *self.campaign.unused_scripts.lock() =
+            planned.iter().filter_map(|planned| unused_script(self.build, planned)).collect();
+        planned.into_iter().filter_map(|(_, planned)| planned.ok()?.ok().map(Arc::new)).collect()
+    }
+}

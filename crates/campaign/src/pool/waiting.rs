@@ -1,0 +1,177 @@
+//! [`Waiting`] holds the waiting tasks of one campaign and the rest of its budget.
+
+use super::{
+    effort::Effort,
+    fair_queue::{FairQueue, Turn},
+    focus::{Rank, Ranks},
+    lanes::{Lane, PerLane},
+    pace::Pace,
+    task::{OVERTIME, SLICE, Task, Work},
+    usage::Usage,
+};
+use bellwether_fuzzer::work::TYPICAL_SLICE;
+
+/// Gas that shrinking may take after the budget is spent or the campaign is ended: a few hundred thousand transactions.
+/// Findings that are not shrunk by then keep their sequence. Heuristic.
+const LAST_GAS: u64 = 10_000_000_000;
+
+/// The waiting tasks of a campaign, under the lock of the dispatcher.
+#[derive(Default)]
+pub(crate) struct Waiting {
+    lanes: PerLane<FairQueue<Task>>,
+    /// Tasks of an older build, while the campaign is rebased to a new one.
+    pub(super) parked: Vec<Task>,
+    pub(crate) rebasing: bool,
+    /// Whether more tasks are expected for this build.
+    pub(super) expects_more: bool,
+    /// The ranks under the current focus. `focus_number` counts changes of the focus.
+    pub(super) focus: Ranks,
+    focus_number: u64,
+    pub(super) running: usize,
+    budget: Option<u64>,
+    /// Whether fuzzing was ended, whatever is left of the budget.
+    pub(crate) ended: bool,
+    /// Gas that shrinking may still take once fuzzing is over.
+    last_gas: u64,
+    pub(crate) paused: bool,
+    pub(super) quiet: bool,
+    effort: Effort,
+    /// `None` if the search always runs at full speed.
+    pub(super) pace: Option<Pace>,
+    /// Whether the user waits for the behaviour diff alone.
+    pub(super) only_compares: bool,
+    pub(super) usage: Usage,
+}
+
+impl Waiting {
+    pub(super) fn with_budget(executions: Option<u64>) -> Self {
+        Self { budget: executions, last_gas: LAST_GAS, quiet: true, ..Self::default() }
+    }
+
+    /// The rank of a task. It is computed once for each focus, since that looks up imports, and not after each slice.
+    fn rank(&mut self, task: &Task) -> Rank {
+        let known = task.rank.get().filter(|(number, _)| *number == self.focus_number);
+        let rank = known.map_or_else(|| self.focus.of(task.session()), |(_, rank)| rank);
+        task.rank.set(Some((self.focus_number, rank)));
+        rank
+    }
+
+    pub(super) fn push(&mut self, task: Task) {
+        let rank = self.rank(&task);
+        let (lane, urgency) = task.place(rank);
+        let mut rounds = task.rounds(lane, rank);
+        let is_plain_search = matches!(lane, Lane::OpenFile | Lane::Changed | Lane::Rest);
+        if is_plain_search && matches!(&task.work, Work::Fuzz(fuzzer) if !fuzzer.has_recorded_tests()) {
+            let weighed = self.effort.rounds(task.session(), rounds);
+            // A contract of the open file is never held back, but may be the measure of the others.
+            rounds = if lane == Lane::OpenFile { rounds } else { weighed };
+        }
+        // A first slice deploys a world, so those of remote worlds would hold up the search of an edit.
+        let work = if lane == Lane::Edit && task.last_work == 0 { TYPICAL_SLICE } else { task.last_work };
+        self.lanes[lane as usize].push(urgency, rounds * work, task);
+    }
+
+    /// Queues all tasks again without a delay, after the focus or the set of production contracts has changed.
+    pub(super) fn rank_again(&mut self) {
+        self.focus_number += 1;
+        for mut task in self.drain() {
+            task.last_work = 0;
+            self.push(task);
+        }
+    }
+
+    /// Moves the tasks that have got a new finding to shrink to the first lane.
+    pub(super) fn advance_new_findings(&mut self) {
+        for mut task in self.lanes[Lane::Findings as usize].extract(Task::has_new_finding) {
+            task.last_work = 0;
+            self.push(task);
+        }
+    }
+
+    /// Removes all tasks.
+    pub(super) fn drain(&mut self) -> Vec<Task> {
+        self.lanes.iter_mut().flat_map(|lane| lane.extract(|_| true)).collect()
+    }
+
+    /// Returns to full effort, for a new build.
+    pub(super) fn restart(&mut self) {
+        self.effort = Effort::default();
+        self.pace = self.pace.as_ref().map(|pace| Pace::new(pace.full_speed));
+    }
+
+    /// Continues a search that has tapered off, for work that arrived between builds.
+    pub(super) fn resume(&mut self) {
+        if let Some(pace) = &mut self.pace {
+            self.quiet &= !pace.is_exhausted();
+            pace.resume();
+        }
+    }
+
+    /// Whether fuzzing is over, so that only shrinking continues.
+    pub(super) fn is_spent(&self) -> bool {
+        self.ended || self.budget == Some(0)
+    }
+
+    /// The turn of a lane's next task that may run now. `is_free` is false if the thread has a suspended slice.
+    pub(super) fn next(&self, lane: Lane, is_free: bool) -> Option<Turn> {
+        self.next_that(lane, |task| is_free || !task.needs_thread)
+    }
+
+    /// Whether a fuzzer waits in a lane, and may run now.
+    pub(super) fn has_fuzzer(&self, lane: Lane) -> bool {
+        self.next_that(lane, |task| matches!(task.work, Work::Fuzz(_))).is_some()
+    }
+
+    fn next_that(&self, lane: Lane, fits: impl Fn(&Task) -> bool) -> Option<Turn> {
+        if self.paused {
+            return None;
+        }
+        let is_resting = self.pace.as_ref().is_some_and(Pace::is_resting);
+        self.left(lane, |task| fits(task) && !(is_resting && task.searches()))
+    }
+
+    fn left(&self, lane: Lane, fits: impl Fn(&Task) -> bool) -> Option<Turn> {
+        let (tasks, is_exhausted) = (&self.lanes[lane as usize], self.pace.as_ref().is_some_and(Pace::is_exhausted));
+        match self.is_spent() {
+            false => tasks.first(|task| fits(task) && !(is_exhausted && task.searches())),
+            true => tasks.first(|task| fits(task) && !task.fuzzes()).filter(|_| self.last_gas > 0),
+        }
+    }
+
+    /// Takes the task whose turn it is, with its limit of fuzzing transactions.
+    pub(super) fn take(&mut self, lane: Lane, turn: Turn) -> Option<(Task, u64)> {
+        let task = self.lanes[lane as usize].take(turn)?;
+        let most = self.budget.map_or(SLICE + OVERTIME, |left| left.min(SLICE + OVERTIME));
+        let most = if task.fuzzes() { most } else { 0 };
+        if let Some(left) = &mut self.budget {
+            *left -= most;
+        }
+        self.running += 1;
+        Some((task, most))
+    }
+
+    /// Takes out all tasks and counts them as running.
+    pub(super) fn take_tasks(&mut self) -> Vec<Task> {
+        let tasks = self.drain();
+        self.running += tasks.len();
+        tasks
+    }
+
+    /// Returns `unspent` transactions to the budget, and counts `gas` that shrinking used.
+    pub(super) fn refund(&mut self, unspent: u64, gas: u64) {
+        if self.is_spent() {
+            self.last_gas = self.last_gas.saturating_sub(gas);
+        }
+        if let Some(left) = &mut self.budget {
+            *left += unspent;
+        }
+    }
+
+    /// Whether the campaign has just run out of work. True once each time that it goes idle.
+    pub(super) fn becomes_idle(&mut self) -> bool {
+        let done = self.running == 0 && Lane::ALL.into_iter().all(|lane| self.left(lane, |_| true).is_none());
+        let becomes_idle = done && !self.quiet && !self.rebasing && !self.expects_more;
+        self.quiet |= becomes_idle;
+        becomes_idle
+    }
+}

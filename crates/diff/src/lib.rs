@@ -1,0 +1,39 @@
+//! The behaviour diff: the same calls run on the current build and on a baseline, and what they do is compared.
+//!
+//! Both sides use the world of the current build. The baseline side deploys the old code of each edited contract at the same
+//! address (`substitution.rs`), so its tests need not be compiled and no sequence needs translating.
+//!
+//! This is an inner crate of `bellwether`, with no stable API of its own.
+
+mod boundary;
+mod builds;
+mod cause;
+mod change;
+mod conditions;
+mod confirm;
+mod constants;
+mod distinction;
+mod edits;
+mod effects;
+mod evidence;
+mod lockstep;
+mod needs;
+mod ordinary;
+mod preparation;
+mod report;
+mod risk;
+mod rules;
+mod search;
+mod setups;
+mod storage;
+mod substitution;
+mod tally;
+mod verdict;
+
+pub use builds::SelectedMutant;
+pub use change::{Change, ChangeKind, Version};
+pub use distinction::{Distinction, Starts, distinguish};
+pub use edits::{Edit, files_with_edited_code, focus_on_edits};
+pub use report::Diff;
+pub use report::{DiffReport, EditReport};
+pub use search::DiffSearch;

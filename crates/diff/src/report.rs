@@ -1,0 +1,256 @@
+//! A [`Diff`] collects the search results of all worlds. A [`DiffReport`] is a snapshot of those results.
+
+use super::{
+    builds::{BuildPair, SelectedMutant},
+    change::{Change, ChangeKind},
+    confirm::Group,
+    edits::{Edit, EditId},
+    ordinary::is_ordinary,
+    substitution::OTHER_BASE,
+    tally::Tally,
+    verdict::{Compared, NEW, Verdict},
+};
+use bellwether_evm::code::Programs;
+use bellwether_oracle::witness::{Checked, Skip};
+use bellwether_source::compile::{Build, Severity, SourceId, wrapped_file};
+use bellwether_world::{
+    harness::{Harness, HarnessKind},
+    input::{Transaction, print::counted},
+};
+use parking_lot::{Mutex, MutexGuard};
+use std::{collections::BTreeMap, sync::Arc};
+
+/// The maximum number of groups per edit and kind: a library function may have hundreds of callers.
+const MAX_GROUPS: usize = 6;
+
+/// The result of a behaviour diff so far.
+#[derive(Debug, Clone, Default)]
+#[non_exhaustive]
+pub struct DiffReport {
+    /// One example for each function and kind: risky changes first, then those with ordinary calls, each by seriousness.
+    pub changes: Vec<Arc<Change>>,
+    /// Every edit.
+    pub edits: Vec<EditReport>,
+    /// Notes on the code and calls that were left out of the comparison.
+    pub not_compared: Vec<String>,
+    /// The part of `not_compared` that both builds have. Each label is a noun to count by: `file`.
+    pub(crate) skipped: Vec<Skip>,
+}
+
+impl DiffReport {
+    /// Records something that should have been compared. Its label is a noun to count by.
+    pub fn skip(&mut self, skip: Skip) {
+        if !self.skipped.contains(&skip) {
+            self.not_compared.push(skip.to_string());
+            self.skipped.push(skip);
+        }
+    }
+
+    /// The number of things that were not checked, by noun.
+    pub fn not_checked(&self) -> BTreeMap<&str, u64> {
+        let edits = self.edits.iter().filter(|edit| edit.verdict.skip().is_some()).map(|_| "edit");
+        let mut counts = BTreeMap::new();
+        edits
+            .chain(self.skipped.iter().map(|it| it.label.as_str()))
+            .for_each(|noun| *counts.entry(noun).or_default() += 1);
+        counts
+    }
+}
+
+/// The result for one edit.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct EditReport {
+    /// The edit.
+    pub edit: Edit,
+    /// The changes whose call runs the edit.
+    pub changes: Vec<Arc<Change>>,
+    /// The number of sequences that ran the edit on both builds.
+    pub sequences: u64,
+    /// The changed lines that no sequence reached, 1-based.
+    pub unreached: Vec<u32>,
+    /// The result in one line, with code in backticks.
+    pub summary: String,
+    /// Whether a change was found, or the calls covered the edit well enough to reveal one.
+    pub is_conclusive: bool,
+    /// The result, of which `summary` and `is_conclusive` are views.
+    pub verdict: Verdict,
+    is_only_new: bool,
+}
+
+impl EditReport {
+    /// The summary, with the remedy if there is one.
+    pub fn explanation(&self) -> String {
+        self.remedy().map_or_else(|| self.summary.clone(), |remedy| format!("{}; {remedy}", self.summary))
+    }
+
+    /// Whether the code is new, so that the baseline has nothing to compare it with.
+    pub fn is_only_new(&self) -> bool {
+        self.is_only_new
+    }
+
+    pub fn remedy(&self) -> Option<&'static str> {
+        self.verdict.skip().map(|it| it.remedy).filter(|it| !it.is_empty())
+    }
+
+    fn new(
+        edit: Edit,
+        verdict: Verdict,
+        changes: Vec<Arc<Change>>,
+        sequences: u64,
+        unreached: Vec<u32>,
+        changes_layout: bool,
+    ) -> Self {
+        // Behind a deployed proxy, the same edit may do harm.
+        let start = if changes_layout { " from a new deployment" } else { "" };
+        let reach = if edit.lines.is_empty() { "" } else { "; all changed lines reached" };
+        let summary = match &verdict {
+            Checked::Held(sequences) => format!("no difference in {}{start}{reach}", counted(*sequences, "sequence")),
+            Checked::Violated(change) if changes.len() == 1 => format!("behaviour changed: {}", change.message),
+            Checked::Violated(change) => {
+                format!("behaviour changed: {} (and {} more)", change.message, changes.len() - 1)
+            }
+            Checked::NotApplicable => format!("not compared: {NEW}"),
+            Checked::Skipped(skip) if sequences == 0 => format!("not compared: {}", skip.reason),
+            Checked::Skipped(skip) => format!("inconclusive after {}: {}", counted(sequences, "sequence"), skip.reason),
+        };
+        let is_conclusive = verdict.is_held() || verdict.is_violated();
+        Self { edit, changes, sequences, unreached, summary, is_conclusive, verdict, is_only_new: false }
+    }
+}
+
+/// The comparison of one build with a baseline.
+pub struct Diff {
+    pub(super) builds: BuildPair,
+    found: Mutex<Found>,
+    on_change: Box<dyn Fn() + Send + Sync>,
+}
+
+#[derive(Default)]
+struct Found {
+    changes: BTreeMap<Group, Arc<Change>>,
+    tally: Tally,
+}
+
+impl Diff {
+    pub fn new(
+        before: (Arc<Build>, Option<SelectedMutant>),
+        build: Arc<Build>,
+        programs: Arc<Programs>,
+        on_change: Box<dyn Fn() + Send + Sync>,
+    ) -> Self {
+        let builds = BuildPair::new(before, build, programs);
+        Self { builds, found: Mutex::default(), on_change }
+    }
+
+    /// Whether a world has anything to compare.
+    pub fn applies_to(&self, harness: &Harness) -> bool {
+        Arc::ptr_eq(&harness.build, &self.builds.build)
+            && harness.proxied().is_none()
+            && !self.builds.edits_in(harness).is_empty()
+            && (harness.kind() != HarnessKind::Test || self.builds.baseline.suits_tests())
+    }
+
+    /// The lines of the edited functions with their file's name, the changed ones first.
+    pub fn lines(&self) -> Vec<(&str, u32)> {
+        let mut lines =
+            Vec::from_iter(self.builds.reachable.lines.iter().map(|(id, line)| (&self.builds.edits[*id], *line)));
+        lines.sort_by_key(|(edit, line)| !edit.lines.contains(line));
+        lines.into_iter().map(|(edit, line)| (edit.source.name.as_str(), line)).collect()
+    }
+
+    fn found(&self) -> MutexGuard<'_, Found> {
+        self.found.lock()
+    }
+
+    /// Whether a group needs an example, or its current example is less realistic than `transactions`.
+    pub(super) fn wants(&self, group: &Group, transactions: &[Transaction]) -> bool {
+        let changes = &self.found().changes;
+        let mut of_edit = changes.keys().filter(|known| known.edit == group.edit);
+        match (&group.function, changes.get(group)) {
+            (None, _) => of_edit.next().is_none(),
+            (Some(_), Some(known)) => !is_ordinary(&known.sequence.transactions) && is_ordinary(transactions),
+            (Some(_), None) => of_edit.filter(|it| it.kind == group.kind).count() < MAX_GROUPS,
+        }
+    }
+
+    pub(super) fn publish(&self, group: Group, change: Change) {
+        let mut found = self.found();
+        if found.changes.get(&group).is_some_and(|known| {
+            is_ordinary(&known.sequence.transactions) && !is_ordinary(&change.sequence.transactions)
+        }) {
+            return;
+        }
+        found.changes.insert(group, Arc::new(change));
+        drop(found);
+        (self.on_change)();
+    }
+
+    pub(super) fn count(&self, more: Tally) {
+        self.found().tally.merge(more);
+    }
+
+    pub fn report(&self) -> DiffReport {
+        let Found { changes, tally } = &*self.found();
+        let is_implied = |group: &Group| match (&group.function, group.kind) {
+            (None, _) => changes.keys().any(|other| other.edit == group.edit && other.function.is_some()),
+            (_, ChangeKind::NowSucceeds | ChangeKind::AssetGain) => {
+                changes.contains_key(&Group { kind: ChangeKind::AccessOpened, ..group.clone() })
+            }
+            _ => false,
+        };
+        let mut changes: Vec<_> = changes.iter().filter(|(it, _)| !is_implied(it)).map(|(_, it)| it.clone()).collect();
+        changes.sort_by_key(|change| {
+            let is_direct = change.function.trim_start_matches("exposed_") == change.edit.function;
+            // A varied setup, such as an account in a token's place, seldom shows what the edit is about.
+            let is_varied = !change.harness.has_fixed_setup() && change.sequence.setup != change.harness.setup;
+            let is_contrived = is_varied || !is_ordinary(&change.sequence.transactions);
+            (change.kind > ChangeKind::AssetGain, is_contrived, change.kind, !is_direct)
+        });
+        let edits = (0..self.builds.edits.len()).map(|id| self.edit_report(id, &changes, tally)).collect();
+        let BuildPair { baseline, build, .. } = &self.builds;
+        let refused = baseline.refused.iter().filter(|(id, _)| !build.source(build.contract(**id).source).foreign);
+        let mut report = DiffReport { changes, edits, not_compared: baseline.notes.clone(), skipped: Vec::new() };
+        refused.map(|(_, why)| why).chain(&tally.skipped).for_each(|skip| report.skip(skip.clone()));
+        self.add_uncompiled(&mut report);
+        report
+    }
+
+    fn edit_report(&self, id: EditId, changes: &[Arc<Change>], tally: &Tally) -> EditReport {
+        let (edit, compared) = (self.builds.edits[id].clone(), Compared { id, builds: &self.builds, tally });
+        let changes: Vec<_> = changes.iter().filter(|change| change.edits.contains(&id)).cloned().collect();
+        let shown = changes.iter().find(|change| change.function == edit.function).or(changes.first());
+        let verdict = shown.cloned().map_or_else(|| compared.verdict(), Checked::Violated);
+        let is_only_new = changes.is_empty() && compared.is_only_new();
+        let changes_layout = self.builds.baseline.changes_layout_with(&self.builds.build, edit.place.0);
+        EditReport {
+            is_only_new,
+            ..EditReport::new(edit, verdict, changes, compared.sequences(), compared.unreached(), changes_layout)
+        }
+    }
+
+    /// Adds the files that do not compile in the baseline. Their edits are unknown, so each counts as one.
+    fn add_uncompiled(&self, report: &mut DiffReport) {
+        let (before, build) = (&self.builds.baseline.build, &self.builds.build);
+        let errors = before
+            .diagnostics
+            .iter()
+            .filter(|diagnostic| diagnostic.severity == Severity::Error)
+            .map(|diagnostic| (&diagnostic.file, &diagnostic.message));
+        let errors = errors.chain(before.left_out.iter().map(|it| (&it.file, &it.message)));
+        for name in before.failed.iter().filter(|name| wrapped_file(name) == name.as_str()) {
+            let error = errors.clone().min_by_key(|(file, _)| !file.ends_with(name));
+            let error = error.and_then(|(_, message)| message.lines().next()).unwrap_or("solc gave no answer");
+            let reason = format!("{name} does not compile in the baseline ({})", error.trim_end_matches('.'));
+            let skip = Skip::new("file", reason, OTHER_BASE);
+            match (0..).map(SourceId).zip(&build.sources).find(|(_, it)| it.name == *name && !it.is_test) {
+                Some((id, source)) => {
+                    report.not_compared.push(skip.to_string());
+                    let edit = Edit::of_file(id, source);
+                    report.edits.push(EditReport::new(edit, Checked::Skipped(skip), Vec::new(), 0, Vec::new(), false));
+                }
+                None => report.skip(skip),
+            }
+        }
+    }
+}

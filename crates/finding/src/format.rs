@@ -1,0 +1,32 @@
+//! The number of a stored file's format. A later format may change what the calls do, so a file that is newer than this
+//! release is refused before any other field is read.
+
+use serde_json::Value;
+
+/// A file was written by a later release.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("has format {found}, but this release reads formats up to {newest}; {UPDATE_BELLWETHER}")]
+pub struct NewerFormat {
+    /// The file's format, as it is written.
+    pub found: String,
+    pub newest: u64,
+}
+
+/// The remedy for a [`NewerFormat`].
+pub const UPDATE_BELLWETHER: &str = "update Bellwether";
+
+/// The most characters of an unknown format that a message repeats.
+const MAX_SHOWN: usize = 20;
+
+/// Checks the field `format`, which a file of format 1 does not have.
+///
+/// # Errors
+///
+/// If the field is anything but a whole number up to `newest`.
+pub fn check_format(json: &Value, newest: u64) -> Result<(), NewerFormat> {
+    let Some(format) = json.get("format") else { return Ok(()) };
+    if format.as_u64().is_some_and(|number| number <= newest) {
+        return Ok(());
+    }
+    Err(NewerFormat { found: format.to_string().chars().take(MAX_SHOWN).collect(), newest })
+}

@@ -1,0 +1,11 @@
+//! Coverage by source line, and why code was not reached.
+
+mod assertions;
+pub(super) mod explored;
+pub(super) mod never_succeeded;
+mod obstacles;
+pub mod outlines;
+pub mod survey;
+mod unreached;
+pub mod variables;
+mod working_setup;

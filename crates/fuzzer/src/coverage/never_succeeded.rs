@@ -1,0 +1,84 @@
+//! State-changing functions that reverted on every fuzzed call. The code after the revert is untested, so the contract
+//! gets no check mark. A function that is disabled on purpose has no such code.
+
+use crate::session::{Session, call_records::MANY_CALLS, successes::Successes, worlds::Worlds};
+use bellwether_evm::code::Stage;
+use bellwether_world::{
+    harness::HarnessKind,
+    input::{CallId, Function, FunctionKind, SetupStep},
+};
+use std::fmt;
+
+/// A state-changing function whose every call reverted, in all worlds of its contract.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct NeverSucceeded {
+    /// The function's name.
+    pub function: String,
+    /// How the call that got furthest ended: `revert "paused"`.
+    pub revert: String,
+}
+
+impl NeverSucceeded {
+    /// The suggested fix.
+    pub const REMEDY: &str = "set up the state it needs in a test's `setUp()` or in `[world]` of bellwether.toml";
+}
+
+impl fmt::Display for NeverSucceeded {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "`{}` never succeeded ({})", self.function, self.revert)
+    }
+}
+
+impl Worlds<'_> {
+    /// The state-changing functions without a successful call. Returns the functions that reverted many times, and the
+    /// names of functions with too few calls to decide. `successes` covers all sessions.
+    pub(super) fn unsucceeded(&self, successes: &Successes) -> (Vec<NeverSucceeded>, Vec<String>) {
+        let harness = &self.first().harness;
+        let program = harness.programs.id(harness.contract, Stage::Runtime);
+        let semantics = harness.build.semantics();
+        let is_open = |function: &&Function| {
+            let call = CallId::main(function.id);
+            // A function that `setUp()` calls is part of the world, as an initializer is.
+            let has_returned = |selector| {
+                [&successes.own, &successes.in_set_up].iter().any(|ran| ran.selectors.contains(&(program, selector)))
+            };
+            function.kind == FunctionKind::Function
+                && function.can_change_state()
+                && harness.calls.property(call).is_none()
+                && (harness.kind() == HarnessKind::Contract || harness.calls.calls().contains(&call))
+                && !function.selector.is_some_and(has_returned)
+                && !harness.definition(call).is_some_and(|definition| semantics.is_disabled(definition))
+        };
+        let (mut never, mut untried) = (Vec::new(), Vec::new());
+        let functions = harness.interface().functions.iter().filter(|_| harness.kind() != HarnessKind::Test);
+        for function in functions.filter(is_open) {
+            let reverts = self.sessions().iter().map(|session| session.reverts_of(&function.signature));
+            let Some(reverts) = reverts.collect::<Option<Vec<_>>>() else { continue };
+            let is_sure = reverts.iter().map(|(calls, _)| calls).sum::<u64>() >= MANY_CALLS;
+            match reverts.into_iter().find_map(|(_, revert)| revert).filter(|_| is_sure) {
+                Some(revert) => never.push(NeverSucceeded { function: function.name.clone(), revert }),
+                None => untried.push(function.name.clone()),
+            }
+        }
+        // Overloads.
+        never.dedup();
+        untried.dedup();
+        (never, untried)
+    }
+}
+
+impl Session {
+    /// The call count and furthest revert of a function of the main instance. `None` if any call succeeded, including
+    /// in the setup.
+    fn reverts_of(&self, signature: &str) -> Option<(u64, Option<String>)> {
+        let call = CallId::main(self.harness.interface().by_signature(signature)?.id);
+        if self.harness.setup.steps().iter().any(|step| matches!(step, SetupStep::Call(it) if it.call == call)) {
+            return None;
+        }
+        let records = self.call_records();
+        let Some(record) = records.0.get(&call) else { return Some((0, None)) };
+        (record.succeeded == 0)
+            .then(|| (record.calls, record.furthest.as_ref().map(|(_, outcome)| self.describe_outcome(outcome))))
+    }
+}

@@ -1,0 +1,162 @@
+//! The state variables that a contract's annotations name, and which of them could change and never did. An annotation
+//! that saw only one value of such a variable is inconclusive.
+
+mod named;
+mod path;
+mod targets;
+mod writers;
+
+use crate::{
+    session::{successes::Ran, tallies::variable_changes::VariableChanges},
+    target::At,
+};
+use bellwether_evm::code::{Layout, Lineage, Stage};
+use bellwether_source::{
+    compile::{SourceRange, Span},
+    spec::AnnotationId,
+};
+use bellwether_world::{harness::Harness, input::FunctionKind};
+use named::Named;
+use path::{INDEX, Path};
+use std::{
+    cell::LazyCell,
+    collections::{BTreeMap, BTreeSet},
+};
+use writers::{Entry, Writers};
+
+/// The variables of each annotation of a contract. They depend only on the build.
+#[derive(Debug, Default)]
+pub(crate) struct AnnotatedVariables {
+    of_annotations: BTreeMap<AnnotationId, Variables>,
+    /// The declarations of the transient variables.
+    transient: Vec<Option<SourceRange>>,
+    /// The writes of all these variables.
+    writes: BTreeSet<SourceRange>,
+}
+
+#[derive(Debug)]
+struct Variables {
+    /// Each variable, with the entry points that may write it.
+    paths: Vec<(Path, Vec<Entry>)>,
+    reads_more: bool,
+    /// The entry points that may run the annotated function.
+    callers: Vec<Entry>,
+}
+
+/// The state of an annotation that no call has changed.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Unchanged {
+    /// The variables that could change and never did.
+    pub(crate) variables: Vec<String>,
+    /// Whether nothing that it reads has changed.
+    pub(crate) is_all: bool,
+    /// Whether it reads only mappings and arrays, and each has changed at some key.
+    pub(crate) has_changed_entries: bool,
+    /// The functions that may write `variables`, or any that it reads if all have changed.
+    pub(crate) writers: Vec<Needed>,
+    /// The functions that may run the annotated function.
+    pub(crate) callers: Vec<Needed>,
+}
+
+/// An external function that an annotation depends on.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Needed {
+    pub(crate) name: String,
+    /// Whether a call of it has succeeded after the setup.
+    pub(crate) has_succeeded: bool,
+}
+
+/// The lookahead targets of a contract's annotations, each as its blocks: the writes of their variables, and their
+/// clauses, which run once their antecedents hold.
+pub fn annotation_targets(harness: &Harness) -> Vec<Vec<At>> {
+    if harness.programs.annotations().all.is_empty() {
+        return Vec::new();
+    }
+    targets::of(harness, &AnnotatedVariables::of(harness).writes)
+}
+
+impl AnnotatedVariables {
+    pub(super) fn of(harness: &Harness) -> Self {
+        let (build, annotations) = (&*harness.build, harness.programs.annotations());
+        if annotations.all.is_empty() {
+            return Self::default();
+        }
+        let Some(layout) = harness.programs.layout(build, harness.contract) else { return Self::default() };
+        let transient = Layout::of_transient(build, harness.contract).unwrap_or_default().fields;
+        let layout = Layout { fields: [&layout.fields[..], &transient].concat(), ..Layout::clone(&layout) };
+        let lineage = Lineage::of(build, harness.compiled().source, &harness.compiled().name);
+        let writers = LazyCell::new(|| Writers::of(build, harness.compiled()));
+        let own = annotations.all.iter().filter(|(_, it)| lineage.contracts.iter().any(|(of, _)| *of == it.source));
+        let mut writes = BTreeSet::new();
+        let variables = own.filter_map(|(id, annotation)| {
+            let Named { paths, reads_more, .. } = Named::of(build, annotations, &layout, &writers, annotation)?;
+            let paths = Vec::from_iter(paths.into_iter().map(|(variable, path)| {
+                let (entries, ranges): (_, Vec<_>) = writers.of_path(&layout, variable, &path).into_iter().unzip();
+                writes.extend(ranges.into_iter().flatten());
+                (path, entries)
+            }));
+            let anchor = annotation.written.anchor;
+            let callers = writers.callers((annotation.source, Span::new(anchor, anchor + 1)));
+            Some((*id, Variables { paths, reads_more, callers }))
+        });
+        let of_annotations = variables.collect();
+        Self { of_annotations, transient: transient.iter().map(|it| it.declaration).collect(), writes }
+    }
+
+    /// What has not changed for each annotation. `in_set_up` are the calls of tests' `setUp()` functions.
+    pub(super) fn unchanged(
+        &self,
+        harness: &Harness,
+        changes: &VariableChanges,
+        in_set_up: &Ran,
+    ) -> BTreeMap<AnnotationId, Unchanged> {
+        let program = harness.programs.id(harness.contract, Stage::Runtime);
+        let parts = LazyCell::new(|| changes.parts(harness));
+        // Whatever its name, an initializer succeeds in a setup and never after it.
+        let is_initializer = |entry: &Entry| {
+            entry.map(|selector| (program, selector)).is_some_and(|it| {
+                (changes.in_setup.contains(&it) || in_set_up.selectors.contains(&it))
+                    && !changes.after_setup.contains(&it)
+            })
+        };
+        // The optimizer precomputes the slots of constant keys, so such a change is known only by its function.
+        let has_untraced_change = |entry: &Entry| {
+            changes.untraced.get(&program).is_some_and(|all| entry.is_none_or(|entry| all.contains(&entry)))
+        };
+        let has_changed = |path: &Path, writers: &[Entry]| {
+            if self.transient.contains(&path.declaration) {
+                // Transient writes are not recorded, so the variable counts as changed once a writer succeeds.
+                return writers.iter().any(|it| it.is_none_or(|it| changes.after_setup.contains(&(program, it))));
+            }
+            parts.iter().any(|part| part.declaration == path.declaration && path.contains(&part.name))
+                || (path.text.contains(INDEX) || !path.is_value()) && writers.iter().any(has_untraced_change)
+        };
+        let needed = |entries: Vec<&Entry>| {
+            let functions =
+                harness.interface().functions.iter().filter(|function| function.kind == FunctionKind::Function);
+            let functions = functions
+                .filter(|function| entries.contains(&&function.selector) && !is_initializer(&function.selector));
+            Vec::from_iter(BTreeSet::from_iter(functions.map(|function| Needed {
+                name: function.name.clone(),
+                has_succeeded:
+                    function.selector.is_some_and(|selector| changes.after_setup.contains(&(program, selector))),
+            })))
+        };
+        let unchanged = |Variables { paths, reads_more, callers }: &Variables| {
+            let mut same = Vec::from_iter(paths.iter().filter(|(path, writers)| !has_changed(path, writers)));
+            let is_all = !reads_more && !paths.is_empty() && same.len() == paths.len();
+            let has_changed_entries =
+                same.is_empty() && !paths.is_empty() && paths.iter().all(|(it, _)| it.text.contains(INDEX));
+            same.retain(|(_, writers)| !writers.iter().all(is_initializer));
+            let wanted = paths.iter().filter(|path| same.is_empty() || same.contains(path));
+            Unchanged {
+                variables: same.iter().map(|(path, _)| path.text.clone()).collect(),
+                is_all,
+                has_changed_entries,
+                writers: needed(wanted.flat_map(|(_, writers)| writers).collect()),
+                callers: needed(callers.iter().collect()),
+            }
+        };
+        self.of_annotations.iter().map(|(id, variables)| (*id, unchanged(variables))).collect()
+    }
+}

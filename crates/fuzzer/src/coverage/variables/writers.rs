@@ -1,0 +1,158 @@
+//! [`Writers`] finds the external functions of a contract that may write a variable. It errs towards "may": a storage pointer
+//! may point to any variable that the same entry point takes whole.
+
+use super::path::{INDEX, Path};
+use alloy_primitives::U512;
+use bellwether_evm::code::{Layout, StorageField, StorageType};
+use bellwether_source::compile::{Access, Build, Contract, ContractView, SlotExpression, SourceRange};
+use bellwether_syntax::{Syntax, Tree};
+use std::{cell::RefCell, collections::HashMap, rc::Rc};
+
+/// The selector of an external function; `None` for `receive` and `fallback`.
+pub(super) type Entry = Option<[u8; 4]>;
+
+pub(super) struct Writers<'a> {
+    build: &'a Build,
+    view: ContractView<'a>,
+    /// Each entry point, with the functions that it may run.
+    entries: Vec<(Entry, Vec<Tree<'a>>)>,
+    /// The accesses of each function that was asked for.
+    accesses: RefCell<HashMap<Tree<'a>, Rc<[Access<'a>]>>>,
+}
+
+/// The use of a part of a variable.
+struct Use {
+    path: Path,
+    write: Option<SourceRange>,
+}
+
+impl<'a> Writers<'a> {
+    pub(super) fn of(build: &'a Build, contract: &'a Contract) -> Self {
+        let view = build.semantics().view(contract);
+        let special =
+            ["fallback", "receive"].into_iter().filter_map(|label| Some((None, view.special_function(label)?)));
+        let selectors = contract.abi.functions().map(|function| function.selector().0);
+        let external = selectors
+            .filter_map(|selector| Some((Some(selector), view.semantics.at(*view.selected(selector).first()?))));
+        let mut entries =
+            Vec::from_iter(special.chain(external).map(|(entry, function)| (entry, view.reachable([function]))));
+        entries.sort_by_key(|(entry, _)| *entry);
+        Self { build, view, entries, accesses: RefCell::default() }
+    }
+
+    /// Whether a qualifier in an annotation stands for the contract itself.
+    pub(super) fn is_self(&self, name: &str) -> bool {
+        matches!(name, "this" | "super") || self.view.bases.iter().any(|base| base.name() == name)
+    }
+
+    /// The entry points that may write a part of a variable, each with the writes.
+    pub(super) fn of_path(
+        &self,
+        layout: &Layout,
+        variable: &StorageField,
+        path: &Path,
+    ) -> Vec<(Entry, Vec<SourceRange>)> {
+        let all =
+            self.entries.iter().map(|(entry, functions)| (*entry, self.writes(layout, functions, variable, path)));
+        all.filter(|(_, writes)| !writes.is_empty()).collect()
+    }
+
+    /// The entry points that may run the code at a range.
+    pub(super) fn callers(&self, range: SourceRange) -> Vec<Entry> {
+        let function = self.view.semantics.around(range).enclosing_function();
+        self.entries.iter().filter(|(_, functions)| functions.contains(&function)).map(|(entry, _)| *entry).collect()
+    }
+
+    /// The variables that a call of the contract's own function may read.
+    pub(super) fn read_by<'l>(&self, layout: &'l Layout, function: &str) -> Vec<(&'l StorageField, Path)> {
+        let functions = self.view.reachable(self.view.members().filter(|member| member.name() == function));
+        let paths =
+            |variable| self.uses(layout, &functions, variable).into_iter().map(move |used| (variable, used.path));
+        layout.variables().flat_map(paths).collect()
+    }
+
+    fn writes(
+        &self,
+        layout: &Layout,
+        functions: &[Tree<'a>],
+        variable: &StorageField,
+        path: &Path,
+    ) -> Vec<SourceRange> {
+        let mut uses = self.uses(layout, functions, variable);
+        uses.retain(|used| used.path.overlaps(path));
+        let may_have_pointer = uses.iter().any(|used| !used.path.is_value());
+        let mut writes = Vec::from_iter(uses.iter().filter_map(|used| used.write));
+        for function in functions {
+            if self.stores_by_number(*function, variable) {
+                writes.extend(function.range());
+            }
+            for access in self.accesses(*function).iter() {
+                if may_have_pointer && access.variable.is_none() && may_hit(layout, &step_names(&access.steps), path) {
+                    writes.extend(access.write.map(|span| (function.source(), span)));
+                }
+            }
+        }
+        writes
+    }
+
+    /// Whether a function has an `sstore` with the number of a variable's slot.
+    fn stores_by_number(&self, function: Tree<'_>, variable: &StorageField) -> bool {
+        let Some((source, span)) = function.range() else { return false };
+        let accesses = self.build.source(source).ast.placements.accesses.iter();
+        accesses
+            .filter(|access| access.stores && !access.is_transient && span.contains(access.span))
+            .any(|access| matches!(access.slot, SlotExpression::Word(slot) if U512::from(slot) == variable.begin >> 5))
+    }
+
+    /// The parts of a variable that some functions use.
+    fn uses(&self, layout: &Layout, functions: &[Tree<'a>], variable: &StorageField) -> Vec<Use> {
+        let mut uses = Vec::new();
+        for function in functions {
+            for access in self.accesses(*function).iter() {
+                let Some(steps) = self.steps_into(access, variable) else { continue };
+                let write = access.write.map(|span| (function.source(), span));
+                uses.push(Use { path: Path::of(layout, variable, &step_names(steps)), write });
+            }
+        }
+        uses
+    }
+
+    /// The steps of an access after `variable`, if it starts there. A member of a namespace is the first step from a pointer.
+    fn steps_into<'s>(&self, access: &'s Access<'a>, variable: &StorageField) -> Option<&'s [Tree<'a>]> {
+        let is_it = |definition: &Tree<'_>| definition.range() == variable.declaration;
+        if let Some(start) = access.variable {
+            return is_it(&start).then_some(&access.steps);
+        }
+        let (member, steps) = access.steps.split_first().filter(|(member, _)| member.last_name() == variable.name)?;
+        self.view.semantics.definitions(*member).iter().any(is_it).then_some(steps)
+    }
+
+    fn accesses(&self, function: Tree<'a>) -> Rc<[Access<'a>]> {
+        self.accesses
+            .borrow_mut()
+            .entry(function)
+            .or_insert_with(|| self.view.semantics.accesses(function).into())
+            .clone()
+    }
+}
+
+fn step_names<'a>(steps: &[Tree<'a>]) -> Vec<&'a str> {
+    let name = |step: &Tree<'a>| if let Syntax::Member { name, .. } = step.syntax() { name } else { INDEX };
+    steps.iter().map(name).collect()
+}
+
+/// Whether a write through a pointer may change `path`: the last struct member that it names is on the path or below it.
+fn may_hit(layout: &Layout, steps: &[&str], path: &Path) -> bool {
+    let is_member = |step: &&&str| layout.structs.values().flatten().any(|it| it.name == **step);
+    steps
+        .iter()
+        .rfind(is_member)
+        .is_none_or(|member| has_members(&path.ty) || path.text.split(['.', '[']).skip(1).any(|it| it == *member))
+}
+
+fn has_members(ty: &StorageType) -> bool {
+    match ty {
+        StorageType::Array(item, _) | StorageType::Mapping(_, item) => has_members(item),
+        other => matches!(other, StorageType::Struct(_)),
+    }
+}

@@ -1,0 +1,219 @@
+//! Changes the storage that blocks a call, by calls of its writers, which may in turn be blocked (demand-driven
+//! sequences, HARVEY §V).
+
+use super::model::{Chain, MAX_SOLVED};
+use crate::fuzzer::examples::Example;
+use alloy_primitives::U256;
+use bellwether_repair::{Blocked, Goal, Path, Place, Renaming, copy_keys};
+use bellwether_world::input::{Field, Transaction};
+use rand::{RngExt, seq::IteratorRandom};
+
+/// The number of writers that may bring a call no nearer to passing its guard. Heuristic.
+const MAX_SETBACKS: u32 = 2;
+/// The most writers before one call. Heuristic.
+const MAX_WRITERS: usize = 8;
+
+/// A place that should change, for a call that reads it.
+#[derive(Clone, Copy)]
+pub(in crate::fuzzer) struct Demand<'a> {
+    pub(crate) place: &'a Place,
+    pub(crate) reader: &'a Transaction,
+    /// The reader's branch distance, which may be the amount that is missing.
+    pub(crate) distance: U256,
+}
+
+impl Chain<'_, '_> {
+    /// Makes a call, after the writers that it needs, which are nested at most `depth` deep. If it still does not get
+    /// through, the chain stays as it was.
+    pub(crate) fn achieve(&mut self, mut call: Transaction, path: &Path, pinned: &[Field], depth: u32) -> bool {
+        let (start, mut setbacks) = (self.state.clone(), 0);
+        let mut previous: Option<Box<Blocked>> = None;
+        let mut has_solved = false;
+        for _ in 0..=MAX_WRITERS {
+            let Err(blocked) = self.call(call.clone(), path, pinned) else { return true };
+            if depth == 0 || self.is_spent() || !self.cx.session.techniques.demand_driven {
+                break;
+            }
+            // The wait that it has gained so far may be wrong after the writer.
+            call = Transaction { env: call.env, ..blocked.call.clone() };
+            if let Some(previous) = previous.filter(|previous| previous.guard == blocked.guard) {
+                let added = self.state.depth.saturating_sub(start.depth);
+                if added > 0
+                    && !std::mem::replace(&mut has_solved, true)
+                    && let Some(solved) = self.solve_with_earlier(added.min(3), &blocked.call, Goal::LastCheck)
+                    && self.call(solved, path, pinned).is_ok()
+                {
+                    return true;
+                }
+                setbacks += u32::from(blocked.distance >= previous.distance);
+            }
+            if setbacks == MAX_SETBACKS {
+                break;
+            }
+            // The sender may have used up its turn, and another one may first need a role or a balance.
+            let is_senders = blocked.keys.contains(&Field::Sender)
+                && blocked.places.first().is_some_and(|place| !place.value_in(&self.state.snapshot).is_zero());
+            if is_senders && !pinned.contains(&Field::Sender) && self.cx.rng.random() {
+                let others = self.cx.generator.senders.iter().filter(|sender| **sender != call.sender);
+                let sender = others.choose(&mut self.cx.rng).copied().unwrap_or(call.sender);
+                if self.achieve(
+                    Transaction { sender, ..call.clone() },
+                    &Path::default(),
+                    &[pinned, &blocked.keys].concat(),
+                    depth,
+                ) {
+                    return true;
+                }
+            }
+            let place = self.writable(&blocked.places).filter(|_| self.cx.rng.random_ratio(7, 8));
+            let Some(place) = place.or_else(|| self.writable(&blocked.last_reads)) else { break };
+            if self.change(Demand { place, reader: &call, distance: blocked.distance }, depth - 1) && pinned.is_empty()
+            {
+                call = self.reading_last_write(place, &call);
+            }
+            previous = Some(blocked);
+        }
+        self.state = start;
+        false
+    }
+
+    /// One of the places that a known call writes.
+    pub(crate) fn writable<'p>(&mut self, places: &'p [Place]) -> Option<&'p Place> {
+        places.iter().filter(|place| self.cx.examples.has_writer(place.variable)).choose(&mut self.cx.rng)
+    }
+
+    /// Calls a writer of a place. Returns whether that succeeded.
+    pub(crate) fn change(&mut self, demand: Demand<'_>, depth: u32) -> bool {
+        let Some(writer) = self.writer_of(demand.place) else { return false };
+        // A writer that copies or computes the word has no new effect until its sources have changed.
+        let sources = self.sources(&writer, demand.place);
+        let (mut call, mut pinned) = self.aimed(&writer, demand);
+        if depth > 0 && self.cx.rng.random_ratio(1, 3) {
+            pinned.extend(self.grow_batch(&mut call).unwrap_or_default());
+        }
+        let source = self.writable(&sources).filter(|_| depth > 0 && self.cx.rng.random_ratio(2, 3));
+        let has_new_source =
+            source.is_some_and(|place| self.change(Demand { place, reader: &call, ..demand }, depth - 1));
+        if self.cx.rng.random_ratio(1 + u32::from(has_new_source), 3) {
+            self.vary_amount(&mut call, Some(demand.distance));
+        }
+        // Repair would lower an amount to what the sender has. With the amount pinned, the sender gets more first.
+        if depth > 0 && self.cx.rng.random_ratio(1, 4) {
+            let fields = call.words(&self.cx.generator.calls).into_iter().map(|(field, _)| field);
+            pinned.extend(fields.filter(|field| matches!(field, Field::Argument { .. })));
+        }
+        let succeeded =
+            self.achieve(call, &writer.step.path, &pinned, depth) || depth > 0 && self.repeat_with_causes(&writer);
+        let has_written = |chain: &Self| {
+            chain.state.last_step.as_ref().is_some_and(|last| last.write_to(demand.place.variable).is_some())
+        };
+        if succeeded && !has_written(self) {
+            self.steer_last_step(&writer.step.path);
+        }
+        succeeded && has_written(self)
+    }
+
+    /// Solves the last steps together, so that the very last one stays on a path that it has left.
+    fn steer_last_step(&mut self, path: &Path) -> Option<()> {
+        let (before, last) = self.state.own_step()?;
+        let goal = Goal::Edge(path.missed_by(&last.path).choose(&mut self.cx.rng)?);
+        let (after, count) = (std::mem::replace(&mut self.state, before), self.cx.rng.random_range(1..=MAX_SOLVED));
+        if self.solve_with_earlier(count, &last.call, goal).is_none_or(|solved| self.call(solved, path, &[]).is_err()) {
+            self.state = after;
+        }
+        Some(())
+    }
+
+    /// Repeats an example after the steps that it depended on. If it fails, the chain stays as it was.
+    pub(crate) fn repeat_with_causes(&mut self, example: &Example) -> bool {
+        let (start, outer) = (self.state.clone(), std::mem::take(&mut self.renaming));
+        let causes = example.step.causes();
+        let skipped = if self.cx.rng.random() { 0 } else { self.cx.rng.random_range(0..causes.len().max(1)) };
+        self.repeat_all(&causes[skipped..]);
+        let succeeded = !causes.is_empty() && self.repeat(&example.step);
+        self.renaming = outer;
+        if !succeeded {
+            self.state = start;
+        }
+        succeeded
+    }
+
+    /// A writer of a place. One that clears it is of no use if it is zero.
+    pub(crate) fn writer_of(&mut self, place: &Place) -> Option<Example> {
+        let is_zero = place.value_in(&self.state.snapshot).is_zero();
+        let clears = |writer: &Example| {
+            writer
+                .step
+                .write_to(place.variable)
+                .is_some_and(|written| written.value_in(&writer.after.snapshot).is_zero())
+        };
+        let drawn = (0..if is_zero { 4 } else { 1 })
+            .filter_map(|_| self.cx.examples.writer_of(place.variable, &mut self.cx.rng));
+        drawn.min_by_key(clears)
+    }
+
+    /// The variables from which a writer computes a place's.
+    pub(crate) fn sources(&mut self, writer: &Example, place: &Place) -> Vec<Place> {
+        let key = (writer.step.call.call, writer.step.call.sender, place.variable);
+        if !self.cx.examples.sources.contains_key(&key)
+            && let Some(written) = writer.step.write_to(place.variable)
+            && let Some(trace) = self.trace(&writer.before, &writer.step.call)
+        {
+            self.cx.examples.sources.insert(key, trace.sources(written, self.executor.observation()));
+        }
+        self.cx.examples.sources.get(&key).cloned().unwrap_or_default()
+    }
+
+    /// A writer's call with the keys of the demanded place, and the fields that have to keep those.
+    fn aimed(&mut self, writer: &Example, Demand { place, reader, .. }: Demand<'_>) -> (Transaction, Vec<Field>) {
+        // A transfer writes two entries of one mapping.
+        let entries = writer.step.writes.iter().filter(|written| written.variable == place.variable);
+        let written = entries.choose(&mut self.cx.rng).or_else(|| writer.step.write_to(place.variable));
+        let keys = written.map_or(&[][..], |written| &written.keys);
+        let moves = keys.iter().copied().zip(place.keys.iter().copied());
+        // Accounts swap, so that a transfer does not go to its own sender.
+        let senders = &self.cx.generator.senders;
+        let moves_back = moves.clone().map(|(old, new)| (new, old)).filter(|(new, _)| {
+            senders.iter().any(|sender| *new == U256::from_be_slice(sender.as_slice())) && !keys.contains(new)
+        });
+        let outer = std::mem::replace(&mut self.renaming, Renaming::of(moves.chain(moves_back)));
+        let mut call = self.call_of(&writer.step);
+        self.renaming = outer;
+        let (generator, guards, function) = (&self.cx.generator, &self.cx.guards, call.call);
+        let is_key = |field: &Field| guards.may_be_key(function, field);
+        let words = call.words(&generator.calls).into_iter();
+        let mut pinned = Vec::from_iter(
+            words.filter(|(field, word)| place.keys.contains(word) && is_key(field)).map(|(field, _)| field),
+        );
+        if pinned.len() < place.keys.len().max(1) && self.cx.rng.random_ratio(2, 3) {
+            // The writer gets to the place through a hash or an id, which the reader may have too.
+            copy_keys(generator, reader, &mut call, |field| is_key(field) && !pinned.contains(field));
+            if !place.keys.is_empty() {
+                let is_shared = |(field, word): &(Field, U256)| {
+                    matches!(field, Field::Argument { .. }) && is_key(field) && reader.word(field) == Some(*word)
+                };
+                pinned.extend(call.words(&generator.calls).into_iter().filter(is_shared).map(|(field, _)| field));
+            }
+        }
+        if self.cx.rng.random_ratio(1, 4) {
+            pinned.clear();
+        }
+        (call, pinned)
+    }
+
+    /// The reader of a place, with the keys under which the last step wrote that variable, such as a new id.
+    pub(crate) fn reading_last_write(&self, place: &Place, reader: &Transaction) -> Transaction {
+        let writes = self
+            .state
+            .last_step
+            .iter()
+            .flat_map(|step| &step.writes)
+            .filter(|written| written.variable == place.variable);
+        let Some(written) = writes.min_by_key(|written| written.slot != place.slot) else { return reader.clone() };
+        Renaming::of(place.keys.iter().copied().zip(written.keys.iter().copied())).apply(
+            reader,
+            &self.cx.generator,
+            &self.cx.guards,
+        )
+    }
+}

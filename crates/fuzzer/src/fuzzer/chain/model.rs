@@ -1,0 +1,197 @@
+//! The state of a [`Chain`], and the calls that advance it.
+
+use crate::fuzzer::{budget::TransactionBudget, context::Context};
+use bellwether_evm::evm::Executor;
+use bellwether_repair::{Blocked, Goal, KnownCall, Path, Renaming, Runner, RunnerParts, Trace, repair};
+use bellwether_search::{corpus::State, search::KeepState};
+use bellwether_world::{
+    harness::Action,
+    input::{EnvStep, Field, Transaction},
+};
+use rand::RngExt;
+use std::sync::Arc;
+
+/// The most transactions of one chain. Heuristic.
+const MAX_RUNS: u64 = 192;
+/// The most steps that are solved together. Heuristic.
+pub(crate) const MAX_SOLVED: usize = 12;
+/// The nodes that the solver may evaluate for several calls. Heuristic.
+const WORK: usize = 24_000;
+
+pub(in crate::fuzzer) struct Chain<'a, 'b> {
+    pub(crate) cx: &'a mut Context,
+    pub(crate) executor: &'a mut Executor,
+    budget: &'a mut TransactionBudget<'b>,
+    /// The state after the calls so far.
+    pub(crate) state: Arc<State>,
+    pub(crate) renaming: Renaming,
+    /// Whether repeated steps wait as long as they did, or only as long as their guards demand.
+    pub(crate) keeps_delays: bool,
+    /// The budget that is left when this chain has had its share.
+    ends_at: u64,
+}
+
+impl<'a, 'b> Chain<'a, 'b> {
+    pub(crate) fn new(
+        cx: &'a mut Context,
+        executor: &'a mut Executor,
+        budget: &'a mut TransactionBudget<'b>,
+        state: Arc<State>,
+    ) -> Self {
+        let (keeps_delays, ends_at) = (cx.rng.random(), budget.left().saturating_sub(MAX_RUNS));
+        Self { cx, executor, budget, state, renaming: Renaming::default(), keeps_delays, ends_at }
+    }
+
+    pub(crate) fn is_spent(&self) -> bool {
+        self.budget.left() <= self.ends_at || self.budget.is_spent()
+    }
+
+    /// Repairs a call, and goes on from the state after it.
+    pub(crate) fn call(&mut self, call: Transaction, path: &Path, pinned: &[Field]) -> Result<(), Box<Blocked>> {
+        if let Some(next) = repair(self, call, path, pinned)? {
+            self.state = next;
+        }
+        Ok(())
+    }
+
+    /// The call of a step, with this chain's ids and dates.
+    pub(crate) fn call_of(&mut self, step: &KnownCall) -> Transaction {
+        let call =
+            self.renaming.call_of(step, self.state.snapshot.moment().timestamp, &self.cx.generator, &self.cx.guards);
+        let call = self.cx.again(call);
+        if self.keeps_delays || call.env.block != Default::default() {
+            call
+        } else {
+            Transaction { env: EnvStep::default(), ..call }
+        }
+    }
+
+    /// Repeats a step. Returns whether it succeeded.
+    pub(crate) fn repeat(&mut self, step: &KnownCall) -> bool {
+        let call = self.call_of(step);
+        self.repeat_as(step, call, &step.path, &[])
+    }
+
+    /// Makes a call in the place of a step, so that later steps refer to its results.
+    pub(crate) fn repeat_as(&mut self, step: &KnownCall, call: Transaction, path: &Path, pinned: &[Field]) -> bool {
+        let succeeded = self.call(call, path, pinned).is_ok();
+        if succeeded {
+            self.stand_for(step);
+        }
+        succeeded
+    }
+
+    /// Lets the results of the last call stand for those of `step`.
+    pub(crate) fn stand_for(&mut self, step: &KnownCall) {
+        if let Some(last) = self.state.last_step.as_ref().filter(|last| last.call.call == step.call.call) {
+            self.renaming.learn(step, last, &self.cx.generator, &self.cx.guards);
+        }
+    }
+
+    /// Repeats steps, and leaves out those that cannot be repaired.
+    pub(crate) fn repeat_all<'s>(&mut self, steps: impl IntoIterator<Item = &'s Arc<KnownCall>>) {
+        for step in steps {
+            if !self.is_spent() {
+                self.repeat(step);
+            }
+        }
+    }
+
+    /// Repeats those of the steps that this chain's sequence does not have yet.
+    pub(crate) fn repeat_missing(&mut self, steps: &[Arc<KnownCall>]) {
+        let own = Vec::from_iter(self.state.last_step.iter().flat_map(KnownCall::history).map(Arc::as_ptr));
+        self.repeat_all(steps.iter().filter(|step| !own.contains(&Arc::as_ptr(step))));
+    }
+
+    /// Makes the last call of the sequence that this chain has changed.
+    pub(crate) fn end_with(&mut self, last: &Transaction) {
+        let last = self.renaming.apply(last, &self.cx.generator, &self.cx.guards);
+        let last = self.cx.again(last);
+        let _ = self.call(last, &Path::default(), &[]);
+    }
+
+    /// Traces a call on a state, without a judgement.
+    pub(crate) fn trace(&mut self, state: &State, call: &Transaction) -> Option<Trace> {
+        if !self.pay_for_trace() {
+            return None;
+        }
+        let trace = Trace::of_call(&self.cx.session.harness, self.executor, &state.snapshot, call);
+        self.cx.guards.learn_keys(call.call, &trace);
+        Some(trace)
+    }
+
+    /// Solves for a goal of the next call together with the last `count` steps, and repeats those with their new words.
+    /// Returns the solved call.
+    pub(crate) fn solve_with_earlier(&mut self, count: usize, next: &Transaction, goal: Goal) -> Option<Transaction> {
+        let steps = self.state.steps();
+        let steps = &steps[steps.len().saturating_sub(count)..];
+        let mut calls = Vec::from_iter(steps.iter().map(|(_, step)| &step.call).chain([next]).cloned());
+        let (mut trace, end) = (Trace::with_state(), self.state.clone());
+        for (index, (state, call)) in steps.iter().map(|(before, _)| before).chain([&end]).zip(&calls).enumerate() {
+            if !self.cx.session.techniques.prediction || !self.pay_for_trace() {
+                return None;
+            }
+            trace.run(
+                &self.cx.session.harness,
+                self.executor,
+                &state.snapshot,
+                Action::Call(call),
+                Some((index, call)),
+            );
+        }
+        let Context { generator, rng, .. } = &mut *self.cx;
+        if !trace.solve(goal, &mut calls, generator, rng, WORK)
+            && !trace.approach(goal, &mut calls, generator, rng, WORK)
+        {
+            return None;
+        }
+        let solved = calls.pop()?;
+        let mut changed = steps.iter().zip(calls).skip_while(|((_, step), call)| step.call == *call).peekable();
+        self.state = changed.peek().map_or(end, |((before, _), _)| before.clone());
+        for ((_, step), call) in changed {
+            self.repeat_as(step, self.with_new_hashes(call), &step.path, &[]);
+        }
+        Some(self.with_new_hashes(solved))
+    }
+
+    /// The solver takes hashed ids for constants, but they change with the words that it has set.
+    fn with_new_hashes(&self, mut solved: Transaction) -> Transaction {
+        let renamed = self.renaming.apply(&solved, &self.cx.generator, &self.cx.guards);
+        solved.replace_words(&self.cx.generator.calls, |field, word| {
+            renamed.word(field).filter(|_| word.bit_len() > 200)
+        });
+        solved
+    }
+}
+
+impl Runner for Chain<'_, '_> {
+    type Run = Option<Arc<State>>;
+
+    fn tries_fixes(&self) -> bool {
+        self.cx.uses("repair")
+    }
+
+    fn run(&mut self, call: &Transaction) -> Option<(bool, Self::Run)> {
+        if self.is_spent() {
+            return None;
+        }
+        let executed = self.cx.execute(self.executor, &self.state, call.clone(), KeepState::Yes, self.budget);
+        executed.is_observed.then_some((executed.succeeded, executed.next))
+    }
+
+    fn pay_for_trace(&mut self) -> bool {
+        if self.is_spent() {
+            return false;
+        }
+        self.budget.spend();
+        self.cx.session.count();
+        self.cx.cost.count_trace();
+        true
+    }
+
+    fn parts(&mut self) -> RunnerParts<'_> {
+        let Context { session, generator, rng, guards, .. } = &mut *self.cx;
+        let (state, last_step) = (&self.state.snapshot, self.state.last_step.as_ref());
+        RunnerParts { harness: &session.harness, executor: self.executor, generator, rng, guards, state, last_step }
+    }
+}

@@ -1,0 +1,359 @@
+//! The [`Frontier`] keeps the states that came nearest to each [`Aim`], whether or not they took a new edge. Each part of a
+//! condition has its own distance: the edges before a branch show at which part `a && b` stopped.
+
+use super::{
+    examples::Examples,
+    feedback::{Facts, Feedback},
+    target_distance::{behind, distance_to_target},
+};
+use crate::{session::Session, target::fails_check};
+use alloy_primitives::{
+    U256,
+    map::{HashMap, HashSet},
+};
+use bellwether_evm::evm::{Edge, Observation, spread};
+use bellwether_oracle::oracle::Violation;
+use bellwether_repair::{Distance, Goal, Path, Place, Variable};
+use bellwether_search::{
+    corpus::{Objective, State},
+    search::TargetDistance,
+};
+use bellwether_world::input::{CallId, PropertyKind, Transaction};
+use rand::{Rng, RngExt, seq::IndexedRandom};
+use std::sync::Arc;
+
+/// The most branches that are aimed at, beside checks. Heuristic.
+const MAX_BRANCHES: usize = 512;
+/// The most parts of an aim, the most other states that it keeps, and the most variables that it watches. Heuristics.
+const MAX_PARTS: usize = 12;
+const MAX_OTHERS: usize = 12;
+const MAX_PLACES: usize = 12;
+/// The most combinations of its variables' values that an aim tells apart. Heuristic.
+const MAX_COMBINATIONS: usize = 256;
+/// A distance counts as nearer once it has fallen by one part in 2 to this power. A limit that is further away than the
+/// longest sequence then keeps no states.
+const LEAST_GAIN: usize = 6;
+
+/// How much likelier a check is picked than a branch on which as much was spent. Heuristic.
+const CHECK_WEIGHT: u64 = 32;
+/// Checks get half of all picks on top, unless each has been charged this much. Heuristic.
+const HOPELESS: u64 = 1 << 18;
+/// The work after which a miss is half as likely to be picked, in transactions. Heuristic.
+const FRESH: u64 = 64;
+
+/// Something that no call has done yet.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) enum Aim {
+    Edge(Edge),
+    /// Another result of a property's comparison with this index, on which no branch depends.
+    Verdict(CallId, usize),
+    /// The first change of a variable in which a call stores the result of a comparison.
+    Flag(Variable),
+}
+
+/// A call that missed an aim, with its state.
+#[derive(Clone)]
+pub(super) struct Miss {
+    pub(super) state: Arc<State>,
+    pub(super) call: Transaction,
+    pub(super) path: Path,
+    pub(super) distance: U256,
+    pub(super) part: u64,
+}
+
+/// The nearest miss of one part, by its absolute or its relative distance.
+struct Nearest {
+    miss: Miss,
+    distance: U256,
+    /// The transactions that were spent on it.
+    spent: u64,
+}
+
+/// The misses of one aim.
+pub(super) struct Front {
+    aim: Aim,
+    /// Whether reaching the aim breaks an assertion, a property or an annotation, or sets a flag that another aim needs.
+    is_check: bool,
+    nearest: Vec<Nearest>,
+    /// Misses with other values in `places`, and those that were once the nearest.
+    others: Vec<Miss>,
+    /// The storage that any part is known to read.
+    pub(super) places: Vec<Place>,
+    combinations: HashSet<u64>,
+    /// The transactions that were spent on it, of which progress forgives most.
+    spent: u64,
+    /// How often it came nearer.
+    pub(super) gains: u64,
+    /// The least distance since a stage reset it.
+    pub(super) latest: Option<U256>,
+}
+
+#[derive(Default)]
+pub(super) struct Frontier {
+    fronts: Vec<Front>,
+    indices: HashMap<Aim, usize>,
+    /// The assertions whose branches are in generated code, as with via-IR.
+    generated: Vec<Edge>,
+    /// The checks that have failed only in sequences that triage rejected. They are covered, and still open.
+    rejected: Vec<(Edge, Violation)>,
+}
+
+impl Aim {
+    pub(super) fn goal(self) -> Goal {
+        match self {
+            Self::Edge(edge) => Goal::Edge(edge),
+            Self::Verdict(_, index) => Goal::Verdict(index),
+            Self::Flag(variable) => Goal::Flag(variable),
+        }
+    }
+
+    pub(super) fn is_check(self, session: &Session) -> bool {
+        let Self::Edge(edge) = self else { return true };
+        behind(session, Objective::Edge(edge)).is_some_and(|block| fails_check(&session.harness, block))
+    }
+}
+
+impl Feedback for Frontier {
+    fn observe(&mut self, facts: &Facts<'_>) {
+        let Facts { session, state, transaction, novelty, .. } = *facts;
+        let property = session.harness.calls.property(transaction.call);
+        if state.is_impossible
+            || state.depth > facts.max_depth
+            || !property.is_none_or(PropertyKind::holds_in_all_states)
+        {
+            return;
+        }
+        if property.is_some() && novelty.new_path && facts.succeeded() {
+            self.add(
+                session,
+                Aim::Verdict(transaction.call, 0),
+                novelty.edges,
+                Distance::default(),
+                (state, transaction),
+                Path::default,
+            );
+        }
+        let (branches, mut context) = (&facts.observation().branches, 0_u64);
+        for (index, branch) in branches.iter().enumerate() {
+            let missed = Edge::of(branch).other();
+            let aim = Aim::Edge(missed);
+            if !branch.in_source && !self.generated.contains(&missed) {
+                if !(novelty.covers_more && self.is_open_edge(missed, session) && aim.is_check(session)) {
+                    continue;
+                }
+                self.generated.push(missed);
+            }
+            if self.is_open_edge(missed, session) {
+                self.add(session, aim, context, Distance::of(branch), (state, transaction), || {
+                    Path::up_to(branches, index)
+                });
+            }
+            // The last four edges, in 16 bits each.
+            context = context << 16 | spread(missed.number()) >> 48;
+        }
+    }
+}
+
+impl Frontier {
+    /// Considers a call that missed an aim at one part of its condition. Its path is made only if it is kept.
+    pub(super) fn add(
+        &mut self,
+        session: &Session,
+        aim: Aim,
+        part: u64,
+        distance: Distance,
+        (state, call): (&Arc<State>, &Transaction),
+        path: impl Fn() -> Path,
+    ) {
+        let Some(front) = self.front_or_new(session, aim) else { return };
+        front.latest = Some(front.latest.map_or(distance.absolute, |latest| latest.min(distance.absolute)));
+        let miss =
+            |part| Miss { state: state.clone(), call: call.clone(), path: path(), distance: distance.absolute, part };
+        front.add(part, distance.absolute, state.length, miss);
+        if front.is_check
+            && let Some(relative) = distance.relative()
+        {
+            front.add(!part, relative, state.length, miss);
+        }
+    }
+
+    pub(super) fn is_open(&self, aim: Aim, session: &Session, examples: &Examples) -> bool {
+        match aim {
+            Aim::Edge(edge) => self.is_open_edge(edge, session),
+            Aim::Verdict(..) => true,
+            Aim::Flag(variable) => !examples.has_changed(variable),
+        }
+    }
+
+    fn is_open_edge(&self, edge: Edge, session: &Session) -> bool {
+        Objective::Edge(edge).is_open(&session.coverage) || self.rejected.iter().any(|(rejected, _)| *rejected == edge)
+    }
+
+    /// Keeps the check that failed in a run open, unless its violation is a finding.
+    pub(super) fn keep_open(&mut self, session: &Session, violation: Violation, observation: &Observation) {
+        if self.rejected.iter().all(|(_, known)| *known != violation) && session.findings.get(&violation).is_none() {
+            let failed = observation.branches.iter().map(Edge::of).rfind(|edge| Aim::Edge(*edge).is_check(session));
+            self.rejected.extend(failed.map(|edge| (edge, violation)));
+        }
+    }
+
+    pub(super) fn front(&mut self, aim: Aim) -> Option<&mut Front> {
+        self.fronts.get_mut(*self.indices.get(&aim)?)
+    }
+
+    fn front_or_new(&mut self, session: &Session, aim: Aim) -> Option<&mut Front> {
+        if let Some(index) = self.indices.get(&aim) {
+            return self.fronts.get_mut(*index);
+        }
+        let is_check = aim.is_check(session);
+        if !is_check && self.fronts.len() >= MAX_BRANCHES {
+            return None;
+        }
+        self.indices.insert(aim, self.fronts.len());
+        let (nearest, others, places, combinations) = Default::default();
+        self.fronts.push(Front {
+            aim,
+            is_check,
+            nearest,
+            others,
+            places,
+            combinations,
+            spent: 0,
+            gains: 0,
+            latest: None,
+        });
+        self.fronts.last_mut()
+    }
+
+    pub(super) fn has_check(&self) -> bool {
+        self.fronts.iter().any(|front| front.is_check)
+    }
+
+    /// An open aim and a miss to start from. The more work was spent on one since it came nearer, the less likely it is.
+    pub(super) fn pick(&mut self, session: &Session, examples: &Examples, rng: &mut impl Rng) -> Option<(Aim, Miss)> {
+        self.drop_reached(session, examples);
+        let weight = |spent: u64| (1 << 36) / (FRESH + spent);
+        let wants_check =
+            rng.random::<bool>() && self.fronts.iter().any(|front| front.is_check && front.spent < HOPELESS);
+        let share = |front: &Front| {
+            if front.nearest.is_empty() || wants_check && !front.is_check {
+                0
+            } else if front.is_check {
+                CHECK_WEIGHT
+            } else {
+                1
+            }
+        };
+        let front = self.fronts.choose_weighted(rng, |front| share(front) * weight(front.spent)).ok()?;
+        let other = front.others.choose(rng).filter(|_| rng.random_ratio(1, 5));
+        let nearest = &front.nearest.choose_weighted(rng, |nearest| weight(nearest.spent)).ok()?.miss;
+        Some((front.aim, other.unwrap_or(nearest).clone()))
+    }
+
+    /// Charges work that came no nearer. It weighs less near an edit, and more in a dependency.
+    pub(super) fn charge(&mut self, session: &Session, aim: Aim, part: u64, transactions: u64) {
+        let Some(front) = self.front(aim) else { return };
+        let factor = match aim {
+            Aim::Verdict(..) | Aim::Flag(_) => 4,
+            Aim::Edge(edge) => match distance_to_target(session, Objective::Edge(edge)) {
+                TargetDistance::Zero => 1,
+                TargetDistance::Blocks(blocks) if blocks < u32::MAX => 2,
+                _ if front.is_check
+                    || session.harness.programs.get(edge.program).contract == session.harness.contract =>
+                {
+                    4
+                }
+                _ => 16,
+            },
+        };
+        front.spent += factor * transactions;
+        if let Some(nearest) = front.nearest.iter_mut().find(|nearest| nearest.miss.part == part) {
+            nearest.spent += transactions;
+        }
+    }
+
+    /// Forgives the work on the aims that read a variable, which has just got a new writer or its first change.
+    pub(super) fn wake(&mut self, variable: Variable) {
+        for front in self.fronts.iter_mut().filter(|front| front.places.iter().any(|place| place.variable == variable))
+        {
+            front.spent = 0;
+            for nearest in &mut front.nearest {
+                nearest.spent = 0;
+            }
+        }
+    }
+
+    /// Drops the misses whose states are not among the `kept` pointers.
+    pub(super) fn retain(&mut self, kept: &HashSet<usize>) {
+        let is_kept = |miss: &Miss| miss.state.depth == 0 || kept.contains(&(Arc::as_ptr(&miss.state) as usize));
+        for front in &mut self.fronts {
+            front.nearest.retain(|nearest| is_kept(&nearest.miss));
+            front.others.retain(is_kept);
+        }
+    }
+
+    fn drop_reached(&mut self, session: &Session, examples: &Examples) {
+        self.rejected.retain(|(_, violation)| session.findings.get(violation).is_none());
+        let mut fronts = std::mem::take(&mut self.fronts);
+        fronts.retain(|front| self.is_open(front.aim, session, examples));
+        self.fronts = fronts;
+        if self.fronts.len() != self.indices.len() {
+            self.indices = self.fronts.iter().map(|front| front.aim).zip(0..).collect();
+        }
+    }
+}
+
+impl Front {
+    /// Keeps a miss if it is the nearest of its part, or as near with a shorter sequence.
+    fn add(&mut self, part: u64, distance: U256, length: usize, miss: impl FnOnce(u64) -> Miss) {
+        let Some(known) = self.nearest.iter_mut().find(|known| known.miss.part == part) else {
+            if self.nearest.len() < if self.is_check { MAX_PARTS } else { MAX_PARTS / 4 } {
+                self.nearest.push(Nearest { miss: miss(part), distance, spent: 0 });
+                self.gain();
+            }
+            return;
+        };
+        if distance < known.distance - (known.distance >> LEAST_GAIN) {
+            let former = std::mem::replace(known, Nearest { miss: miss(part), distance, spent: 0 });
+            self.keep_other(former.miss);
+            self.gain();
+        } else if distance <= known.distance && length < known.miss.state.length {
+            known.miss = miss(part);
+        }
+    }
+
+    /// Adds storage that a part reads.
+    pub(super) fn watch(&mut self, places: &[Place]) {
+        for place in places {
+            match self.places.iter().position(|known| known.variable == place.variable) {
+                Some(index) => self.places[index] = place.clone(),
+                None if self.places.len() < MAX_PLACES => self.places.push(place.clone()),
+                None => {}
+            }
+        }
+    }
+
+    /// Keeps a miss whose state has a new combination of values in the watched storage. So progress on `b` counts
+    /// while `a && b` stops at `a`.
+    pub(super) fn consider(&mut self, miss: Miss) {
+        let values = self.places.iter().map(|place| place.value_in(&miss.state.snapshot));
+        // Counters and flags count by their values, and amounts by their sizes.
+        let class = |word: U256| if word.bit_len() <= 5 { word.to() } else { 32 + word.bit_len() as u64 / 32 };
+        let combination = values.fold(1, |hash, word| spread(hash ^ class(word)));
+        if self.combinations.len() < MAX_COMBINATIONS && self.combinations.insert(combination) {
+            self.keep_other(miss);
+        }
+    }
+
+    fn keep_other(&mut self, miss: Miss) {
+        if self.others.len() == if self.is_check { MAX_OTHERS } else { MAX_OTHERS / 4 } {
+            self.others.remove(0);
+        }
+        self.others.push(miss);
+    }
+
+    fn gain(&mut self) {
+        self.gains += 1;
+        self.spent = (self.spent / 4).min(FRESH * self.gains);
+    }
+}

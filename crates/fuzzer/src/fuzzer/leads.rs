@@ -1,0 +1,143 @@
+//! [`Leads`] are the transactions and states that the `attack` and `sweep` stages follow up.
+
+use super::{
+    callback_candidate::CallbackCandidate,
+    feedback::{Facts, Feedback},
+    rerun::Rerun,
+    unpaid::UnpaidCall,
+    withdrawals::Withdrawals,
+};
+use alloy_primitives::Address;
+use bellwether_evm::evm::{BlockVisit, Failure, FailureKind, Unpaid};
+use bellwether_search::corpus::State;
+use bellwether_world::{
+    harness::HarnessKind,
+    input::{CallTable, Transaction},
+    world::is_actor,
+};
+use revm::bytecode::opcode;
+use std::sync::Arc;
+
+/// The most tests that wait for a sweep, and the most calls that wait for a gas limit. Heuristic.
+const MAX_WAITING: usize = 256;
+
+#[derive(Default)]
+pub(super) struct Leads {
+    /// Transactions that call an EOA, to be rerun with a contract at its address.
+    pub(super) callback_candidates: Rerun<CallbackCandidate>,
+    /// Transactions in which a contract lacks ether, to be rerun after a deposit.
+    pub(super) unpaid: Rerun<UnpaidCall>,
+    /// The ether deposits and withdrawals seen so far.
+    pub(super) withdrawals: Withdrawals,
+    /// Calls that ran new code and passed gas on or read it, each with the state before it.
+    pub(super) gas_readers: Vec<(Arc<State>, Transaction)>,
+    /// The states after the calls of each test that was repeated.
+    tests: Vec<Vec<Arc<State>>>,
+}
+
+impl Feedback for Leads {
+    fn observe(&mut self, facts: &Facts<'_>) {
+        let Facts { session, executor, state, transaction, max_depth, novelty, .. } = *facts;
+        let (calls, observation) = (&session.harness.calls, facts.observation());
+        self.record_codeless(facts);
+        self.record_unpaid(observation.unpaid, state, transaction, calls, max_depth, novelty.new_path);
+        if facts.succeeded() {
+            self.record_gas_reader(facts);
+            let balances = || [state.snapshot.balance(transaction.sender), executor.balance_after(transaction.sender)];
+            self.withdrawals.record(transaction, observation, novelty.new_path, calls, balances);
+        }
+    }
+}
+
+impl Leads {
+    /// Drops the waiting leads, which keep their states alive.
+    pub(super) fn clear(&mut self) {
+        self.callback_candidates.take();
+        self.unpaid.take();
+        self.withdrawals.take();
+        self.gas_readers.clear();
+        self.tests.clear();
+    }
+
+    /// Whether there is a lead for an attack.
+    pub(super) fn is_waiting(&self) -> bool {
+        self.callback_candidates.is_waiting()
+            || self.unpaid.is_waiting()
+            || self.withdrawals.is_waiting()
+            || !self.gas_readers.is_empty()
+    }
+
+    pub(super) fn add_test(&mut self, mut states: Vec<Arc<State>>) {
+        // A view or a revert leaves the state as it is.
+        states.dedup_by(|next, state| Arc::ptr_eq(next, state));
+        states.retain(|state| state.own_step().is_some());
+        if self.tests.len() < MAX_WAITING {
+            self.tests.insert(self.tests.partition_point(|known| known.len() < states.len()), states);
+        }
+    }
+
+    /// A long test often has the calls of shorter ones. Empty if none is left.
+    pub(super) fn take_longest_test(&mut self) -> Vec<Arc<State>> {
+        self.tests.pop().unwrap_or_default()
+    }
+
+    fn record_gas_reader(&mut self, facts: &Facts<'_>) {
+        let (harness, call) = (&facts.session.harness, facts.transaction);
+        // A test's configuration sets its gas.
+        let is_free =
+            harness.kind() == HarnessKind::Contract && call.is_plain() && harness.calls.can_change_state(call.call);
+        let reads_gas = |visit: &BlockVisit| {
+            let program = harness.programs.get(visit.program);
+            program
+                .instructions_of(program.block(visit.block))
+                .iter()
+                .any(|instruction| instruction.opcode == opcode::GAS)
+        };
+        if facts.novelty.covers_more
+            && is_free
+            && self.gas_readers.len() < MAX_WAITING
+            && facts.observation().blocks.iter().any(reads_gas)
+        {
+            self.gas_readers.push((facts.state.clone(), call.clone()));
+        }
+    }
+
+    /// Records a transaction that calls an EOA or checks its code.
+    fn record_codeless(&mut self, facts: &Facts<'_>) {
+        let Facts { session, state, transaction, novelty, .. } = *facts;
+        let observation = facts.observation();
+        let is_eoa = |account: &&Address| is_actor(**account);
+        let asked = observation.codeless.iter().find(is_eoa).copied();
+        let called = |failure: &Failure| match failure.kind {
+            FailureKind::CallOut { to, pays, may_act, .. } if pays || may_act => Some(to).filter(|to| is_eoa(&to)),
+            _ => None,
+        };
+        let Some(actor) = asked.or_else(|| observation.failures.iter().find_map(called)) else { return };
+        // A test's author chooses its senders, so no attacker acts there.
+        let is_free = !session.harness.calls.has_handlers() && transaction.is_plain();
+        self.callback_candidates.record(transaction.call, novelty.new_path, |times| {
+            is_free.then(|| {
+                let (state, transaction) = (state.clone(), transaction.clone());
+                CallbackCandidate { state, transaction, actor, wants_code: asked.is_some(), times }
+            })
+        });
+    }
+
+    /// Records a transaction in which a contract lacked ether.
+    pub(super) fn record_unpaid(
+        &mut self,
+        unpaid: Option<Unpaid>,
+        state: &Arc<State>,
+        transaction: &Transaction,
+        calls: &CallTable,
+        max_depth: usize,
+        new_path: bool,
+    ) {
+        let Some(unpaid) = unpaid else { return };
+        // A test's author chooses its senders, so no depositor is added there.
+        let is_free = calls.rules().bare.is_none() && state.depth + 1 < max_depth;
+        self.unpaid.record(transaction.call, new_path, |_| {
+            is_free.then(|| UnpaidCall { state: state.clone(), transaction: transaction.clone(), unpaid })
+        });
+    }
+}

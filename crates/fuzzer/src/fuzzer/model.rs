@@ -1,0 +1,158 @@
+//! A [`Fuzzer`] is one worker's part of a session: a table of stages, and the context that they share. A single fuzzer is
+//! deterministic for a given seed.
+
+use super::{
+    budget::TransactionBudget,
+    context::{Context, InFlight},
+    stages::{FROM_RECORDING, Stages, UNIT_TESTS},
+};
+use crate::{
+    session::{Session, priority::Priority},
+    work::Meter,
+};
+use bellwether_evm::evm::Executor;
+use bellwether_fork::budget::catch;
+use bellwether_search::tuning::SearchParameters;
+use bellwether_world::input::Sequence;
+use std::sync::Arc;
+
+/// One worker's part of a session.
+pub struct Fuzzer {
+    stages: Stages,
+    cx: Context,
+    /// The position up to which the shared corpus has been polled.
+    cursor: u64,
+    /// Whether the contract is assigned to other machines of the fleet.
+    is_assigned_elsewhere: bool,
+}
+
+impl std::fmt::Debug for Fuzzer {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Fuzzer")
+            .field("session", &self.cx.session)
+            .field("index", &self.cx.index)
+            .finish_non_exhaustive()
+    }
+}
+
+impl Fuzzer {
+    /// The fuzzer `index` of a session.
+    pub fn new(session: Arc<Session>, index: usize) -> Self {
+        let cx = Context::new(session, index);
+        Self { stages: Stages::new(&cx), cx, cursor: 0, is_assigned_elsewhere: false }
+    }
+
+    /// Fuzzes until `soft` transactions are spent or `stop` holds. The step that has begun by then is finished, with at most
+    /// `hard` transactions in all. Returns the number of transactions spent.
+    pub fn run(&mut self, executor: &mut Executor, soft: u64, hard: u64, stop: &dyn Fn() -> bool) -> u64 {
+        self.cx.poll_shared(&mut self.cursor);
+        self.is_assigned_elsewhere =
+            self.cx.session.exchange.as_ref().is_some_and(|handle| handle.is_assigned_elsewhere());
+        self.cx.experiments.begin_slice(&self.cx.session);
+        self.cx.receive();
+        executor.set_instruments(self.cx.oracles.instruments());
+        let hard = hard.max(soft);
+        let mut budget = TransactionBudget::new(hard, stop);
+        while hard - budget.left() < soft && !budget.is_spent() && !self.cx.session.is_over() {
+            self.cx.follow_evictions();
+            let (before, meter) = (budget.left(), Meter::start());
+            let stepped = catch(|| {
+                self.stages.step(&mut self.cx, executor, &mut budget);
+                self.cx.check_properties(executor, &mut budget);
+            });
+            let spent = before - budget.left();
+            self.stages.count(spent);
+            self.cx.clock += spent;
+            self.cx.experiments.count_work(meter.read(spent));
+            if stepped.is_err() {
+                if let InFlight::Call(_, call) = &self.cx.in_flight {
+                    self.cx.records.record_interrupted(call.call);
+                }
+                self.cx.recover(executor);
+                break;
+            }
+        }
+        self.cx.session.shared.merge_from(&mut self.cx.records);
+        self.cx.credit.flush(&self.cx.session);
+        // Nothing runs now, and the last call would keep the states that led to it alive.
+        self.cx.in_flight = InFlight::Nothing;
+        self.cx.follow_evictions();
+        hard - budget.left()
+    }
+
+    /// Keeps only the states right after deployment, so that every sequence is one call.
+    #[must_use]
+    pub fn stateless(mut self) -> Self {
+        self.cx.max_depth = 0;
+        self
+    }
+
+    /// Continues in the session of the next build, which runs the same code. Findings and coverage that came too late for the
+    /// hand-over are merged into it.
+    pub fn migrate_to(&mut self, session: Arc<Session>) {
+        session.catch_up(&self.cx.session);
+        self.stages.join(&session);
+        self.cx.migrate_to(session);
+    }
+
+    /// Switches off a stage, or `inversion`, `mapping-writers` or `repayment`, for an ablation. Other names are ignored.
+    #[must_use]
+    pub fn without(mut self, stage: &str) -> Self {
+        self.stages.remove(stage);
+        self.cx.without.push(stage.to_owned());
+        self
+    }
+
+    /// The number of transactions run so far.
+    pub fn transactions(&self) -> u64 {
+        self.cx.clock
+    }
+
+    /// The gas spent so far, including triage and deployments.
+    pub fn gas(&self) -> u64 {
+        self.cx.cost.total
+    }
+
+    /// All work so far, and the part of it that went to experiments.
+    pub fn work(&self) -> (u64, u64) {
+        (self.cx.experiments.all_work(), self.cx.experiments.spent())
+    }
+
+    /// Whether a recorded test has yet to be repeated.
+    pub fn has_recorded_tests(&self) -> bool {
+        self.stages.has_unrun(FROM_RECORDING)
+    }
+
+    /// How urgent its next step is.
+    pub fn priority(&self) -> Priority {
+        self.stages.priority(&self.cx)
+    }
+
+    /// The rounds until its next turn.
+    pub fn rounds(&self) -> u64 {
+        let SearchParameters { idle_after, most_rounds, elsewhere_rounds, .. } = *self.cx.tuning;
+        let rounds = 1 + self.cx.stale / idle_after.max(1);
+        let rounds = if self.is_assigned_elsewhere { rounds.saturating_mul(elsewhere_rounds.max(1)) } else { rounds };
+        let has_verdicts = !self.stages.has_unrun(UNIT_TESTS) && !self.cx.has_untried_tests;
+        rounds.min(most_rounds.max(1)) * if has_verdicts { self.cx.session.tests_per_product() } else { 1 }
+    }
+
+    /// The session of the fuzzer.
+    pub fn session(&self) -> &Arc<Session> {
+        &self.cx.session
+    }
+
+    /// The sequence that was being run, for the report of a panic.
+    pub fn in_flight(&self) -> Option<Sequence> {
+        match &self.cx.in_flight {
+            InFlight::Nothing => None,
+            InFlight::Setup(setup) => Some(Sequence { setup: setup.clone(), transactions: Vec::new() }),
+            InFlight::Call(state, transaction) => Some(state.sequence_with(transaction)),
+        }
+    }
+
+    /// Drops entries and states that the session has evicted.
+    pub fn follow_evictions(&mut self) {
+        self.cx.follow_evictions();
+    }
+}

@@ -1,0 +1,106 @@
+//! Picks the corpus entry to mutate, the state to start from, and the calls to try.
+
+use super::{budget::TransactionBudget, context::Context, examples::Example};
+use bellwether_evm::evm::Executor;
+use bellwether_search::corpus::{Entry, State};
+use bellwether_world::input::{CallbackAction, InstanceId, Transaction};
+use rand::{RngExt, seq::IndexedRandom};
+use std::sync::Arc;
+
+/// One in this many reused calls keeps a callee that burns all gas or returns a return bomb. Heuristic: such a call
+/// takes as long as a hundred others, and mostly ends like a plain revert.
+const ALL_GAS_INTERVAL: u32 = 64;
+
+/// One in this many reused calls keeps its reentrant callback. Heuristic: such a call takes three times as long as a
+/// plain one.
+const CALL_BACK_INTERVAL: u32 = 4;
+
+/// An entry that succeeds is picked this many times as often as one that reverts. Heuristic.
+const REVERT_PICKS: u32 = 4;
+
+impl Context {
+    /// Prepares a call for reuse. Most of the time, its callback is dropped, and a callee that uses up all gas just
+    /// reverts.
+    pub(super) fn again(&mut self, mut transaction: Transaction) -> Transaction {
+        if transaction.calls_back() && self.rng.random_range(0..CALL_BACK_INTERVAL) > 0 {
+            transaction.callback = None;
+        }
+        if let Some(callback) = &mut transaction.callback
+            && matches!(callback.action, CallbackAction::BurnGas | CallbackAction::Bomb)
+            && self.rng.random_range(0..ALL_GAS_INTERVAL) > 0
+        {
+            callback.action = CallbackAction::Revert;
+        }
+        transaction
+    }
+
+    /// A state-changing call: either newly generated, or a mutation of a corpus call, preferably a successful call.
+    pub(super) fn state_changing(&mut self) -> Option<Transaction> {
+        if !self.search.requested.is_empty() && self.rng.random_range(0..3_u32) == 0 {
+            // Writers of requested slots come first.
+            let at = self.rng.random_range(0..self.search.requested.len());
+            let writers = self.search.requested.iter().nth(at).map(|slot| self.search.writers.of(slot));
+            if let Some(writer) = writers.and_then(|writers| writers.choose(&mut self.rng)) {
+                let mut transaction = self.again(writer.transaction().clone());
+                self.generator.mutate_transaction(&mut self.rng, &mut transaction);
+                return Some(transaction);
+            }
+        }
+        if !self.corpus.entries.is_empty() && self.rng.random_range(0..3_u32) == 0 {
+            let at = self.rng.random_range(0..self.corpus.entries.len());
+            let example = self.successes.example_of(self.corpus.entries[at].transaction.call, &mut self.rng);
+            let known = &example.as_ref().unwrap_or(&self.corpus.entries[at]).transaction;
+            if self.session.harness.calls.can_change_state(known.call) {
+                let mut transaction = self.again(known.clone());
+                self.generator.mutate_transaction(&mut self.rng, &mut transaction);
+                return Some(transaction);
+            }
+        }
+        self.generator.state_changing_transaction(&mut self.rng)
+    }
+
+    /// An example, mostly of the main instance. The lines of one edit tend to depend on each other's writes, so functions
+    /// that run targets come first.
+    pub(super) fn any_example(&mut self) -> Option<Example> {
+        let rng = &mut self.rng;
+        let preferred = match self.guidance.calls.function(rng).filter(|_| rng.random()) {
+            Some(function) => self.examples.of(function, rng),
+            None if rng.random_ratio(2, 3) => self.examples.any(|function| function.target == InstanceId::MAIN, rng),
+            None => None,
+        };
+        preferred.or_else(|| self.examples.any(|_| true, rng))
+    }
+
+    /// The next entry to mutate. The schedule chooses it while guidance is on.
+    pub(super) fn next_entry(
+        &mut self,
+        executor: &mut Executor,
+        budget: &mut TransactionBudget<'_>,
+    ) -> Option<Arc<Entry>> {
+        if self.guidance.is_on { self.scheduled(executor, budget) } else { Some(self.pick_entry()) }
+    }
+
+    /// The least picked of three random entries. Picking a reverting entry counts as several picks.
+    fn pick_entry(&mut self) -> Arc<Entry> {
+        let count = self.corpus.entries.len();
+        let draws = [(); 3].map(|()| self.rng.random_range(0..count));
+        let at = draws.into_iter().min_by_key(|at| self.corpus.picks[*at]).unwrap_or(0);
+        let reverts = !self.successes.includes(&self.corpus.entries[at]);
+        self.corpus.picks[at] += if reverts { REVERT_PICKS } else { 1 };
+        self.corpus.entries[at].clone()
+    }
+
+    /// A state to start from: a freshly deployed state, a recent corpus state, or any corpus state.
+    pub(super) fn pick_state(&mut self) -> Arc<State> {
+        let states = &self.corpus.states;
+        let pool = match self.rng.random_range(0..4_u32) {
+            0 => &self.roots[..],
+            1 | 2 => &states[states.len().saturating_sub(self.tuning.latest_states)..],
+            _ => &states[..],
+        };
+        pool.choose(&mut self.rng)
+            .or_else(|| self.roots.first())
+            .cloned()
+            .expect("the loop starts after the first deployment")
+    }
+}

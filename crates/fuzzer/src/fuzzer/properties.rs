@@ -1,0 +1,130 @@
+//! Calls properties: invariants after state changes that may affect them, and unit tests once.
+
+use super::{budget::TransactionBudget, context::Context};
+use bellwether_evm::{
+    code::Stage,
+    evm::{Changes, Executor, Outcome, Status},
+};
+use bellwether_search::{
+    corpus::{Keys, State},
+    search::KeepState,
+};
+use bellwether_world::{
+    harness::{Action, Harness, HarnessKind},
+    input::{CallId, InstanceId, PropertyKind, Transaction},
+};
+
+use std::sync::Arc;
+
+impl Context {
+    /// The state that a transaction starts from. A test starts after `setUp()` and its prelude; a call that would make its sequence too
+    /// long replaces the last one.
+    pub(super) fn start_of(
+        &self,
+        executor: &mut Executor,
+        state: &Arc<State>,
+        transaction: &Transaction,
+    ) -> Arc<State> {
+        let harness = &self.session.harness;
+        match (harness.calls.property(transaction.call), harness.calls.rules().max_calls) {
+            (Some(kind), _) if !kind.holds_in_all_states() => {
+                harness.calls.prelude(transaction).into_iter().fold(state.ancestor(0), |state, call| {
+                    let (_, after) = harness.world.act(executor, &harness.calls, Action::Call(&call), &state.snapshot);
+                    Arc::new(State::after(&state, call, Keys::default(), after, &self.session.meter))
+                })
+            }
+            (None, Some(most)) if state.depth >= most => state.ancestor(most.saturating_sub(1)),
+            _ => state.clone(),
+        }
+    }
+
+    /// Records a call's outcome. A state in which an optimization property reaches a new maximum is kept.
+    pub(super) fn record(
+        &mut self,
+        executor: &Executor,
+        state: &Arc<State>,
+        transaction: &Transaction,
+        outcome: &Outcome,
+    ) {
+        let kind = self.session.harness.calls.property(transaction.call);
+        let harness = &self.session.harness;
+        // Each created instance has its own slots, so its reads are not remembered.
+        if kind.is_some_and(PropertyKind::holds_in_all_states) && !harness.calls.is_created(transaction.call.target) {
+            self.invariants.learn(transaction.call, executor, &harness.programs);
+        }
+        if kind.is_none() && outcome.status == Status::Success && ran_other_code(harness, transaction.call, executor) {
+            return;
+        }
+        if self.records.record(transaction.call, kind, (outcome, executor), || state.sequence_with(transaction)) {
+            self.keep_state(state);
+        }
+    }
+
+    /// The invariants that may end differently after these changes.
+    fn affected<'a>(&'a self, changes: &'a Changes) -> impl Iterator<Item = CallId> + 'a {
+        let properties = self.session.harness.calls.rules().properties.iter();
+        let invariants =
+            properties.filter(|property| property.kind.holds_in_all_states()).map(|property| property.call);
+        invariants.filter(|call| self.invariants.is_affected(*call, changes))
+    }
+
+    /// The changes of the last call, if they may break an invariant.
+    pub(super) fn changes_to_check(&self, executor: &Executor) -> Option<Changes> {
+        let mut properties = self.session.harness.calls.rules().properties.iter();
+        let changes = properties.any(|property| property.kind.holds_in_all_states()).then(|| executor.changes());
+        changes.filter(|changes| self.affected(changes).next().is_some())
+    }
+
+    /// Calls the invariants in the states to which the last step led.
+    pub(super) fn check_properties(&mut self, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
+        while let Some(unchecked) = self.invariants.next(self.cost.total) {
+            let mut affected: Vec<CallId> = self.affected(&unchecked.changes).collect();
+            affected.retain(|call| !self.invariants.is_skipped(*call, &self.session, &mut self.rng));
+            if budget.left() < affected.len() as u64 {
+                return self.invariants.unchecked.push(unchecked);
+            }
+            let before = self.cost.total;
+            for invariant in affected {
+                self.call_property(executor, &unchecked.state, (invariant, 0), budget);
+            }
+            self.invariants.gas += self.cost.total - before;
+        }
+    }
+
+    /// Calls a property with a row of its table, or with drawn arguments.
+    pub(super) fn call_property(
+        &mut self,
+        executor: &mut Executor,
+        state: &Arc<State>,
+        (property, row): (CallId, usize),
+        budget: &mut TransactionBudget<'_>,
+    ) {
+        let mut transaction = self.generator.transaction(&mut self.rng, property);
+        if let Some(rows) = self.session.harness.calls.rows(property) {
+            transaction.arguments.clone_from(&rows[row]);
+        }
+        if self.session.harness.calls.is_created(property.target) {
+            for at in self.instances_of(state, property.target) {
+                if !budget.is_over() {
+                    self.execute(
+                        executor,
+                        state,
+                        Transaction { at: Some(at), ..transaction.clone() },
+                        KeepState::IfNewPath,
+                        budget,
+                    );
+                }
+            }
+            return;
+        }
+        self.execute(executor, state, transaction, KeepState::IfNewPath, budget);
+    }
+}
+
+/// Whether a call of the fuzzed contract returned without running its code, as after an upgrade or a self-destruct.
+fn ran_other_code(harness: &Harness, call: CallId, executor: &Executor) -> bool {
+    let own = harness.programs.id(harness.contract, Stage::Runtime);
+    call.target == InstanceId::MAIN
+        && harness.kind() == HarnessKind::Contract
+        && executor.kept_blocks().iter().all(|visit| visit.program != own)
+}

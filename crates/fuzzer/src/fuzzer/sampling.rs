@@ -1,0 +1,212 @@
+//! [`Sampling`] chooses the transactions that sampled oracles see. Those oracles could experiment on almost any call, so each gets a
+//! fixed share of the runs, split between functions and their paths. A short run would then leave most functions unjudged, so the
+//! first call with each kind of effect may overdraw that share. That call also waits for its short attacks, which are not sampled.
+//! [`Experiments`] bounds the cost of it all.
+
+use super::{
+    experiments::{Experiments, Room},
+    histories::Histories,
+};
+use alloy_primitives::map::{HashMap, HashSet};
+use bellwether_evm::evm::{Executor, Outcome, Status};
+use bellwether_oracle::{
+    attack::effects::{is_user, panics, sends_ether},
+    experiment::Transfer,
+    oracle::{SAMPLED, sampled},
+};
+use bellwether_search::corpus::State;
+use bellwether_world::input::{CallId, Transaction};
+use std::{collections::VecDeque, sync::Arc};
+
+/// Each oracle gets one experiment run per this many transactions. Heuristic.
+const SHARE: u64 = 64;
+/// The number of initial transactions during which the share is four times as large. Heuristic.
+const EARLY: u64 = 20_000;
+/// The overdraft limit: one run per this many transactions. Heuristic.
+const OVERDRAFT: u64 = 4;
+/// The overdraft limit for the first call of a kind that moves assets. It is higher, so that frequent calls cannot use it up. Heuristic.
+const RESERVE: u64 = 3;
+/// A kind of call that was sampled after `n` transactions may overdraw again after `n * AGEING.0 + AGEING.1`.
+/// Heuristic.
+const AGEING: (u64, u64) = (8, 500);
+/// The cost of starting an experiment, in runs. Heuristic.
+const OVERHEAD: u64 = 4;
+/// The number of buckets for a function's paths. Heuristic.
+const PATH_GROUPS: u64 = 8;
+/// Divides the share of calls that have no effect. Heuristic.
+const IDLE_DIVISOR: u64 = 4;
+
+type PerOracle<T> = [T; SAMPLED];
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+enum Effect {
+    Panic,
+    Nothing,
+    /// A call with a callback, whatever its effect. Few attacks start from such a call.
+    Callback,
+    Storage,
+    Assets,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+struct Kind {
+    call: CallId,
+    is_by_user: bool,
+    effect: Effect,
+}
+
+/// Calls that share a budget: they have the same kind and path bucket.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) struct SampleGroup(Kind, u64);
+
+impl SampleGroup {
+    /// Tells the kinds of one function's calls apart, on any build.
+    pub(super) fn detail(self) -> u64 {
+        2 * self.0.effect as u64 + u64::from(self.0.is_by_user)
+    }
+
+    /// The group of the executor's last call. `None` if the call failed without a panic.
+    pub(super) fn of(call: &Transaction, executor: &Executor, outcome: &Outcome) -> Option<Self> {
+        let seen = executor.observation();
+        let effect = if outcome.status != Status::Success {
+            panics(outcome).then_some(Effect::Panic)?
+        } else if !call.is_plain() {
+            Effect::Callback
+        } else {
+            let mut changed =
+                seen.writes.iter().filter(|write| write.value != executor.before().slot(write.address, write.slot));
+            let first = changed.next();
+            let moves = !call.value.is_zero()
+                || sends_ether(seen)
+                || first.is_some_and(|first| {
+                    changed.any(|it| it.address != first.address)
+                        || Transfer::all(&outcome.logs).any(|it| !it.amount.is_zero())
+                });
+            if moves { Effect::Assets } else { first.map_or(Effect::Nothing, |_| Effect::Storage) }
+        };
+        Some(Self(Kind { call: call.call, is_by_user: is_user(call.sender), effect }, seen.edges % PATH_GROUPS))
+    }
+}
+
+/// The first call of a kind that changes something, with the state before it.
+pub(super) struct FirstSuccess {
+    pub(super) state: Arc<State>,
+    pub(super) call: Transaction,
+    /// Whether it runs edited code.
+    pub(super) is_edited: bool,
+}
+
+#[derive(Default)]
+pub(super) struct Sampling {
+    /// While set, every call is sampled, without using up the share.
+    pub(super) takes_all: bool,
+    spent: HashMap<SampleGroup, PerOracle<u64>>,
+    /// The transaction count at which each kind of call may overdraw again.
+    due: HashMap<Kind, PerOracle<u64>>,
+    total: PerOracle<u64>,
+    groups: PerOracle<u64>,
+    /// The calls whose short attacks have not been tried, those of edited code first.
+    untried: VecDeque<FirstSuccess>,
+    /// The kinds that have had such a call, each with whether it ran edited code.
+    succeeded: HashSet<(Kind, bool)>,
+    histories: Histories,
+}
+
+/// An oracle's share of runs after `clock` transactions.
+fn allowed(clock: u64) -> u64 {
+    (clock + 3 * clock.min(EARLY)) / SHARE
+}
+
+impl Sampling {
+    /// Which oracles skip a call of this group, after `clock` transactions.
+    pub(super) fn skipped(&self, group: SampleGroup, clock: u64, experiments: &Experiments) -> PerOracle<bool> {
+        let allowed = allowed(clock);
+        let [spent, due] = [self.spent.get(&group), self.due.get(&group.0)].map(|it| it.copied().unwrap_or_default());
+        let has_effect = matches!(group.0.effect, Effect::Storage | Effect::Assets);
+        let share = if has_effect { allowed } else { allowed / IDLE_DIVISOR };
+        std::array::from_fn(|at| {
+            let is_first = if has_effect { clock >= due[at] } else { due[at] == 0 };
+            let is_affordable = self.total[at] < 2 * allowed && spent[at] * self.groups[at] <= share;
+            let limit = if group.0.effect == Effect::Assets && due[at] == 0 { RESERVE } else { OVERDRAFT };
+            let has_room = || experiments.room(at) >= if due[at] == 0 { Room::ForNew } else { Room::ForAll };
+            let is_taken =
+                self.takes_all || (is_affordable || is_first && self.total[at] < clock / limit) && has_room();
+            !is_taken
+                || group.0.effect == Effect::Panic
+                    && !sampled().nth(at).is_some_and(|oracle| oracle.traits().samples_panics)
+        })
+    }
+
+    /// The oracle that takes a skipped call after all, because it has judged that kind only after other functions.
+    pub(super) fn revisit(
+        &mut self,
+        group: SampleGroup,
+        skipped: PerOracle<bool>,
+        state: &State,
+        clock: u64,
+        experiments: &Experiments,
+    ) -> Option<usize> {
+        let kind = Some(group.0).filter(|it| it.effect == Effect::Assets)?;
+        let oracle = sampled()
+            .position(|oracle| oracle.traits().checks_conformance)
+            .filter(|at| skipped[*at] && experiments.room(*at) != Room::None)?;
+        (self.due.get(&kind)?[oracle] > 0 && self.histories.admit(state, kind.call, allowed(clock))).then_some(oracle)
+    }
+
+    pub(super) fn count_revisit(&mut self, runs: u64) {
+        self.histories.spent += runs + OVERHEAD;
+    }
+
+    /// Keeps a call for the short attacks if it is the first of its kind. A dependency's call counts only if it moves assets.
+    pub(super) fn add_success(
+        &mut self,
+        SampleGroup(kind, _): SampleGroup,
+        (state, call): (&Arc<State>, &Transaction),
+        is_own: bool,
+        is_edited: bool,
+    ) {
+        let is_wanted = kind.effect == Effect::Assets || kind.effect == Effect::Storage && is_own;
+        if is_wanted && self.succeeded.insert((kind, is_edited)) {
+            let position = self.untried.partition_point(|other| other.is_edited || !is_edited);
+            self.untried.insert(position, FirstSuccess { state: state.clone(), call: call.clone(), is_edited });
+        }
+    }
+
+    pub(super) fn next_untried(&self) -> Option<&FirstSuccess> {
+        self.untried.front()
+    }
+
+    pub(super) fn take_untried(&mut self) -> Option<FirstSuccess> {
+        self.untried.pop_front()
+    }
+
+    pub(super) fn count(&mut self, group: SampleGroup, oracle: usize, runs: u64, clock: u64) {
+        if self.takes_all {
+            return;
+        }
+        let spent = &mut self.spent.entry(group).or_default()[oracle];
+        self.groups[oracle] += u64::from(*spent == 0);
+        *spent += runs + OVERHEAD;
+        self.total[oracle] += runs + OVERHEAD;
+        self.due.entry(group.0).or_default()[oracle] = clock.saturating_mul(AGEING.0).saturating_add(AGEING.1);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use bellwether_world::input::FunctionId;
+
+    #[test]
+    fn a_function_is_judged_once_although_another_has_spent_the_share() {
+        let [spender, other] = [0, 1].map(|id| {
+            SampleGroup(Kind { call: CallId::main(FunctionId(id)), is_by_user: true, effect: Effect::Assets }, 0)
+        });
+        let (mut sampling, room) = (Sampling::default(), &Experiments::default());
+        sampling.count(spender, 0, 700, 1_000);
+        assert_eq!([spender, other].map(|it| sampling.skipped(it, 4_000, room)[0]), [true, false]);
+        assert!(sampling.skipped(other, 1_000, room)[0], "the overdraft is limited too");
+        sampling.count(other, 0, 100, 4_000);
+        assert!(sampling.skipped(other, 5_000, room)[0]);
+    }
+}

@@ -1,0 +1,120 @@
+//! Drives a counter to its limit. A hundredth call lies beyond the length of other sequences, and the calls before it add
+//! no coverage. Three rounds of a few calls show which comparisons approach steadily, and how many rounds they need.
+//! The stage runs only on annotated code.
+
+mod drive;
+mod limits;
+
+use super::stage::Stage;
+use crate::fuzzer::{budget::TransactionBudget, context::Context};
+use alloy_primitives::map::HashMap;
+use bellwether_evm::evm::Executor;
+use bellwether_finding::Loop;
+use bellwether_search::corpus::State;
+use bellwether_world::input::{EnvStep, Transaction};
+use drive::Drive;
+use limits::{Limit, Measured};
+use rand::{RngExt, seq::IndexedRandom};
+use std::sync::Arc;
+
+/// The transactions before the first attempt, in which functions get their first successes. Heuristic.
+const START: u64 = 1_000;
+/// The stage gets a quarter of the first `EARLY` transactions, and one in 64 afterwards. Heuristic.
+const EARLY: u64 = 16_000;
+/// The minimum cost of an attempt, in transactions.
+const LEAST: u64 = 8;
+/// The most loops that aim at one limit. Heuristic: a loop may end early, or reach it in an unsuitable state.
+const MAX_DRIVES: u8 = 3;
+/// The most functions that are called between rounds. Heuristic.
+const MAX_PROBES: usize = 12;
+/// The seconds between rounds that are tried for a cooldown: over an hour, a day, a week and a month.
+const PAUSES: [u64; 4] = [7_200, 172_800, 1_209_600, 5_184_000];
+
+#[derive(Default)]
+pub(super) struct Counters {
+    is_on: bool,
+    /// The transactions that this stage has spent.
+    spent: u64,
+    /// The number of loops that have aimed at each limit.
+    drives: HashMap<Limit, u8>,
+    current: Option<Drive>,
+}
+
+impl Counters {
+    pub(super) fn of(cx: &Context) -> Self {
+        Self { is_on: Loop::is_allowed(&cx.session.harness), ..Self::default() }
+    }
+
+    /// Measures a random round, and plans a loop if it approaches a limit.
+    fn plan(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) -> Option<Drive> {
+        let (start, round) = pick_round(cx)?;
+        let mut measured = Measured::of(cx, executor, start, &round, budget)?;
+        let probes = pick_probes(cx, round.last()?);
+        probes.iter().for_each(|probe| measured.add_probe(cx, executor, probe, budget));
+        let room = Loop::MAX_CALLS.saturating_sub(measured.state().depth) / round.len();
+        let stops = measured.limits.iter().filter(|(_, rounds)| *rounds < room).filter_map(|(limit, rounds)| {
+            let drives = self.drives.entry(*limit).or_default();
+            // Any number has a low byte, so a wrap is seldom a real limit.
+            let most = if matches!(limit, Limit::Wrap(..)) { 1 } else { MAX_DRIVES };
+            (*drives < most).then(|| *drives += 1).map(|()| *rounds)
+        });
+        Drive::new(measured.state().clone(), round, probes, stops.collect(), measured.edges)
+    }
+}
+
+impl Stage for Counters {
+    fn is_due(&mut self, cx: &mut Context) -> bool {
+        self.is_on && cx.max_depth > 0 && cx.clock >= START && self.spent < (cx.clock + 15 * cx.clock.min(EARLY)) / 64
+    }
+
+    fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
+        let (left, gas) = (budget.left(), cx.cost.total);
+        match &mut self.current {
+            None => self.current = self.plan(cx, executor, budget),
+            Some(drive) => {
+                if drive.resume(cx, executor, budget).is_break() {
+                    self.current = None;
+                }
+            }
+        }
+        // A call over a list that the loop has grown costs as much as many others.
+        let by_gas = (cx.cost.total - gas) / (4 * gas / cx.clock).max(1);
+        self.spent += (left - budget.left()).max(by_gas).max(LEAST);
+    }
+}
+
+/// A successful call, sometimes with the calls that led to it, and the state before them.
+fn pick_round(cx: &mut Context) -> Option<(Arc<State>, Vec<Transaction>)> {
+    let example = cx.successes.any_writer(&mut cx.rng).filter(|it| it.state.depth <= cx.max_depth)?;
+    let earlier = if cx.rng.random() { 0 } else { cx.rng.random_range(1..Loop::MAX_PERIOD) };
+    let earlier = example.state.last_calls(earlier);
+    let start = example.state.ancestor(example.state.depth - earlier.len());
+    let calls = earlier.into_iter().chain([&example.transaction]);
+    let mut round = Vec::from_iter(calls.map(|call| Transaction { gas_limit: None, callback: None, ..call.clone() }));
+    match cx.rng.random_range(0..4_u32) {
+        0 => round[0].env = EnvStep::of_seconds(*PAUSES.choose(&mut cx.rng)?),
+        1 => cx.scale_amount(round.last_mut()?),
+        _ => {}
+    }
+    let harness = &cx.session.harness;
+    let is_allowed = |call: &mut Transaction| {
+        !harness.is_test_call(call.call) && harness.calls.restrict(call) && cx.generator.allows(call)
+    };
+    round.iter_mut().all(is_allowed).then_some((start, round))
+}
+
+/// Calls of several functions, which may compare the counter that `writer` moves.
+fn pick_probes(cx: &mut Context, writer: &Transaction) -> Vec<Transaction> {
+    let harness = cx.session.harness.clone();
+    let functions = Vec::from_iter(harness.calls.calls().sample(&mut cx.rng, MAX_PROBES).copied());
+    let is_stateful = |call| harness.calls.property(call).is_none_or(|kind| kind.holds_in_all_states());
+    let functions = functions.into_iter().filter(|call| is_stateful(*call) && !harness.is_test_call(*call));
+    let probes = functions.filter_map(|call| {
+        let example = cx.successes.example_of(call, &mut cx.rng).or_else(|| cx.successes.furthest(call))?;
+        // The counter may be the sender's own.
+        let sender = if cx.rng.random() { writer.sender } else { example.transaction.sender };
+        let mut probe = Transaction { sender, gas_limit: None, callback: None, ..example.transaction.clone() };
+        harness.calls.restrict(&mut probe).then_some(probe)
+    });
+    probes.collect()
+}

@@ -1,0 +1,154 @@
+//! The [`Stages`] of the fuzzing loop, in one table. Each step goes to the first stage that is due, or else to one drawn by weight.
+//! In a test contract, tests that have not run yet go before the table.
+
+mod answer;
+mod attack;
+mod backlog;
+mod call_from_state;
+mod constructor;
+mod counters;
+mod deploy;
+mod first_runs;
+mod indirect;
+mod invert;
+mod low_gas;
+mod mutate_last;
+mod pay_in;
+mod prerequisites;
+mod reach;
+mod recorded;
+mod rehearsed;
+mod repay;
+mod replay;
+mod search;
+mod seed;
+mod short_attacks;
+mod sign;
+mod splice;
+mod stage;
+mod sweep;
+mod uninitialized;
+mod unit_tests;
+mod upgrade;
+mod walk;
+mod withdraw;
+
+use super::{budget::TransactionBudget, context::Context};
+use crate::session::{Session, priority::Priority};
+use bellwether_evm::evm::Executor;
+use bellwether_world::harness::HarnessKind;
+use rand::RngExt;
+use stage::Stage;
+
+const DEPLOY: &str = "deploy";
+pub(super) const FROM_RECORDING: &str = "from-recording";
+pub(super) const UNIT_TESTS: &str = "unit-tests";
+
+/// The drawn stages get at least one in this many transactions, at the cost of those that can wait. The shares of the
+/// stages that fall due can add up to all. Heuristic.
+const DRAWN_SHARE: u64 = 6;
+/// The transactions after which the drawn stages get their share. Heuristic.
+const MAX_WAIT: u64 = 256;
+
+/// The stages of one fuzzer.
+pub(super) struct Stages {
+    /// Each with the name that switches it off.
+    table: Vec<(&'static str, Box<dyn Stage>)>,
+    /// The transactions of which the drawn stages have not had their share.
+    waited: u64,
+}
+
+impl Stages {
+    pub(super) fn new(cx: &Context) -> Self {
+        let calls = &cx.session.harness.calls;
+        let table: Vec<(_, Box<dyn Stage>)> = vec![
+            (FROM_RECORDING, Box::new(recorded::FromRecording::default())),
+            ("replay", Box::new(replay::Replay::default())),
+            (DEPLOY, Box::new(deploy::Deploy::default())),
+            (UNIT_TESTS, Box::new(unit_tests::UnitTests::of(&cx.session))),
+            ("first-runs", Box::new(first_runs::FirstRuns::of(calls))),
+            ("seed", Box::new(seed::Seed::default())),
+            ("uninitialized", Box::new(uninitialized::Uninitialized::default())),
+            ("upgrade", Box::new(upgrade::Upgrade::default())),
+            ("sign", Box::new(sign::Sign::of(cx))),
+            ("short-attacks", Box::new(short_attacks::ShortAttacks)),
+            ("attack", Box::new(attack::Attack)),
+            ("backlog", Box::new(backlog::Backlog)),
+            ("counters", Box::new(counters::Counters::of(cx))),
+            ("prerequisites", Box::new(prerequisites::Prerequisites::default())),
+            ("search", Box::new(search::JustMissed::new(cx.session.tuning.clone()))),
+            ("sweep", Box::new(sweep::Sweep::default())),
+            ("reach", Box::new(reach::Reach::default())),
+            ("splice", Box::new(splice::Splice::of(cx))),
+            ("mutate-last", Box::new(mutate_last::MutateLast)),
+            ("walk", Box::new(walk::Walk::of(calls))),
+        ];
+        let mut stages = Self { table, waited: 0 };
+        stages.table.retain(|(name, _)| cx.uses(name));
+        stages.join(&cx.session);
+        stages
+    }
+
+    /// Switches off the stages of this name.
+    pub(super) fn remove(&mut self, name: &str) {
+        self.table.retain(|(own, _)| *own != name);
+    }
+
+    /// Whether the stage of this name holds tests that have not run yet.
+    pub(super) fn has_unrun(&self, name: &str) -> bool {
+        self.table.iter().any(|(own, stage)| *own == name && stage.has_unrun_tests())
+    }
+
+    /// Chooses a stage, and runs it.
+    pub(super) fn step(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
+        let due = self.for_tests(cx).or_else(|| self.table.iter_mut().position(|(_, stage)| stage.is_due(cx)));
+        let due = due.filter(|at| !self.table[*at].1.can_wait() || self.waited < MAX_WAIT);
+        let left = budget.left();
+        match due.or_else(|| self.draw(cx)) {
+            Some(at) => self.table[at].1.run(cx, executor, budget),
+            // Only a walk needs no corpus, so it runs even if it is switched off.
+            None => walk::Walk::default().run(cx, executor, budget),
+        }
+        let spent = left - budget.left();
+        self.waited = match due {
+            Some(_) => (self.waited + spent).min(2 * MAX_WAIT),
+            None => self.waited.saturating_sub((DRAWN_SHARE - 1) * spent),
+        };
+    }
+
+    /// The priority of the most urgent stage. Code of an earlier build has none.
+    pub(super) fn priority(&self, cx: &Context) -> Priority {
+        let priorities = self.table.iter().map(|(_, stage)| stage.priority(cx));
+        priorities.min().filter(|_| !cx.session.is_outdated && !cx.session.replays_only).unwrap_or(Priority::Search)
+    }
+
+    /// The index of the stage with the most urgent of the tests that have not run, or of the deployment that they need.
+    fn for_tests(&mut self, cx: &mut Context) -> Option<usize> {
+        let has_tests =
+            cx.session.harness.kind() == HarnessKind::Test && (cx.has_untried_tests || self.has_unrun(UNIT_TESTS));
+        let priority = has_tests.then(|| self.priority(cx)).filter(|priority| *priority <= Priority::OtherTests)?;
+        self.table
+            .iter_mut()
+            .position(|(name, stage)| *name == DEPLOY && stage.is_due(cx) || stage.priority(cx) == priority)
+    }
+
+    /// The index of a stage, drawn by weight. `None` if all weights are zero.
+    fn draw(&self, cx: &mut Context) -> Option<usize> {
+        let total: u32 = self.table.iter().map(|(_, stage)| stage.weight(cx)).sum();
+        let (drawn, mut sum) = (cx.rng.random_range(0..total.max(1)), 0);
+        self.table.iter().position(|(_, stage)| {
+            sum += stage.weight(cx);
+            drawn < sum
+        })
+    }
+
+    /// Passes a step's transaction count to all stages.
+    pub(super) fn count(&mut self, transactions: u64) {
+        self.table.iter_mut().for_each(|(_, stage)| stage.count(transactions));
+    }
+
+    /// Passes the current session to all stages.
+    pub(super) fn join(&mut self, session: &Session) {
+        self.table.iter_mut().for_each(|(_, stage)| stage.join(session));
+    }
+}

@@ -1,0 +1,48 @@
+//! Mutates the last transaction of an entry, from the state before it.
+
+use super::stage::Stage;
+use crate::fuzzer::{budget::TransactionBudget, chain::Chain, context::Context};
+use bellwether_evm::evm::Executor;
+use bellwether_search::search::KeepState;
+use bellwether_world::harness::HarnessKind;
+use rand::RngExt;
+
+pub(super) struct MutateLast;
+
+impl Stage for MutateLast {
+    fn weight(&self, cx: &Context) -> u32 {
+        if cx.corpus.entries.is_empty() { 0 } else { cx.tuning.mutate_last_weight }
+    }
+
+    fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
+        let mut entry = None;
+        for _ in 0..cx.tuning.mutations_per_entry {
+            if cx.guidance.is_on || entry.is_none() {
+                entry = cx.next_entry(executor, budget);
+            }
+            let Some(entry) = entry.clone().filter(|_| !budget.is_spent()) else { return };
+            if cx.session.harness.calls.property(entry.transaction.call).is_some_and(|kind| !kind.is_drawn()) {
+                // This property has no arguments to mutate: its result depends on the earlier calls.
+                let mut chain = Chain::new(cx, executor, budget, entry.state.clone());
+                chain.edit();
+                chain.end_with(&entry.transaction);
+                continue;
+            }
+            let mut transaction = cx.again(entry.transaction.clone());
+            // In a test, a revert is the goal, so mutations are not biased towards success.
+            let is_plain = cx.session.harness.kind() == HarnessKind::Contract;
+            if is_plain && cx.successes.includes(&entry) && cx.rng.random_ratio(3, 4) {
+                let field = cx.successes.mutations.mutate(&cx.generator, &mut cx.rng, &mut transaction);
+                let executed = cx.execute(executor, &entry.state, transaction, KeepState::IfNewPath, budget);
+                field
+                    .into_iter()
+                    .for_each(|field| cx.successes.mutations.count(entry.transaction.call, field, executed.succeeded));
+                continue;
+            }
+            for _ in 0..=cx.rng.random_range(0..4_u32) / 3 {
+                cx.generator.mutate_transaction(&mut cx.rng, &mut transaction);
+            }
+            cx.execute(executor, &entry.state, transaction, KeepState::IfNewPath, budget);
+        }
+    }
+}

@@ -1,0 +1,146 @@
+//! Replays the corpus of an earlier build or process on this build.
+
+use super::stage::Stage;
+use crate::{
+    fuzzer::{budget::TransactionBudget, chain::Chain, context::Context},
+    session::priority::Priority,
+};
+use bellwether_evm::evm::Executor;
+use bellwether_finding::Loop;
+use bellwether_fork::{budget::catch, fork::reads};
+use bellwether_repair::Path;
+use bellwether_search::{
+    corpus::{PrefixHash, State},
+    search::KeepState,
+};
+use bellwether_world::{
+    harness::HarnessKind,
+    input::{PropertyKind, Sequence, Setup},
+};
+use std::sync::Arc;
+
+#[derive(Default)]
+pub(super) struct Replay {
+    /// Whether this stage had the last turn.
+    had_turn: bool,
+    next: Option<Sequence>,
+}
+
+impl Stage for Replay {
+    /// After an initial batch, replayed sequences alternate with the other stages.
+    fn is_due(&mut self, cx: &mut Context) -> bool {
+        let (replays, only) = (&cx.session.shared.replays, cx.session.replays_only);
+        self.had_turn = only || !self.had_turn || !replays.may_wait() || cx.roots.is_empty();
+        self.next = if self.had_turn { replays.next() } else { None };
+        self.next.is_some() || only
+    }
+
+    /// The corpus of a test contract has no priority of its own, since its entries are runs of its tests.
+    fn priority(&self, cx: &Context) -> Priority {
+        let (session, replays) = (&cx.session, &cx.session.shared.replays);
+        let is_minor = session.relevance.is_corpus_unaffected
+            || session.is_support()
+            || session.harness.kind() == HarnessKind::Test;
+        if is_minor || replays.is_done() || replays.may_wait() { Priority::Search } else { Priority::Corpus }
+    }
+
+    fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
+        let Some(sequence) = self.next.take() else { return cx.session.finish() };
+        let _phase = tracing::trace_span!(target: "phase", "replay").entered();
+        cx.cost.is_uncapped = true;
+        match catch(|| reads::all_ran(|| replay(cx, executor, sequence.clone(), budget))) {
+            Ok(Ok(())) => {}
+            Ok(Err(_)) => cx.session.keep_unconfirmed(),
+            Err(interrupted) => {
+                cx.session.shared.replays.put_back(sequence);
+                interrupted.resume();
+            }
+        }
+        cx.cost.is_uncapped = false;
+        if cx.session.shared.replays.is_done() {
+            cx.session.prune_unconfirmed(!cx.roots.is_empty());
+        }
+    }
+}
+
+/// Runs a sequence of an earlier build, starting after the longest prefix that was replayed before.
+fn replay(cx: &mut Context, executor: &mut Executor, sequence: Sequence, budget: &mut TransactionBudget<'_>) {
+    let session = cx.session.clone();
+    // A unit test that its own stage has run to the end has nothing more to show.
+    let has_run = |test| {
+        session.harness.calls.property(test) == Some(PropertyKind::UnitTest)
+            && session.call_records().0.get(&test).is_some_and(|record| record.calls > 0)
+    };
+    if !session.replays_only
+        && !cx.roots.is_empty()
+        && sequence.transactions.last().is_some_and(|last| has_run(last.call))
+    {
+        return;
+    }
+    let sequence = session.harness.conform(sequence);
+    if cx.roots.is_empty() && !session.harness.test_steps(&sequence.setup).is_empty() {
+        cx.first_deployments(executor, budget);
+    }
+    let rerun = &session.shared.replays;
+    let mut prefix = PrefixHash::of(&sequence.setup);
+    let Some(mut state) = rerun.state(prefix).or_else(|| deploy_again(cx, executor, &sequence.setup, budget)) else {
+        return;
+    };
+    rerun.record(prefix, &state);
+    cx.know_instances();
+    let is_planned = session.harness.test_steps(&state.setup).is_empty();
+    if is_planned && cx.roots.len() < cx.tuning.roots && !cx.roots.iter().any(|root| root.setup == state.setup) {
+        cx.roots.push(state.clone());
+    }
+    for (at, transaction) in sequence.transactions.iter().enumerate() {
+        prefix = prefix.then(transaction);
+        if let Some(known) = rerun.state(prefix) {
+            state = known;
+            continue;
+        }
+        // The state advances no further, so the rest of a loop is left to the `counters` stage.
+        let round = &sequence.transactions[at.saturating_sub(Loop::MAX_PERIOD)..at];
+        if state.depth > 0 && state.depth >= cx.max_depth && at > 2 * cx.max_depth && round.contains(transaction) {
+            continue;
+        }
+        if budget.is_over() {
+            return rerun.put_back(sequence);
+        }
+        rerun.count();
+        let executed = cx.execute(executor, &state, transaction.clone(), KeepState::Yes, budget);
+        // Every call but the last one succeeded before the edit.
+        let is_broken = !executed.succeeded && at + 1 < sequence.transactions.len();
+        if let Some(next) = executed.next {
+            state = next;
+        } else if is_broken && !session.replays_only {
+            let mut chain = Chain::new(cx, executor, budget, state);
+            let _ = chain.call(transaction.clone(), &Path::default(), &[]);
+            state = chain.state;
+        }
+        rerun.record(prefix, &state);
+    }
+}
+
+/// The state after a setup from an earlier build. Falls back to the first root if a constructor now fails.
+fn deploy_again(
+    cx: &mut Context,
+    executor: &mut Executor,
+    setup: &Setup,
+    budget: &mut TransactionBudget<'_>,
+) -> Option<Arc<State>> {
+    if let Some(root) = cx.roots.iter().find(|root| *root.setup == *setup) {
+        return Some(root.clone());
+    }
+    if let (_, Some(snapshot)) = cx.set_up(executor, setup) {
+        cx.know_created(&snapshot);
+        let (setup, meter) = (setup.clone(), &cx.session.meter);
+        return Some(Arc::new(match cx.roots.first().filter(|_| cx.session.harness.has_fixed_setup()) {
+            Some(base) => State::root_beside(base, snapshot, setup, meter),
+            None => State::root(snapshot, setup, meter),
+        }));
+    }
+    if cx.roots.is_empty() {
+        cx.first_deployments(executor, budget);
+    }
+    cx.roots.first().cloned()
+}

@@ -1,0 +1,173 @@
+//! The search stage: one attempt at an objective that was just missed. Once most reachable code has run, it tries
+//! to prove the rest unreachable.
+
+use super::{invert::invert, stage::Stage};
+use crate::{
+    fuzzer::{budget::TransactionBudget, context::Context, cost::gas_of, share::SearchShare},
+    schedule::Configuration,
+};
+use bellwether_evm::evm::{Executor, Observation, Preimage, Snapshot};
+use bellwether_fork::fork::reads::{self, OnMiss};
+use bellwether_search::{
+    corpus::{Objective, State, exchange::GoalPart},
+    search::{self, KeepState, Reached, Runner, RunnerParts},
+    tuning::SearchParameters,
+};
+use bellwether_world::{
+    harness::Action,
+    input::{Setup, Transaction},
+};
+use std::sync::Arc;
+
+/// This many first attempts at a branch begin with an inversion; later attempts do so only at powers of two. Heuristic.
+const EAGER_INVERSIONS: u32 = 6;
+
+pub(super) struct JustMissed {
+    share: SearchShare,
+}
+
+impl JustMissed {
+    pub(super) fn new(tuning: Arc<SearchParameters>) -> Self {
+        Self { share: SearchShare::new(tuning) }
+    }
+}
+
+impl Stage for JustMissed {
+    fn is_due(&mut self, cx: &mut Context) -> bool {
+        cx.sync_targets();
+        if are_proofs_due(cx) {
+            return true;
+        }
+        let queue = &cx.search.queue;
+        let has_edge_in_context =
+            || (cx.stale >= cx.tuning.stale_after && self.share.is_left()) || queue.is_near_target();
+        cx.session.techniques.just_missed && queue.has_due(cx.clock) && has_edge_in_context()
+    }
+
+    fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
+        let session = cx.session.clone();
+        if are_proofs_due(cx) {
+            return session.prove_unreachable(&|| budget.is_stopped());
+        }
+        let (goals, programs) = (session.goals_here(), &session.harness.programs);
+        let falls_here = |goal: Objective| goals == GoalPart::ALL || goals.has(goal.number(programs));
+        let picked = cx.search.queue.pick(&session.coverage, cx.clock, falls_here, &mut cx.rng);
+        let Some(candidate) = picked else { return };
+        let (objective, before) = (candidate.objective, budget.left());
+        if let Objective::Edge(edge) = objective
+            && (candidate.attempt < EAGER_INVERSIONS || candidate.attempt.is_power_of_two())
+        {
+            let state = candidate.state.as_ref().unwrap_or(&candidate.entry.state);
+            invert(cx, executor, (state, &candidate.entry.transaction), (Some(edge), candidate.attempt), budget);
+            if !objective.is_open(&session.coverage) {
+                self.share.grow();
+                return self.share.count_search(before - budget.left());
+            }
+        }
+        let reached = search::attempt(&mut Running { cx, executor, budget }, candidate);
+        match reached {
+            // The share grows with new code, not with a new context of known code.
+            Reached::Yes(_) if matches!(objective, Objective::EdgeInContext { .. }) => {}
+            Reached::Yes(_) => self.share.grow(),
+            Reached::Closer(_) | Reached::No { .. } => self.share.shrink(),
+        }
+        let cost = before - budget.left();
+        self.share.count_search(cost);
+        if !matches!(reached, Reached::Yes(_)) {
+            cx.search.queue.record_cost(objective, cost);
+        }
+    }
+
+    fn count(&mut self, transactions: u64) {
+        self.share.count(transactions);
+    }
+}
+
+fn are_proofs_due(Context { session, .. }: &Context) -> bool {
+    session.techniques.lookahead != Configuration::A
+        && session.shared.unreachable().is_none()
+        && session.are_proofs_due()
+}
+
+/// Runs the transactions of the search on a fuzzer.
+struct Running<'a, 'b> {
+    cx: &'a mut Context,
+    executor: &'a mut Executor,
+    budget: &'a mut TransactionBudget<'b>,
+}
+
+impl Runner for Running<'_, '_> {
+    fn parts(&mut self) -> RunnerParts<'_> {
+        let Context { rng, generator, search, .. } = &mut *self.cx;
+        RunnerParts { rng, generator, search }
+    }
+
+    fn observation(&self) -> &Observation {
+        self.executor.observation()
+    }
+
+    fn uses(&self, technique: &str) -> bool {
+        self.cx.uses(technique)
+    }
+
+    fn may_run(&self) -> bool {
+        !self.budget.is_spent()
+    }
+
+    fn run(&mut self, state: &Arc<State>, transaction: Transaction, keep: KeepState) -> Option<Arc<State>> {
+        self.cx.execute(self.executor, state, transaction, keep, self.budget).next
+    }
+
+    fn peek(&mut self, snapshot: &Snapshot, transaction: &Transaction) {
+        self.budget.spend();
+        self.cx.session.count();
+        let Context { session, cost, .. } = &mut *self.cx;
+        let call = session.harness.call(Action::Call(transaction), snapshot.moment());
+        // A probe also mutates stored addresses. No real input needs those accounts, so do not fetch them from the
+        // fork.
+        let run = || self.executor.run_with_gas(snapshot, &call, cost.probe_cap(transaction.call));
+        let (outcome, _) = reads::with_policy(OnMiss::Drop, run);
+        cost.total += gas_of(&outcome, self.executor.observation());
+    }
+
+    fn peek_preimages(&mut self, snapshot: &Snapshot, transaction: &Transaction) -> Vec<Preimage> {
+        self.cx.peek_in_detail(self.executor, snapshot, transaction, self.budget);
+        self.executor.observation().preimages.clone()
+    }
+
+    fn set_up(&mut self, setup: Setup) -> Option<Arc<State>> {
+        if self.cx.session.harness.has_fixed_setup() || self.budget.left() <= setup.steps().len() as u64 {
+            return None;
+        }
+        for _ in setup.steps() {
+            self.budget.spend();
+            self.cx.session.count();
+        }
+        let (_, snapshot) = self.cx.try_setup(self.executor, &setup);
+        Some(Arc::new(State::root(snapshot?, setup, &self.cx.session.meter)))
+    }
+
+    fn roots(&self) -> &[Arc<State>] {
+        &self.cx.roots
+    }
+
+    fn keep_root(&mut self, root: Arc<State>) {
+        self.cx.keep_root(root);
+    }
+
+    fn fixed_steps(&self) -> usize {
+        self.cx.session.harness.configured_calls
+    }
+
+    fn keep_state(&mut self, state: &Arc<State>) {
+        self.cx.keep_state(state);
+    }
+
+    fn states(&self) -> &[Arc<State>] {
+        &self.cx.corpus.states
+    }
+
+    fn max_depth(&self) -> usize {
+        self.cx.max_depth
+    }
+}

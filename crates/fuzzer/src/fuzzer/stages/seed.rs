@@ -1,0 +1,70 @@
+//! Runs sequences that are known to work, and fuzzes onward from the states along them: first those of the planner, and
+//! then the project's tests.
+
+use super::{rehearsed::Rehearsed, stage::Stage};
+use crate::{
+    fuzzer::{budget::TransactionBudget, context::Context, repetition::Repetition},
+    session::{Session, seeds::Seeds},
+};
+use bellwether_evm::evm::{Executor, Instruments};
+use bellwether_search::search::KeepState;
+use bellwether_world::harness::Key;
+use std::collections::BTreeMap;
+
+#[derive(Default)]
+pub(super) struct Seed {
+    rehearsed: Rehearsed,
+    seeds: Seeds,
+    /// The result of replaying each test contract's `setUp()` in this world.
+    set_up: BTreeMap<Key, Repetition>,
+}
+
+impl Stage for Seed {
+    fn is_due(&mut self, cx: &mut Context) -> bool {
+        self.rehearsed.has_next(cx) || self.seeds.is_due()
+    }
+
+    fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
+        if self.rehearsed.has_next(cx) {
+            return self.rehearsed.run_next(cx, executor, budget);
+        }
+        let (harness, root) = (cx.session.harness.clone(), cx.roots[0].clone());
+        budget.spend();
+        cx.session.count();
+        executor.set_instruments(&Instruments { calls: true, ..Instruments::default() });
+        let seed = self.seeds.next(&harness, executor, &mut cx.rng);
+        harness.world.prepare(executor);
+        executor.set_instruments(cx.oracles.instruments());
+        let Some(seed) = seed.filter(|seed| !seed.calls.is_empty()) else { return };
+
+        let suite = &seed.suite.name;
+        if !self.set_up.contains_key(&seed.suite) {
+            let mut repetition = Repetition::new(root.clone());
+            if repetition.follow(cx, executor, (&format!("{suite}.setUp"), &seed.set_up), true, budget).is_break() {
+                return;
+            }
+            self.set_up.insert(seed.suite.clone(), repetition);
+        }
+        let (mut repetition, name) = (self.set_up[&seed.suite].clone(), format!("{suite}.{}", seed.name));
+        if repetition.follow(cx, executor, (&name, &seed.calls), seed.is_unit_test, budget).is_break() {
+            return;
+        }
+        cx.leads.add_test(repetition.states);
+        let mut state = repetition.state;
+        // The test's calls depend on state that is not replayed, such as the test contract's own storage.
+        if let Some(test) = seed.test.filter(|_| !repetition.is_faithful && !budget.is_spent())
+            && let Some(after) = cx.execute(executor, &root, test, KeepState::Yes, budget).next
+        {
+            state = after;
+        }
+        if seed.is_unit_test && !std::sync::Arc::ptr_eq(&state, &root) {
+            cx.keep_state(&state);
+        }
+        cx.call_beyond(executor, &state, budget);
+    }
+
+    fn join(&mut self, session: &Session) {
+        self.seeds.set_suites(&session.suites);
+        self.set_up.clear();
+    }
+}

@@ -1,0 +1,44 @@
+//! A [`Stage`] is one way to spend transactions. It owns its state, and gets the rest from the [`Context`].
+
+use crate::{
+    fuzzer::{budget::TransactionBudget, context::Context},
+    session::{Session, priority::Priority},
+};
+use bellwether_evm::evm::Executor;
+
+/// One way to spend transactions. A stage implements either `is_due` or `weight`.
+pub(super) trait Stage: Send + Sync {
+    /// Whether this stage runs next. Called once per step, unless an earlier stage in the table is due.
+    fn is_due(&mut self, _: &mut Context) -> bool {
+        false
+    }
+
+    /// Whether it lets the drawn stages go first, although it is due, once they have fallen behind their share.
+    fn can_wait(&self) -> bool {
+        false
+    }
+
+    /// The stage's weight in the random choice that is made when no stage is due.
+    fn weight(&self, _: &Context) -> u32 {
+        0
+    }
+
+    /// How urgent its next step is.
+    fn priority(&self, _: &Context) -> Priority {
+        Priority::Search
+    }
+
+    /// Whether it holds tests that have not run yet.
+    fn has_unrun_tests(&self) -> bool {
+        false
+    }
+
+    /// Takes a step. Any transaction may be interrupted.
+    fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>);
+
+    /// Receives the transaction count of each step, whichever stage ran it.
+    fn count(&mut self, _transactions: u64) {}
+
+    /// Called with the initial session, and with the session of each later build that has the same code.
+    fn join(&mut self, _: &Session) {}
+}

@@ -1,0 +1,76 @@
+//! Front-runs the planned setup's initializer: an attacker calls the initializer, and then each state-changing
+//! function.
+
+use super::stage::Stage;
+use crate::fuzzer::{budget::TransactionBudget, context::Context};
+use alloy_primitives::U256;
+use bellwether_evm::evm::Executor;
+use bellwether_oracle::experiment::map_accounts;
+use bellwether_search::{corpus::State, search::KeepState};
+use bellwether_source::names::is_called_initializer;
+use bellwether_world::{
+    input::{InstanceId, Setup, SetupStep, Transaction, Value},
+    world::{is_actor, users},
+};
+use std::sync::Arc;
+
+#[derive(Default)]
+pub(super) struct Uninitialized {
+    was_tried: bool,
+}
+
+impl Stage for Uninitialized {
+    fn is_due(&mut self, cx: &mut Context) -> bool {
+        !std::mem::replace(&mut self.was_tried, true)
+            && cx.index == 0
+            && cx.max_depth > 0
+            && cx.session.harness.proxied().is_none()
+    }
+
+    fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
+        take_over_uninitialized(cx, executor, budget);
+    }
+}
+
+fn take_over_uninitialized(
+    cx: &mut Context,
+    executor: &mut Executor,
+    budget: &mut TransactionBudget<'_>,
+) -> Option<()> {
+    let harness = cx.session.harness.clone();
+    let (table, steps) = (&harness.calls, harness.setup.steps());
+    let is_initializer = |call: &Transaction| {
+        call.call.target == InstanceId::MAIN && is_called_initializer(&table.function(call.call).name)
+    };
+    let at = steps.iter().position(|step| matches!(step, SetupStep::Call(call) if is_initializer(call)))?;
+    let mut initialize =
+        harness.setup.call(at).filter(|_| !harness.has_fixed_setup() && harness.configured_calls == 0)?.clone();
+    let attacker = users().find(|user| !initialize.names(*user, table))?;
+    map_accounts(table, &mut initialize, &|it| if is_actor(it) { attacker } else { it });
+    // A threshold of one lets the attacker act alone.
+    let mut alone = initialize.clone();
+    alone.arguments.iter_mut().for_each(|argument| {
+        if let Value::Uint(number, _) = argument {
+            *number = U256::ONE;
+        }
+    });
+    let setup = Setup::new(steps[..at].to_vec())?;
+    let root = Arc::new(State::root(cx.set_up(executor, &setup).1?, setup, &cx.session.meter));
+    let state = [alone, initialize].into_iter().find_map(|call| {
+        (!budget.is_spent()).then(|| cx.execute(executor, &root, call, KeepState::Yes, budget).next)?
+    })?;
+    for call in table.of_main(table.state_changing()) {
+        let mut call = Transaction::with_nothing(*call, attacker, table);
+        call.arguments
+            .iter_mut()
+            .filter(|argument| argument.as_address().is_some())
+            .for_each(|argument| *argument = Value::Address(attacker));
+        if budget.is_spent() {
+            return None;
+        }
+        cx.sampling.takes_all = true;
+        cx.execute(executor, &state, call, KeepState::IfNewPath, budget);
+        cx.sampling.takes_all = false;
+    }
+    Some(())
+}

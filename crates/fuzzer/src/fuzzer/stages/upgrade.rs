@@ -1,0 +1,192 @@
+//! Moves the upgrade of a proxy to a later point of a known sequence. Old code has no coverage to guide the search, so a history is
+//! a sequence that the search found on the new code, sent to the old. The stage compares results across the upgrade, and the
+//! other stages go on from the upgraded state.
+
+use super::stage::Stage;
+use crate::fuzzer::{budget::TransactionBudget, context::Context};
+use alloy_primitives::U256;
+use bellwether_evm::evm::Executor;
+use bellwether_oracle::{
+    experiment::map_accounts,
+    oracle::{Timelines, Violation, lost_state, open_reinitializer, refused_migration},
+};
+use bellwether_search::{corpus::State, search::KeepState};
+use bellwether_world::{
+    harness::Harness,
+    input::{CallId, FunctionKind, InstanceId, Sequence, Setup, SetupStep, Transaction, Value},
+    world::{is_actor, proxied::UPGRADE_FUNCTIONS, users},
+};
+use rand::{RngExt, seq::IndexedRandom};
+use std::sync::Arc;
+
+/// The stage gets at most one in this many transactions. Heuristic.
+const SHARE: u64 = 3;
+/// The most calls on the old version. Heuristic.
+const MAX_HISTORY: usize = 16;
+/// One in this many histories ends with a call of a function that only the old version has. Heuristic.
+const REMOVED_INTERVAL: u32 = 4;
+/// The known calls that are tried after each upgrade. Heuristic.
+const FOLLOWING_CALLS: usize = 8;
+
+#[derive(Default)]
+pub(super) struct Upgrade {
+    has_started: bool,
+    spent: u64,
+}
+
+impl Stage for Upgrade {
+    fn is_due(&mut self, cx: &mut Context) -> bool {
+        cx.session.harness.proxied().is_some()
+            && (!self.has_started || self.spent * SHARE < cx.clock && cx.session.harness.upgraded_from().is_some())
+    }
+
+    fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
+        let left = budget.left();
+        if std::mem::replace(&mut self.has_started, true) {
+            upgrade_later(cx, executor, budget);
+        } else if cx.index == 0 {
+            start(cx, executor, budget);
+        }
+        self.spent += (left - budget.left()).max(1);
+    }
+}
+
+/// Tries the planned setup: each getter, an attacker's call of each initializer, and a migration that the plan could not make.
+fn start(cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
+    let (harness, root) = (cx.session.harness.clone(), cx.roots[0].clone());
+    let getters =
+        harness.interface().functions.iter().filter(|it| it.kind == FunctionKind::Function && !it.can_change_state());
+    for getter in getters.filter(|getter| getter.inputs.is_empty()) {
+        if budget.is_over() {
+            return;
+        }
+        let call = Transaction::with_nothing(CallId::main(getter.id), harness.senders()[0], &harness.calls);
+        cx.execute(executor, &root, call, KeepState::IfNewPath, budget);
+    }
+    compare(cx, executor, &harness.setup, &[], budget);
+
+    let Some((rules, upgrade)) = harness.calls.proxy_rules().and_then(|it| Some((it, it.upgrade.as_ref()?))) else {
+        return;
+    };
+    let after_setup = |call| Sequence { setup: harness.setup.clone(), transactions: vec![call] };
+    for call in upgrade.migration.iter().chain(&upgrade.reopened).filter_map(|call| as_attacker(&harness, call)) {
+        let violation = open_reinitializer(&harness, call.call);
+        confirm(cx, &rules.front_running(call.clone()).unwrap_or_else(|| after_setup(call)), violation);
+    }
+    if let Some(call) = &upgrade.refused {
+        confirm(cx, &after_setup(call.clone()), refused_migration(&harness, call.call));
+    }
+}
+
+/// A call by an attacker, who puts itself in the place of each account and halves each number.
+fn as_attacker(harness: &Harness, planned: &Transaction) -> Option<Transaction> {
+    let (attacker, mut call) = (users().find(|user| !planned.names(*user, &harness.calls))?, planned.clone());
+    map_accounts(&harness.calls, &mut call, &|account| if is_actor(account) { attacker } else { account });
+    for argument in &mut call.arguments {
+        match argument {
+            Value::Uint(number, _) => *number = (*number >> 1_usize).max(U256::ONE),
+            Value::Address(address) => *address = attacker,
+            _ => {}
+        }
+    }
+    Some(call)
+}
+
+fn upgrade_later(cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) -> Option<()> {
+    let (harness, known) = (cx.session.harness.clone(), cx.pick_state().sequence());
+    let rules = harness.calls.proxy_rules()?;
+    let is_upgrade = |call: &Transaction| {
+        call.call.target == InstanceId::MAIN
+            && UPGRADE_FUNCTIONS.contains(&&*harness.calls.function(call.call).signature)
+    };
+    let is_plain = |call: &&Transaction| call.is_plain() && !harness.is_forced(call) && !is_upgrade(call);
+    let mut calls = Vec::from_iter(known.transactions.iter().filter(is_plain).cloned());
+    calls.extend(cx.state_changing().filter(|call| is_plain(&call)));
+    let later = calls.split_off(cx.rng.random_range(calls.len().min(1)..=calls.len()));
+    let mut history = rules.parts(known.setup.steps())?.history.to_vec();
+    if history.len() + calls.len() > MAX_HISTORY {
+        history.clear();
+    }
+    let on_old_version = calls.iter().filter_map(|call| harness.on_old_version(call)).chain(removed_call(cx));
+    history.extend(on_old_version.take(MAX_HISTORY).map(SetupStep::Call));
+
+    let setup = rules.setup_with(&history);
+    spend(cx, budget, history.len() as u64);
+    let snapshot = cx.set_up(executor, &setup).1?;
+    compare(cx, executor, &setup, &later, budget);
+    cx.know_created(&snapshot);
+    let mut state = Arc::new(State::root_beside(&cx.roots[0], snapshot, setup, &cx.session.meter));
+    // The first root is the planned one.
+    match cx.roots.len() < cx.tuning.roots.max(2) {
+        true => cx.roots.push(state.clone()),
+        false => {
+            let index = cx.rng.random_range(1..cx.roots.len());
+            cx.roots[index] = state.clone();
+        }
+    }
+    let following = Vec::from_iter((0..FOLLOWING_CALLS).filter_map(|_| cx.state_changing()));
+    for call in later.into_iter().chain(following) {
+        if budget.is_over() {
+            break;
+        }
+        state = cx.execute(executor, &state, call, KeepState::Yes, budget).next.unwrap_or(state);
+    }
+    Some(())
+}
+
+/// Now and then, a call of a function that the new version no longer has.
+fn removed_call(cx: &mut Context) -> Option<Transaction> {
+    let harness = cx.session.harness.clone();
+    let upgrade = harness.calls.proxy_rules()?.upgrade.as_ref().filter(|_| cx.rng.random_ratio(1, REMOVED_INTERVAL))?;
+    let old = &harness.calls.instance(upgrade.old).interface;
+    let is_removed = |id: &_| {
+        *id != upgrade.call.call.function && harness.interface().by_signature(&old.function(*id).signature).is_none()
+    };
+    let function = *Vec::from_iter(old.state_changing().iter().copied().filter(is_removed)).choose(&mut cx.rng)?;
+    let call = cx.generator.transaction(&mut cx.rng, CallId { target: upgrade.old, function });
+    Some(Transaction { at: Some(harness.calls.main().address), gas_limit: None, callback: None, ..call })
+}
+
+/// Looks for a result that the upgrade in a setup has changed: of a getter after it, of one of `calls`, or of a getter after those.
+fn compare(
+    cx: &mut Context,
+    executor: &mut Executor,
+    setup: &Setup,
+    calls: &[Transaction],
+    budget: &mut TransactionBudget<'_>,
+) {
+    let (harness, violation) = (cx.session.harness.clone(), lost_state(&cx.session.harness));
+    if cx.session.findings.get(&violation).is_some_and(|known| !known.is_provisional()) {
+        return;
+    }
+    let Some(mut timelines) = Timelines::after(&harness, executor, setup) else { return };
+    let (getters, mut lost) = (timelines.getters(calls), Vec::new());
+    for made in 0..=calls.len() {
+        let asked = getters.iter().filter(|_| made == 0 || made == calls.len());
+        for call in asked.chain(calls.get(made)).filter(|call| timelines.loses(call)) {
+            lost.push([&calls[..made], std::slice::from_ref(call)].concat());
+        }
+        if let Some(call) = calls.get(made) {
+            timelines.advance(call);
+        }
+    }
+    spend(cx, budget, timelines.runs);
+    if let Some(transactions) = lost.choose(&mut cx.rng).cloned() {
+        confirm(cx, &Sequence { setup: setup.clone(), transactions }, violation);
+    }
+}
+
+fn confirm(cx: &mut Context, sequence: &Sequence, violation: Violation) {
+    let session = cx.session.clone();
+    if session.confirm_unclaimed(&mut cx.oracles, sequence, violation) {
+        session.refresh();
+    }
+}
+
+/// Counts transactions that did not go through the fuzzer's own loop.
+fn spend(cx: &Context, budget: &mut TransactionBudget<'_>, transactions: u64) {
+    for _ in 0..transactions.min(budget.left()) {
+        budget.spend();
+        cx.session.count();
+    }
+}

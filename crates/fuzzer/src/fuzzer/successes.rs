@@ -1,0 +1,81 @@
+//! [`Successes`] keeps each function's successful calls, or its furthest revert if no call succeeded.
+
+use super::mutations::Mutations;
+use alloy_primitives::map::HashSet;
+use bellwether_search::corpus::Entry;
+use bellwether_world::input::CallId;
+use rand::{Rng, RngExt, seq::IndexedRandom};
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, Weak},
+};
+
+/// The maximum number of successful entries kept per function. Heuristic.
+const MAX_EXAMPLES: usize = 12;
+
+#[derive(Default)]
+pub(super) struct Successes {
+    examples: BTreeMap<CallId, Vec<Weak<Entry>>>,
+    /// The functions with an example that wrote to storage.
+    writers: Vec<CallId>,
+    /// Each function's furthest revert, with the number of basic blocks entered.
+    furthest: BTreeMap<CallId, (usize, Weak<Entry>)>,
+    /// The sets of edges of all entries that succeeded.
+    edges: HashSet<u64>,
+    pub(super) mutations: Mutations,
+}
+
+impl Successes {
+    /// Adds an entry that succeeded.
+    pub(super) fn add(&mut self, entry: &Arc<Entry>, has_written: bool, rng: &mut impl Rng) {
+        let call = entry.transaction.call;
+        self.furthest.remove(&call);
+        self.edges.insert(entry.edges);
+        let examples = self.examples.entry(call).or_default();
+        // A call that changes nothing, such as a transfer of zero, is an example only until there is a better one.
+        if has_written && !self.writers.contains(&call) {
+            self.writers.push(call);
+            examples.clear();
+        } else if !has_written && self.writers.contains(&call) {
+            return;
+        }
+        examples.retain(|example| example.strong_count() > 0);
+        if examples.len() >= MAX_EXAMPLES {
+            examples.swap_remove(rng.random_range(0..MAX_EXAMPLES));
+        }
+        examples.push(Arc::downgrade(entry));
+    }
+
+    /// Adds an entry that reverted after entering `blocks` basic blocks.
+    pub(super) fn add_revert(&mut self, entry: &Arc<Entry>, blocks: usize) {
+        let call = entry.transaction.call;
+        if !self.has(call) && self.furthest.get(&call).is_none_or(|(most, it)| blocks > *most || it.strong_count() == 0)
+        {
+            self.furthest.insert(call, (blocks, Arc::downgrade(entry)));
+        }
+    }
+
+    /// Whether a call of a function has succeeded.
+    pub(super) fn has(&self, call: CallId) -> bool {
+        self.examples.contains_key(&call)
+    }
+
+    /// Whether an entry is known to succeed.
+    pub(super) fn includes(&self, entry: &Entry) -> bool {
+        self.edges.contains(&entry.edges)
+    }
+
+    pub(super) fn example_of(&self, call: CallId, rng: &mut impl Rng) -> Option<Arc<Entry>> {
+        self.examples.get(&call)?.choose(rng)?.upgrade()
+    }
+
+    /// An entry that wrote to storage. Each function is as likely as any other, however seldom it succeeds.
+    pub(super) fn any_writer(&self, rng: &mut impl Rng) -> Option<Arc<Entry>> {
+        self.example_of(*self.writers.choose(rng)?, rng)
+    }
+
+    /// The revert that got furthest in a function that has not succeeded.
+    pub(super) fn furthest(&self, call: CallId) -> Option<Arc<Entry>> {
+        self.furthest.get(&call)?.1.upgrade()
+    }
+}

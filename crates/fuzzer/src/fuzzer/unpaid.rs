@@ -1,0 +1,17 @@
+//! An [`UnpaidCall`] is a transaction that may take another path after a deposit.
+
+use bellwether_evm::evm::Unpaid;
+use bellwether_search::corpus::State;
+use bellwether_world::input::Transaction;
+use std::sync::Arc;
+
+/// A call in which a contract has too little ether for a payment.
+#[derive(Debug)]
+pub(super) struct UnpaidCall {
+    /// The state before the call.
+    pub(super) state: Arc<State>,
+    /// The call.
+    pub(super) transaction: Transaction,
+    /// The payment.
+    pub(super) unpaid: Unpaid,
+}

@@ -1,0 +1,252 @@
+//! [`CallRecords`] count the outcomes of the fuzzer's top-level calls. Calls between contracts are not counted.
+
+use alloy_primitives::I256;
+use bellwether_evm::{
+    code::ProgramId,
+    evm::{BlockSet, Executor, NEEDS_VALIDATION, Observation, Outcome, Status},
+};
+use bellwether_fork::fork::Missing;
+use bellwether_oracle::{oracle::Violation, witness::Skip};
+use bellwether_world::input::{CallId, PropertyKind, Sequence};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+
+/// The calls of a function that must revert before it is reported as always reverting. Heuristic.
+pub(crate) const MANY_CALLS: u64 = 100;
+/// The passing runs of a test whose blocks are recorded, in each slice. Heuristic.
+const RECORDED_RUNS: u64 = 4;
+
+/// How the calls of each function ended.
+#[derive(Debug, Clone, Default)]
+pub struct CallRecords(pub BTreeMap<CallId, CallRecord>);
+
+/// How the calls of a function ended.
+#[derive(Debug, Clone, Default)]
+pub struct CallRecord {
+    /// The number of calls.
+    pub calls: u64,
+    /// The calls that succeeded.
+    pub succeeded: u64,
+    /// The calls that `vm.assume` or `vm.skip` ended.
+    pub(crate) given_up: u64,
+    /// The calls that `vm.assume` rejected, a subset of `given_up`.
+    rejected: u64,
+    /// Whether the end of a run interrupted a call.
+    pub(crate) interrupted: bool,
+    /// The oracles that could not finish their check of a call, each with the reason.
+    pub(crate) unjudged: BTreeMap<&'static str, Skip>,
+    /// Whether a rule of a token standard was checked on a call, and held.
+    pub(crate) held_standard: bool,
+    /// Whether a run of the test that passed fails with isolation.
+    pub(crate) fails_with_isolation: bool,
+    /// The contracts, as `FILE:NAME`, whose upgrade validation was skipped in or before a call.
+    pub(crate) unvalidated: BTreeSet<String>,
+    /// The inputs that were dropped rather than kept waiting for a fork's state. They are not among the calls.
+    dropped: u64,
+    /// Why an input or an attack could not get a fork's state.
+    unavailable: Option<Missing>,
+    /// For a test or an invariant, the first run that was not rejected.
+    pub(crate) first_run: Option<Arc<Sequence>>,
+    /// The outcome of the first call that reverted.
+    pub(crate) reverted: Option<Outcome>,
+    /// The error of the first call that needed an unsupported cheatcode.
+    pub(crate) unsupported: Option<String>,
+    /// The violated assertions and properties, each with its finding id, which is stable when lines move.
+    pub(crate) violations: BTreeMap<Violation, String>,
+    /// The blocks that its first violating calls entered.
+    pub(crate) failing_blocks: BlockSet,
+    /// For a test, the blocks that a sample of its passing runs entered and did not roll back.
+    pub(crate) passing_blocks: BlockSet,
+    /// For a test, the blocks that a sample of its runs entered, in calls that reverted too.
+    pub(crate) entered_blocks: BlockSet,
+    /// The last source branch before the first revert: the program and the byte offset of the JUMPI.
+    pub(crate) reverted_at: Option<(ProgramId, u32)>,
+    /// Whether any call reverted after a branch other than `reverted_at`.
+    pub(crate) reverted_elsewhere: bool,
+    /// The block count and outcome of the reverting call that got furthest.
+    pub(crate) furthest: Option<(usize, Outcome)>,
+    /// The largest number returned, with the calls that lead to it.
+    pub(crate) best: Option<(I256, Sequence)>,
+}
+
+impl CallRecord {
+    /// Why missing fork state makes the function's verdict inconclusive, if it does.
+    pub(crate) fn fork_gap(&self) -> Option<String> {
+        const SCATTERED: &str = "most inputs were dropped, since each needs other state of the fork; bound them to fewer accounts, or fuzz longer";
+        self.unavailable
+            .as_ref()
+            .map(Missing::to_string)
+            .or_else(|| (self.dropped > self.calls).then(|| SCATTERED.to_owned()))
+    }
+
+    fn keep_if_furthest(&mut self, blocks: usize, outcome: &Outcome) {
+        if self.furthest.as_ref().is_none_or(|(most, _)| blocks > *most) {
+            self.furthest = Some((blocks, outcome.clone()));
+        }
+    }
+
+    /// The first call's outcome, if there were at least `many` calls and none succeeded.
+    pub(crate) fn always_reverted(&self, many: u64) -> Option<&Outcome> {
+        self.reverted.as_ref().filter(|_| self.succeeded == 0 && self.calls >= many)
+    }
+}
+
+impl CallRecords {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Records a call's outcome. Returns whether it is an optimization property that reached a new maximum.
+    pub(crate) fn record(
+        &mut self,
+        call: CallId,
+        kind: Option<PropertyKind>,
+        (outcome, executor): (&Outcome, &Executor),
+        sequence: impl Fn() -> Sequence,
+    ) -> bool {
+        let record = self.0.entry(call).or_default();
+        let observation = executor.observation();
+        record.calls += 1;
+        record.succeeded += u64::from(outcome.status == Status::Success);
+        record.given_up += u64::from(outcome.is_given_up());
+        record.rejected += u64::from(outcome.is_given_up() && !outcome.is_skipped());
+        if let Some(new) =
+            observation.calls.unvalidated.as_ref().filter(|unvalidated| !unvalidated.is_subset(&record.unvalidated))
+        {
+            record.unvalidated.extend(new.iter().cloned());
+        }
+        if kind.is_some() && record.first_run.is_none() && !outcome.is_given_up() {
+            record.first_run = Some(Arc::new(sequence()));
+        }
+        let is_test = kind.is_some_and(|kind| !kind.holds_in_all_states());
+        if is_test && !outcome.is_given_up() && record.calls - record.given_up <= RECORDED_RUNS {
+            record.entered_blocks.add(&observation.blocks);
+        }
+        if is_test && outcome.status == Status::Success && record.succeeded <= RECORDED_RUNS {
+            record.passing_blocks.add(executor.kept_blocks());
+        }
+        if record.unsupported.is_none() && outcome.status != Status::Success && observation.lacks_cheatcode() {
+            record.unsupported = Some(reason(outcome));
+        }
+        if observation.calls.skips_validation
+            && outcome.status == Status::Success
+            && kind.is_some_and(PropertyKind::is_of_failure)
+        {
+            record.unsupported = Some(NEEDS_VALIDATION.to_owned());
+        }
+        if outcome.status != Status::Success && record.succeeded == 0 {
+            record.keep_if_furthest(observation.blocks.len(), outcome);
+            let last = observation.branches.iter().rfind(|branch| branch.in_source);
+            let place = last.map(|branch| (branch.program, branch.pc));
+            if record.reverted.is_none() {
+                record.reverted = Some(outcome.clone());
+
+                record.reverted_at = place;
+            }
+            record.reverted_elsewhere |= record.reverted_at != place;
+        }
+        if kind != Some(PropertyKind::Maximised) || outcome.status != Status::Success {
+            return false;
+        }
+        let Ok(word) = <[u8; 32]>::try_from(outcome.output.as_ref()) else { return false };
+        let value = I256::from_be_bytes(word);
+        let is_better = record.best.as_ref().is_none_or(|(best, _)| value > *best);
+        if is_better {
+            record.best = Some((value, sequence()));
+        }
+        is_better
+    }
+
+    pub(crate) fn record_missing(&mut self, call: CallId, missing: Missing) {
+        let record = self.0.entry(call).or_default();
+        match missing {
+            Missing::Deferred => record.dropped += 1,
+            Missing::Unavailable(_) => record.unavailable = Some(missing),
+        }
+    }
+
+    pub(crate) fn record_interrupted(&mut self, call: CallId) {
+        self.0.entry(call).or_default().interrupted = true;
+    }
+
+    pub(crate) fn record_unjudged(&mut self, call: CallId, oracle: &'static str, skip: Skip) {
+        self.0.entry(call).or_default().unjudged.insert(oracle, skip);
+    }
+
+    pub(crate) fn record_held_standard(&mut self, call: CallId) {
+        self.0.entry(call).or_default().held_standard = true;
+    }
+
+    pub(crate) fn record_failure_with_isolation(&mut self, test: CallId) {
+        self.0.entry(test).or_default().fails_with_isolation = true;
+    }
+
+    pub(crate) fn record_violation(
+        &mut self,
+        call: CallId,
+        violation: Violation,
+        observation: &Observation,
+        id: impl FnOnce() -> String,
+    ) {
+        let CallRecord { violations, failing_blocks, .. } = self.0.entry(call).or_default();
+        violations.entry(violation).or_insert_with(|| {
+            failing_blocks.add(&observation.blocks);
+            id()
+        });
+    }
+
+    pub(crate) fn has_succeeded(&self, call: CallId) -> bool {
+        self.0.get(&call).is_some_and(|record| record.succeeded > 0)
+    }
+
+    /// The calls of a function that `vm.assume` rejected.
+    pub(crate) fn rejected(&self, call: CallId) -> u64 {
+        self.0.get(&call).map_or(0, |record| record.rejected)
+    }
+
+    /// Adds the records of another fuzzer, which are empty afterwards.
+    pub(crate) fn merge_from(&mut self, other: &mut Self) {
+        for (call, other) in std::mem::take(&mut other.0) {
+            let record = self.0.entry(call).or_default();
+            record.calls += other.calls;
+            record.succeeded += other.succeeded;
+            record.given_up += other.given_up;
+            record.rejected += other.rejected;
+            record.dropped += other.dropped;
+            record.unavailable = record.unavailable.take().or(other.unavailable);
+            record.first_run = record.first_run.take().or(other.first_run);
+            record.interrupted |= other.interrupted;
+            record.unjudged.extend(other.unjudged);
+            record.held_standard |= other.held_standard;
+            record.fails_with_isolation |= other.fails_with_isolation;
+            record.unvalidated.extend(other.unvalidated);
+            record.violations.extend(other.violations);
+            record.failing_blocks.merge(&other.failing_blocks);
+            record.entered_blocks.merge(&other.entered_blocks);
+            record.passing_blocks.merge(&other.passing_blocks);
+            record.unsupported = record.unsupported.take().or(other.unsupported);
+            if let Some((blocks, outcome)) = &other.furthest {
+                record.keep_if_furthest(*blocks, outcome);
+            }
+            if record.reverted.is_none() {
+                record.reverted = other.reverted;
+                (record.reverted_at, record.reverted_elsewhere) = (other.reverted_at, other.reverted_elsewhere);
+            } else if other.reverted.is_some() {
+                record.reverted_elsewhere |= other.reverted_elsewhere || record.reverted_at != other.reverted_at;
+            }
+            let is_better = |(value, _): &(I256, Sequence)| record.best.as_ref().is_none_or(|(best, _)| value > best);
+            if other.best.as_ref().is_some_and(is_better) {
+                record.best = other.best;
+            }
+        }
+    }
+}
+
+/// The revert reason, without quotes.
+fn reason(outcome: &Outcome) -> String {
+    let description = outcome.told(|_| None);
+    let text = description.strip_prefix("revert \"").and_then(|text| text.strip_suffix('"'));
+    text.map_or(description.clone(), str::to_owned)
+}

@@ -1,0 +1,40 @@
+//! The state shared by one contract's fuzzers: corpus, findings, seeds and store.
+
+mod analysis;
+mod bookkeeping;
+pub(super) mod call_records;
+pub mod callers;
+mod confirm;
+pub mod edit;
+mod edit_constants;
+mod edit_search;
+pub mod edited_code;
+mod exchange_handle;
+pub mod findings;
+pub(super) mod fuzz_runs;
+mod hints;
+mod load;
+mod model;
+pub mod priority;
+mod reach_index;
+pub(super) mod recording;
+pub(super) mod rejections;
+pub mod remarks;
+pub(super) mod seeds;
+pub mod sessions;
+mod shared;
+mod shrink_queue;
+pub mod shrinks;
+mod store_handle;
+pub(super) mod successes;
+pub(super) mod tallies;
+pub(super) mod verdicts;
+pub(super) mod visits;
+pub mod worlds;
+
+pub use confirm::replay::expression;
+pub use confirm::{
+    relatives::link_relatives,
+    retry::{link_worlds, retry_in_real_worlds},
+};
+pub use model::Session;

@@ -1,0 +1,551 @@
+//! A [`Session`] fuzzes one contract of one build. It owns the state that its fuzzers share: coverage, corpus, targets and
+//! findings. Each `Fuzzer` is one worker's part of it. If the next build runs the same code, the session continues in a new
+//! one, which shares everything but the findings.
+
+use super::{
+    call_records::CallRecords, edit::Edit, exchange_handle::ExchangeHandle, findings::Findings, fuzz_runs,
+    priority::Relevance, shared::SessionShared, shrink_queue::ShrinkQueue, store_handle::StoreHandle,
+};
+use crate::{
+    event::{Event, EventSink},
+    options::QUIET_AFTER,
+    target::Targets,
+    techniques::Techniques,
+};
+use bellwether_analysis::lookahead::Lookahead;
+use bellwether_evm::{
+    code::{CodeChange, Stage},
+    evm::Observation,
+};
+use bellwether_finding::Finding;
+use bellwether_oracle::oracle::{self, OracleSet, UserCheck, Violation, traits};
+use bellwether_search::{
+    corpus::{Coverage, InheritedCorpus, MemoryAccount, ReplayQueue, Share, Shared, exchange::GoalPart},
+    tuning::{SearchParameters, Tuning},
+};
+use bellwether_source::{
+    compile::SourceId,
+    project::{Config, Level},
+};
+use bellwether_world::{
+    harness::{Harness, HarnessKind},
+    input::{Adaptation, CallId, Sequence},
+};
+use parking_lot::{Mutex, MutexGuard, RwLock};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::{
+        Arc, OnceLock, Weak,
+        atomic::{AtomicBool, AtomicU64, Ordering},
+    },
+};
+
+/// At full branch coverage, and for mocks and stateless tests, the plateau threshold is divided by this. Heuristic.
+const QUIET_SHARE: u64 = 10;
+
+/// One contract being fuzzed.
+pub struct Session {
+    /// The contract that is fuzzed, with its world.
+    pub harness: Arc<Harness>,
+    /// The coverage of its code.
+    pub coverage: Coverage,
+    /// In the world of a test contract, the part of the coverage that the fuzzer's own calls reached.
+    pub(super) own_coverage: Option<Coverage>,
+    /// The targets in its code.
+    pub targets: Arc<Targets>,
+    /// The memory that its corpus takes.
+    pub meter: Arc<MemoryAccount>,
+    config: RwLock<Config>,
+    pub seed: u64,
+    pub techniques: Techniques,
+    pub tuning: Arc<SearchParameters>,
+    quiet_after: u64,
+    /// Whether the session only replays the stored corpus.
+    pub(crate) replays_only: bool,
+    pub generation: u64,
+    pub shared: Arc<SessionShared>,
+    /// Whether the session runs an earlier build's code, because its file is not compiled in the current build.
+    pub is_outdated: bool,
+    /// The test contracts whose tests are its seeds.
+    pub suites: Vec<Arc<Harness>>,
+    /// The successor session on the next build.
+    next: OnceLock<Arc<Session>>,
+    pub findings: Findings,
+    /// The findings that are still to be shrunk.
+    pub shrinks: ShrinkQueue,
+    /// Whether the deployment failure was already reported for this build.
+    has_reported_undeployable: AtomicBool,
+    /// Whether the contract is fuzzed in the world of a test contract as well.
+    has_other_world: AtomicBool,
+    /// For an inferred world, the sessions of its contract in the project's own worlds.
+    pub(super) real_worlds: Mutex<Vec<Weak<Session>>>,
+    /// For each file that defines its contract or a base, the inferred worlds of the contracts that are made of that file.
+    pub(super) relatives: Mutex<BTreeMap<SourceId, Vec<Weak<Session>>>>,
+    /// The project's files that define its contract and the bases.
+    pub(super) own_files: OnceLock<BTreeSet<SourceId>>,
+    support: AtomicBool,
+    pub(super) tests_per_product: AtomicU64,
+    /// The lookahead analysis, with the version of its targets; dropped when the targets no longer guide the fuzzers.
+    pub(super) lookahead: Mutex<Option<(u64, Lookahead)>>,
+    pub(super) is_steering: AtomicBool,
+    pub(crate) relevance: Relevance,
+    /// The edit that its targets come from.
+    pub edit: Option<Arc<Edit>>,
+    /// Whether a finding is reported again while its shrinking goes on.
+    pub reports_improvements: bool,
+    listener: EventSink,
+    /// The handle to the corpus store.
+    pub(crate) part: Option<StoreHandle>,
+    /// The handle for corpus sync with other machines.
+    pub(crate) exchange: Option<ExchangeHandle>,
+}
+
+impl std::fmt::Debug for Session {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Session").field("contract", &self.harness.compiled().name).finish_non_exhaustive()
+    }
+}
+
+impl Session {
+    /// A session without coverage, corpus or findings.
+    pub fn new(harness: Arc<Harness>, config: Config, seed: u64, generation: u64, listener: EventSink) -> Self {
+        let meter = MemoryAccount::new();
+        Self {
+            coverage: Coverage::new(harness.programs.clone(), meter.clone()),
+            own_coverage: harness.observed_in().map(|_| Coverage::new(harness.programs.clone(), meter.clone())),
+            targets: Arc::default(),
+            meter,
+            harness,
+            config: RwLock::new(config),
+            seed,
+            techniques: Techniques::default(),
+            tuning: Arc::default(),
+            quiet_after: QUIET_AFTER,
+            replays_only: false,
+            generation,
+            shared: Arc::new(SessionShared::new(ReplayQueue::default())),
+            next: OnceLock::new(),
+            suites: Vec::new(),
+            is_outdated: false,
+            findings: Findings::default(),
+            shrinks: ShrinkQueue::default(),
+            has_reported_undeployable: AtomicBool::new(false),
+            has_other_world: AtomicBool::new(false),
+            real_worlds: Mutex::default(),
+            relatives: Mutex::default(),
+            own_files: OnceLock::new(),
+            support: AtomicBool::new(false),
+            tests_per_product: AtomicU64::new(1),
+            lookahead: Mutex::default(),
+            is_steering: AtomicBool::new(false),
+            relevance: Relevance::default(),
+            edit: None,
+            reports_improvements: false,
+            listener,
+            part: None,
+            exchange: None,
+        }
+    }
+
+    /// The objectives that this machine tries first: all of them, unless other machines fuzz the contract too.
+    pub(crate) fn goals_here(&self) -> GoalPart {
+        self.exchange.as_ref().map_or(GoalPart::ALL, ExchangeHandle::goals_here)
+    }
+
+    /// The session on the next build, which runs the same code: it has new source locations, settings and findings, and shares
+    /// the rest.
+    pub fn migrate_to(&self, harness: Arc<Harness>, config: Config, generation: u64) -> Self {
+        Self {
+            coverage: self.coverage.migrate_to(harness.programs.clone()),
+            own_coverage: self.own_coverage.as_ref().map(|own| own.migrate_to(harness.programs.clone())),
+            targets: Arc::new(self.targets.migrate_to(&self.harness, &harness)),
+            meter: self.meter.clone(),
+            part: self.part.as_ref().map(|part| part.migrate_to(&harness)),
+            exchange: self.exchange.as_ref().map(|exchange| exchange.migrate_to(&harness)),
+            harness,
+            config: RwLock::new(config),
+            seed: self.seed,
+            techniques: self.techniques,
+            tuning: self.tuning.clone(),
+            quiet_after: self.quiet_after,
+            replays_only: self.replays_only,
+            generation,
+            shared: self.shared.clone(),
+            next: OnceLock::new(),
+            suites: Vec::new(),
+            is_outdated: false,
+            findings: Findings::default(),
+            shrinks: ShrinkQueue::default(),
+            has_reported_undeployable: AtomicBool::new(false),
+            has_other_world: AtomicBool::new(false),
+            real_worlds: Mutex::default(),
+            relatives: Mutex::default(),
+            own_files: OnceLock::new(),
+            support: AtomicBool::new(false),
+            tests_per_product: AtomicU64::new(1),
+            lookahead: Mutex::default(),
+            is_steering: AtomicBool::new(self.is_steering()),
+            relevance: self.relevance.clone(),
+            edit: self.edit.clone(),
+            reports_improvements: self.reports_improvements,
+            listener: self.listener.clone(),
+        }
+    }
+
+    /// Carries over the earlier coverage of unchanged code.
+    #[must_use]
+    pub fn with_earlier(self, before: &Self, change: &CodeChange) -> Self {
+        let coverage = self.coverage.with_earlier(self.harness.contract, &before.coverage, change);
+        Self { coverage, ..self }
+    }
+
+    /// Sets the corpus to replay.
+    #[must_use]
+    pub fn with_corpus(self, sequences: Vec<Sequence>) -> Self {
+        self.with_replays(ReplayQueue::of(sequences))
+    }
+
+    #[must_use]
+    pub fn with_replays(self, replays: ReplayQueue) -> Self {
+        Self { shared: Arc::new(SessionShared::new(replays)), ..self }
+    }
+
+    #[must_use]
+    pub fn with_relevance(self, relevance: Relevance) -> Self {
+        Self { relevance, ..self }
+    }
+
+    /// Runs sequences beside the fuzzers, stopping at the first confirmed assertion failure. Returns whether there
+    /// was a failure.
+    pub fn probe(&self, sequences: &[Sequence]) -> bool {
+        if sequences.is_empty() {
+            return false;
+        }
+        let (mut oracles, mut executor) = (self.oracles(), self.harness.executor());
+        executor.set_instruments(oracles.instruments());
+        sequences.iter().any(|sequence| {
+            let mut failed = None;
+            self.harness.run(&mut executor, sequence, |step| {
+                if let Some(length) = sequence.transactions.len().checked_sub(step.left).filter(|_| failed.is_none()) {
+                    if length > 0 {
+                        self.count();
+                    }
+                    let mut violations = oracles.judge(step.executor, step.outcome).into_iter();
+                    failed = violations
+                        .find(|violation| traits(violation.oracle).user_check == Some(UserCheck::Assertion))
+                        .map(|violation| (length, violation));
+                }
+            });
+            failed.is_some_and(|(length, violation)| {
+                let prefix =
+                    Sequence { setup: sequence.setup.clone(), transactions: sequence.transactions[..length].to_vec() };
+                self.claim(violation, None, true, || 0, || self.confirm(&mut oracles, &prefix, violation))
+            })
+        })
+    }
+
+    /// Evicts entries and states over the memory bound; used when no fuzzer adds any.
+    pub fn make_room(&self) {
+        self.shared.make_room(&self.meter);
+    }
+
+    /// Sets the session that continues this one.
+    pub fn hand_over(&self, next: Arc<Self>) {
+        // The successor is set only once: a build has one session for each contract.
+        let _ = self.next.set(next);
+    }
+
+    /// The session that continues this one on the newest build.
+    pub fn successor(&self) -> Option<&Arc<Self>> {
+        let first = self.next.get();
+        std::iter::successors(first, |session| session.next.get()).last()
+    }
+
+    /// Merges findings and coverage that `before` produced after the hand-over.
+    pub(crate) fn catch_up(&self, before: &Self) {
+        self.replay(&before.take_findings());
+        self.targets.reach_covered(&self.coverage);
+        self.report_undeployable();
+    }
+
+    /// Sets the enabled techniques.
+    #[must_use]
+    pub fn with_techniques(self, techniques: Techniques) -> Self {
+        Self { techniques, ..self }
+    }
+
+    /// Sets the coverage plateau threshold, in transactions: see [`Options`](crate::Options).
+    #[must_use]
+    pub fn with_quiet_after(self, quiet_after: u64) -> Self {
+        Self { quiet_after, ..self }
+    }
+
+    /// Sets whether the session only replays its corpus, without fuzzing.
+    #[must_use]
+    pub fn with_replays_only(self, replays_only: bool) -> Self {
+        Self { replays_only, ..self }
+    }
+
+    /// Sets the search parameters.
+    #[must_use]
+    pub fn with_tuning(self, tuning: Tuning) -> Self {
+        Self { tuning: Arc::new(tuning.into()), ..self }
+    }
+
+    /// Sets the targets. Targets that are already covered, such as blocks unchanged since an earlier build, count as
+    /// reached.
+    #[must_use]
+    pub fn with_targets(self, targets: Targets) -> Self {
+        targets.reach_covered(&self.coverage);
+        Self { targets: Arc::new(targets), ..self }
+    }
+
+    /// Applies new settings while fuzzers run, and updates the levels and suppressions of findings.
+    pub fn configure(&self, config: &Config) {
+        // This lock is released before the findings are locked, since a claim reads the settings while it holds the findings.
+        *self.config.write() = config.clone();
+        self.findings.judge_by(config);
+    }
+
+    pub fn config(&self) -> Config {
+        self.config.read().clone()
+    }
+
+    /// The level that the settings give a violation.
+    pub(crate) fn level(&self, violation: &Violation) -> Level {
+        let config = self.config.read();
+        // Names are looked up only if they matter: a violation that is switched off may be seen in each transaction.
+        match config.levels.as_deref() {
+            None | Some([]) => config.level(violation.oracle),
+            Some(_) => config.level_at(violation.oracle, &violation.place.names(&self.harness.build)),
+        }
+    }
+
+    /// The oracles that are switched on.
+    pub(crate) fn oracles(&self) -> OracleSet {
+        let config = self.config.read();
+        OracleSet::of(&self.harness, oracle::enabled(&config)).under(&config)
+    }
+
+    /// Adds the coverage of a transaction; true if any of it is new.
+    pub(crate) fn cover(&self, observation: &Observation) -> bool {
+        let is_new = self.coverage.add(observation);
+        if is_new {
+            self.targets.reach(observation, || (self.executions(), self.shared.started.elapsed()));
+        }
+        is_new
+    }
+
+    /// Counts a transaction, and returns the number of transactions so far.
+    pub(crate) fn count(&self) -> u64 {
+        self.shared.count()
+    }
+
+    /// Transactions executed.
+    pub fn executions(&self) -> u64 {
+        self.shared.executions()
+    }
+
+    /// The transactions spent on triage, which do not count as executions.
+    pub fn trial_runs(&self) -> u64 {
+        self.shared.trial_runs()
+    }
+
+    /// The fuzzing transactions that succeeded.
+    pub(crate) fn succeeded(&self) -> u64 {
+        self.shared.succeeded()
+    }
+
+    /// Restarts the plateau count, after new coverage or a new finding.
+    pub fn refresh(&self) {
+        self.shared.refresh();
+    }
+
+    /// The transactions that replayed sequences of an earlier build or another machine.
+    pub fn rerun(&self) -> u64 {
+        self.shared.replays.transactions()
+    }
+
+    /// Whether coverage has plateaued, or the contract cannot be deployed. At full branch coverage, a tenth of the
+    /// usual transactions is enough.
+    pub fn is_quiet(&self) -> bool {
+        self.has_plateau(|length| self.shared.is_quiet(length)) && !self.has_runs_due()
+    }
+
+    /// Whether half of the plateau has passed. Work that was put off has to start now, or the session idles without it.
+    pub(crate) fn is_nearly_quiet(&self) -> bool {
+        let fruitless = self.executions().saturating_sub(self.shared.last_discovery());
+        self.has_plateau(|length| fruitless > length / 2)
+    }
+
+    /// Whether the session's plateau, whose length is given in transactions, `has_passed`. Coverage is slow to count, so the
+    /// short plateau is tried before its condition.
+    fn has_plateau(&self, has_passed: impl Fn(u64) -> bool) -> bool {
+        has_passed(self.quiet_after)
+            || has_passed(self.quiet_after / QUIET_SHARE) && (self.is_minor() || self.has_reached_everything())
+    }
+
+    /// Whether the fuzzer is still working toward the required runs of a fuzz test.
+    pub(super) fn has_runs_due(&self) -> bool {
+        self.given_up().is_none() && fuzz_runs::are_due(&self.harness, &self.call_records(), self.executions())
+    }
+
+    /// Whether a fuzz test needs more runs in order to pass.
+    pub(crate) fn lacks_runs(&self, test: CallId) -> bool {
+        fuzz_runs::is_short(&self.harness, &self.call_records(), test)
+    }
+
+    pub fn call_records(&self) -> MutexGuard<'_, CallRecords> {
+        self.shared.call_records.lock()
+    }
+
+    /// Whether the contract is a mock, or a test contract without call sequences.
+    fn is_minor(&self) -> bool {
+        self.is_support()
+            || (self.harness.kind() == HarnessKind::Test && self.harness.calls.state_changing().is_empty())
+    }
+
+    /// Whether the contract has full branch coverage. Always false for tests and properties, which can still fail then.
+    fn has_reached_everything(&self) -> bool {
+        let branches = self.branches();
+        self.harness.kind() == HarnessKind::Contract && branches.covered == branches.known
+    }
+
+    /// Covered directions of the branches in the source of the contract.
+    pub fn branches(&self) -> Share {
+        self.coverage.alone().branches(self.harness.contract)
+    }
+
+    /// For a test contract, the number of test contracts per production contract, so that both groups get as many
+    /// turns.
+    pub(crate) fn tests_per_product(&self) -> u64 {
+        self.tests_per_product.load(Ordering::Relaxed)
+    }
+
+    /// Counts a panic of one of its fuzzers, and returns the number of panics so far.
+    pub fn count_panic(&self) -> usize {
+        self.shared.count_panic()
+    }
+
+    /// Whether its fuzzers panicked so often that it is no longer fuzzed.
+    pub fn is_abandoned(&self) -> bool {
+        self.shared.is_abandoned()
+    }
+
+    /// The number of distinct paths that were kept.
+    pub fn path_count(&self) -> usize {
+        self.shared.path_count()
+    }
+
+    /// Why the contract cannot be deployed, if so.
+    pub fn undeployable(&self) -> Option<&str> {
+        self.shared.undeployable()
+    }
+
+    /// Why the contract is no longer fuzzed, if so.
+    pub(crate) fn given_up(&self) -> Option<String> {
+        let panics = self.shared.panics();
+        let abandoned = || format!("Bellwether had {panics} internal errors while fuzzing it, and stopped");
+        self.undeployable().map(str::to_owned).or_else(|| self.is_abandoned().then(abandoned))
+    }
+
+    /// Whether its contract is support code: a test, mock or example.
+    pub fn is_support(&self) -> bool {
+        self.support.load(Ordering::Relaxed)
+    }
+
+    /// Sets whether its contract is support code. Waiting tasks keep their rank.
+    pub(super) fn set_support(&self, support: bool) {
+        self.support.store(support, Ordering::Relaxed);
+    }
+
+    /// Whether there is anything to run: a function, or a check in the constructor.
+    pub(super) fn has_anything_to_run(&self) -> bool {
+        let harness = &self.harness;
+        let creation = harness.programs.get(harness.programs.id(harness.contract, Stage::Creation));
+        let has_check = || creation.conditions.branches.keys().any(|pc| creation.is_in_source(*pc));
+        !harness.calls.calls().is_empty()
+            || !harness.calls.rules().properties.is_empty()
+            || !harness.interface().skipped.is_empty()
+            || has_check()
+    }
+
+    /// Records that nothing is left to run.
+    pub(crate) fn finish(&self) {
+        self.shared.finish();
+    }
+
+    /// Whether there is nothing left to run.
+    pub fn is_over(&self) -> bool {
+        self.is_undeployable() || self.shared.is_finished()
+    }
+
+    /// Whether the contract cannot be deployed.
+    pub fn is_undeployable(&self) -> bool {
+        self.shared.is_undeployable()
+    }
+
+    pub(crate) fn give_up(&self, why: String) {
+        self.shared.give_up(why);
+        self.report_undeployable();
+    }
+
+    /// Records that the contract is also fuzzed in a test's world, so that a failed deployment here is not reported.
+    pub fn set_has_other_world(&self) {
+        self.has_other_world.store(true, Ordering::Relaxed);
+    }
+
+    /// Whether the contract is also fuzzed in a world of the project's own.
+    pub(crate) fn has_other_world(&self) -> bool {
+        self.has_other_world.load(Ordering::Relaxed)
+    }
+
+    /// Reports once for each build that the contract cannot be deployed, if so.
+    pub fn report_undeployable(&self) {
+        if let Some(why) = self.undeployable().filter(|_| self.has_anything_to_run())
+            && !self.has_other_world()
+            && !self.has_reported_undeployable.swap(true, Ordering::Relaxed)
+        {
+            let (generation, harness, why) = (self.generation, self.harness.clone(), why.to_owned());
+            self.emit(Event::Undeployable { generation, harness, why });
+        }
+    }
+
+    /// Adds an entry or a state of a fuzzer to the shared corpus, and updates the corpus store.
+    pub(crate) fn share(&self, fuzzer: usize, shared: Shared) {
+        if let Shared::Entry(entry) = &shared {
+            self.archive_entry(entry);
+        }
+        for gone in self.shared.share(fuzzer, shared, &self.meter) {
+            if let Shared::Entry(entry) = &gone {
+                self.release_entry(entry);
+            }
+        }
+    }
+
+    /// Sends an event.
+    pub(crate) fn emit(&self, event: Event) {
+        (self.listener)(event);
+    }
+
+    /// Confirmed findings, ordered by violation.
+    pub fn findings(&self) -> Vec<Arc<Finding>> {
+        self.findings.all()
+    }
+
+    /// The confirmed findings, and those of earlier builds that were not replayed yet.
+    pub fn findings_to_replay(&self) -> Vec<Arc<Finding>> {
+        [self.findings(), self.shrinks.rechecks()].concat()
+    }
+
+    /// Moves the confirmed findings out, for the next build to replay. Later findings need another call.
+    pub fn take_findings(&self) -> Vec<Arc<Finding>> {
+        self.findings.take()
+    }
+
+    /// The corpus for the interface of other code: entries that reached new code first, sequences that are still to be replayed last.
+    pub fn corpus_for(&self, next: &Harness) -> InheritedCorpus {
+        let adaptation = Adaptation::between(&self.harness.calls, &next.calls);
+        InheritedCorpus::new(self.shared.shared(), self.shared.replays.left(), adaptation)
+    }
+}

@@ -1,0 +1,92 @@
+//! The sessions of a campaign, by the file and the name of their contract.
+
+use super::model::Session;
+use bellwether_evm::code::Layout;
+use bellwether_oracle::{
+    oracle::{LAYOUT_CHANGE, sampled},
+    witness::Skip,
+};
+use bellwether_source::{
+    compile::{Build, ContractId},
+    project::{Config, Products},
+};
+use bellwether_world::harness::{HarnessKind, Key};
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, atomic::Ordering},
+};
+
+/// Sessions by the key of their harness.
+pub type Sessions = BTreeMap<Key, Arc<Session>>;
+
+/// Whether a contract is production code rather than a test, mock or example.
+pub fn is_product(build: &Build, products: &Products, id: ContractId) -> bool {
+    let (file, name) = build.qualified_name(id);
+    HarnessKind::of(build, id) == HarnessKind::Contract && products.support(file, name).is_none()
+}
+
+impl Session {
+    /// The oracles that are off for the contract, if that leaves production code unchecked.
+    pub(crate) fn skipped_oracles(&self) -> Option<Skip> {
+        self.oracles_off_without_ast()
+            .or_else(|| self.oracles_off_for_wrapper())
+            .or_else(|| self.oracles_off_for_mock())
+    }
+
+    fn oracles_off_without_ast(&self) -> Option<Skip> {
+        let contract = self.harness.compiled();
+        if self.harness.build.semantics().definition_of(contract).exists() {
+            return None;
+        }
+        let (major, minor, patch) = (contract.solc.major, contract.solc.minor, contract.solc.patch);
+        let reason = format!(
+            "solc {major}.{minor}.{patch} gives no syntax tree, so overflows, storage collisions and annotations were not checked, and \
+             a failed `assert` may not be told from the compiler's checks"
+        );
+        Some(Skip::new("not fully checked", reason, "compile it with solc 0.4.12 or later"))
+    }
+
+    fn oracles_off_for_wrapper(&self) -> Option<Skip> {
+        let build = &self.harness.build;
+        let base = &build.contract(build.only_wrapped_by(self.harness.contract)?).name;
+        let reason = format!(
+            "`{base}` is abstract and runs only in a generated wrapper, so no oracle looked for theft, reentrancy or other attacks"
+        );
+        Some(Skip::new("not fully checked", reason, "inherit it in a contract, or in a mock in a test file"))
+    }
+
+    /// The oracles that are off because a name or folder marks the contract as support code.
+    fn oracles_off_for_mock(&self) -> Option<Skip> {
+        let config = self.is_support().then(|| self.config())?;
+        let (file, name) = self.harness.build.qualified_name(self.harness.contract);
+        let marker = config.products().support(file, name).unwrap_or(name);
+        let off =
+            Vec::from_iter(sampled().map(|oracle| oracle.meta().id).filter(|id| config.looks_for(id))).join("`, `");
+        let mut reason = format!("`{marker}` suggests a test, a mock or an example, so `{off}` did not run");
+        if config.looks_for(LAYOUT_CHANGE) && Layout::is_upgradeable(&self.harness.build, self.harness.contract) {
+            reason += ", and its layout was compared with no other contract or deployment";
+        }
+        (!off.is_empty())
+            .then(|| Skip::new("taken for a mock", reason, "add its file to `include` if it is production code"))
+    }
+}
+
+/// Marks the sessions on support code, such as mocks and examples, unless a project has nothing else. Gives tests their share.
+pub fn rank_support(sessions: &Sessions, config: &Config) {
+    let Some(newest) = sessions.values().max_by_key(|session| session.generation) else { return };
+    let products = newest.harness.build.products(config);
+    let is_support = |key: &Key, session: &Session| {
+        let harness = &session.harness;
+        harness.kind() == HarnessKind::Contract
+            && products.support(&key.file, &key.name).is_some()
+            && !harness.build.is_test_heir(harness.contract)
+    };
+    let has_product = sessions.iter().any(|(key, session)| session.has_anything_to_run() && !is_support(key, session));
+    let of_kind = |kind| sessions.iter().filter(move |(_, session)| session.harness.kind() == kind);
+    let products = of_kind(HarnessKind::Contract).filter(|(key, it)| it.has_anything_to_run() && !is_support(key, it));
+    let ratio = of_kind(HarnessKind::Test).count().checked_div(products.count()).unwrap_or(1).max(1);
+    of_kind(HarnessKind::Test).for_each(|(_, test)| test.tests_per_product.store(ratio as u64, Ordering::Relaxed));
+    for (key, session) in sessions {
+        session.set_support(has_product && is_support(key, session));
+    }
+}

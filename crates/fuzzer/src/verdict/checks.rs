@@ -1,0 +1,89 @@
+//! Counts the tests, invariants, annotations and assertions that ran on a contract or a function, and held.
+
+use super::{
+    annotations::AnnotationVerdict,
+    model::Checks,
+    test_list::{Test, Tests},
+};
+use crate::coverage::survey::ContractSurvey;
+use bellwether_evm::code::Stage;
+use bellwether_source::compile::{NodeKind, SourceRange};
+
+impl ContractSurvey {
+    /// Whether some line of this code is edited, and has not had its share of the search.
+    pub fn is_searching(&self, (source, span): SourceRange) -> bool {
+        let lines = &self.harness.build.source(source).lines;
+        self.searched_lines.range((source, lines.line(span.start))..=(source, lines.line(span.end))).next().is_some()
+    }
+
+    /// Whether an `assert` in a function is new or edited, and has not had its share of the search.
+    pub fn is_searching_assertion(&self, function @ (source, span): SourceRange) -> bool {
+        let nodes = self.harness.build.source(source).ast.nodes.iter();
+        let mut assertions = nodes.filter(|node| node.kind == NodeKind::Assert && span.contains(node.span));
+        self.is_searching(function) && assertions.any(|node| self.is_searching((source, node.span)))
+    }
+
+    /// How often each `assert` of a function was evaluated, among those that held. Zero if that is not known.
+    pub fn evaluations(&self, (source, span): SourceRange) -> Vec<u64> {
+        let inside = self.held_assertions.iter().filter(|((of, inner), _)| *of == source && span.contains(*inner));
+        inside.map(|(_, count)| *count).collect()
+    }
+
+    /// A test checks a contract if it runs its bytecode or a function in its body. A shared base is not enough.
+    pub(super) fn checks(&self, tests: &Tests, annotations: &[AnnotationVerdict]) -> Checks {
+        let (build, programs, id) = (&self.harness.build, &self.harness.programs, self.harness.contract);
+        let runtime = programs.first_like(programs.id(id, Stage::Runtime));
+        let (source, name) = build.shown_at(id);
+        let ast = &build.source(source).ast;
+        let body = ast.contract_at(name).or_else(|| ast.function_at(name)).map_or(name, |node| node.span);
+        let runs_it = |test: &&Test| {
+            test.contract == id
+                || test.checked.programs.contains(&runtime)
+                || test.checked.functions.iter().any(|function| function.0 == source && body.contains(function.1))
+        };
+        Checks {
+            annotations: annotations.iter().filter(|annotation| annotation.verdict.is_held()).count(),
+            assertions: self.held_assertions.len(),
+            token_standard: !self.held_standard.is_empty(),
+            ..of_tests(tests.on(build).iter().filter(runs_it))
+        }
+    }
+
+    /// The annotations of a contract check each of its state-changing external functions.
+    pub(super) fn function_checks(
+        &self,
+        function @ (source, span): SourceRange,
+        tests: &Tests,
+        annotations: &[AnnotationVerdict],
+    ) -> Checks {
+        let build = &self.harness.build;
+        let is_inside = |(of, inner): SourceRange| of == source && span.contains(inner);
+        let is_on_contract = |(of, subject): SourceRange| {
+            build.source(of).ast.contract_at(subject).is_some_and(|node| node.span.start == subject.start)
+        };
+        let is_entry = || {
+            let selector = build.source(source).ast.function_at(span).and_then(|node| node.selector);
+            selector
+                .and_then(|selector| self.harness.interface().by_selector(selector))
+                .is_some_and(|it| it.can_change_state())
+        };
+        let held = annotations
+            .iter()
+            .filter(|annotation| annotation.verdict.is_held())
+            .map(|annotation| (annotation.range.0, annotation.subject));
+        Checks {
+            annotations: held.filter(|it| is_inside(*it) || is_on_contract(*it) && is_entry()).count(),
+            assertions: self.held_assertions.keys().filter(|key| is_inside(**key)).count(),
+            token_standard: self.held_standard.contains(&function),
+            ..of_tests(tests.on(build).iter().filter(|test| test.checked.functions.contains(&function)))
+        }
+    }
+}
+
+fn of_tests<'a>(tests: impl Iterator<Item = &'a Test>) -> Checks {
+    let mut checks = Checks::default();
+    for test in tests.filter(|test| test.has_passed()) {
+        *(if test.is_invariant { &mut checks.invariants } else { &mut checks.tests }) += 1;
+    }
+    checks
+}

@@ -1,0 +1,212 @@
+//! The verdicts on a contract and on its functions.
+
+use super::{
+    model::Verdict,
+    test_list::{Suspects, Test, Tests, function_name},
+};
+use crate::{
+    coverage::{
+        never_succeeded::NeverSucceeded,
+        survey::{BlockState, ContractSurvey, FunctionSurvey},
+    },
+    session::{call_records::MANY_CALLS, verdicts::TestVerdict},
+};
+use bellwether_finding::Finding;
+use bellwether_oracle::{
+    oracle::Violation,
+    witness::{Skip, SkipKind},
+};
+use bellwether_source::compile::SourceRange;
+use bellwether_world::input::print::{counted, listed};
+use std::{cell::LazyCell, collections::BTreeSet, sync::Arc};
+
+const WAIT: &str = "let the fuzzer run longer";
+
+/// The verdict on a contract whose functions revert in its deployment.
+fn never_succeeded(reason: impl Into<String>) -> Verdict {
+    Verdict::Skipped(
+        Skip::new("partly fuzzed", reason, NeverSucceeded::REMEDY).of_kind(SkipKind::PartlyFuzzed).needing_setup(),
+    )
+}
+
+/// The verdict on a contract with functions or tests that have not run to their end.
+fn partly_fuzzed(reason: impl Into<String>, remedy: &'static str) -> Verdict {
+    Verdict::Skipped(Skip::new("partly fuzzed", reason, remedy).of_kind(SkipKind::PartlyFuzzed))
+}
+
+/// The verdict on code that is inconclusive because a test fails, and not because a check is missing.
+fn blamed(label: String, reason: String) -> Verdict {
+    Verdict::Skipped(Skip::new(label, reason, "fix the code or the tests").of_kind(SkipKind::FailingTest))
+}
+
+impl ContractSurvey {
+    /// The verdict on the contract, which has this number of findings at level warning or above.
+    pub fn verdict(&self, findings: usize, tests: &Tests) -> Verdict {
+        let functions = self.functions.iter().map(|function| function.definition).collect();
+        let annotations = LazyCell::new(|| self.annotations());
+        let blame = Blame { contract: self, tests, functions };
+        let failed = blame.violation(findings).or_else(|| self.gap(tests)).or_else(|| blame.doubt());
+        // A test can fail with a finding that is suppressed or known.
+        let failing = self.own_tests(tests).filter(|test| test.failure().is_some()).count() as u64;
+        failed
+            .or_else(|| (failing > 0).then(|| Verdict::Violated(counted(failing, "failing test"))))
+            .or_else(|| self.unchecked_annotation(&annotations, |_| true))
+            .or_else(|| self.skipped_oracles.clone().map(Verdict::Skipped))
+            .unwrap_or_else(|| self.checks(tests, &annotations).verdict())
+    }
+
+    /// Whether a call of the contract fails in the way of a finding, which may be reported for another contract with that code.
+    pub fn fails_with(&self, finding: &Finding) -> bool {
+        let (build, Violation { oracle, place, .. }) = (&self.harness.build, finding.violation);
+        if !Arc::ptr_eq(&finding.harness.build, build) {
+            return false;
+        }
+        // A wrapper shows the verdict on an abstract contract, whose attacks run on a test's mock.
+        let is_of_wrapped_code = || {
+            let mut functions = self.functions.iter().map(|function| function.definition);
+            build.is_wrapper(self.harness.contract)
+                && build.is_test_heir(finding.harness.contract)
+                && functions.any(|(source, span)| source == place.source && span.contains(place.span))
+        };
+        self.failures.contains(&(oracle, place)) || is_of_wrapped_code()
+    }
+
+    /// The verdict on one of the contract's functions.
+    pub fn function_verdict(&self, function: &FunctionSurvey, findings: usize, tests: &Tests) -> Verdict {
+        let annotations = LazyCell::new(|| self.annotations());
+        let blame = Blame { contract: self, tests, functions: BTreeSet::from([function.definition]) };
+        let (source, span) = function.definition;
+        blame
+            .violation(findings)
+            .or_else(|| blame.doubt())
+            .or_else(|| (!self.has_passed(function)).then(|| self.why_not_passed(function)))
+            .or_else(|| self.unchecked_annotation(&annotations, |it| it.range.0 == source && span.contains(it.subject)))
+            .or_else(|| self.skipped_oracles.clone().map(Verdict::Skipped))
+            .unwrap_or_else(|| self.function_checks(function.definition, tests, &annotations).verdict())
+    }
+
+    /// The functions that were not checked to the end, each with its name and the reason.
+    pub fn unchecked_functions(&self) -> Vec<(String, String)> {
+        let name = |function: &SourceRange| function_name(&self.harness.build, *function);
+        let own = |function: &str| format!("{}.{function}", self.harness.compiled().name);
+        let never =
+            self.never_succeeded.iter().map(|it| (own(&it.function), format!("{it}: {}", NeverSucceeded::REMEDY)));
+        never
+            .chain(self.untried.iter().map(|it| (own(it), format!("no call has succeeded yet: {WAIT}"))))
+            .chain(self.fork_gaps.iter().map(|(it, why)| (name(it), why.clone())))
+            .chain(self.unjudged.iter().map(|(it, skip)| (name(it), skip.to_string())))
+            .collect()
+    }
+
+    fn own_tests<'a>(&'a self, tests: &'a Tests) -> impl Iterator<Item = &'a TestVerdict> {
+        let name = self.harness.build.qualified_name(self.harness.contract);
+        tests.list.iter().filter(move |test| test.build.qualified_name(test.contract) == name).map(|test| &test.verdict)
+    }
+
+    /// Whether the function ran in a successful fuzzed call.
+    pub fn has_passed(&self, function: &FunctionSurvey) -> bool {
+        self.passed.contains(&function.definition)
+    }
+
+    fn why_not_passed(&self, function: &FunctionSurvey) -> Verdict {
+        let needs_setup =
+            |label, reason: &str| Verdict::Skipped(Skip::new(label, reason, NeverSucceeded::REMEDY).needing_setup());
+        match (function.state, &function.always_reverted) {
+            _ if self.harness.build.semantics().is_disabled(function.definition) => {
+                Verdict::Skipped(Skip::new("disabled", "it reverts on every path", "").of_kind(SkipKind::Disabled))
+            }
+            (BlockState::Unreachable, _) => {
+                Verdict::skipped("cannot be reached (proved)", "no call of the contract leads here", "")
+            }
+            (BlockState::Open, _) => needs_setup("not reached yet", "no call has entered it"),
+            _ if self.set_up.contains(&function.definition) => Verdict::skipped(
+                "ran only in setUp()",
+                "a test's `setUp()` runs it, and no call of the fuzzer got through it",
+                "",
+            ),
+            (_, Some(reverted)) => {
+                let reason = format!("no call succeeded, and the first ended with {}", reverted.first);
+                needs_setup("every call reverted", &reason)
+            }
+            (_, None) => needs_setup("no successful call yet", "no call of the fuzzer got through it"),
+        }
+    }
+
+    /// An inconclusive verdict, if part of the contract was not exercised.
+    fn gap(&self, tests: &Tests) -> Option<Verdict> {
+        let not_run = TestVerdict::not_run_reasons(self.own_tests(tests));
+        let never = Vec::from_iter(self.never_succeeded.iter().map(ToString::to_string)).join(", ");
+        let fork_gap = self.functions.iter().find_map(|function| self.fork_gaps.get(&function.definition));
+        Some(match &self.given_up {
+            Some(why) if self.executions == 0 || self.succeeded == 0 => {
+                Verdict::Skipped(Skip::new("not fuzzed", why, "").of_kind(SkipKind::GivenUp))
+            }
+            _ if self.executions == 0 => Verdict::skipped("not fuzzed yet", "it waits for its turn", WAIT),
+            _ if !not_run.is_empty() => partly_fuzzed(not_run.join(". "), ""),
+            _ if fork_gap.is_some() => partly_fuzzed(fork_gap?, ""),
+            _ if !never.is_empty() => never_succeeded(never),
+            _ if !self.untried.is_empty() => {
+                partly_fuzzed(format!("no call of {} has succeeded yet", listed(&self.untried)), WAIT)
+            }
+            _ if self.succeeded == 0 && self.executions >= MANY_CALLS => never_succeeded("every call reverted"),
+            None if !self.is_entered && self.executions >= MANY_CALLS => Verdict::skipped(
+                "not fuzzed",
+                "its address has other code, so no call ran its own",
+                "deploy it in a test's `setUp()`",
+            ),
+            Some(why) => partly_fuzzed(why, ""),
+            None => return None,
+        })
+    }
+}
+
+/// The test and oracle results that concern a set of a contract's functions.
+struct Blame<'a> {
+    contract: &'a ContractSurvey,
+    tests: &'a Tests,
+    functions: BTreeSet<SourceRange>,
+}
+
+impl Blame<'_> {
+    /// The tests whose `suspects` include any of the functions.
+    fn tests(&self, suspects: fn(&Suspects) -> &BTreeSet<SourceRange>) -> Vec<&Test> {
+        let tests = self.tests.on(&self.contract.harness.build).iter();
+        tests.filter(|test| suspects(&test.suspects).iter().any(|suspect| self.functions.contains(suspect))).collect()
+    }
+
+    fn violation(&self, findings: usize) -> Option<Verdict> {
+        let broken = self.tests(|it| &it.edited).iter().filter(|test| !test.is_pending()).count();
+        let found = (findings > 0).then(|| counted(findings as u64, "finding"));
+        let breaks = (broken > 0).then(|| format!("breaks {}", counted(broken as u64, "test")));
+        let parts = Vec::from_iter(found.into_iter().chain(breaks));
+        (!parts.is_empty()).then(|| Verdict::Violated(parts.join(" · ")))
+    }
+
+    fn doubt(&self) -> Option<Verdict> {
+        let names = |tests: &[&Test]| listed(&Vec::from_iter(tests.iter().map(|test| test.verdict.name())));
+        let (pending, likely, run) =
+            (self.tests(|it| &it.edited), self.tests(|it| &it.likely), self.tests(|it| &it.run));
+        let likely = Vec::from_iter(likely.into_iter().filter(|test| test.suspects.likely.len() == 1));
+        if !likely.is_empty() {
+            let suspects: BTreeSet<_> =
+                likely.iter().flat_map(|test| &test.suspects.likely & &self.functions).collect();
+            let suspects =
+                Vec::from_iter(suspects.iter().map(|suspect| function_name(&self.contract.harness.build, *suspect)));
+            let label = format!("likely cause of {}", counted(likely.len() as u64, "failing test"));
+            Some(blamed(label, format!("{}, in {}", listed(&suspects), names(&likely))))
+        } else if !run.is_empty() {
+            let label = format!("runs in {}", counted(run.len() as u64, "failing test"));
+            Some(blamed(label, names(&run)))
+        } else if !pending.is_empty() {
+            let is_searching = self.functions.iter().any(|function| self.contract.is_searching_assertion(*function));
+            let prefix = if is_searching { format!("{} · ", Skip::searching().label) } else { String::new() };
+            let label = format!("{prefix}waiting for {}", counted(pending.len() as u64, "test"));
+            Some(Verdict::skipped(label, format!("{} last passed before the edit", names(&pending)), ""))
+        } else if let Some((_, why)) = self.contract.fork_gaps.iter().find(|gap| self.functions.contains(gap.0)) {
+            Some(Verdict::skipped("not fully run", why, ""))
+        } else {
+            let (_, skip) = self.contract.unjudged.iter().find(|it| self.functions.contains(it.0))?;
+            Some(Verdict::Skipped(skip.clone()))
+        }
+    }
+}

@@ -1,0 +1,18 @@
+//! A project's layout and settings, and the configuration of its other tools.
+//!
+//! ```
+//! use bellwether::project::{Config, Level, Project};
+//!
+//! let mut project = Project::load(&std::path::Path::new("fixtures/vault").canonicalize()?)?;
+//! project.configure(Config { oracles: [("overflow".to_owned(), Level::Off)].into(), ..Config::default() });
+//! assert!(project.config.looks_for("assertion") && !project.config.looks_for("overflow"));
+//! # Ok::<(), Box<dyn std::error::Error>>(())
+//! ```
+
+pub use crate::compat::project::*;
+pub use bellwether_source::project::{
+    CONFIG_FILE, CompilerConfig, CompilerDiagnostics, Config, DiffSettings, EvmVersion, FileRole, ForkSettings,
+    FunctionFilter, IgnoreRule, Layout, Level, LevelRule, MAX_MIB, PlaceNames, PlaceRule, Products, Project,
+    ProjectError, ProjectWarning, PropertyConfig, PropertyConfigs, Remapping, Run, Scope, Setting, SettingKind,
+    Settings, SolcChoice, TestConfig, TestMode, WorldConfig, Written, check_glob, read_bytes, read_text,
+};
