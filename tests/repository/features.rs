@@ -7,6 +7,8 @@ use std::{collections::BTreeSet, fs, path::Path, process::Command};
 fn packages(selection: &[&str]) -> BTreeSet<String> {
     let mut cargo = Command::new(env!("CARGO"));
     cargo.args(["tree", "--locked", "--prefix", "none", "--format", "{p} {f}"]).args(selection);
+    // Without a target, the tree merges a package's two builds, for build scripts and for the program, in either order.
+    cargo.args(["--target", "host-tuple"]);
     let output = cargo.current_dir(env!("CARGO_MANIFEST_DIR")).output().unwrap();
     assert!(output.status.success() && !output.stdout.is_empty(), "{output:?}");
     String::from_utf8(output.stdout).unwrap().lines().map(|line| line.trim_end_matches(" (*)").to_owned()).collect()

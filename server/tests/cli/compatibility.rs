@@ -269,7 +269,9 @@ fn the_server_opens_an_old_cache_and_keeps_its_methods() {
 #[test]
 fn the_findings_of_a_fleet_load() {
     let ids = |report: &Value| -> BTreeSet<String> {
-        report["findings"].as_array().unwrap().iter().map(|finding| finding["id"].to_string()).collect()
+        // No release shares a finding with a gas limit, which has format 3.
+        let shared = report["findings"].as_array().unwrap().iter().filter(|finding| finding["format"] != 3);
+        shared.map(|finding| finding["id"].to_string()).collect()
     };
     for project in projects().into_iter().skip(FULLY_SAMPLED).chain([sample(WITH_INPUTS)]) {
         let new = run(&project, "fuzz . --corpus shared --workers 1 --executions 1 --format json --quiet", 1);
@@ -332,7 +334,8 @@ fn stored_test_steps_run_without_their_test() {
 
 #[test]
 fn generated_tests_can_be_extended_and_pass_after_the_fix() {
-    for project in WITH_TESTS.map(sample) {
+    // Before 95989edc, a generated contract also ran the test that it inherited.
+    for (project, tests) in WITH_TESTS.map(sample).into_iter().zip([5, 5, 4]) {
         project.add_copy(&project.path("generated"), "test");
         let output = run(&project, "test findings", 0);
         assert_eq!([" is already in ", " written to "].map(|words| output.matches(words).count()), [2, 1], "{output}");
@@ -341,7 +344,7 @@ fn generated_tests_can_be_extended_and_pass_after_the_fix() {
         edit(&project, "src/Meter.sol", "total += amount;", "total += amount; require(total <= 300);");
         edit(&project, "src/Meter.sol", " / 2", "");
         edit(&project, "src/Sale.sol", "assert", "require");
-        assert_eq!(fuzz(&project, "--executions 2000", 0)["tests"]["passed"], 5);
+        assert_eq!(fuzz(&project, "--executions 2000", 0)["tests"]["passed"], tests);
     }
 }
 

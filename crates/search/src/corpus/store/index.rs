@@ -3,8 +3,9 @@
 use super::{
     CorpusStore,
     folder::{self, FORM, Kind},
+    record::NewerFinding,
 };
-use bellwether_finding::{NewerFormat, ReadError, Saved, UPDATE_BELLWETHER};
+use bellwether_finding::{ReadError, Saved, UPDATE_BELLWETHER};
 use bellwether_source::compile::folders;
 use bellwether_world::harness::Key;
 use serde_json::Value;
@@ -16,16 +17,6 @@ pub struct StoredFindings {
     /// Each with the folder of its contract.
     pub readable: Vec<(PathBuf, Saved)>,
     pub newer: Vec<NewerFinding>,
-}
-
-/// A finding that a later release stored. It cannot be replayed, so it is never fixed.
-#[derive(Debug, Clone)]
-pub struct NewerFinding {
-    /// Its file in the store.
-    pub path: PathBuf,
-    pub format: NewerFormat,
-    /// Its source and line, if its format names them as ours does.
-    pub location: Option<(String, u32)>,
 }
 
 impl CorpusStore {

@@ -20,8 +20,7 @@ mod skipped;
 mod writer;
 
 pub use folder::{FORM, Kind, Warn};
-pub use index::NewerFinding;
-pub use record::KeptFinding;
+pub use record::{KeptFinding, NewerFinding};
 
 use bellwether_finding::Finding;
 use bellwether_source::compile;

@@ -7,6 +7,7 @@ use bellwether_world::{
     input::{Adapted, CallTable, Sequence},
 };
 use serde_json::{Value, json};
+use std::path::PathBuf;
 
 /// Why a file cannot be used.
 #[derive(Debug, PartialEq, thiserror::Error)]
@@ -35,6 +36,16 @@ pub struct KeptFinding {
     pub saved: Saved,
     /// The sequence, without calls to removed functions; `None` if no call is left.
     pub sequence: Option<Sequence>,
+}
+
+/// A finding that a later release stored. It cannot be replayed, so it is never fixed.
+#[derive(Debug, Clone)]
+pub struct NewerFinding {
+    /// Its file in the store.
+    pub path: PathBuf,
+    pub format: NewerFormat,
+    /// Its source and line, if its format names them as ours does.
+    pub location: Option<(String, u32)>,
 }
 
 /// The text of a sequence, one call a line.
