@@ -127,7 +127,7 @@ impl ReplayQueue {
     /// Whether no sequence is left. The count alone is enough, without the lock: it changes only under the lock, and a
     /// fuzzer sees at least its own writes, so the fuzzer that took the last sequence knows that it was the last.
     pub fn is_done(&self) -> bool {
-        self.len() == 0
+        self.is_empty()
     }
 
     /// The sequences left to replay.
