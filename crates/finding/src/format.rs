@@ -5,11 +5,18 @@ use serde_json::Value;
 
 /// A file was written by a later release.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("has format {found}, but this release reads formats up to {newest}; {UPDATE_BELLWETHER}")]
+#[error("{}; {UPDATE_BELLWETHER}", self.reason())]
 pub struct NewerFormat {
     /// The file's format, as it is written.
     pub found: String,
     pub newest: u64,
+}
+
+impl NewerFormat {
+    /// What is wrong with the file, without the remedy.
+    pub fn reason(&self) -> String {
+        format!("has format {}, but this release reads formats up to {}", self.found, self.newest)
+    }
 }
 
 /// The remedy for a [`NewerFormat`].

@@ -1,7 +1,7 @@
 //! Lists the findings that a replay has neither confirmed nor cleared.
 
 use super::orphans::Orphans;
-use bellwether_finding::{NOT_REPLAYED, NewerFormat, UPDATE_BELLWETHER, escape_terminal};
+use bellwether_finding::{NOT_REPLAYED, UPDATE_BELLWETHER, escape_terminal};
 use bellwether_fuzzer::{Session, Survey};
 use bellwether_oracle::{oracle::Violation, witness::Skip};
 use bellwether_search::corpus::store::NewerFinding;
@@ -17,8 +17,8 @@ pub struct Unreplayed {
     pub file: String,
     /// The line, from 1.
     pub line: u32,
-    /// The oracle that reported it; empty if that is unknown.
-    pub oracle: &'static str,
+    /// The oracle that reported it, if that is known.
+    pub oracle: Option<&'static str>,
     /// The level that it had.
     pub level: Level,
     /// The finding's message with the reason, and the remedy.
@@ -44,7 +44,14 @@ impl Unreplayed {
             let skip = Skip { reason: escape_terminal(&reason), ..skip };
             let is_pending = earlier.finding.as_ref().is_some_and(|finding| finding.pending().is_some());
             let level = saved.level_under(config).filter(|_| !is_pending)?;
-            Some(Unreplayed { path: build.root.join(&file), file, line: earlier.line_in(build), oracle, level, skip })
+            Some(Unreplayed {
+                path: build.root.join(&file),
+                file,
+                line: earlier.line_in(build),
+                oracle: Some(oracle),
+                level,
+                skip,
+            })
         });
         let unconfirmed = sessions
             .iter()
@@ -53,7 +60,7 @@ impl Unreplayed {
         if !all.is_empty() {
             let confirmed = sessions.iter().flat_map(|session| session.findings());
             let mut seen =
-                BTreeSet::from_iter(confirmed.map(|it| (it.file.clone(), it.lines.line, it.violation.oracle)));
+                BTreeSet::from_iter(confirmed.map(|it| (it.file.clone(), it.lines.line, Some(it.violation.oracle))));
             all.retain(|it| seen.insert((it.file.clone(), it.line, it.oracle)));
         }
         all.extend(orphans.newer.iter().map(|finding| of_later_release(build, finding)));
@@ -76,10 +83,7 @@ pub(super) fn mark_inconclusive(survey: &mut Survey, file: &str, line: u32, skip
 /// A note on a finding that this release cannot read, at its line if the build has that source.
 fn of_later_release(build: &Build, finding: &NewerFinding) -> Unreplayed {
     let stored = finding.path.display().to_string();
-    let NewerFormat { found, newest } = &finding.format;
-    let reason = format!(
-        "the finding {stored} has format {found}, but this release reads formats up to {newest}; kept, but not replayed"
-    );
+    let reason = format!("the finding {stored} {}; kept, but not replayed", finding.format.reason());
     let (path, file, line) = match &finding.location {
         Some((file, line)) if build.sources.iter().any(|source| source.name == *file) => {
             (build.root.join(file), file.clone(), *line)
@@ -87,7 +91,7 @@ fn of_later_release(build: &Build, finding: &NewerFinding) -> Unreplayed {
         _ => (finding.path.clone(), stored, 1),
     };
     let skip = Skip::new(NOT_REPLAYED, escape_terminal(&reason), UPDATE_BELLWETHER);
-    Unreplayed { path, file, line, oracle: "", level: Level::Information, skip }
+    Unreplayed { path, file, line, oracle: None, level: Level::Information, skip }
 }
 
 /// A note on a check that failed during fuzzing, but not in its replay.
@@ -98,7 +102,7 @@ fn note(session: &Session, Violation { oracle, place, .. }: Violation) -> Unrepl
         path: source.path.clone(),
         file: source.name.clone(),
         line: source.lines.line(place.span.start),
-        oracle,
+        oracle: Some(oracle),
         level: Level::Information,
         skip: Skip::new(NOT_REPLAYED, reason, "fuzz again with another seed"),
     }

@@ -66,11 +66,6 @@ impl ReplayQueue {
         self
     }
 
-    /// Whether no sequence is left.
-    pub fn is_empty(&self) -> bool {
-        self.len() == 0
-    }
-
     /// The number of sequences left.
     pub fn len(&self) -> usize {
         self.left.load(Ordering::Relaxed)
@@ -93,7 +88,7 @@ impl ReplayQueue {
 
     /// The next sequence, if there is one.
     pub fn next(&self) -> Option<Sequence> {
-        if self.is_done() {
+        if self.is_empty() {
             return None;
         }
         let mut parts = self.lock();
@@ -126,8 +121,8 @@ impl ReplayQueue {
 
     /// Whether no sequence is left. The count alone is enough, without the lock: it changes only under the lock, and a
     /// fuzzer sees at least its own writes, so the fuzzer that took the last sequence knows that it was the last.
-    pub fn is_done(&self) -> bool {
-        self.is_empty()
+    pub fn is_empty(&self) -> bool {
+        self.len() == 0
     }
 
     /// The sequences left to replay.
@@ -146,7 +141,7 @@ impl ReplayQueue {
     /// corpus keeps states.
     pub fn record(&self, way: PrefixHash, state: &Arc<State>) {
         let mut parts = self.lock();
-        if self.is_done() {
+        if self.is_empty() {
             parts.states = HashMap::default();
         } else {
             parts.states.insert(way.0, state.clone());

@@ -11,8 +11,7 @@ use std::{
 const MAX_FOLDER_DEPTH: usize = 4;
 
 /// The files with the behaviour that the user accepted, and with the results of mutation testing.
-const ACCEPTED: &str = "accepted-1.json";
-const MUTANTS: &str = "mutants-1.json";
+const RESULT_FILES: [&str; 3] = ["accepted-1.json", "mutants-1.json", "mutants-2.json"];
 
 /// Files unused for this long are removed. A heuristic.
 const MAX_AGE: Duration = Duration::from_secs(30 * 24 * 60 * 60);
@@ -60,7 +59,7 @@ pub(super) fn remove_projects(projects: &Path, own: &Path, now: SystemTime) {
             forms.for_each(|form| found.search(form, MAX_FOLDER_DEPTH - 2));
             found.folders.push(folder.join(part));
         }
-        found.files.extend([ACCEPTED, MUTANTS].map(|name| folder.join(name)).into_iter().filter(|file| file.is_file()));
+        found.files.extend(RESULT_FILES.map(|name| folder.join(name)).into_iter().filter(|file| file.is_file()));
         found.folders.push(folder);
         if found.files.iter().chain(&found.folders).filter(|path| path.exists()).all(is_old) {
             found.remove();
@@ -150,8 +149,8 @@ mod tests {
             ("own-000000000000", compiled.as_str()),
             ("old-111111111111", &compiled),
             ("old-111111111111", &entry),
-            ("old-111111111111", ACCEPTED),
-            ("old-111111111111", MUTANTS),
+            ("old-111111111111", "accepted-1.json"),
+            ("old-111111111111", "mutants-2.json"),
             ("old-111111111111", "build/2/.tmpHalf"),
             ("used-222222222222", &compiled),
             ("used-222222222222", &entry),

@@ -25,7 +25,7 @@ impl Stage for FromRecording {
     fn is_due(&mut self, cx: &mut Context) -> bool {
         let session = &cx.session;
         let Some(recorded) = session.harness.recorded() else { return false };
-        let may_run = !cx.roots.is_empty() && (!self.had_turn || session.shared.replays.is_done());
+        let may_run = !cx.roots.is_empty() && (!self.had_turn || session.shared.replays.is_empty());
         self.has_unrun_tests = !session.replays_only && self.done < session.harness.recorded_seeds().len();
         self.had_turn = recorded.is_broken || may_run && self.has_unrun_tests;
         self.had_turn

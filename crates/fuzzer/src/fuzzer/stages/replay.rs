@@ -41,7 +41,7 @@ impl Stage for Replay {
         let is_minor = session.relevance.is_corpus_unaffected
             || session.is_support()
             || session.harness.kind() == HarnessKind::Test;
-        if is_minor || replays.is_done() || replays.may_wait() { Priority::Search } else { Priority::Corpus }
+        if is_minor || replays.is_empty() || replays.may_wait() { Priority::Search } else { Priority::Corpus }
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
@@ -57,7 +57,7 @@ impl Stage for Replay {
             }
         }
         cx.cost.is_uncapped = false;
-        if cx.session.shared.replays.is_done() {
+        if cx.session.shared.replays.is_empty() {
             cx.session.prune_unconfirmed(!cx.roots.is_empty());
         }
     }

@@ -131,8 +131,8 @@ impl Listed {
     }
 
     /// Describes this file as loaded into `slot`.
-    pub(super) fn loaded(&self, kind: Kind, slot: String, prunes: bool) -> Loaded {
-        Loaded { name: self.name.clone(), kind, slot, bytes: self.bytes, prunes }
+    pub(super) fn loaded(&self, slot: String, prunes: bool) -> Loaded {
+        Loaded { name: self.name.clone(), kind: self.kind, slot, bytes: self.bytes, prunes }
     }
 }
 

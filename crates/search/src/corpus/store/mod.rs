@@ -110,13 +110,13 @@ impl CorpusStore {
             match record::read_sequence(&text, Kind::Entry, calls) {
                 Ok(Decoded::Whole(sequence)) => {
                     let slot = folder::name_of(&record::entry(key, calls, &sequence));
-                    entries.push((file.loaded(Kind::Entry, slot, true), Some(sequence)));
+                    entries.push((file.loaded(slot, true), Some(sequence)));
                 }
                 // A sequence of another build is kept in case that build returns.
                 Ok(Decoded::Adapted(sequence)) => {
-                    entries.push((file.loaded(Kind::Entry, file.name.clone(), false), Some(sequence)));
+                    entries.push((file.loaded(file.name.clone(), false), Some(sequence)));
                 }
-                Ok(Decoded::Foreign) => entries.push((file.loaded(Kind::Entry, file.name.clone(), false), None)),
+                Ok(Decoded::Foreign) => entries.push((file.loaded(file.name.clone(), false), None)),
                 Err(problem) => skipped.add(&file, &problem),
             }
         }
@@ -138,7 +138,7 @@ impl CorpusStore {
         // A fleet shares a finding before and after shrinking, and the store keeps the first file of an id.
         findings.sort_by_key(|(_, finding)| !finding.saved.shrunk);
         for (file, finding) in findings {
-            files.push(file.loaded(Kind::Finding, finding.saved.id.clone(), false));
+            files.push(file.loaded(finding.saved.id.clone(), false));
             kept.findings.push(finding);
         }
         for warning in skipped.warnings(&folder) {
