@@ -1,0 +1,190 @@
+//! Counts the published bugs in unreduced projects that an executable reports, with one worker. `README.md` beside this
+//! file explains the lists and the options.
+
+mod project;
+#[path = "../support/mod.rs"]
+mod support;
+
+use project::{Bug, Edit, Project, stage};
+use serde::Deserialize;
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    error::Error,
+    fs,
+    path::{Path, PathBuf},
+    process::{Command, ExitCode},
+};
+use support::{
+    arguments::Arguments,
+    report::{line, say},
+};
+
+const USAGE: &str = "usage: cargo bench --bench real -- EXECUTABLE FOLDER [--held-out] [--no-rule] [--tests] [--fixed] \
+                     [--together] [--seeds N] [--seconds N]";
+
+struct Options {
+    executable: PathBuf,
+    has_rules: bool,
+    has_tests: bool,
+    is_fixed: bool,
+    /// Whether all rules of a project are inserted at once, so that a contract's bugs share one run.
+    is_together: bool,
+    seconds: u64,
+}
+
+/// The runs on one project.
+struct Runs<'a> {
+    options: &'a Options,
+    project: &'a Project,
+    original: PathBuf,
+    /// Always the same folder, so that the compile cache serves later runs.
+    copy: PathBuf,
+}
+
+#[derive(Deserialize)]
+struct Report {
+    findings: Vec<Finding>,
+}
+
+#[derive(Deserialize)]
+struct Finding {
+    id: String,
+    oracle: String,
+    severity: String,
+    file: String,
+    line: usize,
+}
+
+fn main() -> ExitCode {
+    let Err(error) = run() else { return ExitCode::SUCCESS };
+    say(&format!("{error}\n{USAGE}"));
+    ExitCode::FAILURE
+}
+
+fn run() -> Result<(), Box<dyn Error>> {
+    let mut arguments = Arguments::of_process();
+    let held_out = arguments.flag("--held-out");
+    let has_rules = !arguments.flag("--no-rule");
+    let has_tests = arguments.flag("--tests");
+    let is_fixed = arguments.flag("--fixed");
+    let is_together = arguments.flag("--together");
+    let seeds = arguments.seeds()?;
+    let seconds = arguments.number("--seconds", 60)?;
+    let [executable, folder] = arguments.paths()?;
+    let options =
+        Options { executable: std::path::absolute(executable)?, has_rules, has_tests, is_fixed, is_together, seconds };
+
+    line("| Project | Bug | Seed | Reported | Other errors and warnings |\n|---|---|---:|---|---:|");
+    let mut results = Vec::new();
+    for (name, project) in projects()?.into_iter().filter(|(_, project)| project.held_out == held_out) {
+        let variant = format!("{name}-{}{}{}", u8::from(has_rules), u8::from(has_tests), u8::from(is_fixed));
+        let copy = Path::new(env!("CARGO_TARGET_TMPDIR")).join("real").join(variant);
+        let runs = Runs { options: &options, project: &project, original: folder.join(&name), copy };
+        for bugs in runs.groups() {
+            for seed in seeds.clone() {
+                let findings = runs.fuzz(&bugs, seed)?;
+                let others = findings
+                    .iter()
+                    .filter(|finding| !project.bugs.iter().any(|bug| runs.is_of_rule(finding, bug)))
+                    .count();
+                for bug in &bugs {
+                    let is_reported = runs.is_reported(bug, &findings)?;
+                    line(&format!(
+                        "| {name} | {} | {seed} | {} | {others} |",
+                        bug.id,
+                        if is_reported { "yes" } else { "no" }
+                    ));
+                    results.push(is_reported);
+                }
+            }
+        }
+    }
+    line(&format!(
+        "| All | | | {} of {} | |",
+        results.iter().filter(|is_reported| **is_reported).count(),
+        results.len()
+    ));
+    Ok(())
+}
+
+fn projects() -> Result<BTreeMap<String, Project>, Box<dyn Error>> {
+    let mut projects = BTreeMap::new();
+    for entry in fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("benches/real/projects"))? {
+        let entry = entry?;
+        if let Some(name) = entry.file_name().to_string_lossy().strip_suffix(".json") {
+            projects.insert(name.to_owned(), serde_json::from_slice(&fs::read(entry.path())?)?);
+        }
+    }
+    Ok(projects)
+}
+
+impl Runs<'_> {
+    /// The bugs of each run.
+    fn groups(&self) -> Vec<Vec<&Bug>> {
+        let bugs = &self.project.bugs;
+        if !self.options.is_together {
+            return bugs.iter().map(|bug| vec![bug]).collect();
+        }
+        let contracts = BTreeSet::from_iter(bugs.iter().map(|bug| &bug.contract));
+        contracts.into_iter().map(|contract| bugs.iter().filter(|bug| bug.contract == *contract).collect()).collect()
+    }
+
+    /// The errors and warnings of one run.
+    fn fuzz(&self, bugs: &[&Bug], seed: u64) -> Result<Vec<Finding>, Box<dyn Error>> {
+        let Options { has_rules, is_fixed, is_together, seconds, .. } = *self.options;
+        let mut edits = Vec::new();
+        for bug in if is_together { self.project.bugs.iter().collect() } else { bugs.to_vec() } {
+            if has_rules {
+                edits.push(&bug.rule);
+            }
+            if is_fixed {
+                edits.extend(&bug.fix);
+            }
+        }
+        self.stage(edits)?;
+        let contract = &bugs[0].contract;
+        let fuzz =
+            format!("fuzz --trust --format json --workers 1 --contract {contract} --seed {seed} --seconds {seconds}");
+        let output = self.command(&fuzz).output()?;
+        let Ok(Report { mut findings }) = serde_json::from_slice(&output.stdout) else {
+            return Err(
+                format!("{}: no report\n{}", self.copy.display(), String::from_utf8_lossy(&output.stderr)).into()
+            );
+        };
+        findings.retain(|finding| matches!(finding.severity.as_str(), "error" | "warning"));
+        Ok(findings)
+    }
+
+    /// Without rules, a finding shows a bug if that bug's fix makes its replay pass.
+    fn is_reported(&self, bug: &Bug, findings: &[Finding]) -> Result<bool, Box<dyn Error>> {
+        if self.options.has_rules {
+            return Ok(findings.iter().any(|finding| self.is_of_rule(finding, bug)));
+        }
+        self.stage(bug.fix.iter().collect())?;
+        for finding in findings {
+            if self.command(&format!("replay {} --trust", finding.id)).output()?.status.code() == Some(1) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    fn is_of_rule(&self, finding: &Finding, bug: &Bug) -> bool {
+        if !matches!(finding.oracle.as_str(), "annotation" | "assertion") || finding.file != bug.rule.file {
+            return false;
+        }
+        let text = fs::read_to_string(self.copy.join(&finding.file)).unwrap_or_default();
+        text.lines().nth(finding.line - 1) == bug.rule.insert.as_deref()
+    }
+
+    fn stage(&self, edits: Vec<&Edit>) -> Result<(), Box<dyn Error>> {
+        let left_out = if self.options.has_tests { &[][..] } else { &self.project.tests };
+        stage(&self.original, &self.copy, left_out, edits)
+    }
+
+    fn command(&self, arguments: &str) -> Command {
+        let mut command = Command::new(&self.options.executable);
+        command.current_dir(&self.copy).args(arguments.split(' '));
+        command
+    }
+}
