@@ -56,6 +56,21 @@ pub enum Deed {
     Call(Box<Transaction>),
 }
 
+/// The function of a call that stands for the words that a callback returns. No real callback calls a constructor.
+const WORDS_CARRIER: CallId = CallId { target: engine::InstanceId::MAIN, function: engine::FunctionId::CONSTRUCTOR };
+
+fn carrier_of(words: Vec<U256>) -> Transaction {
+    Transaction {
+        call: WORDS_CARRIER,
+        arguments: words.into_iter().map(|word| Value::Uint(word, 256)).collect(),
+        sender: Address::ZERO,
+        value: U256::ZERO,
+        env: EnvStep::default(),
+        at: None,
+        reaction: None,
+    }
+}
+
 impl IntoReleased for engine::CallbackAction {
     type Released = Deed;
 
@@ -65,6 +80,7 @@ impl IntoReleased for engine::CallbackAction {
             Self::BurnGas => Deed::BurnGas,
             Self::Bomb => Deed::Bomb,
             Self::Answer => Deed::Answer,
+            Self::Return(words) => Deed::Call(Box::new(carrier_of(words))),
             Self::Repeat => Deed::Repeat,
             Self::Call(call) => Deed::Call(call.into_released()),
         }
@@ -81,6 +97,9 @@ impl ToEngine for Deed {
             Self::Bomb => engine::CallbackAction::Bomb,
             Self::Answer => engine::CallbackAction::Answer,
             Self::Repeat => engine::CallbackAction::Repeat,
+            Self::Call(carrier) if carrier.call == WORDS_CARRIER => engine::CallbackAction::Return(
+                carrier.arguments.iter().filter_map(|word| Some(word.as_uint()?.0)).collect(),
+            ),
             Self::Call(call) => engine::CallbackAction::Call(call.to_engine()),
         }
     }
@@ -192,7 +211,7 @@ impl Transaction {
     #[must_use]
     pub fn call_back(&self) -> Option<&Self> {
         match &self.reaction.as_ref()?.deed {
-            Deed::Call(call) => Some(call),
+            Deed::Call(call) => (call.call != WORDS_CARRIER).then_some(call),
             Deed::Refuse | Deed::BurnGas | Deed::Bomb | Deed::Answer | Deed::Repeat => None,
         }
     }
@@ -200,7 +219,7 @@ impl Transaction {
     /// A mutable reference to the callback's first call.
     pub fn call_back_mut(&mut self) -> Option<&mut Self> {
         match &mut self.reaction.as_mut()?.deed {
-            Deed::Call(call) => Some(call),
+            Deed::Call(call) => (call.call != WORDS_CARRIER).then_some(call),
             Deed::Refuse | Deed::BurnGas | Deed::Bomb | Deed::Answer | Deed::Repeat => None,
         }
     }

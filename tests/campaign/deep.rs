@@ -15,12 +15,12 @@ const BUDGET: u64 = 30_000;
 
 /// The first failing assertion, property or annotation of the contract `A`, once it is shrunk.
 #[track_caller]
-fn broken(source: &str) -> Arc<Finding> {
+pub(crate) fn broken(source: &str) -> Arc<Finding> {
     broken_with_seed(1, source).expect("the check breaks")
 }
 
 #[track_caller]
-fn broken_with_seed(seed: u64, source: &str) -> Option<Arc<Finding>> {
+pub(crate) fn broken_with_seed(seed: u64, source: &str) -> Option<Arc<Finding>> {
     let mut sandbox = Sandbox::single(source);
     let build = sandbox.build();
     assert!(!build.has_errors(), "{:#?}", build.diagnostics);
@@ -36,7 +36,7 @@ fn broken_with_seed(seed: u64, source: &str) -> Option<Arc<Finding>> {
     found
 }
 
-fn calls(finding: &Finding) -> Vec<String> {
+pub(crate) fn calls(finding: &Finding) -> Vec<String> {
     finding.sequence.transactions.iter().map(|call| display_call(call, &finding.harness.calls, &|_| None)).collect()
 }
 

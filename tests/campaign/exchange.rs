@@ -169,7 +169,7 @@ fn malformed_records_are_rejected() {
         with(&|calls| last(calls, "value", json!(format!("0x{}", "f".repeat(64))))),
         with(&|calls| {
             let call = calls.last().unwrap().clone();
-            calls.extend(vec![call; 300]);
+            calls.extend(vec![call; 1_200]);
         }),
         with(&|calls| {
             let deployment = calls[0].clone();

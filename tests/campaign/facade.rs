@@ -244,3 +244,14 @@ fn states_and_the_shrinker_return_sequences() {
     assert!(shrinker.run(&harness, |candidate| Some(candidate.transactions.len() >= 2)));
     assert_eq!(shrinker.best().transactions.len(), 2);
 }
+
+#[test]
+fn the_words_that_a_callback_returns_survive_the_released_type() {
+    let harness = harness();
+    let mut json = sequence(&harness, "pay()").transactions[0].to_json(&harness.calls);
+    json["reaction"] = json!({ "account": json["sender"], "deed": "return", "words": ["6", "31"] });
+    let call = Transaction::from_json(&json, &harness.calls).unwrap();
+    assert_eq!(call.to_json(&harness.calls), json);
+    json["reaction"]["words"] = json!([6]);
+    assert!(Transaction::from_json(&json, &harness.calls).unwrap_err().to_string().contains("words"));
+}

@@ -5,6 +5,7 @@ mod support;
 
 mod archive;
 mod behaviour;
+mod choices;
 mod deep;
 mod exchange;
 mod facade;

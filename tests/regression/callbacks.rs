@@ -177,3 +177,16 @@ contract Wallet {
         write(&file, &text.replace("assert(", "require(").replace("tx.origin", "msg.sender"));
     });
 }
+
+#[test]
+fn a_callback_that_returns_several_words() {
+    let desk = |limit: &str| {
+        format!(
+            "interface IBorrower {{ function onLoan() external returns (uint256, uint256); }}
+            contract A {{ uint256 public longest; function borrow() external {{
+                (uint256 fee, uint256 term) = IBorrower(msg.sender).onLoan();
+                require(fee > 5); longest = term {limit}; assert(longest <= 1000); }} }}"
+        )
+    };
+    Batch::check(|batch| add_case(batch, "assertion can fail", &desk(""), &desk("% 1000")));
+}

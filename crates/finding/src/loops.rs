@@ -22,11 +22,11 @@ impl Loop {
     /// The most calls in a sequence with a loop, which covers limits of 1,000 and 1,024.
     pub const MAX_CALLS: usize = 1_100;
 
-    /// Whether the fuzzer makes loops in a harness: its code is annotated, and no setting limits its sequences.
+    /// Whether the fuzzer makes loops in a harness: its code has annotations or assertions, and no setting limits its sequences.
     pub fn is_allowed(harness: &Harness) -> bool {
-        !harness.programs.annotations().all.is_empty()
-            && harness.calls.rules().max_calls.is_none()
-            && harness.code().iter().any(|id| hook::is_in(&harness.programs.get(*id).code))
+        let is_annotated = !harness.programs.annotations().all.is_empty()
+            && harness.code().iter().any(|id| hook::is_in(&harness.programs.get(*id).code));
+        harness.calls.rules().max_calls.is_none() && (is_annotated || !harness.own_assertions().is_empty())
     }
 
     /// Splits a list into loops. An item outside of any is a loop of one round.

@@ -30,6 +30,8 @@ const FORMAT_WITH_GAS_LIMIT: u64 = 3;
 const FORMAT_WITH_ORIGIN: u64 = 4;
 /// Allows `gas_limit` and `reaction` in one call. Only a finding with such a call has this format.
 const FORMAT_WITH_LIMITED_CALLBACK: u64 = 5;
+/// Adds a `reaction` that returns several `words`. Only a finding with one has this format.
+const FORMAT_WITH_RETURNED_WORDS: u64 = 6;
 
 /// A reason why a saved finding cannot be read.
 #[derive(Debug, thiserror::Error)]
@@ -174,7 +176,9 @@ impl Finding {
     }
 
     fn format(&self) -> u64 {
-        if self.sequence.transactions.iter().any(|call| call.gas_limit.is_some() && call.callback.is_some()) {
+        if self.sequence.has_returned_words() {
+            FORMAT_WITH_RETURNED_WORDS
+        } else if self.sequence.transactions.iter().any(|call| call.gas_limit.is_some() && call.callback.is_some()) {
             FORMAT_WITH_LIMITED_CALLBACK
         } else if self.harness.proxied().is_some() || self.witness.flipped.is_some() {
             FORMAT_WITH_ORIGIN
@@ -192,7 +196,7 @@ fn value(ComparedValue { expression, value }: &ComparedValue) -> Value {
 
 impl Saved {
     /// The newest format that this release reads.
-    pub const NEWEST_FORMAT: u64 = FORMAT_WITH_LIMITED_CALLBACK;
+    pub const NEWEST_FORMAT: u64 = FORMAT_WITH_RETURNED_WORDS;
 
     /// Reads the JSON form.
     ///

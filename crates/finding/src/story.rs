@@ -422,6 +422,9 @@ pub(super) fn call(harness: &Harness, call: &Transaction, name: &dyn Fn(Address)
         CallbackAction::BurnGas => "uses up all gas".to_owned(),
         CallbackAction::Bomb => "returns too much data to copy".to_owned(),
         CallbackAction::Answer => "accepts the call".to_owned(),
+        CallbackAction::Return(words) => {
+            format!("returns ({})", Vec::from_iter(words.iter().map(|word| short(&number(*word)))).join(", "))
+        }
         CallbackAction::Repeat => "reenters with the same call".to_owned(),
         CallbackAction::Call(_) => {
             format!(

@@ -3,6 +3,7 @@
 use super::{
     guard::{Fix, Guard, GuardId},
     place::Place,
+    reshape::{with_hashed_text, with_solved_length, with_well_formed_bytes},
     runner::{Runner, RunnerParts},
     step::KnownCall,
     trace::{Goal, Trace},
@@ -10,7 +11,7 @@ use super::{
 use alloy_primitives::U256;
 use bellwether_analysis::solve::{Difference, Relation, secant, unsigned, word};
 use bellwether_evm::evm::{Branch, Operator};
-use bellwether_world::input::{Field, Generator, Transaction, Type};
+use bellwether_world::input::{Field, Generator, Transaction, Type, encode::decode};
 use rand::{
     RngExt,
     seq::{IndexedRandom, IteratorRandom},
@@ -31,6 +32,8 @@ pub(super) struct Obstacle {
     pub(super) branch: Option<(usize, Branch)>,
     /// The storage that it read, the last read first.
     pub(super) places: Vec<Place>,
+    /// The texts that the run hashed last.
+    pub(super) hashed: Vec<Vec<u8>>,
 }
 
 /// `None` if the fix does not apply. `trace` caches the trace of the call.
@@ -42,6 +45,11 @@ pub(super) fn propose(
     trace: &mut Option<Trace>,
 ) -> Option<Transaction> {
     match fix {
+        Fix::HashedText => with_hashed_text(runner.parts(), call, &obstacle.hashed),
+        Fix::SetupKey => with_setup_key(runner.parts(), call, obstacle),
+        Fix::Format | Fix::Length if obstacle.goal != Goal::LastCheck => None,
+        Fix::Format => with_well_formed_bytes(runner, call, obstacle.goal),
+        Fix::Length => with_solved_length(runner, call, obstacle.goal),
         Fix::Operand => with_other_operand(&runner.parts(), call, obstacle),
         Fix::EarlierResult => with_earlier_result(runner.parts(), call, obstacle),
         Fix::NewKey => with_new_key(runner.parts(), call, obstacle),
@@ -74,7 +82,6 @@ fn with_other_operand(parts: &RunnerParts<'_>, call: &Transaction, obstacle: &Ob
     let is_equality = matches!(branch.operator, Operator::Equal | Operator::Differ);
     let gap = word(Relation::of(branch.operator, !branch.held()).nearest(Difference::of(&branch).value));
     let sides = [(branch.left, branch.right.wrapping_add(gap)), (branch.right, branch.left.wrapping_sub(gap))];
-    let function = generator.calls.function(call.call);
     for field in obstacle.guard.operands.iter().chain([&Field::Sender]) {
         let start = U256::from(match field {
             Field::Seconds => now.timestamp,
@@ -83,7 +90,7 @@ fn with_other_operand(parts: &RunnerParts<'_>, call: &Transaction, obstacle: &Ob
         });
         let own = call.word(field).map(|word| word.wrapping_add(start));
         let Some(&(_, wanted)) = sides.iter().find(|(operand, _)| own == Some(*operand)) else { continue };
-        let is_account = field.leaf(function).is_some_and(Type::is_address);
+        let is_account = call.type_of(field, &generator.calls).is_some_and(Type::is_address);
         let mut fixed = call.clone();
         let is_set = match field {
             Field::Seconds => generator.wait_until(&mut fixed, now.timestamp, wanted.saturating_to()),
@@ -156,6 +163,31 @@ fn with_earlier_result(parts: RunnerParts<'_>, call: &Transaction, obstacle: &Ob
     Some(fixed)
 }
 
+fn with_setup_key(parts: RunnerParts<'_>, call: &Transaction, obstacle: &Obstacle) -> Option<Transaction> {
+    let RunnerParts { generator, rng, guards, state, .. } = parts;
+    let read = obstacle.places.iter().find(|read| !read.keys.is_empty() && read.value_in(state).is_zero())?;
+    let entries = guards.setup.of(read.variable).iter().map(|(_, entry)| entry);
+    let written = entries.filter(|entry| !entry.value_in(state).is_zero()).choose(rng)?;
+    let inputs = &generator.calls.function(call.call).inputs;
+    let mut fixed = call.clone();
+    for (old, new) in read.keys.iter().zip(&written.keys) {
+        for field in &obstacle.guard.keys {
+            if call.word(field) == Some(*old) {
+                generator.set_word(&mut fixed, field, *new);
+            } else if let Field::Argument { index, .. } = field
+                && let Some(preimage) = guards.setup.preimage(*new)
+            {
+                // The key is the hash of a whole struct.
+                let index = usize::from(*index);
+                if inputs[index].ty.is_dynamic() || 32 * inputs[index].ty.head_words() == preimage.len() {
+                    fixed.arguments[index] = decode(&inputs[index..=index], preimage).pop()?;
+                }
+            }
+        }
+    }
+    Some(fixed)
+}
+
 /// Gives a call the keys, strings and bytes of another one. Parameters of one type are paired in order.
 pub fn copy_keys(generator: &Generator, from: &Transaction, to: &mut Transaction, is_key: impl Fn(&Field) -> bool) {
     let calls = &generator.calls;
@@ -178,7 +210,7 @@ fn with_new_key(parts: RunnerParts<'_>, call: &Transaction, obstacle: &Obstacle)
     let RunnerParts { generator, rng, state, .. } = parts;
     let field = obstacle.guard.keys.iter().filter(|field| **field != Field::Sender).choose(rng)?;
     let (old, mut fixed) = (call.word(field)?, call.clone());
-    let new = match field.leaf(generator.calls.function(call.call)) {
+    let new = match call.type_of(field, &generator.calls) {
         Some(ty) if ty.is_address() => {
             let accounts = if rng.random_ratio(3, 4) { &generator.senders } else { &generator.accounts };
             accounts.iter().map(|account| account.into_word().into()).filter(|new| *new != old).choose(rng)?

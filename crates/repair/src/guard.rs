@@ -3,6 +3,7 @@
 
 use super::{
     place::Variable,
+    setup_writes::SetupWrites,
     trace::{Comparison, Trace},
 };
 use alloy_primitives::map::HashMap;
@@ -21,10 +22,14 @@ const PATIENCE: u32 = 4;
 /// A way to get past a guard. At a new guard, they are tried in this order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Fix {
+    /// A string becomes the text with whose hash it was compared.
+    HashedText,
     /// The input that is one operand of the comparison becomes the other operand.
     Operand,
     /// The call refers to what an earlier call created.
     EarlierResult,
+    /// The call refers to what the setup created.
+    SetupKey,
     /// The traced condition is solved.
     Inversion,
     /// A key gets a value that may be unused.
@@ -32,11 +37,30 @@ pub(super) enum Fix {
     Sender,
     /// The secant method finds an input, through arithmetic that the trace does not model.
     Prediction,
+    /// `bytes` get a format that the callee can parse.
+    Format,
+    /// The length of an array is solved for.
+    Length,
 }
 
 impl Fix {
-    const ALL: [Self; 6] =
-        [Self::Operand, Self::EarlierResult, Self::Inversion, Self::NewKey, Self::Sender, Self::Prediction];
+    const ALL: [Self; 10] = [
+        Self::HashedText,
+        Self::Operand,
+        Self::EarlierResult,
+        Self::SetupKey,
+        Self::Inversion,
+        Self::NewKey,
+        Self::Sender,
+        Self::Prediction,
+        Self::Format,
+        Self::Length,
+    ];
+
+    /// Whether it changes what a trace takes for a constant, so that the trace may not show its guard.
+    pub(super) fn reshapes(self) -> bool {
+        matches!(self, Self::HashedText | Self::Format | Self::Length)
+    }
 }
 
 #[derive(Debug, Clone, Default)]
@@ -63,6 +87,9 @@ pub struct Guards {
     known: HashMap<GuardId, Guard>,
     /// The fields that choose storage, for each function that was traced.
     keys: HashMap<CallId, BTreeSet<Field>>,
+    /// The arguments that were compared with the time, or with another date.
+    dates: HashMap<CallId, BTreeSet<Field>>,
+    pub setup: SetupWrites,
 }
 
 impl GuardId {
@@ -109,9 +136,15 @@ impl Guards {
         }
     }
 
-    /// Adds the keys that a traced call of a function used.
+    /// Adds the keys and dates that a traced call of a function used.
     pub fn learn_keys(&mut self, function: CallId, trace: &Trace) {
         self.keys.entry(function).or_default().extend(trace.keys());
+        self.dates.entry(function).or_default().extend(trace.dates());
+    }
+
+    /// The arguments of a function that are known to be dates.
+    pub fn dates(&self, function: CallId) -> impl Iterator<Item = &Field> {
+        self.dates.get(&function).into_iter().flatten()
     }
 
     /// Whether a field may choose storage, as an id or an account does. Any may, until its function has been traced.

@@ -5,14 +5,15 @@ use super::{
     guard::{Fix, GuardId},
     path::Path,
     place::Place,
+    reshape::hashed_texts,
     runner::{Runner, RunnerParts},
     trace::{Goal, Trace},
 };
-use alloy_primitives::U256;
+use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::{Edge, Observation, SlotAccess, formula::BALANCE_SLOT};
 use bellwether_world::input::{Field, Transaction};
 
-/// The most variants of a call that one repair runs. Heuristic.
+/// The most variants of a call that one repair runs, beside one for each of the first guards that it passes. Heuristic.
 const MAX_VARIANTS: usize = 10;
 /// The most branches off the path that are looked at in one run. Heuristic.
 const MAX_DEPARTURES: usize = 2;
@@ -31,6 +32,10 @@ pub struct Blocked {
     /// The guard that stopped it, and its branch distance.
     pub guard: Option<GuardId>,
     pub distance: U256,
+    /// The number of branches of its run.
+    pub length: u64,
+    /// The last account without code that it called.
+    pub codeless: Option<Address>,
     /// The storage that has to change.
     pub places: Vec<Place>,
     /// The storage that it read last, which may decide an alternative such as `a` in `a || b`.
@@ -55,11 +60,14 @@ pub fn repair<R: Runner>(
         call,
         guard: None,
         distance: U256::MAX,
+        length: 0,
+        codeless: None,
         places: Vec::new(),
         last_reads: Vec::new(),
         keys: Vec::new(),
     };
     let (mut completed, mut tried) = (None, Vec::new());
+    let mut allowed = MAX_VARIANTS;
     let mut next = runner.run(&blocked.call);
     while let Some((succeeded, run)) = next.take() {
         let observation = runner.parts().executor.observation();
@@ -74,16 +82,24 @@ pub fn repair<R: Runner>(
         if !is_completed {
             blocked.describe(&obstacles, runner.parts().executor.observation());
         }
-        let mut attempt = Attempt { call: &blocked.call, pinned, length, trace, tried: &mut tried };
+        let mut attempt = Attempt { call: &blocked.call, pinned, length, trace, tried: &mut tried, allowed };
         if let Some((call, ran)) = obstacles.iter().find_map(|obstacle| attempt.pass(runner, obstacle)) {
             (blocked.call, next) = (call, Some(ran));
+            allowed = (allowed + 1).min(2 * MAX_VARIANTS);
         }
     }
     completed.ok_or_else(|| Box::new(blocked))
 }
 
 impl Blocked {
+    /// Whether it came nearer to passing the same guard, or got to a later one.
+    pub fn is_further_than(&self, other: &Self) -> bool {
+        if self.guard == other.guard { self.distance < other.distance } else { self.length > other.length }
+    }
+
     fn describe(&mut self, obstacles: &[Obstacle], observation: &Observation) {
+        self.length = observation.length;
+        self.codeless = observation.codeless.last().copied();
         self.guard = obstacles.first().map(|obstacle| obstacle.id);
         self.distance =
             obstacles.first().and_then(|obstacle| obstacle.branch).map_or(U256::MAX, |(_, branch)| branch.cost());
@@ -145,7 +161,7 @@ fn obstacle(runner: &mut impl Runner, call: &Transaction, goal: Goal, trace: &mu
             places.push(place);
         }
     }
-    Some(Obstacle { id, guard, goal, branch, places })
+    Some(Obstacle { id, guard, goal, branch, places, hashed: hashed_texts(observation) })
 }
 
 fn last_reads(observation: &Observation) -> impl Iterator<Item = Place> {
@@ -161,20 +177,21 @@ struct Attempt<'a> {
     trace: Option<Trace>,
     /// The variants that the whole repair has run.
     tried: &'a mut Vec<Transaction>,
+    allowed: usize,
 }
 
 impl Attempt<'_> {
     /// A variant that passes the obstacle, with its run.
     fn pass<R: Runner>(&mut self, runner: &mut R, obstacle: &Obstacle) -> Option<(Transaction, (bool, R::Run))> {
         for fix in obstacle.guard.fixes(runner.parts().rng) {
-            if self.tried.len() == MAX_VARIANTS || !runner.tries_fixes() {
+            if self.tried.len() >= self.allowed || !runner.tries_fixes() {
                 return None;
             }
             let Some(variant) =
                 propose(fix, runner, self.call, obstacle, &mut self.trace).filter(|variant| self.allows(variant))
             else {
                 // The other fixes have cost no run so far.
-                if matches!(fix, Fix::Inversion | Fix::Prediction) {
+                if matches!(fix, Fix::Inversion | Fix::Prediction | Fix::Format | Fix::Length) {
                     runner.parts().guards.count(obstacle.id, fix, false);
                 }
                 continue;
@@ -182,7 +199,9 @@ impl Attempt<'_> {
             self.tried.push(variant.clone());
             let (succeeded, run) = runner.run(&variant)?;
             let RunnerParts { executor, guards, .. } = runner.parts();
-            let has_passed = self.has_passed(obstacle, executor.observation(), succeeded);
+            let observation = executor.observation();
+            let has_passed = self.has_passed(obstacle, observation, succeeded)
+                || fix.reshapes() && self.reverts_later(obstacle, observation);
             guards.count(obstacle.id, fix, has_passed);
             if has_passed {
                 return Some((variant, (succeeded, run)));
@@ -195,6 +214,12 @@ impl Attempt<'_> {
         variant != self.call
             && !self.tried.contains(variant)
             && self.pinned.iter().all(|field| variant.word(field) == self.call.word(field))
+    }
+
+    fn reverts_later(&self, obstacle: &Obstacle, observation: &Observation) -> bool {
+        obstacle.goal == Goal::LastCheck
+            && observation.length > self.length
+            && GuardId::of(self.call.call, &observation.branches) != obstacle.id
     }
 
     fn has_passed(&self, obstacle: &Obstacle, observation: &Observation, succeeded: bool) -> bool {

@@ -6,7 +6,7 @@ use super::{
     step::{KnownCall, Origin},
 };
 use alloy_primitives::{Address, U256};
-use bellwether_world::input::{Field, Generator, Transaction, Type, generate::MAX_SECONDS};
+use bellwether_world::input::{Choice, Field, Generator, Transaction, Type, generate::MAX_SECONDS};
 use std::collections::BTreeMap;
 
 /// A number of at most this many bits may equal an id by chance, so it is renamed only where it is used as a key.
@@ -51,10 +51,9 @@ impl Renaming {
         if self.0.is_empty() {
             return renamed;
         }
-        let function = generator.calls.function(call.call);
-        for (field, old) in call.words(&generator.calls) {
+        for Choice { field, word: old, ty } in call.choices(&generator.calls) {
             let Some((_, new)) = self.0.get(&old) else { continue };
-            let is_reference = match field.leaf(function) {
+            let is_reference = match ty {
                 Some(ty) => old.bit_len() > SMALL_BITS || !ty.is_address() && guards.may_be_key(call.call, &field),
                 None => field == Field::Sender && call.callback.is_none(),
             };

@@ -10,17 +10,20 @@ use alloy_primitives::U256;
 use bellwether_analysis::solve::{MAX_INPUTS, climb, propagate};
 use bellwether_evm::evm::{
     Branch, CallTarget, Edge, Executor, Message, Moment, Observation, Shadow, SlotAccess, Snapshot,
-    formula::{Condition, Expression, NodeId, Opaque},
+    formula::{Condition, Expression, NodeId, Opaque, evaluate},
 };
 use bellwether_world::{
     harness::{Action, Harness},
-    input::{EnvStep, Field, Generator, Transaction, Type, encode::encode},
+    input::{
+        Choice, EnvStep, Field, FunctionKind, Generator, Transaction, Type, ValuePart, encode::encode,
+        value::MAX_ELEMENTS,
+    },
 };
 use rand::{Rng, RngExt};
 use revm::bytecode::opcode;
 
 /// The maximum number of symbolic inputs per call. Heuristic.
-const CALL_INPUTS: usize = 18;
+const CALL_INPUTS: usize = 24;
 /// The number of first conditions among which the limits of an argument are sought. Heuristic.
 const MAX_LIMITS: usize = 32;
 /// The bits of the largest `msg.value` that an account can pay.
@@ -44,6 +47,8 @@ pub enum Goal {
     Verdict(usize),
     /// The comparison whose result it stores in this variable has the other result.
     Flag(Variable),
+    /// Its write to this variable changes the stored word.
+    Change(Variable),
 }
 
 #[derive(Debug, Default)]
@@ -56,6 +61,10 @@ pub struct Trace {
     first_condition: usize,
     /// The writes of the last call, from the last one back.
     writes: Vec<Place>,
+    /// For each of those that left a computed word as it was, the node that compares the two.
+    idle_writes: Vec<(Variable, NodeId)>,
+    /// Whether the lengths of array arguments are the only inputs.
+    is_of_lengths: bool,
 }
 
 /// The comparison that decides a goal.
@@ -85,6 +94,13 @@ impl Trace {
         trace
     }
 
+    /// A trace of one call for [`solve_length`](Self::solve_length).
+    pub(super) fn of_lengths(harness: &Harness, executor: &mut Executor, state: &Snapshot, call: &Transaction) -> Self {
+        let mut trace = Self { is_of_lengths: true, ..Self::with_state() };
+        trace.run(harness, executor, state, Action::Call(call), Some((0, call)));
+        trace
+    }
+
     /// Runs an action. If `words` gives its index and transaction, that transaction's fields become symbolic inputs.
     pub fn run(
         &mut self,
@@ -110,6 +126,15 @@ impl Trace {
         let slots =
             writes.iter().rev().take(MAX_WRITES).map(|write| SlotAccess { address: write.address, slot: write.slot });
         self.writes = slots.map(|slot| Place::of(slot, preimages)).collect();
+        self.idle_writes.clear();
+        for place in &self.writes {
+            let Some(stored) = self.shadow.stored(place.slot) else { continue };
+            let formula = &mut self.shadow.formula;
+            if formula.nodes[stored].value == place.value_in(state) {
+                let old = formula.constant(formula.nodes[stored].value);
+                self.idle_writes.extend(formula.apply(opcode::EQ, [stored, old]).map(|node| (place.variable, node)));
+            }
+        }
     }
 
     /// Changes the traced calls so that the last one reaches the goal. Returns whether a solution was found within
@@ -135,6 +160,31 @@ impl Trace {
             calls,
             generator,
         )
+    }
+
+    /// The index of an array argument, and the least length at which the goal's condition has the other result. Earlier
+    /// conditions are ignored, since the decoder and each loop would keep the length as it is.
+    pub(super) fn solve_length(&self, goal: Goal) -> Option<(usize, usize)> {
+        let (_, condition) = self.condition(goal)?;
+        let formula = &self.shadow.formula;
+        let nodes = &formula.nodes[..=condition.node];
+        let input = *formula.dependencies(&[condition.node]).inputs.first()?;
+        let Field::Argument { index, .. } = self.inputs[input].1 else { return None };
+        let mut values = Vec::from_iter(nodes.iter().map(|node| node.value));
+        let start = nodes.iter().position(|node| node.expression == Expression::Input(input))?;
+        // An empty array passes many checks, and does nothing.
+        for length in (1..=MAX_ELEMENTS).chain([0]) {
+            values[start] = U256::from(length);
+            for (id, node) in nodes.iter().enumerate().filter(|(_, node)| node.is_solvable) {
+                if let Expression::Apply(operator, [left, right]) = node.expression {
+                    values[id] = evaluate(operator, values[left], values[right])?;
+                }
+            }
+            if values[condition.node].is_zero() == condition.holds {
+                return Some((usize::from(index), length));
+            }
+        }
+        None
     }
 
     /// Like `solve`, but only brings the goal nearer.
@@ -230,6 +280,18 @@ impl Trace {
         compared.flat_map(|compared| compared.slots).map(|slot| Place::of(slot, &observation.preimages)).collect()
     }
 
+    /// The inputs from which a goal's condition is computed, each with the index of its call.
+    pub fn inputs_of(&self, goal: Goal) -> Vec<(usize, Field)> {
+        let Some((_, condition)) = self.condition(goal) else { return Vec::new() };
+        self.shadow
+            .formula
+            .dependencies(&[condition.node])
+            .inputs
+            .into_iter()
+            .map(|input| self.inputs[input].clone())
+            .collect()
+    }
+
     /// The number of verdicts in the last call.
     pub fn verdicts(&self) -> usize {
         self.shadow.verdicts.len()
@@ -239,6 +301,35 @@ impl Trace {
     pub(super) fn keys(&self) -> Vec<Field> {
         let dependencies = self.shadow.formula.dependencies(&self.shadow.addresses);
         self.fields([dependencies.inputs, dependencies.keys].concat())
+    }
+
+    /// The fields that chose the slot of a place that the last call accessed.
+    pub fn keys_of(&self, place: &Place) -> Vec<Field> {
+        let formula = &self.shadow.formula;
+        let addresses = self.shadow.addresses.iter().copied();
+        let last = addresses.rev().find(|node| formula.nodes[*node].value == place.slot.slot);
+        let dependencies = formula.dependencies(last.as_slice());
+        self.fields([dependencies.inputs, dependencies.keys].concat())
+    }
+
+    /// The arguments that were compared with `block.timestamp`, or with such an argument.
+    pub(super) fn dates(&self) -> Vec<Field> {
+        let nodes = &self.shadow.formula.nodes;
+        let mut dates = Vec::from_iter(self.shadow.clock[0]);
+        let mut fields = Vec::new();
+        for node in nodes {
+            let Expression::Apply(opcode::LT | opcode::GT, [left, right]) = node.expression else { continue };
+            for (known, other) in [(left, right), (right, left)] {
+                if let Expression::Input(input) = nodes[other].expression
+                    && let (_, field @ Field::Argument { .. }) = &self.inputs[input]
+                    && dates.contains(&known)
+                {
+                    dates.push(other);
+                    fields.push(field.clone());
+                }
+            }
+        }
+        fields
     }
 
     fn fields(&self, inputs: Vec<usize>) -> Vec<Field> {
@@ -277,6 +368,7 @@ impl Trace {
             Goal::Branch(index) => checks().find(|(_, condition)| condition.branch == Some(index))?,
             Goal::LastCheck | Goal::Assumption => checks().next_back()?,
             Goal::Verdict(index) => unbranched(*self.shadow.verdicts.get(index)?),
+            Goal::Change(variable) => unbranched(self.idle_writes.iter().find(|(idle, _)| *idle == variable)?.1),
             Goal::Flag(variable) => {
                 let written = self.writes.iter().find(|place| place.variable == variable)?;
                 unbranched(formula.last_comparison(self.shadow.stored(written.slot)?)?)
@@ -318,12 +410,17 @@ impl Trace {
     fn declare(&mut self, harness: &Harness, index: usize, call: &Transaction, length: usize) -> Message {
         let (function, mut message) = (harness.calls.function(call.call), Message::default());
         let encoded = |call: &Transaction| {
+            if function.kind == FunctionKind::Fallback {
+                return call.calldata(&harness.calls);
+            }
             let mut bytes = Vec::new();
             encode(&call.arguments, &mut bytes);
             bytes
         };
         let (original, tracks_state) = (encoded(call), self.shadow.tracks_state);
-        let numbers = call.words(&harness.calls).into_iter().filter_map(|(field, word)| match field.leaf(function) {
+        let is_of_lengths = self.is_of_lengths;
+        let numbers = call.choices(&harness.calls).into_iter().filter_map(|Choice { field, word, ty }| match ty {
+            _ if is_of_lengths => is_array_length(call, &field).then_some((field, word, 16)),
             Some(Type::Uint(bits)) => Some((field, word, *bits)),
             Some(Type::Int(_) | Type::FixedBytes(32)) => Some((field, word, 256)),
             Some(Type::Bool) => Some((field, word, 1)),
@@ -338,8 +435,17 @@ impl Trace {
             changed.set_word(function, &field, word ^ U256::ONE);
             if field == Field::Value {
                 message.value = Some(node);
-            } else if let Some(last) = encoded(&changed).iter().zip(&original).position(|(new, old)| new != old) {
-                message.data.insert(length - original.len() + last - 31, node);
+            } else if let Field::Argument { index, .. } = field
+                && is_of_lengths
+            {
+                let head: usize =
+                    function.inputs[..usize::from(index)].iter().map(|input| 32 * input.ty.head_words()).sum();
+                let offset: usize = U256::from_be_slice(&original[head..head + 32]).saturating_to();
+                message.data.insert(length - original.len() + offset, node);
+            } else if let Some(last) = encoded(&changed).iter().zip(&original).position(|(new, old)| new != old)
+                && let Some(offset) = (length + last).checked_sub(original.len() + 31)
+            {
+                message.data.insert(offset, node);
             }
         }
         if tracks_state {
@@ -350,4 +456,11 @@ impl Trace {
         }
         message
     }
+}
+
+fn is_array_length(call: &Transaction, field: &Field) -> bool {
+    let Field::Argument { index, position } = field else { return false };
+    position.path.is_empty()
+        && position.part == ValuePart::Length
+        && call.arguments[usize::from(*index)].as_array().is_some()
 }

@@ -26,12 +26,13 @@ fn old_sees_the_keys_that_a_call_adds_or_deletes() {
     );
 }
 
+/// The last rule is not broken. It gets no ✓, since the `delete` always follows a write of zero.
 #[test]
 fn a_key_stays_until_it_is_deleted() {
     check(
         "/// #invariant forall (address a in pledged) pledged[a] >= debt[a]; => broken
         /// #invariant forall (address a in limit) limit[a] >= late[a]; => broken
-        /// #invariant forall (address a in debt) debt[a] > 0; => holds
+        /// #invariant forall (address a in debt) debt[a] > 0; => partly checked
         contract A {
             mapping(address => uint256) pledged; mapping(address => uint256) debt;
             mapping(address => uint256) limit; mapping(address => uint256) late;

@@ -11,7 +11,7 @@ use bellwether_world::{
 use std::cell::OnceCell;
 
 /// An account that no world gives a role.
-const OUTSIDER: Address = Address::repeat_byte(0x5e);
+pub(super) const OUTSIDER: Address = Address::repeat_byte(0x5e);
 
 /// An assumption that a sequence makes, and sequences that may show the same bug without it.
 pub(super) struct Suspicion {

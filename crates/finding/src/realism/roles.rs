@@ -1,7 +1,7 @@
 //! Accounts in the roles of contracts. An account does whatever the fuzzer likes, and the real contract does not.
 
 use super::{
-    case::{Case, Executed, Suspicion, callee},
+    case::{Case, Executed, OUTSIDER, Suspicion, callee},
     deployers::{creators, has_selector},
 };
 use crate::model::Finding;
@@ -14,11 +14,14 @@ use bellwether_source::{names::is_called_initializer, project::Products};
 use bellwether_world::{
     harness::{Action, Harness, WorldSource},
     input::{
-        Function, FunctionId, Origin, Sequence, Transaction, Type,
+        CallId, Function, FunctionId, Origin, Sequence, Transaction, Type, Value,
         packed::{has_part, holds},
     },
     world::{is_deployer, replace_codeless},
 };
+
+/// The account that takes over a role in a control.
+const OTHER_HOLDER: Address = Address::repeat_byte(0x5f);
 
 /// The setup or a privileged call passes an account for a contract, and the account then acts. The controls pass an
 /// instance.
@@ -112,7 +115,44 @@ fn uses_factory_role(case: &Case, products: &Products, index: usize) -> Option<b
         }
         false => is_immutable && is_of_creator,
     };
-    Some(is_factorys && passes_sender_check(harness, case.transactions().get(index)?))
+    Some(
+        is_factorys && passes_sender_check(harness, case.transactions().get(index)?) && !has_several_roles(case, index),
+    )
+}
+
+/// Whether the constructor names a call's sender for several roles, of which any one allows the call. Only one of them is the
+/// factory's.
+fn has_several_roles(case: &Case, index: usize) -> bool {
+    let Finding { harness, sequence, .. } = &case.finding;
+    let call = &sequence.transactions[index];
+    let steps = sequence.setup.as_calls();
+    let constructor = CallId { function: FunctionId::CONSTRUCTOR, ..call.call };
+    let Some(step) = steps.iter().position(|step| step.call == constructor) else { return false };
+    let arguments = &steps[step].arguments;
+    let roles = Vec::from_iter((0..arguments.len()).filter(|at| arguments[*at].as_address() == Some(call.sender)));
+    let is_admitted_with_only = |kept: Option<usize>| {
+        let mut changed = steps.clone();
+        for role in roles.iter().filter(|role| Some(**role) != kept) {
+            changed[step].arguments[*role] = Value::Address(OTHER_HOLDER);
+        }
+        let executed = Executed::all(harness, &case.after(sequence.setup.with_words_of(&changed)));
+        executed.get(steps.len() + index).is_some_and(|ran| is_admitted(harness, ran))
+    };
+    roles.len() > 1
+        && !is_admitted_with_only(None)
+        && roles.iter().filter(|role| is_admitted_with_only(Some(**role))).count() > 1
+}
+
+/// Whether a call takes another path than an unprivileged account's would. It may still revert for another reason.
+fn is_admitted(harness: &Harness, step: &Executed) -> bool {
+    let state = step.before.with_balance(OUTSIDER, step.call.value);
+    let [own, outsiders] = [step.call.sender, OUTSIDER].map(|sender| {
+        let call = Transaction { sender, ..step.call.clone() };
+        let mut executor = harness.executor();
+        harness.world.act(&mut executor, &harness.calls, Action::Call(&call), &state);
+        executor.observation().edges
+    });
+    own != outsiders
 }
 
 /// Whether a call finds its sender equal to an address that it does not pass itself.

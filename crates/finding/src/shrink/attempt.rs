@@ -270,6 +270,13 @@ impl Attempt<'_> {
 
     /// Resets a callback's return value to the default for token hooks, or else lowers it while the sequence fails.
     fn simplify_answer(&mut self, index: usize) {
+        for at in 0..self.best.transactions[index].returned_words().map_or(0, <[_]>::len) {
+            self.descend(
+                Toward::Zero,
+                |best| best.transactions.get(index)?.returned_words()?.get(at).copied(),
+                |best, word| best.transactions.get_mut(index).is_some_and(|call| call.set_returned_word(at, word)),
+            );
+        }
         if !self.edit_callback(index, |callback| callback.answer = None) {
             self.descend(
                 Toward::Zero,

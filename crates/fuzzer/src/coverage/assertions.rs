@@ -3,7 +3,7 @@
 
 use crate::{session::worlds::Worlds, target::TargetState};
 use bellwether_evm::{
-    code::{FunctionOutline, ProgramId},
+    code::{BlockId, FunctionOutline, Program, ProgramId, ProgramOutline},
     evm::BlockSet,
 };
 use bellwether_oracle::oracle::{UserCheck, Violation, traits};
@@ -43,19 +43,32 @@ pub(super) fn evaluations(
     (id, function): (ProgramId, &FunctionOutline),
     assertion: SourceRange,
 ) -> u64 {
-    let (program, (source, span)) = (worlds.first().harness.programs.get(id), assertion);
-    let is_part = |pc: u32| program.range(pc).is_some_and(|(of, part)| of == source && span.contains(part));
-    let blocks = function.blocks.iter().filter(|block| {
-        program.instructions_of(program.block(**block)).iter().any(|instruction| is_part(instruction.pc))
-    });
-    let blocks = Vec::from_iter(blocks);
+    let blocks = blocks_in(worlds.first().harness.programs.get(id), function, assertion);
     let current = worlds.sessions().iter().filter(|session| !session.is_outdated);
     // Every evaluation enters the first block of the condition.
     let in_each_world = current.map(|session| {
         let visits = session.shared.visits();
-        blocks.iter().map(|block| visits.of(**block)).max().unwrap_or(0)
+        blocks.iter().map(|block| visits.of(*block)).max().unwrap_or(0)
     });
     in_each_world.sum()
+}
+
+/// The blocks with code of an assertion.
+pub(super) fn blocks(program: &Program, outline: &ProgramOutline, assertion: SourceRange) -> Vec<BlockId> {
+    let (source, span) = assertion;
+    let holders = outline
+        .functions
+        .iter()
+        .filter(|function| function.definition.0 == source && function.definition.1.contains(span));
+    holders.flat_map(|function| blocks_in(program, function, assertion)).collect()
+}
+
+fn blocks_in(program: &Program, function: &FunctionOutline, (source, span): SourceRange) -> Vec<BlockId> {
+    let is_part = |pc: u32| program.range(pc).is_some_and(|(of, part)| of == source && span.contains(part));
+    let has_part = |block: &BlockId| {
+        program.instructions_of(program.block(*block)).iter().any(|instruction| is_part(instruction.pc))
+    };
+    function.blocks.iter().copied().filter(has_part).collect()
 }
 
 /// The edited lines that have not had their share of the search, except those of assertions that are proved to hold.

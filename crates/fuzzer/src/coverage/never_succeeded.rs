@@ -31,6 +31,24 @@ impl fmt::Display for NeverSucceeded {
 }
 
 impl Worlds<'_> {
+    /// The selectors of the functions that succeed in a setup and have not after it, as an initializer does.
+    pub(super) fn only_in_setup(&self, successes: &Successes) -> Vec<Option<[u8; 4]>> {
+        let harness = &self.first().harness;
+        let program = harness.programs.id(harness.contract, Stage::Runtime);
+        let has_succeeded_later = |selector: [u8; 4]| {
+            self.sessions().iter().any(|session| {
+                let call = session.harness.interface().by_selector(selector).map(|function| CallId::main(function.id));
+                call.is_some_and(|call| session.call_records().0.get(&call).is_some_and(|record| record.succeeded > 0))
+            })
+        };
+        let planned =
+            harness.setup.steps().iter().map(SetupStep::call_id).filter(|call| *call == CallId::main(call.function));
+        let of_tests =
+            successes.in_set_up.selectors.iter().filter(|(of, _)| *of == program).map(|(_, selector)| *selector);
+        let all = planned.filter_map(|call| harness.calls.function(call).selector).chain(of_tests);
+        all.filter(|selector| !has_succeeded_later(*selector)).map(Some).collect()
+    }
+
     /// The state-changing functions without a successful call. Returns the functions that reverted many times, and the
     /// names of functions with too few calls to decide. `successes` covers all sessions.
     pub(super) fn unsucceeded(&self, successes: &Successes) -> (Vec<NeverSucceeded>, Vec<String>) {

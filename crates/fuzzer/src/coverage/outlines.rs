@@ -1,7 +1,7 @@
 //! [`Outlines`] caches the [`ProgramOutline`]s of the last queried build. They depend only on its code and sources, and
 //! are polled once a second.
 
-use super::variables::AnnotatedVariables;
+use super::variables::CheckedVariables;
 use bellwether_evm::code::{ProgramId, ProgramOutline, Programs};
 use bellwether_source::compile::{Build, ContractId, SourceRange};
 use bellwether_world::harness::Harness;
@@ -18,7 +18,7 @@ struct Known {
     of: Option<Arc<Programs>>,
     outlines: HashMap<ProgramId, Arc<ProgramOutline>>,
     selectors: HashMap<SourceRange, Option<[u8; 4]>>,
-    variables: HashMap<ContractId, Arc<AnnotatedVariables>>,
+    variables: HashMap<ContractId, Arc<CheckedVariables>>,
 }
 
 impl Outlines {
@@ -35,8 +35,8 @@ impl Outlines {
     }
 
     /// The variables that the annotations of a contract name.
-    pub(super) fn variables(&self, harness: &Harness) -> Arc<AnnotatedVariables> {
-        let find = || Arc::new(AnnotatedVariables::of(harness));
+    pub(super) fn variables(&self, harness: &Harness) -> Arc<CheckedVariables> {
+        let find = || Arc::new(CheckedVariables::of(harness));
         self.known(&harness.programs).variables.entry(harness.contract).or_insert_with(find).clone()
     }
 

@@ -2,7 +2,12 @@
 //! counts as always reverting only after many calls, and a block as unreachable only with a proof. Blocking branches
 //! are looked up on demand (`unreached.rs`) while the sessions exist: a survey holds them weakly.
 
-use super::{assertions, never_succeeded::NeverSucceeded, outlines::Outlines, variables::Unchanged};
+use super::{
+    assertions,
+    never_succeeded::NeverSucceeded,
+    outlines::Outlines,
+    variables::{IdleWrites, Unchanged},
+};
 use crate::{
     session::{
         Session,
@@ -85,6 +90,9 @@ pub struct ContractSurvey {
     /// The `assert`s that were evaluated in a successful call of the fuzzer, and have no finding. Each has the number of
     /// transactions that evaluated it, or zero if that is not known.
     pub(crate) held_assertions: BTreeMap<SourceRange, u64>,
+    /// The `assert`s that no call has evaluated, unless that is proved impossible.
+    pub(crate) unreached_assertions: Vec<SourceRange>,
+    pub(crate) idle_writes: IdleWrites,
     /// The edited lines that have not had their share of the search.
     pub(crate) searched_lines: BTreeSet<(SourceId, u32)>,
     /// The functions on which a token standard held. Empty if the contract violates one.
@@ -414,7 +422,18 @@ impl Worlds<'_> {
             // Its address has other code, so more calls would not help.
             untried.clear();
         }
+        let variables = outlines.variables(harness);
+        let state_of = |block: BlockId| programs[&runtime].blocks[block.0 as usize];
+        let is_unreached = |assertion: &SourceRange| {
+            let blocks = assertions::blocks(harness.programs.get(runtime), &programs[&runtime].outline, *assertion);
+            checks_assertions && blocks.into_iter().map(state_of).min() == Some(BlockState::Open)
+        };
+        let only_in_setup = self.only_in_setup(successes);
         ContractSurvey {
+            unreached_assertions: variables.assertions().filter(is_unreached).collect(),
+            idle_writes: variables.idle_writes(harness, &tallies.writes, &only_in_setup, |block| {
+                state_of(block) == BlockState::Unreachable
+            }),
             harness: harness.clone(),
             executions: self.executions(),
             succeeded: self.succeeded(),
@@ -431,7 +450,7 @@ impl Worlds<'_> {
             held_assertions,
             searched_lines: assertions::searched_lines(self),
             held_standard: self.held_standard(),
-            unchanged: outlines.variables(harness).unchanged(harness, &tallies.variables, &successes.in_set_up),
+            unchanged: variables.unchanged(harness, &tallies.variables, &successes.in_set_up),
             failures: self.failures(),
             tallies: tallies.clone(),
             assertions_hold: self.assertions_hold(),

@@ -2,9 +2,9 @@
 //! contract. Its methods run transactions (`execute.rs`), deploy worlds, and pick inputs.
 
 use super::{
-    cost::Cost, credit::Credit, dictionary::dictionary, examples::Examples, experiments::Experiments,
-    frontier::Frontier, guidance::Guidance, invariants::Invariants, keys::KnownKeys, leads::Leads, sampling::Sampling,
-    setups::Setups, successes::Successes,
+    cost::Cost, credit::Credit, dictionary::dictionary, enablers::Enablers, evaluations::Evaluations,
+    examples::Examples, experiments::Experiments, frontier::Frontier, guidance::Guidance, invariants::Invariants,
+    keys::KnownKeys, leads::Leads, sampling::Sampling, setups::Setups, successes::Successes,
 };
 use crate::session::{Session, call_records::CallRecords};
 use alloy_primitives::{Address, U256, map::HashSet};
@@ -53,7 +53,9 @@ pub(super) struct Context {
     pub(super) successes: Successes,
     pub(super) examples: Examples,
     pub(super) frontier: Frontier,
+    pub(super) evaluations: Evaluations,
     pub(super) guards: Guards,
+    pub(super) enablers: Enablers,
     pub(super) search: Search,
     pub(super) guidance: Guidance,
     /// Transactions since new code was last reached.
@@ -118,8 +120,10 @@ impl Context {
             corpus: LocalCorpus::new(session.tuning.clone()),
             successes: Successes::default(),
             examples: Examples::default(),
-            frontier: Frontier::default(),
+            frontier: Frontier::new(&session),
+            evaluations: Evaluations::default(),
             guards: Guards::default(),
+            enablers: Enablers::default(),
             search: Search::new(
                 session.techniques.search(),
                 packed(harness),
@@ -171,7 +175,7 @@ impl Context {
                 }
                 Shared::State(state) => {
                     let rng = &mut self.rng;
-                    self.examples.add(&state, rng);
+                    self.examples.add(&state, &self.generator.calls, rng);
                     self.corpus.keep_state(state, |count| rng.random_range(0..count));
                 }
             }
@@ -190,6 +194,7 @@ impl Context {
             self.corpus.retain(&kept);
             self.examples.retain(&kept);
             self.frontier.retain(&kept);
+            self.evaluations.retain(&kept);
             self.search.retain(&kept, &self.session.meter);
             self.guidance.picked = None;
             self.leads.clear();

@@ -7,6 +7,8 @@ use bellwether_world::{harness::HarnessKind, input::CallId};
 
 /// The gas above which a call is heavy. Heuristic.
 const CAP: u64 = 1_000_000;
+/// The gas that counts as one transaction where work is shared out. Heuristic.
+pub(super) const USUAL_GAS: u64 = 250_000;
 /// The heavy-call threshold for a test or a handler, which does the work of many transactions. Heuristic.
 const TEST_CAP: u64 = 30_000_000;
 /// The gas that heavy calls may use on top of their share. Heuristic.

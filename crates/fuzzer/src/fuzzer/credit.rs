@@ -65,6 +65,7 @@ impl Credit {
     ) {
         let harness = &session.harness;
         self.visits.add(harness.programs.id(harness.contract, Stage::Runtime), executor.observation());
+        self.tallies.writes.add(executor);
         if !executor.checks().is_empty() {
             self.tallies.add(executor.checks(), outcome.status == Status::Success);
         }

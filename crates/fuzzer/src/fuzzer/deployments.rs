@@ -18,7 +18,7 @@ use bellwether_world::{
     input::{Deployment, Generator, Instance, InstanceId, Sequence, Setup, SetupStep},
     world::{World, replace_codeless},
 };
-use rand::RngExt;
+use rand::{RngExt, seq::IteratorRandom};
 use std::{mem, sync::Arc};
 
 /// Deployments that are tried, each with other arguments, before the contract is given up. Heuristic.
@@ -146,7 +146,8 @@ impl Context {
             let refused = setup.main().filter(|_| is_main);
             return Err(refused.map(|main| Box::new(FailedDeployment::new(harness, main.clone(), &outcome, executor))));
         };
-        self.keep_root(Arc::new(State::root(snapshot, setup, &self.session.meter)));
+        let is_impossible = !self.roots.is_empty() && self.lacks_initializer(&setup);
+        self.keep_root(Arc::new(State { is_impossible, ..State::root(snapshot, setup, &self.session.meter) }));
         Ok(())
     }
 
@@ -172,6 +173,13 @@ impl Context {
         let planned = &harness.setup;
         if harness.has_fixed_setup() || harness.proxied().is_some() {
             return planned.clone();
+        }
+        if self.roots.len() > 1
+            && self.rng.random()
+            && let Some(step) = (0..self.inferred_steps(planned)).choose(&mut self.rng)
+            && let Some(variant) = self.setup_variant(planned, step)
+        {
+            return variant;
         }
         if planned.main().is_some() && (alone || planned.steps().len() == 1) {
             let main = self.generator.deployment(&mut self.rng);
@@ -247,6 +255,7 @@ impl Context {
             }
             if is_first && step.outcome.status == Status::Success {
                 learn_keys(&mut self.generator, step);
+                self.guards.setup.add(setup.steps()[setup.steps().len() - 1 - step.left].call_id(), observation);
             }
             self.setups.steps += 1;
             self.cost.total += gas_of(step.outcome, observation);

@@ -8,7 +8,7 @@ use alloy_primitives::{
 use bellwether_evm::evm::spread;
 use bellwether_repair::{KnownCall, Place, Variable};
 use bellwether_search::corpus::State;
-use bellwether_world::input::CallId;
+use bellwether_world::input::{CallId, CallTable, Field, Transaction};
 use rand::{
     Rng, RngExt,
     seq::{IndexedRandom, IteratorRandom},
@@ -25,6 +25,8 @@ const MAX_EXAMPLES: usize = 16;
 const MAX_VARIABLES: usize = 4_096;
 /// One in this many steps replaces an example with the same effect, although its sequence is no shorter. Heuristic.
 const TURNOVER: u32 = 16;
+/// How much likelier a writer is drawn if it changed the variable. Heuristic.
+const EFFECT_WEIGHT: u32 = 8;
 
 /// A step, with the states before and after it.
 #[derive(Clone)]
@@ -42,8 +44,20 @@ pub(super) struct Examples {
     writers: HashMap<Variable, Vec<CallId>>,
     /// The variables that some step has not only written, but changed.
     changed: HashSet<Variable>,
-    /// The storage from which a function computes a variable for a sender, once an example has been traced.
-    pub(super) sources: HashMap<(CallId, Address, Variable), Vec<Place>>,
+    changed_by: HashSet<(CallId, Variable)>,
+    /// How often in a row each function has failed as a writer.
+    failures: HashMap<CallId, u32>,
+    /// How a function writes a variable for a sender, once an example has been traced.
+    pub(super) sources: HashMap<(CallId, Address, Variable), WriteInputs>,
+}
+
+/// What decides a write.
+#[derive(Clone, Default)]
+pub(super) struct WriteInputs {
+    /// The storage from which the word is computed.
+    pub(super) places: Vec<Place>,
+    /// The fields that choose the entry.
+    pub(super) keys: Vec<Field>,
 }
 
 impl Example {
@@ -55,7 +69,7 @@ impl Example {
 
 impl Examples {
     /// Considers the step that led to a state. Returns the variables that got a new writer, or their first change.
-    pub(super) fn add(&mut self, after: &Arc<State>, rng: &mut impl Rng) -> Vec<Variable> {
+    pub(super) fn add(&mut self, after: &Arc<State>, calls: &CallTable, rng: &mut impl Rng) -> Vec<Variable> {
         let Some((before, step)) = after.own_step().filter(|(_, step)| step.writes.len() + step.idle_writes.len() > 0)
         else {
             return Vec::new();
@@ -72,10 +86,12 @@ impl Examples {
         }
         let room = MAX_VARIABLES.saturating_sub(self.writers.len());
         let changed = example.step.writes.iter().take(room).map(|place| place.variable);
+        self.changed_by.extend(changed.clone().map(|variable| (function, variable)));
         let mut new = Vec::from_iter(changed.filter(|variable| self.changed.insert(*variable)));
+        let is_batch = calls_own_function(&example.step.call, calls);
         for place in example.step.writes.iter().chain(&example.step.idle_writes).take(room) {
             let writers = self.writers.entry(place.variable).or_default();
-            if !writers.contains(&function) {
+            if writers.is_empty() || !is_batch && !writers.contains(&function) {
                 writers.push(function);
                 new.push(place.variable);
             }
@@ -110,9 +126,43 @@ impl Examples {
         self.changed.contains(&variable)
     }
 
+    pub(super) fn is_changed_by(&self, function: CallId, variable: Variable) -> bool {
+        self.changed_by.contains(&(function, variable))
+    }
+
+    /// A step that writes a variable, mostly one that changed it.
     pub(super) fn writer_of(&self, variable: Variable, rng: &mut impl Rng) -> Option<Example> {
-        let examples = self.by_function.get(self.writers.get(&variable)?.choose(rng)?)?;
-        examples.iter().filter(|example| example.step.write_to(variable).is_some()).choose(rng).cloned()
+        let weight = |function: &CallId| {
+            self.reliability(*function) * if self.is_changed_by(*function, variable) { EFFECT_WEIGHT } else { 1 }
+        };
+        self.write_of(*self.writers(variable).choose_weighted(rng, weight).ok()?, variable, rng)
+    }
+
+    /// A weight that falls while a writer cannot be repeated, as an initializer never can.
+    pub(super) fn reliability(&self, writer: CallId) -> u32 {
+        1 + 256 / (4 + self.failures.get(&writer).copied().unwrap_or(0))
+    }
+
+    pub(super) fn count_write(&mut self, writer: CallId, has_succeeded: bool) {
+        let failures = self.failures.entry(writer).or_default();
+        *failures = if has_succeeded { 0 } else { (*failures + 1).min(256) };
+    }
+
+    pub(super) fn writers(&self, variable: Variable) -> &[CallId] {
+        self.writers.get(&variable).map_or(&[], Vec::as_slice)
+    }
+
+    /// Like `writer_of`, for one function.
+    pub(super) fn write_of(&self, function: CallId, variable: Variable, rng: &mut impl Rng) -> Option<Example> {
+        let examples = self.by_function.get(&function)?;
+        let weight = |example: &Example| {
+            if example.step.writes.iter().any(|place| place.variable == variable) {
+                EFFECT_WEIGHT
+            } else {
+                u32::from(example.step.write_to(variable).is_some())
+            }
+        };
+        examples.choose_weighted(rng, weight).ok().cloned()
     }
 
     /// Drops the examples whose states are not among the `kept` pointers.
@@ -122,6 +172,16 @@ impl Examples {
             !examples.is_empty()
         });
     }
+}
+
+/// Whether a call only wraps another one of the same contract, as `multicall` does. It would be a writer of everything.
+fn calls_own_function(call: &Transaction, calls: &CallTable) -> bool {
+    let mut values =
+        call.arguments.iter().flat_map(|argument| argument.as_array().unwrap_or(std::slice::from_ref(argument)));
+    values.any(|value| {
+        let inner = value.as_bytes().and_then(|data| Transaction::encoded_by(data, calls));
+        inner.is_some_and(|inner| inner.call.target == call.call.target)
+    })
 }
 
 fn effect(before: &State, step: &KnownCall, after: &State) -> u64 {

@@ -58,6 +58,14 @@ impl Context {
         executor.keep_preimages(harness.calls.property(transaction.call).is_none());
         let outcome = self.run_and_judge(executor, state, &transaction);
         executor.keep_preimages(false);
+        tracing::trace!(
+            depth = state.depth,
+            planned = *state.setup == harness.setup,
+            gas = outcome.gas,
+            "{} → {}",
+            transaction.to_json(&harness.calls),
+            session.describe_outcome(&outcome)
+        );
         if outcome.status == Status::Refused && outcome.gas > 0 {
             return Executed { is_capped: true, ..Executed::default() };
         }
@@ -76,7 +84,11 @@ impl Context {
         };
         self.show(&facts);
         let comes_nearer = self.comes_nearer(&facts);
-        let is_entry = novelty.new_path || novelty.covers_more || comes_nearer;
+        // An amount of zero often takes the same path as any other.
+        let is_first_write = novelty.has_written
+            && harness.calls.can_change_state(transaction.call)
+            && !self.successes.has_written(transaction.call);
+        let is_entry = novelty.new_path || novelty.covers_more || comes_nearer || is_first_write;
         if is_entry {
             self.add_entry(&facts, comes_nearer);
         }
@@ -93,6 +105,7 @@ impl Context {
         for feedback in feedbacks {
             feedback.observe(facts);
         }
+        self.evaluations.observe(facts, &self.frontier.passed_checks);
         self.stale = if facts.novelty.covers_more { 0 } else { self.stale + 1 };
         publish(facts);
     }

@@ -6,7 +6,11 @@ use super::{
     feedback::{Facts, Feedback},
     target_distance::{behind, distance_to_target},
 };
-use crate::{session::Session, target::fails_check};
+use crate::{
+    coverage::variables::checked_functions,
+    session::Session,
+    target::{asserting, fails_check},
+};
 use alloy_primitives::{
     U256,
     map::{HashMap, HashSet},
@@ -18,7 +22,7 @@ use bellwether_search::{
     corpus::{Objective, State},
     search::TargetDistance,
 };
-use bellwether_world::input::{CallId, PropertyKind, Transaction};
+use bellwether_world::input::{CallId, InstanceId, PropertyKind, Transaction};
 use rand::{Rng, RngExt, seq::IndexedRandom};
 use std::sync::Arc;
 
@@ -36,6 +40,8 @@ const LEAST_GAIN: usize = 6;
 
 /// How much likelier a check is picked than a branch on which as much was spent. Heuristic.
 const CHECK_WEIGHT: u64 = 32;
+/// The same for a branch of a function that a check depends on.
+const SLICE_WEIGHT: u64 = 4;
 /// Checks get half of all picks on top, unless each has been charged this much. Heuristic.
 const HOPELESS: u64 = 1 << 18;
 /// The work after which a miss is half as likely to be picked, in transactions. Heuristic.
@@ -49,6 +55,8 @@ pub(super) enum Aim {
     Verdict(CallId, usize),
     /// The first change of a variable in which a call stores the result of a comparison.
     Flag(Variable),
+    /// The first change of a variable by a function that has so far left it as it was, as a transfer of zero does.
+    Change(CallId, Variable),
 }
 
 /// A call that missed an aim, with its state.
@@ -74,6 +82,7 @@ pub(super) struct Front {
     aim: Aim,
     /// Whether reaching the aim breaks an assertion, a property or an annotation, or sets a flag that another aim needs.
     is_check: bool,
+    is_assertion: bool,
     nearest: Vec<Nearest>,
     /// Misses with other values in `places`, and those that were once the nearest.
     others: Vec<Miss>,
@@ -96,6 +105,10 @@ pub(super) struct Frontier {
     generated: Vec<Edge>,
     /// The checks that have failed only in sequences that triage rejected. They are covered, and still open.
     rejected: Vec<(Edge, Violation)>,
+    /// The failing edges of the open assertions that the last transaction passed.
+    pub(super) passed_checks: Vec<Edge>,
+    /// The functions that may evaluate a check, or write what it reads.
+    pub(super) checked_functions: Vec<CallId>,
 }
 
 impl Aim {
@@ -104,11 +117,18 @@ impl Aim {
             Self::Edge(edge) => Goal::Edge(edge),
             Self::Verdict(_, index) => Goal::Verdict(index),
             Self::Flag(variable) => Goal::Flag(variable),
+            Self::Change(_, variable) => Goal::Change(variable),
         }
     }
 
+    fn is_assertion(self, session: &Session) -> bool {
+        let Self::Edge(edge) = self else { return false };
+        behind(session, Objective::Edge(edge))
+            .is_some_and(|(program, block)| asserting(session.harness.programs.get(program)).contains(&block))
+    }
+
     pub(super) fn is_check(self, session: &Session) -> bool {
-        let Self::Edge(edge) = self else { return true };
+        let Self::Edge(edge) = self else { return !matches!(self, Self::Change(..)) };
         behind(session, Objective::Edge(edge)).is_some_and(|block| fails_check(&session.harness, block))
     }
 }
@@ -116,6 +136,7 @@ impl Aim {
 impl Feedback for Frontier {
     fn observe(&mut self, facts: &Facts<'_>) {
         let Facts { session, state, transaction, novelty, .. } = *facts;
+        self.passed_checks.clear();
         let property = session.harness.calls.property(transaction.call);
         if state.is_impossible
             || state.depth > facts.max_depth
@@ -147,6 +168,9 @@ impl Feedback for Frontier {
                 self.add(session, aim, context, Distance::of(branch), (state, transaction), || {
                     Path::up_to(branches, index)
                 });
+                if self.front(aim).is_some_and(|front| front.is_assertion) && !self.passed_checks.contains(&missed) {
+                    self.passed_checks.push(missed);
+                }
             }
             // The last four edges, in 16 bits each.
             context = context << 16 | spread(missed.number()) >> 48;
@@ -155,6 +179,10 @@ impl Feedback for Frontier {
 }
 
 impl Frontier {
+    pub(super) fn new(session: &Session) -> Self {
+        Self { checked_functions: checked_functions(&session.harness), ..Self::default() }
+    }
+
     /// Considers a call that missed an aim at one part of its condition. Its path is made only if it is kept.
     pub(super) fn add(
         &mut self,
@@ -177,11 +205,28 @@ impl Frontier {
         }
     }
 
+    /// Aims at the writes that the last step before a state left idle, unless its function has changed those variables.
+    pub(super) fn add_idle_writes(&mut self, session: &Session, examples: &Examples, after: &State) {
+        let Some((before, step)) = after.own_step() else { return };
+        if step.call.call.target != InstanceId::MAIN || after.is_impossible {
+            return;
+        }
+        for place in &step.idle_writes {
+            let aim = Aim::Change(step.call.call, place.variable);
+            if self.is_open(aim, session, examples) {
+                self.add(session, aim, step.writes.len() as u64, Distance::default(), (&before, &step.call), || {
+                    step.path.clone()
+                });
+            }
+        }
+    }
+
     pub(super) fn is_open(&self, aim: Aim, session: &Session, examples: &Examples) -> bool {
         match aim {
             Aim::Edge(edge) => self.is_open_edge(edge, session),
             Aim::Verdict(..) => true,
             Aim::Flag(variable) => !examples.has_changed(variable),
+            Aim::Change(function, variable) => !examples.is_changed_by(function, variable),
         }
     }
 
@@ -214,6 +259,7 @@ impl Frontier {
         self.fronts.push(Front {
             aim,
             is_check,
+            is_assertion: is_check && aim.is_assertion(session),
             nearest,
             others,
             places,
@@ -223,6 +269,11 @@ impl Frontier {
             latest: None,
         });
         self.fronts.last_mut()
+    }
+
+    /// The most work that a check has had since it came nearer. `None` if no check has a distance.
+    pub(super) fn longest_stall(&self) -> Option<u64> {
+        self.fronts.iter().filter(|front| front.is_check).map(|front| front.spent).max()
     }
 
     pub(super) fn has_check(&self) -> bool {
@@ -240,6 +291,8 @@ impl Frontier {
                 0
             } else if front.is_check {
                 CHECK_WEIGHT
+            } else if self.checked_functions.contains(&front.nearest[0].miss.call.call) {
+                SLICE_WEIGHT
             } else {
                 1
             }
@@ -254,7 +307,7 @@ impl Frontier {
     pub(super) fn charge(&mut self, session: &Session, aim: Aim, part: u64, transactions: u64) {
         let Some(front) = self.front(aim) else { return };
         let factor = match aim {
-            Aim::Verdict(..) | Aim::Flag(_) => 4,
+            Aim::Verdict(..) | Aim::Flag(_) | Aim::Change(..) => 4,
             Aim::Edge(edge) => match distance_to_target(session, Objective::Edge(edge)) {
                 TargetDistance::Zero => 1,
                 TargetDistance::Blocks(blocks) if blocks < u32::MAX => 2,

@@ -105,6 +105,9 @@ impl Context {
             let runs = self.triage(violation, group, (state, transaction), executor);
             if is_stated(violation.oracle) {
                 self.frontier.keep_open(session, violation, executor.observation());
+                if session.findings.get(&violation).is_some() {
+                    self.evaluations.close_broken(executor);
+                }
             }
             self.cost.total += runs * outcome.gas.min(TRIAL_GAS);
             if revisiting.is_some() && revisiting == sample_index(violation.oracle) {

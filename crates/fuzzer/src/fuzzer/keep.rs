@@ -14,7 +14,7 @@ use bellwether_search::{
     search::KeepState,
 };
 use bellwether_world::{
-    input::{Transaction, Type},
+    input::{Origin, Transaction, Type},
     world::is_deployer,
 };
 use rand::RngExt;
@@ -135,14 +135,15 @@ impl Context {
             [&state.snapshot, &snapshot],
         );
         let meter = &self.session.meter;
-        let is_miswired = self.passes_account_for_contract(&transaction);
+        let is_miswired = self.passes_account_for_contract(&transaction) || self.replaces_implementation(state, writes);
         let mut next = State::after(state, transaction, keys, snapshot, meter).with_step(step, meter);
         next.is_impossible |= is_miswired;
         let next = Arc::new(next);
         if !is_miswired {
-            for variable in self.examples.add(&next, &mut self.rng) {
+            for variable in self.examples.add(&next, &self.generator.calls, &mut self.rng) {
                 self.frontier.wake(variable);
             }
+            self.frontier.add_idle_writes(&self.session, &self.examples, &next);
         }
         // A test's author chooses its senders, so no attacker acts there.
         if is_new && new_path && !calls.has_handlers() {
@@ -169,6 +170,19 @@ impl Context {
                     && calls.at(account).is_none()
                     && calls.has_real_instance_of(name)
             })
+    }
+
+    /// Whether a call upgrades the main instance to some other code, so that later calls no longer run the contract.
+    fn replaces_implementation(&self, before: &State, writes: &[SlotWrite]) -> bool {
+        let harness = &self.session.harness;
+        let main = harness.calls.main();
+        let (Origin::Proxy(implementation), None) = (main.origin, harness.proxied()) else { return false };
+        let implementation: U256 = harness.calls.instance(implementation).address.into_word().into();
+        writes.iter().any(|write| {
+            write.address == main.address
+                && write.value != implementation
+                && before.snapshot.slot(write.address, write.slot) == implementation
+        })
     }
 
     /// Adds words that the contract stored to the dictionary.

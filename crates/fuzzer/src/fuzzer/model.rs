@@ -14,7 +14,12 @@ use bellwether_evm::evm::Executor;
 use bellwether_fork::budget::catch;
 use bellwether_search::tuning::SearchParameters;
 use bellwether_world::input::Sequence;
-use std::sync::Arc;
+use std::sync::{Arc, atomic::Ordering};
+
+/// A contract gets this many times the work of its bases and of the old versions that it extends, whose code it runs too. Heuristic.
+const BASE_ROUNDS: u64 = 8;
+/// The world of a project's tests gets this many times the work of the inferred one. Heuristic.
+const GUESS_ROUNDS: u64 = 3;
 
 /// One worker's part of a session.
 pub struct Fuzzer {
@@ -134,7 +139,14 @@ impl Fuzzer {
         let rounds = 1 + self.cx.stale / idle_after.max(1);
         let rounds = if self.is_assigned_elsewhere { rounds.saturating_mul(elsewhere_rounds.max(1)) } else { rounds };
         let has_verdicts = !self.stages.has_unrun(UNIT_TESTS) && !self.cx.has_untried_tests;
-        rounds.min(most_rounds.max(1)) * if has_verdicts { self.cx.session.tests_per_product() } else { 1 }
+        let session = &self.cx.session;
+        let base_rounds = if session.is_base.load(Ordering::Relaxed) { BASE_ROUNDS } else { 1 };
+        let guess_rounds =
+            if !session.harness.has_fixed_setup() && session.has_other_world() { GUESS_ROUNDS } else { 1 };
+        base_rounds
+            * guess_rounds
+            * rounds.min(most_rounds.max(1))
+            * if has_verdicts { self.cx.session.tests_per_product() } else { 1 }
     }
 
     /// The session of the fuzzer.

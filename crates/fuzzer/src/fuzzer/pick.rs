@@ -90,6 +90,18 @@ impl Context {
         self.corpus.entries[at].clone()
     }
 
+    /// Mostly the state after an example.
+    pub(super) fn state_to_extend(&mut self) -> Arc<State> {
+        if self.rng.random_ratio(2, 3)
+            && let Some(example) = self.any_example()
+            && !example.after.is_impossible
+        {
+            return example.after;
+        }
+        let state = self.pick_state();
+        if state.is_impossible && self.has_choice() { self.roots[0].clone() } else { state }
+    }
+
     /// A state to start from: a freshly deployed state, a recent corpus state, or any corpus state.
     pub(super) fn pick_state(&mut self) -> Arc<State> {
         let states = &self.corpus.states;

@@ -1,4 +1,4 @@
-//! [`Successes`] keeps each function's successful calls, or its furthest revert if no call succeeded.
+//! [`Successes`] keeps each function's successful calls, and its furthest revert until a call changes storage.
 
 use super::mutations::Mutations;
 use alloy_primitives::map::HashSet;
@@ -29,7 +29,9 @@ impl Successes {
     /// Adds an entry that succeeded.
     pub(super) fn add(&mut self, entry: &Arc<Entry>, has_written: bool, rng: &mut impl Rng) {
         let call = entry.transaction.call;
-        self.furthest.remove(&call);
+        if has_written {
+            self.furthest.remove(&call);
+        }
         self.edges.insert(entry.edges);
         let examples = self.examples.entry(call).or_default();
         // A call that changes nothing, such as a transfer of zero, is an example only until there is a better one.
@@ -49,7 +51,9 @@ impl Successes {
     /// Adds an entry that reverted after entering `blocks` basic blocks.
     pub(super) fn add_revert(&mut self, entry: &Arc<Entry>, blocks: usize) {
         let call = entry.transaction.call;
-        if !self.has(call) && self.furthest.get(&call).is_none_or(|(most, it)| blocks > *most || it.strong_count() == 0)
+        if !self.has_written(call)
+            && !entry.state.is_impossible
+            && self.furthest.get(&call).is_none_or(|(most, it)| blocks > *most || it.strong_count() == 0)
         {
             self.furthest.insert(call, (blocks, Arc::downgrade(entry)));
         }
@@ -58,6 +62,11 @@ impl Successes {
     /// Whether a call of a function has succeeded.
     pub(super) fn has(&self, call: CallId) -> bool {
         self.examples.contains_key(&call)
+    }
+
+    /// Whether a call of a function has changed storage.
+    pub(super) fn has_written(&self, call: CallId) -> bool {
+        self.writers.contains(&call)
     }
 
     /// Whether an entry is known to succeed.
@@ -74,7 +83,12 @@ impl Successes {
         self.example_of(*self.writers.choose(rng)?, rng)
     }
 
-    /// The revert that got furthest in a function that has not succeeded.
+    /// The basic blocks that the furthest revert of a function entered.
+    pub(super) fn progress(&self, call: CallId) -> usize {
+        self.furthest.get(&call).map_or(0, |(blocks, _)| *blocks)
+    }
+
+    /// The revert that got furthest in a function that has not changed storage.
     pub(super) fn furthest(&self, call: CallId) -> Option<Arc<Entry>> {
         self.furthest.get(&call)?.1.upgrade()
     }

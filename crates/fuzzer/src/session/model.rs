@@ -84,6 +84,8 @@ pub struct Session {
     /// The project's files that define its contract and the bases.
     pub(super) own_files: OnceLock<BTreeSet<SourceId>>,
     support: AtomicBool,
+    /// Whether a production contract with a session inherits from its contract.
+    pub(crate) is_base: AtomicBool,
     pub(super) tests_per_product: AtomicU64,
     /// The lookahead analysis, with the version of its targets; dropped when the targets no longer guide the fuzzers.
     pub(super) lookahead: Mutex<Option<(u64, Lookahead)>>,
@@ -135,6 +137,7 @@ impl Session {
             relatives: Mutex::default(),
             own_files: OnceLock::new(),
             support: AtomicBool::new(false),
+            is_base: AtomicBool::new(false),
             tests_per_product: AtomicU64::new(1),
             lookahead: Mutex::default(),
             is_steering: AtomicBool::new(false),
@@ -182,6 +185,7 @@ impl Session {
             relatives: Mutex::default(),
             own_files: OnceLock::new(),
             support: AtomicBool::new(false),
+            is_base: AtomicBool::new(false),
             tests_per_product: AtomicU64::new(1),
             lookahead: Mutex::default(),
             is_steering: AtomicBool::new(self.is_steering()),

@@ -12,7 +12,7 @@ use bellwether_source::{
 };
 use bellwether_world::harness::{HarnessKind, Key};
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     sync::{Arc, atomic::Ordering},
 };
 
@@ -84,9 +84,18 @@ pub fn rank_support(sessions: &Sessions, config: &Config) {
     let has_product = sessions.iter().any(|(key, session)| session.has_anything_to_run() && !is_support(key, session));
     let of_kind = |kind| sessions.iter().filter(move |(_, session)| session.harness.kind() == kind);
     let products = of_kind(HarnessKind::Contract).filter(|(key, it)| it.has_anything_to_run() && !is_support(key, it));
+    let mut bases = BTreeSet::new();
+    for (_, product) in products.clone() {
+        let build = &product.harness.build;
+        for (source, base) in build.semantics().bases_of(product.harness.compiled()).into_iter().skip(1) {
+            bases.insert((build.source(source).name.as_str(), base.name.as_str()));
+        }
+    }
     let ratio = of_kind(HarnessKind::Test).count().checked_div(products.count()).unwrap_or(1).max(1);
     of_kind(HarnessKind::Test).for_each(|(_, test)| test.tests_per_product.store(ratio as u64, Ordering::Relaxed));
     for (key, session) in sessions {
+        let name = session.harness.build.qualified_name(session.harness.contract);
+        session.is_base.store(bases.contains(&name), Ordering::Relaxed);
         session.set_support(has_product && is_support(key, session));
     }
 }

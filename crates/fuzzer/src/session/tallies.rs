@@ -1,16 +1,19 @@
 //! [`Tallies`] count how the checks of each annotation ended, and record which variables changed.
 
 pub(crate) mod variable_changes;
+pub(crate) mod write_effects;
 
 use bellwether_evm::evm::{Check, CheckResult, EvaluationError};
 use bellwether_source::spec::AnnotationId;
 use std::collections::BTreeMap;
 use variable_changes::VariableChanges;
+use write_effects::WriteEffects;
 
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Tallies {
     pub(crate) checks: BTreeMap<AnnotationId, Tally>,
     pub(crate) variables: VariableChanges,
+    pub(crate) writes: WriteEffects,
     /// For each annotation with a counterexample, whether the project contradicts all of them.
     contradicted: BTreeMap<AnnotationId, bool>,
 }
@@ -51,6 +54,7 @@ impl Tallies {
     /// Leaves out the failures that need a world which the project contradicts.
     pub(crate) fn merge(&mut self, others: &Self) {
         self.variables.merge(&others.variables);
+        self.writes.merge(&others.writes);
         for (id, other) in &others.checks {
             let tally = self.checks.entry(*id).or_default();
             *tally = Tally {

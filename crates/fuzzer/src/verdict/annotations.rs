@@ -17,7 +17,7 @@ use bellwether_source::{
 };
 use bellwether_world::input::print::listed;
 
-const WAIT: &str = "let the fuzzer run longer, or add a test that gets there";
+pub(super) const WAIT: &str = "let the fuzzer run longer, or add a test that gets there";
 /// The most reverting functions that a verdict names.
 const MAX_BLOCKERS: usize = 3;
 
@@ -74,8 +74,9 @@ impl ContractSurvey {
             let is_about_reverts = matches!(annotation.written.kind, Kind::Outcome(..));
             let never_succeeded = is_about_reverts && callers.iter().all(|caller| !caller.has_succeeded);
             let unreached = never_succeeded.then(|| self.blocker(&callers, None)).flatten();
+            let idle = self.idle_writes.of_annotations.get(id).map(|write| Skip::new("", write.describe(build), WAIT));
             let verdict = verdict(annotation, tally, is_vacuous, &variables, blocker)
-                .map(|verdict| match unreached {
+                .map(|verdict| match unreached.or(idle) {
                     Some(skip) if verdict.is_held() => {
                         Verdict::Skipped(Skip { label: "partly checked".into(), ..skip })
                     }

@@ -1,8 +1,8 @@
 //! Counts the tests, invariants, annotations and assertions that ran on a contract or a function, and held.
 
 use super::{
-    annotations::AnnotationVerdict,
-    model::Checks,
+    annotations::{AnnotationVerdict, WAIT},
+    model::{Checks, Verdict},
     test_list::{Test, Tests},
 };
 use crate::coverage::survey::ContractSurvey;
@@ -27,6 +27,25 @@ impl ContractSurvey {
     pub fn evaluations(&self, (source, span): SourceRange) -> Vec<u64> {
         let inside = self.held_assertions.iter().filter(|((of, inner), _)| *of == source && span.contains(*inner));
         inside.map(|(_, count)| *count).collect()
+    }
+
+    /// The verdict on the first assertion that `is_wanted` accepts, and that was not reached or has not seen a write at work.
+    pub(super) fn unchecked_assertion(&self, is_wanted: impl Fn(SourceRange) -> bool) -> Option<Verdict> {
+        let build = &self.harness.build;
+        let location = |(source, span): SourceRange| {
+            let source = build.source(source);
+            format!("{}:{}", source.name, source.lines.line(span.start))
+        };
+        let is_due = |assertion: SourceRange| is_wanted(assertion) && !self.is_searching(assertion);
+        if let Some(assertion) = self.unreached_assertions.iter().find(|assertion| is_due(**assertion)) {
+            let reason = format!("{}: no call has evaluated it", location(*assertion));
+            return Some(Verdict::skipped("assertion not reached", reason, WAIT));
+        }
+        let mut idle = self.idle_writes.of_assertions.iter();
+        let (assertion, write) =
+            idle.find(|(assertion, _)| is_due(**assertion) && self.held_assertions.contains_key(*assertion))?;
+        let reason = format!("{}: {}", location(*assertion), write.describe(build));
+        Some(Verdict::skipped("assertion partly checked", reason, WAIT))
     }
 
     /// A test checks a contract if it runs its bytecode or a function in its body. A shared base is not enough.

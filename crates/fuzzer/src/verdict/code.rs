@@ -51,6 +51,7 @@ impl ContractSurvey {
         failed
             .or_else(|| (failing > 0).then(|| Verdict::Violated(counted(failing, "failing test"))))
             .or_else(|| self.unchecked_annotation(&annotations, |_| true))
+            .or_else(|| self.unchecked_assertion(|_| true))
             .or_else(|| self.skipped_oracles.clone().map(Verdict::Skipped))
             .unwrap_or_else(|| self.checks(tests, &annotations).verdict())
     }
@@ -81,6 +82,7 @@ impl ContractSurvey {
             .or_else(|| blame.doubt())
             .or_else(|| (!self.has_passed(function)).then(|| self.why_not_passed(function)))
             .or_else(|| self.unchecked_annotation(&annotations, |it| it.range.0 == source && span.contains(it.subject)))
+            .or_else(|| self.unchecked_assertion(|(file, inner)| file == source && span.contains(inner)))
             .or_else(|| self.skipped_oracles.clone().map(Verdict::Skipped))
             .unwrap_or_else(|| self.function_checks(function.definition, tests, &annotations).verdict())
     }

@@ -56,11 +56,10 @@ pub(crate) fn needs_attackers_answers(lab: &mut Lab<'_>, violation: &Violation) 
                 && received(lab.runner.ledger(record), account).is_none()
         })
     };
-    let mut answering = scenario
-        .calls
-        .iter()
-        .filter_map(|call| call.callback.as_ref())
-        .filter(|it| it.answer.is_some() || it.action == CallbackAction::Answer);
+    let mut answering =
+        scenario.calls.iter().filter_map(|call| call.callback.as_ref()).filter(|it| {
+            it.answer.is_some() || matches!(it.action, CallbackAction::Answer | CallbackAction::Return(_))
+        });
     answering.any(|it| is_chosen(it.account)).then_some(Assumption::AccountAsContract)
 }
 

@@ -198,8 +198,10 @@ impl PrefixHash {
             CallbackAction::Answer => (3, None),
             CallbackAction::BurnGas => (4, None),
             CallbackAction::Bomb => (5, None),
+            CallbackAction::Return(_) => (6, None),
         };
-        let answer = callback.answer.map(|word| word.to_le_bytes::<32>()).unwrap_or_default();
+        let mut answer = callback.answer.unwrap_or_default().to_le_bytes_vec();
+        answer.extend(transaction.returned_words().into_iter().flatten().flat_map(|word| word.to_le_bytes::<32>()));
         let kind = [action, u8::from(callback.answer.is_some())];
         let reacting = Self::hash(&[&hash.0.to_le_bytes(), callback.account.as_slice(), &kind, &answer], &[]);
         call.map_or(reacting, |call| reacting.then(call))

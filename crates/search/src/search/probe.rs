@@ -84,7 +84,10 @@ impl Delta {
 
 /// Whether a variable belongs to the transaction itself or to its attacker callback.
 fn is_of_call(variable: &Variable) -> bool {
-    matches!(variable, Variable::Field(_) | Variable::CallBack(_) | Variable::Answer | Variable::GasLimit)
+    matches!(
+        variable,
+        Variable::Field(_) | Variable::CallBack(_) | Variable::Answer | Variable::Returned(_) | Variable::GasLimit
+    )
 }
 
 fn same_balance(one: &State, other: &State, address: Address) -> bool {

@@ -52,6 +52,7 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
                         | Variable::Earlier { .. }
                         | Variable::CallBack(_)
                         | Variable::Answer
+                        | Variable::Returned(_)
                         | Variable::GasLimit
                         | Variable::Setup { .. } => None,
                     })

@@ -19,6 +19,8 @@ pub(super) enum Variable {
     CallBack(Field),
     /// The attacker callback's return value.
     Answer,
+    /// One of several words that the callback returns.
+    Returned(usize),
     /// The gas limit, if the transaction has one.
     GasLimit,
     /// A field of a step of the setup.
@@ -56,7 +58,14 @@ impl Assignment {
         let callback_call = callback_call.map(|(field, word)| (Variable::CallBack(field), word));
         let answer = self.answer().map(|word| (Variable::Answer, word));
         let gas_limit = self.transaction.gas_limit.map(|gas| (Variable::GasLimit, U256::from(gas)));
-        own.chain(callback_call).chain(answer).chain(gas_limit).collect()
+        let returned = self
+            .transaction
+            .returned_words()
+            .into_iter()
+            .flatten()
+            .enumerate()
+            .map(|(index, word)| (Variable::Returned(index), *word));
+        own.chain(callback_call).chain(answer).chain(returned).chain(gas_limit).collect()
     }
 
     fn answer(&self) -> Option<U256> {
@@ -69,6 +78,9 @@ impl Variable {
     pub(super) fn number(&self, assignment: &Assignment, calls: &CallTable) -> Option<Integer> {
         if let Self::Storage { address, slot, shift, bits } = self {
             return Some(unsigned((assignment.snapshot.slot(*address, *slot) >> *shift) & mask(*bits)));
+        }
+        if let Self::Returned(index) = self {
+            return assignment.transaction.returned_words()?.get(*index).copied().map(unsigned);
         }
         if matches!(self, Self::Answer) {
             return assignment.answer().map(unsigned);
@@ -116,6 +128,7 @@ impl Variable {
                 *gas = word.saturating_to();
                 return true;
             }
+            Self::Returned(index) => return assignment.transaction.set_returned_word(*index, word),
             Self::Answer => {
                 let callback = assignment.transaction.callback.as_mut();
                 return callback.map(|callback| callback.answer = Some(word)).is_some();
@@ -141,7 +154,7 @@ impl Variable {
         if let Self::Storage { bits, .. } = self {
             return Some((Integer::ZERO, power(*bits) - Integer::ONE));
         }
-        if matches!(self, Self::Answer | Self::GasLimit) {
+        if matches!(self, Self::Answer | Self::Returned(_) | Self::GasLimit) {
             return Some((Integer::ZERO, power(256) - Integer::ONE));
         }
         let (field, transaction) = self.field(assignment)?;
@@ -160,7 +173,7 @@ impl Variable {
             Self::Earlier { at, field } => Some((field, assignment.earlier.get(*at)?)),
             Self::Setup { at, field } => Some((field, assignment.setup.get(*at)?)),
             Self::CallBack(field) => Some((field, assignment.transaction.callback_call()?)),
-            Self::Storage { .. } | Self::Answer | Self::GasLimit => None,
+            Self::Storage { .. } | Self::Answer | Self::Returned(_) | Self::GasLimit => None,
         }
     }
 }

@@ -5,6 +5,7 @@
 mod checkpoints;
 mod created;
 mod members;
+mod payload_formats;
 mod provenance;
 mod proxied;
 mod proxy_world;
@@ -24,6 +25,7 @@ pub use source::WorldSource;
 pub use step::ExecutedStep;
 
 pub use crate::world::Action;
+use crate::world::assertions::own_assertions;
 use crate::{
     input::{BlockReads, CallId, CallTable, FunctionKind, InstanceId, Interface, Sequence, Setup, takes_signature},
     world::{
@@ -206,6 +208,7 @@ impl Harness {
             calls.fixed_arguments = fixed_arguments(wanted, &calls)?;
         }
         calls.signs = kind == HarnessKind::Contract && checks_signatures(&build, contract, &calls);
+        calls.payloads = payload_formats::find(&build, &calls, |id| blueprints.get(usize::from(id.0))?.contract());
         let calls = Arc::new(calls);
         let reads_origin = reads(&programs, &code, opcode::ORIGIN);
         Ok(Self {
@@ -313,6 +316,11 @@ impl Harness {
     /// The compiled contract.
     pub fn compiled(&self) -> &Arc<Contract> {
         self.build.contract(self.contract)
+    }
+
+    /// The `assert`s in the contract's runtime code, apart from those of dependencies.
+    pub fn own_assertions(&self) -> Vec<bellwether_source::compile::SourceRange> {
+        own_assertions(&self.build, self.programs.get(self.programs.id(self.contract, Stage::Runtime)))
     }
 
     /// The contract of an instance; `None` for a stub.

@@ -81,6 +81,8 @@ impl Harness {
         let reads_origin = reads(programs, &code, opcode::ORIGIN);
         let mut calls = calls.with_block_reads(block_reads);
         calls.signs = checks_signatures(build, contract, &calls);
+        calls.payloads =
+            super::payload_formats::find(build, &calls, |id| blueprints.get(usize::from(id.0))?.contract());
         Self {
             build: build.clone(),
             programs: programs.clone(),

@@ -102,6 +102,7 @@ impl Adaptation {
             | CallbackAction::BurnGas
             | CallbackAction::Bomb
             | CallbackAction::Answer
+            | CallbackAction::Return(_)
             | CallbackAction::Repeat => callback.action.clone(),
         };
         Some(Callback { account: callback.account, action, answer: callback.answer })

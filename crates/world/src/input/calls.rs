@@ -16,6 +16,7 @@ use super::test_rules::TestRules;
 use super::value::Fitting;
 
 pub use super::ids::{CallId, InstanceId};
+use super::payloads::{Format, Payloads};
 
 /// A deployed contract of a world.
 #[derive(Clone, Debug)]
@@ -116,6 +117,7 @@ pub struct CallTable {
     pub(crate) former_main: Option<Address>,
     /// The fixed steps of a world that was made for a proxy.
     pub(crate) proxy: Option<Arc<ProxyRules>>,
+    pub(crate) payloads: Payloads,
 }
 
 impl CallTable {
@@ -152,6 +154,7 @@ impl CallTable {
             added: BTreeMap::new(),
             former_main: None,
             proxy: None,
+            payloads: Payloads::new(),
         }
     }
 
@@ -187,6 +190,11 @@ impl CallTable {
     #[doc(hidden)]
     pub fn proxy_rules(&self) -> Option<&ProxyRules> {
         self.proxy.as_deref()
+    }
+
+    /// The formats with which a function decodes the `bytes` in an argument.
+    pub(super) fn formats(&self, call: CallId, argument: usize) -> &[Format] {
+        self.payloads.get(&(call, argument)).map_or(&[], Vec::as_slice)
     }
 
     /// Whether an instance belongs to the planned world.

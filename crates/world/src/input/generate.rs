@@ -2,11 +2,11 @@
 //! knows which senders exist and what they can pay. It does not know sequences, energy or coverage.
 
 use super::words::{Position, ValuePart};
-use super::{raw_string, signed};
+use super::{payloads, raw_string, signed};
 use std::sync::Arc;
 
 use alloy_primitives::{Address, U256};
-use rand::seq::IndexedRandom;
+use rand::seq::{IndexedMutRandom, IndexedRandom};
 use rand::{Rng, RngExt};
 
 use super::calls::{CallId, CallTable, Delays, InstanceId};
@@ -142,6 +142,9 @@ impl Generator {
         if self.calls.signs && call.target == InstanceId::MAIN && rng.random_ratio(3, 4) {
             signed::sign(rng, &function.inputs, &mut arguments);
         }
+        if self.has_payload(call) && rng.random_ratio(7, 8) {
+            self.fill_payloads(rng, call, &mut arguments);
+        }
         Transaction {
             call,
             arguments,
@@ -151,6 +154,17 @@ impl Generator {
             at: None,
             gas_limit: None,
             callback: None,
+        }
+    }
+
+    fn has_payload(&self, call: CallId) -> bool {
+        self.calls.payloads.range((call, 0)..=(call, usize::MAX)).next().is_some()
+    }
+
+    /// Replaces the malformed payloads among a function's arguments.
+    pub fn fill_payloads<R: Rng + ?Sized>(&self, rng: &mut R, call: CallId, arguments: &mut [Value]) {
+        for (index, argument) in arguments.iter_mut().enumerate() {
+            payloads::fill(self.calls.formats(call, index), argument, rng, &self.source());
         }
     }
 
@@ -245,8 +259,13 @@ impl Generator {
                         self.mutate_value(rng, call);
                         true
                     }
-                    _ => self.mutate_argument(rng, function, &mut call.arguments).is_some(),
+                    _ => self.mutate_argument(rng, call).is_some(),
                 }
+            }
+            CallbackAction::Return(words) => {
+                let Some(word) = words.choose_mut(rng) else { return false };
+                *word = number::number(rng, 256, &self.dictionary);
+                true
             }
             CallbackAction::Answer => {
                 let old = callback.answer.unwrap_or_default();
@@ -262,7 +281,7 @@ impl Generator {
         let function = self.calls.function(transaction.call);
         let payable = function.is_payable();
         if self.calls.property(transaction.call).is_some() {
-            return self.mutate_argument(rng, function, &mut transaction.arguments).unwrap_or(Field::Sender);
+            return self.mutate_argument(rng, transaction).unwrap_or(Field::Sender);
         }
         if let Some(most) = self.calls.rules().bare {
             if most != Delays::default() && rng.random_range(0..4u32) == 0 {
@@ -270,9 +289,7 @@ impl Generator {
                 return Field::Seconds;
             }
             let from_sender = rng.random_range(0..8u32) == 0;
-            let argument = |rng: &mut R, transaction: &mut Transaction| {
-                self.mutate_argument(rng, function, &mut transaction.arguments)
-            };
+            let argument = |rng: &mut R, transaction: &mut Transaction| self.mutate_argument(rng, transaction);
             let field = if from_sender { None } else { argument(rng, transaction) };
             return field.or_else(|| self.mutate_sender(rng, transaction)).unwrap_or(Field::Sender);
         }
@@ -280,7 +297,7 @@ impl Generator {
         let mut choice = rng.random_range(0..100u32);
         for _ in 0..4 {
             let field = match choice {
-                0..76 => self.mutate_argument(rng, function, &mut transaction.arguments),
+                0..76 => self.mutate_argument(rng, transaction),
                 76..86 if payable && !self.max_value.is_zero() => Some(self.mutate_value(rng, transaction)),
                 76..86 if !payable && !transaction.value.is_zero() => {
                     transaction.value = U256::ZERO;
@@ -404,12 +421,9 @@ impl Generator {
         }
     }
 
-    fn mutate_argument<R: Rng + ?Sized>(
-        &self,
-        rng: &mut R,
-        function: &Function,
-        arguments: &mut [Value],
-    ) -> Option<Field> {
+    fn mutate_argument<R: Rng + ?Sized>(&self, rng: &mut R, call: &mut Transaction) -> Option<Field> {
+        let function = self.calls.function(call.call);
+        let arguments = &mut call.arguments;
         let count = arguments.len().min(function.inputs.len());
         if count == 0 {
             return None;
@@ -424,7 +438,11 @@ impl Generator {
                 content()
             }
             value => {
-                if self.mutate_inner_call(rng, value) {
+                let formats = self.calls.formats(call.call, index);
+                let keeps_format = !formats.is_empty() && rng.random_ratio(3, 4);
+                if keeps_format && payloads::mutate_member(formats, value, rng, &self.source())
+                    || self.mutate_inner_call(rng, value)
+                {
                     content()
                 } else {
                     mutate(value, &function.inputs[index].ty, rng, &self.source())?

@@ -59,6 +59,12 @@ impl Transaction {
     }
 }
 
+fn returned_words(callback: &Json) -> Result<Vec<U256>, InputError> {
+    let items = callback["words"].as_array();
+    let words = items.and_then(|items| items.iter().map(|item| item.as_str()?.parse().ok()).collect());
+    words.ok_or_else(|| InputError::invalid("words", "expected an array of numbers, each in a string".to_owned()))
+}
+
 impl Callback {
     /// The JSON form: the account, its action, and its call and return value if it has them.
     fn to_json(&self, calls: &CallTable) -> Json {
@@ -67,12 +73,16 @@ impl Callback {
             CallbackAction::BurnGas => "burn-gas",
             CallbackAction::Bomb => "bomb",
             CallbackAction::Answer => "answer",
+            CallbackAction::Return(_) => "return",
             CallbackAction::Repeat => "repeat",
             CallbackAction::Call(_) => "call",
         };
         let mut json = json!({ "account": self.account.to_string(), "deed": action });
         if let CallbackAction::Call(call) = &self.action {
             json["call"] = call.to_json(calls);
+        }
+        if let CallbackAction::Return(words) = &self.action {
+            json["words"] = words.iter().map(U256::to_string).collect();
         }
         if let Some(answer) = self.answer {
             json["answer"] = answer.to_string().into();
@@ -86,6 +96,7 @@ impl Callback {
             "burn-gas" => CallbackAction::BurnGas,
             "bomb" => CallbackAction::Bomb,
             "answer" => CallbackAction::Answer,
+            "return" => CallbackAction::Return(returned_words(json)?),
             "repeat" => CallbackAction::Repeat,
             "call" => {
                 let call = object(json)?.get("call").ok_or_else(|| InputError::Missing { field: "call".to_owned() })?;
@@ -95,7 +106,7 @@ impl Callback {
                 let found = text::shortened(other);
                 return Err(InputError::invalid(
                     "deed",
-                    format!("expected refuse, burn-gas, bomb, answer, repeat or call, found `{found}`"),
+                    format!("expected refuse, burn-gas, bomb, answer, return, repeat or call, found `{found}`"),
                 ));
             }
         };

@@ -14,6 +14,17 @@ pub fn addresses_mut(value: &mut Value) -> Vec<&mut Address> {
     }
 }
 
+/// The strings and `bytes` in a value.
+pub(super) fn texts_mut(value: &mut Value) -> Vec<&mut Value> {
+    match value {
+        Value::Bytes(_) | Value::String(_) => vec![value],
+        Value::Array(items) | Value::FixedArray(items) | Value::Tuple(items) => {
+            items.iter_mut().flat_map(texts_mut).collect()
+        }
+        _ => Vec::new(),
+    }
+}
+
 /// The bytes of a `bytes` or `string`.
 pub fn text(value: &Value) -> Option<&[u8]> {
     match value {

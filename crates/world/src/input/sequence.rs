@@ -12,6 +12,11 @@ pub struct Sequence {
 }
 
 impl Sequence {
+    /// Whether a callback in it returns several words.
+    pub fn has_returned_words(&self) -> bool {
+        self.transactions.iter().any(|call| call.returned_words().is_some())
+    }
+
     /// The number of setup steps and transactions. At least one.
     #[must_use]
     #[expect(clippy::len_without_is_empty, reason = "a setup has a step")]

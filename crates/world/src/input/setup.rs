@@ -48,6 +48,16 @@ pub enum SetupStep {
     Call(Transaction),
 }
 
+impl SetupStep {
+    /// The function or constructor that it calls.
+    pub fn call_id(&self) -> CallId {
+        match self {
+            Self::Call(transaction) => transaction.call,
+            Self::Deploy(deployment) => CallId { target: deployment.instance, function: FunctionId::CONSTRUCTOR },
+        }
+    }
+}
+
 /// The steps that make a world. One of them deploys the main instance, unless a contract of the world creates it.
 #[derive(Clone, Debug)]
 pub struct Setup {
@@ -117,8 +127,8 @@ impl Setup {
     pub fn as_calls(&self) -> Vec<Transaction> {
         let as_call = |step: &SetupStep| match step {
             SetupStep::Call(transaction) => transaction.clone(),
-            SetupStep::Deploy(Deployment { instance, arguments, sender, value }) => Transaction {
-                call: CallId { target: *instance, function: FunctionId::CONSTRUCTOR },
+            SetupStep::Deploy(Deployment { arguments, sender, value, .. }) => Transaction {
+                call: step.call_id(),
                 arguments: arguments.clone(),
                 sender: *sender,
                 value: *value,

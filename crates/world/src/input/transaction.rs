@@ -61,6 +61,8 @@ pub enum CallbackAction {
     Bomb,
     /// Accepts every call.
     Answer,
+    /// Accepts every call, and returns these words.
+    Return(Vec<U256>),
     /// Re-enters with the transaction's own call, the first time that it is called.
     Repeat,
     /// Makes this call from the account, without delay, the first time that it is called. If that call has a
@@ -107,6 +109,24 @@ impl Transaction {
         Self { gas_limit: Some(gas), ..self }
     }
 
+    /// The words that its callback returns, if they are several.
+    pub fn returned_words(&self) -> Option<&[U256]> {
+        match &self.callback.as_ref()?.action {
+            CallbackAction::Return(words) => Some(words),
+            _ => None,
+        }
+    }
+
+    /// Sets one of the [`returned_words`](Self::returned_words). Returns whether it exists.
+    pub fn set_returned_word(&mut self, index: usize, word: U256) -> bool {
+        let Some(Callback { action: CallbackAction::Return(words), .. }) = self.callback.as_deref_mut() else {
+            return false;
+        };
+        let Some(old) = words.get_mut(index) else { return false };
+        *old = word;
+        true
+    }
+
     /// Whether its callback makes a reentrant call.
     #[must_use]
     pub fn calls_back(&self) -> bool {
@@ -124,6 +144,7 @@ impl Transaction {
             | CallbackAction::BurnGas
             | CallbackAction::Bomb
             | CallbackAction::Answer
+            | CallbackAction::Return(_)
             | CallbackAction::Repeat => None,
         }
     }
@@ -152,6 +173,7 @@ impl Transaction {
             | CallbackAction::BurnGas
             | CallbackAction::Bomb
             | CallbackAction::Answer
+            | CallbackAction::Return(_)
             | CallbackAction::Repeat => None,
         }
     }

@@ -106,7 +106,7 @@ impl Type {
     }
 
     /// The type that an ABI type string such as `uint8` or `bytes32` names, if it is neither array nor tuple.
-    fn elementary(name: &str) -> Option<Self> {
+    pub(crate) fn elementary(name: &str) -> Option<Self> {
         // alloy takes any `Library.Name` for a `uint8`, but it may be a storage reference.
         if name.contains('.') {
             return None;
@@ -205,7 +205,7 @@ impl Type {
 
     /// The size in words of a minimal value, with one element in each dynamic array: the cost of one more element of
     /// this type.
-    pub(super) fn element_words(&self) -> usize {
+    pub(crate) fn element_words(&self) -> usize {
         match self {
             Self::Array(inner) => inner.element_words(),
             Self::FixedArray(inner, n) => inner.element_words().saturating_mul(*n),

@@ -11,7 +11,8 @@ use super::value::{MAX_BYTES, Value, left_aligned, max_elements};
 /// The position of a word within a value.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Position {
-    /// The path to it: an index into each array and struct. Empty for the value itself.
+    /// The path to it: an index into each array and struct. Empty for the value itself. The last
+    /// index may be the byte offset of a [`ValuePart::Word`] in a `bytes`.
     pub path: Vec<u32>,
     /// The part of the value there.
     pub part: ValuePart,
@@ -47,6 +48,12 @@ pub enum Shape {
 impl Position {
     /// The one word of a value that is neither array nor struct.
     pub const WORD: Self = Self { path: Vec::new(), part: ValuePart::Word };
+
+    /// The path to a `bytes` and the offset in it, should this be a word inside one.
+    fn as_offset(&self) -> Option<(&[u32], usize)> {
+        let (offset, path) = self.path.split_last()?;
+        (self.part == ValuePart::Word).then_some((path, *offset as usize))
+    }
 }
 
 /// Every word of a value, with its position, in order.
@@ -70,10 +77,12 @@ pub fn contains(value: &Value, ty: &Type, word: U256) -> bool {
 /// The word at a position, if there is one.
 #[must_use]
 pub fn word(value: &Value, position: &Position) -> Option<U256> {
-    let mut here = value;
-    for index in &position.path {
-        here = items(here)?.get(*index as usize)?;
+    if let Some((path, offset)) = position.as_offset()
+        && let Some(Value::Bytes(bytes)) = value_at(value, path)
+    {
+        return Some(U256::from_be_bytes(*bytes.get(offset..)?.first_chunk::<32>()?));
     }
+    let here = value_at(value, &position.path)?;
     match position.part {
         ValuePart::Word => single(here),
         ValuePart::Length => Some(U256::from(match here {
@@ -88,6 +97,13 @@ pub fn word(value: &Value, position: &Position) -> Option<U256> {
 /// Sets the word at a position; `false`, with nothing changed, where there is no such position or the type cannot hold
 /// the word there. A longer array is filled up with zero values, a longer string with `a`.
 pub fn set_word(value: &mut Value, ty: &Type, position: &Position, word: U256) -> bool {
+    if let Some((path, offset)) = position.as_offset()
+        && let Some((Value::Bytes(bytes), _)) = locate(value, ty, path)
+    {
+        let Some(old) = bytes.get_mut(offset..).and_then(<[u8]>::first_chunk_mut::<32>) else { return false };
+        *old = word.to_be_bytes();
+        return true;
+    }
     match locate(value, ty, &position.path) {
         Some((value, ty)) => set(value, ty, position.part, word),
         None => false,
@@ -119,6 +135,10 @@ pub fn shape(ty: &Type, position: &Position) -> Option<Shape> {
         (ValuePart::Chunk(_), Type::Bytes | Type::String) => Some(Shape::Left(32)),
         _ => None,
     }
+}
+
+pub(super) fn value_at<'a>(value: &'a Value, path: &[u32]) -> Option<&'a Value> {
+    path.iter().try_fold(value, |here, index| items(here)?.get(*index as usize))
 }
 
 /// The value and type at a path.

@@ -22,6 +22,9 @@ const BURN: [u8; 1] = hex!("fe");
 /// while the remaining gas exceeds the memory cost, `bytes * bytes / 524288 + bytes / 8`.
 const BOMB: [u8; 39] = hex!("60405b8060089004018080026208000090048160089004015a11600257600802600990046000f3");
 
+/// Code that returns the bytes which follow it.
+pub const RETURN_REST: [u8; 13] = hex!("600d380380600d6000396000f3");
+
 /// The slot that says whether the attacker's call succeeded.
 pub const SUCCESS_SLOT: U256 = U256::ZERO;
 /// The values of that slot before the call, and after it succeeded.
@@ -56,6 +59,7 @@ pub fn script(callback: &Callback, transaction: &Transaction, calls: &CallTable)
         CallbackAction::BurnGas => return coded(*account, &BURNING),
         CallbackAction::Bomb => return coded(*account, &BOMBING),
         CallbackAction::Answer => return scripted(*account, NO_CALL, *answer, Vec::new()),
+        CallbackAction::Return(words) => return coded(*account, &returning(words)),
         CallbackAction::Repeat => vec![transaction],
         CallbackAction::Call(call) => std::iter::once(&**call).chain(call.callback_calls()).collect(),
     };
@@ -70,6 +74,10 @@ pub fn script(callback: &Callback, transaction: &Transaction, calls: &CallTable)
     words.push(U256::ZERO);
     let rest = words.split_off(3);
     scripted(*account, [READY, words[0], words[1], words[2]], *answer, rest)
+}
+
+fn returning(words: &[U256]) -> AccountCode {
+    Bytes::from_iter(RETURN_REST.into_iter().chain(words.iter().flat_map(U256::to_be_bytes::<32>))).into()
 }
 
 /// An account with this code, and no script.

@@ -4,6 +4,7 @@
 mod action;
 mod actors;
 mod admission;
+pub(crate) mod assertions;
 pub mod attacker;
 mod attempts;
 mod blueprint;

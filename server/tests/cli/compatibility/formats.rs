@@ -78,7 +78,7 @@ fn a_newer_finding_is_refused_by_name_and_not_replaced() {
 #[test]
 fn a_newer_finding_in_a_corpus_is_kept_and_never_fixed() {
     let project = sample(WITH_INPUTS);
-    edit(&project, "src/Relay.sol", "if (gasleft() < 200_000) dropped++;", "dropped = 0;");
+    edit(&project, "src/Relay.sol", "if (gasleft() < 200_000) dropped++;", "");
     let command = "fuzz --contract Relay --workers 1 --seed 1 --executions 2000 --format json --strict";
     output(&project, command, 0);
 

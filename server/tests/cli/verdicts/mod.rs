@@ -4,6 +4,7 @@ mod annotation_search;
 mod builds;
 mod calls;
 mod diffs;
+mod effects;
 mod files;
 mod judges;
 mod marks;

@@ -20,6 +20,7 @@ use crate::{
 use alloy_json_abi::InternalType;
 use alloy_primitives::{Address, U256, hex};
 use bellwether_evm::evm::{CHEATCODE_ADDRESS, DEFAULT_SENDER};
+use bellwether_world::world::attacker::RETURN_REST;
 use bellwether_world::{
     harness::Action,
     input::{CallbackAction, FunctionKind, InstanceId, SetupStep, Transaction, encode::decode, print::amount},
@@ -320,6 +321,14 @@ impl Writer<'_> {
             CallbackAction::Revert => ("Rejecter", Vec::new()),
             CallbackAction::BurnGas => ("GasBurner", Vec::new()),
             CallbackAction::Bomb => ("ReturnBomb", Vec::new()),
+            CallbackAction::Return(words) => {
+                let words = Vec::from_iter(words.iter().map(U256::to_string)).join(", ");
+                let code = format!(
+                    "abi.encodePacked(hex\"{}\", abi.encode({words}))",
+                    alloy_primitives::hex::encode(RETURN_REST)
+                );
+                return step.prepare.push(simple!("vm.etch({}, {code})", self.address(callback.account)));
+            }
             CallbackAction::Answer => ("Attacker", Vec::new()),
             CallbackAction::Repeat => ("Attacker", vec![call]),
             CallbackAction::Call(_) => ("Attacker", call.callback_calls().collect()),
@@ -333,8 +342,11 @@ impl Writer<'_> {
             let (callee, value) = (self.address(self.callee(callback)), amount(callback.value));
             step.prepare.push(simple!("{attacker}.callBack({callee}, {value}, {})", self.data(callback)));
         }
-        let answer = callback.answer.filter(|_| contract == "Attacker");
-        step.prepare.extend(answer.map(|word| simple!("{attacker}.answerWith({word:#066x})")));
+        if let Some(word) = callback.answer
+            && contract == "Attacker"
+        {
+            step.prepare.push(simple!("{attacker}.answerWith({word:#066x})"));
+        }
     }
 }
 

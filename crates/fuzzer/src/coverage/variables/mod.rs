@@ -1,21 +1,31 @@
 //! The state variables that a contract's annotations name, and which of them could change and never did. An annotation
 //! that saw only one value of such a variable is inconclusive.
 
+mod asserted;
 mod named;
 mod path;
 mod targets;
 mod writers;
+mod writes;
+
+pub(crate) use writes::IdleWrite;
 
 use crate::{
-    session::{successes::Ran, tallies::variable_changes::VariableChanges},
+    session::{
+        successes::Ran,
+        tallies::{variable_changes::VariableChanges, write_effects::WriteEffects},
+    },
     target::At,
 };
-use bellwether_evm::code::{Layout, Lineage, Stage};
+use bellwether_evm::code::{BlockId, Layout, Lineage, Stage};
 use bellwether_source::{
     compile::{SourceRange, Span},
     spec::AnnotationId,
 };
-use bellwether_world::{harness::Harness, input::FunctionKind};
+use bellwether_world::{
+    harness::Harness,
+    input::{CallId, FunctionKind},
+};
 use named::Named;
 use path::{INDEX, Path};
 use std::{
@@ -23,21 +33,39 @@ use std::{
     collections::{BTreeMap, BTreeSet},
 };
 use writers::{Entry, Writers};
+use writes::CompiledWrites;
 
-/// The variables of each annotation of a contract. They depend only on the build.
+/// The variables of each annotation and assertion of a contract. They depend only on the build.
 #[derive(Debug, Default)]
-pub(crate) struct AnnotatedVariables {
+pub(crate) struct CheckedVariables {
     of_annotations: BTreeMap<AnnotationId, Variables>,
     /// The declarations of the transient variables.
     transient: Vec<Option<SourceRange>>,
     /// The writes of all these variables.
     writes: BTreeSet<SourceRange>,
+    /// Each assertion, with the writes of the variables that it reads.
+    of_assertions: BTreeMap<SourceRange, Writes>,
+    /// The code of the writes for both kinds of checks.
+    compiled: CompiledWrites,
+    /// The entry points that may evaluate a check, or write what it reads.
+    entries: BTreeSet<Entry>,
+}
+
+/// Writes, each with an entry point that may run it.
+type Writes = Vec<(Entry, SourceRange)>;
+
+/// For each check, the first write of what it reads that has had no effect.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct IdleWrites {
+    pub(crate) of_annotations: BTreeMap<AnnotationId, IdleWrite>,
+    pub(crate) of_assertions: BTreeMap<SourceRange, IdleWrite>,
 }
 
 #[derive(Debug)]
 struct Variables {
     /// Each variable, with the entry points that may write it.
     paths: Vec<(Path, Vec<Entry>)>,
+    writes: Writes,
     reads_more: bool,
     /// The entry points that may run the annotated function.
     callers: Vec<Entry>,
@@ -72,13 +100,21 @@ pub fn annotation_targets(harness: &Harness) -> Vec<Vec<At>> {
     if harness.programs.annotations().all.is_empty() {
         return Vec::new();
     }
-    targets::of(harness, &AnnotatedVariables::of(harness).writes)
+    targets::of(harness, &CheckedVariables::of(harness).writes)
 }
 
-impl AnnotatedVariables {
+/// The functions of a contract that may evaluate one of its checks, or write what one reads.
+pub(crate) fn checked_functions(harness: &Harness) -> Vec<CallId> {
+    let entries = CheckedVariables::of(harness).entries;
+    let functions = harness.interface().functions.iter().filter(|function| entries.contains(&function.selector));
+    functions.map(|function| CallId::main(function.id)).collect()
+}
+
+impl CheckedVariables {
     pub(super) fn of(harness: &Harness) -> Self {
         let (build, annotations) = (&*harness.build, harness.programs.annotations());
-        if annotations.all.is_empty() {
+        let assertions = asserted::assertions(harness);
+        if annotations.all.is_empty() && assertions.is_empty() {
             return Self::default();
         }
         let Some(layout) = harness.programs.layout(build, harness.contract) else { return Self::default() };
@@ -90,6 +126,7 @@ impl AnnotatedVariables {
         let mut writes = BTreeSet::new();
         let variables = own.filter_map(|(id, annotation)| {
             let Named { paths, reads_more, .. } = Named::of(build, annotations, &layout, &writers, annotation)?;
+            let own_writes = writers.of_paths(&layout, &paths);
             let paths = Vec::from_iter(paths.into_iter().map(|(variable, path)| {
                 let (entries, ranges): (_, Vec<_>) = writers.of_path(&layout, variable, &path).into_iter().unzip();
                 writes.extend(ranges.into_iter().flatten());
@@ -97,10 +134,59 @@ impl AnnotatedVariables {
             }));
             let anchor = annotation.written.anchor;
             let callers = writers.callers((annotation.source, Span::new(anchor, anchor + 1)));
-            Some((*id, Variables { paths, reads_more, callers }))
+            Some((*id, Variables { paths, writes: own_writes, reads_more, callers }))
         });
-        let of_annotations = variables.collect();
-        Self { of_annotations, transient: transient.iter().map(|it| it.declaration).collect(), writes }
+        let of_annotations = BTreeMap::from_iter(variables);
+        let mut entries =
+            BTreeSet::from_iter(of_annotations.values().flat_map(|variables| &variables.callers).copied());
+        let mut of_assertions = BTreeMap::new();
+        for assertion in assertions {
+            let paths = writers.read_in(&layout, asserted::operands(build.semantics().at(assertion)));
+            entries.extend(writers.callers(assertion));
+            of_assertions.insert(assertion, writers.of_paths(&layout, &paths));
+        }
+        let all_writes = of_annotations.values().map(|variables| &variables.writes).chain(of_assertions.values());
+        entries.extend(all_writes.flatten().map(|(entry, _)| *entry));
+        let asserted_writes = of_assertions.values().flatten().map(|(_, write)| *write);
+        let compiled = CompiledWrites::of(harness, &writes.iter().copied().chain(asserted_writes).collect());
+        Self {
+            of_annotations,
+            transient: transient.iter().map(|it| it.declaration).collect(),
+            writes,
+            of_assertions,
+            compiled,
+            entries,
+        }
+    }
+
+    pub(super) fn assertions(&self) -> impl Iterator<Item = SourceRange> {
+        self.of_assertions.keys().copied()
+    }
+
+    /// The checks that have not seen each of their writes at work. Writes of the functions in `set_up` do not count.
+    pub(super) fn idle_writes(
+        &self,
+        harness: &Harness,
+        effects: &WriteEffects,
+        set_up: &[Entry],
+        is_unreachable: impl Fn(BlockId) -> bool,
+    ) -> IdleWrites {
+        let idle = self.compiled.idle(harness, effects, is_unreachable);
+        let first_idle = |writes: &Writes| {
+            writes.iter().filter(|(entry, _)| !set_up.contains(entry)).find_map(|(_, write)| idle.get(write).copied())
+        };
+        IdleWrites {
+            of_annotations: self
+                .of_annotations
+                .iter()
+                .filter_map(|(id, variables)| Some((*id, first_idle(&variables.writes)?)))
+                .collect(),
+            of_assertions: self
+                .of_assertions
+                .iter()
+                .filter_map(|(range, writes)| Some((*range, first_idle(writes)?)))
+                .collect(),
+        }
     }
 
     /// What has not changed for each annotation. `in_set_up` are the calls of tests' `setUp()` functions.
@@ -142,7 +228,7 @@ impl AnnotatedVariables {
                     function.selector.is_some_and(|selector| changes.after_setup.contains(&(program, selector))),
             })))
         };
-        let unchanged = |Variables { paths, reads_more, callers }: &Variables| {
+        let unchanged = |Variables { paths, reads_more, callers, .. }: &Variables| {
             let mut same = Vec::from_iter(paths.iter().filter(|(path, writers)| !has_changed(path, writers)));
             let is_all = !reads_more && !paths.is_empty() && same.len() == paths.len();
             let has_changed_entries =

@@ -57,6 +57,19 @@ impl<'a> Writers<'a> {
         all.filter(|(_, writes)| !writes.is_empty()).collect()
     }
 
+    /// The writes of these variables in source order, each with an entry point that may run it.
+    pub(super) fn of_paths(&self, layout: &Layout, paths: &[(&StorageField, Path)]) -> Vec<(Entry, SourceRange)> {
+        let mut all = Vec::new();
+        for (variable, path) in paths {
+            for (entry, writes) in self.of_path(layout, variable, path) {
+                all.extend(writes.into_iter().map(|write| (entry, write)));
+            }
+        }
+        all.sort_by_key(|(entry, write)| (*write, *entry));
+        all.dedup();
+        all
+    }
+
     /// The entry points that may run the code at a range.
     pub(super) fn callers(&self, range: SourceRange) -> Vec<Entry> {
         let function = self.view.semantics.around(range).enclosing_function();
@@ -65,7 +78,12 @@ impl<'a> Writers<'a> {
 
     /// The variables that a call of the contract's own function may read.
     pub(super) fn read_by<'l>(&self, layout: &'l Layout, function: &str) -> Vec<(&'l StorageField, Path)> {
-        let functions = self.view.reachable(self.view.members().filter(|member| member.name() == function));
+        self.read_in(layout, self.view.members().filter(|member| member.name() == function).collect())
+    }
+
+    /// The variables that some code may read, also through the functions that it calls.
+    pub(super) fn read_in<'l>(&self, layout: &'l Layout, code: Vec<Tree<'a>>) -> Vec<(&'l StorageField, Path)> {
+        let functions = self.view.reachable(code);
         let paths =
             |variable| self.uses(layout, &functions, variable).into_iter().map(move |used| (variable, used.path));
         layout.variables().flat_map(paths).collect()

@@ -90,6 +90,9 @@ impl Chain<'_, '_> {
             self.vary(&mut call);
             path = &any_path;
         }
+        if self.cx.rng.random() {
+            self.bring_dates_near(&mut call);
+        }
         let depth = u32::from(self.cx.rng.random_ratio(1, 3));
         if !self.achieve(call, path, &[], depth) && self.cx.rng.random_ratio(1, 4) {
             self.repeat_with_causes(&example);

@@ -2,16 +2,22 @@
 //! sequences, HARVEY §V).
 
 use super::model::{Chain, MAX_SOLVED};
-use crate::fuzzer::examples::Example;
+use crate::fuzzer::{
+    context::Context,
+    examples::{Example, WriteInputs},
+};
 use alloy_primitives::U256;
 use bellwether_repair::{Blocked, Goal, Path, Place, Renaming, copy_keys};
-use bellwether_world::input::{Field, Transaction};
+use bellwether_world::input::{Choice, Field, Transaction, Type};
 use rand::{RngExt, seq::IteratorRandom};
+use std::sync::Arc;
 
 /// The number of writers that may bring a call no nearer to passing its guard. Heuristic.
 const MAX_SETBACKS: u32 = 2;
 /// The most writers before one call. Heuristic.
 const MAX_WRITERS: usize = 8;
+/// The writers of a guard's variables that are drawn for one try. Heuristic.
+const ENABLER_DRAWS: usize = 3;
 
 /// A place that should change, for a call that reads it.
 #[derive(Clone, Copy)]
@@ -29,8 +35,15 @@ impl Chain<'_, '_> {
         let (start, mut setbacks) = (self.state.clone(), 0);
         let mut previous: Option<Box<Blocked>> = None;
         let mut has_solved = false;
+        let mut last_writer = None;
         for _ in 0..=MAX_WRITERS {
-            let Err(blocked) = self.call(call.clone(), path, pinned) else { return true };
+            let result = self.call_with_effect(&call, path, pinned);
+            if let (Some(previous), Some((guard, writer))) = (&previous, last_writer)
+                && result.as_ref().err().is_none_or(|blocked| blocked.is_further_than(previous))
+            {
+                self.cx.enablers.count_help(guard, writer);
+            }
+            let Err(blocked) = result else { return true };
             if depth == 0 || self.is_spent() || !self.cx.session.techniques.demand_driven {
                 break;
             }
@@ -65,9 +78,11 @@ impl Chain<'_, '_> {
                     return true;
                 }
             }
-            let place = self.writable(&blocked.places).filter(|_| self.cx.rng.random_ratio(7, 8));
-            let Some(place) = place.or_else(|| self.writable(&blocked.last_reads)) else { break };
-            if self.change(Demand { place, reader: &call, distance: blocked.distance }, depth - 1) && pinned.is_empty()
+            let Some((place, writer)) = self.enabler(&blocked) else { break };
+            let is_of_guard = blocked.places.iter().any(|own| std::ptr::eq(own, place));
+            last_writer = Some((if is_of_guard { blocked.guard } else { None }, writer.step.call.call));
+            if self.change_by(&writer, Demand { place, reader: &call, distance: blocked.distance }, depth - 1)
+                && pinned.is_empty()
             {
                 call = self.reading_last_write(place, &call);
             }
@@ -77,6 +92,56 @@ impl Chain<'_, '_> {
         false
     }
 
+    /// Repair gets past a missing balance or a full cap with an amount of zero, and then nothing happens. Such a call counts as
+    /// blocked at that guard.
+    fn call_with_effect(&mut self, call: &Transaction, path: &Path, pinned: &[Field]) -> Result<(), Box<Blocked>> {
+        let before = self.state.clone();
+        self.call(call.clone(), path, pinned)?;
+        let Some(step) = &self.state.last_step else { return Ok(()) };
+        if Arc::ptr_eq(&before, &self.state)
+            || step.call.call != call.call
+            || step.idle_writes.len() < step.writes.len()
+        {
+            return Ok(());
+        }
+        let mut kept = pinned.to_vec();
+        for Choice { field, word, ty } in call.choices(&self.cx.generator.calls) {
+            let is_amount = matches!(ty, Some(Type::Uint(_))) && !self.cx.guards.may_be_key(call.call, &field);
+            if is_amount && !word.is_zero() && step.call.word(&field) == Some(U256::ZERO) {
+                kept.push(field);
+            }
+        }
+        if kept.len() == pinned.len() {
+            return Ok(());
+        }
+        self.state = before;
+        self.call(call.clone(), path, &kept)
+    }
+
+    /// A place that may block a call, with a writer. Writers that have not helped at its guard become rare.
+    fn enabler<'p>(&mut self, blocked: &'p Blocked) -> Option<(&'p Place, Example)> {
+        let mut fallback = None;
+        for _ in 0..ENABLER_DRAWS {
+            let Some(place) = self.writable(&blocked.places) else { break };
+            let Some(writer) = self.writer_of(place) else { continue };
+            if self.cx.enablers.tries(blocked.guard, writer.step.call.call, &mut self.cx.rng) {
+                return Some((place, writer));
+            }
+            if self.cx.examples.is_changed_by(writer.step.call.call, place.variable) {
+                fallback = Some((place, writer));
+            }
+        }
+        if let Some(place) = self.writable(&blocked.last_reads)
+            && let Some(writer) = self.writer_of(place)
+            && self.cx.examples.is_changed_by(writer.step.call.call, place.variable)
+            && self.cx.enablers.tries(None, writer.step.call.call, &mut self.cx.rng)
+        {
+            return Some((place, writer));
+        }
+        // A guard's own writers may help only in the right order, which takes many tries.
+        if self.cx.rng.random_ratio(1, 3) { fallback } else { None }
+    }
+
     /// One of the places that a known call writes.
     pub(crate) fn writable<'p>(&mut self, places: &'p [Place]) -> Option<&'p Place> {
         places.iter().filter(|place| self.cx.examples.has_writer(place.variable)).choose(&mut self.cx.rng)
@@ -84,10 +149,14 @@ impl Chain<'_, '_> {
 
     /// Calls a writer of a place. Returns whether that succeeded.
     pub(crate) fn change(&mut self, demand: Demand<'_>, depth: u32) -> bool {
-        let Some(writer) = self.writer_of(demand.place) else { return false };
+        self.writer_of(demand.place).is_some_and(|writer| self.change_by(&writer, demand, depth))
+    }
+
+    /// Like `change`, with a given writer.
+    pub(crate) fn change_by(&mut self, writer: &Example, demand: Demand<'_>, depth: u32) -> bool {
         // A writer that copies or computes the word has no new effect until its sources have changed.
-        let sources = self.sources(&writer, demand.place);
-        let (mut call, mut pinned) = self.aimed(&writer, demand);
+        let sources = self.sources(writer, demand.place);
+        let (mut call, mut pinned) = self.aimed(writer, demand);
         if depth > 0 && self.cx.rng.random_ratio(1, 3) {
             pinned.extend(self.grow_batch(&mut call).unwrap_or_default());
         }
@@ -103,13 +172,14 @@ impl Chain<'_, '_> {
             pinned.extend(fields.filter(|field| matches!(field, Field::Argument { .. })));
         }
         let succeeded =
-            self.achieve(call, &writer.step.path, &pinned, depth) || depth > 0 && self.repeat_with_causes(&writer);
+            self.achieve(call, &writer.step.path, &pinned, depth) || depth > 0 && self.repeat_with_causes(writer);
         let has_written = |chain: &Self| {
             chain.state.last_step.as_ref().is_some_and(|last| last.write_to(demand.place.variable).is_some())
         };
         if succeeded && !has_written(self) {
             self.steer_last_step(&writer.step.path);
         }
+        self.cx.examples.count_write(writer.step.call.call, succeeded);
         succeeded && has_written(self)
     }
 
@@ -154,12 +224,19 @@ impl Chain<'_, '_> {
 
     /// The variables from which a writer computes a place's.
     pub(crate) fn sources(&mut self, writer: &Example, place: &Place) -> Vec<Place> {
+        self.write_inputs(writer, place).places
+    }
+
+    fn write_inputs(&mut self, writer: &Example, place: &Place) -> WriteInputs {
         let key = (writer.step.call.call, writer.step.call.sender, place.variable);
         if !self.cx.examples.sources.contains_key(&key)
             && let Some(written) = writer.step.write_to(place.variable)
             && let Some(trace) = self.trace(&writer.before, &writer.step.call)
         {
-            self.cx.examples.sources.insert(key, trace.sources(written, self.executor.observation()));
+            let places = trace.sources(written, self.executor.observation());
+            let entries = writer.step.writes.iter().filter(|entry| entry.variable == place.variable).chain([written]);
+            let keys = entries.flat_map(|entry| trace.keys_of(entry)).collect();
+            self.cx.examples.sources.insert(key, WriteInputs { places, keys });
         }
         self.cx.examples.sources.get(&key).cloned().unwrap_or_default()
     }
@@ -179,6 +256,11 @@ impl Chain<'_, '_> {
         let outer = std::mem::replace(&mut self.renaming, Renaming::of(moves.chain(moves_back)));
         let mut call = self.call_of(&writer.step);
         self.renaming = outer;
+        // In `deposit(amount, receiver)`, the sender only pays, and the wanted account may have nothing to pay with.
+        let choosing = self.write_inputs(writer, place).keys;
+        if !choosing.is_empty() && !choosing.contains(&Field::Sender) && self.cx.rng.random_ratio(3, 4) {
+            call.sender = writer.step.call.sender;
+        }
         let (generator, guards, function) = (&self.cx.generator, &self.cx.guards, call.call);
         let is_key = |field: &Field| guards.may_be_key(function, field);
         let words = call.words(&generator.calls).into_iter();
@@ -198,6 +280,9 @@ impl Chain<'_, '_> {
         if self.cx.rng.random_ratio(1, 4) {
             pinned.clear();
         }
+        if self.cx.rng.random() && self.bring_dates_near(&mut call) {
+            pinned.clear();
+        }
         (call, pinned)
     }
 
@@ -210,10 +295,17 @@ impl Chain<'_, '_> {
             .flat_map(|step| &step.writes)
             .filter(|written| written.variable == place.variable);
         let Some(written) = writes.min_by_key(|written| written.slot != place.slot) else { return reader.clone() };
-        Renaming::of(place.keys.iter().copied().zip(written.keys.iter().copied())).apply(
-            reader,
-            &self.cx.generator,
-            &self.cx.guards,
-        )
+        let Context { generator, guards, .. } = &*self.cx;
+        let mut call =
+            Renaming::of(place.keys.iter().copied().zip(written.keys.iter().copied())).apply(reader, generator, guards);
+        // The key may be a hash of arguments, such as a whole struct.
+        let is_hashed = written.slot != place.slot && written.keys.iter().any(|key| key.bit_len() > 160);
+        if let Some(last) = &self.state.last_step
+            && is_hashed
+            && call == *reader
+        {
+            copy_keys(generator, &last.call, &mut call, |field| guards.may_be_key(reader.call, field));
+        }
+        call
     }
 }

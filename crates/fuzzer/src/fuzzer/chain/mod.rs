@@ -6,6 +6,7 @@ mod batch;
 mod edit;
 mod enable;
 mod model;
+mod setup;
 mod vary;
 
 pub(super) use enable::Demand;

@@ -13,6 +13,8 @@ use std::sync::Arc;
 
 /// The most transactions of one chain. Heuristic.
 const MAX_RUNS: u64 = 192;
+/// The most gas of one chain, in heavy calls. Heuristic.
+const MAX_HEAVY_CALLS: u64 = 32;
 /// The most steps that are solved together. Heuristic.
 pub(crate) const MAX_SOLVED: usize = 12;
 /// The nodes that the solver may evaluate for several calls. Heuristic.
@@ -29,6 +31,8 @@ pub(in crate::fuzzer) struct Chain<'a, 'b> {
     pub(crate) keeps_delays: bool,
     /// The budget that is left when this chain has had its share.
     ends_at: u64,
+    /// The fuzzer's gas at which it has had its share, if its calls are expensive.
+    ends_at_gas: u64,
 }
 
 impl<'a, 'b> Chain<'a, 'b> {
@@ -39,11 +43,12 @@ impl<'a, 'b> Chain<'a, 'b> {
         state: Arc<State>,
     ) -> Self {
         let (keeps_delays, ends_at) = (cx.rng.random(), budget.left().saturating_sub(MAX_RUNS));
-        Self { cx, executor, budget, state, renaming: Renaming::default(), keeps_delays, ends_at }
+        let ends_at_gas = cx.cost.total + MAX_HEAVY_CALLS * cx.cost.heavy_above();
+        Self { cx, executor, budget, state, renaming: Renaming::default(), keeps_delays, ends_at, ends_at_gas }
     }
 
     pub(crate) fn is_spent(&self) -> bool {
-        self.budget.left() <= self.ends_at || self.budget.is_spent()
+        self.budget.left() <= self.ends_at || self.cx.cost.total >= self.ends_at_gas || self.budget.is_spent()
     }
 
     /// Repairs a call, and goes on from the state after it.

@@ -4,7 +4,7 @@
 use super::model::Chain;
 use alloy_primitives::U256;
 use bellwether_repair::copy_keys;
-use bellwether_world::input::{Field, Transaction, Type, generate::LAST_DATE};
+use bellwether_world::input::{Choice, Field, Transaction, Type, generate::LAST_DATE};
 use rand::{
     RngExt,
     seq::{IndexedRandom, IteratorRandom},
@@ -27,6 +27,24 @@ impl Chain<'_, '_> {
         }
     }
 
+    /// Replaces the dates among the arguments that no wait can reach, and keeps their order. Returns whether there are any.
+    pub(crate) fn bring_dates_near(&mut self, call: &mut Transaction) -> bool {
+        let mut dates =
+            Vec::from_iter(self.cx.guards.dates(call.call).filter_map(|field| Some((call.word(field)?, field))));
+        dates.sort();
+        let mut latest = self.state.snapshot.moment().timestamp.saturating_add(call.env.seconds);
+        let mut is_changed = false;
+        for (date, field) in dates {
+            if date < U256::from(LAST_DATE) {
+                latest = latest.max(date.to());
+            } else {
+                latest = latest.saturating_add(self.cx.generator.seconds(&mut self.cx.rng));
+                is_changed |= self.cx.generator.set_word(call, field, U256::from(latest));
+            }
+        }
+        is_changed
+    }
+
     /// Makes a call concern the same object and user as the last step.
     pub(crate) fn follow_last_step(&mut self, call: &mut Transaction) {
         let (Some(last), function) = (&self.state.last_step, call.call) else { return };
@@ -37,10 +55,12 @@ impl Chain<'_, '_> {
     /// amount that is missing somewhere.
     pub(crate) fn vary_amount(&mut self, call: &mut Transaction, gap: Option<U256>) -> bool {
         let calls = self.cx.generator.calls.clone();
-        let mut numbers = call.words(&calls);
-        numbers.retain(|(field, _)| {
-            *field == Field::Value || matches!(field.leaf(calls.function(call.call)), Some(Type::Uint(_)))
-        });
+        let mut numbers = Vec::new();
+        for Choice { field, word, ty } in call.choices(&calls) {
+            if field == Field::Value || matches!(ty, Some(Type::Uint(_))) {
+                numbers.push((field, word));
+            }
+        }
         let is_amount = |(field, _): &(Field, U256)| !self.cx.guards.may_be_key(call.call, field);
         if numbers.iter().any(is_amount) {
             numbers.retain(is_amount);
@@ -49,6 +69,10 @@ impl Chain<'_, '_> {
         let stored = self.stored_words();
         let rng = &mut self.cx.rng;
         let new = match (rng.random_range(0..if gap.is_some() { 12 } else { 9_u32 }), gap.unwrap_or_default()) {
+            // Repair leaves amounts at their bounds, where they round to zero or use everything up.
+            (0..3, _) if !(8..128).contains(&old.bit_len()) && rng.random() => {
+                U256::from(rng.random_range(1..=100_u128) * 10_u128.pow(if rng.random() { 18 } else { 6 }))
+            }
             (0 | 1, _) => {
                 *old >> rng.random_range(1..=old.bit_len().max(1)).min(rng.random_range(1..=old.bit_len().max(1)))
             }
@@ -62,7 +86,9 @@ impl Chain<'_, '_> {
                 // A slot often packs two amounts.
                 let halves = stored.iter().flat_map(|word| [*word >> 128_usize, *word & U256::from(u128::MAX)]);
                 let word = halves.filter(|word| !word.is_zero()).choose(rng).unwrap_or(U256::ONE);
-                [word, word, word, word + U256::ONE, word - U256::ONE, word >> 1_usize][rng.random_range(0..6_usize)]
+                let part = word * U256::from(rng.random_range(1..10_u8)) / U256::from(10);
+                [word, word, word, word + U256::ONE, word - U256::ONE, word >> 1_usize, part]
+                    [rng.random_range(0..7_usize)]
             }
             (9 | 10, gap) => gap,
             (_, gap) => old.saturating_add(gap),
@@ -71,7 +97,7 @@ impl Chain<'_, '_> {
     }
 
     /// Replaces the sender or an account among the arguments, half of the time by one that this or a recent call names.
-    fn vary_account(&mut self, call: &mut Transaction) -> bool {
+    pub(crate) fn vary_account(&mut self, call: &mut Transaction) -> bool {
         let (generator, rng) = (&self.cx.generator, &mut self.cx.rng);
         let accounts = |call: &Transaction| {
             let mut words = call.words(&generator.calls);

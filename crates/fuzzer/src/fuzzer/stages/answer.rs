@@ -28,6 +28,8 @@ const MAX_FOLLOWED: usize = 8;
 
 /// The most return values tried for one call. Heuristic: a return value is validated for its type, and then compared.
 const MAX_ANSWERS: usize = 4;
+/// The most words that a callee returns. Heuristic.
+const MAX_RETURNED_WORDS: usize = 12;
 
 /// Reruns the transaction with a callee that accepts, with callees that fail, and with callees that re-enter.
 pub(super) fn answer(
@@ -63,6 +65,9 @@ pub(super) fn answer(
         true => accept(cx, executor, &state, &transaction, actor, budget),
         false => (None, false),
     };
+    if wants_code && !goes_on && times <= ALL_WAYS {
+        return_tuple(cx, executor, &state, &transaction, actor, budget);
+    }
     for action in FAILING {
         if budget.is_spent() {
             return;
@@ -204,6 +209,35 @@ fn accept(
         answer = Some(wanted);
     }
     (answer, false)
+}
+
+/// A decoder reverts if the callee returns too few words. Adds the shortest tuple that gets further to the corpus, where the
+/// search solves its words like arguments.
+fn return_tuple(
+    cx: &mut Context,
+    executor: &mut Executor,
+    state: &Arc<State>,
+    transaction: &Transaction,
+    actor: Address,
+    budget: &mut TransactionBudget<'_>,
+) -> Option<()> {
+    let returning = |count: usize| {
+        let action = CallbackAction::Return(vec![U256::ONE; count]);
+        Transaction { callback: Some(Box::new(Callback::new(actor, action))), ..transaction.clone() }
+    };
+    let mut branches_with = |count: usize| {
+        if budget.is_spent() {
+            return None;
+        }
+        cx.peek_in_detail(executor, &state.snapshot, &returning(count), budget)?;
+        Some(executor.observation().length)
+    };
+    let furthest = branches_with(MAX_RETURNED_WORDS)?;
+    let count = (1..=MAX_RETURNED_WORDS).find(|count| branches_with(*count) >= Some(furthest))?;
+    if count > 1 && !budget.is_spent() {
+        cx.execute(executor, state, returning(count), KeepState::Yes, budget);
+    }
+    Some(())
 }
 
 /// The value that the return value was last compared with, if they differ. The default return value is a selector.

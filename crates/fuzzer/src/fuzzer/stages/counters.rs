@@ -1,6 +1,6 @@
 //! Drives a counter to its limit. A hundredth call lies beyond the length of other sequences, and the calls before it add
 //! no coverage. Three rounds of a few calls show which comparisons approach steadily, and how many rounds they need.
-//! The stage runs only on annotated code.
+//! The stage runs only on code with annotations or assertions.
 
 mod drive;
 mod limits;
@@ -19,7 +19,7 @@ use std::sync::Arc;
 
 /// The transactions before the first attempt, in which functions get their first successes. Heuristic.
 const START: u64 = 1_000;
-/// The stage gets a quarter of the first `EARLY` transactions, and one in 64 afterwards. Heuristic.
+/// The stage gets one transaction in 64, and more of the first `EARLY`: a quarter with annotations, or else a sixteenth. Heuristic.
 const EARLY: u64 = 16_000;
 /// The minimum cost of an attempt, in transactions.
 const LEAST: u64 = 8;
@@ -64,7 +64,11 @@ impl Counters {
 
 impl Stage for Counters {
     fn is_due(&mut self, cx: &mut Context) -> bool {
-        self.is_on && cx.max_depth > 0 && cx.clock >= START && self.spent < (cx.clock + 15 * cx.clock.min(EARLY)) / 64
+        let early_weight = if cx.session.harness.programs.annotations().all.is_empty() { 3 } else { 15 };
+        self.is_on
+            && cx.max_depth > 0
+            && cx.clock >= START
+            && self.spent < (cx.clock + early_weight * cx.clock.min(EARLY)) / 64
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {

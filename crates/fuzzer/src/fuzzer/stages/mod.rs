@@ -24,9 +24,11 @@ mod search;
 mod seed;
 mod short_attacks;
 mod sign;
+mod slice;
 mod splice;
 mod stage;
 mod sweep;
+mod unblock;
 mod uninitialized;
 mod unit_tests;
 mod upgrade;
@@ -39,6 +41,7 @@ use bellwether_evm::evm::Executor;
 use bellwether_world::harness::HarnessKind;
 use rand::RngExt;
 use stage::Stage;
+use std::collections::BTreeMap;
 
 const DEPLOY: &str = "deploy";
 pub(super) const FROM_RECORDING: &str = "from-recording";
@@ -56,6 +59,8 @@ pub(super) struct Stages {
     table: Vec<(&'static str, Box<dyn Stage>)>,
     /// The transactions of which the drawn stages have not had their share.
     waited: u64,
+    /// For each stage that can wait, its transactions divided by its share, beyond those of the stage that is furthest behind.
+    leads: BTreeMap<&'static str, u64>,
 }
 
 impl Stages {
@@ -75,15 +80,16 @@ impl Stages {
             ("attack", Box::new(attack::Attack)),
             ("backlog", Box::new(backlog::Backlog)),
             ("counters", Box::new(counters::Counters::of(cx))),
+            ("unblock", Box::new(unblock::Unblock::of(cx))),
             ("prerequisites", Box::new(prerequisites::Prerequisites::default())),
             ("search", Box::new(search::JustMissed::new(cx.session.tuning.clone()))),
             ("sweep", Box::new(sweep::Sweep::default())),
             ("reach", Box::new(reach::Reach::default())),
-            ("splice", Box::new(splice::Splice::of(cx))),
+            ("splice", Box::new(splice::Splice)),
             ("mutate-last", Box::new(mutate_last::MutateLast)),
             ("walk", Box::new(walk::Walk::of(calls))),
         ];
-        let mut stages = Self { table, waited: 0 };
+        let mut stages = Self { table, waited: 0, leads: BTreeMap::new() };
         stages.table.retain(|(name, _)| cx.uses(name));
         stages.join(&cx.session);
         stages
@@ -101,19 +107,48 @@ impl Stages {
 
     /// Chooses a stage, and runs it.
     pub(super) fn step(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
-        let due = self.for_tests(cx).or_else(|| self.table.iter_mut().position(|(_, stage)| stage.is_due(cx)));
-        let due = due.filter(|at| !self.table[*at].1.can_wait() || self.waited < MAX_WAIT);
+        let due = self.for_tests(cx).or_else(|| self.due(cx));
         let left = budget.left();
         match due.or_else(|| self.draw(cx)) {
-            Some(at) => self.table[at].1.run(cx, executor, budget),
+            Some(at) => {
+                let (name, stage) = &mut self.table[at];
+                tracing::trace!(stage = name);
+                stage.run(cx, executor, budget);
+            }
             // Only a walk needs no corpus, so it runs even if it is switched off.
             None => walk::Walk::default().run(cx, executor, budget),
         }
         let spent = left - budget.left();
+        if let Some((name, stage)) = due.map(|at| &self.table[at])
+            && let Some(share) = stage.share()
+        {
+            let least = *self.leads.entry(name).or_default();
+            for (other, lead) in &mut self.leads {
+                *lead = if other == name { 60 * spent.max(1) / share } else { lead.saturating_sub(least) };
+            }
+        }
         self.waited = match due {
             Some(_) => (self.waited + spent).min(2 * MAX_WAIT),
             None => self.waited.saturating_sub((DRAWN_SHARE - 1) * spent),
         };
+    }
+
+    /// The first stage that is due and cannot wait, or else the due one that is furthest behind its share.
+    fn due(&mut self, cx: &mut Context) -> Option<usize> {
+        let mut waiting = Vec::new();
+        for (at, (name, stage)) in self.table.iter_mut().enumerate() {
+            if !stage.is_due(cx) {
+                continue;
+            }
+            if stage.share().is_none() {
+                return Some(at);
+            }
+            waiting.push((self.leads.get(name).copied().unwrap_or_default(), at));
+        }
+        if self.waited >= MAX_WAIT {
+            return None;
+        }
+        waiting.into_iter().min().map(|(_, at)| at)
     }
 
     /// The priority of the most urgent stage. Code of an earlier build has none.

@@ -1,15 +1,16 @@
 //! Extends the states that came nearest to an assertion, a property, an annotation or any other uncovered branch. A step
 //! takes such a state from the frontier, changes what the condition reads, and measures again.
 
-use super::stage::Stage;
+use super::{slice::explore, stage::Stage};
 use crate::fuzzer::{
     budget::TransactionBudget,
     chain::{Chain, Demand, MAX_SOLVED},
     context::Context,
+    cost::USUAL_GAS,
     frontier::{Aim, Miss},
 };
 use bellwether_evm::evm::Executor;
-use bellwether_repair::{Goal, Path, Place, Renaming, Variable};
+use bellwether_repair::{Goal, Path, Place, Renaming, Variable, with_solved_length};
 use bellwether_search::corpus::State;
 use bellwether_world::input::{Field, Transaction};
 use rand::RngExt;
@@ -27,6 +28,8 @@ const FUTILE: u64 = 1 << 18;
 const LEAST: u64 = 8;
 /// The most comparisons of a property that are aimed at. Heuristic.
 const MAX_VERDICTS: usize = 8;
+/// Once a check has been charged this much without coming nearer, half of the steps ignore distances. Heuristic.
+const STALLED: u64 = 16_000;
 
 #[derive(Default)]
 pub(super) struct Reach {
@@ -45,31 +48,47 @@ impl Stage for Reach {
             && (!cx.examples.is_empty() || cx.session.harness.calls.state_changing().is_empty())
     }
 
-    fn can_wait(&self) -> bool {
-        true
+    fn share(&self) -> Option<u64> {
+        Some(if self.has_check { 6 } else { 3 })
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
         let left = budget.left();
+        let gas_before = cx.cost.total;
         let mut cost = LEAST;
-        if let Some((aim, miss)) = cx.frontier.pick(&cx.session, &cx.examples, &mut cx.rng) {
+        if is_turn_of_slice(cx)
+            && let Some(evaluation) = cx.evaluations.pick(&mut cx.rng)
+        {
+            explore(&mut Chain::new(cx, executor, budget, evaluation.state.clone()), &evaluation);
+            cost = (left - budget.left()).max(1);
+        } else if let Some((aim, miss)) = cx.frontier.pick(&cx.session, &cx.examples, &mut cx.rng) {
             let (part, gains) = (miss.part, gains(cx, aim));
             let chain = Chain::new(cx, executor, budget, miss.state.clone());
             let mut approach = Approach { chain, aim, miss, penalty: 1, compares_arguments: false };
             let (has_tried, penalty) = (approach.run().is_some(), approach.penalty);
             cost = (left - budget.left()).max(if has_tried { 1 } else { LEAST });
             if self::gains(cx, aim) == gains && (has_tried || !budget.is_spent()) {
-                cx.frontier.charge(&cx.session, aim, part, if has_tried { penalty * cost } else { FUTILE });
+                let work = cost.max((cx.cost.total - gas_before) / USUAL_GAS);
+                cx.frontier.charge(&cx.session, aim, part, if has_tried { penalty * work } else { FUTILE });
             }
         }
         self.credit -= 100 * cost as i64;
-        self.has_check = cx.frontier.has_check();
+        self.has_check = cx.frontier.has_check() || !cx.evaluations.is_empty();
     }
 
     fn count(&mut self, transactions: u64) {
         let share = if self.has_check { CHECK_SHARE } else { BRANCH_SHARE };
         self.credit = (self.credit + share * transactions as i64).min(100 * START as i64);
     }
+}
+
+/// A distance that keeps falling is the better guide.
+fn is_turn_of_slice(cx: &mut Context) -> bool {
+    if cx.evaluations.is_empty() || !cx.uses("slice") {
+        return false;
+    }
+    let stall = cx.frontier.longest_stall().unwrap_or(STALLED).clamp(STALLED / 16, STALLED);
+    cx.rng.random_range(0..2 * STALLED) < stall
 }
 
 fn gains(cx: &mut Context, aim: Aim) -> u64 {
@@ -97,7 +116,22 @@ impl Approach<'_, '_> {
             self.chain.achieve(self.miss.call.clone(), &self.miss.path, &ids, DEPTH);
             return Some(());
         }
-        let Some(place) = self.chain.writable(&places) else { return self.solve_arguments() };
+        if self.aim.is_check(&self.chain.cx.session)
+            && (places.is_empty() || self.chain.cx.rng.random_ratio(1, 4))
+            && let Some(resized) = with_solved_length(&mut self.chain, &self.miss.call, self.aim.goal())
+        {
+            self.measure(resized);
+            return Some(());
+        }
+        let Some(place) = self.chain.writable(&places) else {
+            return self.solve_arguments().or_else(|| self.change_setup(&places));
+        };
+        if self.chain.cx.rng.random_ratio(1, 12) && self.change_setup(&places).is_some() {
+            return Some(());
+        }
+        if self.chain.cx.setups.repaired.is_some() && self.chain.cx.rng.random() {
+            self.chain.move_to_repaired_setup();
+        }
         self.aim_at_flag(place);
         match self.chain.cx.rng.random_range(0..16_u32) {
             0..4 => self.append_writers(&places),
@@ -121,6 +155,18 @@ impl Approach<'_, '_> {
         if !self.compares_arguments || !self.aim.is_check(&self.chain.cx.session) {
             return None;
         }
+        self.solve();
+        Some(())
+    }
+
+    /// Measures in a world with another setup, which may also allow other amounts.
+    fn change_setup(&mut self, places: &[Place]) -> Option<()> {
+        if self.penalty > 16 {
+            return None;
+        }
+        self.chain.change_setup(&self.miss.call, places, self.aim.goal())?;
+        self.penalty = 16;
+        self.probe();
         self.solve();
         Some(())
     }
@@ -321,7 +367,7 @@ impl Approach<'_, '_> {
             front.latest = None;
         }
         match self.aim {
-            Aim::Edge(_) => drop(self.chain.achieve(call.clone(), &self.miss.path, &[], 1)),
+            Aim::Edge(_) | Aim::Change(..) => drop(self.chain.achieve(call.clone(), &self.miss.path, &[], 1)),
             Aim::Verdict(..) => self.measure_verdicts(&call),
             Aim::Flag(variable) => {
                 if self.chain.achieve(call.clone(), &self.miss.path, &[], 1) {

@@ -13,9 +13,10 @@ pub(super) trait Stage: Send + Sync {
         false
     }
 
-    /// Whether it lets the drawn stages go first, although it is due, once they have fallen behind their share.
-    fn can_wait(&self) -> bool {
-        false
+    /// Its weight among the stages that are due and can wait; `None` if it cannot. Such stages also let the drawn ones go
+    /// first, once those have fallen behind their share.
+    fn share(&self) -> Option<u64> {
+        None
     }
 
     /// The stage's weight in the random choice that is made when no stage is due.

@@ -34,6 +34,10 @@ impl Stage for Sweep {
         self.spent * SHARE < cx.clock && self.prepare(cx)
     }
 
+    fn share(&self) -> Option<u64> {
+        Some(2)
+    }
+
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
         let (Some(variant), [(before, step), later @ ..]) = (self.variants.pop(), &self.steps[..]) else { return };
         let left = budget.left();

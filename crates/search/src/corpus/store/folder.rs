@@ -21,6 +21,8 @@ pub const FORM: &str = "1";
 /// The format of a stored sequence. Format 2 adds `format`, worlds behind a proxy, up to 65 calls and waits of decades.
 /// Release 95989edc wrote these as format 1, so both formats are read alike.
 pub(super) const ENTRY_FORMAT: u64 = 2;
+/// Adds a `reaction` that returns several `words`. Only a sequence with one has this format.
+pub(super) const ENTRY_FORMAT_WITH_RETURNED_WORDS: u64 = 3;
 /// The maximum number and total size of a contract's stored sequences. Heuristic: the excess is soon rediscovered.
 pub(in crate::corpus) const MAX_ENTRIES: usize = 1024;
 pub(in crate::corpus) const MAX_ENTRY_BYTES: u64 = 8 << 20;
@@ -55,7 +57,7 @@ impl Kind {
     /// The newest format of this kind that this release reads.
     pub(super) fn newest_format(self) -> u64 {
         match self {
-            Self::Entry => ENTRY_FORMAT,
+            Self::Entry => ENTRY_FORMAT_WITH_RETURNED_WORDS,
             Self::Finding => Saved::NEWEST_FORMAT,
         }
     }

@@ -1,6 +1,6 @@
 //! Serializes a sequence or a finding as one file, and parses it against the contract's current interface.
 
-use super::folder::{ENTRY_FORMAT, Kind};
+use super::folder::{ENTRY_FORMAT, ENTRY_FORMAT_WITH_RETURNED_WORDS, Kind};
 use bellwether_finding::{Finding, NewerFormat, Saved, check_format};
 use bellwether_world::{
     harness::Key,
@@ -53,8 +53,9 @@ pub(in crate::corpus) fn entry(key: &Key, table: &CallTable, sequence: &Sequence
     let calls = calls_of(table, sequence);
     let calls: Vec<String> = calls.as_array().into_iter().flatten().map(|call| format!("    {call}")).collect();
     let (contract, file) = (json!(key.name), json!(key.file));
+    let format = if sequence.has_returned_words() { ENTRY_FORMAT_WITH_RETURNED_WORDS } else { ENTRY_FORMAT };
     format!(
-        "{{\n  \"format\": {ENTRY_FORMAT},\n  \"contract\": {contract},\n  \"file\": {file},\n  \"sequence\": [\n{}\n  ]\n}}\n",
+        "{{\n  \"format\": {format},\n  \"contract\": {contract},\n  \"file\": {file},\n  \"sequence\": [\n{}\n  ]\n}}\n",
         calls.join(",\n")
     )
 }

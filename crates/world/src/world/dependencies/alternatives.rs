@@ -6,6 +6,7 @@
 
 mod extensions;
 mod forced_ether;
+mod spares;
 mod substitutes;
 
 use super::{Choice, Dependencies, candidates, counted, interface};
@@ -116,6 +117,7 @@ impl Alternatives {
             this.add_extensions(choice);
         }
         this.all.expect_proxied(declared, choice);
+        this.all.add_spares(choice);
         this
     }
 

@@ -50,6 +50,10 @@ impl Stage for Prerequisites {
         !self.is_done && cx.index == 0 && cx.clock >= START + share * self.spent
     }
 
+    fn share(&self) -> Option<u64> {
+        Some(2)
+    }
+
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
         let (harness, left) = (&cx.session.harness, budget.left());
         let applies = harness.kind() == HarnessKind::Contract

@@ -1,13 +1,13 @@
 //! Decides whether a world needs an instance that forces ether into accounts.
 
+use crate::world::assertions::own_assertions;
 use bellwether_evm::code::{Programs, Stage};
 use bellwether_source::{
-    compile::{Build, ContractId, NodeKind, Semantics, SourceRange},
+    compile::{Build, ContractId, Semantics, SourceRange},
     spec::hook,
 };
 use bellwether_syntax::{Syntax, Tree};
 use revm::bytecode::opcode::{BALANCE, SELFBALANCE};
-use std::collections::BTreeSet;
 
 /// Whether a contract reads an ether balance, and has an annotation or an `assert` that more ether may break.
 pub(super) fn may_break_a_check(build: &Build, programs: &Programs, contract: ContractId) -> bool {
@@ -30,14 +30,8 @@ pub(super) fn may_break_a_check(build: &Build, programs: &Programs, contract: Co
         carriers.contains(&function)
             || semantics.references(function).iter().any(|used| carriers.contains(&used.definition))
     };
-    let compiled = BTreeSet::from_iter(instructions.iter().filter_map(|instruction| own_range(instruction.pc)));
-    BTreeSet::from_iter(compiled.iter().map(|(source, _)| *source)).into_iter().any(|source| {
-        let assertions = build.source(source).ast.nodes.iter().filter(|node| node.kind == NodeKind::Assert);
-        assertions
-            .filter(|node| compiled.iter().any(|(file, span)| *file == source && node.span.contains(*span)))
-            .map(|node| semantics.at((source, node.span)))
-            .any(|assertion| sees_balance(assertion) && !is_lower_bound(assertion))
-    })
+    let mut assertions = own_assertions(build, program).into_iter().map(|range| semantics.at(range));
+    assertions.any(|assertion| sees_balance(assertion) && !is_lower_bound(assertion))
 }
 
 /// The definitions through which a balance reaches other functions: the function that reads it, and the variable that it is

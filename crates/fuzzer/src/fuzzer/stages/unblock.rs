@@ -1,0 +1,221 @@
+//! Searches for the first successful call of each function. Those that a check needs come first, and each gets less and
+//! less while its calls get no further.
+
+use super::{
+    indirect::{forwarded, routed},
+    stage::Stage,
+};
+use crate::fuzzer::{budget::TransactionBudget, chain::Chain, context::Context};
+use bellwether_evm::evm::Executor;
+use bellwether_repair::{Blocked, Goal, Path, Place};
+use bellwether_world::input::{CallId, Choice, EnvStep, Field, InstanceId, Transaction, Type};
+use rand::{
+    RngExt,
+    seq::{IndexedMutRandom, IteratorRandom},
+};
+
+/// The nesting of the writers before a function's first success. Heuristic.
+const DEPTH: u32 = 3;
+/// The least transactions of one turn, so that a function which reverts at once gets its share too. Heuristic.
+const TURN: u64 = 8;
+/// The fruitless transactions after which a function gets half its share. Heuristic.
+const PATIENCE: u64 = 256;
+/// The largest share of all transactions, per mille. Heuristic.
+const MAX_SHARE: u64 = 400;
+/// The transactions that other stages get first, and the most that the stage saves up. Heuristic.
+const START: u64 = 64;
+
+pub(super) struct Unblock {
+    /// The main instance's functions that have not succeeded with an effect. Dependencies have their own sessions.
+    blocked: Vec<BlockedFunction>,
+    /// Its share that is left, in thousandths of a transaction.
+    credit: i64,
+}
+
+struct BlockedFunction {
+    call: CallId,
+    importance: u64,
+    /// The transactions since a call last got further.
+    spent: u64,
+}
+
+impl Unblock {
+    pub(super) fn of(cx: &Context) -> Self {
+        let harness = &cx.session.harness;
+        let calls = &harness.calls;
+        let mut blocked = Vec::new();
+        for &call in calls.calls().iter().filter(|call| call.target == InstanceId::MAIN) {
+            if calls.property(call).is_some() || calls.has_handlers() {
+                continue;
+            }
+            let is_in_setup = harness.setup.steps().iter().any(|step| step.call_id() == call);
+            let importance = match (cx.frontier.checked_functions.contains(&call), calls.can_change_state(call)) {
+                _ if is_in_setup => 1,
+                (true, _) => 16,
+                (false, true) => 4,
+                (false, false) => 1,
+            };
+            blocked.push(BlockedFunction { call, importance, spent: 0 });
+        }
+        Self { blocked, credit: 0 }
+    }
+}
+
+impl Stage for Unblock {
+    fn is_due(&mut self, cx: &mut Context) -> bool {
+        let count = self.blocked.len();
+        self.blocked.retain(|function| is_blocked(cx, function.call));
+        if self.blocked.len() < count {
+            // The others may have waited for that function's writes.
+            for function in &mut self.blocked {
+                function.spent = function.spent.min(PATIENCE);
+            }
+        }
+        !self.blocked.is_empty() && self.credit > 0 && cx.clock >= START
+    }
+
+    fn share(&self) -> Option<u64> {
+        Some(4)
+    }
+
+    fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
+        let Ok(function) = self.blocked.choose_weighted_mut(&mut cx.rng, BlockedFunction::weight) else { return };
+        let progress = cx.successes.progress(function.call);
+        let left = budget.left();
+        while left - budget.left() < TURN && !budget.is_spent() && is_blocked(cx, function.call) {
+            let start = cx.state_to_extend();
+            let mut chain = Chain::new(cx, executor, budget, start);
+            if attempt(&mut chain, function.call).is_some_and(|blocked| lacks_writer(cx, &blocked)) {
+                function.spent += PATIENCE;
+            }
+        }
+        // Some functions never write.
+        let factor = if cx.successes.has(function.call) { 4 } else { 1 };
+        function.spent += factor * (left - budget.left());
+        if cx.successes.progress(function.call) > progress {
+            function.spent /= 4;
+        }
+        // The project's tests show how most functions succeed.
+        let has_tests = cx.session.harness.has_fixed_setup() || cx.session.has_other_world();
+        let price = if has_tests { 4_000 } else { 1_000 };
+        self.credit -= price * (left - budget.left()) as i64;
+    }
+
+    fn count(&mut self, transactions: u64) {
+        let share = self.blocked.iter().map(BlockedFunction::weight).sum::<u64>().min(MAX_SHARE);
+        self.credit = (self.credit + (share * transactions) as i64).min(1_000 * START as i64);
+    }
+}
+
+impl BlockedFunction {
+    /// Its share of all transactions, per mille.
+    fn weight(&self) -> u64 {
+        1 + 32 * self.importance * PATIENCE / (PATIENCE + self.spent)
+    }
+}
+
+/// A call that succeeds and changes nothing may have gone around the guards, as an empty batch does.
+fn is_blocked(cx: &Context, function: CallId) -> bool {
+    let has_guard = cx.generator.calls.can_change_state(function) && cx.successes.furthest(function).is_some();
+    !cx.successes.has(function) || has_guard
+}
+
+/// Whether a guard reads only variables that neither the setup nor any known call writes.
+fn lacks_writer(cx: &Context, blocked: &Blocked) -> bool {
+    let is_written =
+        |place: &Place| cx.examples.has_writer(place.variable) || !cx.guards.setup.of(place.variable).is_empty();
+    !blocked.places.is_empty() && !blocked.places.iter().any(is_written)
+}
+
+/// Tries one way to get a call through. Returns where it was blocked at first.
+fn attempt(chain: &mut Chain<'_, '_>, function: CallId) -> Option<Box<Blocked>> {
+    let call = first_call(chain, function);
+    let blocked = chain.call(call.clone(), &Path::default(), &[]).err()?;
+    // The wait that it has gained may be wrong after other calls.
+    let call = Transaction { env: call.env, ..blocked.call.clone() };
+    let tried = match chain.cx.rng.random_range(0..6_u32) {
+        1..4 if blocked.codeless.is_some() => with_an_instance(chain, &call, &blocked),
+        0 | 1 => in_another_setup(chain, &call, &blocked),
+        2 => after_a_writer(chain, &call, &blocked),
+        3 if blocked.keys.contains(&Field::Sender) || blocked.places.is_empty() => {
+            through_another_function(chain, &call)
+        }
+        _ => None,
+    };
+    if tried.is_none() {
+        chain.achieve(call, &Path::default(), &[], DEPTH);
+    }
+    Some(blocked)
+}
+
+/// A new call or the one that got furthest, related to the chain's state. This may move the chain.
+fn first_call(chain: &mut Chain<'_, '_>, function: CallId) -> Transaction {
+    let cx = &mut *chain.cx;
+    let mut call = match (cx.successes.furthest(function), cx.rng.random_range(0..8_u32)) {
+        (Some(furthest), 0 | 1) => {
+            chain.state = furthest.state.clone();
+            return cx.again(furthest.transaction.clone());
+        }
+        (Some(furthest), 2) => {
+            chain.state = furthest.state.clone();
+            cx.again(furthest.transaction.clone())
+        }
+        (Some(furthest), 3 | 4) => cx.again(furthest.transaction.clone()),
+        (_, 5) => {
+            let sender = cx.generator.transaction(&mut cx.rng, function).sender;
+            cx.generator.modest_call(function, sender)
+        }
+        _ => Transaction { env: EnvStep::default(), ..cx.generator.transaction(&mut cx.rng, function) },
+    };
+    match cx.rng.random_range(0..8_u32) {
+        0 => {}
+        1 | 2 => chain.vary(&mut call),
+        3..6 => chain.follow_last_step(&mut call),
+        _ => cx.reuse_arguments(&chain.state, &mut call),
+    }
+    call
+}
+
+fn through_another_function(chain: &mut Chain<'_, '_>, call: &Transaction) -> Option<()> {
+    let outer = if chain.cx.rng.random() {
+        routed(chain.cx, call)?
+    } else {
+        let (state, outer) = forwarded(chain.cx, call)?;
+        chain.state = state;
+        outer
+    };
+    chain.achieve(outer, &Path::default(), &[], DEPTH - 1);
+    Some(())
+}
+
+fn in_another_setup(chain: &mut Chain<'_, '_>, call: &Transaction, blocked: &Blocked) -> Option<()> {
+    let root = chain.change_setup(call, &blocked.places, Goal::LastCheck)?;
+    if chain.achieve(call.clone(), &Path::default(), &[], DEPTH) {
+        chain.cx.keep_root(root.clone());
+        chain.cx.setups.repaired = Some(root);
+    }
+    Some(())
+}
+
+/// Goes on from the state that a writer left. Here it may be too late for that writer, as for a deposit after a deadline.
+fn after_a_writer(chain: &mut Chain<'_, '_>, call: &Transaction, blocked: &Blocked) -> Option<()> {
+    let place = chain.writable(&blocked.places)?;
+    chain.state = chain.writer_of(place)?.after;
+    let call = chain.reading_last_write(place, call);
+    chain.achieve(call, &Path::default(), &[], DEPTH);
+    Some(())
+}
+
+/// Passes a contract in place of an account that it called in vain. It may first have to be registered.
+fn with_an_instance(chain: &mut Chain<'_, '_>, call: &Transaction, blocked: &Blocked) -> Option<()> {
+    let Context { generator, rng, .. } = &mut *chain.cx;
+    let codeless = blocked.codeless?.into_word();
+    let is_codeless =
+        |choice: &Choice<'_>| choice.ty.is_some_and(Type::is_address) && choice.word.to_be_bytes() == codeless.0;
+    let field = call.choices(&generator.calls).into_iter().filter(is_codeless).choose(rng)?.field;
+    let (_, instance) = generator.calls.deployed().filter(|(id, _)| *id != call.call.target).choose(rng)?;
+    let mut call = call.clone();
+    generator.set_word(&mut call, &field, instance.address.into_word().into());
+    chain.achieve(call, &Path::default(), &[field], DEPTH);
+    Some(())
+}

@@ -1,0 +1,84 @@
+//! The fixes that change more than a word: a hashed string, the format of `bytes`, and the length of arrays.
+
+use super::{
+    runner::{Runner, RunnerParts},
+    trace::{Goal, Trace},
+};
+use bellwether_evm::evm::{Observation, signatures::has_placeholder};
+use bellwether_world::input::{CallTable, Transaction, Value, replace_text, text_of};
+use rand::seq::IndexedRandom;
+
+/// The hashes before a revert that may belong to its condition. Heuristic.
+const LAST_HASHES: usize = 4;
+/// The length to which unknown bytes are padded: a selector and eight words. Heuristic.
+const CALLDATA_LENGTH: usize = 4 + 8 * 32;
+/// The nodes that an inversion may evaluate. Heuristic.
+const WORK: usize = 4_000;
+
+/// The preimages of a run's last hashes. Those of two words are left out, since they address mappings.
+pub(super) fn hashed_texts(observation: &Observation) -> Vec<Vec<u8>> {
+    let last = observation.preimages.iter().rev().take(LAST_HASHES);
+    last.filter(|preimage| preimage.bytes.len() != 64).map(|preimage| preimage.bytes.to_vec()).collect()
+}
+
+/// Strings are compared by their hashes. Replaces one that the call hashed by another text that it hashed.
+pub(super) fn with_hashed_text(parts: RunnerParts<'_>, call: &Transaction, hashed: &[Vec<u8>]) -> Option<Transaction> {
+    if hashed.len() < 2 {
+        return None;
+    }
+    let calls = &parts.generator.calls;
+    let passed = texts(call, calls);
+    let old = hashed.iter().find(|text| passed.contains(text))?;
+    let new = *Vec::from_iter(hashed.iter().filter(|text| !passed.contains(text))).choose(parts.rng)?;
+    let chosen = *Vec::from_iter((0..passed.len()).filter(|index| passed[*index] == *old)).choose(parts.rng)?;
+    let mut fixed = call.clone();
+    let mut index = 0;
+    fixed.edit_texts(calls, &mut |text| {
+        if index == chosen {
+            replace_text(text, old, new);
+        }
+        index += 1;
+    });
+    Some(fixed)
+}
+
+fn texts(call: &Transaction, calls: &CallTable) -> Vec<Vec<u8>> {
+    let mut texts = Vec::new();
+    call.clone().edit_texts(calls, &mut |text| texts.extend(text_of(text).map(<[u8]>::to_vec)));
+    texts
+}
+
+/// Makes signatures and payloads well-formed. Bytes of an unknown format get the shape of calldata, whose words can be solved for.
+pub(super) fn with_well_formed_bytes(runner: &mut impl Runner, call: &Transaction, goal: Goal) -> Option<Transaction> {
+    let RunnerParts { generator, rng, .. } = runner.parts();
+    let mut fixed = call.clone();
+    if generator.calls.signs && !call.is_signed(&generator.calls) {
+        fixed.sign_plainly(&generator.calls);
+    }
+    generator.fill_payloads(rng, call.call, &mut fixed.arguments);
+    if fixed != *call {
+        return Some(fixed);
+    }
+    fixed.edit_texts(&generator.calls, &mut |text| match text {
+        Value::Bytes(bytes) if !has_placeholder(bytes) => bytes.resize(CALLDATA_LENGTH, 0),
+        _ => {}
+    });
+    if fixed == *call || !runner.pay_for_trace() {
+        return None;
+    }
+    let RunnerParts { harness, executor, generator, rng, state, .. } = runner.parts();
+    let trace = Trace::of_call(harness, executor, state, &fixed);
+    trace.solve(goal, std::slice::from_mut(&mut fixed), generator, rng, WORK).then_some(fixed)
+}
+
+/// The call with the length of an array solved for a goal.
+pub fn with_solved_length(runner: &mut impl Runner, call: &Transaction, goal: Goal) -> Option<Transaction> {
+    if call.arguments.iter().all(|argument| argument.as_array().is_none()) || !runner.pay_for_trace() {
+        return None;
+    }
+    let RunnerParts { harness, executor, generator, rng, state, .. } = runner.parts();
+    let (index, length) = Trace::of_lengths(harness, executor, state, call).solve_length(goal)?;
+    let mut fixed = call.clone();
+    generator.resize_arrays(rng, &mut fixed, index, length);
+    Some(fixed)
+}
