@@ -190,3 +190,17 @@ fn a_refund_from_deposits_for_other_ids_is_theft() {
 fn a_deposit_refunded_once_is_no_theft() {
     thefts(&tools("require(tools[id].lent);"), expect![[""]]);
 }
+
+#[test]
+fn a_deposit_of_weth_for_another_account_hands_no_claim_over() {
+    let source = "interface IWETH { function transferFrom(address, address, uint) external returns (bool); function withdraw(uint) external; }
+        contract A {
+            IWETH weth; mapping(address => uint) locked;
+            constructor(IWETH given) { weth = given; }
+            receive() external payable {}
+            function lockFor(uint amount, address to) external {
+                weth.transferFrom(msg.sender, address(this), amount); weth.withdraw(amount); locked[to] += amount; }
+            function withdraw() external { uint amount = locked[msg.sender]; locked[msg.sender] = 0; payable(msg.sender).transfer(amount); }
+        }";
+    assert_eq!(told::findings(&mut Sandbox::single(source)), "");
+}

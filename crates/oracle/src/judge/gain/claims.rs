@@ -206,7 +206,10 @@ pub(crate) fn handed_over(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
         // The holder is debited but pays nothing. An owner that awards a prize is not debited.
         let passed =
             lab.runner.run(&run.records[at - 1].scenario()).filter(|it| account_storage::is_debited(holder, it))?;
-        let is_free = !lab.runner.ledger(passed.last()).change(asset, holder).is_negative();
+        let ledger = lab.runner.ledger(passed.last());
+        // A token that does not go to the heir buys it a new position, as a deposit of WETH does for ether.
+        let buys_position = spent(ledger, holder).is_some_and(|(token, _)| !ledger.change(token, heir).is_positive());
+        let is_free = !ledger.change(asset, holder).is_negative() && !buys_position;
         let is_chosen = numbers(table, second)
             .iter()
             .chain(&numbers(table, handover))
