@@ -48,7 +48,8 @@ fn texts(call: &Transaction, calls: &CallTable) -> Vec<Vec<u8>> {
     texts
 }
 
-/// Makes signatures and payloads well-formed. Bytes of an unknown format get the shape of calldata, whose words can be solved for.
+/// Makes signatures and payloads well-formed. Bytes of an unknown format get the shape of calldata, whose words
+/// can be solved for.
 pub(super) fn with_well_formed_bytes(runner: &mut impl Runner, call: &Transaction, goal: Goal) -> Option<Transaction> {
     let RunnerParts { generator, rng, .. } = runner.parts();
     let mut fixed = call.clone();

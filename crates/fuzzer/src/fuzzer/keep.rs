@@ -135,11 +135,12 @@ impl Context {
             [&state.snapshot, &snapshot],
         );
         let meter = &self.session.meter;
-        let is_miswired = self.passes_account_for_contract(&transaction) || self.replaces_implementation(state, writes);
+        let breaks_world =
+            self.passes_account_for_contract(&transaction) || self.replaces_implementation(state, writes);
         let mut next = State::after(state, transaction, keys, snapshot, meter).with_step(step, meter);
-        next.is_impossible |= is_miswired;
+        next.is_impossible |= breaks_world;
         let next = Arc::new(next);
-        if !is_miswired {
+        if !breaks_world {
             for variable in self.examples.add(&next, &self.generator.calls, &mut self.rng) {
                 self.frontier.wake(variable);
             }

@@ -16,7 +16,8 @@ use bellwether_search::tuning::SearchParameters;
 use bellwether_world::input::Sequence;
 use std::sync::{Arc, atomic::Ordering};
 
-/// A contract gets this many times the work of its bases and of the old versions that it extends, whose code it runs too. Heuristic.
+/// A contract gets this many times the work of its bases and of the old versions that it extends, whose code it
+/// runs too. Heuristic.
 const BASE_ROUNDS: u64 = 8;
 /// The world of a project's tests gets this many times the work of the inferred one. Heuristic.
 const GUESS_ROUNDS: u64 = 3;

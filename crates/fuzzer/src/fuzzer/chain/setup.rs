@@ -73,7 +73,8 @@ impl Chain<'_, '_> {
         self.repeat_all(&steps);
     }
 
-    /// The numbers of the setup from which a goal's condition is computed. A trace of the setup shows them, and is seldom repeated.
+    /// The numbers of the setup from which a goal's condition is computed. A trace of the setup shows them, and is
+    /// seldom repeated.
     fn deciding_numbers(&mut self, reader: &Transaction, places: &[Place], goal: Goal) -> Vec<(CallId, Field)> {
         let key = (reader.call, goal, places.first().map(|place| place.variable));
         if let Some(known) = self.cx.setups.deciding_numbers.get(&key)

@@ -19,7 +19,8 @@ use std::sync::Arc;
 
 /// The transactions before the first attempt, in which functions get their first successes. Heuristic.
 const START: u64 = 1_000;
-/// The stage gets one transaction in 64, and more of the first `EARLY`: a quarter with annotations, or else a sixteenth. Heuristic.
+/// The stage gets one transaction in 64, and more of the first `EARLY`: a quarter with annotations, or else a
+/// sixteenth. Heuristic.
 const EARLY: u64 = 16_000;
 /// The minimum cost of an attempt, in transactions.
 const LEAST: u64 = 8;

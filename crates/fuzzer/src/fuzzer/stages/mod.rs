@@ -1,4 +1,4 @@
-//! The [`Stages`] of the fuzzing loop, in one table. Each step goes to the first stage that is due, or else to one drawn by weight.
+//! The [`Stages`] of the fuzzing loop, in one table. Each step goes to a stage that is due, or else to one drawn by weight.
 //! In a test contract, tests that have not run yet go before the table.
 
 mod answer;
@@ -52,6 +52,8 @@ pub(super) const UNIT_TESTS: &str = "unit-tests";
 const DRAWN_SHARE: u64 = 6;
 /// The transactions after which the drawn stages get their share. Heuristic.
 const MAX_WAIT: u64 = 256;
+/// The units of a lead for one transaction. Every share divides it.
+const LEAD_UNITS: u64 = 60;
 
 /// The stages of one fuzzer.
 pub(super) struct Stages {
@@ -124,7 +126,7 @@ impl Stages {
         {
             let least = *self.leads.entry(name).or_default();
             for (other, lead) in &mut self.leads {
-                *lead = if other == name { 60 * spent.max(1) / share } else { lead.saturating_sub(least) };
+                *lead = if other == name { LEAD_UNITS * spent.max(1) / share } else { lead.saturating_sub(least) };
             }
         }
         self.waited = match due {

@@ -8,7 +8,8 @@ use bellwether_evm::evm::Executor;
 
 /// One way to spend transactions. A stage implements either `is_due` or `weight`.
 pub(super) trait Stage: Send + Sync {
-    /// Whether this stage runs next. Called once per step, unless an earlier stage in the table is due.
+    /// Whether this stage runs next. Called once per step, unless an earlier stage in the table is due
+    /// and cannot wait.
     fn is_due(&mut self, _: &mut Context) -> bool {
         false
     }
