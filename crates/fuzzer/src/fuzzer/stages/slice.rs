@@ -29,7 +29,7 @@ pub(super) fn explore(chain: &mut Chain<'_, '_>, evaluation: &Evaluation) {
     }
     match chain.cx.rng.random_range(0..8_u32) {
         0 if chain.change_setup(&evaluation.call, &evaluation.reads, Goal::LastCheck).is_some() => {
-            evaluate(chain, evaluation)
+            evaluate(chain, evaluation);
         }
         1 => {
             chain.leave_test_steps();
