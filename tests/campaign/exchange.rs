@@ -168,8 +168,10 @@ fn malformed_records_are_rejected() {
         with(&|calls| last(calls, "delay_seconds", json!(u64::MAX))),
         with(&|calls| last(calls, "value", json!(format!("0x{}", "f".repeat(64))))),
         with(&|calls| {
-            let call = calls.last().unwrap().clone();
-            calls.extend(vec![call; 1_200]);
+            // Longer than a loop may be, and without the optional calldata still small enough for a record.
+            let mut call = calls.last().unwrap().clone();
+            call.as_object_mut().unwrap().remove("calldata");
+            calls.extend(vec![call; 1_102]);
         }),
         with(&|calls| {
             let deployment = calls[0].clone();
