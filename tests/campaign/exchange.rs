@@ -168,9 +168,11 @@ fn malformed_records_are_rejected() {
         with(&|calls| last(calls, "delay_seconds", json!(u64::MAX))),
         with(&|calls| last(calls, "value", json!(format!("0x{}", "f".repeat(64))))),
         with(&|calls| {
-            // Longer than a loop may be, and without the optional calldata still small enough for a record.
+            // Longer than a loop may be, and without arguments still small enough for a record.
             let mut call = calls.last().unwrap().clone();
-            call.as_object_mut().unwrap().remove("calldata");
+            call["function"] = json!("check()");
+            call["args"] = json!([]);
+            call["value"] = json!("0");
             calls.extend(vec![call; 1_102]);
         }),
         with(&|calls| {
