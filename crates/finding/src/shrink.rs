@@ -24,8 +24,7 @@ mod together;
 
 use super::loops::Loop;
 use attempt::{Attempt, MAX_TRIES};
-use bellwether_repair::SequenceRepair;
-use bellwether_world::{harness::Harness, input::Sequence};
+use bellwether_world::{harness::Harness, input::Sequence, repair::SequenceRepair};
 use passes::ShrinkUnit;
 pub(super) use repeats::merged_repeats;
 use rounds::{long_loop, resized};

@@ -155,7 +155,7 @@ tuning! {
     secant_steps: usize = 6;
     /// The number of input words for which a curve is fitted to solve an equality.
     fitted_words: usize = 3;
-    /// The number of transactions kept as writers of a slot, one per function.
+    /// The number of writers that are tried for a required storage value.
     writers_per_slot: usize = 4;
     /// The maximum repeats of a writer that keeps moving a slot towards its target value.
     writer_repeats: usize = 16;

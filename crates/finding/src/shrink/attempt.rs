@@ -3,14 +3,13 @@
 use super::caller::Caller;
 use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::DEFAULT_SENDER;
-use bellwether_repair::SequenceRepair;
-use bellwether_world::input::print::FEW_FIELDS;
 use bellwether_world::{
     harness::{Harness, HarnessKind},
     input::{
         BlockWords, CallId, Callback, CallbackAction, EnvStep, Field, FunctionKind, Position, Sequence, Shape,
-        Transaction, Type, Value, ValuePart, set_word, words,
+        Transaction, Type, Value, ValuePart, print::FEW_FIELDS, set_word, words,
     },
+    repair::SequenceRepair,
     world::World,
 };
 use std::collections::BTreeSet;

@@ -8,12 +8,8 @@ use super::{
 };
 use crate::session::{Session, call_records::CallRecords};
 use alloy_primitives::{Address, U256, map::HashSet};
-use bellwether_evm::{
-    evm::signatures::SIGNERS,
-    evm::{Executor, spread},
-};
+use bellwether_evm::evm::{Executor, signatures::SIGNERS, spread};
 use bellwether_oracle::oracle::OracleSet;
-use bellwether_repair::Guards;
 use bellwether_search::{
     corpus::{LocalCorpus, Shared, State},
     search::{PackedSlots, Search},
@@ -25,6 +21,7 @@ use bellwether_search::{
 use bellwether_world::{
     harness::{Harness, HarnessKind},
     input::{Generator, Setup, Transaction},
+    repair::Guards,
     world::{INITIAL_BALANCE, World},
 };
 use rand::RngExt;

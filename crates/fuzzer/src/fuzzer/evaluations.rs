@@ -5,10 +5,12 @@
 use super::{cost::USUAL_GAS, feedback::Facts};
 use alloy_primitives::map::HashSet;
 use bellwether_evm::evm::{CheckResult, Edge, Executor};
-use bellwether_repair::{KnownCall, Place};
 use bellwether_search::corpus::State;
 use bellwether_source::spec::{AnnotationId, Kind};
-use bellwether_world::input::Transaction;
+use bellwether_world::{
+    input::Transaction,
+    repair::{KnownCall, Place},
+};
 use rand::{Rng, seq::IndexedMutRandom};
 use std::{
     hash::{DefaultHasher, Hash, Hasher},

@@ -6,9 +6,11 @@ use alloy_primitives::{
     map::{HashMap, HashSet},
 };
 use bellwether_evm::evm::spread;
-use bellwether_repair::{KnownCall, Place, Variable};
 use bellwether_search::corpus::State;
-use bellwether_world::input::{CallId, CallTable, Field, Transaction};
+use bellwether_world::{
+    input::{CallId, CallTable, Field, Transaction},
+    repair::{KnownCall, Place, Variable},
+};
 use rand::{
     Rng, RngExt,
     seq::{IndexedRandom, IteratorRandom},
@@ -45,6 +47,8 @@ pub(super) struct Examples {
     /// The variables that some step has not only written, but changed.
     changed: HashSet<Variable>,
     changed_by: HashSet<(CallId, Variable)>,
+    /// The variables in which some branch needs another value.
+    requested: Vec<Variable>,
     /// How often in a row each function has failed as a writer.
     failures: HashMap<CallId, u32>,
     /// How a function writes a variable for a sender, once an example has been traced.
@@ -116,6 +120,17 @@ impl Examples {
     /// An example of a function that is `wanted`. Each is as likely as any other, however seldom it succeeds.
     pub(super) fn any(&self, wanted: impl Fn(CallId) -> bool, rng: &mut impl Rng) -> Option<Example> {
         self.of(self.by_function.keys().copied().filter(|function| wanted(*function)).choose(rng)?, rng)
+    }
+
+    pub(super) fn request(&mut self, variable: Variable) {
+        if self.has_writer(variable) && !self.requested.contains(&variable) {
+            self.requested.push(variable);
+        }
+    }
+
+    /// A writer of a variable that was requested.
+    pub(super) fn requested_writer(&self, rng: &mut impl Rng) -> Option<Example> {
+        self.writer_of(*self.requested.choose(rng)?, rng)
     }
 
     pub(super) fn has_writer(&self, variable: Variable) -> bool {

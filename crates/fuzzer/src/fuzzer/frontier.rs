@@ -17,12 +17,14 @@ use alloy_primitives::{
 };
 use bellwether_evm::evm::{Edge, Observation, spread};
 use bellwether_oracle::oracle::Violation;
-use bellwether_repair::{Distance, Goal, Path, Place, Variable};
 use bellwether_search::{
     corpus::{Objective, State},
     search::TargetDistance,
 };
-use bellwether_world::input::{CallId, InstanceId, PropertyKind, Transaction};
+use bellwether_world::{
+    input::{CallId, InstanceId, PropertyKind, Transaction},
+    repair::{Distance, Goal, Path, Place, Variable},
+};
 use rand::{Rng, RngExt, seq::IndexedRandom};
 use std::sync::Arc;
 

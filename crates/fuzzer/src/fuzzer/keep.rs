@@ -8,13 +8,13 @@ use super::{
 };
 use alloy_primitives::U256;
 use bellwether_evm::evm::{Executor, Outcome, SlotWrite, Status};
-use bellwether_repair::KnownCall;
 use bellwether_search::{
     corpus::{Entry, Keys, PathInfo, Shared, State},
     search::KeepState,
 };
 use bellwether_world::{
     input::{Origin, Transaction, Type},
+    repair::KnownCall,
     world::is_deployer,
 };
 use rand::RngExt;
@@ -117,7 +117,6 @@ impl Context {
         let is_new = !new_words.is_empty()
             || (new_path
                 && state.snapshot.differs_at(&snapshot, writes.iter().map(|write| (write.address, write.slot))));
-        self.search.writers.record(&mut self.rng, state, &transaction, &snapshot, writes);
         if is_new && self.session.techniques.dictionary {
             self.learn_words(writes);
         }

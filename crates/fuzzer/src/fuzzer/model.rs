@@ -101,7 +101,7 @@ impl Fuzzer {
         self.cx.migrate_to(session);
     }
 
-    /// Switches off a stage, or `inversion`, `mapping-writers` or `repayment`, for an ablation. Other names are ignored.
+    /// Switches off a stage, or `inversion` or `repayment`, for an ablation. Other names are ignored.
     #[must_use]
     pub fn without(mut self, stage: &str) -> Self {
         self.stages.remove(stage);

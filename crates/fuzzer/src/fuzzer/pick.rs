@@ -36,15 +36,12 @@ impl Context {
 
     /// A state-changing call: either newly generated, or a mutation of a corpus call, preferably a successful call.
     pub(super) fn state_changing(&mut self) -> Option<Transaction> {
-        if !self.search.requested.is_empty() && self.rng.random_range(0..3_u32) == 0 {
-            // Writers of requested slots come first.
-            let at = self.rng.random_range(0..self.search.requested.len());
-            let writers = self.search.requested.iter().nth(at).map(|slot| self.search.writers.of(slot));
-            if let Some(writer) = writers.and_then(|writers| writers.choose(&mut self.rng)) {
-                let mut transaction = self.again(writer.transaction().clone());
-                self.generator.mutate_transaction(&mut self.rng, &mut transaction);
-                return Some(transaction);
-            }
+        if let Some(writer) = self.examples.requested_writer(&mut self.rng)
+            && self.rng.random_ratio(1, 3)
+        {
+            let mut transaction = self.again(writer.step.call.clone());
+            self.generator.mutate_transaction(&mut self.rng, &mut transaction);
+            return Some(transaction);
         }
         if !self.corpus.entries.is_empty() && self.rng.random_range(0..3_u32) == 0 {
             let at = self.rng.random_range(0..self.corpus.entries.len());

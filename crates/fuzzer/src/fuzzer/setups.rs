@@ -1,11 +1,11 @@
 //! [`Setups`] counts a fuzzer's work on deployments, and keeps the states that later setups resume from.
 
 use alloy_primitives::{Address, B256, map::HashMap};
-use bellwether_repair::{Goal, Variable};
 use bellwether_search::corpus::State;
 use bellwether_world::{
     harness::Checkpoints,
     input::{CallId, Field, InstanceId},
+    repair::{Goal, Variable},
 };
 use std::sync::Arc;
 

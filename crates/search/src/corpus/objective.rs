@@ -29,7 +29,7 @@ pub enum Objective {
         /// The byte offset of the SSTORE.
         pc: u32,
     },
-    /// Leave a word in a storage slot.
+    /// Leave a word in a storage slot. No entry misses this objective, so the search never takes it up.
     StorageValue {
         /// The account that owns the slot.
         address: Address,

@@ -5,8 +5,10 @@ use super::{
     memory::{self, MemoryAccount, MemoryCharge},
 };
 use bellwether_evm::evm::Snapshot;
-use bellwether_repair::KnownCall;
-use bellwether_world::input::{Sequence, Setup, Transaction};
+use bellwether_world::{
+    input::{Sequence, Setup, Transaction},
+    repair::KnownCall,
+};
 use std::sync::Arc;
 
 /// A state of the chain, and the sequence that reached it.

@@ -11,7 +11,7 @@ use super::{
     runner::Runner,
     variable::Assignment,
 };
-use crate::corpus::{Objective, State};
+use crate::corpus::State;
 use alloy_primitives::{Address, U256, map::HashSet};
 use bellwether_analysis::solve::{Relation, WorkBudget};
 use bellwether_evm::evm::Observation;
@@ -35,16 +35,8 @@ pub fn attempt(runner: &mut impl Runner, candidate: Candidate) -> Reached {
     search.budget = WorkBudget::transactions(most);
     let starts_elsewhere = reactivated_in.is_some();
     let state = reactivated_in.unwrap_or_else(|| entry.state.clone());
-    let mut search = ObjectiveSearch {
-        runner,
-        state,
-        objective,
-        attempt,
-        storage_depth: tuning.storage_depth,
-        tuning,
-        alternative: None,
-        prefix_failed: false,
-    };
+    let mut search =
+        ObjectiveSearch { runner, state, objective, attempt, tuning, alternative: None, prefix_failed: false };
     let reached = if starts_elsewhere { search.reach(&entry.transaction) } else { search.go(&entry.transaction) };
     let Search { queue, budget, .. } = runner.parts().search;
     match reached {
@@ -75,7 +67,7 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
 
     /// Searches for a variant of `transaction` that reaches the objective, from the current state or another reachable
     /// state.
-    pub(super) fn reach(&mut self, transaction: &Transaction) -> Reached {
+    fn reach(&mut self, transaction: &Transaction) -> Reached {
         self.try_rounds(transaction).unwrap_or_else(|reached| reached)
     }
 
@@ -84,17 +76,15 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
         let switches: Switches = self.search().switches;
         let mut assignment = Assignment::new(transaction, &self.state);
         // Words of the transaction are searched first, for every objective; other states only in later attempts.
-        let asks = self.attempt > 0 || self.keeps();
+        let asks = self.attempt > 0;
         // After many failed predictions, some attempts use only cheap mutations.
         let predicts =
             switches.prediction && (self.attempt < self.tuning.predicting_attempts || self.runner.parts().rng.random());
         let mut stuck = asks && (predicts || !switches.prediction);
-        let mut closer = None;
+
         for round in 0..self.tuning.attempt_rounds {
             match self.run(&assignment) {
-                Ok(next) => {
-                    closer = closer.or_else(|| next.filter(|next| is_closer(self.objective, &self.state, next)));
-                }
+                Ok(()) => {}
                 Err(Reached::No { .. }) => break,
                 Err(reached) => return Err(reached),
             }
@@ -132,7 +122,7 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
                 continue;
             }
             let mut moving = Vec::new();
-            if asks && switches.aggressive && self.storage_depth > 0 && self.has_other_states(transaction) {
+            if asks && switches.aggressive && self.tuning.storage_depth > 0 && self.has_other_states(transaction) {
                 moving = self.search_storage(&assignment, &constraint, &columns, &reads)?;
                 stuck &= moving.is_empty();
             }
@@ -150,7 +140,7 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
             }
             break;
         }
-        Ok(closer.map_or(Reached::No { stuck }, Reached::Closer))
+        Ok(Reached::No { stuck })
     }
 
     /// Replaces a word of the input that equals one operand of an equality by the other operand.
@@ -171,7 +161,7 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
             }
             assignments.extend(self.same_hash(assignment, from, to));
         }
-        assignments.iter().try_for_each(|changed| self.run(changed).map(drop))
+        assignments.iter().try_for_each(|changed| self.run(changed))
     }
 
     /// Sets one argument equal to another of the same shape: passing an address twice often takes the same path but
@@ -248,11 +238,4 @@ fn slots_read(observation: &Observation, most: usize) -> Vec<(Address, U256)> {
         }
     }
     slots
-}
-
-/// Whether the objective's slot is closer to the wanted value in `after` than in `before`.
-fn is_closer(objective: Objective, before: &State, after: &State) -> bool {
-    let Objective::StorageValue { address, slot, word } = objective else { return false };
-    let distance = |state: &State| state.snapshot.slot(address, slot).abs_diff(word);
-    distance(after) < distance(before)
 }

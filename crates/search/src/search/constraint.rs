@@ -89,9 +89,7 @@ impl PathConstraint {
                 };
                 (write.branches as usize, relation, operands)
             }
-            Objective::StorageValue { word, .. } => {
-                (branches.len(), Relation::Zero, Operands::equal(written(objective, observation)?, word))
-            }
+            Objective::StorageValue { .. } => return None,
         };
         (length <= tuning.max_prefix && length <= branches.len()).then(|| {
             let prefix = branches[..length].to_vec();
@@ -127,10 +125,7 @@ impl PathConstraint {
                 .find(|write| write.branches as usize == length)
                 .map(|write| if self.relation == Relation::NonZero { write.value } else { write.slot })
                 .map(|word| Operands::equal(word, self.operands.right)),
-            Objective::StorageValue { word, .. } => (branches.len() == length)
-                .then(|| written(self.objective, observation))
-                .flatten()
-                .map(|written| Operands::equal(written, word)),
+            Objective::StorageValue { .. } => None,
         }
     }
 
@@ -159,7 +154,7 @@ impl Objective {
                 turns(&observation.branches).any(|turn| (turn.1, turn.2) == (context, edge))
             }
             Self::ArbitraryWrite { program, pc } => proven(observation).any(|write| write == (program, pc)),
-            Self::StorageValue { word, .. } => written(self, observation) == Some(word),
+            Self::StorageValue { .. } => false,
         }
     }
 }
@@ -177,13 +172,6 @@ fn turns(branches: &[Branch]) -> impl Iterator<Item = (usize, Edge, Edge)> {
 /// The words that the SSTORE at `pc` wrote.
 fn writes_at(observation: &Observation, program: ProgramId, pc: u32) -> impl Iterator<Item = &SlotWrite> {
     observation.writes.iter().filter(move |write| write.at == Some((program, pc)))
-}
-
-/// The last word that was written into the objective's slot.
-fn written(objective: Objective, observation: &Observation) -> Option<U256> {
-    let Objective::StorageValue { address, slot, .. } = objective else { return None };
-    let write = observation.writes.iter().rev().find(|write| (write.address, write.slot) == (address, slot));
-    write.map(|write| write.value)
 }
 
 #[cfg(test)]
@@ -330,22 +318,5 @@ mod tests {
             PathConstraint::new(objective, &wrote(SENTINEL_SLOT, 0), 0, &SearchParameters::default()).unwrap();
         assert_eq!((nothing.relation, nothing.required_change()), (Relation::NonZero, Integer::ONE));
         assert_eq!(nothing.evaluate(&wrote(SENTINEL_SLOT, 5)).unwrap().left, U256::from(5));
-    }
-
-    #[test]
-    fn storage_objective_uses_the_last_write() {
-        let objective = Objective::StorageValue { address: Address::ZERO, slot: U256::from(2), word: U256::from(9) };
-        let twice = observation(vec![branch(3, true, 1, 1)], vec![(2, 9), (1, 4), (2, 7)]);
-        assert!(!objective.is_reached(&twice));
-        assert_eq!(
-            PathConstraint::new(objective, &twice, 0, &SearchParameters::default()).unwrap().required_change(),
-            Integer::try_from(2).unwrap()
-        );
-        assert!(objective.is_reached(&observation(vec![], vec![(2, 7), (2, 9)])));
-        assert!(
-            PathConstraint::new(objective, &observation(vec![], vec![(1, 9)]), 0, &SearchParameters::default())
-                .is_none(),
-            "nobody wrote it"
-        );
     }
 }

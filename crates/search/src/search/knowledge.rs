@@ -1,6 +1,6 @@
 //! [`Search`] is the state of the search between two attempts, and its settings.
 
-use super::{approach::Approach, preimages::Preimages, queue::ObjectiveQueue, writers::Writers};
+use super::{approach::Approach, preimages::Preimages, queue::ObjectiveQueue};
 use crate::{corpus::MemoryAccount, tuning::SearchParameters};
 use alloy_primitives::{
     Address, U256,
@@ -8,10 +8,7 @@ use alloy_primitives::{
 };
 use bellwether_analysis::solve::WorkBudget;
 use bellwether_world::input::CallId;
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    sync::Arc,
-};
+use std::{collections::BTreeMap, sync::Arc};
 
 /// The enabled search techniques, taken from the fuzzer's technique switches.
 #[derive(Debug, Clone, Copy)]
@@ -36,12 +33,8 @@ pub struct Search {
     pub queue: ObjectiveQueue,
     /// The smallest branch distances to uncovered edges.
     pub approach: Approach,
-    /// The transactions that changed each slot.
-    pub writers: Writers,
     /// How often each function needed a different state to reach an objective.
     pub demanding: BTreeMap<CallId, u32>,
-    /// The slots in which those functions need a different value.
-    pub requested: BTreeSet<(Address, U256)>,
     pub(super) preimages: Preimages,
     packed: PackedSlots,
     /// The budget that is left to the current attempt.
@@ -61,9 +54,7 @@ impl Search {
         Self {
             queue: ObjectiveQueue::new(tuning.clone()),
             approach: Approach::default(),
-            writers: Writers::new(tuning.clone(), memory.clone()),
             demanding: BTreeMap::new(),
-            requested: BTreeSet::new(),
             preimages: Preimages::new(memory),
             packed,
             budget: WorkBudget::default(),
@@ -78,11 +69,10 @@ impl Search {
     }
 
     /// Drops references to entries and states whose pointers are not in `kept`. If memory use exceeds a lowered limit,
-    /// also clears the writers and preimages, which can be learned again.
+    /// also clears the preimages, which can be learned again.
     pub fn retain(&mut self, kept: &HashSet<usize>, memory: &MemoryAccount) {
         self.queue.retain(kept);
         if memory.is_overcharged() {
-            self.writers.clear();
             self.preimages.clear();
         }
     }

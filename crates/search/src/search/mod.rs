@@ -11,8 +11,8 @@
 //!
 //! The first attempt changes only the transaction. Later ones also make two arguments equal, start from other kept
 //! states, and probe earlier transactions that changed a relevant slot or balance. They also probe storage values on a
-//! scratch state (`storage`, HARVEY's aggressive mode, §V); if that reaches the objective, the slot's known writers
-//! are searched for a call that writes the needed value (`reach`). If none of this affects the difference, the
+//! scratch state (`storage`, HARVEY's aggressive mode, §V); if that reaches the objective, the runner
+//! is asked for a sequence that stores the needed value. If none of this affects the difference, the
 //! setup's arguments are probed, each in a newly deployed world (`setup_words`).
 //!
 //! An attempt has one budget for runs and arithmetic, counted in steps and never in time. Each failure lengthens the
@@ -23,7 +23,6 @@ mod approach;
 mod attempt;
 mod constraint;
 mod eliminate;
-mod entries;
 mod follow;
 mod hashes;
 mod knowledge;
@@ -32,12 +31,10 @@ mod objective_search;
 mod preimages;
 mod probe;
 mod queue;
-mod reach;
 mod runner;
 mod setup_words;
 mod storage;
 mod variable;
-mod writers;
 
 pub use attempt::attempt;
 pub use knowledge::{PackedSlots, Search, Switches};

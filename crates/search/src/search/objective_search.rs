@@ -22,8 +22,6 @@ pub(super) struct ObjectiveSearch<'a, R: Runner> {
     pub(super) objective: Objective,
     /// The number of earlier attempts at the objective.
     pub(super) attempt: u32,
-    /// The remaining recursion depth for searching other states.
-    pub(super) storage_depth: u32,
     /// An assignment that reaches the objective's branch on another path.
     pub(super) alternative: Option<Assignment>,
     /// Whether the last run stopped before the searched transaction, and so says nothing about the objective.
@@ -33,10 +31,8 @@ pub(super) struct ObjectiveSearch<'a, R: Runner> {
 /// The result of an attempt.
 #[derive(Debug)]
 pub enum Reached {
-    /// The objective was reached. Holds the resulting state, if that was kept.
-    Yes(Option<Arc<State>>),
-    /// The objective was not reached, but this state is closer than the starting state.
-    Closer(Arc<State>),
+    /// The objective was reached.
+    Yes,
     /// No progress; `stuck` if no input or storage word affected the operand difference.
     No { stuck: bool },
 }
@@ -57,12 +53,12 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
         self.runner.parts().generator.calls.clone()
     }
 
-    /// Runs an assignment as an ordinary input, and returns the state after it if it was kept.
+    /// Runs an assignment as an ordinary input.
     ///
     /// # Errors
     ///
     /// If the objective is reached, or the budget is spent.
-    pub(super) fn run(&mut self, assignment: &Assignment) -> Result<Option<Arc<State>>, Reached> {
+    pub(super) fn run(&mut self, assignment: &Assignment) -> Result<(), Reached> {
         let Some(setup) = self.other_setup(assignment) else {
             let calls = self.state.last_calls(assignment.earlier.len());
             let same = assignment.earlier.iter().zip(calls).take_while(|(one, other)| one == other).count();
@@ -72,10 +68,10 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
         self.spend()?;
         let Some(root) = self.runner.set_up(setup) else {
             self.prefix_failed = true;
-            return Ok(None);
+            return Ok(());
         };
         let ended = self.run_from(root.clone(), &assignment.earlier, &assignment.transaction);
-        if matches!(ended, Err(Reached::Yes(_))) {
+        if matches!(ended, Err(Reached::Yes)) {
             self.runner.keep_root(root);
         }
         ended
@@ -93,24 +89,22 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
         mut state: Arc<State>,
         earlier: &[Transaction],
         transaction: &Transaction,
-    ) -> Result<Option<Arc<State>>, Reached> {
+    ) -> Result<(), Reached> {
         for earlier in earlier {
             // An earlier call that fails ends the run: the transactions after it were made for another state.
             match self.call(&state, earlier, KeepState::Transient)? {
                 Some(next) => state = next,
                 None => {
                     self.prefix_failed = true;
-                    return Ok(None);
+                    return Ok(());
                 }
             }
         }
-        let keeps = self.keeps();
-        let keep = if keeps { KeepState::Transient } else { KeepState::IfNewPath };
-        let next = self.call(&state, transaction, keep)?;
-        if self.objective.is_reached(self.runner.observation()) && (!keeps || next.is_some()) {
-            return Err(Reached::Yes(next));
+        self.call(&state, transaction, KeepState::IfNewPath)?;
+        if self.objective.is_reached(self.runner.observation()) {
+            return Err(Reached::Yes);
         }
-        Ok(next)
+        Ok(())
     }
 
     /// The constraint of the last run.
@@ -123,11 +117,6 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
     /// The operands that decided the objective in the last run; none if that run diverged.
     pub(super) fn evaluate(&self, constraint: &PathConstraint) -> Option<Operands> {
         (!self.prefix_failed).then(|| constraint.evaluate(self.runner.observation())).flatten()
-    }
-
-    /// Whether the state after the objective is needed.
-    pub(super) fn keeps(&self) -> bool {
-        matches!(self.objective, Objective::StorageValue { .. })
     }
 
     pub(super) fn call(

@@ -2,7 +2,8 @@
 
 use super::knowledge::Search;
 use crate::corpus::State;
-use bellwether_evm::evm::{Observation, Preimage, Snapshot};
+use alloy_primitives::U256;
+use bellwether_evm::evm::{Observation, Preimage, SlotAccess, Snapshot};
 use bellwether_world::input::{Generator, Setup, Transaction};
 use rand_chacha::ChaCha8Rng;
 use std::sync::Arc;
@@ -27,8 +28,8 @@ pub trait Runner {
     /// The observation of the last run.
     fn observation(&self) -> &Observation;
 
-    /// Whether this technique is enabled. Ablations disable techniques.
-    fn uses(&self, technique: &str) -> bool;
+    /// A state after `start` in which a slot that `reader` reads holds the word, or is nearer to it. Otherwise `start`.
+    fn store(&mut self, start: Arc<State>, reader: &Transaction, slot: SlotAccess, word: U256) -> Arc<State>;
 
     /// Whether the transaction budget allows another run.
     fn may_run(&self) -> bool;
@@ -54,9 +55,6 @@ pub trait Runner {
 
     /// The number of trailing setup steps that must not be changed.
     fn fixed_steps(&self) -> usize;
-
-    /// Adds a state to the corpus as a starting point.
-    fn keep_state(&mut self, state: &Arc<State>);
 
     /// The kept starting states, oldest first.
     fn states(&self) -> &[Arc<State>];

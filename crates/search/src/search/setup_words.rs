@@ -20,9 +20,8 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
         assignment: &Assignment,
         constraint: &PathConstraint,
     ) -> Result<bool, Reached> {
-        // A storage value must be reached in the current world, and an edge already covered in another context is not
-        // worth a new deployment.
-        if matches!(self.objective, Objective::StorageValue { .. } | Objective::EdgeInContext { .. }) {
+        // An edge already covered in another context is not worth a new deployment.
+        if matches!(self.objective, Objective::EdgeInContext { .. }) {
             return Ok(false);
         }
         let earlier: Vec<Transaction> = self.state.last_calls(self.state.depth).into_iter().cloned().collect();

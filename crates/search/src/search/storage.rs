@@ -10,10 +10,8 @@ use super::{
     variable::{Assignment, Variable},
 };
 use alloy_primitives::{Address, U256};
+use bellwether_evm::evm::SlotAccess;
 use std::sync::Arc;
-
-/// The maximum number of slots remembered as requested. Further ones are still searched. Heuristic.
-const MAX_REQUESTED: usize = 1024;
 
 impl<R: Runner> ObjectiveSearch<'_, R> {
     /// Tests whether another state would reach the objective, and if so searches for it. Returns the storage variables
@@ -68,28 +66,20 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
     /// Searches for a state that would reach the objective: records that the function needs longer sequences, and tries
     /// to set the slots one by one.
     fn request_storage(&mut self, wanted: &Assignment, slots: &[(Address, U256)]) -> Result<(), Reached> {
-        let search = self.search();
-        *search.demanding.entry(wanted.transaction.call).or_default() += 1;
-        if search.requested.len() < MAX_REQUESTED {
-            search.requested.extend(slots);
-        }
-        let (mut here, mut preimages) = (self.state.clone(), None);
-        for (address, slot) in slots {
-            let word = wanted.snapshot.slot(*address, *slot);
-            let slot = (*address, *slot);
-            if here.snapshot.slot(slot.0, slot.1) == word {
-                continue;
+        *self.search().demanding.entry(wanted.transaction.call).or_default() += 1;
+        let mut here = self.state.clone();
+        for &(address, slot) in slots {
+            let word = wanted.snapshot.slot(address, slot);
+            if here.snapshot.slot(address, slot) != word && self.has_budget() {
+                here = self.runner.store(here, &wanted.transaction, SlotAccess { address, slot }, word);
             }
-            let known = self.search().writers.of(&slot).to_vec();
-            let writers = self.writers_of_entry(&wanted.transaction, slot, &known, &mut preimages);
-            here = self.reach_storage_value(&here, slot, word, [writers, known].concat()).unwrap_or(here);
         }
         if Arc::ptr_eq(&here, &self.state) {
             return Ok(());
         }
         // Run the solved transaction from the state that the slot search reached.
         let before = std::mem::replace(&mut self.state, here);
-        let ended = self.run(wanted).map(drop);
+        let ended = self.run(wanted);
         self.state = before;
         ended
     }

@@ -3,7 +3,7 @@
 use super::{Checkpoints, ExecutedStep, Harness};
 use crate::{
     input::{Origin, Sequence, Setup},
-    world::{ACTORS, Action, STRANGERS_CONTRACT},
+    world::{ACTORS, Action, STRANGERS_CONTRACT, Scope},
 };
 use bellwether_evm::evm::{Call, Executor, Moment, Outcome, Snapshot, Status};
 use std::ops::ControlFlow;
@@ -17,6 +17,10 @@ impl Harness {
         executor.set_stand_ins(stand_ins.map(|it| it.address));
         executor.set_attackers(ACTORS.iter().map(|actor| actor.address).chain([STRANGERS_CONTRACT]));
         executor
+    }
+
+    pub fn scope(&self) -> Scope<'_> {
+        Scope { world: &self.world, calls: &self.calls }
     }
 
     /// Converts an action to an EVM call, given the current block environment `now`.

@@ -25,6 +25,24 @@ pub struct Deployment {
 }
 
 impl Deployment {
+    /// The deployment that a call of a constructor makes.
+    pub(crate) fn of_call(call: &Transaction) -> Self {
+        Self { instance: call.call.target, arguments: call.arguments.clone(), sender: call.sender, value: call.value }
+    }
+
+    pub(crate) fn as_call(&self) -> Transaction {
+        Transaction {
+            call: CallId { target: self.instance, function: FunctionId::CONSTRUCTOR },
+            arguments: self.arguments.clone(),
+            sender: self.sender,
+            value: self.value,
+            env: EnvStep::default(),
+            at: None,
+            gas_limit: None,
+            callback: None,
+        }
+    }
+
     /// The encoded constructor arguments.
     #[must_use]
     pub fn encoded_arguments(&self) -> Vec<u8> {
@@ -127,16 +145,7 @@ impl Setup {
     pub fn as_calls(&self) -> Vec<Transaction> {
         let as_call = |step: &SetupStep| match step {
             SetupStep::Call(transaction) => transaction.clone(),
-            SetupStep::Deploy(Deployment { arguments, sender, value, .. }) => Transaction {
-                call: step.call_id(),
-                arguments: arguments.clone(),
-                sender: *sender,
-                value: *value,
-                env: EnvStep::default(),
-                at: None,
-                gas_limit: None,
-                callback: None,
-            },
+            SetupStep::Deploy(deployment) => deployment.as_call(),
         };
         self.steps.iter().map(as_call).collect()
     }

@@ -1,7 +1,7 @@
 //! An [`Action`] is one deployment or call of a sequence. This module converts it to an EVM call.
 
 use super::{attacker, environment::World};
-use crate::input::{BlockWords, CallTable, Deployment, EnvStep, SetupStep, Transaction};
+use crate::input::{BlockWords, CallTable, Deployment, EnvStep, FunctionId, SetupStep, Transaction};
 use alloy_primitives::{Address, Bytes};
 use bellwether_evm::evm::{Call, CallTarget, Executor, Moment, Outcome, Snapshot};
 
@@ -40,6 +40,13 @@ impl<'a> Action<'a> {
     }
 }
 
+/// A world with its calls. That is enough to run a call, also while the world is planned.
+#[derive(Debug, Clone, Copy)]
+pub struct Scope<'a> {
+    pub world: &'a World,
+    pub calls: &'a CallTable,
+}
+
 impl World {
     /// Converts an action to an EVM call, given the current block environment `now`.
     pub fn call(&self, calls: &CallTable, action: Action<'_>, now: Moment) -> Call {
@@ -49,6 +56,9 @@ impl World {
                 deployment.encode_into(&mut code);
                 let address = calls.instance(deployment.instance).address;
                 (CallTarget::Create(address, code.into()), deployment.value, now, None)
+            }
+            Action::Call(constructor) if constructor.call.function == FunctionId::CONSTRUCTOR => {
+                return self.call(calls, Action::Deploy(&Deployment::of_call(constructor)), now);
             }
             Action::Call(transaction) => {
                 let mut data = Vec::new();

@@ -5,7 +5,12 @@ use super::{
     action::Action, blueprint::Blueprint, creators::factories, defaults::Defaults, dependencies::Dependencies,
     environment::World, wanted_type::ANY_CONTRACT,
 };
-use crate::input::{CallId, Deployment, Dictionary, EnvStep, Field, Generator, InstanceId, Transaction, Type, Value};
+use crate::{
+    input::{
+        CallId, Deployment, Dictionary, EnvStep, Field, FunctionId, Generator, InstanceId, Transaction, Type, Value,
+    },
+    repair::Repairer,
+};
 use alloy_json_abi::Function as AbiFunction;
 use alloy_primitives::U256;
 use bellwether_evm::{
@@ -127,15 +132,48 @@ impl<'a> Draft<'a> {
     }
 
     fn repaired(&mut self, plain: &Deployment, state: &Snapshot) -> Option<(Deployment, Snapshot)> {
-        let interface = self.generator.calls.instance(plain.instance).interface.clone();
-        self.repair(&interface.constructor.inputs, &plain.arguments, |draft, arguments| {
-            let mut deployment = Deployment { arguments, ..plain.clone() };
-            draft.generator.calls.fix_arguments(&mut deployment);
-            draft.executor.limit_constructors(Some(PLAIN_CONSTRUCTOR_GAS));
-            let (outcome, after) = draft.act(Action::Deploy(&deployment), state);
-            draft.executor.limit_constructors(None);
-            (outcome.status == Status::Success).then_some((deployment, after))
-        })
+        self.executor.limit_constructors(Some(PLAIN_CONSTRUCTOR_GAS));
+        let repaired = self.repair(&plain.as_call(), state);
+        self.executor.limit_constructors(None);
+        let (call, after) = repaired?;
+        let mut deployment = Deployment::of_call(&call);
+        self.generator.calls.fix_arguments(&mut deployment);
+        (deployment.arguments == call.arguments).then_some((deployment, after))
+    }
+
+    /// A variant of a step that succeeds, and the state after it. Random arguments that pass are usually unrealistic.
+    /// The variant keeps the step's accounts and ether, and the arguments that the configuration fixes.
+    pub(super) fn repair(&mut self, call: &Transaction, state: &Snapshot) -> Option<(Transaction, Snapshot)> {
+        let calls = &self.generator.calls;
+        let mut pinned = vec![Field::Sender, Field::Value, Field::Seconds, Field::Blocks];
+        for (field, _) in call.words(calls) {
+            let Field::Argument { index, .. } = field else { continue };
+            let index = usize::from(index);
+            let is_fixed = call.call == CallId::main(FunctionId::CONSTRUCTOR)
+                && calls.fixed_arguments.iter().any(|(fixed, _)| *fixed == index);
+            if is_fixed || calls.function(call.call).inputs[index].ty.is_address() {
+                pinned.push(field);
+            }
+        }
+        let Prepared { mut calls, state } = self.unblock(call, &pinned, 0, state)?;
+        Some((calls.pop()?, state))
+    }
+
+    /// A variant of a step that succeeds, after enablers that are nested at most `depth` deep.
+    pub(super) fn unblock(
+        &mut self,
+        call: &Transaction,
+        pinned: &[Field],
+        depth: u32,
+        state: &Snapshot,
+    ) -> Option<Prepared> {
+        if !self.has_gas() {
+            return None;
+        }
+        let mut repairer = Repairer::new(&self.world, &self.generator, &mut self.executor, state.clone());
+        let calls = repairer.setup_steps(call.clone(), pinned, depth);
+        self.gas = self.gas.saturating_add(repairer.gas);
+        Some(Prepared { calls: calls?, state: repairer.state })
     }
 
     pub(super) fn has_gas(&self) -> bool {

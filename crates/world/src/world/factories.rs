@@ -1,46 +1,50 @@
 //! Creates the main instance through a factory of the build, as needed when its constructor calls its deployer.
 
-use super::{action::Action, blueprint::minimal_proxy_of, clones::implementation_of, draft::Draft};
-use crate::input::{CallId, Transaction};
-use alloy_primitives::Address;
-use bellwether_evm::{
-    code::Stage,
-    evm::{Snapshot, Status},
+use super::{
+    action::Action,
+    blueprint::minimal_proxy_of,
+    clones::implementation_of,
+    draft::{Draft, Prepared},
 };
+use crate::input::Transaction;
+use alloy_primitives::Address;
+use bellwether_evm::{code::Stage, evm::Snapshot};
 
 /// Attempts for each function of a factory, each with other arguments. Heuristic.
 const TRIES: usize = 64;
 
-impl Draft<'_> {
-    /// A call of the factory that creates the main instance, and the state after it. Default arguments are changed one
-    /// at a time, for as long as the call gets further; then arguments are drawn at random.
-    pub(super) fn create_main(&mut self, state: &Snapshot) -> Option<(Transaction, Snapshot)> {
-        let table = self.generator.calls.clone();
-        let functions: Vec<CallId> =
-            table.state_changing().iter().copied().filter(|call| call.target == self.dependencies.factory()).collect();
-        let plain: Vec<Transaction> = functions.iter().map(|call| self.plain_call(*call)).collect();
-        let repaired = plain.iter().find_map(|call| {
-            self.repair(&table.function(call.call).inputs, &call.arguments, |draft, arguments| {
-                let call = Transaction { arguments, ..call.clone() };
-                draft.creating(&call, state).map(|after| (call, after))
-            })
-        });
-        if repaired.is_some() {
-            return repaired;
-        }
-        functions.iter().cycle().take((TRIES - 1) * functions.len()).find_map(|call| {
-            let call = self.generator.transaction(&mut self.rng, *call);
-            self.creating(&call, state).map(|after| (call, after))
-        })
-    }
+/// The nesting of the calls that a factory may need first, such as the registration of its caller. Heuristic.
+const ENABLER_DEPTH: u32 = 2;
 
-    /// The state after a call, if it creates the main instance.
-    fn creating(&mut self, call: &Transaction, state: &Snapshot) -> Option<Snapshot> {
-        let (outcome, after) = self.act(Action::Call(call), state);
-        if outcome.status != Status::Success || after.has_created_the_same(state) {
-            return None;
+impl Draft<'_> {
+    /// The calls with which the factory creates the main instance. Default arguments are repaired; then arguments are
+    /// drawn at random.
+    pub(super) fn create_main(&mut self, state: &Snapshot) -> Option<Prepared> {
+        let mut functions = self.generator.calls.state_changing().to_vec();
+        functions.retain(|call| call.target == self.dependencies.factory());
+        let plain: Vec<Transaction> = functions.iter().map(|call| self.plain_call(*call)).collect();
+        for call in &plain {
+            if let Some((call, after)) = self.repair(call, state)
+                && self.locate_main(state, &after)
+            {
+                return Some(Prepared { calls: vec![call], state: after });
+            }
         }
-        self.locate_main(state, &after).then_some(after)
+        // Stored sequences rely on the instances of the declared world, which another way of deploying would renumber.
+        if self.dependencies.creator.is_some() {
+            for call in &plain {
+                if let Some(prepared) = self.unblock(call, &[], ENABLER_DEPTH, state)
+                    && self.locate_main(state, &prepared.state)
+                {
+                    return Some(prepared);
+                }
+            }
+        }
+        functions.iter().cycle().take((TRIES - 1) * functions.len()).find_map(|function| {
+            let call = self.generator.transaction(&mut self.rng, *function);
+            let (_, after) = self.act(Action::Call(&call), state);
+            self.locate_main(state, &after).then(|| Prepared { calls: vec![call], state: after })
+        })
     }
 
     /// Records the address of the main instance, if it was created between two states.

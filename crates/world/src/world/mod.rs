@@ -43,12 +43,11 @@ pub mod recorded;
 mod registration;
 mod registries;
 mod rehearsal;
-mod repair;
 pub mod stand_in;
 mod wanted_type;
 mod wiring;
 
-pub use action::Action;
+pub use action::{Action, Scope};
 pub use actors::{ACTORS, Actor, ActorRole, INITIAL_BALANCE, STRANGERS_CONTRACT, is_actor, is_deployer, users};
 pub use blueprint::{Blueprint, minimal_proxy_of};
 pub(crate) use clones::implementation_of;

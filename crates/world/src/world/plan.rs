@@ -78,7 +78,8 @@ impl Draft<'_> {
                 Some((longer, after)) => {
                     steps = longer;
                     if self.dependencies.creator == Some(id) && !self.has_creating_function(id) {
-                        is_deployed &= self.locate_main(&state, &after);
+                        // Otherwise its constructor may have stored the creation code for its functions.
+                        self.locate_main(&state, &after);
                     }
                     state = after;
                 }
@@ -102,9 +103,9 @@ impl Draft<'_> {
         }
         if is_deployed && self.is_created() && self.dependencies.created_at.is_none() {
             match self.create_main(&state) {
-                Some((call, after)) => {
-                    steps.push(SetupStep::Call(call));
-                    state = after;
+                Some(created) => {
+                    steps.extend(created.calls.into_iter().map(SetupStep::Call));
+                    state = created.state;
                 }
                 None => is_deployed = false,
             }

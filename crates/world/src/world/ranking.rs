@@ -174,6 +174,14 @@ impl Ranking<'_> {
                 best = former;
             }
         }
+        // A constructor that calls its deployer works only with a factory.
+        for (at, extension) in &extensions {
+            if best.is_none() && matches!(extension, Extension::Factory(_)) {
+                let mut picks = own.clone();
+                picks[*at] = Some(0);
+                best = self.candidate(picks);
+            }
+        }
         let mut best = best?;
         self.add_permissions(&mut best);
         for (at, extension) in extensions {

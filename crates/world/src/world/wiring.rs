@@ -141,17 +141,15 @@ impl Draft<'_> {
 
     /// A call that succeeds, with arguments near those of `plain`.
     fn repaired_initializer(&mut self, plain: &Transaction, state: &Snapshot) -> Option<(Transaction, Snapshot)> {
-        let table = self.generator.calls.clone();
         let pad = |value: &Value| match value {
             Value::Bytes(data) if data.is_empty() => Value::Bytes(vec![0; ENCODED_ZEROS]),
             other => other.clone(),
         };
         let padded = Some(Vec::from_iter(plain.arguments.iter().map(pad))).filter(|padded| *padded != plain.arguments);
-        [plain.arguments.clone()].into_iter().chain(padded).find_map(|start| {
-            self.repair(&table.function(plain.call).inputs, &start, |draft, arguments| {
-                draft.succeeding(Transaction { arguments, ..plain.clone() }, state)
-            })
-        })
+        [plain.arguments.clone()]
+            .into_iter()
+            .chain(padded)
+            .find_map(|arguments| self.repair(&Transaction { arguments, ..plain.clone() }, state))
     }
 
     /// The dependency that a failing call compares its sender with, such as the factory that a constructor was given.

@@ -2,8 +2,10 @@
 
 use super::model::Chain;
 use alloy_primitives::U256;
-use bellwether_repair::{KnownCall, Path, Renaming};
-use bellwether_world::input::Field;
+use bellwether_world::{
+    input::Field,
+    repair::{KnownCall, Path, Renaming},
+};
 use rand::{
     RngExt,
     seq::{IndexedRandom, IteratorRandom},

@@ -7,10 +7,11 @@ use crate::fuzzer::{
     examples::{Example, WriteInputs},
 };
 use alloy_primitives::U256;
-use bellwether_repair::{Blocked, Goal, Path, Place, Renaming, copy_keys};
-use bellwether_world::input::{Choice, Field, Transaction, Type};
+use bellwether_world::{
+    input::{Field, Transaction},
+    repair::{Blocked, Goal, GuardId, Path, Place, Renaming, Runner, append_with_effect, copy_keys},
+};
 use rand::{RngExt, seq::IteratorRandom};
-use std::sync::Arc;
 
 /// The number of writers that may bring a call no nearer to passing its guard. Heuristic.
 const MAX_SETBACKS: u32 = 2;
@@ -28,16 +29,25 @@ pub(in crate::fuzzer) struct Demand<'a> {
     pub(crate) distance: U256,
 }
 
+/// A writer of a place that may block a call.
+struct KnownEnabler<'a> {
+    place: &'a Place,
+    writer: Example,
+    /// The call's guard, if that reads the place itself.
+    guard: Option<GuardId>,
+}
+
 impl Chain<'_, '_> {
     /// Makes a call, after the writers that it needs, which are nested at most `depth` deep. If it still does not get
     /// through, the chain stays as it was.
     pub(crate) fn achieve(&mut self, mut call: Transaction, path: &Path, pinned: &[Field], depth: u32) -> bool {
-        let (start, mut setbacks) = (self.state.clone(), 0);
+        let start = self.state.clone();
+        let mut setbacks = 0;
         let mut previous: Option<Box<Blocked>> = None;
         let mut has_solved = false;
         let mut last_writer = None;
         for _ in 0..=MAX_WRITERS {
-            let result = self.call_with_effect(&call, path, pinned);
+            let result = append_with_effect(self, &call, path, pinned);
             if let (Some(previous), Some((guard, writer))) = (&previous, last_writer)
                 && result.as_ref().err().is_none_or(|blocked| blocked.is_further_than(previous))
             {
@@ -78,9 +88,9 @@ impl Chain<'_, '_> {
                     return true;
                 }
             }
-            let Some((place, writer)) = self.enabler(&blocked) else { break };
-            let is_of_guard = blocked.places.iter().any(|own| std::ptr::eq(own, place));
-            last_writer = Some((if is_of_guard { blocked.guard } else { None }, writer.step.call.call));
+            let Some(KnownEnabler { place, writer, guard }) = self.enabler(&blocked) else { break };
+
+            last_writer = Some((guard, writer.step.call.call));
             if self.change_by(&writer, Demand { place, reader: &call, distance: blocked.distance }, depth - 1)
                 && pinned.is_empty()
             {
@@ -92,43 +102,17 @@ impl Chain<'_, '_> {
         false
     }
 
-    /// Repair gets past a missing balance or a full cap with an amount of zero, and then nothing happens. Such a call counts as
-    /// blocked at that guard.
-    fn call_with_effect(&mut self, call: &Transaction, path: &Path, pinned: &[Field]) -> Result<(), Box<Blocked>> {
-        let before = self.state.clone();
-        self.call(call.clone(), path, pinned)?;
-        let Some(step) = &self.state.last_step else { return Ok(()) };
-        if Arc::ptr_eq(&before, &self.state)
-            || step.call.call != call.call
-            || step.idle_writes.len() < step.writes.len()
-        {
-            return Ok(());
-        }
-        let mut kept = pinned.to_vec();
-        for Choice { field, word, ty } in call.choices(&self.cx.generator.calls) {
-            let is_amount = matches!(ty, Some(Type::Uint(_))) && !self.cx.guards.may_be_key(call.call, &field);
-            if is_amount && !word.is_zero() && step.call.word(&field) == Some(U256::ZERO) {
-                kept.push(field);
-            }
-        }
-        if kept.len() == pinned.len() {
-            return Ok(());
-        }
-        self.state = before;
-        self.call(call.clone(), path, &kept)
-    }
-
     /// A place that may block a call, with a writer. Writers that have not helped at its guard become rare.
-    fn enabler<'p>(&mut self, blocked: &'p Blocked) -> Option<(&'p Place, Example)> {
+    fn enabler<'p>(&mut self, blocked: &'p Blocked) -> Option<KnownEnabler<'p>> {
         let mut fallback = None;
         for _ in 0..ENABLER_DRAWS {
             let Some(place) = self.writable(&blocked.places) else { break };
             let Some(writer) = self.writer_of(place) else { continue };
             if self.cx.enablers.tries(blocked.guard, writer.step.call.call, &mut self.cx.rng) {
-                return Some((place, writer));
+                return Some(KnownEnabler { place, writer, guard: blocked.guard });
             }
             if self.cx.examples.is_changed_by(writer.step.call.call, place.variable) {
-                fallback = Some((place, writer));
+                fallback = Some(KnownEnabler { place, writer, guard: blocked.guard });
             }
         }
         if let Some(place) = self.writable(&blocked.last_reads)
@@ -136,7 +120,7 @@ impl Chain<'_, '_> {
             && self.cx.examples.is_changed_by(writer.step.call.call, place.variable)
             && self.cx.enablers.tries(None, writer.step.call.call, &mut self.cx.rng)
         {
-            return Some((place, writer));
+            return Some(KnownEnabler { place, writer, guard: None });
         }
         // A guard's own writers may help only in the right order, which takes many tries.
         if self.cx.rng.random_ratio(1, 3) { fallback } else { None }

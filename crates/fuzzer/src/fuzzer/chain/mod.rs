@@ -5,8 +5,10 @@
 mod batch;
 mod edit;
 mod enable;
+mod forward;
 mod model;
 mod setup;
+mod store;
 mod vary;
 
 pub(super) use enable::Demand;

@@ -2,11 +2,11 @@
 
 use crate::fuzzer::{budget::TransactionBudget, context::Context};
 use bellwether_evm::evm::Executor;
-use bellwether_repair::{Blocked, Goal, KnownCall, Path, Renaming, Runner, RunnerParts, Trace, repair};
 use bellwether_search::{corpus::State, search::KeepState};
 use bellwether_world::{
     harness::Action,
     input::{EnvStep, Field, Transaction},
+    repair::{Blocked, Goal, KnownCall, Path, Renaming, Repairer, Runner, RunnerParts, Trace, repair},
 };
 use rand::RngExt;
 use std::sync::Arc;
@@ -47,16 +47,24 @@ impl<'a, 'b> Chain<'a, 'b> {
         Self { cx, executor, budget, state, renaming: Renaming::default(), keeps_delays, ends_at, ends_at_gas }
     }
 
-    pub(crate) fn is_spent(&self) -> bool {
-        self.budget.left() <= self.ends_at || self.cx.cost.total >= self.ends_at_gas || self.budget.is_spent()
-    }
-
     /// Repairs a call, and goes on from the state after it.
     pub(crate) fn call(&mut self, call: Transaction, path: &Path, pinned: &[Field]) -> Result<(), Box<Blocked>> {
-        if let Some(next) = repair(self, call, path, pinned)? {
-            self.state = next;
-        }
+        let run = repair(self, call, path, pinned)?;
+        self.append(run);
         Ok(())
+    }
+
+    /// The variant of a call that gets furthest. No oracle sees the runs, so its sender may be one that cannot send.
+    pub(crate) fn repaired_unseen(&mut self, call: Transaction) -> Transaction {
+        if !self.pay_for_trace() {
+            return call;
+        }
+        let Context { session, generator, .. } = &*self.cx;
+        let mut repairer = Repairer::new(&session.harness.world, generator, self.executor, self.state.snapshot.clone());
+        match repair(&mut repairer, call, &Path::default(), &[Field::Sender]) {
+            Ok((step, _)) => step.call.clone(),
+            Err(blocked) => blocked.call,
+        }
     }
 
     /// The call of a step, with this chain's ids and dates.
@@ -120,7 +128,7 @@ impl<'a, 'b> Chain<'a, 'b> {
         if !self.pay_for_trace() {
             return None;
         }
-        let trace = Trace::of_call(&self.cx.session.harness, self.executor, &state.snapshot, call);
+        let trace = Trace::of_call(self.cx.session.harness.scope(), self.executor, &state.snapshot, call);
         self.cx.guards.learn_keys(call.call, &trace);
         Some(trace)
     }
@@ -137,13 +145,14 @@ impl<'a, 'b> Chain<'a, 'b> {
                 return None;
             }
             trace.run(
-                &self.cx.session.harness,
+                self.cx.session.harness.scope(),
                 self.executor,
                 &state.snapshot,
                 Action::Call(call),
                 Some((index, call)),
             );
         }
+        trace.prepare(goal);
         let Context { generator, rng, .. } = &mut *self.cx;
         if !trace.solve(goal, &mut calls, generator, rng, WORK)
             && !trace.approach(goal, &mut calls, generator, rng, WORK)
@@ -171,6 +180,25 @@ impl<'a, 'b> Chain<'a, 'b> {
 
 impl Runner for Chain<'_, '_> {
     type Run = Option<Arc<State>>;
+    type Position = Arc<State>;
+
+    fn append(&mut self, run: Self::Run) {
+        if let Some(next) = run {
+            self.state = next;
+        }
+    }
+
+    fn position(&self) -> Arc<State> {
+        self.state.clone()
+    }
+
+    fn go_to(&mut self, state: Arc<State>) {
+        self.state = state;
+    }
+
+    fn is_spent(&self) -> bool {
+        self.budget.left() <= self.ends_at || self.cx.cost.total >= self.ends_at_gas || self.budget.is_spent()
+    }
 
     fn tries_fixes(&self) -> bool {
         self.cx.uses("repair")
@@ -197,6 +225,14 @@ impl Runner for Chain<'_, '_> {
     fn parts(&mut self) -> RunnerParts<'_> {
         let Context { session, generator, rng, guards, .. } = &mut *self.cx;
         let (state, last_step) = (&self.state.snapshot, self.state.last_step.as_ref());
-        RunnerParts { harness: &session.harness, executor: self.executor, generator, rng, guards, state, last_step }
+        RunnerParts {
+            scope: session.harness.scope(),
+            executor: self.executor,
+            generator,
+            rng,
+            guards,
+            state,
+            last_step,
+        }
     }
 }

@@ -1,11 +1,11 @@
 //! Changes the choice of an inferred setup on which a call depends, and repeats the chain's steps in the new world.
 
 use super::model::Chain;
-use bellwether_repair::{Goal, KnownCall, Place, Trace};
 use bellwether_search::corpus::State;
 use bellwether_world::{
     harness::Action,
     input::{CallId, Field, FunctionId, Setup, Transaction},
+    repair::{Goal, KnownCall, Place, Runner, Trace},
     world::World,
 };
 use rand::{RngExt, seq::IndexedRandom};
@@ -31,8 +31,12 @@ impl Chain<'_, '_> {
         let planned = self.cx.setups.repaired.as_ref().map_or(&self.cx.session.harness.setup, |root| &root.setup);
         let base = (*[planned, &self.state.setup].choose(&mut self.cx.rng)?).clone();
         let weights = self.setup_weights(&base, reader, places);
-        let deciding = if weights.is_empty() { Vec::new() } else { self.deciding_numbers(reader, places, goal) };
-        let is_signed = !weights.is_empty() && reader.is_signed(&self.cx.generator.calls);
+        if weights.is_empty() {
+            return None;
+        }
+        let deciding = self.deciding_numbers(reader, places, goal);
+        // The calls of `[world]` name their own sender.
+        let is_signed = self.cx.session.harness.configured_calls == 0 && reader.is_signed(&self.cx.generator.calls);
         let setup = (0..DRAWS).find_map(|_| {
             if is_signed && self.cx.rng.random() {
                 return base.with_signers(World::owner(), &World::senders()).filter(|signed| *signed != base);
@@ -93,7 +97,7 @@ impl Chain<'_, '_> {
                 && let Some(state) = states.get(index)
             {
                 trace.run(
-                    harness,
+                    harness.scope(),
                     self.executor,
                     state,
                     Action::of(&setup.steps()[index]),
@@ -101,7 +105,7 @@ impl Chain<'_, '_> {
                 );
             }
         }
-        trace.run(harness, self.executor, &self.state.snapshot, Action::Call(reader), None);
+        trace.run(harness.scope(), self.executor, &self.state.snapshot, Action::Call(reader), None);
         let numbers =
             Vec::from_iter(trace.inputs_of(goal).into_iter().map(|(index, field)| (calls[index].call, field)));
         self.cx.setups.deciding_numbers.insert(key, numbers.clone());

@@ -3,8 +3,10 @@
 
 use super::model::Chain;
 use alloy_primitives::U256;
-use bellwether_repair::copy_keys;
-use bellwether_world::input::{Choice, Field, Transaction, Type, generate::LAST_DATE};
+use bellwether_world::{
+    input::{Choice, Field, Transaction, Type, generate::LAST_DATE},
+    repair::copy_keys,
+};
 use rand::{
     RngExt,
     seq::{IndexedRandom, IteratorRandom},

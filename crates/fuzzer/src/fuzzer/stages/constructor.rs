@@ -2,11 +2,11 @@
 
 use crate::fuzzer::{budget::TransactionBudget, context::Context};
 use bellwether_evm::evm::{Edge, Executor};
-use bellwether_repair::{Goal, Trace};
 use bellwether_search::corpus::{Objective, State};
 use bellwether_world::{
     harness::Action,
     input::{InstanceId, Setup, SetupStep},
+    repair::{Goal, Trace},
 };
 use std::sync::Arc;
 
@@ -33,7 +33,7 @@ pub(super) fn solve_constructor(
     let (mut untraced, mut left) = (vec![Setup::clone(&first)], MAX_DEPLOYMENTS);
     while let Some(setup) = untraced.pop().filter(|_| !budget.is_stopped()) {
         let (mut trace, calls) = (Trace::default(), setup.as_calls());
-        trace.run(harness, executor, &before, Action::of(&setup.steps()[main]), Some((main, &calls[main])));
+        trace.run(harness.scope(), executor, &before, Action::of(&setup.steps()[main]), Some((main, &calls[main])));
         let mut missed = Vec::from_iter(
             executor
                 .observation()

@@ -2,11 +2,11 @@
 
 use crate::fuzzer::{budget::TransactionBudget, context::Context};
 use bellwether_evm::evm::{Edge, Executor};
-use bellwether_repair::{Goal, Trace};
 use bellwether_search::{corpus::State, search::KeepState};
 use bellwether_world::{
     harness::Action,
     input::{InstanceId, SetupStep, Transaction},
+    repair::{Goal, Trace},
 };
 use std::sync::Arc;
 
@@ -43,7 +43,7 @@ pub(super) fn invert(
         let step = setup.get(at);
         let is_free = step.is_none_or(|it| matches!(it, SetupStep::Deploy(it) if it.instance == InstanceId::MAIN));
         trace.run(
-            &harness,
+            harness.scope(),
             executor,
             &snapshot,
             step.map_or(Action::Call(call), Action::of),

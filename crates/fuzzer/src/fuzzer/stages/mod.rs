@@ -14,7 +14,6 @@ mod invert;
 mod low_gas;
 mod mutate_last;
 mod pay_in;
-mod prerequisites;
 mod reach;
 mod recorded;
 mod rehearsed;
@@ -83,7 +82,6 @@ impl Stages {
             ("backlog", Box::new(backlog::Backlog)),
             ("counters", Box::new(counters::Counters::of(cx))),
             ("unblock", Box::new(unblock::Unblock::of(cx))),
-            ("prerequisites", Box::new(prerequisites::Prerequisites::default())),
             ("search", Box::new(search::JustMissed::new(cx.session.tuning.clone()))),
             ("sweep", Box::new(sweep::Sweep::default())),
             ("reach", Box::new(reach::Reach::default())),

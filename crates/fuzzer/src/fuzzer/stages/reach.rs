@@ -10,9 +10,11 @@ use crate::fuzzer::{
     frontier::{Aim, Miss},
 };
 use bellwether_evm::evm::Executor;
-use bellwether_repair::{Goal, Path, Place, Renaming, Variable, with_solved_length};
 use bellwether_search::corpus::State;
-use bellwether_world::input::{Field, Transaction};
+use bellwether_world::{
+    input::{Field, Transaction},
+    repair::{Goal, Path, Place, Renaming, Variable, with_solved_length},
+};
 use rand::RngExt;
 
 /// The transactions that other stages get first, in which functions have their first successes. Heuristic.

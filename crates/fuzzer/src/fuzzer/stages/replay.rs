@@ -8,7 +8,6 @@ use crate::{
 use bellwether_evm::evm::Executor;
 use bellwether_finding::Loop;
 use bellwether_fork::{budget::catch, fork::reads};
-use bellwether_repair::Path;
 use bellwether_search::{
     corpus::{PrefixHash, State},
     search::KeepState,
@@ -16,6 +15,7 @@ use bellwether_search::{
 use bellwether_world::{
     harness::HarnessKind,
     input::{PropertyKind, Sequence, Setup},
+    repair::Path,
 };
 use std::sync::Arc;
 

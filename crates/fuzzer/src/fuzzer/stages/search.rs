@@ -3,10 +3,11 @@
 
 use super::{invert::invert, stage::Stage};
 use crate::{
-    fuzzer::{budget::TransactionBudget, context::Context, cost::gas_of, share::SearchShare},
+    fuzzer::{budget::TransactionBudget, chain::Chain, context::Context, cost::gas_of, share::SearchShare},
     schedule::Configuration,
 };
-use bellwether_evm::evm::{Executor, Observation, Preimage, Snapshot};
+use alloy_primitives::U256;
+use bellwether_evm::evm::{Executor, Observation, Preimage, SlotAccess, Snapshot};
 use bellwether_fork::fork::reads::{self, OnMiss};
 use bellwether_search::{
     corpus::{Objective, State, exchange::GoalPart},
@@ -67,13 +68,13 @@ impl Stage for JustMissed {
         let reached = search::attempt(&mut Running { cx, executor, budget }, candidate);
         match reached {
             // The share grows with new code, not with a new context of known code.
-            Reached::Yes(_) if matches!(objective, Objective::EdgeInContext { .. }) => {}
-            Reached::Yes(_) => self.share.grow(),
-            Reached::Closer(_) | Reached::No { .. } => self.share.shrink(),
+            Reached::Yes if matches!(objective, Objective::EdgeInContext { .. }) => {}
+            Reached::Yes => self.share.grow(),
+            Reached::No { .. } => self.share.shrink(),
         }
         let cost = before - budget.left();
         self.share.count_search(cost);
-        if !matches!(reached, Reached::Yes(_)) {
+        if !matches!(reached, Reached::Yes) {
             cx.search.queue.record_cost(objective, cost);
         }
     }
@@ -106,8 +107,10 @@ impl Runner for Running<'_, '_> {
         self.executor.observation()
     }
 
-    fn uses(&self, technique: &str) -> bool {
-        self.cx.uses(technique)
+    fn store(&mut self, start: Arc<State>, reader: &Transaction, slot: SlotAccess, word: U256) -> Arc<State> {
+        let mut chain = Chain::new(self.cx, self.executor, self.budget, start);
+        chain.store(reader, slot, word);
+        chain.state
     }
 
     fn may_run(&self) -> bool {
@@ -157,10 +160,6 @@ impl Runner for Running<'_, '_> {
 
     fn fixed_steps(&self) -> usize {
         self.cx.session.harness.configured_calls
-    }
-
-    fn keep_state(&mut self, state: &Arc<State>) {
-        self.cx.keep_state(state);
     }
 
     fn states(&self) -> &[Arc<State>] {

@@ -7,8 +7,10 @@ use crate::fuzzer::{
     evaluations::Evaluation,
 };
 use alloy_primitives::U256;
-use bellwether_repair::{Goal, Path};
-use bellwether_world::input::{CallId, EnvStep};
+use bellwether_world::{
+    input::{CallId, EnvStep},
+    repair::{Goal, Path},
+};
 use rand::{
     RngExt,
     seq::{IndexedRandom, IteratorRandom},

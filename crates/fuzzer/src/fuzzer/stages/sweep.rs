@@ -5,9 +5,11 @@ use super::stage::Stage;
 use crate::fuzzer::{budget::TransactionBudget, chain::Chain, context::Context};
 use alloy_primitives::{U256, map::HashSet};
 use bellwether_evm::evm::Executor;
-use bellwether_repair::{KnownCall, Path};
 use bellwether_search::corpus::State;
-use bellwether_world::input::{CallId, Field, Generator, Transaction, Type};
+use bellwether_world::{
+    input::{CallId, Field, Generator, Transaction, Type},
+    repair::{KnownCall, Path},
+};
 use std::sync::Arc;
 
 /// The stage gets at most one in this many transactions. Heuristic.

@@ -1,21 +1,20 @@
 //! Searches for the first successful call of each function. Those that a check needs come first, and each gets less and
 //! less while its calls get no further.
 
-use super::{
-    indirect::{forwarded, routed},
-    stage::Stage,
-};
-use crate::fuzzer::{budget::TransactionBudget, chain::Chain, context::Context};
+use super::{indirect::routed, stage::Stage};
+use crate::fuzzer::{budget::TransactionBudget, chain::Chain, context::Context, literal_senders::is_outsider};
+use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::Executor;
-use bellwether_repair::{Blocked, Goal, Path, Place};
-use bellwether_world::input::{CallId, Choice, EnvStep, Field, InstanceId, Transaction, Type};
-use rand::{
-    RngExt,
-    seq::{IndexedMutRandom, IteratorRandom},
+use bellwether_world::{
+    input::{CallId, CallRules, EnvStep, Field, InstanceId, Transaction},
+    repair::{Blocked, Goal, Path, Place, Runner, unblock, with_instance},
 };
+use rand::{RngExt, seq::IndexedMutRandom};
 
 /// The nesting of the writers before a function's first success. Heuristic.
 const DEPTH: u32 = 3;
+/// The same for enablers that are guessed from the ABI. Heuristic.
+const GUESSED_DEPTH: u32 = 1;
 /// The least transactions of one turn, so that a function which reverts at once gets its share too. Heuristic.
 const TURN: u64 = 8;
 /// The fruitless transactions after which a function gets half its share. Heuristic.
@@ -133,13 +132,16 @@ fn attempt(chain: &mut Chain<'_, '_>, function: CallId) -> Option<Box<Blocked>> 
     let blocked = chain.call(call.clone(), &Path::default(), &[]).err()?;
     // The wait that it has gained may be wrong after other calls.
     let call = Transaction { env: call.env, ..blocked.call.clone() };
-    let tried = match chain.cx.rng.random_range(0..6_u32) {
-        1..4 if blocked.codeless.is_some() => with_an_instance(chain, &call, &blocked),
+    let required = required_contract(chain.cx, &blocked);
+    let tried = match chain.cx.rng.random_range(0..8_u32) {
+        1..5 if required.is_some() => required.and_then(|sender| as_contract(chain, &call, sender)),
+        1..4 if blocked.codeless.is_some() && with_an_instance(chain, &call, &blocked).is_some() => Some(()),
         0 | 1 => in_another_setup(chain, &call, &blocked),
         2 => after_a_writer(chain, &call, &blocked),
-        3 if blocked.keys.contains(&Field::Sender) || blocked.places.is_empty() => {
-            through_another_function(chain, &call)
-        }
+        3 if blocked.keys.contains(&Field::Sender) => through_another_function(chain, &call),
+        // A proposal can be executed only if its own call succeeds.
+        3 => chain.replace_forwarded_call(&call, call.sender, &[]),
+        4 | 5 => unblock(chain, &call, &[], GUESSED_DEPTH).ok(),
         _ => None,
     };
     if tried.is_none() {
@@ -163,7 +165,11 @@ fn first_call(chain: &mut Chain<'_, '_>, function: CallId) -> Transaction {
         (Some(furthest), 3 | 4) => cx.again(furthest.transaction.clone()),
         (_, 5) => {
             let sender = cx.generator.transaction(&mut cx.rng, function).sender;
-            cx.generator.modest_call(function, sender)
+            if cx.rng.random() {
+                cx.generator.modest_call(function, sender)
+            } else {
+                cx.generator.ordinary_call(function, sender)
+            }
         }
         _ => Transaction { env: EnvStep::default(), ..cx.generator.transaction(&mut cx.rng, function) },
     };
@@ -176,15 +182,45 @@ fn first_call(chain: &mut Chain<'_, '_>, function: CallId) -> Transaction {
     call
 }
 
+/// The contract or hard-coded account that a guard compared the sender with.
+fn required_contract(cx: &Context, blocked: &Blocked) -> Option<Address> {
+    let [left, right] = blocked.operands[..] else { return None };
+    let sender: U256 = blocked.call.sender.into_word().into();
+    if left != sender && right != sender {
+        return None;
+    }
+    let other = Address::from_word((left ^ right ^ sender).into());
+    (cx.generator.calls.at(other).is_some() || is_outsider(&cx.session.harness, other)).then_some(other)
+}
+
+/// Makes a call that only `sender` may make.
+fn as_contract(chain: &mut Chain<'_, '_>, call: &Transaction, sender: Address) -> Option<()> {
+    let direct = Transaction { sender, ..call.clone() };
+    if is_outsider(&chain.cx.session.harness, sender) && *chain.cx.generator.calls.rules() == CallRules::default() {
+        chain.achieve(direct, &Path::default(), &[Field::Sender], DEPTH);
+        return Some(());
+    }
+    let repaired = Transaction { sender: call.sender, ..chain.repaired_unseen(direct) };
+    through_another_function(chain, &repaired)
+}
+
 fn through_another_function(chain: &mut Chain<'_, '_>, call: &Transaction) -> Option<()> {
-    let outer = if chain.cx.rng.random() {
-        routed(chain.cx, call)?
-    } else {
-        let (state, outer) = forwarded(chain.cx, call)?;
-        chain.state = state;
-        outer
-    };
-    chain.achieve(outer, &Path::default(), &[], DEPTH - 1);
+    if chain.cx.rng.random()
+        && let Some(outer) = routed(chain.cx, call)
+    {
+        chain.achieve(outer, &Path::default(), &[], DEPTH - 1);
+        return Some(());
+    }
+    chain.forward(call)
+}
+
+/// Passes a contract in place of an account that it called in vain. It may first have to be registered.
+fn with_an_instance(chain: &mut Chain<'_, '_>, call: &Transaction, blocked: &Blocked) -> Option<()> {
+    let (call, field) = with_instance(chain.parts(), call, blocked.codeless?)?;
+    let pinned = [field];
+    if unblock(chain, &call, &pinned, GUESSED_DEPTH).is_err() {
+        chain.achieve(call, &Path::default(), &pinned, DEPTH);
+    }
     Some(())
 }
 
@@ -203,19 +239,5 @@ fn after_a_writer(chain: &mut Chain<'_, '_>, call: &Transaction, blocked: &Block
     chain.state = chain.writer_of(place)?.after;
     let call = chain.reading_last_write(place, call);
     chain.achieve(call, &Path::default(), &[], DEPTH);
-    Some(())
-}
-
-/// Passes a contract in place of an account that it called in vain. It may first have to be registered.
-fn with_an_instance(chain: &mut Chain<'_, '_>, call: &Transaction, blocked: &Blocked) -> Option<()> {
-    let Context { generator, rng, .. } = &mut *chain.cx;
-    let codeless = blocked.codeless?.into_word();
-    let is_codeless =
-        |choice: &Choice<'_>| choice.ty.is_some_and(Type::is_address) && choice.word.to_be_bytes() == codeless.0;
-    let field = call.choices(&generator.calls).into_iter().filter(is_codeless).choose(rng)?.field;
-    let (_, instance) = generator.calls.deployed().filter(|(id, _)| *id != call.call.target).choose(rng)?;
-    let mut call = call.clone();
-    generator.set_word(&mut call, &field, instance.address.into_word().into());
-    chain.achieve(call, &Path::default(), &[field], DEPTH);
     Some(())
 }

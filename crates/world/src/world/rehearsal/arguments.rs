@@ -18,6 +18,11 @@ const WAIT: u64 = 31 * 86_400;
 const MAX_VARIED: usize = 12;
 
 impl Generator {
+    /// A call with default arguments, in which each amount is ten tokens and each plain address is the sender's.
+    pub fn ordinary_call(&self, call: CallId, sender: Address) -> Transaction {
+        default_call(self, call, [sender; 2], AMOUNTS[0])
+    }
+
     /// A call with default arguments, in which each amount is 1 and each plain address is the sender's.
     pub fn modest_call(&self, call: CallId, sender: Address) -> Transaction {
         Transaction { value: U256::ZERO, ..default_call(self, call, [sender; 2], 1) }

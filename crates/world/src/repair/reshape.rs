@@ -1,19 +1,19 @@
 //! The fixes that change more than a word: a hashed string, the format of `bytes`, and the length of arrays.
 
 use super::{
+    byte_formats::with_common_format,
+    fix::WORK,
     runner::{Runner, RunnerParts},
     trace::{Goal, Trace},
 };
+use crate::input::{CallTable, Transaction, Value, replace_text, text_of};
 use bellwether_evm::evm::{Observation, signatures::has_placeholder};
-use bellwether_world::input::{CallTable, Transaction, Value, replace_text, text_of};
-use rand::seq::IndexedRandom;
+use rand::{RngExt, seq::IndexedRandom};
 
 /// The hashes before a revert that may belong to its condition. Heuristic.
 const LAST_HASHES: usize = 4;
 /// The length to which unknown bytes are padded: a selector and eight words. Heuristic.
 const CALLDATA_LENGTH: usize = 4 + 8 * 32;
-/// The nodes that an inversion may evaluate. Heuristic.
-const WORK: usize = 4_000;
 
 /// The preimages of a run's last hashes. Those of two words are left out, since they address mappings.
 pub(super) fn hashed_texts(observation: &Observation) -> Vec<Vec<u8>> {
@@ -48,8 +48,8 @@ fn texts(call: &Transaction, calls: &CallTable) -> Vec<Vec<u8>> {
     texts
 }
 
-/// Makes signatures and payloads well-formed. Bytes of an unknown format get the shape of calldata, whose words
-/// can be solved for.
+/// Makes signatures and payloads well-formed. Bytes of an unknown format get a common one, or the shape of calldata,
+/// whose words can be solved for.
 pub(super) fn with_well_formed_bytes(runner: &mut impl Runner, call: &Transaction, goal: Goal) -> Option<Transaction> {
     let RunnerParts { generator, rng, .. } = runner.parts();
     let mut fixed = call.clone();
@@ -60,6 +60,9 @@ pub(super) fn with_well_formed_bytes(runner: &mut impl Runner, call: &Transactio
     if fixed != *call {
         return Some(fixed);
     }
+    if rng.random() {
+        return with_common_format(call, &generator.calls, rng);
+    }
     fixed.edit_texts(&generator.calls, &mut |text| match text {
         Value::Bytes(bytes) if !has_placeholder(bytes) => bytes.resize(CALLDATA_LENGTH, 0),
         _ => {}
@@ -67,8 +70,8 @@ pub(super) fn with_well_formed_bytes(runner: &mut impl Runner, call: &Transactio
     if fixed == *call || !runner.pay_for_trace() {
         return None;
     }
-    let RunnerParts { harness, executor, generator, rng, state, .. } = runner.parts();
-    let trace = Trace::of_call(harness, executor, state, &fixed);
+    let RunnerParts { scope, executor, generator, rng, state, .. } = runner.parts();
+    let trace = Trace::of_call(scope, executor, state, &fixed);
     trace.solve(goal, std::slice::from_mut(&mut fixed), generator, rng, WORK).then_some(fixed)
 }
 
@@ -77,8 +80,8 @@ pub fn with_solved_length(runner: &mut impl Runner, call: &Transaction, goal: Go
     if call.arguments.iter().all(|argument| argument.as_array().is_none()) || !runner.pay_for_trace() {
         return None;
     }
-    let RunnerParts { harness, executor, generator, rng, state, .. } = runner.parts();
-    let (index, length) = Trace::of_lengths(harness, executor, state, call).solve_length(goal)?;
+    let RunnerParts { scope, executor, generator, rng, state, .. } = runner.parts();
+    let (index, length) = Trace::of_lengths(scope, executor, state, call).solve_length(goal)?;
     let mut fixed = call.clone();
     generator.resize_arrays(rng, &mut fixed, index, length);
     Some(fixed)

@@ -1,15 +1,15 @@
 //! Makes the choices of a call the symbolic inputs of a [`Trace`], and finds their places in the calldata.
 
 use super::Trace;
+use crate::{
+    input::{Choice, Field, FunctionId, FunctionKind, Transaction, Type, ValuePart, encode::encode},
+    world::Scope,
+};
 use alloy_primitives::U256;
 use bellwether_analysis::solve::MAX_INPUTS;
 use bellwether_evm::evm::{
     Message, Moment,
     formula::{NodeId, Opaque},
-};
-use bellwether_world::{
-    harness::Harness,
-    input::{Choice, Field, FunctionKind, Transaction, Type, ValuePart, encode::encode},
 };
 use revm::bytecode::opcode;
 
@@ -31,11 +31,12 @@ impl Trace {
         self.shadow.formula.input(self.inputs.len() - 1, word, bits.max(word.bit_len()))
     }
 
-    pub(super) fn advance_clock(&mut self, harness: &Harness, index: usize, call: &Transaction, before: Moment) {
-        if harness.calls.property(call.call).is_some() || harness.calls.rules().bare.is_some() {
+    pub(super) fn advance_clock(&mut self, scope: Scope<'_>, index: usize, call: &Transaction, before: Moment) {
+        let is_deployment = call.call.function == FunctionId::CONSTRUCTOR;
+        if is_deployment || scope.calls.property(call.call).is_some() || scope.calls.rules().bare.is_some() {
             return;
         }
-        let reads = harness.calls.block_reads;
+        let reads = scope.calls.block_reads;
         let hands = [
             (reads.timestamp, Field::Seconds, before.timestamp, call.env.seconds, SECONDS_BITS),
             (reads.number, Field::Blocks, before.number, call.env.blocks, BLOCKS_BITS),
@@ -50,19 +51,20 @@ impl Trace {
     }
 
     /// Makes inputs of a call's words. Its calldata or init code has `length` bytes.
-    pub(super) fn declare(&mut self, harness: &Harness, index: usize, call: &Transaction, length: usize) -> Message {
-        let (function, mut message) = (harness.calls.function(call.call), Message::default());
+    pub(super) fn declare(&mut self, scope: Scope<'_>, index: usize, call: &Transaction, length: usize) -> Message {
+        let (function, mut message) = (scope.calls.function(call.call), Message::default());
         let encoded = |call: &Transaction| {
             if function.kind == FunctionKind::Fallback {
-                return call.calldata(&harness.calls);
+                return call.calldata(scope.calls);
             }
             let mut bytes = Vec::new();
             encode(&call.arguments, &mut bytes);
             bytes
         };
-        let (original, tracks_state) = (encoded(call), self.shadow.tracks_state);
+        let original = encoded(call);
+        let tracks_state = self.shadow.tracks_state;
         let is_of_lengths = self.is_of_lengths;
-        let numbers = call.choices(&harness.calls).into_iter().filter_map(|Choice { field, word, ty }| match ty {
+        let numbers = call.choices(scope.calls).into_iter().filter_map(|Choice { field, word, ty }| match ty {
             _ if is_of_lengths => is_array_length(call, &field).then_some((field, word, 16)),
             Some(Type::Uint(bits)) => Some((field, word, *bits)),
             Some(Type::Int(_) | Type::FixedBytes(32)) => Some((field, word, 256)),

@@ -8,10 +8,10 @@ use super::{
     step::KnownCall,
     trace::{Goal, Trace},
 };
-use alloy_primitives::U256;
+use crate::input::{Field, Generator, Transaction, Type, Value, encode::decode, text_of};
+use alloy_primitives::{Address, U256, keccak256};
 use bellwether_analysis::solve::{Difference, Relation, secant, unsigned, word};
 use bellwether_evm::evm::{Branch, Operator};
-use bellwether_world::input::{Field, Generator, Transaction, Type, encode::decode};
 use rand::{
     RngExt,
     seq::{IndexedRandom, IteratorRandom},
@@ -19,7 +19,7 @@ use rand::{
 use std::sync::Arc;
 
 /// The nodes that an inversion may evaluate. Heuristic.
-const WORK: usize = 4_000;
+pub(super) const WORK: usize = 4_000;
 /// Indices and ids that no call has shown are drawn below this number. Heuristic.
 const SMALL_KEYS: u64 = 8;
 
@@ -34,6 +34,8 @@ pub(super) struct Obstacle {
     pub(super) places: Vec<Place>,
     /// The texts that the run hashed last.
     pub(super) hashed: Vec<Vec<u8>>,
+    /// The last account without code that the run called.
+    pub(super) codeless: Option<Address>,
 }
 
 /// `None` if the fix does not apply. `trace` caches the trace of the call.
@@ -47,7 +49,8 @@ pub(super) fn propose(
     match fix {
         Fix::HashedText => with_hashed_text(runner.parts(), call, &obstacle.hashed),
         Fix::SetupKey => with_setup_key(runner.parts(), call, obstacle),
-        Fix::Format | Fix::Length if obstacle.goal != Goal::LastCheck => None,
+        Fix::Format | Fix::Length | Fix::Instance if obstacle.goal != Goal::LastCheck => None,
+        Fix::Instance => with_instance(runner.parts(), call, obstacle.codeless?).map(|(fixed, _)| fixed),
         Fix::Format => with_well_formed_bytes(runner, call, obstacle.goal),
         Fix::Length => with_solved_length(runner, call, obstacle.goal),
         Fix::Operand => with_other_operand(&runner.parts(), call, obstacle),
@@ -71,8 +74,8 @@ pub(super) fn traced<'a>(
     cached: &'a mut Option<Trace>,
 ) -> Option<&'a Trace> {
     if cached.is_none() && runner.pay_for_trace() {
-        let RunnerParts { harness, executor, state, guards, .. } = runner.parts();
-        guards.learn_keys(call.call, cached.insert(Trace::of_call(harness, executor, state, call)));
+        let RunnerParts { scope, executor, state, guards, .. } = runner.parts();
+        guards.learn_keys(call.call, cached.insert(Trace::of_call(scope, executor, state, call)));
     }
     cached.as_ref()
 }
@@ -111,8 +114,7 @@ fn with_other_operand(parts: &RunnerParts<'_>, call: &Transaction, obstacle: &Ob
 fn with_earlier_result(parts: RunnerParts<'_>, call: &Transaction, obstacle: &Obstacle) -> Option<Transaction> {
     let RunnerParts { generator, rng, state, last_step, .. } = parts;
     let (keys, mut fixed) = (&obstacle.guard.keys, call.clone());
-    let has_untraced_argument =
-        call.arguments.iter().any(|value| value.as_str().is_some() || value.as_bytes().is_some());
+    let has_untraced_argument = call.arguments.iter().any(Value::is_dynamic);
     if keys.is_empty() && !has_untraced_argument {
         return None;
     }
@@ -147,7 +149,10 @@ fn with_earlier_result(parts: RunnerParts<'_>, call: &Transaction, obstacle: &Ob
     };
     if fixed == *call && rng.random_ratio(2, 3) {
         // The key is a hash of the arguments, or an index.
-        copy_keys(generator, &step.call, &mut fixed, |field| keys.contains(field));
+        let is_hashed = obstacle.places.iter().flat_map(|place| &place.keys).any(|key| key.bit_len() > 160);
+        // A trace follows only the first words of large arguments.
+        let copies_all = is_hashed && rng.random();
+        copy_keys(generator, &step.call, &mut fixed, |field| copies_all || keys.contains(field));
     }
     if fixed == *call {
         let field = keys.iter().filter(|field| matches!(field, Field::Argument { .. })).choose(rng)?;
@@ -188,17 +193,26 @@ fn with_setup_key(parts: RunnerParts<'_>, call: &Transaction, obstacle: &Obstacl
     Some(fixed)
 }
 
-/// Gives a call the keys, strings and bytes of another one. Parameters of one type are paired in order.
+/// Gives a call the keys, strings and bytes of another one. Parameters of one type are paired in order. A key that is left
+/// over may be the hash of a text that is left over, such as the description of a proposal.
 pub fn copy_keys(generator: &Generator, from: &Transaction, to: &mut Transaction, is_key: impl Fn(&Field) -> bool) {
     let calls = &generator.calls;
     let keys = Vec::from_iter(to.words(calls).into_iter().map(|(field, _)| field).filter(is_key));
     let mut unpaired = Vec::from_iter(calls.function(from.call).inputs.iter().zip(&from.arguments));
     for (at, (input, argument)) in (0..).zip(calls.function(to.call).inputs.iter().zip(&mut to.arguments)) {
         let has_key = keys.iter().any(|field| matches!(field, Field::Argument { index, .. } if *index == at));
-        if (has_key || matches!(input.ty, Type::String | Type::Bytes))
-            && let Some(pair) = unpaired.iter().position(|(other, _)| other.ty == input.ty)
+        if !has_key && !input.ty.is_dynamic() {
+            continue;
+        }
+        if let Some(pair) = unpaired
+            .iter()
+            .position(|(other, _)| other.ty == input.ty || other.ty.is_address() && input.ty.is_address())
         {
             argument.clone_from(unpaired.remove(pair).1);
+        } else if input.ty == Type::FixedBytes(32)
+            && let Some(text) = unpaired.iter().find_map(|(_, value)| text_of(value))
+        {
+            *argument = Value::FixedBytes(keccak256(text), 32);
         }
     }
     if keys.contains(&Field::Sender) {
@@ -224,6 +238,20 @@ fn with_new_key(parts: RunnerParts<'_>, call: &Transaction, obstacle: &Obstacle)
         _ => old.wrapping_add(U256::ONE),
     };
     generator.set_word(&mut fixed, field, new).then_some(fixed)
+}
+
+/// The call with a contract of the world in place of an account without code, and the field that passes it.
+pub fn with_instance(parts: RunnerParts<'_>, call: &Transaction, codeless: Address) -> Option<(Transaction, Field)> {
+    let RunnerParts { generator, rng, .. } = parts;
+    let mut choices = call.choices(&generator.calls);
+    choices.retain(|choice| {
+        choice.ty.is_some_and(Type::is_address) && choice.word.to_be_bytes() == codeless.into_word().0
+    });
+    let field = choices.choose(rng)?.field.clone();
+    let (_, instance) = generator.calls.deployed().filter(|(id, _)| *id != call.call.target).choose(rng)?;
+    let mut fixed = call.clone();
+    generator.set_word(&mut fixed, &field, instance.address.into_word().into());
+    Some((fixed, field))
 }
 
 fn with_other_sender(parts: RunnerParts<'_>, call: &Transaction, obstacle: &Obstacle) -> Option<Transaction> {

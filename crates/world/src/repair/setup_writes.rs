@@ -2,9 +2,9 @@
 //! a variable leads back to that step.
 
 use super::place::{Place, Variable};
+use crate::input::CallId;
 use alloy_primitives::{U256, map::HashMap};
 use bellwether_evm::evm::{Observation, SlotAccess};
-use bellwether_world::input::CallId;
 
 /// The most writes of one step, and the most entries of one variable, that are kept. Heuristics.
 const MAX_WRITES: usize = 1_024;

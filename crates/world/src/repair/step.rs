@@ -5,9 +5,9 @@ use super::{
     path::Path,
     place::{Place, Variable, slot_hash},
 };
+use crate::input::Transaction;
 use alloy_primitives::{U256, map::HashSet};
 use bellwether_evm::evm::{CallTarget, Executor, Outcome, SlotAccess, Snapshot, formula::BALANCE_SLOT};
-use bellwether_world::input::Transaction;
 use std::sync::Arc;
 
 /// The most writes and reads of a step. Heuristics.

@@ -5,8 +5,8 @@ use super::{
     guard::Guards,
     step::{KnownCall, Origin},
 };
+use crate::input::{Choice, Field, Generator, Transaction, Type, generate::MAX_SECONDS};
 use alloy_primitives::{Address, U256};
-use bellwether_world::input::{Choice, Field, Generator, Transaction, Type, generate::MAX_SECONDS};
 use std::collections::BTreeMap;
 
 /// A number of at most this many bits may equal an id by chance, so it is renamed only where it is used as a key.

@@ -3,15 +3,16 @@
 use super::{
     fix::{Obstacle, propose, traced},
     guard::{Fix, GuardId},
+    ordinary,
     path::Path,
     place::Place,
     reshape::hashed_texts,
     runner::{Runner, RunnerParts},
     trace::{Goal, Trace},
 };
+use crate::input::{Field, Transaction};
 use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::{Edge, Observation, SlotAccess, formula::BALANCE_SLOT};
-use bellwether_world::input::{Field, Transaction};
 
 /// The most variants of a call that one repair runs, beside one for each of the first guards that it passes. Heuristic.
 const MAX_VARIANTS: usize = 10;
@@ -32,6 +33,8 @@ pub struct Blocked {
     /// The guard that stopped it, and its branch distance.
     pub guard: Option<GuardId>,
     pub distance: U256,
+    /// The words that the guard compared.
+    pub operands: Vec<U256>,
     /// The number of branches of its run.
     pub length: u64,
     /// The last account without code that it called.
@@ -60,6 +63,7 @@ pub fn repair<R: Runner>(
         call,
         guard: None,
         distance: U256::MAX,
+        operands: Vec::new(),
         length: 0,
         codeless: None,
         places: Vec::new(),
@@ -103,6 +107,8 @@ impl Blocked {
         self.guard = obstacles.first().map(|obstacle| obstacle.id);
         self.distance =
             obstacles.first().and_then(|obstacle| obstacle.branch).map_or(U256::MAX, |(_, branch)| branch.cost());
+        let branch = obstacles.first().and_then(|obstacle| obstacle.branch);
+        self.operands = branch.iter().flat_map(|(_, branch)| [branch.left, branch.right]).collect();
         self.places = match (observation.unpaid, obstacles.iter().find(|obstacle| !obstacle.places.is_empty())) {
             (Some(unpaid), _) => vec![Place::of(SlotAccess { address: unpaid.payer, slot: BALANCE_SLOT }, &[])],
             (None, Some(obstacle)) => obstacle.places.clone(),
@@ -141,7 +147,7 @@ fn obstacle(runner: &mut impl Runner, call: &Transaction, goal: Goal, trace: &mu
             guards.insert(id, trace.comparison(goal, executor.observation()).unwrap_or_default()).clone()
         }
     };
-    let RunnerParts { harness, executor, .. } = runner.parts();
+    let RunnerParts { scope, executor, .. } = runner.parts();
     let observation = executor.observation();
     let branch = observation
         .branches
@@ -150,7 +156,7 @@ fn obstacle(runner: &mut impl Runner, call: &Transaction, goal: Goal, trace: &mu
         .copied()
         .enumerate()
         .rfind(|(_, branch)| Some(Edge::of(branch)) == guard.blocking);
-    let callee = call.at.unwrap_or(harness.calls.instance(call.call.target).address);
+    let callee = call.at.unwrap_or(scope.calls.instance(call.call.target).address);
     let balance = Place::of(SlotAccess { address: callee, slot: BALANCE_SLOT }, &[]);
     let mut places: Vec<Place> = Vec::new();
     for place in last_reads(observation).chain([balance]) {
@@ -161,7 +167,15 @@ fn obstacle(runner: &mut impl Runner, call: &Transaction, goal: Goal, trace: &mu
             places.push(place);
         }
     }
-    Some(Obstacle { id, guard, goal, branch, places, hashed: hashed_texts(observation) })
+    Some(Obstacle {
+        id,
+        guard,
+        goal,
+        branch,
+        places,
+        hashed: hashed_texts(observation),
+        codeless: observation.codeless.last().copied(),
+    })
 }
 
 fn last_reads(observation: &Observation) -> impl Iterator<Item = Place> {
@@ -183,6 +197,11 @@ struct Attempt<'a> {
 impl Attempt<'_> {
     /// A variant that passes the obstacle, with its run.
     fn pass<R: Runner>(&mut self, runner: &mut R, obstacle: &Obstacle) -> Option<(Transaction, (bool, R::Run))> {
+        if runner.prefers_ordinary_numbers()
+            && let Some(passed) = self.pass_with_ordinary_number(runner, obstacle)
+        {
+            return Some(passed);
+        }
         for fix in obstacle.guard.fixes(runner.parts().rng) {
             if self.tried.len() >= self.allowed || !runner.tries_fixes() {
                 return None;
@@ -204,6 +223,21 @@ impl Attempt<'_> {
                 || fix.reshapes() && self.reverts_later(obstacle, observation);
             guards.count(obstacle.id, fix, has_passed);
             if has_passed {
+                return Some((variant, (succeeded, run)));
+            }
+        }
+        None
+    }
+
+    fn pass_with_ordinary_number<R: Runner>(
+        &self,
+        runner: &mut R,
+        obstacle: &Obstacle,
+    ) -> Option<(Transaction, (bool, R::Run))> {
+        let variants = ordinary::variants(&runner.parts(), self.call, &obstacle.guard.operands);
+        for variant in variants.into_iter().filter(|variant| self.allows(variant)) {
+            let (succeeded, run) = runner.run(&variant)?;
+            if succeeded || self.reverts_later(obstacle, runner.parts().executor.observation()) {
                 return Some((variant, (succeeded, run)));
             }
         }

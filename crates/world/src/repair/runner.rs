@@ -1,20 +1,37 @@
-//! A [`Runner`] runs the variants of a call that repair tries, all on one state. The fuzzer's shows them to the oracles.
+//! A [`Runner`] runs the variants of a call that repair tries, at the end of a sequence. The fuzzer's shows them to the oracles.
 
 use super::{guard::Guards, step::KnownCall};
-use bellwether_evm::evm::{Executor, Snapshot};
-use bellwether_world::{
-    harness::Harness,
+use crate::{
     input::{Generator, Transaction},
+    world::Scope,
 };
+use bellwether_evm::evm::{Executor, Snapshot};
 use rand_chacha::ChaCha8Rng;
 use std::sync::Arc;
 
 pub trait Runner {
     /// What is kept of a run.
     type Run;
+    /// A point of the sequence, to which the runner can go back.
+    type Position: Clone;
 
     /// Runs a call and keeps its hash preimages. Returns whether it succeeded; `None` if it could not run to its end.
     fn run(&mut self, call: &Transaction) -> Option<(bool, Self::Run)>;
+
+    /// Goes on from the state after a run.
+    fn append(&mut self, run: Self::Run);
+
+    fn position(&self) -> Self::Position;
+
+    fn go_to(&mut self, position: Self::Position);
+
+    /// Whether ordinary numbers are tried before the bound of a guard. A setup with the highest allowed fee is unrealistic.
+    fn prefers_ordinary_numbers(&self) -> bool {
+        false
+    }
+
+    /// Whether the budget allows no further run.
+    fn is_spent(&self) -> bool;
 
     /// Charges a traced run. Returns `false` if the budget does not allow one.
     fn pay_for_trace(&mut self) -> bool;
@@ -29,7 +46,7 @@ pub trait Runner {
 
 /// What a [`Runner`] lends to repair.
 pub struct RunnerParts<'a> {
-    pub harness: &'a Harness,
+    pub scope: Scope<'a>,
     pub executor: &'a mut Executor,
     pub generator: &'a Generator,
     pub rng: &'a mut ChaCha8Rng,

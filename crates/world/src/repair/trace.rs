@@ -8,15 +8,16 @@ use super::{
     place::{Place, Variable},
     step::MAX_WRITES,
 };
+use crate::{
+    harness::Action,
+    input::{EnvStep, Field, Generator, Transaction, value::MAX_ELEMENTS},
+    world::Scope,
+};
 use alloy_primitives::U256;
 use bellwether_analysis::solve::{climb, propagate};
 use bellwether_evm::evm::{
     Branch, CallTarget, Edge, Executor, Observation, Shadow, SlotAccess, Snapshot,
     formula::{Condition, Expression, NodeId, evaluate},
-};
-use bellwether_world::{
-    harness::{Action, Harness},
-    input::{EnvStep, Field, Generator, Transaction, value::MAX_ELEMENTS},
 };
 use rand::{Rng, RngExt};
 use revm::bytecode::opcode;
@@ -41,6 +42,8 @@ pub enum Goal {
     Flag(Variable),
     /// Its write to this variable changes the stored word.
     Change(Variable),
+    /// It leaves this word in a slot. See [`Trace::prepare`].
+    Store(SlotAccess, U256),
 }
 
 #[derive(Debug, Default)]
@@ -55,6 +58,8 @@ pub struct Trace {
     writes: Vec<Place>,
     /// For each of those that left a computed word as it was, the node that compares the two.
     idle_writes: Vec<(Variable, NodeId)>,
+    /// The node that compares a stored word with that of a [`Goal::Store`].
+    stores_wanted_word: Option<NodeId>,
     /// Whether the lengths of array arguments are the only inputs.
     is_of_lengths: bool,
 }
@@ -80,33 +85,33 @@ impl Trace {
     }
 
     /// A trace of one call, with its state.
-    pub fn of_call(harness: &Harness, executor: &mut Executor, state: &Snapshot, call: &Transaction) -> Self {
+    pub fn of_call(scope: Scope<'_>, executor: &mut Executor, state: &Snapshot, call: &Transaction) -> Self {
         let mut trace = Self::with_state();
-        trace.run(harness, executor, state, Action::Call(call), Some((0, call)));
+        trace.run(scope, executor, state, Action::Call(call), Some((0, call)));
         trace
     }
 
     /// A trace of one call for [`solve_length`](Self::solve_length).
-    pub(super) fn of_lengths(harness: &Harness, executor: &mut Executor, state: &Snapshot, call: &Transaction) -> Self {
+    pub(super) fn of_lengths(scope: Scope<'_>, executor: &mut Executor, state: &Snapshot, call: &Transaction) -> Self {
         let mut trace = Self { is_of_lengths: true, ..Self::with_state() };
-        trace.run(harness, executor, state, Action::Call(call), Some((0, call)));
+        trace.run(scope, executor, state, Action::Call(call), Some((0, call)));
         trace
     }
 
     /// Runs an action. If `words` gives its index and transaction, that transaction's fields become symbolic inputs.
     pub fn run(
         &mut self,
-        harness: &Harness,
+        scope: Scope<'_>,
         executor: &mut Executor,
         state: &Snapshot,
         action: Action<'_>,
         words: Option<(usize, &Transaction)>,
     ) {
-        let call = harness.call(action, state.moment());
+        let call = scope.world.call(scope.calls, action, state.moment());
         let (CallTarget::Account(_, data) | CallTarget::Create(_, data)) = &call.target;
-        let message = words.map(|(index, words)| self.declare(harness, index, words, data.len()));
+        let message = words.map(|(index, words)| self.declare(scope, index, words, data.len()));
         if let (Action::Call(_), Some((index, words))) = (action, words) {
-            self.advance_clock(harness, index, words, state.moment());
+            self.advance_clock(scope, index, words, state.moment());
         }
         self.shadow.begin(message.unwrap_or_default());
         self.first_condition = self.shadow.formula.conditions.len();
@@ -126,6 +131,16 @@ impl Trace {
                 let old = formula.constant(formula.nodes[stored].value);
                 self.idle_writes.extend(formula.apply(opcode::EQ, [stored, old]).map(|node| (place.variable, node)));
             }
+        }
+    }
+
+    /// Adds the comparison of a goal that the code does not make itself.
+    pub fn prepare(&mut self, goal: Goal) {
+        if let Goal::Store(slot, word) = goal
+            && let Some(stored) = self.shadow.stored(slot)
+        {
+            let wanted = self.shadow.formula.constant(word);
+            self.stores_wanted_word = self.shadow.formula.apply(opcode::EQ, [stored, wanted]);
         }
     }
 
@@ -291,8 +306,7 @@ impl Trace {
 
     /// The fields that choose any storage that the last call accessed.
     pub(super) fn keys(&self) -> Vec<Field> {
-        let dependencies = self.shadow.formula.dependencies(&self.shadow.addresses);
-        self.fields([dependencies.inputs, dependencies.keys].concat())
+        self.fields_behind(&self.shadow.addresses)
     }
 
     /// The fields that chose the slot of a place that the last call accessed.
@@ -300,7 +314,11 @@ impl Trace {
         let formula = &self.shadow.formula;
         let addresses = self.shadow.addresses.iter().copied();
         let last = addresses.rev().find(|node| formula.nodes[*node].value == place.slot.slot);
-        let dependencies = formula.dependencies(last.as_slice());
+        self.fields_behind(last.as_slice())
+    }
+
+    fn fields_behind(&self, nodes: &[NodeId]) -> Vec<Field> {
+        let dependencies = self.shadow.formula.dependencies(nodes);
         self.fields([dependencies.inputs, dependencies.keys].concat())
     }
 
@@ -361,6 +379,7 @@ impl Trace {
             Goal::LastCheck | Goal::Assumption => checks().next_back()?,
             Goal::Verdict(index) => unbranched(*self.shadow.verdicts.get(index)?),
             Goal::Change(variable) => unbranched(self.idle_writes.iter().find(|(idle, _)| *idle == variable)?.1),
+            Goal::Store(..) => unbranched(self.stores_wanted_word?),
             Goal::Flag(variable) => {
                 let written = self.writes.iter().find(|place| place.variable == variable)?;
                 unbranched(formula.last_comparison(self.shadow.stored(written.slot)?)?)

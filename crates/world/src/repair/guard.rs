@@ -3,13 +3,14 @@
 
 use super::{
     place::Variable,
+    score::Score,
     setup_writes::SetupWrites,
     trace::{Comparison, Trace},
 };
+use crate::input::{CallId, Field};
 use alloy_primitives::map::HashMap;
 use bellwether_evm::evm::{Branch, Edge, spread};
-use bellwether_world::input::{CallId, Field};
-use rand::{Rng, RngExt};
+use rand::Rng;
 use std::collections::BTreeSet;
 
 /// The most guards that are remembered. Heuristic.
@@ -41,10 +42,12 @@ pub(super) enum Fix {
     Format,
     /// The length of an array is solved for.
     Length,
+    /// An account without code that was called becomes a contract.
+    Instance,
 }
 
 impl Fix {
-    const ALL: [Self; 10] = [
+    const ALL: [Self; 11] = [
         Self::HashedText,
         Self::Operand,
         Self::EarlierResult,
@@ -55,11 +58,12 @@ impl Fix {
         Self::Prediction,
         Self::Format,
         Self::Length,
+        Self::Instance,
     ];
 
     /// Whether it changes what a trace takes for a constant, so that the trace may not show its guard.
     pub(super) fn reshapes(self) -> bool {
-        matches!(self, Self::HashedText | Self::Format | Self::Length)
+        matches!(self, Self::HashedText | Self::Format | Self::Length | Self::Instance)
     }
 }
 
@@ -73,12 +77,6 @@ pub(super) struct Guard {
     scores: [Score; Fix::ALL.len()],
 }
 
-#[derive(Debug, Clone, Copy, Default)]
-struct Score {
-    tries: u32,
-    passes: u32,
-}
-
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct GuardId(CallId, u64);
 
@@ -89,6 +87,8 @@ pub struct Guards {
     keys: HashMap<CallId, BTreeSet<Field>>,
     /// The arguments that were compared with the time, or with another date.
     dates: HashMap<CallId, BTreeSet<Field>>,
+    /// How often a guessed call of a function has changed a variable.
+    pub(super) guessed_writers: HashMap<(CallId, Variable), Score>,
     pub setup: SetupWrites,
 }
 
@@ -106,8 +106,8 @@ impl Guard {
     pub(super) fn fixes(&self, rng: &mut impl Rng) -> Vec<Fix> {
         let score = |fix: &Fix| self.scores[*fix as usize];
         let mut fixes = Fix::ALL.to_vec();
-        fixes.retain(|fix| rng.random_range(0..=score(fix).tries) < PATIENCE * score(fix).passes + 2);
-        fixes.sort_by_key(|fix| 64 * (score(fix).tries + 2) / (score(fix).passes + 1));
+        fixes.retain(|fix| score(fix).is_worth_trying(PATIENCE, rng));
+        fixes.sort_by_key(|fix| score(fix).cost());
         fixes
     }
 }
@@ -120,6 +120,7 @@ impl Guards {
     pub(super) fn insert(&mut self, id: GuardId, comparison: Comparison) -> &Guard {
         if self.known.len() >= MAX_GUARDS {
             self.known.clear();
+            self.guessed_writers.clear();
         }
         let Comparison { taken, operands, keys, places, .. } = comparison;
         let variables = BTreeSet::from_iter(places.iter().map(|place| place.variable)).into_iter().collect();
@@ -129,10 +130,9 @@ impl Guards {
     pub(super) fn count(&mut self, id: GuardId, fix: Fix, has_passed: bool) {
         let Some(guard) = self.known.get_mut(&id) else { return };
         let score = &mut guard.scores[fix as usize];
-        score.tries += 1;
-        score.passes += u32::from(has_passed);
-        if score.tries >= 1 << 10 {
-            *score = Score { tries: score.tries / 2, passes: score.passes / 2 };
+        score.count_try();
+        if has_passed {
+            score.count_pass();
         }
     }
 

@@ -1,0 +1,85 @@
+//! Gives a slot the value that a branch needs. The search finds such values on forced states (HARVEY §V).
+
+use super::{
+    enable::Demand,
+    model::{Chain, MAX_SOLVED},
+};
+use alloy_primitives::U256;
+use bellwether_evm::evm::SlotAccess;
+use bellwether_world::{
+    input::Transaction,
+    repair::{Goal, Place, Renaming},
+};
+
+impl Chain<'_, '_> {
+    /// Appends writers that leave a word in a slot which `reader` reads, or that come nearest to it.
+    pub(crate) fn store(&mut self, reader: &Transaction, slot: SlotAccess, word: U256) {
+        let start = self.state.clone();
+        if self.trace(&start, reader).is_none() {
+            return;
+        }
+        let place = Place::of(slot, &self.executor.observation().preimages);
+        self.cx.examples.request(place.variable);
+        let demand = Demand { place: &place, reader, distance: self.distance(&place, word) };
+        let mut nearest = start.clone();
+        let mut least = demand.distance;
+        for attempt in 0..self.cx.tuning.writers_per_slot as u32 {
+            self.state = start.clone();
+            if !self.change(demand, attempt.min(self.cx.tuning.storage_depth.saturating_sub(1))) {
+                continue;
+            }
+            self.solve_last_write(self.state.depth.saturating_sub(start.depth), &place, word);
+            if self.distance(&place, word) < demand.distance {
+                self.repeat_last_write(&place, word);
+            }
+            if self.distance(&place, word) < least {
+                least = self.distance(&place, word);
+                nearest = self.state.clone();
+            }
+            if least.is_zero() {
+                break;
+            }
+        }
+        self.state = nearest;
+    }
+
+    /// Solves the last `count` steps for the word. If that comes no nearer, the chain stays as it was.
+    fn solve_last_write(&mut self, count: usize, place: &Place, word: U256) {
+        let distance = self.distance(place, word);
+        let Some((before, last)) = self.state.own_step() else { return };
+        if distance.is_zero() {
+            return;
+        }
+        let unsolved = std::mem::replace(&mut self.state, before);
+        if let Some(solved) =
+            self.solve_with_earlier(count.clamp(1, MAX_SOLVED) - 1, &last.call, Goal::Store(place.slot, word))
+        {
+            let _ = self.call(solved, &last.path, &[]);
+        }
+        if self.distance(place, word) >= distance {
+            self.state = unsolved;
+        }
+    }
+
+    /// A writer that brought the slot nearer once may do so again.
+    fn repeat_last_write(&mut self, place: &Place, word: U256) {
+        let Some((_, last)) = self.state.own_step() else { return };
+        for _ in 0..self.cx.tuning.writer_repeats {
+            let before = self.state.clone();
+            let distance = self.distance(place, word);
+            self.renaming = Renaming::default();
+            // A step of less than a 64th would not arrive within the longest sequence.
+            if distance.is_zero()
+                || !self.repeat(&last)
+                || self.distance(place, word) >= distance - (distance >> 6_usize)
+            {
+                self.state = before;
+                return;
+            }
+        }
+    }
+
+    fn distance(&self, place: &Place, word: U256) -> U256 {
+        place.value_in(&self.state.snapshot).abs_diff(word)
+    }
+}
