@@ -10,7 +10,7 @@ use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::{Outcome, Status};
 use bellwether_oracle::{
     oracle::{Expected, Grounds, Moved, Mover, OutOfOrder, Share},
-    witness::{Culprit, Witness},
+    witness::{Assumption, Culprit, Witness},
 };
 use bellwether_world::{
     harness::Harness,
@@ -39,6 +39,9 @@ pub(super) fn because(harness: &Harness, witness: &Witness, comparison: &Compari
             .push("The same calls are safe without reentrancy: the re-entered function reads stale state.".to_owned());
     }
     sentences.extend(witness.hint.clone());
+    if witness.assumptions.contains(&Assumption::OtherSetup) {
+        sentences.push("It depends on the setup: the same calls pass in the default deployment.".to_owned());
+    }
     let caveats = witness.caveats.iter().filter(|(level, _)| *level == witness.most());
     sentences.extend(caveats.map(|(level, reason)| format!("Reported as {level}: {reason}.")));
     sentences.extend(witness.fork.iter().map(|block| format!("Found on a fork of {block}.")));

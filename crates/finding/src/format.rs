@@ -3,9 +3,9 @@
 
 use serde_json::Value;
 
-/// A file was written by a later release.
+/// A file was written by a later release, or its format is no whole number.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{}; {UPDATE_BELLWETHER}", self.reason())]
+#[error("{}; {}", self.reason(), self.remedy())]
 pub struct NewerFormat {
     /// The file's format, as it is written.
     pub found: String,
@@ -15,7 +15,22 @@ pub struct NewerFormat {
 impl NewerFormat {
     /// What is wrong with the file, without the remedy.
     pub fn reason(&self) -> String {
+        if !self.is_whole_number() {
+            return format!("has format {}, which is not a whole number", self.found);
+        }
         format!("has format {}, but this release reads formats up to {}", self.found, self.newest)
+    }
+
+    pub fn remedy(&self) -> &'static str {
+        if self.is_whole_number() {
+            UPDATE_BELLWETHER
+        } else {
+            "write the number without quotes or decimals, or restore the file"
+        }
+    }
+
+    fn is_whole_number(&self) -> bool {
+        self.found.bytes().all(|byte| byte.is_ascii_digit())
     }
 }
 

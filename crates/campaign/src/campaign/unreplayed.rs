@@ -1,7 +1,7 @@
 //! Lists the findings that a replay has neither confirmed nor cleared.
 
 use super::orphans::Orphans;
-use bellwether_finding::{NOT_REPLAYED, UPDATE_BELLWETHER, escape_terminal};
+use bellwether_finding::{NOT_REPLAYED, escape_terminal};
 use bellwether_fuzzer::{Session, Survey};
 use bellwether_oracle::{oracle::Violation, witness::Skip};
 use bellwether_search::corpus::store::NewerFinding;
@@ -90,7 +90,7 @@ fn of_later_release(build: &Build, finding: &NewerFinding) -> Unreplayed {
         }
         _ => (finding.path.clone(), stored, 1),
     };
-    let skip = Skip::new(NOT_REPLAYED, escape_terminal(&reason), UPDATE_BELLWETHER);
+    let skip = Skip::new(NOT_REPLAYED, escape_terminal(&reason), finding.format.remedy());
     Unreplayed { path, file, line, oracle: None, level: Level::Information, skip }
 }
 

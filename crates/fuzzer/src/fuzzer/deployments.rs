@@ -147,7 +147,16 @@ impl Context {
             return Err(refused.map(|main| Box::new(FailedDeployment::new(harness, main.clone(), &outcome, executor))));
         };
         let is_impossible = !self.roots.is_empty() && self.lacks_initializer(&setup);
-        self.keep_root(Arc::new(State { is_impossible, ..State::root(snapshot, setup, &self.session.meter) }));
+        let planned = &self.session.harness.setup;
+        let is_ordinary = setup == *planned
+            || self.session.harness.world.seeds.is_empty()
+            || planned.with_signers(World::owner(), &World::senders()).as_ref() == Some(&setup);
+        let oddities = usize::from(!is_ordinary);
+        self.keep_root(Arc::new(State {
+            is_impossible,
+            oddities,
+            ..State::root(snapshot, setup, &self.session.meter)
+        }));
         Ok(())
     }
 

@@ -40,7 +40,7 @@ pub(super) struct Evaluation {
     pub(super) reads: Vec<Place>,
     /// The number of distinct functions whose writes it read.
     writers: usize,
-    /// Its calls, with extra ones for long waits and much gas. A wait may end a phase for good, or lengthen each later loop.
+    /// Its calls, with extra ones for oddities, long waits and much gas. A wait may end a phase for good, or lengthen each later loop.
     cost: usize,
 }
 
@@ -158,6 +158,7 @@ impl Evaluation {
         let waited =
             facts.state.snapshot.moment().timestamp.saturating_sub(facts.state.ancestor(0).snapshot.moment().timestamp);
         let cost = facts.state.depth
+            + 4 * facts.state.oddities
             + (waited / 86_400 + 1).ilog2() as usize
             + (facts.outcome.gas / USUAL_GAS).min(1_024) as usize;
         Self { state: facts.state.clone(), call: facts.transaction.clone(), reads, writers, cost }

@@ -67,7 +67,7 @@ pub(super) struct WriteInputs {
 impl Example {
     /// The lower, the better to build on.
     fn rank(&self) -> (bool, usize) {
-        (self.after.is_impossible, self.after.length)
+        (self.after.is_impossible, self.after.rank())
     }
 }
 
@@ -114,7 +114,7 @@ impl Examples {
 
     pub(super) fn of(&self, function: CallId, rng: &mut impl Rng) -> Option<Example> {
         let drawn = self.by_function.get(&function)?.sample(rng, 3);
-        drawn.min_by_key(|example| example.step.writes.is_empty()).cloned()
+        drawn.min_by_key(|example| (example.step.writes.is_empty(), example.after.oddities)).cloned()
     }
 
     /// An example of a function that is `wanted`. Each is as likely as any other, however seldom it succeeds.

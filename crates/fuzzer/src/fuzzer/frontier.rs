@@ -199,11 +199,11 @@ impl Frontier {
         front.latest = Some(front.latest.map_or(distance.absolute, |latest| latest.min(distance.absolute)));
         let miss =
             |part| Miss { state: state.clone(), call: call.clone(), path: path(), distance: distance.absolute, part };
-        front.add(part, distance.absolute, state.length, miss);
+        front.add(part, distance.absolute, state.rank(), miss);
         if front.is_check
             && let Some(relative) = distance.relative()
         {
-            front.add(!part, relative, state.length, miss);
+            front.add(!part, relative, state.rank(), miss);
         }
     }
 
@@ -360,7 +360,7 @@ impl Frontier {
 
 impl Front {
     /// Keeps a miss if it is the nearest of its part, or as near with a shorter sequence.
-    fn add(&mut self, part: u64, distance: U256, length: usize, miss: impl FnOnce(u64) -> Miss) {
+    fn add(&mut self, part: u64, distance: U256, rank: usize, miss: impl FnOnce(u64) -> Miss) {
         let Some(known) = self.nearest.iter_mut().find(|known| known.miss.part == part) else {
             if self.nearest.len() < if self.is_check { MAX_PARTS } else { MAX_PARTS / 4 } {
                 self.nearest.push(Nearest { miss: miss(part), distance, spent: 0 });
@@ -372,7 +372,7 @@ impl Front {
             let former = std::mem::replace(known, Nearest { miss: miss(part), distance, spent: 0 });
             self.keep_other(former.miss);
             self.gain();
-        } else if distance <= known.distance && length < known.miss.state.length {
+        } else if distance <= known.distance && rank < known.miss.state.rank() {
             known.miss = miss(part);
         }
     }

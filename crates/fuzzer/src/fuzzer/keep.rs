@@ -12,11 +12,7 @@ use bellwether_search::{
     corpus::{Entry, Keys, PathInfo, Shared, State},
     search::KeepState,
 };
-use bellwether_world::{
-    input::{Origin, Transaction, Type},
-    repair::KnownCall,
-    world::is_deployer,
-};
+use bellwether_world::{input::Transaction, repair::KnownCall};
 use rand::RngExt;
 use std::sync::Arc;
 
@@ -48,7 +44,7 @@ impl Context {
         if facts.succeeded() {
             let is_writer = has_written && session.harness.calls.can_change_state(transaction.call);
             self.successes.add(&entry, is_writer, &mut self.rng);
-        } else {
+        } else if outcome.gas < self.cost.heavy_above() || self.successes.progress(transaction.call) == 0 {
             self.successes.add_revert(&entry, executor.observation().blocks.len());
         }
         if can_vary {
@@ -136,10 +132,13 @@ impl Context {
         let meter = &self.session.meter;
         let breaks_world =
             self.passes_account_for_contract(&transaction) || self.replaces_implementation(state, writes);
+        let is_example = !breaks_world && !self.initializes_late(state, transaction.call);
+        let unwires = self.unwires(state, &transaction, writes);
         let mut next = State::after(state, transaction, keys, snapshot, meter).with_step(step, meter);
         next.is_impossible |= breaks_world;
+        next.oddities += usize::from(unwires);
         let next = Arc::new(next);
-        if !breaks_world {
+        if is_example {
             for variable in self.examples.add(&next, &self.generator.calls, &mut self.rng) {
                 self.frontier.wake(variable);
             }
@@ -154,35 +153,6 @@ impl Context {
             self.search.queue.reactivate(&next, &new_words);
         }
         (next, is_new)
-    }
-
-    /// Whether the deployer passes an account where the world has a real contract. The account would pass every guard of
-    /// that contract, and triage rejects what follows from that.
-    fn passes_account_for_contract(&self, call: &Transaction) -> bool {
-        let calls = &self.session.harness.calls;
-        let mut arguments = calls.function(call.call).inputs.iter().zip(&call.arguments);
-        is_deployer(call.sender)
-            && arguments.any(|(input, argument)| {
-                let (Type::Contract { name, .. }, Some(account)) = (&input.ty, argument.as_address()) else {
-                    return false;
-                };
-                self.generator.senders.contains(&account)
-                    && calls.at(account).is_none()
-                    && calls.has_real_instance_of(name)
-            })
-    }
-
-    /// Whether a call upgrades the main instance to some other code, so that later calls no longer run the contract.
-    fn replaces_implementation(&self, before: &State, writes: &[SlotWrite]) -> bool {
-        let harness = &self.session.harness;
-        let main = harness.calls.main();
-        let (Origin::Proxy(implementation), None) = (main.origin, harness.proxied()) else { return false };
-        let implementation: U256 = harness.calls.instance(implementation).address.into_word().into();
-        writes.iter().any(|write| {
-            write.address == main.address
-                && write.value != implementation
-                && before.snapshot.slot(write.address, write.slot) == implementation
-        })
     }
 
     /// Adds words that the contract stored to the dictionary.

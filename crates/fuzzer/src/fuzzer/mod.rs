@@ -50,6 +50,7 @@ mod successes;
 mod target_calls;
 mod target_distance;
 mod unpaid;
+mod wiring;
 mod withdrawals;
 
 pub use dictionary::dictionary;

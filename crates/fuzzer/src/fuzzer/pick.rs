@@ -87,8 +87,16 @@ impl Context {
         self.corpus.entries[at].clone()
     }
 
-    /// Mostly the state after an example.
+    /// Mostly the state after an example, and mostly one without oddities.
     pub(super) fn state_to_extend(&mut self) -> Arc<State> {
+        let mut state = self.draw_state_to_extend();
+        while state.oddities > 0 && self.rng.random_ratio(3, 4) {
+            state = self.draw_state_to_extend();
+        }
+        state
+    }
+
+    fn draw_state_to_extend(&mut self) -> Arc<State> {
         if self.rng.random_ratio(2, 3)
             && let Some(example) = self.any_example()
             && !example.after.is_impossible

@@ -27,10 +27,10 @@ impl Context {
             return;
         }
         let (mut findings, mut entries) = (Vec::new(), Vec::new());
+        let max_depth = if Loop::is_allowed(&session.harness) { Loop::MAX_CALLS } else { self.max_depth };
         for record in records {
             let shared = record.read(&session.harness.calls);
             let read = shared.and_then(|shared| {
-                let max_depth = if Loop::is_allowed(&session.harness) { Loop::MAX_CALLS } else { self.max_depth };
                 match possible(&session.harness, &self.generator, max_depth, shared.sequence) {
                     Ok(sequence) => Ok((sequence, shared.finding)),
                     Err(why) => Err(Refusal::NotOurs(why)),

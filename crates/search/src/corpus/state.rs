@@ -11,6 +11,9 @@ use bellwether_world::{
 };
 use std::sync::Arc;
 
+/// The number of calls that one oddity counts as. Heuristic.
+const ODDITY_LENGTH: usize = 8;
+
 /// A state of the chain, and the sequence that reached it.
 #[derive(Debug)]
 pub struct State {
@@ -28,6 +31,8 @@ pub struct State {
     pub last_step: Option<Arc<KnownCall>>,
     /// Like `depth`, but with the calls of a test that are in the setup.
     pub length: usize,
+    /// The choices on the way here that tend to leave a world unusable, such as a random setup or a renounced ownership.
+    pub oddities: usize,
     /// Whether it follows a step that no finding may need, such as one of a test that no transaction can make.
     pub is_impossible: bool,
     /// The memory charge of the difference from the state before.
@@ -57,6 +62,7 @@ impl State {
             depth: 0,
             last_step: None,
             length: 0,
+            oddities: 0,
             is_impossible: false,
             charge,
         }
@@ -81,6 +87,7 @@ impl State {
             depth: before.depth + 1,
             last_step: before.last_step.clone(),
             length: before.length + 1,
+            oddities: before.oddities,
             is_impossible: before.is_impossible,
         }
     }
@@ -89,6 +96,11 @@ impl State {
     pub fn with_step(self, step: KnownCall, meter: &Arc<MemoryAccount>) -> Self {
         let charge = meter.charge(self.charge.bytes() + step.bytes() + memory::of_transaction(&step.call));
         Self { last_step: Some(Arc::new(step)), charge, ..self }
+    }
+
+    /// The lower, the better a start for further calls.
+    pub fn rank(&self) -> usize {
+        self.length + ODDITY_LENGTH * self.oddities
     }
 
     /// The steps after the setup, in order, each with the state before it.

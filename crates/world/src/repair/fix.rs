@@ -145,6 +145,8 @@ fn with_earlier_result(parts: RunnerParts<'_>, call: &Transaction, obstacle: &Ob
             }
             *step
         }
+        // Mostly no call has created what the guard looks for.
+        None if obstacle.places.iter().any(|place| !place.keys.is_empty()) && rng.random_ratio(3, 4) => return None,
         None => last_step?.history().choose(rng)?,
     };
     if fixed == *call && rng.random_ratio(2, 3) {
@@ -162,7 +164,7 @@ fn with_earlier_result(parts: RunnerParts<'_>, call: &Transaction, obstacle: &Ob
             step.results().filter(|result| call.word(field) != Some(*result)).choose(rng)?,
         );
     }
-    if !keys.contains(&Field::Sender) && rng.random() {
+    if fixed != *call && !keys.contains(&Field::Sender) && rng.random() {
         generator.set_word(&mut fixed, &Field::Sender, step.call.sender.into_word().into());
     }
     Some(fixed)

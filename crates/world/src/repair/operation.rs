@@ -12,7 +12,7 @@ use super::{
 };
 use crate::input::{Field, Transaction};
 use alloy_primitives::{Address, U256};
-use bellwether_evm::evm::{Edge, Observation, SlotAccess, formula::BALANCE_SLOT};
+use bellwether_evm::evm::{Edge, Observation, SlotAccess, Snapshot, formula::BALANCE_SLOT};
 
 /// The most variants of a call that one repair runs, beside one for each of the first guards that it passes. Heuristic.
 const MAX_VARIANTS: usize = 10;
@@ -84,7 +84,8 @@ pub fn repair<R: Runner>(
         let obstacles =
             Vec::from_iter(goals.into_iter().filter_map(|goal| obstacle(runner, &blocked.call, goal, &mut trace)));
         if !is_completed {
-            blocked.describe(&obstacles, runner.parts().executor.observation());
+            let RunnerParts { executor, state, .. } = runner.parts();
+            blocked.describe(&obstacles, executor.observation(), state);
         }
         let mut attempt = Attempt { call: &blocked.call, pinned, length, trace, tried: &mut tried, allowed };
         if let Some((call, ran)) = obstacles.iter().find_map(|obstacle| attempt.pass(runner, obstacle)) {
@@ -101,7 +102,7 @@ impl Blocked {
         if self.guard == other.guard { self.distance < other.distance } else { self.length > other.length }
     }
 
-    fn describe(&mut self, obstacles: &[Obstacle], observation: &Observation) {
+    fn describe(&mut self, obstacles: &[Obstacle], observation: &Observation, state: &Snapshot) {
         self.length = observation.length;
         self.codeless = observation.codeless.last().copied();
         self.guard = obstacles.first().map(|obstacle| obstacle.id);
@@ -114,6 +115,13 @@ impl Blocked {
             (None, Some(obstacle)) => obstacle.places.clone(),
             (None, None) => Vec::new(),
         };
+        if let Some(codeless) = self.codeless.filter(|account| !account.is_zero())
+            && self.places.is_empty()
+        {
+            self.places.extend(
+                last_reads(observation).find(|place| Address::from_word(place.value_in(state).into()) == codeless),
+            );
+        }
         self.last_reads = last_reads(observation).take(LAST_READS).collect();
         self.keys = obstacles.first().map(|obstacle| obstacle.guard.keys.clone()).unwrap_or_default();
     }

@@ -15,7 +15,7 @@ use alloy_json_abi::Function as AbiFunction;
 use alloy_primitives::U256;
 use bellwether_evm::{
     code::{Programs, Stage},
-    evm::{DRAWN_CONSTRUCTOR_GAS, Executor, Observation, Outcome, Snapshot, Status},
+    evm::{DRAWN_CONSTRUCTOR_GAS, Executor, Instruments, Observation, Outcome, Snapshot, Status},
 };
 use bellwether_source::compile::{Build, ContractId};
 use rand::{RngExt, SeedableRng};
@@ -63,6 +63,7 @@ impl<'a> Draft<'a> {
         let main = dependencies.blueprints[0].contract().expect("the main instance is of a contract");
         let mut executor = Executor::new(programs.clone(), build.contract(main).evm_version);
         executor.prefer(main);
+        executor.set_instruments(&Instruments { calls_out: true, ..Instruments::default() });
         executor.set_detailed(dependencies.catch_all_stub().is_some());
         let generator = generator(&dependencies, build, programs);
         let rng = ChaCha8Rng::seed_from_u64(1);

@@ -1,17 +1,15 @@
 //! Changes the storage that blocks a call, by calls of its writers, which may in turn be blocked (demand-driven
 //! sequences, HARVEY §V).
 
-use super::model::{Chain, MAX_SOLVED};
-use crate::fuzzer::{
-    context::Context,
-    examples::{Example, WriteInputs},
-};
-use alloy_primitives::U256;
+use super::{model::Chain, writers::Demand};
+use crate::fuzzer::examples::Example;
+use alloy_primitives::Address;
 use bellwether_world::{
-    input::{Field, Transaction},
-    repair::{Blocked, Goal, GuardId, Path, Place, Renaming, Runner, append_with_effect, copy_keys},
+    input::{EnvStep, Field, Transaction},
+    repair::{Blocked, Goal, GuardId, Path, Place, Runner, append_with_effect},
 };
 use rand::{RngExt, seq::IteratorRandom};
+use std::sync::Arc;
 
 /// The number of writers that may bring a call no nearer to passing its guard. Heuristic.
 const MAX_SETBACKS: u32 = 2;
@@ -20,13 +18,14 @@ const MAX_WRITERS: usize = 8;
 /// The writers of a guard's variables that are drawn for one try. Heuristic.
 const ENABLER_DRAWS: usize = 3;
 
-/// A place that should change, for a call that reads it.
+/// How a blocked call is to be made.
 #[derive(Clone, Copy)]
-pub(in crate::fuzzer) struct Demand<'a> {
-    pub(crate) place: &'a Place,
-    pub(crate) reader: &'a Transaction,
-    /// The reader's branch distance, which may be the amount that is missing.
-    pub(crate) distance: U256,
+struct Wanted<'a> {
+    /// Its wait before any repair.
+    env: EnvStep,
+    path: &'a Path,
+    pinned: &'a [Field],
+    depth: u32,
 }
 
 /// A writer of a place that may block a call.
@@ -40,66 +39,112 @@ struct KnownEnabler<'a> {
 impl Chain<'_, '_> {
     /// Makes a call, after the writers that it needs, which are nested at most `depth` deep. If it still does not get
     /// through, the chain stays as it was.
-    pub(crate) fn achieve(&mut self, mut call: Transaction, path: &Path, pinned: &[Field], depth: u32) -> bool {
+    pub(crate) fn achieve(&mut self, call: Transaction, path: &Path, pinned: &[Field], depth: u32) -> bool {
         let start = self.state.clone();
+        let Err(blocked) = append_with_effect(self, &call, path, pinned) else { return true };
+        let wanted = Wanted { env: call.env, path, pinned, depth };
+        let succeeded = depth > 0 && self.cx.session.techniques.demand_driven && self.enable(blocked, wanted);
+        if !succeeded {
+            self.state = start;
+        }
+        succeeded
+    }
+
+    /// Appends writers until a blocked call gets through. Returns whether it has.
+    fn enable(&mut self, mut blocked: Box<Blocked>, wanted: Wanted<'_>) -> bool {
+        let Wanted { env, path, pinned, depth } = wanted;
+        let start_depth = self.state.depth;
         let mut setbacks = 0;
-        let mut previous: Option<Box<Blocked>> = None;
         let mut has_solved = false;
-        let mut last_writer = None;
-        for _ in 0..=MAX_WRITERS {
-            let result = append_with_effect(self, &call, path, pinned);
-            if let (Some(previous), Some((guard, writer))) = (&previous, last_writer)
-                && result.as_ref().err().is_none_or(|blocked| blocked.is_further_than(previous))
-            {
-                self.cx.enablers.count_help(guard, writer);
-            }
-            let Err(blocked) = result else { return true };
-            if depth == 0 || self.is_spent() || !self.cx.session.techniques.demand_driven {
+        let mut has_come_nearer = false;
+        for _ in 0..MAX_WRITERS {
+            if setbacks == MAX_SETBACKS || self.is_spent() {
                 break;
             }
             // The wait that it has gained so far may be wrong after the writer.
-            call = Transaction { env: call.env, ..blocked.call.clone() };
-            if let Some(previous) = previous.filter(|previous| previous.guard == blocked.guard) {
-                let added = self.state.depth.saturating_sub(start.depth);
-                if added > 0
-                    && !std::mem::replace(&mut has_solved, true)
-                    && let Some(solved) = self.solve_with_earlier(added.min(3), &blocked.call, Goal::LastCheck)
-                    && self.call(solved, path, pinned).is_ok()
-                {
-                    return true;
-                }
-                setbacks += u32::from(blocked.distance >= previous.distance);
+            let mut call = Transaction { env, ..blocked.call.clone() };
+            if self.achieve_with_other_sender(&call, &blocked, wanted) {
+                return true;
             }
-            if setbacks == MAX_SETBACKS {
-                break;
-            }
-            // The sender may have used up its turn, and another one may first need a role or a balance.
-            let is_senders = blocked.keys.contains(&Field::Sender)
-                && blocked.places.first().is_some_and(|place| !place.value_in(&self.state.snapshot).is_zero());
-            if is_senders && !pinned.contains(&Field::Sender) && self.cx.rng.random() {
-                let others = self.cx.generator.senders.iter().filter(|sender| **sender != call.sender);
-                let sender = others.choose(&mut self.cx.rng).copied().unwrap_or(call.sender);
-                if self.achieve(
-                    Transaction { sender, ..call.clone() },
-                    &Path::default(),
-                    &[pinned, &blocked.keys].concat(),
-                    depth,
-                ) {
-                    return true;
-                }
-            }
-            let Some(KnownEnabler { place, writer, guard }) = self.enabler(&blocked) else { break };
 
-            last_writer = Some((guard, writer.step.call.call));
-            if self.change_by(&writer, Demand { place, reader: &call, distance: blocked.distance }, depth - 1)
-                && pinned.is_empty()
-            {
-                call = self.reading_last_write(place, &call);
+            let before = self.state.clone();
+            let mut tried = None;
+            if !(has_come_nearer && self.repeat_last_writer(depth - 1)) {
+                let Some(KnownEnabler { place, writer, guard }) = self.enabler(&blocked) else { break };
+                tried = Some((guard, writer.step.call.call));
+                if self.change_by(&writer, Demand { place, reader: &call, distance: blocked.distance }, depth - 1)
+                    && pinned.is_empty()
+                {
+                    call = self.reading_last_write(place, &call);
+                }
             }
-            previous = Some(blocked);
+            has_come_nearer = false;
+            if Arc::ptr_eq(&before, &self.state) {
+                setbacks += 1;
+                continue;
+            }
+
+            let result = append_with_effect(self, &call, path, pinned);
+            let has_helped = result.as_ref().err().is_none_or(|again| again.is_further_than(&blocked));
+            if has_helped && let Some((guard, writer)) = tried {
+                self.cx.enablers.count_help(guard, writer);
+            }
+            let Err(again) = result else { return true };
+            let is_same_guard = again.guard == blocked.guard;
+            if is_same_guard
+                && !std::mem::replace(&mut has_solved, true)
+                && let Some(solved) = self.solve_with_earlier(
+                    self.state.depth.saturating_sub(start_depth).min(3),
+                    &again.call,
+                    Goal::LastCheck,
+                )
+                && self.call(solved, path, pinned).is_ok()
+            {
+                return true;
+            }
+            setbacks += u32::from(is_same_guard && !has_helped);
+            if is_same_guard && !has_helped && (again.distance > blocked.distance || self.cx.rng.random()) {
+                // The writer may have reset what earlier ones did.
+                self.state = before;
+            } else {
+                has_come_nearer = is_same_guard && again.distance < blocked.distance - (blocked.distance >> 3_usize);
+                blocked = again;
+            }
         }
-        self.state = start;
         false
+    }
+
+    /// The sender may have used up its turn, and another one may first need a role or a balance.
+    fn achieve_with_other_sender(&mut self, call: &Transaction, blocked: &Blocked, wanted: Wanted<'_>) -> bool {
+        let is_used_up = blocked.keys.contains(&Field::Sender)
+            && blocked.places.first().is_some_and(|place| !place.value_in(&self.state.snapshot).is_zero());
+        if !is_used_up || wanted.pinned.contains(&Field::Sender) || self.cx.rng.random() {
+            return false;
+        }
+        let other = Transaction { sender: self.other_sender(call), ..call.clone() };
+        self.achieve(other, &Path::default(), &[wanted.pinned, &blocked.keys].concat(), wanted.depth)
+    }
+
+    /// Repeats the last step with the same arguments, if need be from another account, as a quorum takes.
+    fn repeat_last_writer(&mut self, depth: u32) -> bool {
+        let Some((_, step)) = self.state.own_step() else { return false };
+        let call = Transaction { env: EnvStep::default(), ..step.call.clone() };
+        let fields = call.words(&self.cx.generator.calls).into_iter().map(|(field, _)| field);
+        let mut pinned = Vec::from_iter(fields.filter(|field| matches!(field, Field::Argument { .. })));
+        let Err(blocked) = self.call(call.clone(), &step.path, &pinned) else { return true };
+        pinned.push(Field::Sender);
+        let other = Transaction { sender: self.other_sender(&call), ..call };
+        blocked.keys.contains(&Field::Sender) && self.achieve(other, &Path::default(), &pinned, depth)
+    }
+
+    /// Another sender for a call, if possible one that has not called its function lately.
+    fn other_sender(&mut self, call: &Transaction) -> Address {
+        let recent = self.state.last_calls(MAX_WRITERS);
+        let others = self.cx.generator.senders.iter().copied().filter(|sender| *sender != call.sender);
+        let unused = others
+            .clone()
+            .filter(|sender| recent.iter().all(|earlier| earlier.call != call.call || earlier.sender != *sender));
+        unused.choose(&mut self.cx.rng).or_else(|| others.choose(&mut self.cx.rng)).unwrap_or(call.sender)
     }
 
     /// A place that may block a call, with a writer. Writers that have not helped at its guard become rare.
@@ -108,6 +153,12 @@ impl Chain<'_, '_> {
         for _ in 0..ENABLER_DRAWS {
             let Some(place) = self.writable(&blocked.places) else { break };
             let Some(writer) = self.writer_of(place) else { continue };
+            // The function that hands over a role needs that role itself.
+            if writer.step.call.call == blocked.call.call
+                && blocked.operands.contains(&blocked.call.sender.into_word().into())
+            {
+                continue;
+            }
             if self.cx.enablers.tries(blocked.guard, writer.step.call.call, &mut self.cx.rng) {
                 return Some(KnownEnabler { place, writer, guard: blocked.guard });
             }
@@ -124,172 +175,5 @@ impl Chain<'_, '_> {
         }
         // A guard's own writers may help only in the right order, which takes many tries.
         if self.cx.rng.random_ratio(1, 3) { fallback } else { None }
-    }
-
-    /// One of the places that a known call writes.
-    pub(crate) fn writable<'p>(&mut self, places: &'p [Place]) -> Option<&'p Place> {
-        places.iter().filter(|place| self.cx.examples.has_writer(place.variable)).choose(&mut self.cx.rng)
-    }
-
-    /// Calls a writer of a place. Returns whether that succeeded.
-    pub(crate) fn change(&mut self, demand: Demand<'_>, depth: u32) -> bool {
-        self.writer_of(demand.place).is_some_and(|writer| self.change_by(&writer, demand, depth))
-    }
-
-    /// Like `change`, with a given writer.
-    pub(crate) fn change_by(&mut self, writer: &Example, demand: Demand<'_>, depth: u32) -> bool {
-        // A writer that copies or computes the word has no new effect until its sources have changed.
-        let sources = self.sources(writer, demand.place);
-        let (mut call, mut pinned) = self.aimed(writer, demand);
-        if depth > 0 && self.cx.rng.random_ratio(1, 3) {
-            pinned.extend(self.grow_batch(&mut call).unwrap_or_default());
-        }
-        let source = self.writable(&sources).filter(|_| depth > 0 && self.cx.rng.random_ratio(2, 3));
-        let has_new_source =
-            source.is_some_and(|place| self.change(Demand { place, reader: &call, ..demand }, depth - 1));
-        if self.cx.rng.random_ratio(1 + u32::from(has_new_source), 3) {
-            self.vary_amount(&mut call, Some(demand.distance));
-        }
-        // Repair would lower an amount to what the sender has. With the amount pinned, the sender gets more first.
-        if depth > 0 && self.cx.rng.random_ratio(1, 4) {
-            let fields = call.words(&self.cx.generator.calls).into_iter().map(|(field, _)| field);
-            pinned.extend(fields.filter(|field| matches!(field, Field::Argument { .. })));
-        }
-        let succeeded =
-            self.achieve(call, &writer.step.path, &pinned, depth) || depth > 0 && self.repeat_with_causes(writer);
-        let has_written = |chain: &Self| {
-            chain.state.last_step.as_ref().is_some_and(|last| last.write_to(demand.place.variable).is_some())
-        };
-        if succeeded && !has_written(self) {
-            self.steer_last_step(&writer.step.path);
-        }
-        self.cx.examples.count_write(writer.step.call.call, succeeded);
-        succeeded && has_written(self)
-    }
-
-    /// Solves the last steps together, so that the very last one stays on a path that it has left.
-    fn steer_last_step(&mut self, path: &Path) -> Option<()> {
-        let (before, last) = self.state.own_step()?;
-        let goal = Goal::Edge(path.missed_by(&last.path).choose(&mut self.cx.rng)?);
-        let (after, count) = (std::mem::replace(&mut self.state, before), self.cx.rng.random_range(1..=MAX_SOLVED));
-        if self.solve_with_earlier(count, &last.call, goal).is_none_or(|solved| self.call(solved, path, &[]).is_err()) {
-            self.state = after;
-        }
-        Some(())
-    }
-
-    /// Repeats an example after the steps that it depended on. If it fails, the chain stays as it was.
-    pub(crate) fn repeat_with_causes(&mut self, example: &Example) -> bool {
-        let (start, outer) = (self.state.clone(), std::mem::take(&mut self.renaming));
-        let causes = example.step.causes();
-        let skipped = if self.cx.rng.random() { 0 } else { self.cx.rng.random_range(0..causes.len().max(1)) };
-        self.repeat_all(&causes[skipped..]);
-        let succeeded = !causes.is_empty() && self.repeat(&example.step);
-        self.renaming = outer;
-        if !succeeded {
-            self.state = start;
-        }
-        succeeded
-    }
-
-    /// A writer of a place. One that clears it is of no use if it is zero.
-    pub(crate) fn writer_of(&mut self, place: &Place) -> Option<Example> {
-        let is_zero = place.value_in(&self.state.snapshot).is_zero();
-        let clears = |writer: &Example| {
-            writer
-                .step
-                .write_to(place.variable)
-                .is_some_and(|written| written.value_in(&writer.after.snapshot).is_zero())
-        };
-        let drawn = (0..if is_zero { 4 } else { 1 })
-            .filter_map(|_| self.cx.examples.writer_of(place.variable, &mut self.cx.rng));
-        drawn.min_by_key(clears)
-    }
-
-    /// The variables from which a writer computes a place's.
-    pub(crate) fn sources(&mut self, writer: &Example, place: &Place) -> Vec<Place> {
-        self.write_inputs(writer, place).places
-    }
-
-    fn write_inputs(&mut self, writer: &Example, place: &Place) -> WriteInputs {
-        let key = (writer.step.call.call, writer.step.call.sender, place.variable);
-        if !self.cx.examples.sources.contains_key(&key)
-            && let Some(written) = writer.step.write_to(place.variable)
-            && let Some(trace) = self.trace(&writer.before, &writer.step.call)
-        {
-            let places = trace.sources(written, self.executor.observation());
-            let entries = writer.step.writes.iter().filter(|entry| entry.variable == place.variable).chain([written]);
-            let keys = entries.flat_map(|entry| trace.keys_of(entry)).collect();
-            self.cx.examples.sources.insert(key, WriteInputs { places, keys });
-        }
-        self.cx.examples.sources.get(&key).cloned().unwrap_or_default()
-    }
-
-    /// A writer's call with the keys of the demanded place, and the fields that have to keep those.
-    fn aimed(&mut self, writer: &Example, Demand { place, reader, .. }: Demand<'_>) -> (Transaction, Vec<Field>) {
-        // A transfer writes two entries of one mapping.
-        let entries = writer.step.writes.iter().filter(|written| written.variable == place.variable);
-        let written = entries.choose(&mut self.cx.rng).or_else(|| writer.step.write_to(place.variable));
-        let keys = written.map_or(&[][..], |written| &written.keys);
-        let moves = keys.iter().copied().zip(place.keys.iter().copied());
-        // Accounts swap, so that a transfer does not go to its own sender.
-        let senders = &self.cx.generator.senders;
-        let moves_back = moves.clone().map(|(old, new)| (new, old)).filter(|(new, _)| {
-            senders.iter().any(|sender| *new == U256::from_be_slice(sender.as_slice())) && !keys.contains(new)
-        });
-        let outer = std::mem::replace(&mut self.renaming, Renaming::of(moves.chain(moves_back)));
-        let mut call = self.call_of(&writer.step);
-        self.renaming = outer;
-        // In `deposit(amount, receiver)`, the sender only pays, and the wanted account may have nothing to pay with.
-        let choosing = self.write_inputs(writer, place).keys;
-        if !choosing.is_empty() && !choosing.contains(&Field::Sender) && self.cx.rng.random_ratio(3, 4) {
-            call.sender = writer.step.call.sender;
-        }
-        let (generator, guards, function) = (&self.cx.generator, &self.cx.guards, call.call);
-        let is_key = |field: &Field| guards.may_be_key(function, field);
-        let words = call.words(&generator.calls).into_iter();
-        let mut pinned = Vec::from_iter(
-            words.filter(|(field, word)| place.keys.contains(word) && is_key(field)).map(|(field, _)| field),
-        );
-        if pinned.len() < place.keys.len().max(1) && self.cx.rng.random_ratio(2, 3) {
-            // The writer gets to the place through a hash or an id, which the reader may have too.
-            copy_keys(generator, reader, &mut call, |field| is_key(field) && !pinned.contains(field));
-            if !place.keys.is_empty() {
-                let is_shared = |(field, word): &(Field, U256)| {
-                    matches!(field, Field::Argument { .. }) && is_key(field) && reader.word(field) == Some(*word)
-                };
-                pinned.extend(call.words(&generator.calls).into_iter().filter(is_shared).map(|(field, _)| field));
-            }
-        }
-        if self.cx.rng.random_ratio(1, 4) {
-            pinned.clear();
-        }
-        if self.cx.rng.random() && self.bring_dates_near(&mut call) {
-            pinned.clear();
-        }
-        (call, pinned)
-    }
-
-    /// The reader of a place, with the keys under which the last step wrote that variable, such as a new id.
-    pub(crate) fn reading_last_write(&self, place: &Place, reader: &Transaction) -> Transaction {
-        let writes = self
-            .state
-            .last_step
-            .iter()
-            .flat_map(|step| &step.writes)
-            .filter(|written| written.variable == place.variable);
-        let Some(written) = writes.min_by_key(|written| written.slot != place.slot) else { return reader.clone() };
-        let Context { generator, guards, .. } = &*self.cx;
-        let mut call =
-            Renaming::of(place.keys.iter().copied().zip(written.keys.iter().copied())).apply(reader, generator, guards);
-        // The key may be a hash of arguments, such as a whole struct.
-        let is_hashed = written.slot != place.slot && written.keys.iter().any(|key| key.bit_len() > 160);
-        if let Some(last) = &self.state.last_step
-            && is_hashed
-            && call == *reader
-        {
-            copy_keys(generator, &last.call, &mut call, |field| guards.may_be_key(reader.call, field));
-        }
-        call
     }
 }

@@ -10,6 +10,7 @@ mod model;
 mod setup;
 mod store;
 mod vary;
+mod writers;
 
-pub(super) use enable::Demand;
 pub(super) use model::{Chain, MAX_SOLVED};
+pub(super) use writers::Demand;

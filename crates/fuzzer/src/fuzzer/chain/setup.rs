@@ -71,6 +71,26 @@ impl Chain<'_, '_> {
         }
     }
 
+    /// Mostly repeats the chain's steps without their [oddities](State::oddities).
+    pub(crate) fn leave_oddities(&mut self) {
+        if self.state.oddities == 0 || self.cx.rng.random_ratio(1, 3) {
+            return;
+        }
+        let mut steps = Vec::new();
+        for state in self.state.ancestors() {
+            steps
+                .extend(state.own_step().filter(|(before, _)| before.oddities == state.oddities).map(|(_, step)| step));
+        }
+        self.state = self.state.ancestor(0);
+        let ordinary = Vec::from_iter(self.cx.roots.iter().filter(|root| root.oddities == 0));
+        if self.state.oddities > 0
+            && let Some(root) = ordinary.choose(&mut self.cx.rng)
+        {
+            self.state = Arc::clone(root);
+        }
+        self.repeat_all(steps.iter().rev());
+    }
+
     fn move_to(&mut self, root: Arc<State>) {
         let steps = self.rewind_by(self.state.depth);
         self.state = root;

@@ -1,8 +1,8 @@
 //! Gives a slot the value that a branch needs. The search finds such values on forced states (HARVEY §V).
 
 use super::{
-    enable::Demand,
     model::{Chain, MAX_SOLVED},
+    writers::Demand,
 };
 use alloy_primitives::U256;
 use bellwether_evm::evm::SlotAccess;

@@ -134,6 +134,9 @@ impl Approach<'_, '_> {
         if self.chain.cx.setups.repaired.is_some() && self.chain.cx.rng.random() {
             self.chain.move_to_repaired_setup();
         }
+        if self.chain.state.oddities > 0 && self.chain.cx.rng.random() {
+            self.chain.leave_oddities();
+        }
         self.aim_at_flag(place);
         match self.chain.cx.rng.random_range(0..16_u32) {
             0..4 => self.append_writers(&places),

@@ -155,8 +155,10 @@ fn first_call(chain: &mut Chain<'_, '_>, function: CallId) -> Transaction {
     let cx = &mut *chain.cx;
     let mut call = match (cx.successes.furthest(function), cx.rng.random_range(0..8_u32)) {
         (Some(furthest), 0 | 1) => {
+            let call = cx.again(furthest.transaction.clone());
             chain.state = furthest.state.clone();
-            return cx.again(furthest.transaction.clone());
+            chain.leave_oddities();
+            return call;
         }
         (Some(furthest), 2) => {
             chain.state = furthest.state.clone();

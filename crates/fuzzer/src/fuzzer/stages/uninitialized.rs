@@ -55,7 +55,7 @@ fn take_over_uninitialized(
         }
     });
     let setup = Setup::new(steps[..at].to_vec())?;
-    let root = Arc::new(State::root(cx.set_up(executor, &setup).1?, setup, &cx.session.meter));
+    let root = Arc::new(State { oddities: 2, ..State::root(cx.set_up(executor, &setup).1?, setup, &cx.session.meter) });
     let state = [alone, initialize].into_iter().find_map(|call| {
         (!budget.is_spent()).then(|| cx.execute(executor, &root, call, KeepState::Yes, budget).next)?
     })?;

@@ -3,11 +3,15 @@
 
 use crate::{
     attack::Lab,
+    oracle::Cause,
     witness::{Grounds, Violation},
 };
 use alloy_primitives::U256;
 use bellwether_evm::evm::{Call, CallTarget, Failure, FailureKind};
-use bellwether_world::{harness::Action, input::CallId};
+use bellwether_world::{
+    harness::Action,
+    input::{CallId, Type},
+};
 
 /// Whether the last call fails in this way. `None` if the check is the project's, or the function is unknown.
 pub(super) fn rejects_input(lab: &Lab<'_>, violation: &Violation, grounds: &Grounds) -> Option<bool> {
@@ -32,6 +36,12 @@ pub(super) fn rejects_input(lab: &Lab<'_>, violation: &Violation, grounds: &Grou
         return Some(false);
     }
 
+    // An enumeration such as `getRoleMember(role, index)` has no valid index once its list is empty.
+    let function = harness.calls.function(CallId { target, function });
+    let takes_index = function.inputs.iter().any(|input| matches!(input.ty, Type::Uint(_)));
+    if violation.cause == Cause::Panic(0x32) && takes_index && !function.can_change_state() {
+        return Some(true);
+    }
     // A library's collection may raise the panic of an empty array itself, in place of a custom error.
     let is_explicit =
         |it: &Failure| it.kind == FailureKind::Panic(0x31) && harness.programs.get(it.program).is_in_source(it.pc);

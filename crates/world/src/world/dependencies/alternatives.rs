@@ -118,6 +118,7 @@ impl Alternatives {
         }
         this.all.expect_proxied(declared, choice);
         this.all.add_spares(choice);
+        this.expect_siblings(choice);
         this
     }
 
@@ -333,14 +334,21 @@ fn mock_for(name: &str, choice: Choice<'_>) -> Option<Mock> {
     mock.filter(|_| !is_concrete(name, choice))
 }
 
-/// The next best contracts for a type that need no further dependency. Tests are left out, since not every build has them.
+/// The next best contracts for a type that need no further dependency.
 fn runners_up(name: &str, choice: Choice<'_>) -> impl Iterator<Item = ContractId> {
-    let stands_alone = move |id: &ContractId| {
-        let contract = choice.build.contract(*id);
-        !choice.build.source(contract.source).is_test
-            && contract.creation.links.is_empty()
-            && counted(&interface(*id, choice).constructor).is_empty()
-    };
     let fitting = if is_concrete(name, choice) { Vec::new() } else { candidates(name, choice) };
-    fitting.into_iter().filter(move |id| *id != choice.configured.0).skip(1).filter(stands_alone).take(MAX_RUNNERS_UP)
+    fitting
+        .into_iter()
+        .filter(move |id| *id != choice.configured.0)
+        .skip(1)
+        .filter(move |id| stands_alone(*id, choice))
+        .take(MAX_RUNNERS_UP)
+}
+
+/// Whether a contract can be deployed without any other. Tests are left out, since not every build has them.
+fn stands_alone(id: ContractId, choice: Choice<'_>) -> bool {
+    let contract = choice.build.contract(id);
+    !choice.build.source(contract.source).is_test
+        && contract.creation.links.is_empty()
+        && counted(&interface(id, choice).constructor).is_empty()
 }

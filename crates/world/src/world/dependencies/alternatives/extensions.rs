@@ -58,6 +58,25 @@ impl Alternatives {
         }
     }
 
+    /// Adds the other contracts that a factory creates, such as the controller of the main instance.
+    pub(super) fn expect_siblings(&mut self, choice: Choice<'_>) {
+        let Choice { build, programs, configured: (main, _), .. } = choice;
+        for swap in &mut self.swaps {
+            let Some(Extension::Factory(id)) = swap.extension else { continue };
+            let Some(factory) = self.all.blueprint(id).contract() else { continue };
+            for embedded in programs.embedded(programs.id(factory, Stage::Creation)).iter().take(MAX_ADDED) {
+                let contract = programs.get(*embedded).contract;
+                let kind = Blueprint::Created(contract);
+                if ![main, factory].contains(&contract)
+                    && build.contract(contract).is_deployable()
+                    && !self.all.blueprints.contains(&kind)
+                {
+                    swap.options[0].push(self.all.add(kind, choice));
+                }
+            }
+        }
+    }
+
     /// The instances that are no option of a swap.
     fn shared(&self) -> impl Iterator<Item = InstanceId> {
         let is_optional = |id: &InstanceId| self.swaps.iter().flat_map(|swap| &swap.options).any(|it| it.contains(id));

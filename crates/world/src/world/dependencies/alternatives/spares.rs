@@ -1,11 +1,14 @@
 //! Spare instances: contracts that the main one calls, although none of its parameters is known to stand for them. Their
 //! addresses reach it in a payload, through an allowlist or in a clone's code. The search finds out where to pass them.
 
-use crate::input::InstanceId;
-use crate::world::{
-    blueprint::Blueprint,
-    dependencies::{Choice, Dependencies, MAX_INSTANCES, candidates, counted, fits, interface},
-    mocks::Mock,
+use super::stands_alone;
+use crate::{
+    input::InstanceId,
+    world::{
+        blueprint::Blueprint,
+        dependencies::{Choice, Dependencies, MAX_INSTANCES, candidates, counted, fits, interface},
+        mocks::Mock,
+    },
 };
 use std::collections::BTreeSet;
 
@@ -33,14 +36,9 @@ impl Dependencies {
 
     /// Adds a contract of the project that needs no other one to be deployed.
     fn add_spare(&mut self, name: &str, choice: Choice<'_>) {
-        let spare = candidates(name, choice).into_iter().find(|id| {
-            let contract = choice.build.contract(*id);
-            let source = choice.build.source(contract.source);
-            !source.is_test
-                && !source.foreign
-                && contract.creation.links.is_empty()
-                && counted(&interface(*id, choice).constructor).is_empty()
-        });
+        let spare = candidates(name, choice)
+            .into_iter()
+            .find(|id| stands_alone(*id, choice) && !choice.build.source(choice.build.contract(*id).source).foreign);
         let Some(spare) = spare else { return };
         self.add(Blueprint::Contract(spare), choice);
         // Its setters may connect it to the main instance.
