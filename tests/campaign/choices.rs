@@ -11,6 +11,7 @@ use bellwether_oracle::witness::Assumption;
 fn needs_another_setup(source: &str) {
     let finding = assert_rate(2, 3, |seed| broken_with_seed(seed, source)).remove(0);
     assert!(finding.witness.assumptions.contains(&Assumption::OtherSetup), "{:?}", calls(&finding));
+    assert!(finding.because.contains("It depends on the setup"), "{}", finding.because);
 }
 
 #[test]
@@ -157,4 +158,17 @@ fn fifty_unrelated_functions_do_not_hide_a_deposit_for_a_stored_account() {
             function check() external view {{ assert(shares[recipient] == 0); }} }}"
     );
     assert_rate(3, 4, |seed| broken_with_seed(seed, &source).filter(|finding| finding.discovery.executions < 5_000));
+}
+
+#[test]
+fn a_contract_that_only_a_stored_struct_names_is_deployed() {
+    let finding = broken(
+        "interface ICurve { function quote(uint supply) external view returns (uint); }
+        contract Curve is ICurve { function quote(uint supply) external pure returns (uint) { return uint(sha256(abi.encode(supply))); } }
+        contract A {
+            struct Pool { address curve; uint supply; } Pool pool;
+            function open(bytes calldata terms) external { (, address chosen) = abi.decode(terms, (uint, address)); pool = Pool(chosen, 1); }
+            function buy() external view { assert(ICurve(pool.curve).quote(1) != uint(sha256(abi.encode(1)))); } }",
+    );
+    assert!(finding.harness.calls.deployed().any(|(_, instance)| instance.contract == "Curve"));
 }

@@ -7,6 +7,7 @@ mod archive;
 mod behaviour;
 mod choices;
 mod deep;
+mod enablers;
 mod exchange;
 mod facade;
 mod findings;

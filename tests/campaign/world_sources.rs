@@ -67,18 +67,17 @@ fn a_dependency_that_does_not_compile_is_a_note() {
 }
 
 #[test]
-fn a_script_that_needs_a_key_is_named() {
+fn a_script_that_needs_a_number_from_the_environment_is_named() {
     let mut sandbox = Sandbox::new(
         "//- foundry.toml\n//- src/Gate.sol\ncontract Gate { function pass() external {} }
         //- script/Deploy.s.sol
         import '../src/Gate.sol';
         interface Vm { function envUint(string calldata) external returns (uint); }
-        contract Deploy { function run() external { Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D).envUint('UNSET_DEPLOYER_KEY'); new Gate(); } }",
+        contract Deploy { function run() external { Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D).envUint('UNSET_FEE'); new Gate(); } }",
     );
     let running = Running::until_idle(1, &mut sandbox);
     let remarks = Vec::from_iter(running.campaign.remarks().into_iter().map(|it| it.message));
-    let is_named =
-        |it: &str| it.contains("`Deploy` is not used as a world: run() fails") && it.contains("UNSET_DEPLOYER_KEY");
+    let is_named = |it: &str| it.contains("`Deploy` is not used as a world: run() fails") && it.contains("UNSET_FEE");
     assert!(matches!(&remarks[..], [only] if is_named(only)), "{remarks:?}");
     assert_eq!(running.findings(), []);
 }

@@ -167,10 +167,19 @@ fn verdict<'a>(report: &'a Value, name: &str) -> &'a Value {
 
 #[test]
 fn only_an_assertion_fails_a_symbolic_test() {
-    let report = check(include_str!("verdicts/Symbolic.sol"), "", 6_000);
-    for name in ["check_symbolic", "check_afterSymbolicSetUp"] {
+    check(include_str!("verdicts/Symbolic.sol"), "", 6_000);
+}
+
+#[test]
+fn the_values_of_svm_are_inputs() {
+    let report = check(include_str!("verdicts/Svm.sol"), "", 12_000);
+    for (name, why) in [("check_unknownName", "`Lantern` is unknown"), ("check_storage", "run this test with Halmos")] {
         let reason = verdict(&report, name)["reason"].as_str().unwrap();
-        assert!(reason.contains("svm.createUint256 is not supported"), "{reason}");
+        assert!(reason.contains(why), "{reason}");
+    }
+    let findings = report["findings"].to_string();
+    for value in ["n = 123456789", "supply = 987654321", "calldata = light("] {
+        assert!(findings.contains(value), "{value} in {findings}");
     }
 }
 

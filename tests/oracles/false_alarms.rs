@@ -6,7 +6,10 @@ use crate::{
     support::{exploits::signed, sandbox::Sandbox, sequences, told},
 };
 use alloy_primitives::U256;
-use bellwether_world::input::{Callback, CallbackAction, Transaction};
+use bellwether_world::{
+    input::{Callback, CallbackAction, Transaction},
+    world::ACTORS,
+};
 use std::cell::OnceCell;
 
 #[test]
@@ -354,4 +357,45 @@ fn a_conversion_that_is_only_tested_for_zero_picks_the_low_bits() {
     };
     assert_eq!(["uint8(parent) > 0", "0 < uint8(parent)"].map(paths), ["", ""]);
     assert!(paths("uint8(parent) > 9").starts_with("warning[overflow]"));
+}
+
+#[test]
+fn a_victims_wallet_does_not_accept_every_signature() {
+    let withdrawal = |signer: &str, wallet: usize| {
+        let build = Sandbox::single(&format!(
+            "interface Wallet {{ function isValidSignature(bytes32, bytes calldata) external view returns (bytes4); }}
+            contract A {{ mapping(address => uint) held;
+                function deposit() external payable {{ held[msg.sender] += msg.value; }}
+                function withdraw(address from) external {{
+                    require(Wallet({signer}).isValidSignature(keccak256(abi.encode(msg.sender)), '') == 0x1626ba7e);
+                    uint amount = held[from]; held[from] = 0;
+                    (bool ok,) = msg.sender.call{{value: amount}}(''); require(ok); }} }}"
+        ))
+        .build();
+        let callback = Box::new(Callback::new(ACTORS[wallet].address, CallbackAction::Answer));
+        let findings =
+            given::findings_after(&build, "A", "bob: deposit{value: 1 ether}(); alice: withdraw(bob)", |call| {
+                Transaction { callback: call.value.is_zero().then(|| callback.clone()), ..call }
+            });
+        Vec::from_iter(findings.iter().map(|finding| finding.violation.oracle))
+    };
+    assert_eq!(withdrawal("from", 2), [""; 0]);
+    assert!(withdrawal("msg.sender", 1).contains(&"ether-theft"));
+}
+
+#[test]
+fn a_dependencys_enumeration_rejects_every_index_once_it_is_empty() {
+    let verdict = |folder: &str| {
+        let build = Sandbox::new(&format!(
+            "//- foundry.toml\n//- {folder}/Seats.sol\npragma solidity ^0.8.0;
+            abstract contract Seats {{ address[] members = [msg.sender];
+                function leave() external {{ delete members; }}
+                function member(uint index) external view returns (address) {{ return members[index]; }} }}
+            //- src/A.sol\npragma solidity ^0.8.0; import '../{folder}/Seats.sol'; contract A is Seats {{}}"
+        ))
+        .build();
+        given::verdict(&build, "A", "leave(); member(0)")
+    };
+    assert_eq!(verdict("lib/kit"), "");
+    assert!(verdict("src").ends_with("[compiler-check]"));
 }

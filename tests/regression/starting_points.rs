@@ -119,6 +119,15 @@ fn a_failure_that_needs_overwritten_storage_is_not_reported() {
 
 #[test]
 fn a_deploy_script_is_a_world() {
+    check_script("address(0xad310001)");
+}
+
+#[test]
+fn a_deploy_script_gets_a_dummy_key() {
+    check_script(r#"cheats.envUint("UNSET_DEPLOYER")"#);
+}
+
+fn check_script(broadcaster: &str) {
     let source = r#"pragma solidity ^0.8.20;
 contract Gate {
     address admin = msg.sender;
@@ -132,15 +141,24 @@ contract Gate {
 "#;
     let script = r#"pragma solidity ^0.8.20;
 import "../src/Gate.sol";
-interface Cheats { function broadcast(address) external; }
+interface Cheats {
+    function broadcast(address) external;
+    function broadcast(uint256) external;
+    function envUint(string calldata) external view returns (uint256);
+}
 contract Deploy {
     function run() external {
-        Cheats(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D).broadcast(address(0xad310001));
+        Cheats cheats = Cheats(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);
+        cheats.broadcast(BROADCASTER);
         new Gate("foo");
     }
 }
 "#;
-    let place = Workplace::of_files([FOUNDRY, ("src/Gate.sol", source), ("script/Deploy.s.sol", script)]);
+    let place = Workplace::of_files([
+        FOUNDRY,
+        ("src/Gate.sol", source),
+        ("script/Deploy.s.sol", &script.replace("BROADCASTER", broadcaster)),
+    ]);
     let found = assertions(&place, "Gate");
     let messages = Vec::from_iter(found.iter().map(|it| it.message.as_str()));
     assert!(matches!(messages[..], [only] if only.ends_with("Deploy.run(), open(), pass()")), "{messages:?}");

@@ -15,6 +15,7 @@ mod items;
 mod large;
 mod nested;
 mod passes;
+mod repair;
 mod repaired;
 mod repeats;
 mod rounds;
@@ -24,8 +25,9 @@ mod together;
 
 use super::loops::Loop;
 use attempt::{Attempt, MAX_TRIES};
-use bellwether_world::{harness::Harness, input::Sequence, repair::SequenceRepair};
+use bellwether_world::{harness::Harness, input::Sequence};
 use passes::ShrinkUnit;
+use repair::SequenceRepair;
 pub(super) use repeats::merged_repeats;
 use rounds::{long_loop, resized};
 

@@ -413,6 +413,10 @@ pub(super) fn step_ending(harness: &Harness, step: &harness::ExecutedStep<'_>) -
 /// Formats a call with its callback.
 pub(super) fn call(harness: &Harness, call: &Transaction, name: &dyn Fn(Address) -> Option<String>) -> String {
     let call_text = plain_call(harness, call, name);
+    if call.has_svm_words() {
+        // The cheatcodes log the values that they make of these.
+        return call_text;
+    }
     let Some(callback) = call.callback.as_deref() else { return call_text };
     let reentrant_sender = sender(name, callback.account);
     // The attacker's contract may be the transaction's target, in which case the calldata is irrelevant.

@@ -40,14 +40,14 @@ contract Proofs {
     function check_flag() external { vm.store(address(vm), "failed", bytes32(uint256(1))); } //= failed
     function check_expectation(uint8 n) external { vm.expectRevert(); jar.take(n); } //= failed
     function check_vacuous(uint256) external pure { revert("never"); } //= not-run
-    function check_symbolic() external pure { assert(svm.createUint256("n") == 0); } //= not-run
+    function check_symbolic() external pure { assert(svm.createUint256("n") == 0); } //= failed
     function check_storage() external { svm.enableSymbolicStorage(address(jar)); } //= not-run
     function checkHelper(uint256 n) external pure { assert(n == 0); }
 }
 
 contract SymbolicSetUp {
     function setUp() external pure { svm.createUint256("n"); }
-    function check_afterSymbolicSetUp() external {} //= not-run
+    function check_afterSymbolicSetUp() external {} //= passed
 }
 
 contract ForgeTests {

@@ -53,7 +53,7 @@ pub use call_tree::{CallEvent, CallKind, CallNode, CallTree, StorageAccess};
 pub use changes::{Changes, ReadSet};
 pub use cheatcode_state::{
     ASSUME, Artifacts, BuildArtifacts, CHEATCODE_ADDRESS, CONSOLE_ADDRESS, CREATE2_FACTORY, DEFAULT_SENDER,
-    FAILED_SLOT, SKIP, TEST_ADDRESS, TEST_GAS,
+    FAILED_SLOT, SKIP, SVM_ADDRESS, TEST_ADDRESS, TEST_GAS,
 };
 pub use cheatcodes::console::text as console_text;
 pub use cheatcodes::with_secrets as cheatcode_with_secrets;

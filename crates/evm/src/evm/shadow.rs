@@ -51,6 +51,8 @@ pub struct Shadow {
     /// What the last transaction passed to forge's assertions, and the first word that it returned. A property's result
     /// depends on these without any branch.
     pub verdicts: Vec<NodeId>,
+    /// The computed amounts of ether that the last transaction sent, each with its payer.
+    pub payments: Vec<(Address, NodeId)>,
     frames: Vec<Frame>,
     storage: HashMap<(Address, U256), NodeId>,
     /// The immutables of the contracts that were created, by offset in the code.
@@ -67,6 +69,7 @@ impl Shadow {
         self.next = message;
         self.addresses.clear();
         self.verdicts.clear();
+        self.payments.clear();
         self.formula.conditions.iter_mut().for_each(|condition| condition.branch = None);
     }
 
@@ -244,6 +247,9 @@ impl Shadow {
             op::KECCAK256 if size(1) == 64 && !self.tracks_state => self.formula.pin(*frame.memory.get(&size(0))?),
             op::CALL | op::DELEGATECALL | op::STATICCALL => {
                 let (at, value) = if opcode == op::CALL { (3, nodes[2]) } else { (2, frame.message.value) };
+                if opcode == op::CALL {
+                    self.payments.extend(value.map(|amount| (evm.input.target_address, amount)));
+                }
                 let sender = frame.message.sender.filter(|_| opcode == op::DELEGATECALL);
                 self.next = Message { data: moved(&frame.memory, size(at), size(at + 1), 0), value, sender };
                 (frame.output_at, self.returned) = (size(at + 2), Words::new());

@@ -10,6 +10,7 @@ mod mock_helpers;
 mod roles;
 mod test_steps;
 mod variation;
+mod wallet;
 
 pub use test_steps::{can_send, is_possible_step};
 
@@ -26,7 +27,7 @@ use std::sync::Arc;
 type Detector = fn(&Case, &mut OracleSet) -> Option<Suspicion>;
 
 /// Those that change the setup come first, since the others keep it.
-const DETECTORS: [Detector; 11] = [
+const DETECTORS: [Detector; 12] = [
     test_steps::impossible,
     implementation::bare,
     roles::trusted_contract,
@@ -35,6 +36,7 @@ const DETECTORS: [Detector; 11] = [
     initializer::delayed,
     roles::factory,
     roles::stand_in_sender,
+    wallet::careless,
     mock_helpers::called,
     variation::inferred_callee,
     variation::guessed_deployment,

@@ -18,7 +18,7 @@ const FILES: [&str; 5] =
     ["src/Test.sol", "src/Vm.sol", "src/StdAssertions.sol", "src/StdCheats.sol", "src/StdError.sol"];
 
 /// The cheatcodes that generated tests call.
-pub(super) const CHEATCODES: [&str; 37] = [
+pub(super) const CHEATCODES: [&str; 38] = [
     "accesses(address account) external returns (bytes32[] memory reads, bytes32[] memory writes)",
     "chainId(uint256 id) external",
     "clearMockedCalls() external",
@@ -46,6 +46,7 @@ pub(super) const CHEATCODES: [&str; 37] = [
     "recordLogs() external",
     "revertToState(uint256 id) external returns (bool)",
     "roll(uint256 number) external",
+    "setEnv(string calldata name, string calldata value) external",
     "setNonceUnsafe(address account, uint64 nonce) external",
     "snapshotState() external returns (uint256)",
     "startPrank(address sender) external",

@@ -64,6 +64,11 @@ impl<'a> Plan<'a> {
                 why: "it is the failure of a generated test, which needs no other",
             });
         }
+        if sequence.transactions.iter().any(|call| call.has_svm_words()) {
+            return Err(RegressionError::NotVisible {
+                why: "it needs values of `svm`, which a plain `forge test` lacks; make them parameters of the test",
+            });
+        }
         if finding.witness.flipped.is_some() {
             return Err(RegressionError::NotVisible {
                 why: "it is the failure of a recorded test, which needs no other",

@@ -1,6 +1,6 @@
 //! An [`Attempt`] is one step of the shrinker. This file has the passes that remove calls and lower single words.
 
-use super::caller::Caller;
+use super::{caller::Caller, repair::SequenceRepair};
 use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::DEFAULT_SENDER;
 use bellwether_world::{
@@ -9,7 +9,6 @@ use bellwether_world::{
         BlockWords, CallId, Callback, CallbackAction, EnvStep, Field, FunctionKind, Position, Sequence, Shape,
         Transaction, Type, Value, ValuePart, print::FEW_FIELDS, set_word, words,
     },
-    repair::SequenceRepair,
     world::World,
 };
 use std::collections::BTreeSet;
@@ -273,7 +272,7 @@ impl Attempt<'_> {
             self.descend(
                 Toward::Zero,
                 |best| best.transactions.get(index)?.returned_words()?.get(at).copied(),
-                |best, word| best.transactions.get_mut(index).is_some_and(|call| call.set_returned_word(at, word)),
+                |best, word| best.set_returned_word(index, at, word),
             );
         }
         if !self.edit_callback(index, |callback| callback.answer = None) {

@@ -21,8 +21,7 @@ use bellwether_search::{
 use bellwether_world::{
     harness::{Harness, HarnessKind},
     input::{Generator, Setup, Transaction},
-    repair::Guards,
-    world::{INITIAL_BALANCE, World},
+    world::{INITIAL_BALANCE, World, repair::Guards},
 };
 use rand::RngExt;
 use rand_chacha::ChaCha8Rng;

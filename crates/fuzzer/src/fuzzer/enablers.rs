@@ -4,7 +4,7 @@
 use alloy_primitives::map::HashMap;
 use bellwether_world::{
     input::CallId,
-    repair::{GuardId, Score},
+    world::repair::{GuardId, Score},
 };
 use rand::Rng;
 

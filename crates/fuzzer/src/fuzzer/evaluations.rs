@@ -9,7 +9,7 @@ use bellwether_search::corpus::State;
 use bellwether_source::spec::{AnnotationId, Kind};
 use bellwether_world::{
     input::Transaction,
-    repair::{KnownCall, Place},
+    world::repair::{KnownCall, Place},
 };
 use rand::{Rng, seq::IndexedMutRandom};
 use std::{

@@ -9,7 +9,7 @@ use bellwether_evm::evm::spread;
 use bellwether_search::corpus::State;
 use bellwether_world::{
     input::{CallId, CallTable, Field, Transaction},
-    repair::{KnownCall, Place, Variable},
+    world::repair::{KnownCall, Place, Variable},
 };
 use rand::{
     Rng, RngExt,

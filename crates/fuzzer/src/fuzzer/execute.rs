@@ -51,7 +51,14 @@ impl Context {
         if !self.session.harness.calls.restrict(&mut transaction) {
             return Executed::default();
         }
-        let state = &self.start_of(executor, state, &transaction);
+        let state = &match self.start_of(executor, state, &transaction) {
+            Ok(start) => start,
+            Err(rejection) => {
+                self.session.count();
+                self.record(executor, state, &transaction, &rejection);
+                return Executed::default();
+            }
+        };
         let session = self.session.clone();
         let harness = &session.harness;
         let has_hashes = harness.calls.property(transaction.call).is_none() && self.keys.wants_hashes(transaction.call);

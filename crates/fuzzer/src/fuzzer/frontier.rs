@@ -23,7 +23,7 @@ use bellwether_search::{
 };
 use bellwether_world::{
     input::{CallId, InstanceId, PropertyKind, Transaction},
-    repair::{Distance, Goal, Path, Place, Variable},
+    world::repair::{Distance, Goal, Path, Place, Variable},
 };
 use rand::{Rng, RngExt, seq::IndexedRandom};
 use std::sync::Arc;

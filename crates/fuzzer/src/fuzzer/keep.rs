@@ -12,7 +12,7 @@ use bellwether_search::{
     corpus::{Entry, Keys, PathInfo, Shared, State},
     search::KeepState,
 };
-use bellwether_world::{input::Transaction, repair::KnownCall};
+use bellwether_world::{input::Transaction, world::repair::KnownCall};
 use rand::RngExt;
 use std::sync::Arc;
 

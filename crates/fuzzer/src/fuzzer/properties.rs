@@ -18,23 +18,29 @@ use std::sync::Arc;
 
 impl Context {
     /// The state that a transaction starts from. A test starts after `setUp()` and its prelude; a call that would make its sequence too
-    /// long replaces the last one.
+    /// long replaces the last one. The error is that of a `setUp()` which rejects the test's inputs.
     pub(super) fn start_of(
         &self,
         executor: &mut Executor,
         state: &Arc<State>,
         transaction: &Transaction,
-    ) -> Arc<State> {
+    ) -> Result<Arc<State>, Box<Outcome>> {
         let harness = &self.session.harness;
         match (harness.calls.property(transaction.call), harness.calls.rules().max_calls) {
             (Some(kind), _) if !kind.holds_in_all_states() => {
-                harness.calls.prelude(transaction).into_iter().fold(state.ancestor(0), |state, call| {
-                    let (_, after) = harness.world.act(executor, &harness.calls, Action::Call(&call), &state.snapshot);
-                    Arc::new(State::after(&state, call, Keys::default(), after, &self.session.meter))
-                })
+                let mut state = state.ancestor(0);
+                for call in harness.calls.prelude(transaction) {
+                    let (outcome, after) =
+                        harness.world.act(executor, &harness.calls, Action::Call(&call), &state.snapshot);
+                    if outcome.status != Status::Success && call.is_symbolic_setup(&harness.calls) {
+                        return Err(Box::new(outcome));
+                    }
+                    state = Arc::new(State::after(&state, call, Keys::default(), after, &self.session.meter));
+                }
+                Ok(state)
             }
-            (None, Some(most)) if state.depth >= most => state.ancestor(most.saturating_sub(1)),
-            _ => state.clone(),
+            (None, Some(most)) if state.depth >= most => Ok(state.ancestor(most.saturating_sub(1))),
+            _ => Ok(state.clone()),
         }
     }
 

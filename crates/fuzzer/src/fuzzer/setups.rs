@@ -5,7 +5,7 @@ use bellwether_search::corpus::State;
 use bellwether_world::{
     harness::Checkpoints,
     input::{CallId, Field, InstanceId},
-    repair::{Goal, Variable},
+    world::repair::{Goal, Variable},
 };
 use std::sync::Arc;
 

@@ -49,6 +49,8 @@ pub enum Assumption {
     AccountAsContract,
     /// A mock's function takes another account's tokens.
     MockSeizure(String),
+    /// Another account's wallet accepts a signature that the account never gave.
+    CarelessWallet,
     /// A step of a test that no transaction can make.
     ImpossibleStep,
     /// A callee that always reverts is the one that the project deploys, with the same arguments.
@@ -78,6 +80,7 @@ impl Assumption {
             | Self::AccountAsFactory
             | Self::AccountAsContract
             | Self::MockSeizure(_)
+            | Self::CarelessWallet
             | Self::ImpossibleStep
             | Self::InferredCallee => Level::Off,
         }
@@ -117,6 +120,7 @@ impl fmt::Display for Assumption {
             Self::AccountAsFactory => write!(f, "it needs an account in the role of the factory"),
             Self::AccountAsContract => write!(f, "it needs an account in the role of a trusted contract"),
             Self::MockSeizure(name) => write!(f, "it needs `{name}` of a mock, which takes another account's tokens"),
+            Self::CarelessWallet => write!(f, "it needs a victim whose wallet accepts any signature"),
             Self::ImpossibleStep => write!(f, "it needs a step of a test that no transaction can make"),
             Self::InferredCallee => write!(f, "it needs the callee as the inferred world deploys it"),
         }

@@ -7,7 +7,7 @@ use super::{
 use bellwether_evm::evm::Snapshot;
 use bellwether_world::{
     input::{Sequence, Setup, Transaction},
-    repair::KnownCall,
+    world::repair::KnownCall,
 };
 use std::sync::Arc;
 

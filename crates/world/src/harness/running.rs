@@ -102,7 +102,8 @@ impl Harness {
             each(&ExecutedStep { action, outcome: &outcome, before: &state, after: &after, executor, left })?;
             let is_required = || match action {
                 Action::Call(call) if self.world.setup_failure.is_none() => {
-                    self.calls.proxy_rules().is_some_and(|rules| rules.must_succeed(call))
+                    call.is_symbolic_setup(&self.calls)
+                        || self.calls.proxy_rules().is_some_and(|rules| rules.must_succeed(call))
                 }
                 _ => true,
             };

@@ -127,7 +127,7 @@ impl Generator {
                 env: bare.filter(|_| !is_property).map_or_else(EnvStep::default, |most| invariant_delay(rng, most)),
                 at: None,
                 gas_limit: None,
-                callback: None,
+                callback: self.svm_callback(rng, call),
             };
         }
         // A non-payable function should revert on ether. Test that in one of a hundred calls.
@@ -229,6 +229,13 @@ impl Generator {
 
     /// A third of the time, mutates the attacker's callback: one word of its call, the whole call, or its return value.
     fn mutate_callback<R: Rng + ?Sized>(&self, rng: &mut R, transaction: &mut Transaction) -> bool {
+        if transaction.has_svm_words() {
+            let mutates_word = transaction.arguments.is_empty() || rng.random();
+            if mutates_word {
+                self.mutate_svm_word(rng, transaction);
+            }
+            return mutates_word;
+        }
         if transaction.is_plain() || rng.random_range(0..3u32) > 0 {
             return false;
         }
@@ -289,8 +296,8 @@ impl Generator {
                 return Field::Seconds;
             }
             let from_sender = rng.random_range(0..8u32) == 0;
-            let argument = |rng: &mut R, transaction: &mut Transaction| self.mutate_argument(rng, transaction);
-            let field = if from_sender { None } else { argument(rng, transaction) };
+
+            let field = if from_sender { None } else { self.mutate_argument(rng, transaction) };
             return field.or_else(|| self.mutate_sender(rng, transaction)).unwrap_or(Field::Sender);
         }
         // The choice may not apply (no argument, not payable, one sender): then the next one is tried.

@@ -41,6 +41,7 @@ pub mod sequence;
 pub mod setup;
 mod signed;
 mod stored;
+mod svm;
 mod swap_accounts;
 mod test_rules;
 pub mod text;

@@ -29,7 +29,11 @@ impl CallTable {
             transaction.value = U256::ZERO;
             transaction.env = EnvStep::default();
             transaction.gas_limit = None;
-            transaction.callback = None;
+            if !self.takes_svm_words(call) {
+                transaction.callback = None;
+            } else if !transaction.has_svm_words() {
+                transaction.callback = Some(super::svm::zeros());
+            }
             transaction.sender = rules.caller.unwrap_or(transaction.sender);
             if let Some(rows @ [first, ..]) = self.rows(call)
                 && !rows.contains(&transaction.arguments)
@@ -139,7 +143,12 @@ impl CallTable {
         let Some((last, before)) = transactions.split_last() else { return true };
         let kind = self.property(last.call);
         if kind.is_some_and(|kind| !kind.holds_in_all_states()) {
-            return self.allows(last) && before == self.prelude(last);
+            // Earlier releases stored tests without words for `svm`.
+            let mut completed = last.clone();
+            if self.takes_svm_words(last.call) {
+                completed.callback.get_or_insert_with(super::svm::zeros);
+            }
+            return self.allows(&completed) && before == self.prelude(last);
         }
         let calls = before.len() + usize::from(kind.is_none());
         self.rules().max_calls.is_none_or(|most| calls <= most)

@@ -1,6 +1,7 @@
 //! A [`Sequence`] is a setup followed by transactions: the fuzzer's input, and a finding's counterexample.
 
 use super::{setup::Setup, transaction::Transaction};
+use alloy_primitives::U256;
 
 /// A setup and the transactions after it.
 #[derive(Clone, Debug, PartialEq)]
@@ -15,6 +16,17 @@ impl Sequence {
     /// Whether a callback in it returns several words.
     pub fn has_returned_words(&self) -> bool {
         self.transactions.iter().any(|call| call.returned_words().is_some())
+    }
+
+    /// Sets a word that the callback of a transaction returns. A test and its `setUp()` share those of `svm`.
+    pub fn set_returned_word(&mut self, transaction: usize, index: usize, word: U256) -> bool {
+        let mut is_set = false;
+        for (position, call) in self.transactions.iter_mut().enumerate() {
+            if position == transaction || call.has_svm_words() {
+                is_set |= call.set_returned_word(index, word);
+            }
+        }
+        is_set
     }
 
     /// The number of setup steps and transactions. At least one.

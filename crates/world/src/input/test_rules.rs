@@ -13,6 +13,8 @@ pub struct TestRules {
     pub(crate) fixtures: BTreeMap<(u16, FunctionId), Vec<Vec<Value>>>,
     /// The tests written for a symbolic executor. Only a failed assertion fails one; any other revert rejects the input.
     pub(crate) symbolic: BTreeSet<FunctionId>,
+    /// Whether those may call Halmos's cheatcodes.
+    pub(crate) uses_svm: bool,
     /// Whether `setUp()` records a failed assertion, which fails every test.
     pub fails_in_setup: bool,
     /// The calls that `beforeTestSetup` puts before each test.

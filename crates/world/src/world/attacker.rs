@@ -59,6 +59,7 @@ pub fn script(callback: &Callback, transaction: &Transaction, calls: &CallTable)
         CallbackAction::BurnGas => return coded(*account, &BURNING),
         CallbackAction::Bomb => return coded(*account, &BOMBING),
         CallbackAction::Answer => return scripted(*account, NO_CALL, *answer, Vec::new()),
+        CallbackAction::Return(words) if transaction.has_svm_words() => return transaction.svm_script(words, calls),
         CallbackAction::Return(words) => return coded(*account, &returning(words)),
         CallbackAction::Repeat => vec![transaction],
         CallbackAction::Call(call) => std::iter::once(&**call).chain(call.callback_calls()).collect(),

@@ -9,7 +9,7 @@ use crate::{
     input::{
         CallId, Deployment, Dictionary, EnvStep, Field, FunctionId, Generator, InstanceId, Transaction, Type, Value,
     },
-    repair::Repairer,
+    world::repair::Repairer,
 };
 use alloy_json_abi::Function as AbiFunction;
 use alloy_primitives::U256;

@@ -6,7 +6,7 @@ use super::{
     blueprint::Blueprint,
 };
 use crate::input::{CallTable, InstanceId, Setup, Transaction};
-use alloy_primitives::{Address, Bytes, U256, address};
+use alloy_primitives::{Address, B256, Bytes, U256, address};
 use bellwether_evm::{
     code::Programs,
     evm::{
@@ -122,6 +122,8 @@ pub struct World {
     pub setup_failure: Option<String>,
     /// Whether that failure is reported on the setup itself, as a failing test.
     pub reports_setup: bool,
+    /// The environment variables in which a deploy script gets a dummy key.
+    pub dummy_keys: Vec<(String, B256)>,
 }
 
 impl World {
@@ -255,6 +257,7 @@ impl World {
             only_tests_cheat,
             setup_failure: None,
             reports_setup: false,
+            dummy_keys: Vec::new(),
         };
         Ok((world, linker.addresses))
     }

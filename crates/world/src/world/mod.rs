@@ -43,6 +43,7 @@ pub mod recorded;
 mod registration;
 mod registries;
 mod rehearsal;
+pub mod repair;
 pub mod stand_in;
 mod wanted_type;
 mod wiring;

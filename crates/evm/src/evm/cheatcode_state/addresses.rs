@@ -5,7 +5,7 @@ use alloy_primitives::{Address, U256, address};
 /// The cheatcode address: the last 20 bytes of the hash of `hevm cheat code`.
 pub const CHEATCODE_ADDRESS: Address = address!("7109709ECfa91a80626fF3989D68f67F5b1DD12D");
 /// The account of Halmos's cheatcodes: the last 20 bytes of the hash of `svm cheat code`.
-pub(in crate::evm) const SVM_ADDRESS: Address = address!("F3993A62377BCd56AE39D773740A5390411E8BC9");
+pub const SVM_ADDRESS: Address = address!("F3993A62377BCd56AE39D773740A5390411E8BC9");
 /// The account that `console.log` calls: `console.log` as ASCII.
 pub const CONSOLE_ADDRESS: Address = address!("000000000000000000636F6e736F6c652e6c6f67");
 /// The account from which forge deploys and calls test contracts.

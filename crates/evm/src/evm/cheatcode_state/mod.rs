@@ -16,11 +16,11 @@ mod running;
 mod state;
 mod state_diff;
 
+pub(in crate::evm) use addresses::CREATE2_FACTORY_CODE;
 pub use addresses::{
-    ASSUME, CHEATCODE_ADDRESS, CONSOLE_ADDRESS, CREATE2_FACTORY, DEFAULT_SENDER, FAILED_SLOT, SKIP, TEST_ADDRESS,
-    TEST_GAS,
+    ASSUME, CHEATCODE_ADDRESS, CONSOLE_ADDRESS, CREATE2_FACTORY, DEFAULT_SENDER, FAILED_SLOT, SKIP, SVM_ADDRESS,
+    TEST_ADDRESS, TEST_GAS,
 };
-pub(in crate::evm) use addresses::{CREATE2_FACTORY_CODE, SVM_ADDRESS};
 pub(in crate::evm) use artifacts::{ArtifactError, find_artifact};
 pub use artifacts::{Artifacts, BuildArtifacts};
 pub(in crate::evm) use expected_calls::{ExpectedCall, ExpectedCreate};

@@ -197,8 +197,14 @@ fn answer(
         Called::Opened(Opened::Missing(ended(call, InstructionResult::Revert, output), missing))
     };
     if call.target_address == SVM_ADDRESS {
-        let (name, output) = svm::refuse(*selector);
-        return missing(name, output);
+        let mut asked = CheatCall { machine, cheats, caller: call.caller, depth, gas: call.gas_limit, creation: None };
+        return match svm::run(&mut asked, *selector, data) {
+            Ok(output) if asked.charge(gas_of(data.len() + output.len())).is_ok() => {
+                ended_with(call, InstructionResult::Return, output, asked.gas).into()
+            }
+            Ok(_) => ended(call, InstructionResult::OutOfGas, Bytes::new()).into(),
+            Err((name, output)) => missing(name, output),
+        };
     }
     let Some(cheatcode) = table::find(*selector) else {
         let selector = Bytes::copy_from_slice(selector);

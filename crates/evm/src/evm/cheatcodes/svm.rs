@@ -1,41 +1,222 @@
-//! Halmos's cheatcodes. They return symbolic values, and one concrete value would prove nothing, so a test that calls one is not run.
+//! Halmos's cheatcodes. Their values are inputs of the fuzzer: a transaction brings words in the storage of the `svm`
+//! account, and each cheatcode takes the next ones. Slot 0 counts those that were taken.
 
-use super::error::revert;
-use alloy_primitives::{Bytes, keccak256};
+use super::{
+    arguments::Arguments,
+    cheatcode::{Answer, CheatCall, Implementation},
+    error::{CheatError, ensure, revert},
+    journal, returns,
+};
+use crate::evm::cheatcode_state::SVM_ADDRESS;
+use alloy_dyn_abi::{DynSolType, DynSolValue, Specifier};
+use alloy_json_abi::{Function, StateMutability};
+use alloy_primitives::{Address, B256, Bytes, I256, U256, keccak256};
+use bellwether_source::compile::Contract;
+use revm::context_interface::journaled_state::account::JournaledAccountTr;
+use std::sync::LazyLock;
 
-const SIGNATURES: [&str; 20] = [
-    "createUint(uint256,string)",
-    "createUint256(string)",
-    "createUint256(string,uint256,uint256)",
-    "createInt(uint256,string)",
-    "createInt256(string)",
-    "createBytes(uint256,string)",
-    "createString(uint256,string)",
-    "createBytes4(string)",
-    "createBytes32(string)",
-    "createAddress(string)",
-    "createBool(string)",
-    "createCalldata(address)",
-    "createCalldata(address,bool)",
-    "createCalldata(string)",
-    "createCalldata(string,bool)",
-    "createCalldata(string,string)",
-    "createCalldata(string,string,bool)",
-    "enableSymbolicStorage(address)",
-    "snapshotStorage(address)",
-    "snapshotState()",
+/// The most words that one `bytes` takes. The rest of it is zeros. Heuristic.
+const MAX_WORDS_OF_BYTES: usize = 8;
+/// The longest `bytes`, and the most values in calldata.
+const MAX_BYTES: usize = 1 << 20;
+const MAX_VALUES: usize = 1 << 10;
+/// The lengths of `bytes` and of arrays in calldata. Heuristics.
+const BYTES_LENGTHS: [usize; 3] = [0, 32, 65];
+const ARRAY_LENGTHS: [usize; 3] = [0, 1, 2];
+
+/// Those without an implementation need symbolic execution.
+const CHEATCODES: [(&str, Option<Implementation>); 20] = [
+    ("createUint(uint256,string)", Some(|call, a| named(call, &a.text(1)?, &DynSolType::Uint(bits(a)?)))),
+    ("createUint256(string)", Some(|call, a| named(call, &a.text(0)?, &DynSolType::Uint(256)))),
+    ("createUint256(string,uint256,uint256)", Some(uint_between)),
+    ("createInt(uint256,string)", Some(|call, a| named(call, &a.text(1)?, &DynSolType::Int(bits(a)?)))),
+    ("createInt256(string)", Some(|call, a| named(call, &a.text(0)?, &DynSolType::Int(256)))),
+    ("createBytes(uint256,string)", Some(bytes_of_length)),
+    ("createString(uint256,string)", Some(bytes_of_length)),
+    ("createBytes4(string)", Some(|call, a| named(call, &a.text(0)?, &DynSolType::FixedBytes(4)))),
+    ("createBytes32(string)", Some(|call, a| named(call, &a.text(0)?, &DynSolType::FixedBytes(32)))),
+    ("createAddress(string)", Some(|call, a| named(call, &a.text(0)?, &DynSolType::Address))),
+    ("createBool(string)", Some(|call, a| named(call, &a.text(0)?, &DynSolType::Bool))),
+    ("createCalldata(address)", Some(|call, a| calldata_at(call, a.address(0)?, false))),
+    ("createCalldata(address,bool)", Some(|call, a| calldata_at(call, a.address(0)?, a.boolean(1)?))),
+    ("createCalldata(string)", Some(|call, a| calldata_of(call, "", &a.text(0)?, false))),
+    ("createCalldata(string,bool)", Some(|call, a| calldata_of(call, "", &a.text(0)?, a.boolean(1)?))),
+    ("createCalldata(string,string)", Some(|call, a| calldata_of(call, &a.text(0)?, &a.text(1)?, false))),
+    ("createCalldata(string,string,bool)", Some(|call, a| calldata_of(call, &a.text(0)?, &a.text(1)?, a.boolean(2)?))),
+    ("enableSymbolicStorage(address)", None),
+    ("snapshotStorage(address)", None),
+    ("snapshotState()", None),
 ];
 
-/// The cheatcode's name (empty if unknown) and its revert data.
-pub(super) fn refuse(selector: [u8; 4]) -> (&'static str, Bytes) {
-    let signature = SIGNATURES.into_iter().find(|signature| keccak256(signature)[..4] == selector);
-    let name = signature.and_then(|signature| signature.split('(').next()).unwrap_or_default();
-    let message = match name {
-        "" => format!("unknown svm cheatcode with selector {}; run this test with Halmos", Bytes::from(selector)),
-        _ if name.starts_with("create") => {
-            format!("svm.{name} is not supported: its value is symbolic; make it a test parameter to fuzz it")
-        }
-        _ => format!("svm.{name} is not supported: it needs symbolic execution; run this test with Halmos"),
+static HASHES: LazyLock<[B256; 20]> = LazyLock::new(|| CHEATCODES.map(|(signature, _)| keccak256(signature)));
+
+/// Runs a cheatcode. If it cannot run, the error has its name (empty if unknown) and its revert data.
+pub(super) fn run(call: &mut CheatCall<'_>, selector: [u8; 4], data: &[u8]) -> Result<Bytes, (&'static str, Bytes)> {
+    let Some(index) = HASHES.iter().position(|hash| hash[..4] == selector) else {
+        return Err((
+            "",
+            revert(&format!(
+                "unknown svm cheatcode with selector {}; run this test with Halmos",
+                Bytes::from(selector)
+            )),
+        ));
     };
-    (name, revert(&message))
+    let (signature, implementation) = CHEATCODES[index];
+    let name = signature.split('(').next().unwrap_or_default();
+    let refused = |reason: &str| (name, revert(&format!("svm.{name} is not supported: {reason}")));
+    let implementation =
+        implementation.ok_or_else(|| refused("it needs symbolic execution; run this test with Halmos"))?;
+    if call.machine.chain.recorder.scripted != Some(SVM_ADDRESS) {
+        return Err(refused("only `check_…` tests and their `setUp()` get its values; use a parameter instead"));
+    }
+    implementation(call, Arguments::new(data)).map_err(|error| match error {
+        CheatError::Message(reason) => refused(&reason),
+        other => (name, other.encode(name)),
+    })
+}
+
+/// Zero once all words are taken.
+fn next_word(call: &mut CheatCall<'_>) -> U256 {
+    let slot = journal::load(call.machine, SVM_ADDRESS, U256::ZERO).wrapping_add(U256::ONE);
+    journal::store(call.machine, SVM_ADDRESS, U256::ZERO, slot);
+    journal::load(call.machine, SVM_ADDRESS, slot)
+}
+
+fn next_index(call: &mut CheatCall<'_>, count: usize) -> usize {
+    (next_word(call) % U256::from(count)).to()
+}
+
+fn next_bytes(call: &mut CheatCall<'_>, length: usize) -> Vec<u8> {
+    let mut bytes = vec![0; length];
+    for chunk in bytes.chunks_mut(32).take(MAX_WORDS_OF_BYTES) {
+        chunk.copy_from_slice(&next_word(call).to_be_bytes::<32>()[32 - chunk.len()..]);
+    }
+    bytes
+}
+
+/// `room` is the number of values that may still be made.
+fn next_value(call: &mut CheatCall<'_>, ty: &DynSolType, room: &mut usize) -> Result<DynSolValue, CheatError> {
+    *room = room.checked_sub(1).ok_or(CheatError::new("the calldata is too large; encode the call in the test"))?;
+    Ok(match ty {
+        DynSolType::Bool => DynSolValue::Bool(next_word(call).bit(0)),
+        DynSolType::Uint(bits) => DynSolValue::Uint(next_word(call) & (U256::MAX >> (256 - bits)), 256),
+        DynSolType::Int(bits) => {
+            DynSolValue::Int(I256::from_raw((next_word(call) << (256 - bits)).arithmetic_shr(256 - bits)), 256)
+        }
+        DynSolType::Address => DynSolValue::Address(Address::from_word(next_word(call).into())),
+        DynSolType::FixedBytes(size) => {
+            DynSolValue::FixedBytes(B256::right_padding_from(&next_bytes(call, *size)), *size)
+        }
+        DynSolType::Bytes | DynSolType::String => {
+            let length = BYTES_LENGTHS[next_index(call, BYTES_LENGTHS.len())];
+            DynSolValue::Bytes(next_bytes(call, length))
+        }
+        DynSolType::Array(item) => {
+            let length = ARRAY_LENGTHS[next_index(call, ARRAY_LENGTHS.len())];
+            DynSolValue::Array((0..length).map(|_| next_value(call, item, room)).collect::<Result<_, _>>()?)
+        }
+        DynSolType::FixedArray(item, length) => {
+            DynSolValue::FixedArray((0..*length).map(|_| next_value(call, item, room)).collect::<Result<_, _>>()?)
+        }
+        DynSolType::Tuple(members) => {
+            DynSolValue::Tuple(members.iter().map(|member| next_value(call, member, room)).collect::<Result<_, _>>()?)
+        }
+        // A function pointer.
+        _ => return next_value(call, &DynSolType::FixedBytes(24), room),
+    })
+}
+
+fn bits(arguments: Arguments<'_>) -> Result<usize, CheatError> {
+    let bits = arguments.word(0)?.saturating_to();
+    ensure((1..=256).contains(&bits), "give a size from 1 to 256 bits")?;
+    Ok(bits)
+}
+
+fn named(call: &mut CheatCall<'_>, name: &str, ty: &DynSolType) -> Answer {
+    let value = next_value(call, ty, &mut 1)?;
+    Ok(logged(call, name, &value))
+}
+
+fn uint_between(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
+    let least = arguments.word(1)?;
+    let span =
+        arguments.word(2)?.checked_sub(least).ok_or(CheatError::new("give a minimum that is at most the maximum"))?;
+    let word = next_word(call);
+    let offset = span.checked_add(U256::ONE).map_or(word, |count| word % count);
+    Ok(logged(call, &arguments.text(0)?, &DynSolValue::Uint(least + offset, 256)))
+}
+
+fn bytes_of_length(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
+    let length = arguments.word(0)?.saturating_to();
+    ensure(length <= MAX_BYTES, "give a size of at most 1 MiB")?;
+    let bytes = DynSolValue::Bytes(next_bytes(call, length));
+    Ok(logged(call, &arguments.text(1)?, &bytes))
+}
+
+/// Prints a value as `console.log` would, so that a finding shows it. Returns its encoding.
+fn logged(call: &mut CheatCall<'_>, name: &str, value: &DynSolValue) -> Bytes {
+    call.machine.chain.recorder.log_console(format!("{name} = {}", text(value)));
+    value.abi_encode().into()
+}
+
+fn text(value: &DynSolValue) -> String {
+    match value {
+        DynSolValue::Bool(bit) => bit.to_string(),
+        DynSolValue::Uint(number, _) => number.to_string(),
+        DynSolValue::Int(number, _) => number.to_string(),
+        DynSolValue::Array(items) | DynSolValue::FixedArray(items) => {
+            format!("[{}]", Vec::from_iter(items.iter().map(text)).join(", "))
+        }
+        DynSolValue::Tuple(members) => format!("({})", Vec::from_iter(members.iter().map(text)).join(", ")),
+        _ => Bytes::from(value.abi_encode_packed()).to_string(),
+    }
+}
+
+fn calldata_of(call: &mut CheatCall<'_>, file: &str, name: &str, includes_views: bool) -> Answer {
+    let contract = call.build().and_then(|build| {
+        build
+            .contracts
+            .iter()
+            .find(|contract| contract.name == name && build.source(contract.source).name.ends_with(file))
+    });
+    let contract =
+        contract.cloned().ok_or_else(|| CheatError::new(format!("`{name}` is unknown; import it in the test")))?;
+    calldata(call, &contract, includes_views)
+}
+
+fn calldata_at(call: &mut CheatCall<'_>, account: Address, includes_views: bool) -> Answer {
+    let code =
+        journal::account(call.machine, account).load_code().map(|code| code.original_bytes()).unwrap_or_default();
+    // The compiled code has zeros for immutables and for the addresses of libraries.
+    let has_code = |contract: &Contract| {
+        let compiled = &contract.runtime.code;
+        !code.is_empty()
+            && compiled.len() == code.len()
+            && compiled.iter().zip(code.iter()).all(|(own, other)| own == other || *own == 0)
+    };
+    let contract = call.build().and_then(|build| build.contracts.iter().find(|contract| has_code(contract)));
+    let contract = contract
+        .cloned()
+        .ok_or_else(|| CheatError::new(format!("the code at {account} is unknown; pass the name of its contract")))?;
+    calldata(call, &contract, includes_views)
+}
+
+/// A call of one of a contract's functions, or else of its `fallback` or `receive`.
+fn calldata(call: &mut CheatCall<'_>, contract: &Contract, includes_views: bool) -> Answer {
+    let is_view =
+        |function: &Function| matches!(function.state_mutability, StateMutability::View | StateMutability::Pure);
+    let functions = Vec::from_iter(contract.abi.functions().filter(|function| includes_views || !is_view(function)));
+    let Some(function) = functions.get(next_index(call, functions.len() + 1)) else {
+        let length = BYTES_LENGTHS[next_index(call, BYTES_LENGTHS.len())];
+        // Other bytes could select a function that an interface leaves out.
+        return Ok(logged(call, "calldata", &DynSolValue::Bytes(vec![0; length])));
+    };
+    let types = function.inputs.iter().map(Specifier::resolve).collect::<Result<_, _>>();
+    let types = types.map_err(|_| {
+        CheatError::new(format!("`{}` has no ABI encoding; encode the call in the test", function.name))
+    })?;
+    let mut room = MAX_VALUES;
+    let arguments = next_value(call, &DynSolType::Tuple(types), &mut room)?;
+    call.machine.chain.recorder.log_console(format!("calldata = {}{}", function.name, text(&arguments)));
+    Ok(returns::bytes(&[&function.selector()[..], &arguments.abi_encode_params()].concat()))
 }

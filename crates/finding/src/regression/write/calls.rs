@@ -121,6 +121,10 @@ impl Writer<'_> {
             && (call.sender == DEFAULT_SENDER || self.harness.suite().is_some());
         let stop = replayed.before.stop_cheatcode().filter(|_| self.may_prank);
         self.may_prank = is_test;
+        if is_test {
+            let keys = self.harness.world.dummy_keys.iter();
+            step.prepare.extend(keys.map(|(name, key)| simple!("vm.setEnv({name:?}, \"{key}\")")));
+        }
         step.prepare.extend(stop.filter(|_| !is_test).map(|it| simple!("vm.{it}()")));
         step.prepare.extend(self.wait(now, self.harness.call(Action::Call(call), now).moment, rounds));
         let changes_state = self.harness.calls.function(call.call).can_change_state();

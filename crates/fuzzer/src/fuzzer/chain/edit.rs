@@ -4,7 +4,7 @@ use super::model::Chain;
 use alloy_primitives::U256;
 use bellwether_world::{
     input::Field,
-    repair::{KnownCall, Path, Renaming},
+    world::repair::{KnownCall, Path, Renaming},
 };
 use rand::{
     RngExt,

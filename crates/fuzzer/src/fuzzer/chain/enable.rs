@@ -6,7 +6,7 @@ use crate::fuzzer::examples::Example;
 use alloy_primitives::Address;
 use bellwether_world::{
     input::{EnvStep, Field, Transaction},
-    repair::{Blocked, Goal, GuardId, Path, Place, Runner, append_with_effect},
+    world::repair::{Blocked, Goal, GuardId, Path, Place, Runner, append_with_effect},
 };
 use rand::{RngExt, seq::IteratorRandom};
 use std::sync::Arc;

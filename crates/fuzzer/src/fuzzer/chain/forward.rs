@@ -6,8 +6,7 @@ use crate::fuzzer::context::Context;
 use alloy_primitives::{Address, U256};
 use bellwether_world::{
     input::{CallId, CallTable, Field, Parameter, Transaction, Type, Value, forwarding_parameters},
-    repair::Path,
-    world::World,
+    world::{World, repair::Path},
 };
 use rand::{RngExt, seq::IteratorRandom};
 

@@ -6,7 +6,7 @@ use bellwether_search::{corpus::State, search::KeepState};
 use bellwether_world::{
     harness::Action,
     input::{EnvStep, Field, Transaction},
-    repair::{Blocked, Goal, KnownCall, Path, Renaming, Repairer, Runner, RunnerParts, Trace, repair},
+    world::repair::{Blocked, Goal, KnownCall, Path, Renaming, Repairer, Runner, RunnerParts, Trace, repair},
 };
 use rand::RngExt;
 use std::sync::Arc;

@@ -5,8 +5,10 @@ use bellwether_search::corpus::State;
 use bellwether_world::{
     harness::Action,
     input::{CallId, Field, FunctionId, Setup, Transaction},
-    repair::{Goal, KnownCall, Place, Runner, Trace},
-    world::World,
+    world::{
+        World,
+        repair::{Goal, KnownCall, Place, Runner, Trace},
+    },
 };
 use rand::{RngExt, seq::IndexedRandom};
 use std::sync::Arc;

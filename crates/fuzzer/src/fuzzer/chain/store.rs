@@ -8,7 +8,7 @@ use alloy_primitives::U256;
 use bellwether_evm::evm::SlotAccess;
 use bellwether_world::{
     input::Transaction,
-    repair::{Goal, Place, Renaming},
+    world::repair::{Goal, Place, Renaming},
 };
 
 impl Chain<'_, '_> {

@@ -5,7 +5,7 @@ use super::model::Chain;
 use alloy_primitives::U256;
 use bellwether_world::{
     input::{Choice, Field, Transaction, Type, generate::LAST_DATE},
-    repair::copy_keys,
+    world::repair::copy_keys,
 };
 use rand::{
     RngExt,

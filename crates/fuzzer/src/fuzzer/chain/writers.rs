@@ -8,7 +8,7 @@ use crate::fuzzer::{
 use alloy_primitives::U256;
 use bellwether_world::{
     input::{Field, Transaction},
-    repair::{Goal, Path, Place, Renaming, copy_keys},
+    world::repair::{Goal, Path, Place, Renaming, copy_keys},
 };
 use rand::{RngExt, seq::IteratorRandom};
 

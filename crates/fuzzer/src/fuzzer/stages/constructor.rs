@@ -6,7 +6,7 @@ use bellwether_search::corpus::{Objective, State};
 use bellwether_world::{
     harness::Action,
     input::{InstanceId, Setup, SetupStep},
-    repair::{Goal, Trace},
+    world::repair::{Goal, Trace},
 };
 use std::sync::Arc;
 

@@ -6,7 +6,7 @@ use bellwether_search::{corpus::State, search::KeepState};
 use bellwether_world::{
     harness::Action,
     input::{InstanceId, SetupStep, Transaction},
-    repair::{Goal, Trace},
+    world::repair::{Goal, Trace},
 };
 use std::sync::Arc;
 

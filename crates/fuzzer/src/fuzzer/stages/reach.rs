@@ -13,7 +13,7 @@ use bellwether_evm::evm::Executor;
 use bellwether_search::corpus::State;
 use bellwether_world::{
     input::{Field, Transaction},
-    repair::{Goal, Path, Place, Renaming, Variable, with_solved_length},
+    world::repair::{Goal, Path, Place, Renaming, Variable, with_solved_length},
 };
 use rand::RngExt;
 

@@ -15,7 +15,7 @@ use bellwether_search::{
 use bellwether_world::{
     harness::HarnessKind,
     input::{PropertyKind, Sequence, Setup},
-    repair::Path,
+    world::repair::Path,
 };
 use std::sync::Arc;
 

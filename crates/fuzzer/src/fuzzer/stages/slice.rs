@@ -9,7 +9,7 @@ use crate::fuzzer::{
 use alloy_primitives::U256;
 use bellwether_world::{
     input::{CallId, EnvStep},
-    repair::{Goal, Path},
+    world::repair::{Goal, Path},
 };
 use rand::{
     RngExt,

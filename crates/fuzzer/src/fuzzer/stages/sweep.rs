@@ -8,7 +8,7 @@ use bellwether_evm::evm::Executor;
 use bellwether_search::corpus::State;
 use bellwether_world::{
     input::{CallId, Field, Generator, Transaction, Type},
-    repair::{KnownCall, Path},
+    world::repair::{KnownCall, Path},
 };
 use std::sync::Arc;
 

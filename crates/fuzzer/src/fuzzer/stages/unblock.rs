@@ -7,7 +7,7 @@ use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::Executor;
 use bellwether_world::{
     input::{CallId, CallRules, EnvStep, Field, InstanceId, Transaction},
-    repair::{Blocked, Goal, Path, Place, Runner, unblock, with_instance},
+    world::repair::{Blocked, Goal, Path, Place, Runner, unblock, with_instance},
 };
 use rand::{RngExt, seq::IndexedMutRandom};
 

@@ -3,6 +3,7 @@
 
 mod after_test;
 mod cheat_steps;
+mod dummy_keys;
 mod failed_setup;
 mod foreign_code;
 mod inputs;

@@ -2,12 +2,13 @@
 //! creates. This setup is never mutated.
 
 use super::{
+    dummy_keys,
     inputs::Inputs,
     instances::Instances,
     run_setup::set_up,
     senders::{crowd, senders},
     suite::is_script,
-    symbolic::symbolic_tests,
+    symbolic::{has_called_svm, may_call_svm, symbolic_tests, with_symbolic_setup},
     targets::Targets,
 };
 use crate::{
@@ -47,18 +48,31 @@ pub(in crate::world) fn plan(
     let symbolic = symbolic_tests(build, main);
     let symbolic = test.interface.functions.iter().filter(|function| symbolic.contains(function.name.as_str()));
     let symbolic: BTreeSet<FunctionId> = symbolic.map(|function| function.id).collect();
-    let mut properties = properties(&test.interface, &symbolic);
+    let uses_svm = !symbolic.is_empty() && may_call_svm(build, main);
+    let mut properties = properties(&test.interface, &symbolic, uses_svm);
     let tools = build.tools();
     properties.retain(|property| tools.filter.runs_test(&test.interface.function(property.call.function).signature));
     let tests: Vec<_> =
         properties.iter().filter_map(|property| test.interface.function(property.call.function).selector).collect();
     let (config, mut chain) = super::settings::of_suite(build, main, &tests);
-    let world = World::of_tests_on(&chain, build, programs, &blueprints, config)?;
+    let mut world = World::of_tests_on(&chain, build, programs, &blueprints, config)?;
     let table = CallTable::new(vec![test.clone()], Fitting::new(), BlockReads::default());
     let is_script = is_script(build, main);
     let setup = setup(&test.interface, is_script);
     let mut executor = world.executor(programs);
     let mut result = set_up(&mut executor, &world, &table, &setup, build, programs);
+    if result.is_err() && uses_svm && has_called_svm(&executor) {
+        let plan = Plan { world, calls: table, setup, configured_calls: 1, blueprints };
+        return Ok(with_symbolic_setup(plan, properties, symbolic));
+    }
+    if result.is_err()
+        && is_script
+        && let Some(keys) = dummy_keys::find(&world, &table, &setup, world.executor(programs))
+    {
+        executor = world.executor(programs);
+        world = world.with_dummy_keys(&keys, &mut executor);
+        result = set_up(&mut executor, &world, &table, &setup, build, programs);
+    }
     let reverts = result.as_ref().is_err_and(|failure| !failure.outcome.is_skipped() && !failure.is_out_of_gas());
     if reverts && chain.is_isolation_guessed() {
         // A setup that works only under isolation shows that the project runs with it.
@@ -115,11 +129,13 @@ pub(in crate::world) fn plan(
         !fails_in_setup && rules.properties.iter().any(|property| property.kind.holds_in_all_states());
     let calls = calls.with_rules(rules);
     let fixtures = Inputs { executor: &mut executor, state: &state, interface: &test.interface }.fixtures(&calls);
-    let calls = calls.with_test_rules(TestRules { sender_tiers, fixtures, symbolic, fails_in_setup, ..inputs });
+    let calls =
+        calls.with_test_rules(TestRules { sender_tiers, fixtures, symbolic, uses_svm, fails_in_setup, ..inputs });
     let implementations = super::proxied::implementations(&world, programs, &state);
     let mut world = World::of_tests_on(&chain, build, programs, &blueprints, config)?
         .with_accounts(accounts.into_iter())
-        .with_names(crowd());
+        .with_names(crowd())
+        .with_dummy_keys(&world.dummy_keys, &mut executor);
     world.implementations = implementations;
     Ok(Plan { world, calls, setup, configured_calls: 1, blueprints })
 }
@@ -146,10 +162,10 @@ fn setup(interface: &Interface, is_script: bool) -> Setup {
 }
 
 /// The tests and invariants of a test contract.
-fn properties(interface: &Interface, symbolic: &BTreeSet<FunctionId>) -> Vec<Property> {
+fn properties(interface: &Interface, symbolic: &BTreeSet<FunctionId>, uses_svm: bool) -> Vec<Property> {
     let property = |function: &crate::input::Function| {
         let kind = match symbolic.contains(&function.id) {
-            true if function.inputs.is_empty() => PropertyKind::UnitTest,
+            true if function.inputs.is_empty() && !uses_svm => PropertyKind::UnitTest,
             true => PropertyKind::FuzzTest,
             // A `check_` or `prove_` function that is not a symbolic test is a helper.
             false if ["check_", "prove_"].iter().any(|prefix| function.name.starts_with(prefix)) => return None,

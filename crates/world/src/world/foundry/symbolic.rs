@@ -1,7 +1,12 @@
 //! Which functions of a test contract are written for a symbolic executor: Halmos, hevm or `forge test --symbolic`.
 
-use crate::world::inherited;
+use crate::{
+    input::{CallRules, FunctionId, Omission, Property, Setup, TestRules},
+    world::{Plan, inherited},
+};
+use bellwether_evm::evm::{CallTarget, DEFAULT_SENDER, Executor, SVM_ADDRESS};
 use bellwether_source::compile::{Build, ContractId, NodeKind};
+use memchr::memmem;
 use std::collections::BTreeSet;
 
 /// The names of a contract's symbolic tests.
@@ -29,4 +34,41 @@ pub fn symbolic_tests(build: &Build, id: ContractId) -> BTreeSet<&str> {
                 && (name.starts_with("prove") && !has_forge_tests() || build.tools().runs_symbolic_tests)
     });
     tests.map(|function| function.name.as_str()).filter(|name| !is_helper(name)).collect()
+}
+
+/// Whether a contract, or one that it creates, knows the address of Halmos's cheatcodes.
+pub(super) fn may_call_svm(build: &Build, id: ContractId) -> bool {
+    [SVM_ADDRESS.as_slice(), b"svm cheat code"]
+        .iter()
+        .any(|part| memmem::find(&build.contract(id).creation.code, part).is_some())
+}
+
+/// Whether the executor's last run, which was detailed, is a call that asked `svm`.
+pub(super) fn has_called_svm(executor: &Executor) -> bool {
+    let is_call = executor.last_call().is_some_and(|call| matches!(call.target, CallTarget::Account(..)));
+    is_call && executor.observation().calls.nodes().iter().any(|node| node.target == SVM_ADDRESS)
+}
+
+/// The plan of a contract whose `setUp()` calls `svm`. That then runs before each symbolic test, with the test's inputs.
+pub(super) fn with_symbolic_setup(
+    mut plan: Plan,
+    mut properties: Vec<Property>,
+    symbolic: BTreeSet<FunctionId>,
+) -> Plan {
+    let set_up = Vec::from_iter(plan.setup.call(1).map(|call| (call.call.function, Vec::new())));
+    let reason = "`setUp()` calls `svm`, whose values only `check_…` tests get; move this test to another contract";
+    let others = properties.extract_if(.., |property| !symbolic.contains(&property.call.function));
+    let tests = TestRules {
+        omitted: others.map(|property| (property.call.function, Omission::Invalid(reason.to_owned()))).collect(),
+        preludes: symbolic.iter().map(|test| (*test, set_up.clone())).collect(),
+        symbolic,
+        uses_svm: true,
+        has_handlers: true,
+        ..TestRules::default()
+    };
+    let rules =
+        CallRules { properties, allowed: Some(BTreeSet::new()), caller: Some(DEFAULT_SENDER), ..CallRules::default() };
+    plan.calls = plan.calls.with_rules(rules).with_test_rules(tests);
+    plan.setup = Setup::of(plan.setup.main().expect("a test contract is deployed").clone());
+    plan
 }

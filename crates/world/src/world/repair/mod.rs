@@ -34,7 +34,6 @@ pub use repairer::Repairer;
 pub use reshape::with_solved_length;
 pub use runner::{Runner, RunnerParts};
 pub use score::Score;
-pub use sequence::SequenceRepair;
 pub use step::KnownCall;
 pub use trace::{Goal, Trace};
 pub use unblock::{append_with_effect, unblock};

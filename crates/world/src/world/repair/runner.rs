@@ -3,7 +3,7 @@
 use super::{guard::Guards, step::KnownCall};
 use crate::{
     input::{Generator, Transaction},
-    world::Scope,
+    world::action::Scope,
 };
 use bellwether_evm::evm::{Executor, Snapshot};
 use rand_chacha::ChaCha8Rng;

@@ -6,8 +6,10 @@ use super::{
     place::{Place, Variable, slot_hash},
 };
 use crate::input::Transaction;
-use alloy_primitives::{U256, map::HashSet};
-use bellwether_evm::evm::{CallTarget, Executor, Outcome, SlotAccess, Snapshot, formula::BALANCE_SLOT};
+use alloy_primitives::{Address, U256, map::HashSet};
+use bellwether_evm::evm::{
+    CallTarget, Executor, FailureKind, Observation, Outcome, SlotAccess, Snapshot, formula::BALANCE_SLOT,
+};
 use std::sync::Arc;
 
 /// The most writes and reads of a step. Heuristics.
@@ -145,11 +147,15 @@ fn written_places(executor: &Executor, before: &Snapshot, after: &Snapshot) -> V
         }
     }
     if let Some(&CallTarget::Account(address, _)) = executor.last_call().map(|call| &call.target)
-        && before.balance(address) != after.balance(address)
+        && (before.balance(address) != after.balance(address) || has_paid_zero(observation, address))
     {
         places.push(Place::of(SlotAccess { address, slot: BALANCE_SLOT }, &[]));
     }
     places
+}
+
+fn has_paid_zero(observation: &Observation, payer: Address) -> bool {
+    observation.failures.iter().any(|event| matches!(event.kind, FailureKind::CallOut { account, pays: false, speaks: false, .. } if account == payer))
 }
 
 fn causes<'a>(history: impl Iterator<Item = &'a Arc<KnownCall>>, reads: Vec<u64>) -> Vec<Arc<KnownCall>> {

@@ -3,7 +3,7 @@
 use super::Trace;
 use crate::{
     input::{Choice, Field, FunctionId, FunctionKind, Transaction, Type, ValuePart, encode::encode},
-    world::Scope,
+    world::action::Scope,
 };
 use alloy_primitives::U256;
 use bellwether_analysis::solve::MAX_INPUTS;

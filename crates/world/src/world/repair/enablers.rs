@@ -4,7 +4,7 @@
 use super::{operation::Blocked, place::Place, runner::RunnerParts};
 use crate::{
     input::{CallId, Field, FunctionKind, Generator, Origin, Position, Transaction, Type},
-    world::World,
+    world::environment::World,
 };
 use alloy_primitives::{Address, U256};
 use rand::seq::SliceRandom;

@@ -9,7 +9,10 @@ use super::{
 };
 use crate::{
     input::{Field, Generator, Transaction},
-    world::{Action, Scope, World},
+    world::{
+        action::{Action, Scope},
+        environment::World,
+    },
 };
 use bellwether_evm::evm::{Executor, Snapshot, Status};
 use rand::SeedableRng;
@@ -70,7 +73,6 @@ impl<'a> Repairer<'a> {
         let mut furthest = 0;
         let mut setbacks = 0;
         while let Err(blocked) = unblock(self, &call, pinned, depth) {
-            tracing::trace!(length = blocked.length, "blocked: {:?}", blocked.call);
             setbacks = if blocked.length > furthest { 0 } else { setbacks + 1 };
             if setbacks == MAX_SETBACKS || self.is_spent() {
                 return None;

@@ -9,15 +9,14 @@ use super::{
     step::MAX_WRITES,
 };
 use crate::{
-    harness::Action,
     input::{EnvStep, Field, Generator, Transaction, value::MAX_ELEMENTS},
-    world::Scope,
+    world::action::{Action, Scope},
 };
 use alloy_primitives::U256;
 use bellwether_analysis::solve::{climb, propagate};
 use bellwether_evm::evm::{
     Branch, CallTarget, Edge, Executor, Observation, Shadow, SlotAccess, Snapshot,
-    formula::{Condition, Expression, NodeId, evaluate},
+    formula::{BALANCE_SLOT, Condition, Expression, NodeId, evaluate},
 };
 use rand::{Rng, RngExt};
 use revm::bytecode::opcode;
@@ -123,13 +122,24 @@ impl Trace {
         let slots =
             writes.iter().rev().take(MAX_WRITES).map(|write| SlotAccess { address: write.address, slot: write.slot });
         self.writes = slots.map(|slot| Place::of(slot, preimages)).collect();
-        self.idle_writes.clear();
+        self.find_idle_writes(state);
+    }
+
+    /// A payment of zero counts as an idle write of the payer's balance.
+    fn find_idle_writes(&mut self, before: &Snapshot) {
+        let mut written = Vec::new();
         for place in &self.writes {
-            let Some(stored) = self.shadow.stored(place.slot) else { continue };
-            let formula = &mut self.shadow.formula;
-            if formula.nodes[stored].value == place.value_in(state) {
-                let old = formula.constant(formula.nodes[stored].value);
-                self.idle_writes.extend(formula.apply(opcode::EQ, [stored, old]).map(|node| (place.variable, node)));
+            written.extend(self.shadow.stored(place.slot).map(|node| (place.variable, node, place.value_in(before))));
+        }
+        for &(address, amount) in self.shadow.payments.iter().take(MAX_WRITES) {
+            written.push((Place::of(SlotAccess { address, slot: BALANCE_SLOT }, &[]).variable, amount, U256::ZERO));
+        }
+        self.idle_writes.clear();
+        let formula = &mut self.shadow.formula;
+        for (variable, node, idle) in written {
+            if formula.nodes[node].value == idle {
+                let idle = formula.constant(idle);
+                self.idle_writes.extend(formula.apply(opcode::EQ, [node, idle]).map(|node| (variable, node)));
             }
         }
     }

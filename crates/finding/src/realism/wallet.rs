@@ -1,0 +1,37 @@
+//! The attacker's contract accepts every call, also that of ERC-1271. At a victim's address it would sign anything.
+
+use super::case::{Case, Suspicion};
+use bellwether_oracle::{
+    oracle::{OracleSet, is_stated},
+    witness::Assumption,
+};
+use bellwether_world::world::is_actor;
+
+/// The selector of `isValidSignature(bytes32,bytes)`, which is also the answer for a valid one.
+const IS_VALID_SIGNATURE: [u8; 4] = [0x16, 0x26, 0xba, 0x7e];
+
+/// A call is approved by the wallet of another account than its sender. In the control, the sender uses its own.
+pub(super) fn careless(case: &Case, _: &mut OracleSet) -> Option<Suspicion> {
+    let finding = &case.finding;
+    // A user's check must also hold for a call that the wallet's owner did sign.
+    if is_stated(finding.violation.oracle) || finding.sequence.transactions.iter().all(|call| call.callback.is_none()) {
+        return None;
+    }
+    let mut control = finding.sequence.clone();
+    let mut is_suspect = false;
+    for (step, call) in case.transactions().iter().zip(&mut control.transactions) {
+        let mut approvals = step
+            .nodes
+            .iter()
+            .filter(|node| node.selector() == Some(IS_VALID_SIGNATURE) && node.output.starts_with(&IS_VALID_SIGNATURE));
+        let Some(approval) = approvals.find(|node| is_actor(node.target) && node.target != call.sender) else {
+            continue;
+        };
+        is_suspect = true;
+        call.put_in_place(approval.target, call.sender, &finding.harness.calls);
+        if let Some(callback) = &mut call.callback {
+            callback.account = call.sender;
+        }
+    }
+    is_suspect.then(|| Suspicion { assumption: Assumption::CarelessWallet, controls: vec![control] })
+}
