@@ -358,7 +358,8 @@ fn damaged_files_cause_only_one_warning() {
     process.spend();
     assert_eq!(process.campaign.findings().len(), 1);
     process.end();
-    let said: Vec<_> = said.try_iter().collect();
+    // Damage to the number of a format has a warning of its own.
+    let said: Vec<_> = said.try_iter().filter(|words| !words.contains(": has format ")).collect();
     assert!(matches!(&said[..], [words] if words.contains("damaged or not written by Bellwether")), "{said:?}");
 }
 

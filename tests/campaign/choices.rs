@@ -11,7 +11,7 @@ use bellwether_oracle::witness::Assumption;
 fn needs_another_setup(source: &str) {
     let finding = assert_rate(2, 3, |seed| broken_with_seed(seed, source)).remove(0);
     assert!(finding.witness.assumptions.contains(&Assumption::OtherSetup), "{:?}", calls(&finding));
-    assert!(finding.because.contains("It depends on the setup"), "{}", finding.because);
+    assert!(finding.because.contains("It needs this setup"), "{}", finding.because);
 }
 
 #[test]

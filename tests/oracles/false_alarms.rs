@@ -373,10 +373,12 @@ fn a_victims_wallet_does_not_accept_every_signature() {
         ))
         .build();
         let callback = Box::new(Callback::new(ACTORS[wallet].address, CallbackAction::Answer));
-        let findings =
-            given::findings_after(&build, "A", "bob: deposit{value: 1 ether}(); alice: withdraw(bob)", |call| {
-                Transaction { callback: call.value.is_zero().then(|| callback.clone()), ..call }
-            });
+        let findings = given::findings_after(
+            &build,
+            "A",
+            "bob: deposit{value: 1000000000000000000}(); alice: withdraw(bob)",
+            |call| Transaction { callback: call.value.is_zero().then(|| callback.clone()), ..call },
+        );
         Vec::from_iter(findings.iter().map(|finding| finding.violation.oracle))
     };
     assert_eq!(withdrawal("from", 2), [""; 0]);

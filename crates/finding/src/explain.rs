@@ -40,7 +40,7 @@ pub(super) fn because(harness: &Harness, witness: &Witness, comparison: &Compari
     }
     sentences.extend(witness.hint.clone());
     if witness.assumptions.contains(&Assumption::OtherSetup) {
-        sentences.push("It depends on the setup: the same calls pass in the default deployment.".to_owned());
+        sentences.push("It needs this setup, which is not the default one.".to_owned());
     }
     let caveats = witness.caveats.iter().filter(|(level, _)| *level == witness.most());
     sentences.extend(caveats.map(|(level, reason)| format!("Reported as {level}: {reason}.")));

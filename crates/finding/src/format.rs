@@ -52,3 +52,18 @@ pub fn check_format(json: &Value, newest: u64) -> Result<(), NewerFormat> {
     }
     Err(NewerFormat { found: format.to_string().chars().take(MAX_SHOWN).collect(), newest })
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn only_a_whole_number_asks_for_an_update() {
+        let remedy = |format| check_format(&json!({ "format": format }), 6).unwrap_err().remedy();
+        assert_eq!(remedy(json!(7)), UPDATE_BELLWETHER);
+        for malformed in [json!(6.0), json!("6"), json!(-1), json!(null)] {
+            assert!(remedy(malformed).starts_with("write the number"));
+        }
+    }
+}

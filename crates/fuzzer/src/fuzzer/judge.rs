@@ -81,7 +81,7 @@ impl Context {
             let target = transaction.call.target;
             let is_own = target == InstanceId::MAIN || session.harness.calls.is_created(target);
             let is_edited = session.targets.has_named_in(executor.observation());
-            self.sampling.add_success(group, (state, transaction), is_own, is_edited);
+            self.sampling.add_success(group, (state, transaction), is_own, is_edited, executor);
         }
         let (violations, missing) = reads::with_last_miss(|| self.oracles.judge_without(skipped, executor, outcome));
         if let Some(missing) = missing {

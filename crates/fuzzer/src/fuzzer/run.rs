@@ -21,7 +21,8 @@ impl Context {
         let call = harness.call(Action::Call(transaction), state.moment());
         // A unit test or an invariant has only one possible input.
         let has_other_inputs = harness.calls.property(transaction.call).is_none_or(PropertyKind::is_drawn);
-        let may_cap = !self.cost.is_uncapped && transaction.is_plain() && has_other_inputs;
+        let may_cap =
+            !self.cost.is_uncapped && (transaction.is_plain() || transaction.has_svm_words()) && has_other_inputs;
         let cap = self.cost.cap(transaction.call).or(self.has_untried_tests.then(|| self.cost.heavy_above()));
         let cap = cap.filter(|_| may_cap);
         let run = || match cap {

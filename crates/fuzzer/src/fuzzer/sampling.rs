@@ -7,8 +7,11 @@ use super::{
     experiments::{Experiments, Room},
     histories::Histories,
 };
-use alloy_primitives::map::{HashMap, HashSet};
-use bellwether_evm::evm::{Executor, Outcome, Status};
+use alloy_primitives::{
+    U256,
+    map::{HashMap, HashSet},
+};
+use bellwether_evm::evm::{CallTarget, Executor, Outcome, Status};
 use bellwether_oracle::{
     attack::effects::{is_user, panics, sends_ether},
     experiment::Transfer,
@@ -109,7 +112,14 @@ pub(super) struct Sampling {
     untried: VecDeque<FirstSuccess>,
     /// The kinds that have had such a call, each with whether it ran edited code.
     succeeded: HashSet<(Kind, bool)>,
+    /// The same for calls that moved only dust, which judges take for rounding. Such a kind gets a second call.
+    moved_dust: HashSet<(Kind, bool)>,
     histories: Histories,
+}
+
+fn moves_one_wei(executor: &Executor) -> bool {
+    let Some(&CallTarget::Account(callee, _)) = executor.last_call().map(|call| &call.target) else { return false };
+    executor.before().balance(callee).abs_diff(executor.balance_after(callee)) == U256::ONE
 }
 
 /// An oracle's share of runs after `clock` transactions.
@@ -164,9 +174,14 @@ impl Sampling {
         (state, call): (&Arc<State>, &Transaction),
         is_own: bool,
         is_edited: bool,
+        executor: &Executor,
     ) {
         let is_wanted = kind.effect == Effect::Assets || kind.effect == Effect::Storage && is_own;
-        if is_wanted && self.succeeded.insert((kind, is_edited)) {
+        if !is_wanted || self.succeeded.contains(&(kind, is_edited)) {
+            return;
+        }
+        let known = if moves_one_wei(executor) { &mut self.moved_dust } else { &mut self.succeeded };
+        if known.insert((kind, is_edited)) {
             let position = self.untried.partition_point(|other| other.is_edited || !is_edited);
             self.untried.insert(position, FirstSuccess { state: state.clone(), call: call.clone(), is_edited });
         }

@@ -2,7 +2,7 @@
 
 use super::{objective_search::ObjectiveSearch, runner::Runner, variable::Assignment};
 use alloy_primitives::U256;
-use bellwether_world::input::{Transaction, replace_text};
+use bellwether_world::{input::Transaction, world::repair::with_preimage};
 
 impl<R: Runner> ObjectiveSearch<'_, R> {
     /// The assignment with the preimage of `to` in place of the preimage of `from`, where both are known.
@@ -15,24 +15,8 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
         }
         let known = &self.search().preimages.by_hash;
         let (from, to) = (known.get(&from)?.clone(), known.get(&to)?.clone());
-        let mut changed = assignment.clone();
-        let arguments = changed.transaction.arguments.iter_mut();
-        if arguments.filter_map(|value| replace_text(value, &from, &to).then_some(())).count() > 0 {
-            return Some(changed);
-        }
-        if from.len() != to.len() {
-            return None;
-        }
-        let words = assignment.transaction.words(&self.calls());
-        let mut any = false;
-        for (from, to) in from.chunks(32).zip(to.chunks(32)).filter(|(from, _)| from.len() == 32) {
-            let (from, to) = (U256::from_be_slice(from), U256::from_be_slice(to));
-            let fields = words.iter().filter(|(_, word)| *word == from && from != to).map(|(field, _)| field);
-            for field in fields {
-                any |= self.runner.parts().generator.set_word(&mut changed.transaction, field, to);
-            }
-        }
-        any.then_some(changed)
+        let transaction = with_preimage(self.runner.parts().generator, &assignment.transaction, &from, &to)?;
+        Some(Assignment { transaction, ..assignment.clone() })
     }
 
     /// Replays the sequence, the last transaction first, and records the preimages of its hashes.

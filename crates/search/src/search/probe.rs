@@ -9,7 +9,7 @@ use super::{
 use crate::corpus::State;
 use alloy_primitives::{Address, U256};
 use bellwether_analysis::solve::{Integer, StepRange, centered, unsigned};
-use bellwether_world::input::{Field, Transaction};
+use bellwether_world::input::{Field, Transaction, unused_svm_words};
 use rand::RngExt;
 
 /// The change in branch operands between the base run and a run with one variable stepped.
@@ -103,6 +103,10 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
     ) -> Result<Probed, Reached> {
         let mut variables: Vec<Variable> =
             assignment.words(&self.calls()).into_iter().map(|(variable, _)| variable).collect();
+        if assignment.transaction.has_svm_words() {
+            let unused = unused_svm_words(&self.state.snapshot, self.runner.observation());
+            variables.retain(|variable| !matches!(variable, Variable::Returned(index) if unused.contains(index)));
+        }
         while variables.len() > self.tuning.probed_words {
             let at = self.runner.parts().rng.random_range(0..variables.len());
             variables.swap_remove(at);

@@ -3,8 +3,9 @@
 
 use super::{CallId, CallTable, Callback, CallbackAction, Generator, Transaction, number, value};
 use alloy_primitives::{Bytes, U256};
-use bellwether_evm::evm::{SVM_ADDRESS, Scripted};
+use bellwether_evm::evm::{Observation, SVM_ADDRESS, Scripted, Snapshot};
 use rand::{Rng, RngExt};
+use std::ops::Range;
 
 /// The words of one run. A test takes them from the front, and its `setUp()` from the back. Heuristic.
 const WORDS: usize = 32;
@@ -66,6 +67,13 @@ impl Generator {
         }
         number::number(rng, 256, &self.dictionary)
     }
+}
+
+/// The words that neither a test nor the `setUp()` before it has taken. A cheatcode takes no more than it returns.
+pub fn unused_svm_words(before: &Snapshot, test: &Observation) -> Range<usize> {
+    let answers = test.calls.nodes().iter().filter(|node| node.target == SVM_ADDRESS);
+    let taken_by_setup = before.slot(SVM_ADDRESS, U256::ZERO).saturating_to();
+    answers.map(|node| node.output.len() / 32).sum()..WORDS.saturating_sub(taken_by_setup)
 }
 
 /// The callback with which every value is zero.

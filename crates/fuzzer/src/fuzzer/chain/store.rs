@@ -8,7 +8,7 @@ use alloy_primitives::U256;
 use bellwether_evm::evm::SlotAccess;
 use bellwether_world::{
     input::Transaction,
-    world::repair::{Goal, Place, Renaming},
+    world::repair::{Goal, Path, Place, Renaming, with_preimage},
 };
 
 impl Chain<'_, '_> {
@@ -19,6 +19,7 @@ impl Chain<'_, '_> {
             return;
         }
         let place = Place::of(slot, &self.executor.observation().preimages);
+        let preimage = self.preimage_of(word);
         self.cx.examples.request(place.variable);
         let demand = Demand { place: &place, reader, distance: self.distance(&place, word) };
         let mut nearest = start.clone();
@@ -27,6 +28,9 @@ impl Chain<'_, '_> {
             self.state = start.clone();
             if !self.change(demand, attempt.min(self.cx.tuning.storage_depth.saturating_sub(1))) {
                 continue;
+            }
+            if let Some(preimage) = &preimage {
+                self.hash_in_last_write(&place, preimage);
             }
             self.solve_last_write(self.state.depth.saturating_sub(start.depth), &place, word);
             if self.distance(&place, word) < demand.distance {
@@ -41,6 +45,22 @@ impl Chain<'_, '_> {
             }
         }
         self.state = nearest;
+    }
+
+    /// If the last step stored a hash of its arguments, repeats it with this preimage instead.
+    fn hash_in_last_write(&mut self, place: &Place, wanted: &[u8]) -> Option<()> {
+        let (before, last) = self.state.own_step()?;
+        self.trace(&before, &last.call)?;
+        let hashed = self.preimage_of(place.value_in(&self.state.snapshot))?;
+        let call = with_preimage(&self.cx.generator, &last.call, &hashed, wanted)?;
+        self.state = before;
+        self.call(call, &Path::default(), &[]).ok()
+    }
+
+    /// The bytes from which the last run computed a hash.
+    fn preimage_of(&self, hash: U256) -> Option<Vec<u8>> {
+        let mut preimages = self.executor.observation().preimages.iter();
+        preimages.find(|preimage| preimage.hash == hash.to_be_bytes::<32>()).map(|preimage| preimage.bytes.to_vec())
     }
 
     /// Solves the last `count` steps for the word. If that comes no nearer, the chain stays as it was.

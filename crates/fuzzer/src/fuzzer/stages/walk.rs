@@ -13,14 +13,14 @@ const ROLL_CALL: u64 = 400;
 
 #[derive(Default)]
 pub(super) struct Walk {
-    /// The main instance's functions that may have had no call yet. Tests have stages of their own.
+    /// The main instance's functions that may have had no call yet, once for each try. Tests have stages of their own.
     uncalled: Vec<CallId>,
 }
 
 impl Walk {
     pub(super) fn of(calls: &CallTable) -> Self {
         let functions = calls.of_main(calls.calls()).iter().filter(|call| calls.property(**call).is_none());
-        Self { uncalled: functions.copied().collect() }
+        Self { uncalled: functions.flat_map(|function| [*function; 2]).collect() }
     }
 
     /// Whether a function is overdue for its first call.
@@ -29,7 +29,11 @@ impl Walk {
             return false;
         }
         let records = cx.session.call_records();
-        self.uncalled.retain(|call| !records.0.contains_key(call) && !cx.records.0.contains_key(call));
+        // A single call may have sent ether to a function that is not payable.
+        let count = |call: &CallId| {
+            records.0.get(call).into_iter().chain(cx.records.0.get(call)).map(|record| record.calls).sum::<u64>()
+        };
+        self.uncalled.retain(|call| count(call) < 2 && !cx.successes.has(*call));
         !self.uncalled.is_empty()
     }
 }

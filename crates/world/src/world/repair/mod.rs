@@ -31,7 +31,7 @@ pub use path::Path;
 pub use place::{Place, Variable};
 pub use renaming::Renaming;
 pub use repairer::Repairer;
-pub use reshape::with_solved_length;
+pub use reshape::{with_preimage, with_solved_length};
 pub use runner::{Runner, RunnerParts};
 pub use score::Score;
 pub use step::KnownCall;

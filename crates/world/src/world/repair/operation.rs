@@ -243,13 +243,27 @@ impl Attempt<'_> {
         obstacle: &Obstacle,
     ) -> Option<(Transaction, (bool, R::Run))> {
         let variants = ordinary::variants(&runner.parts(), self.call, &obstacle.guard.operands);
+        let mut nearest = None;
+        let mut least = obstacle.branch.map_or(U256::ZERO, |(_, branch)| branch.cost() >> 1_usize);
         for variant in variants.into_iter().filter(|variant| self.allows(variant)) {
             let (succeeded, run) = runner.run(&variant)?;
-            if succeeded || self.reverts_later(obstacle, runner.parts().executor.observation()) {
+            let observation = runner.parts().executor.observation();
+            if succeeded || self.reverts_later(obstacle, observation) {
                 return Some((variant, (succeeded, run)));
             }
+            // Parts that must add up to a total are first reduced, and then one of them is solved for.
+            if let Some((index, _)) = obstacle.branch
+                && let Some(branch) = observation.branches.get(index)
+                && obstacle.guard.operands.len() > 1
+                && observation.length == self.length
+                && branch.cost() < least
+            {
+                least = branch.cost();
+                nearest = Some(variant);
+            }
         }
-        None
+        let nearest = nearest?;
+        runner.run(&nearest).map(|run| (nearest, run))
     }
 
     fn allows(&self, variant: &Transaction) -> bool {

@@ -6,7 +6,8 @@ use super::{
     runner::{Runner, RunnerParts},
     trace::{Goal, Trace},
 };
-use crate::input::{CallTable, Transaction, Value, replace_text, text_of};
+use crate::input::{CallTable, Generator, Transaction, Value, replace_text, text_of};
+use alloy_primitives::U256;
 use bellwether_evm::evm::{Observation, signatures::has_placeholder};
 use rand::{RngExt, seq::IndexedRandom};
 
@@ -40,6 +41,23 @@ pub(super) fn with_hashed_text(parts: RunnerParts<'_>, call: &Transaction, hashe
         index += 1;
     });
     Some(fixed)
+}
+
+/// The call with another preimage in place of one that it hashes: as a text, or else word by word.
+pub fn with_preimage(generator: &Generator, call: &Transaction, old: &[u8], new: &[u8]) -> Option<Transaction> {
+    let mut changed = call.clone();
+    for argument in &mut changed.arguments {
+        replace_text(argument, old, new);
+    }
+    if changed == *call && old.len() == new.len() {
+        let words = call.words(&generator.calls);
+        for (old, new) in old.chunks_exact(32).zip(new.chunks_exact(32)).filter(|(old, new)| old != new) {
+            for (field, _) in words.iter().filter(|(_, word)| *word == U256::from_be_slice(old)) {
+                generator.set_word(&mut changed, field, U256::from_be_slice(new));
+            }
+        }
+    }
+    (changed != *call).then_some(changed)
 }
 
 fn texts(call: &Transaction, calls: &CallTable) -> Vec<Vec<u8>> {

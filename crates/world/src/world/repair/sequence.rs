@@ -1,12 +1,7 @@
 //! Removes or replaces one call of a sequence, and repairs the later ones.
 
 use super::{operation::repair, path::Path, renaming::Renaming, repairer::Repairer, runner::Runner, step::KnownCall};
-use crate::{
-    harness::Harness,
-    input::{Generator, Sequence, Setup, Transaction},
-};
-use bellwether_evm::evm::Snapshot;
-use bellwether_fork::budget::{Interrupted, catch};
+use crate::input::Transaction;
 use std::sync::Arc;
 
 impl Repairer<'_> {
