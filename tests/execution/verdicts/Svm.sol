@@ -32,6 +32,7 @@ contract Values {
     function check_range() external pure { assert(svm.createUint256("n", 10, 19) / 10 == 1); } //= passed
     function check_length() external pure { assert(svm.createBytes(1025, "data").length == 1025); } //= passed
     function check_anyCall() external { staysDark(svm.createCalldata(address(lamp))); } //= failed
+    function check_selector(bytes4 selector) external pure { require(selector == bytes4(svm.createCalldata("ILamp"))); assert(selector == 0); } //= failed
     function check_interface() external { staysDark(svm.createCalldata("ILamp")); } //= passed
     function check_unknownName() external pure { svm.createCalldata("Lantern"); } //= not-run
     function check_tooWide() external pure { svm.createUint(257, "n"); } //= not-run

@@ -1,10 +1,13 @@
 //! The inputs behind Halmos's `svm` cheatcodes. They are the words that the `svm` account returns during a test, so the
 //! search solves, shrinks and stores them like those of any other callee.
 
-use super::{CallId, CallTable, Callback, CallbackAction, Generator, Transaction, number, value};
-use alloy_primitives::{Bytes, U256};
+use super::{CallId, CallTable, Callback, CallbackAction, Generator, Transaction, Value, number, value};
+use alloy_primitives::{Address, Bytes, U256};
 use bellwether_evm::evm::{Observation, SVM_ADDRESS, Scripted, Snapshot};
-use rand::{Rng, RngExt};
+use rand::{
+    Rng, RngExt,
+    seq::{IndexedMutRandom, IndexedRandom},
+};
 use std::ops::Range;
 
 /// The words of one run. A test takes them from the front, and its `setUp()` from the back. Heuristic.
@@ -57,7 +60,20 @@ impl Generator {
         let offset = rng.random_range(0..reach);
         let is_for_setup = !self.calls.prelude(call).is_empty() && rng.random();
         let index = if is_for_setup { WORDS - 1 - offset } else { offset };
-        call.set_returned_word(index, self.svm_word(rng));
+        // A value often has to equal an argument, such as the account whose balance is checked.
+        let argument = call.arguments.choose(rng).and_then(Value::as_word);
+        let word = match argument {
+            Some(word) if rng.random_ratio(1, 3) => word.into(),
+            _ => self.svm_word(rng),
+        };
+        call.set_returned_word(index, word);
+        // Such tests name their accounts by small constants, which are seldom drawn for an address.
+        if let Some(Value::Address(account)) = call.arguments.choose_mut(rng)
+            && word.bit_len() <= 160
+            && rng.random()
+        {
+            *account = Address::from_word(word.into());
+        }
     }
 
     /// The type of a word is unknown until a cheatcode takes it.

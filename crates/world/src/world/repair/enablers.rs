@@ -1,7 +1,7 @@
 //! An [`Enabler`] is a call that may change the storage behind a guard: it grants a role, lists a token, or sets a mock's
 //! answer. Enablers are guessed from the ABI, so they need no earlier success of the function.
 
-use super::{operation::Blocked, place::Place, runner::RunnerParts};
+use super::{blocked::Blocked, place::Place, runner::RunnerParts};
 use crate::{
     input::{CallId, Field, FunctionKind, Generator, Origin, Position, Transaction, Type},
     world::environment::World,
@@ -21,12 +21,12 @@ pub(super) struct Enabler {
     pub(super) place: Place,
 }
 
-/// The enablers of a blocked call, those for the guard's own storage first.
+/// The enablers of a blocked call.
 pub(super) fn guess(parts: RunnerParts<'_>, blocked: &Blocked) -> Vec<Enabler> {
     let RunnerParts { generator, guards, rng, state, scope, .. } = parts;
     let places = if blocked.places.is_empty() { &blocked.last_reads } else { &blocked.places };
     let mut enablers = Vec::new();
-    for place in places.iter().take(MAX_PLACES) {
+    for place in blocked.stored_accounts.iter().chain(places.iter().take(MAX_PLACES)) {
         let Some(target) = scope.calls.at(place.slot.address) else { continue };
         let mut functions = scope.calls.state_changing().to_vec();
         functions.retain(|function| {
@@ -62,7 +62,8 @@ fn answers(blocked: &Blocked, stored: U256) -> Vec<Vec<U256>> {
 fn words_to_pass(generator: &Generator, blocked: &Blocked, place: &Place, stored: U256) -> Vec<Vec<U256>> {
     let mut accounts = blocked.operands.clone();
     accounts.retain(|operand| *operand != stored && is_account(generator, *operand));
-    if blocked.codeless == Some(Address::from_word(stored.into())) {
+    let needs_code = blocked.stored_accounts.iter().any(|other| other.slot == place.slot);
+    if needs_code || stored.is_zero() && blocked.codeless == Some(Address::ZERO) {
         accounts
             .extend(generator.calls.deployed().map(|(_, instance)| U256::from_be_slice(instance.address.as_slice())));
     }

@@ -3,6 +3,7 @@
 //! changes only the call. If that needs another state, it says which storage blocks it, and [`unblock`] puts calls that
 //! change that storage first. The fuzzer has its own [`Runner`]; the planner and the shrinker use a [`Repairer`].
 
+mod blocked;
 mod byte_formats;
 mod distance;
 mod enablers;
@@ -23,10 +24,11 @@ mod step;
 mod trace;
 mod unblock;
 
+pub use blocked::Blocked;
 pub use distance::Distance;
 pub use fix::{copy_keys, with_instance};
 pub use guard::{GuardId, Guards};
-pub use operation::{Blocked, repair};
+pub use operation::repair;
 pub use path::Path;
 pub use place::{Place, Variable};
 pub use renaming::Renaming;

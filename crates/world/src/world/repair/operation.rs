@@ -1,6 +1,7 @@
 //! The loop of [`repair`]: run the call, find the guards at which it leaves its path, and try fixes until one passes.
 
 use super::{
+    blocked::{Blocked, last_reads},
     fix::{Obstacle, propose, traced},
     guard::{Fix, GuardId},
     ordinary,
@@ -11,41 +12,15 @@ use super::{
     trace::{Goal, Trace},
 };
 use crate::input::{Field, Transaction};
-use alloy_primitives::{Address, U256};
-use bellwether_evm::evm::{Edge, Observation, SlotAccess, Snapshot, formula::BALANCE_SLOT};
+use alloy_primitives::U256;
+use bellwether_evm::evm::{Edge, Observation, SlotAccess, formula::BALANCE_SLOT};
 
 /// The most variants of a call that one repair runs, beside one for each of the first guards that it passes. Heuristic.
 const MAX_VARIANTS: usize = 10;
 /// The most branches off the path that are looked at in one run. Heuristic.
 const MAX_DEPARTURES: usize = 2;
-/// The number of reads, from the last one, among which a guard's storage is sought. Heuristic.
-const MAX_READS: usize = 48;
-/// The number of reads that a blocked call reports. Heuristic.
-const LAST_READS: usize = 3;
 /// A call with more branches takes too long to trace. Heuristic.
 const MAX_LENGTH: u64 = 4_096;
-
-/// A call that did not get to the end of its path.
-#[derive(Debug)]
-pub struct Blocked {
-    /// The variant that got furthest.
-    pub call: Transaction,
-    /// The guard that stopped it, and its branch distance.
-    pub guard: Option<GuardId>,
-    pub distance: U256,
-    /// The words that the guard compared.
-    pub operands: Vec<U256>,
-    /// The number of branches of its run.
-    pub length: u64,
-    /// The last account without code that it called.
-    pub codeless: Option<Address>,
-    /// The storage that has to change.
-    pub places: Vec<Place>,
-    /// The storage that it read last, which may decide an alternative such as `a` in `a || b`.
-    pub last_reads: Vec<Place>,
-    /// The fields that chose the storage which has to change.
-    pub keys: Vec<Field>,
-}
 
 /// Runs a call, and then variants of it until one takes `path`. They keep the `pinned` fields. If none takes all of the path,
 /// the result is the last one that got to its end.
@@ -59,17 +34,7 @@ pub fn repair<R: Runner>(
     path: &Path,
     pinned: &[Field],
 ) -> Result<R::Run, Box<Blocked>> {
-    let mut blocked = Blocked {
-        call,
-        guard: None,
-        distance: U256::MAX,
-        operands: Vec::new(),
-        length: 0,
-        codeless: None,
-        places: Vec::new(),
-        last_reads: Vec::new(),
-        keys: Vec::new(),
-    };
+    let mut blocked = Blocked::new(call);
     let (mut completed, mut tried) = (None, Vec::new());
     let mut allowed = MAX_VARIANTS;
     let mut next = runner.run(&blocked.call);
@@ -94,37 +59,6 @@ pub fn repair<R: Runner>(
         }
     }
     completed.ok_or_else(|| Box::new(blocked))
-}
-
-impl Blocked {
-    /// Whether it came nearer to passing the same guard, or got to a later one.
-    pub fn is_further_than(&self, other: &Self) -> bool {
-        if self.guard == other.guard { self.distance < other.distance } else { self.length > other.length }
-    }
-
-    fn describe(&mut self, obstacles: &[Obstacle], observation: &Observation, state: &Snapshot) {
-        self.length = observation.length;
-        self.codeless = observation.codeless.last().copied();
-        self.guard = obstacles.first().map(|obstacle| obstacle.id);
-        self.distance =
-            obstacles.first().and_then(|obstacle| obstacle.branch).map_or(U256::MAX, |(_, branch)| branch.cost());
-        let branch = obstacles.first().and_then(|obstacle| obstacle.branch);
-        self.operands = branch.iter().flat_map(|(_, branch)| [branch.left, branch.right]).collect();
-        self.places = match (observation.unpaid, obstacles.iter().find(|obstacle| !obstacle.places.is_empty())) {
-            (Some(unpaid), _) => vec![Place::of(SlotAccess { address: unpaid.payer, slot: BALANCE_SLOT }, &[])],
-            (None, Some(obstacle)) => obstacle.places.clone(),
-            (None, None) => Vec::new(),
-        };
-        if let Some(codeless) = self.codeless.filter(|account| !account.is_zero())
-            && self.places.is_empty()
-        {
-            self.places.extend(
-                last_reads(observation).find(|place| Address::from_word(place.value_in(state).into()) == codeless),
-            );
-        }
-        self.last_reads = last_reads(observation).take(LAST_READS).collect();
-        self.keys = obstacles.first().map(|obstacle| obstacle.guard.keys.clone()).unwrap_or_default();
-    }
 }
 
 /// What should go otherwise in a run. After a revert, the checks nearest to it come first.
@@ -184,10 +118,6 @@ fn obstacle(runner: &mut impl Runner, call: &Transaction, goal: Goal, trace: &mu
         hashed: hashed_texts(observation),
         codeless: observation.codeless.last().copied(),
     })
-}
-
-fn last_reads(observation: &Observation) -> impl Iterator<Item = Place> {
-    observation.reads.iter().rev().take(MAX_READS).map(|read| Place::of(*read, &observation.preimages))
 }
 
 /// The search for a variant that gets further than one run.

@@ -1,8 +1,9 @@
 //! To [`unblock`] a call is to repair it, after the enablers that its guards need. An enabler may be blocked in turn.
 
 use super::{
+    blocked::Blocked,
     enablers::{self, Enabler},
-    operation::{Blocked, repair},
+    operation::repair,
     path::Path,
     runner::{Runner, RunnerParts},
 };
@@ -12,6 +13,8 @@ use std::sync::Arc;
 
 /// The most enablers before one call, apart from those that they need. Heuristic.
 const MAX_ENABLERS: usize = 8;
+/// The calls of one function that may leave a place as it was, before its other arguments are skipped. Heuristic.
+const MAX_MISSES: usize = 2;
 
 /// Appends a call after its enablers, which are nested at most `depth` deep.
 ///
@@ -48,12 +51,19 @@ fn pass_guard<R: Runner>(
     depth: u32,
 ) -> Option<Result<(), Box<Blocked>>> {
     let start = runner.position();
+    let mut useless = Vec::new();
     for enabler in enablers::guess(runner.parts(), blocked) {
+        let writer = (enabler.call.call, enabler.place.slot);
+        if useless.iter().filter(|known| **known == writer).count() == MAX_MISSES {
+            continue;
+        }
         if changes_place(runner, &enabler, depth)? {
             match append_with_effect(runner, &blocked.call, &Path::default(), pinned) {
                 Err(again) if again.length <= blocked.length => {}
                 further => return Some(further),
             }
+        } else {
+            useless.push(writer);
         }
         runner.go_to(start.clone());
     }

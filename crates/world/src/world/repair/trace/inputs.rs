@@ -67,7 +67,7 @@ impl Trace {
         let numbers = call.choices(scope.calls).into_iter().filter_map(|Choice { field, word, ty }| match ty {
             _ if is_of_lengths => is_array_length(call, &field).then_some((field, word, 16)),
             Some(Type::Uint(bits)) => Some((field, word, *bits)),
-            Some(Type::Int(_) | Type::FixedBytes(32)) => Some((field, word, 256)),
+            Some(Type::Int(_) | Type::FixedBytes(_)) => Some((field, word, 256)),
             Some(Type::Bool) => Some((field, word, 1)),
             Some(Type::Enum { .. }) => Some((field, word, 8)),
             Some(ty) if ty.is_address() && tracks_state => Some((field, word, 160)),
@@ -75,9 +75,10 @@ impl Trace {
         });
         for (field, word, bits) in numbers.take(CALL_INPUTS) {
             let node = self.input(index, field.clone(), word, bits);
-            // Find the argument's calldata offset: flipping its lowest bit changes the last byte of its word.
+            // Find the argument's calldata offset: flipping its lowest bit changes its last byte. `bytesN` is left-aligned.
+            let size = if let Some(Type::FixedBytes(size)) = field.leaf(function) { *size } else { 32 };
             let mut changed = call.clone();
-            changed.set_word(function, &field, word ^ U256::ONE);
+            changed.set_word(function, &field, word ^ (U256::ONE << (256 - 8 * size)));
             if field == Field::Value {
                 message.value = Some(node);
             } else if let Field::Argument { index, .. } = field
@@ -88,7 +89,7 @@ impl Trace {
                 let offset: usize = U256::from_be_slice(&original[head..head + 32]).saturating_to();
                 message.data.insert(length - original.len() + offset, node);
             } else if let Some(last) = encoded(&changed).iter().zip(&original).position(|(new, old)| new != old)
-                && let Some(offset) = (length + last).checked_sub(original.len() + 31)
+                && let Some(offset) = (length + last).checked_sub(original.len() + size - 1)
             {
                 message.data.insert(offset, node);
             }
