@@ -16,6 +16,7 @@ use bellwether_source::names::is_called_initializer;
 use bellwether_world::{
     harness::Harness,
     input::{CallId, FunctionId, FunctionKind, Origin, Setup, SetupStep},
+    world::is_initializer,
 };
 
 /// The setup lacks an initializer that the planned one calls. The controls restore it.
@@ -51,8 +52,29 @@ pub(super) fn left_out(case: &Case, oracles: &mut OracleSet) -> Option<Suspicion
 
 /// The attack begins with a call that works only once.
 pub(super) fn front_run(case: &Case, oracles: &mut OracleSet) -> Option<Suspicion> {
-    let assumption = before(&case.finding, case.finding.witness.initializer?, oracles)?;
+    let initializer = case.finding.witness.initializer.or_else(|| blamed_initializer(case))?;
+    let assumption = before(&case.finding, initializer, oracles)?;
     Some(Suspicion { assumption, controls: Vec::new() })
+}
+
+/// The function that an attack is blamed on, if it is an initializer that the project's setup has left open.
+fn blamed_initializer(case: &Case) -> Option<CallId> {
+    let Finding { harness, violation, .. } = &case.finding;
+    if !harness.has_fixed_setup() || !traits(violation.oracle).is_sampled {
+        return None;
+    }
+    let is_blamed = |call: CallId| {
+        harness
+            .definition(call)
+            .is_some_and(|(source, span)| source == violation.place.source && span.contains(violation.place.span))
+    };
+    let step = case.transactions().iter().find(|step| step.succeeded && is_blamed(step.call.call))?;
+    let function = step.call.call;
+    let is_open =
+        is_initializer(&harness.build, harness.contract_of(function.target), harness.calls.function(function))
+            && !succeeds(harness, &step.call, &step.after)
+            && !case.setup().iter().any(|earlier| runs(harness, earlier, function));
+    is_open.then_some(function)
 }
 
 /// The initializer of a test's own instance reverts, because the fuzzer has put calls between the deployment and it.

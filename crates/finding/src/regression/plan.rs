@@ -58,16 +58,19 @@ enum Purpose<'a> {
 impl<'a> Plan<'a> {
     /// The test of a finding, in all of the fuzzer's world.
     pub(super) fn new(finding: &'a Finding) -> Result<Self, RegressionError> {
-        let (harness, sequence) = calls(finding);
+        let (harness, mut sequence) = calls(finding);
         if harness.build.source(harness.compiled().source).is_generated_test() {
             return Err(RegressionError::NotVisible {
                 why: "it is the failure of a generated test, which needs no other",
             });
         }
-        if sequence.transactions.iter().any(|call| call.has_svm_words()) {
+        if harness.calls_svm(&sequence) {
             return Err(RegressionError::NotVisible {
                 why: "it needs values of `svm`, which a plain `forge test` lacks; make them parameters of the test",
             });
+        }
+        for call in sequence.transactions.iter_mut().filter(|call| call.has_svm_words()) {
+            call.callback = None;
         }
         if finding.witness.flipped.is_some() {
             return Err(RegressionError::NotVisible {

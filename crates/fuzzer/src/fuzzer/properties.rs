@@ -1,9 +1,10 @@
 //! Calls properties: invariants after state changes that may affect them, and unit tests once.
 
 use super::{budget::TransactionBudget, context::Context};
+use alloy_primitives::{Address, U256};
 use bellwether_evm::{
     code::Stage,
-    evm::{Changes, Executor, Outcome, Status},
+    evm::{Changes, Executor, Observation, Outcome, Status},
 };
 use bellwether_search::{
     corpus::{Keys, State},
@@ -13,14 +14,17 @@ use bellwether_world::{
     harness::{Action, Harness, HarnessKind},
     input::{CallId, InstanceId, PropertyKind, Transaction},
 };
-
 use std::sync::Arc;
+
+/// The first transactions, in which accounts are learned from a `setUp()` that calls `svm`, and the most accounts. Heuristics.
+const LEARNING: u64 = 64;
+const MAX_ACCOUNTS: usize = 16;
 
 impl Context {
     /// The state that a transaction starts from. A test starts after `setUp()` and its prelude; a call that would make its sequence too
     /// long replaces the last one. The error is that of a `setUp()` which rejects the test's inputs.
     pub(super) fn start_of(
-        &self,
+        &mut self,
         executor: &mut Executor,
         state: &Arc<State>,
         transaction: &Transaction,
@@ -30,8 +34,14 @@ impl Context {
             (Some(kind), _) if !kind.holds_in_all_states() => {
                 let mut state = state.ancestor(0);
                 for call in harness.calls.prelude(transaction) {
+                    let learns_holders = self.clock < LEARNING && call.is_symbolic_setup(&harness.calls);
+                    executor.keep_preimages(learns_holders);
                     let (outcome, after) =
                         harness.world.act(executor, &harness.calls, Action::Call(&call), &state.snapshot);
+                    executor.keep_preimages(false);
+                    if learns_holders {
+                        add_holders(&mut self.generator.accounts, executor.observation());
+                    }
                     if outcome.status != Status::Success && call.is_symbolic_setup(&harness.calls) {
                         return Err(Box::new(outcome));
                     }
@@ -124,6 +134,17 @@ impl Context {
             return;
         }
         self.execute(executor, state, transaction, KeepState::IfNewPath, budget);
+    }
+}
+
+/// Adds the mapping keys of a `setUp()` that may be accounts, such as `address(0x1001)`.
+fn add_holders(accounts: &mut Vec<Address>, setup: &Observation) {
+    for preimage in setup.preimages.iter().filter(|preimage| preimage.bytes.len() == 64) {
+        let key = U256::from_be_slice(&preimage.bytes[..32]);
+        let account = Address::from_word(key.into());
+        if (9..=160).contains(&key.bit_len()) && accounts.len() < MAX_ACCOUNTS && !accounts.contains(&account) {
+            accounts.push(account);
+        }
     }
 }
 

@@ -5,7 +5,7 @@ use crate::{
     input::{Origin, Sequence, Setup},
     world::{ACTORS, Action, STRANGERS_CONTRACT, Scope},
 };
-use bellwether_evm::evm::{Call, Executor, Moment, Outcome, Snapshot, Status};
+use bellwether_evm::evm::{Call, Executor, Moment, Outcome, SVM_ADDRESS, Snapshot, Status};
 use std::ops::ControlFlow;
 
 impl Harness {
@@ -79,6 +79,17 @@ impl Harness {
                 self.set_up_from(executor, setup, checkpoints, |_| ()).1
             }
         }
+    }
+
+    /// Whether a sequence takes any of its words for `svm`.
+    pub fn calls_svm(&self, sequence: &Sequence) -> bool {
+        let mut is_called = false;
+        if sequence.transactions.iter().any(|call| call.has_svm_words()) {
+            self.run(&mut self.executor(), sequence, |step| {
+                is_called |= step.executor.observation().calls.nodes().iter().any(|node| node.target == SVM_ADDRESS);
+            });
+        }
+        is_called
     }
 
     /// Whether the main instance exists after a setup, which may have failed to create it.

@@ -232,7 +232,7 @@ impl Generator {
         if transaction.has_svm_words() {
             let mutates_word = transaction.arguments.is_empty() || rng.random();
             if mutates_word {
-                self.mutate_svm_word(rng, transaction);
+                self.mutate_svm_words(rng, transaction);
             }
             return mutates_word;
         }

@@ -2,12 +2,9 @@
 //! search solves, shrinks and stores them like those of any other callee.
 
 use super::{CallId, CallTable, Callback, CallbackAction, Generator, Transaction, Value, number, value};
-use alloy_primitives::{Address, Bytes, U256};
+use alloy_primitives::{Bytes, U256};
 use bellwether_evm::evm::{Observation, SVM_ADDRESS, Scripted, Snapshot};
-use rand::{
-    Rng, RngExt,
-    seq::{IndexedMutRandom, IndexedRandom},
-};
+use rand::{Rng, RngExt, seq::IndexedRandom};
 use std::ops::Range;
 
 /// The words of one run. A test takes them from the front, and its `setUp()` from the back. Heuristic.
@@ -48,40 +45,36 @@ impl Generator {
         if !self.calls.takes_svm_words(call) {
             return None;
         }
-        // Among many values of any size, some nearly always overflow.
+        // Among many numbers of any size, some nearly always overflow.
         let bits = [8, 64, 96, 256][rng.random_range(0..4_usize)];
-        let words = (0..WORDS).map(|_| self.svm_word(rng) & (U256::MAX >> (256_usize - bits)));
-        Some(returning(words.collect()))
+        let mut words = Vec::from_iter((0..WORDS).map(|_| number::number(rng, bits, &self.dictionary)));
+        for word in &mut words[..WORDS / 2] {
+            if rng.random_ratio(1, 3) {
+                *word = value::address(rng, &self.source()).into_word().into();
+            }
+        }
+        Some(returning(words))
     }
 
-    /// Replaces a word, more likely one near either end, since few tests take all.
-    pub(super) fn mutate_svm_word<R: Rng + ?Sized>(&self, rng: &mut R, call: &mut Transaction) {
-        let reach = rng.random_range(1..=WORDS / 2);
-        let offset = rng.random_range(0..reach);
-        let is_for_setup = !self.calls.prelude(call).is_empty() && rng.random();
-        let index = if is_for_setup { WORDS - 1 - offset } else { offset };
-        // A value often has to equal an argument, such as the account whose balance is checked.
-        let argument = call.arguments.choose(rng).and_then(Value::as_word);
-        let word = match argument {
-            Some(word) if rng.random_ratio(1, 3) => word.into(),
-            _ => self.svm_word(rng),
-        };
-        call.set_returned_word(index, word);
-        // Such tests name their accounts by small constants, which are seldom drawn for an address.
-        if let Some(Value::Address(account)) = call.arguments.choose_mut(rng)
-            && word.bit_len() <= 160
-            && rng.random()
-        {
-            *account = Address::from_word(word.into());
+    /// Replaces a few neighbouring words, more likely near either end, since few tests take all.
+    pub(super) fn mutate_svm_words<R: Rng + ?Sized>(&self, rng: &mut R, call: &mut Transaction) {
+        let reach = [2, 4, 8, WORDS / 2][rng.random_range(0..4_usize)];
+        let first = rng.random_range(0..reach);
+        let is_for_setup = !self.calls.prelude(call).is_empty() && rng.random_ratio(1, 3);
+        for offset in first..first + rng.random_range(1..=3_usize) {
+            let index = if is_for_setup { WORDS - 1 - offset } else { offset };
+            call.set_returned_word(index, self.svm_word(rng, &call.arguments));
         }
     }
 
-    /// The type of a word is unknown until a cheatcode takes it.
-    fn svm_word<R: Rng + ?Sized>(&self, rng: &mut R) -> U256 {
-        if rng.random_ratio(1, 4) {
-            return value::address(rng, &self.source()).into_word().into();
+    /// The type of a word is unknown until a cheatcode takes it. It often has to equal an argument, such as the account
+    /// whose balance is checked.
+    fn svm_word<R: Rng + ?Sized>(&self, rng: &mut R, arguments: &[Value]) -> U256 {
+        match (rng.random_range(0..3_u32), arguments.choose(rng).and_then(Value::as_word)) {
+            (0, Some(argument)) => argument.into(),
+            (1, _) => value::address(rng, &self.source()).into_word().into(),
+            _ => number::number(rng, 256, &self.dictionary),
         }
-        number::number(rng, 256, &self.dictionary)
     }
 }
 

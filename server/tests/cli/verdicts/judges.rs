@@ -48,6 +48,26 @@ fn a_test_may_leave_open_what_the_factory_initializes() {
 }
 
 #[test]
+fn an_initializer_that_the_factory_calls_shuts_nothing_down() {
+    let pool = "pragma solidity ^0.8.24;
+        contract Pool { uint256 least; bool isReady; mapping(address => uint256) held;
+            function initialize(uint256 minimum) external { require(!isReady); isReady = true; least = minimum; }
+            function deposit() external payable { require(least == 0); held[msg.sender] += msg.value; }
+            function withdraw() external { uint256 due = held[msg.sender]; held[msg.sender] = 0; payable(msg.sender).transfer(due); } }";
+    let test = "pragma solidity ^0.8.24; import '../src/Pool.sol';
+        contract PoolTest { Pool original; function setUp() public { original = new Pool(); } function test_it() public {} }";
+    for (factory, count) in [("", 1), ("contract Maker { function make() external { new Pool().initialize(0); } }", 0)]
+    {
+        let files = [("foundry.toml", ""), ("src/Pool.sol", &[pool, factory].concat()), ("test/Pool.t.sol", test)];
+        let project = crate::client::project::Project::files(&files);
+        let mut command = crate::support::executable();
+        command.args(["fuzz", "--workers=1", "--seed=1", "--executions=4000", "--contract=Pool", "--format=json"]);
+        let report = serde_json::from_slice(&command.current_dir(project.root()).output().unwrap().stdout).unwrap();
+        assert_eq!(levels(&report, "blocked-exit").len(), count, "{report:#}");
+    }
+}
+
+#[test]
 fn isolation_is_blamed_only_if_the_moved_handler_passes() {
     let source = "
         contract Gate { function pass() external returns (bool was) { assembly { was := tload(0) tstore(0, 1) } } }
