@@ -12,7 +12,7 @@ use support::{
 
 const FIRST_SEED: u64 = 101;
 /// The stages that are left out in turn, unless some are named.
-const STAGES: [&str; 6] = ["inversion", "reach", "splice", "sweep", "unblock", "repayment"];
+const STAGES: [&str; 5] = ["inversion", "reach", "splice", "unblock", "repayment"];
 
 fn main() -> ExitCode {
     let arguments: Vec<String> = std::env::args().skip(1).filter(|word| word != "--bench").collect();

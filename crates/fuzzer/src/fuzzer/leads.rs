@@ -1,4 +1,4 @@
-//! [`Leads`] are the transactions and states that the `attack` and `sweep` stages follow up.
+//! [`Leads`] are the transactions and states that the `attack` stage follows up.
 
 use super::{
     callback_candidate::CallbackCandidate,
@@ -18,7 +18,7 @@ use bellwether_world::{
 use revm::bytecode::opcode;
 use std::sync::Arc;
 
-/// The most tests that wait for a sweep, and the most calls that wait for a gas limit. Heuristic.
+/// The most calls that wait for a gas limit. Heuristic.
 const MAX_WAITING: usize = 256;
 
 #[derive(Default)]
@@ -31,8 +31,6 @@ pub(super) struct Leads {
     pub(super) withdrawals: Withdrawals,
     /// Calls that ran new code and passed gas on or read it, each with the state before it.
     pub(super) gas_readers: Vec<(Arc<State>, Transaction)>,
-    /// The states after the calls of each test that was repeated.
-    tests: Vec<Vec<Arc<State>>>,
 }
 
 impl Feedback for Leads {
@@ -56,7 +54,6 @@ impl Leads {
         self.unpaid.take();
         self.withdrawals.take();
         self.gas_readers.clear();
-        self.tests.clear();
     }
 
     /// Whether there is a lead for an attack.
@@ -65,20 +62,6 @@ impl Leads {
             || self.unpaid.is_waiting()
             || self.withdrawals.is_waiting()
             || !self.gas_readers.is_empty()
-    }
-
-    pub(super) fn add_test(&mut self, mut states: Vec<Arc<State>>) {
-        // A view or a revert leaves the state as it is.
-        states.dedup_by(|next, state| Arc::ptr_eq(next, state));
-        states.retain(|state| state.own_step().is_some());
-        if self.tests.len() < MAX_WAITING {
-            self.tests.insert(self.tests.partition_point(|known| known.len() < states.len()), states);
-        }
-    }
-
-    /// A long test often has the calls of shorter ones. Empty if none is left.
-    pub(super) fn take_longest_test(&mut self) -> Vec<Arc<State>> {
-        self.tests.pop().unwrap_or_default()
     }
 
     fn record_gas_reader(&mut self, facts: &Facts<'_>) {

@@ -42,8 +42,6 @@ impl Context {
 #[derive(Clone)]
 pub(super) struct Repetition {
     pub(super) state: Arc<State>,
-    /// The state after each call that `follow` has made.
-    pub(super) states: Vec<Arc<State>>,
     /// Whether every call that succeeded in the test also succeeded in the replay.
     pub(super) is_faithful: bool,
     /// Maps a created contract's address in the test to its address in the replay, where they differ.
@@ -52,7 +50,7 @@ pub(super) struct Repetition {
 
 impl Repetition {
     pub(super) fn new(state: Arc<State>) -> Self {
-        Self { state, states: Vec::new(), is_faithful: true, moved: BTreeMap::new() }
+        Self { state, is_faithful: true, moved: BTreeMap::new() }
     }
 
     /// Makes the calls of the named test. Breaks if the budget is spent, or the world does not allow a call.
@@ -86,7 +84,6 @@ impl Repetition {
             self.is_faithful &= next.is_some() || !recorded.succeeded;
             if let Some(next) = next {
                 self.record_created(&recorded.creates, &next.snapshot);
-                self.states.push(next.clone());
                 self.state = next;
             }
         }

@@ -26,7 +26,6 @@ mod sign;
 mod slice;
 mod splice;
 mod stage;
-mod sweep;
 mod unblock;
 mod uninitialized;
 mod unit_tests;
@@ -83,7 +82,6 @@ impl Stages {
             ("counters", Box::new(counters::Counters::of(cx))),
             ("unblock", Box::new(unblock::Unblock::of(cx))),
             ("search", Box::new(search::JustMissed::new(cx.session.tuning.clone()))),
-            ("sweep", Box::new(sweep::Sweep::default())),
             ("reach", Box::new(reach::Reach::default())),
             ("splice", Box::new(splice::Splice)),
             ("mutate-last", Box::new(mutate_last::MutateLast)),

@@ -92,7 +92,6 @@ impl FromRecording {
             self.states.push(repetition.state.clone());
         }
         if !seed.is_broken {
-            cx.leads.add_test(self.states.clone());
             cx.keep_state(&repetition.state);
             cx.call_beyond(executor, &repetition.state, budget);
         }

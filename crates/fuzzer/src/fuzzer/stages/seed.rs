@@ -49,7 +49,6 @@ impl Stage for Seed {
         if repetition.follow(cx, executor, (&name, &seed.calls), seed.is_unit_test, budget).is_break() {
             return;
         }
-        cx.leads.add_test(repetition.states);
         let mut state = repetition.state;
         // The test's calls depend on state that is not replayed, such as the test contract's own storage.
         if let Some(test) = seed.test.filter(|_| !repetition.is_faithful && !budget.is_spent())
