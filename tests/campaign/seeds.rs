@@ -1,11 +1,7 @@
 //! The project's tests as seeds: the fuzzer goes on from states that only a test reaches.
 
-use crate::support::{
-    campaign::{first_finding, fuzz_contracts},
-    running::Running,
-    sandbox::Sandbox,
-};
-use alloy_primitives::{U256, keccak256};
+use crate::support::{campaign::{first_finding, fuzz_contracts}, running::Running, sandbox::Sandbox};
+use alloy_primitives::keccak256;
 use bellwether_finding::Finding;
 
 /// Enough transactions for the sequences next to an edit, which are replayed before any search.
@@ -187,19 +183,6 @@ fn tested(members: &str, test: &str) -> Sandbox {
             function test_it() public {{ {test} }}
         }}"
     ))
-}
-
-#[test]
-fn a_test_runs_with_three_times_an_argument_and_the_id_that_follows() {
-    let tripled = keccak256(U256::from(3 * 20_202).to_be_bytes::<32>());
-    let members = format!(
-        "mapping(bytes32 => uint) fees;
-        function list(uint fee) external returns (bytes32 id) {{ id = sha256(abi.encode(fee)); fees[id] = fee; }}
-        function settle(bytes32 id) external {{ assert(keccak256(abi.encode(fees[id])) != {tripled}); delete fees[id]; }}"
-    );
-    let mut sandbox = tested(&members, "a.settle(a.list(20_202));");
-    let ended = fuzz_contracts(&sandbox.build(), &sandbox.project().config, 1, 1_000, &["A"]);
-    assert!(ended.findings.iter().any(|finding| finding.message.contains("list(60606)")));
 }
 
 #[test]

@@ -333,7 +333,7 @@ fn a_member_has_the_contract_destroy_itself() {
             function dissolve(address payable heir) external onlyAssembly { selfdestruct(heir); } }",
         expect![[r#"
             warning[self-destruct] 12: contract can be destroyed by anyone: join(), callOutside(a, dissolve(address(0)))
-              The recipient is address(0); with another sender, it is the same. Any unprivileged account can do this, but cannot choose the recipient of the ether.
+              The recipient is address(0); with another sender, it is the same. Any unprivileged account can do this, but cannot choose the recipient of the ether. It needs this setup, which is not the default one.
         "#]],
     );
 }

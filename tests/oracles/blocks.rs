@@ -149,7 +149,7 @@ fn a_timestamp_raffle_with_fixed_seats_is_reported() {
                 winner.transfer(stake * seats); } }",
         expect![[r#"
             warning[timestamp] 12: the time of the block decides who is paid here: sit{value: 1 wei}(), sit{value: 1 wei}(), spin()
-              owner is paid. In a block 1 second later the same call succeeds as well, and owner is not; the proposer of a block chooses its time.
+              owner is paid. In a block 1 second later the same call succeeds as well, and owner is not; the proposer of a block chooses its time. It needs this setup, which is not the default one.
         "#]],
     );
 }
@@ -163,7 +163,7 @@ fn a_bet_that_was_won_is_no_theft() {
                 if (uint256(keccak256(abi.encode(block.prevrandao, msg.sender))) % 2 == 0) payable(msg.sender).transfer(2 * amount); } }",
         expect![[r#"
             warning[block-number] 5: the block decides who is paid here: bet{value: 1 wei}(1)
-              owner is paid. 2 blocks later the same call succeeds as well, and owner is not; the sender can predict the block's values.
+              owner is paid. 2 blocks later the same call succeeds as well, and owner is not; the sender can predict the block's values. It needs this setup, which is not the default one.
         "#]],
     );
 }

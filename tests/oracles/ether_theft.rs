@@ -85,7 +85,7 @@ fn a_sweep_after_an_open_initializer_is_theft() {
             function sweep() external { require(msg.sender == owner); payable(msg.sender).transfer(address(this).balance); } }",
         expect![[r#"
             error[ether-theft] 5: anyone can take ether: init(), sweep()
-              The net gain of alice is 1 wei; without the attacker's calls, it is 0. Any unprivileged account can do this, and takes more when others deposit more.
+              The net gain of alice is 1 wei; without the attacker's calls, it is 0. Any unprivileged account can do this, and takes more when others deposit more. It needs this setup, which is not the default one.
         "#]],
     );
 }
@@ -418,7 +418,7 @@ fn front_running_a_secret_is_reported() {
                 payable(msg.sender).transfer(1 ether); } }",
         expect![[r#"
             warning[ether-theft] 8: anyone who sees this call before it is mined can make it first, and take the ether: receive{value: 1 ether}(), solve("19")
-              Only the hash of the argument was public until alice sent it. An attacker who front-runs the call receives 1 ether, and alice then receives nothing.
+              Only the hash of the argument was public until alice sent it. An attacker who front-runs the call receives 1 ether, and alice then receives nothing. It needs this setup, which is not the default one.
         "#]],
     );
 }

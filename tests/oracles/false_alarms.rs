@@ -377,7 +377,8 @@ fn a_victims_wallet_does_not_accept_every_signature() {
             &build,
             "A",
             "bob: deposit{value: 1000000000000000000}(); alice: withdraw(bob)",
-            |call| Transaction { callback: call.value.is_zero().then(|| callback.clone()), ..call },
+            |call| // The wallet keeps its code after the deposit.
+Transaction { callback: (!call.value.is_zero()).then(|| callback.clone()), ..call },
         );
         Vec::from_iter(findings.iter().map(|finding| finding.violation.oracle))
     };

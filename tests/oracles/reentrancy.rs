@@ -408,7 +408,7 @@ fn repaying_a_flash_loan_as_a_deposit_is_reported() {
         ),
         expect![[r#"
             error[reentrancy] 9: call of a hook can be re-entered for a gain: lend(1) (alice reenters with deposit{value: 1 wei}())
-              `balances[alice]` ends at 1; without reentrancy, it is 0. No order or subset of the same calls gives the attacker as much: the re-entered function reads stale state.
+              `balances[alice]` ends at 1; without reentrancy, it is 0. No order or subset of the same calls gives the attacker as much: the re-entered function reads stale state. It needs this setup, which is not the default one.
         "#]],
     );
 }

@@ -233,7 +233,7 @@ fn findings_in_a_mock_are_information() {
             information[assertion] 3: assertion can fail: pay(), pay(), pay()
               These calls make the assertion fail. Reported as information, since `src/mocks` says that this is a test, a mock or an example; add its file to `include` if it is production code.
             information[ether-theft] 4: anyone can take ether: take()
-              The net gain of alice is 7020247488783957455133 wei; without the attacker's calls, it is 0. Any unprivileged account can do this, and takes more when others deposit more. Reported as information, since `src/mocks` says that this is a test, a mock or an example; add its file to `include` if it is production code.
+              The net gain of alice is 7020247488783957455133 wei; without the attacker's calls, it is 0. Any unprivileged account can do this, and takes more when others deposit more. It needs this setup, which is not the default one. Reported as information, since `src/mocks` says that this is a test, a mock or an example; add its file to `include` if it is production code.
         "#]],
     );
 }
@@ -339,7 +339,7 @@ fn a_lone_mock_counts_as_production_code() {
             error[assertion] 3: assertion can fail: pay(), pay(), pay()
               These calls make the assertion fail.
             error[ether-theft] 4: anyone can take ether: take()
-              The net gain of alice is 1 wei; without the attacker's calls, it is 0. Any unprivileged account can do this, and takes more when others deposit more.
+              The net gain of alice is 1 wei; without the attacker's calls, it is 0. Any unprivileged account can do this, and takes more when others deposit more. It needs this setup, which is not the default one.
         "#]],
     );
 }
@@ -353,7 +353,7 @@ fn an_included_mock_counts_as_production_code() {
             error[assertion] 3: assertion can fail: pay(), pay(), pay()
               These calls make the assertion fail.
             error[ether-theft] 4: anyone can take ether: take()
-              The net gain of alice is 7020247488783957455133 wei; without the attacker's calls, it is 0. Any unprivileged account can do this, and takes more when others deposit more.
+              The net gain of alice is 7020247488783957455133 wei; without the attacker's calls, it is 0. Any unprivileged account can do this, and takes more when others deposit more. It needs this setup, which is not the default one.
         "#]],
     );
 }
@@ -366,7 +366,7 @@ fn a_check_that_needs_an_extreme_constructor_argument_is_information() {
             function share() external view returns (uint256) { return 1 / (total == 0 || weight >> 200 == 0 ? 1 : 0 * total); } }",
         expect![[r#"
             information[compiler-check] 5: division by zero: add(), share()
-              Earlier calls caused the failure: the same call does not fail here right after setup, and no other arguments avoid it. Reported as information: it needs a deployment with extreme numbers.
+              Earlier calls caused the failure: the same call does not fail here right after setup, and no other arguments avoid it. It needs this setup, which is not the default one. Reported as information: it needs a deployment with extreme numbers.
         "#]],
     );
 }

@@ -59,16 +59,12 @@ pub(super) fn front_run(case: &Case, oracles: &mut OracleSet) -> Option<Suspicio
 
 /// The function that an attack is blamed on, if it is an initializer that the project's setup has left open.
 fn blamed_initializer(case: &Case) -> Option<CallId> {
-    let Finding { harness, violation, .. } = &case.finding;
-    if !harness.has_fixed_setup() || !traits(violation.oracle).is_sampled {
+    let Finding { harness, witness, .. } = &case.finding;
+    if !harness.has_fixed_setup() {
         return None;
     }
-    let is_blamed = |call: CallId| {
-        harness
-            .definition(call)
-            .is_some_and(|(source, span)| source == violation.place.source && span.contains(violation.place.span))
-    };
-    let step = case.transactions().iter().find(|step| step.succeeded && is_blamed(step.call.call))?;
+    let blamed = witness.sequence.as_ref()?.get(witness.blame.as_ref()?.fault)?;
+    let step = case.transactions().iter().find(|step| step.succeeded && step.call.call == blamed.call)?;
     let function = step.call.call;
     let is_open =
         is_initializer(&harness.build, harness.contract_of(function.target), harness.calls.function(function))

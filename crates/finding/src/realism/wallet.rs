@@ -7,7 +7,7 @@ use bellwether_oracle::{
 };
 use bellwether_world::world::is_actor;
 
-/// The selector of `isValidSignature(bytes32,bytes)`, which is also the answer for a valid one.
+/// The selector of `isValidSignature(bytes32,bytes)`.
 const IS_VALID_SIGNATURE: [u8; 4] = [0x16, 0x26, 0xba, 0x7e];
 
 /// A call is approved by the wallet of another account than its sender. In the control, the sender uses its own.
@@ -20,10 +20,9 @@ pub(super) fn careless(case: &Case, _: &mut OracleSet) -> Option<Suspicion> {
     let mut control = finding.sequence.clone();
     let mut is_suspect = false;
     for (step, call) in case.transactions().iter().zip(&mut control.transactions) {
-        let mut approvals = step
-            .nodes
-            .iter()
-            .filter(|node| node.selector() == Some(IS_VALID_SIGNATURE) && node.output.starts_with(&IS_VALID_SIGNATURE));
+        let mut approvals = step.nodes.iter().filter(|node| {
+            node.selector() == Some(IS_VALID_SIGNATURE) && node.success && step.after.has_code(node.target)
+        });
         let Some(approval) = approvals.find(|node| is_actor(node.target) && node.target != call.sender) else {
             continue;
         };

@@ -1,7 +1,13 @@
 //! The inputs behind Halmos's `svm` cheatcodes. They are the words that the `svm` account returns during a test, so the
 //! search solves, shrinks and stores them like those of any other callee.
 
-use super::{CallId, CallTable, Callback, CallbackAction, Generator, Transaction, Value, number, value};
+use super::{
+    calls::{CallId, CallTable},
+    generate::Generator,
+    number,
+    transaction::{Callback, CallbackAction, Transaction},
+    value::{self, Value},
+};
 use alloy_primitives::{Bytes, U256};
 use bellwether_evm::evm::{Observation, SVM_ADDRESS, Scripted, Snapshot};
 use rand::{Rng, RngExt, seq::IndexedRandom};
@@ -9,6 +15,8 @@ use std::ops::Range;
 
 /// The words of one run. A test takes them from the front, and its `setUp()` from the back. Heuristic.
 const WORDS: usize = 32;
+/// Most cheatcodes take one word. One that makes `bytes` or calldata takes about this many more. Heuristic.
+const WORDS_OF_CALLDATA: usize = 7;
 
 impl CallTable {
     /// Whether a call is of a symbolic test that may call `svm`.
@@ -78,11 +86,12 @@ impl Generator {
     }
 }
 
-/// The words that neither a test nor the `setUp()` before it has taken. A cheatcode takes no more than it returns.
+/// The words that neither a test nor the `setUp()` before it is likely to have taken.
 pub fn unused_svm_words(before: &Snapshot, test: &Observation) -> Range<usize> {
-    let answers = test.calls.nodes().iter().filter(|node| node.target == SVM_ADDRESS);
+    let cheatcodes = test.calls.nodes().iter().filter(|node| node.target == SVM_ADDRESS).count();
+    let taken_by_test = if cheatcodes == 0 { 0 } else { cheatcodes + WORDS_OF_CALLDATA };
     let taken_by_setup = before.slot(SVM_ADDRESS, U256::ZERO).saturating_to();
-    answers.map(|node| node.output.len() / 32).sum()..WORDS.saturating_sub(taken_by_setup)
+    taken_by_test..WORDS.saturating_sub(taken_by_setup)
 }
 
 /// The callback with which every value is zero.

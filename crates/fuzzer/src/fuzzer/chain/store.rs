@@ -29,7 +29,9 @@ impl Chain<'_, '_> {
             if !self.change(demand, attempt.min(self.cx.tuning.storage_depth.saturating_sub(1))) {
                 continue;
             }
-            if let Some(preimage) = &preimage {
+            if self.cx.session.techniques.input_to_state
+                && let Some(preimage) = &preimage
+            {
                 self.hash_in_last_write(&place, preimage);
             }
             self.solve_last_write(self.state.depth.saturating_sub(start.depth), &place, word);

@@ -3,8 +3,7 @@
 
 use crate::{
     attack::Lab,
-    oracle::Cause,
-    witness::{Grounds, Violation},
+    witness::{Cause, Grounds, Violation},
 };
 use alloy_primitives::U256;
 use bellwether_evm::evm::{Call, CallTarget, Failure, FailureKind};

@@ -3,7 +3,7 @@
 
 use crate::{
     input::{CallTable, Setup, Value, encode::encode},
-    world::{Action, World},
+    world::{action::Action, environment::World},
 };
 use alloy_dyn_abi::DynSolType;
 use alloy_primitives::{Address, B256, U256, keccak256};

@@ -2,7 +2,7 @@
 
 use crate::{
     input::{CallRules, FunctionId, Omission, Property, Setup, TestRules},
-    world::{Plan, inherited},
+    world::{inherited, plan::Plan},
 };
 use bellwether_evm::evm::{CallTarget, DEFAULT_SENDER, Executor, SVM_ADDRESS};
 use bellwether_source::compile::{Build, ContractId, NodeKind};

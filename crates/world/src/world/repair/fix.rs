@@ -6,7 +6,7 @@ use super::{
     reshape::{with_hashed_text, with_solved_length, with_well_formed_bytes},
     runner::{Runner, RunnerParts},
     step::KnownCall,
-    trace::{Goal, Trace},
+    trace::{Goal, Trace, WORK},
 };
 use crate::input::{Field, Generator, Transaction, Type, Value, encode::decode, text_of};
 use alloy_primitives::{Address, U256, keccak256};
@@ -18,8 +18,6 @@ use rand::{
 };
 use std::sync::Arc;
 
-/// The nodes that an inversion may evaluate. Heuristic.
-pub(super) const WORK: usize = 4_000;
 /// Indices and ids that no call has shown are drawn below this number. Heuristic.
 const SMALL_KEYS: u64 = 8;
 

@@ -2,9 +2,8 @@
 
 use super::{
     byte_formats::with_common_format,
-    fix::WORK,
     runner::{Runner, RunnerParts},
-    trace::{Goal, Trace},
+    trace::{Goal, Trace, WORK},
 };
 use crate::input::{CallTable, Generator, Transaction, Value, replace_text, text_of};
 use alloy_primitives::U256;

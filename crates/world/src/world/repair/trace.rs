@@ -21,6 +21,8 @@ use bellwether_evm::evm::{
 use rand::{Rng, RngExt};
 use revm::bytecode::opcode;
 
+/// The nodes that an inversion for one call may evaluate. Heuristic.
+pub(super) const WORK: usize = 4_000;
 /// The number of first conditions among which the limits of an argument are sought. Heuristic.
 const MAX_LIMITS: usize = 32;
 
