@@ -1,6 +1,10 @@
 //! The project's tests as seeds: the fuzzer goes on from states that only a test reaches.
 
-use crate::support::{campaign::{first_finding, fuzz_contracts}, running::Running, sandbox::Sandbox};
+use crate::support::{
+    campaign::{first_finding, fuzz_contracts},
+    running::Running,
+    sandbox::Sandbox,
+};
 use alloy_primitives::keccak256;
 use bellwether_finding::Finding;
 

@@ -177,9 +177,10 @@ fn the_values_of_svm_are_inputs() {
         let reason = verdict(&report, name)["reason"].as_str().unwrap();
         assert!(reason.contains(why), "{reason}");
     }
-    let findings = report["findings"].to_string();
-    for value in ["n = 123456789", "supply = 987654321", "calldata = light("] {
-        assert!(findings.contains(value), "{value} in {findings}");
+    let calls = report["findings"].as_array().unwrap().iter().flat_map(|it| it["sequence"].as_array().unwrap());
+    let words: Vec<_> = calls.filter_map(|call| call["reaction"]["words"].as_array()).flatten().collect();
+    for value in ["123456789", "987654321", "333334"] {
+        assert!(words.iter().any(|word| *word == value), "{value} in {words:?}");
     }
 }
 

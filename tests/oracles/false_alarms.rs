@@ -361,29 +361,31 @@ fn a_conversion_that_is_only_tested_for_zero_picks_the_low_bits() {
 
 #[test]
 fn a_victims_wallet_does_not_accept_every_signature() {
-    let withdrawal = |signer: &str, wallet: usize| {
+    let withdrawal = |check: &str| {
         let build = Sandbox::single(&format!(
             "interface Wallet {{ function isValidSignature(bytes32, bytes calldata) external view returns (bytes4); }}
             contract A {{ mapping(address => uint) held;
-                function deposit() external payable {{ held[msg.sender] += msg.value; }}
-                function withdraw(address from) external {{
-                    require(Wallet({signer}).isValidSignature(keccak256(abi.encode(msg.sender)), '') == 0x1626ba7e);
-                    uint amount = held[from]; held[from] = 0;
+                function deposit(address to) external payable {{ held[to] += msg.value; }}
+                function withdraw(address from, uint amount) external {{
+                    {check}
+                    held[from] -= amount;
                     (bool ok,) = msg.sender.call{{value: amount}}(''); require(ok); }} }}"
         ))
         .build();
-        let callback = Box::new(Callback::new(ACTORS[wallet].address, CallbackAction::Answer));
+        // Bob's wallet keeps its code after his call.
+        let bob = ACTORS[2].address;
+        let wallet = Box::new(Callback::new(bob, CallbackAction::Answer));
         let findings = given::findings_after(
             &build,
             "A",
-            "bob: deposit{value: 1000000000000000000}(); alice: withdraw(bob)",
-            |call| // The wallet keeps its code after the deposit.
-Transaction { callback: (!call.value.is_zero()).then(|| callback.clone()), ..call },
+            "owner: deposit{value: 1}(bob); bob: withdraw(bob, 0); alice: withdraw(bob, 1)",
+            |call| Transaction { callback: (call.sender == bob).then(|| wallet.clone()), ..call },
         );
         Vec::from_iter(findings.iter().map(|finding| finding.violation.oracle))
     };
-    assert_eq!(withdrawal("from", 2), [""; 0]);
-    assert!(withdrawal("msg.sender", 1).contains(&"ether-theft"));
+    let check = "require(Wallet(from).isValidSignature(keccak256(abi.encode(msg.sender)), '') == 0x1626ba7e);";
+    assert_eq!(withdrawal(check), [""; 0]);
+    assert!(withdrawal("").contains(&"ether-theft"));
 }
 
 #[test]

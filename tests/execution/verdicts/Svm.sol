@@ -20,7 +20,7 @@ contract Lamp {
     address immutable maker = msg.sender;
     bool public isLit;
     function dim(uint8[] calldata) external { isLit = false; }
-    function light(string calldata, uint256 code) external { if (msg.sender == maker && code / 3 == 111111) isLit = true; }
+    function light(string calldata, uint256 code) external { if (msg.sender == maker && code - 7 == 333327) isLit = true; }
 }
 
 contract Values {
