@@ -43,9 +43,8 @@ impl Context {
         let mut arguments = calls.function(call.call).inputs.iter().zip(&call.arguments);
         is_deployer(call.sender)
             && arguments.any(|(input, argument)| {
-                let (Type::Contract { name, .. }, Some(account)) = (&input.ty, argument.as_address()) else {
-                    return false;
-                };
+                let Type::Contract { name, .. } = &input.ty else { return false };
+                let Some(account) = argument.as_address() else { return false };
                 self.generator.senders.contains(&account)
                     && calls.at(account).is_none()
                     && calls.has_real_instance_of(name)
@@ -56,7 +55,10 @@ impl Context {
     pub(super) fn replaces_implementation(&self, before: &State, writes: &[SlotWrite]) -> bool {
         let harness = &self.session.harness;
         let main = harness.calls.main();
-        let (Origin::Proxy(implementation), None) = (main.origin, harness.proxied()) else { return false };
+        let Origin::Proxy(implementation) = main.origin else { return false };
+        if harness.proxied().is_some() {
+            return false;
+        }
         let implementation: U256 = harness.calls.instance(implementation).address.into_word().into();
         writes.iter().any(|write| {
             write.address == main.address

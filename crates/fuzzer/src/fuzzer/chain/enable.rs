@@ -129,8 +129,7 @@ impl Chain<'_, '_> {
     fn repeat_last_writer(&mut self, depth: u32) -> bool {
         let Some((_, step)) = self.state.own_step() else { return false };
         let call = Transaction { env: EnvStep::default(), ..step.call.clone() };
-        let fields = call.words(&self.cx.generator.calls).into_iter().map(|(field, _)| field);
-        let mut pinned = Vec::from_iter(fields.filter(|field| matches!(field, Field::Argument { .. })));
+        let mut pinned = self.argument_fields(&call);
         let Err(blocked) = self.call(call.clone(), &step.path, &pinned) else { return true };
         pinned.push(Field::Sender);
         let other = Transaction { sender: self.other_sender(&call), ..call };

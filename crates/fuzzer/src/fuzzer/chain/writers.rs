@@ -40,16 +40,19 @@ impl Chain<'_, '_> {
         if depth > 0 && self.cx.rng.random_ratio(1, 3) {
             pinned.extend(self.grow_batch(&mut call).unwrap_or_default());
         }
-        let source = self.writable(&sources).filter(|_| depth > 0 && self.cx.rng.random_ratio(2, 3));
-        let has_new_source =
-            source.is_some_and(|place| self.change(Demand { place, reader: &call, ..demand }, depth - 1));
+        let mut has_new_source = false;
+        if let Some(place) = self.writable(&sources)
+            && depth > 0
+            && self.cx.rng.random_ratio(2, 3)
+        {
+            has_new_source = self.change(Demand { place, reader: &call, ..demand }, depth - 1);
+        }
         if self.cx.rng.random_ratio(1 + u32::from(has_new_source), 3) {
             self.vary_amount(&mut call, Some(demand.distance));
         }
         // Repair would lower an amount to what the sender has. With the amount pinned, the sender gets more first.
         if depth > 0 && self.cx.rng.random_ratio(1, 4) {
-            let fields = call.words(&self.cx.generator.calls).into_iter().map(|(field, _)| field);
-            pinned.extend(fields.filter(|field| matches!(field, Field::Argument { .. })));
+            pinned.extend(self.argument_fields(&call));
         }
         let succeeded =
             self.achieve(call, &writer.step.path, &pinned, depth) || depth > 0 && self.repeat_with_causes(writer);
@@ -63,11 +66,17 @@ impl Chain<'_, '_> {
         succeeded && has_written(self)
     }
 
+    pub(super) fn argument_fields(&self, call: &Transaction) -> Vec<Field> {
+        let fields = call.words(&self.cx.generator.calls).into_iter().map(|(field, _)| field);
+        fields.filter(|field| matches!(field, Field::Argument { .. })).collect()
+    }
+
     /// Solves the last steps together, so that the very last one stays on a path that it has left.
     fn steer_last_step(&mut self, path: &Path) -> Option<()> {
         let (before, last) = self.state.own_step()?;
         let goal = Goal::Edge(path.missed_by(&last.path).choose(&mut self.cx.rng)?);
-        let (after, count) = (std::mem::replace(&mut self.state, before), self.cx.rng.random_range(1..=MAX_SOLVED));
+        let after = std::mem::replace(&mut self.state, before);
+        let count = self.cx.rng.random_range(1..=MAX_SOLVED);
         if self.solve_with_earlier(count, &last.call, goal).is_none_or(|solved| self.call(solved, path, &[]).is_err()) {
             self.state = after;
         }
@@ -76,7 +85,8 @@ impl Chain<'_, '_> {
 
     /// Repeats an example after the steps that it depended on. If it fails, the chain stays as it was.
     pub(crate) fn repeat_with_causes(&mut self, example: &Example) -> bool {
-        let (start, outer) = (self.state.clone(), std::mem::take(&mut self.renaming));
+        let start = self.state.clone();
+        let outer = std::mem::take(&mut self.renaming);
         let causes = example.step.causes();
         let skipped = if self.cx.rng.random() { 0 } else { self.cx.rng.random_range(0..causes.len().max(1)) };
         self.repeat_all(&causes[skipped..]);
@@ -141,7 +151,9 @@ impl Chain<'_, '_> {
         if !choosing.is_empty() && !choosing.contains(&Field::Sender) && self.cx.rng.random_ratio(3, 4) {
             call.sender = writer.step.call.sender;
         }
-        let (generator, guards, function) = (&self.cx.generator, &self.cx.guards, call.call);
+        let generator = &self.cx.generator;
+        let guards = &self.cx.guards;
+        let function = call.call;
         let is_key = |field: &Field| guards.may_be_key(function, field);
         let words = call.words(&generator.calls).into_iter();
         let mut pinned = Vec::from_iter(

@@ -65,9 +65,8 @@ impl Blocked {
         self.length = observation.length;
         self.codeless = observation.codeless.last().copied();
         self.guard = obstacles.first().map(|obstacle| obstacle.id);
-        self.distance =
-            obstacles.first().and_then(|obstacle| obstacle.branch).map_or(U256::MAX, |(_, branch)| branch.cost());
         let branch = obstacles.first().and_then(|obstacle| obstacle.branch);
+        self.distance = branch.map_or(U256::MAX, |(_, branch)| branch.cost());
         self.operands = branch.iter().flat_map(|(_, branch)| [branch.left, branch.right]).collect();
         self.places = match (observation.unpaid, obstacles.iter().find(|obstacle| !obstacle.places.is_empty())) {
             (Some(unpaid), _) => vec![Place::of(SlotAccess { address: unpaid.payer, slot: BALANCE_SLOT }, &[])],

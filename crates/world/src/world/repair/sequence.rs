@@ -18,7 +18,8 @@ impl Repairer<'_> {
         let start = self.position();
         let originals: Vec<_> = calls[index..].iter().map(|call| self.make(call)).collect::<Option<_>>()?;
         self.go_to(start);
-        let (mut repaired, mut renaming) = (calls[..index].to_vec(), Renaming::default());
+        let mut repaired = calls[..index].to_vec();
+        let mut renaming = Renaming::default();
         for (at, (original, path)) in originals.iter().enumerate().skip(usize::from(replacement.is_none())) {
             let renamed = || renaming.call_of(original, self.state.moment().timestamp, self.generator, &self.guards);
             let call = replacement.take().unwrap_or_else(renamed);
@@ -39,8 +40,11 @@ impl Repairer<'_> {
     fn make(&mut self, call: &Transaction) -> Option<(Arc<KnownCall>, Path)> {
         let (succeeded, (step, state)) = self.run(call)?;
         let branches = &self.executor.observation().branches;
-        let end = branches.iter().rposition(|branch| branch.in_source).filter(|_| !succeeded);
-        let path = end.map_or_else(|| step.path.clone(), |end| Path::up_to(branches, end));
+        let path = if !succeeded && let Some(end) = branches.iter().rposition(|branch| branch.in_source) {
+            Path::up_to(branches, end)
+        } else {
+            step.path.clone()
+        };
         self.append((step.clone(), state));
         Some((step, path))
     }
