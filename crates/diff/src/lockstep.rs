@@ -21,7 +21,8 @@ use bellwether_fork::{
 use bellwether_oracle::witness::Skip;
 use bellwether_world::{
     harness::{Action, Harness},
-    input::{Sequence, Setup, Transaction},
+    input::{Generator, Sequence, Setup, Transaction},
+    world::repair::{Guesses, Repairer, Work},
 };
 use revm::{bytecode::opcode, context::result::HaltReason};
 use std::{borrow::Cow, sync::Arc};
@@ -30,6 +31,10 @@ use std::{borrow::Cow, sync::Arc};
 const MAX_SETUPS: usize = 8;
 /// A call that uses more gas may have run out of it on one side only.
 const MAX_GAS: u64 = 9_000_000;
+
+/// The most work to get one call past its guards, and the nesting of its enablers. Heuristics.
+const REPAIR_WORK: Work = Work { runs: 64, gas: 10_000_000 };
+const ENABLER_DEPTH: u32 = 2;
 
 /// One call on both builds. Pairs have the baseline first.
 #[derive(Debug)]
@@ -121,6 +126,20 @@ impl<'a> Lockstep<'a> {
     pub(super) fn runs_an_edit(&mut self, state: &Snapshot, transaction: &Transaction) -> bool {
         self.gas += self.executors[1].execute(state, &self.harness.call(Action::Call(transaction), state.moment())).gas;
         !self.builds.touched(&self.executors[1].observation().blocks, &mut Reached::default()).is_empty()
+    }
+
+    /// A variant of a call that succeeds on the current build, after the enablers that it needs.
+    pub(super) fn unblock(
+        &mut self,
+        generator: &Generator,
+        state: &Snapshot,
+        call: &Transaction,
+    ) -> Option<Vec<Transaction>> {
+        let mut repairer = Repairer::new(&self.harness.world, generator, &mut self.executors[1], state.clone());
+        repairer.allow(REPAIR_WORK);
+        let result = Guesses::unblock(&mut repairer, call, &[], ENABLER_DEPTH);
+        self.gas += repairer.spent.gas;
+        result.ok().map(|()| repairer.calls())
     }
 
     /// The steps of a sequence, its setup first, as far as they can be compared.

@@ -11,7 +11,7 @@ use super::{
     report::Diff,
 };
 use alloy_primitives::U256;
-use bellwether_evm::evm::Branch;
+use bellwether_evm::evm::{Branch, Status};
 use bellwether_finding::Shrinker;
 use bellwether_fork::budget::{catch, check};
 use bellwether_search::{
@@ -64,6 +64,8 @@ pub struct DiffSearch {
     /// Sequences whose last call runs an edit, each on a distinct path.
     pool: Vec<Sequence>,
     paths: HashSet<u64>,
+    /// The paths of the reverted calls that repair has tried.
+    repaired_paths: HashSet<u64>,
     /// For each changed condition, the sequence that came closest to flipping it; `None` once both outcomes were seen.
     closest: BTreeMap<ConditionId, Option<Approach>>,
     /// Sequences that lead to states of the corpus.
@@ -91,6 +93,7 @@ impl DiffSearch {
             entries: VecDeque::new(),
             pool: Vec::new(),
             paths: HashSet::new(),
+            repaired_paths: HashSet::new(),
             closest: BTreeMap::new(),
             starts: vec![start],
             realigned: Prefixes::realigning(),
@@ -166,11 +169,27 @@ impl DiffSearch {
         } else if let Some(sequence) = self.next_to_mutate() {
             for _ in 0..BURST {
                 if let Some(mutant) = self.mutate(sequence.clone()).filter(|_| !stop()) {
-                    self.compare(lockstep, &mutant);
+                    self.compare_past_guards(lockstep, mutant);
                 }
             }
             self.approach_boundary(lockstep, sequence, stop);
         }
+    }
+
+    /// Compares a sequence. If its last call reverts on both builds in a new way, also compares it after repair.
+    fn compare_past_guards(&mut self, lockstep: &mut Lockstep<'_>, mut sequence: Sequence) -> Option<()> {
+        let step = self.compare(lockstep, &sequence)?;
+        let last = sequence.transactions.pop()?;
+        let is_blocked = step.sides.iter().all(|side| side.outcome.status == Status::Revert);
+        let is_test = self.harness.kind() == HarnessKind::Test || self.harness.is_test_call(last.call);
+        if !is_blocked || is_test || self.repaired_paths.len() == MAX_POOL || !self.repaired_paths.insert(step.path) {
+            return None;
+        }
+        sequence.transactions.extend(lockstep.unblock(&self.generator, &step.sides[1].before, &last)?);
+        if sequence.transactions.len() <= MAX_CALLS && self.harness.calls.allows_all(&sequence) {
+            self.compare(lockstep, &sequence);
+        }
+        Some(())
     }
 
     /// A random sequence from the pool or, half of the time, the sequence closest to flipping some condition.

@@ -10,14 +10,19 @@ use super::{
 use crate::experiment::{Asset, Intervention, Ledger, OUTSIDER, Override, Record, Run, Scenario, Term, magnitude};
 use alloy_primitives::{Address, U256};
 use bellwether_world::{
-    input::{EnvStep, InstanceId, Transaction, Value},
-    world::INITIAL_BALANCE,
+    input::{EnvStep, Field, Generator, InstanceId, Transaction, Type, Value},
+    world::{
+        INITIAL_BALANCE,
+        repair::{Path, Repairer, Work, repair},
+    },
 };
 use std::{collections::BTreeSet, rc::Rc};
 
 /// The most amounts and ids that are tried for one argument. Heuristic.
 const MAX_AMOUNTS: usize = 8;
 const MAX_IDS: usize = 2;
+/// The most work to get an exit past its guards. Heuristic.
+const REPAIR_WORK: Work = Work { runs: 8, gas: 4_000_000 };
 /// The wait after which a lock period is taken to have ended, in seconds: ten years.
 const LONGEST_LOCK: u64 = 10 * 365 * 86_400;
 
@@ -119,18 +124,40 @@ impl<'r> Position<'r> {
     /// has gained.
     pub(crate) fn exits(&self, lab: &mut Lab<'_>, wait: EnvStep) -> Vec<Exit> {
         let mut exits = Vec::new();
+        let mut largest = Vec::new();
         for call in moves(lab, self.account) {
             if call.call.target == self.contract && lab.roles.may_pay(call.call) {
-                let call = Transaction { env: wait, ..call };
-                let best = self
-                    .forms(lab, call)
-                    .into_iter()
-                    .filter_map(|it| it.into_iter().find_map(|it| self.attempt(lab, it)));
-                exits.extend(best.max_by_key(|it| it.paid));
+                let forms = self.forms(lab, Transaction { env: wait, ..call });
+                largest.extend(forms.iter().flatten().next().cloned());
+                let best =
+                    forms.into_iter().filter_map(|form| form.into_iter().find_map(|call| self.attempt(lab, call)));
+                exits.extend(best.max_by_key(|exit| exit.paid));
             }
+        }
+        if exits.is_empty() && self.opening.is_some() && !lab.runner.is_exhausted() {
+            largest.retain(|call| lab.roles.example(call.call).is_some());
+            exits.extend(largest.into_iter().find_map(|call| self.repaired_exit(lab, call)));
         }
         exits.sort_by_key(|exit| exit.paid);
         exits
+    }
+
+    /// An exit behind a guard that none of the position's words passes, such as a deadline or a minimum payout.
+    fn repaired_exit(&self, lab: &mut Lab<'_>, call: Transaction) -> Option<Exit> {
+        let table = &lab.harness.calls;
+        // With another account or id, it would close another position.
+        let mut pinned = call.argument_fields(table);
+        pinned.retain(|field| {
+            !matches!(call.type_of(field, table), Some(Type::Uint(_)))
+                || call.word(field).is_some_and(|word| self.ids.contains(&word))
+        });
+        pinned.extend([Field::Sender, Field::Value, Field::Seconds, Field::Blocks]);
+        let generator = Generator::new(table.clone(), vec![self.account], vec![self.account]);
+        let mut repairer =
+            Repairer::new(&lab.harness.world, &generator, &mut lab.runner.executor, self.run.end().clone());
+        repairer.allow(REPAIR_WORK);
+        let repaired = repair(&mut repairer, call, &Path::default(), &pinned).ok()?;
+        self.attempt(lab, repaired.last_step()?.call.clone())
     }
 
     /// Variants of a call with the position's amounts and ids. Each inner list is sorted by falling amount.

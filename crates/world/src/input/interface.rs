@@ -64,6 +64,11 @@ pub struct Function {
 }
 
 impl Function {
+    /// Whether it takes ether or a number.
+    pub(crate) fn takes_amount(&self) -> bool {
+        self.is_payable() || self.inputs.iter().any(|input| matches!(input.ty, Type::Uint(_) | Type::Int(_)))
+    }
+
     /// Whether a call may change state, and so may precede the last call of a sequence.
     #[must_use]
     pub fn can_change_state(&self) -> bool {

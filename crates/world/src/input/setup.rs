@@ -67,6 +67,22 @@ pub enum SetupStep {
 }
 
 impl SetupStep {
+    /// The step that makes a call, which may be of a constructor.
+    pub(crate) fn of_call(call: Transaction) -> Self {
+        if call.call.function == FunctionId::CONSTRUCTOR {
+            Self::Deploy(Deployment::of_call(&call))
+        } else {
+            Self::Call(call)
+        }
+    }
+
+    pub(crate) fn as_call(&self) -> Transaction {
+        match self {
+            Self::Call(transaction) => transaction.clone(),
+            Self::Deploy(deployment) => deployment.as_call(),
+        }
+    }
+
     /// The function or constructor that it calls.
     pub fn call_id(&self) -> CallId {
         match self {
@@ -143,11 +159,7 @@ impl Setup {
     /// constructor.
     #[must_use]
     pub fn as_calls(&self) -> Vec<Transaction> {
-        let as_call = |step: &SetupStep| match step {
-            SetupStep::Call(transaction) => transaction.clone(),
-            SetupStep::Deploy(deployment) => deployment.as_call(),
-        };
-        self.steps.iter().map(as_call).collect()
+        self.steps.iter().map(SetupStep::as_call).collect()
     }
 
     /// Copies the setup with the inputs of these calls: the inverse of [`as_calls`](Self::as_calls).

@@ -2,7 +2,7 @@
 //! and bytes are empty. Other numbers follow their names: a start is now, a period is a day, a fee is small.
 
 use super::environment::World;
-use crate::input::{Generator, Parameter, Type, Value};
+use crate::input::{CallId, Generator, Parameter, Transaction, Type, Value};
 use alloy_primitives::{Address, B256, I256, U256, b256};
 use bellwether_evm::evm::START;
 use bellwether_source::names::{ENDS, FEW, MOMENTS, PARTS, PERIODS, PRICES, STARTS, Words, words};
@@ -27,6 +27,35 @@ const PUBLIC_KEY: [B256; 2] = [
     b256!("0x6b17d1f2e12c4247f8bce6e563a440f277037d812deb33a0f4a13945d898c296"),
     b256!("0x4fe342e2fe1a7f9b8ee7eb4a7c0f9e162bce33576b315ececbb6406837bf51f5"),
 ];
+
+/// The amount of an ordinary call: ten tokens.
+pub(super) const ORDINARY_AMOUNT: u128 = 10_u128.pow(19);
+
+impl Generator {
+    /// A call with default arguments, in which each amount is ten tokens and each plain address is the sender's.
+    pub fn ordinary_call(&self, call: CallId, sender: Address) -> Transaction {
+        self.default_call(call, sender, sender, ORDINARY_AMOUNT)
+    }
+
+    /// A call with default arguments, in which each amount is 1 and each plain address is the sender's.
+    pub fn modest_call(&self, call: CallId, sender: Address) -> Transaction {
+        Transaction { value: U256::ZERO, ..self.default_call(call, sender, sender, 1) }
+    }
+
+    /// A call that passes `account` for each plain address and `amount` for each amount.
+    pub(super) fn default_call(&self, call: CallId, sender: Address, account: Address, amount: u128) -> Transaction {
+        let amount = U256::from(amount);
+        let function = self.calls.function(call);
+        let callee = self.calls.instance(call.target).address;
+        let mut transaction = Transaction::with_nothing(call, sender, &self.calls);
+        let mut defaults = Defaults { account, amount: Some(amount), ..Defaults::new(self, callee) };
+        defaults.replace_all(&mut transaction.arguments, &function.inputs);
+        if function.is_payable() {
+            transaction.value = amount;
+        }
+        transaction
+    }
+}
 
 /// Replaces arguments with defaults.
 pub(super) struct Defaults<'a> {

@@ -168,13 +168,25 @@ impl<'a> Draft<'a> {
         depth: u32,
         state: &Snapshot,
     ) -> Option<Prepared> {
+        self.with_repairer(state.clone(), |repairer| {
+            let calls = repairer.setup_steps(call.clone(), pinned, depth)?;
+            Some(Prepared { calls, state: repairer.point.state.clone() })
+        })
+    }
+
+    /// Lends a repairer that starts from `state`, while the draft has gas left.
+    pub(super) fn with_repairer<T>(
+        &mut self,
+        state: Snapshot,
+        work: impl FnOnce(&mut Repairer<'_>) -> Option<T>,
+    ) -> Option<T> {
         if !self.has_gas() {
             return None;
         }
-        let mut repairer = Repairer::new(&self.world, &self.generator, &mut self.executor, state.clone());
-        let calls = repairer.setup_steps(call.clone(), pinned, depth);
-        self.gas = self.gas.saturating_add(repairer.gas);
-        Some(Prepared { calls: calls?, state: repairer.state })
+        let mut repairer = Repairer::new(&self.world, &self.generator, &mut self.executor, state);
+        let result = work(&mut repairer);
+        self.gas = self.gas.saturating_add(repairer.spent.gas);
+        result
     }
 
     pub(super) fn has_gas(&self) -> bool {

@@ -3,7 +3,6 @@
 
 mod action;
 mod actors;
-mod admission;
 pub(crate) mod assertions;
 pub mod attacker;
 mod attempts;

@@ -10,9 +10,12 @@ use super::{
     draft::Draft,
     environment::{World, WorldError},
 };
-use crate::input::{CallId, CallTable, FunctionId, InstanceId, Origin, Setup, SetupStep, Transaction};
+use crate::input::{CallId, CallTable, FunctionId, Generator, InstanceId, Origin, Setup, SetupStep, Transaction};
 use alloy_json_abi::Function as AbiFunction;
-use bellwether_evm::{code::Programs, evm::Status};
+use bellwether_evm::{
+    code::Programs,
+    evm::{Executor, Instruments, Status},
+};
 use bellwether_source::{compile::ContractId, project::WorldConfig};
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -35,6 +38,19 @@ pub struct Plan {
 }
 
 impl Plan {
+    pub(super) fn generator(&self) -> Generator {
+        let mut accounts = World::senders();
+        accounts.extend(self.calls.deployed().map(|(_, instance)| instance.address));
+        Generator::new(Arc::new(self.calls.clone()), World::senders(), accounts)
+    }
+
+    /// An executor that observes what repair needs.
+    pub(super) fn executor(&self, programs: &Arc<Programs>) -> Executor {
+        let mut executor = self.world.executor(programs);
+        executor.set_instruments(&Instruments { calls_out: true, ..Instruments::default() });
+        executor
+    }
+
     /// Whether each step of the setup succeeds, and the main instance exists afterwards.
     pub(super) fn sets_up(&self, programs: &Arc<Programs>) -> bool {
         let Self { world, calls, setup, .. } = self;

@@ -12,9 +12,9 @@ use super::{
         alternatives::{Alternatives, Extension, Picks},
     },
     environment::{World, WorldError},
-    permissions::Permissions,
+    permissions::{Permissions, is_grant},
     plan::{Plan, Settled},
-    rehearsal::{Rehearsal, is_grant},
+    rehearsal::Rehearsal,
 };
 use crate::input::{CallId, CallTable, InstanceId, Setup, SetupStep, Transaction};
 use alloy_primitives::Bytes;
@@ -257,9 +257,9 @@ impl Ranking<'_> {
         if plan.configured_calls > 0 || plan.calls.deployed().count() < 2 {
             return;
         }
-        let mut permissions = Permissions::new(plan, self.programs);
+        let mut permissions = Permissions::default();
         for _ in 0..MAX_PERMISSIONS {
-            let Some(setup) = permissions.next_setup(plan, &rehearsal.attempts) else { break };
+            let Some(setup) = permissions.next_setup(plan, self.programs, &rehearsal.attempts) else { break };
             if !self.is_allowed(plan, &setup) {
                 continue;
             }

@@ -4,7 +4,7 @@ use super::model::Chain;
 use alloy_primitives::U256;
 use bellwether_world::{
     input::Field,
-    world::repair::{KnownCall, Path, Renaming},
+    world::repair::{KnownCall, Path, Renaming, repeat_as},
 };
 use rand::{
     RngExt,
@@ -71,7 +71,7 @@ impl Chain<'_, '_> {
             _ => {
                 let mut call = first.call.clone();
                 self.vary(&mut call);
-                if !self.repeat_as(&first, call, &Path::default(), &[]) {
+                if !repeat_as(self, &first, call, &Path::default(), &[]) {
                     return;
                 }
                 later.remove(0);

@@ -6,7 +6,10 @@ use crate::fuzzer::context::Context;
 use alloy_primitives::{Address, U256};
 use bellwether_world::{
     input::{CallId, CallTable, Field, Parameter, Transaction, Type, Value, forwarding_parameters},
-    world::{World, repair::Path},
+    world::{
+        World,
+        repair::{Path, repeat_as},
+    },
 };
 use rand::{RngExt, seq::IteratorRandom};
 
@@ -37,7 +40,7 @@ impl Chain<'_, '_> {
         for step in self.rewind_by(steps.len() - first) {
             let mut call = self.call_of(&step);
             let pinned = self.set_forwarded_call(&mut call, target, calldata);
-            self.repeat_as(&step, call, &Path::default(), &pinned);
+            repeat_as(self, &step, call, &Path::default(), &pinned);
         }
         let mut last = self.renaming.apply(last, &self.cx.generator, &self.cx.guards);
         let pinned = self.set_forwarded_call(&mut last, target, calldata);

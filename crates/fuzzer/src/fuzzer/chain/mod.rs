@@ -1,5 +1,5 @@
-//! A [`Chain`] builds a sequence from known steps, and repairs each one for the state that it meets. `enable.rs` puts the
-//! calls that a blocked call needs before it, `edit.rs` changes a sequence in the middle, and `vary.rs` draws ordinary
+//! A [`Chain`] builds a sequence from known steps, and repairs each one for the state that it meets. `enable.rs` draws the
+//! enablers of a blocked call, `edit.rs` changes a sequence in the middle, and `vary.rs` draws ordinary
 //! variants of a call. The oracles and feedbacks see every run.
 
 mod batch;

@@ -4,9 +4,8 @@ use crate::fuzzer::{budget::TransactionBudget, context::Context};
 use bellwether_evm::evm::Executor;
 use bellwether_search::{corpus::State, search::KeepState};
 use bellwether_world::{
-    harness::Action,
     input::{EnvStep, Field, Transaction},
-    world::repair::{Blocked, Goal, KnownCall, Path, Renaming, Repairer, Runner, RunnerParts, Trace, repair},
+    world::repair::{Blocked, KnownCall, Path, Renaming, Repairer, Runner, RunnerParts, Trace, repair, repeat_as},
 };
 use rand::RngExt;
 use std::sync::Arc;
@@ -17,8 +16,6 @@ const MAX_RUNS: u64 = 192;
 const MAX_HEAVY_CALLS: u64 = 32;
 /// The most steps that are solved together. Heuristic.
 pub(crate) const MAX_SOLVED: usize = 12;
-/// The nodes that the solver may evaluate for several calls. Heuristic.
-const WORK: usize = 24_000;
 
 pub(in crate::fuzzer) struct Chain<'a, 'b> {
     pub(crate) cx: &'a mut Context,
@@ -61,8 +58,8 @@ impl<'a, 'b> Chain<'a, 'b> {
         }
         let Context { session, generator, .. } = &*self.cx;
         let mut repairer = Repairer::new(&session.harness.world, generator, self.executor, self.state.snapshot.clone());
-        match repair(&mut repairer, call, &Path::default(), &[Field::Sender]) {
-            Ok((step, _)) => step.call.clone(),
+        match repair(&mut repairer, call.clone(), &Path::default(), &[Field::Sender]) {
+            Ok(point) => point.last_step().map_or(call, |step| step.call.clone()),
             Err(blocked) => blocked.call,
         }
     }
@@ -82,23 +79,7 @@ impl<'a, 'b> Chain<'a, 'b> {
     /// Repeats a step. Returns whether it succeeded.
     pub(crate) fn repeat(&mut self, step: &KnownCall) -> bool {
         let call = self.call_of(step);
-        self.repeat_as(step, call, &step.path, &[])
-    }
-
-    /// Makes a call in the place of a step, so that later steps refer to its results.
-    pub(crate) fn repeat_as(&mut self, step: &KnownCall, call: Transaction, path: &Path, pinned: &[Field]) -> bool {
-        let succeeded = self.call(call, path, pinned).is_ok();
-        if succeeded {
-            self.stand_for(step);
-        }
-        succeeded
-    }
-
-    /// Lets the results of the last call stand for those of `step`.
-    pub(crate) fn stand_for(&mut self, step: &KnownCall) {
-        if let Some(last) = self.state.last_step.as_ref().filter(|last| last.call.call == step.call.call) {
-            self.renaming.learn(step, last, &self.cx.generator, &self.cx.guards);
-        }
+        repeat_as(self, step, call, &step.path, &[])
     }
 
     /// Repeats steps, and leaves out those that cannot be repaired.
@@ -132,50 +113,6 @@ impl<'a, 'b> Chain<'a, 'b> {
         self.cx.guards.learn_keys(call.call, &trace);
         Some(trace)
     }
-
-    /// Solves for a goal of the next call together with the last `count` steps, and repeats those with their new words.
-    /// Returns the solved call.
-    pub(crate) fn solve_with_earlier(&mut self, count: usize, next: &Transaction, goal: Goal) -> Option<Transaction> {
-        let steps = self.state.steps();
-        let steps = &steps[steps.len().saturating_sub(count)..];
-        let mut calls = Vec::from_iter(steps.iter().map(|(_, step)| &step.call).chain([next]).cloned());
-        let (mut trace, end) = (Trace::with_state(), self.state.clone());
-        for (index, (state, call)) in steps.iter().map(|(before, _)| before).chain([&end]).zip(&calls).enumerate() {
-            if !self.cx.session.techniques.prediction || !self.pay_for_trace() {
-                return None;
-            }
-            trace.run(
-                self.cx.session.harness.scope(),
-                self.executor,
-                &state.snapshot,
-                Action::Call(call),
-                Some((index, call)),
-            );
-        }
-        trace.prepare(goal);
-        let Context { generator, rng, .. } = &mut *self.cx;
-        if !trace.solve(goal, &mut calls, generator, rng, WORK)
-            && !trace.approach(goal, &mut calls, generator, rng, WORK)
-        {
-            return None;
-        }
-        let solved = calls.pop()?;
-        let mut changed = steps.iter().zip(calls).skip_while(|((_, step), call)| step.call == *call).peekable();
-        self.state = changed.peek().map_or(end, |((before, _), _)| before.clone());
-        for ((_, step), call) in changed {
-            self.repeat_as(step, self.with_new_hashes(call), &step.path, &[]);
-        }
-        Some(self.with_new_hashes(solved))
-    }
-
-    /// The solver takes hashed ids for constants, but they change with the words that it has set.
-    fn with_new_hashes(&self, mut solved: Transaction) -> Transaction {
-        let renamed = self.renaming.apply(&solved, &self.cx.generator, &self.cx.guards);
-        solved.replace_words(&self.cx.generator.calls, |field, word| {
-            renamed.word(field).filter(|_| word.bit_len() > 200)
-        });
-        solved
-    }
 }
 
 impl Runner for Chain<'_, '_> {
@@ -194,6 +131,14 @@ impl Runner for Chain<'_, '_> {
 
     fn go_to(&mut self, state: Arc<State>) {
         self.state = state;
+    }
+
+    fn steps(&self) -> Vec<(Arc<State>, Arc<KnownCall>)> {
+        self.state.steps()
+    }
+
+    fn solves_sequences(&self) -> bool {
+        self.cx.session.techniques.prediction
     }
 
     fn is_spent(&self) -> bool {
@@ -231,6 +176,7 @@ impl Runner for Chain<'_, '_> {
             generator,
             rng,
             guards,
+            renaming: &mut self.renaming,
             state,
             last_step,
         }

@@ -8,7 +8,7 @@ use alloy_primitives::U256;
 use bellwether_evm::evm::SlotAccess;
 use bellwether_world::{
     input::Transaction,
-    world::repair::{Goal, Path, Place, Renaming, with_preimage},
+    world::repair::{Goal, Path, Place, Renaming, solve_with_earlier, with_preimage},
 };
 
 impl Chain<'_, '_> {
@@ -74,7 +74,7 @@ impl Chain<'_, '_> {
         }
         let unsolved = std::mem::replace(&mut self.state, before);
         if let Some(solved) =
-            self.solve_with_earlier(count.clamp(1, MAX_SOLVED) - 1, &last.call, Goal::Store(place.slot, word))
+            solve_with_earlier(self, count.clamp(1, MAX_SOLVED) - 1, &last.call, Goal::Store(place.slot, word))
         {
             let _ = self.call(solved, &last.path, &[]);
         }

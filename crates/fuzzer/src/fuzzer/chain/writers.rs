@@ -8,7 +8,7 @@ use crate::fuzzer::{
 use alloy_primitives::U256;
 use bellwether_world::{
     input::{Field, Transaction},
-    world::repair::{Goal, Path, Place, Renaming, copy_keys},
+    world::repair::{Goal, Path, Place, Renaming, copy_keys, solve_with_earlier},
 };
 use rand::{RngExt, seq::IteratorRandom};
 
@@ -52,7 +52,7 @@ impl Chain<'_, '_> {
         }
         // Repair would lower an amount to what the sender has. With the amount pinned, the sender gets more first.
         if depth > 0 && self.cx.rng.random_ratio(1, 4) {
-            pinned.extend(self.argument_fields(&call));
+            pinned.extend(call.argument_fields(&self.cx.generator.calls));
         }
         let succeeded =
             self.achieve(call, &writer.step.path, &pinned, depth) || depth > 0 && self.repeat_with_causes(writer);
@@ -66,18 +66,14 @@ impl Chain<'_, '_> {
         succeeded && has_written(self)
     }
 
-    pub(super) fn argument_fields(&self, call: &Transaction) -> Vec<Field> {
-        let fields = call.words(&self.cx.generator.calls).into_iter().map(|(field, _)| field);
-        fields.filter(|field| matches!(field, Field::Argument { .. })).collect()
-    }
-
     /// Solves the last steps together, so that the very last one stays on a path that it has left.
     fn steer_last_step(&mut self, path: &Path) -> Option<()> {
         let (before, last) = self.state.own_step()?;
         let goal = Goal::Edge(path.missed_by(&last.path).choose(&mut self.cx.rng)?);
         let after = std::mem::replace(&mut self.state, before);
         let count = self.cx.rng.random_range(1..=MAX_SOLVED);
-        if self.solve_with_earlier(count, &last.call, goal).is_none_or(|solved| self.call(solved, path, &[]).is_err()) {
+        if solve_with_earlier(self, count, &last.call, goal).is_none_or(|solved| self.call(solved, path, &[]).is_err())
+        {
             self.state = after;
         }
         Some(())

@@ -13,7 +13,7 @@ use bellwether_evm::evm::Executor;
 use bellwether_search::corpus::State;
 use bellwether_world::{
     input::{Field, Transaction},
-    world::repair::{Goal, Path, Place, Renaming, Variable, with_solved_length},
+    world::repair::{Goal, Path, Place, Renaming, Variable, solve_with_earlier, with_solved_length},
 };
 use rand::RngExt;
 
@@ -341,7 +341,7 @@ impl Approach<'_, '_> {
     fn solve(&mut self) {
         let count = self.chain.cx.rng.random_range(1..=MAX_SOLVED);
         if self.is_open()
-            && let Some(solved) = self.chain.solve_with_earlier(count, &self.miss.call, self.aim.goal())
+            && let Some(solved) = solve_with_earlier(&mut self.chain, count, &self.miss.call, self.aim.goal())
         {
             self.measure(solved);
         }
@@ -359,7 +359,7 @@ impl Approach<'_, '_> {
         // The new state may allow a larger amount.
         if self.compares_arguments
             && self.is_open()
-            && let Some(solved) = self.chain.solve_with_earlier(0, &call, self.aim.goal())
+            && let Some(solved) = solve_with_earlier(&mut self.chain, 0, &call, self.aim.goal())
         {
             self.measure(solved);
         }

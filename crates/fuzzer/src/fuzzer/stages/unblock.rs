@@ -7,7 +7,7 @@ use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::Executor;
 use bellwether_world::{
     input::{CallId, CallRules, EnvStep, Field, InstanceId, Transaction},
-    world::repair::{Blocked, Goal, Path, Place, Runner, unblock, with_instance},
+    world::repair::{Blocked, Goal, Guesses, Path, Place, Runner, with_instance},
 };
 use rand::{RngExt, seq::IndexedMutRandom};
 
@@ -141,7 +141,7 @@ fn attempt(chain: &mut Chain<'_, '_>, function: CallId) -> Option<Box<Blocked>> 
         3 if blocked.keys.contains(&Field::Sender) => through_another_function(chain, &call),
         // A proposal can be executed only if its own call succeeds.
         3 => chain.replace_forwarded_call(&call, call.sender, &[]),
-        4 | 5 => unblock(chain, &call, &[], GUESSED_DEPTH).ok(),
+        4 | 5 => Guesses::unblock(chain, &call, &[], GUESSED_DEPTH).ok(),
         _ => None,
     };
     if tried.is_none() {
@@ -220,7 +220,7 @@ fn through_another_function(chain: &mut Chain<'_, '_>, call: &Transaction) -> Op
 fn with_an_instance(chain: &mut Chain<'_, '_>, call: &Transaction, blocked: &Blocked) -> Option<()> {
     let (call, field) = with_instance(chain.parts(), call, blocked.codeless?)?;
     let pinned = [field];
-    if unblock(chain, &call, &pinned, GUESSED_DEPTH).is_err() {
+    if Guesses::unblock(chain, &call, &pinned, GUESSED_DEPTH).is_err() {
         chain.achieve(call, &Path::default(), &pinned, DEPTH);
     }
     Some(())

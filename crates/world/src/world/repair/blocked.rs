@@ -27,6 +27,8 @@ pub struct Blocked {
     pub operands: Vec<U256>,
     /// The number of branches of its run.
     pub length: u64,
+    /// The number of its storage reads and writes.
+    accesses: usize,
     /// The last account without code that it called.
     pub codeless: Option<Address>,
     /// The places with an account that may have to be a contract, such as the implementation of a clone.
@@ -48,6 +50,7 @@ impl Blocked {
             distance: U256::MAX,
             operands: Vec::new(),
             length: 0,
+            accesses: 0,
             codeless: None,
             stored_accounts: Vec::new(),
             places: Vec::new(),
@@ -58,11 +61,22 @@ impl Blocked {
 
     /// Whether it came nearer to passing the same guard, or got to a later one.
     pub fn is_further_than(&self, other: &Self) -> bool {
-        if self.guard == other.guard { self.distance < other.distance } else { self.length > other.length }
+        if self.guard == other.guard { self.distance < other.distance } else { self.progress() > other.progress() }
+    }
+
+    /// Whether it came an eighth nearer to passing the same guard.
+    pub(super) fn is_much_nearer_than(&self, other: &Self) -> bool {
+        self.guard == other.guard && self.distance < other.distance - (other.distance >> 3_usize)
+    }
+
+    /// Building a revert's message can take more branches than the code after the check, so storage counts first.
+    pub(super) fn progress(&self) -> (usize, u64) {
+        (self.accesses, self.length)
     }
 
     pub(super) fn describe(&mut self, obstacles: &[Obstacle], observation: &Observation, state: &Snapshot) {
         self.length = observation.length;
+        self.accesses = observation.reads.len() + observation.writes.len();
         self.codeless = observation.codeless.last().copied();
         self.guard = obstacles.first().map(|obstacle| obstacle.id);
         let branch = obstacles.first().and_then(|obstacle| obstacle.branch);

@@ -1,19 +1,20 @@
 //! An [`Enabler`] is a call that may change the storage behind a guard: it grants a role, lists a token, or sets a mock's
 //! answer. Enablers are guessed from the ABI, so they need no earlier success of the function.
 
-use super::{blocked::Blocked, place::Place, runner::RunnerParts};
+use super::{blocked::Blocked, guard::Guards, place::Place, runner::RunnerParts};
 use crate::{
-    input::{CallId, Field, FunctionKind, Generator, Origin, Position, Transaction, Type},
+    input::{CallId, CallTable, Field, FunctionKind, Generator, Origin, Position, Transaction, Type},
     world::environment::World,
 };
 use alloy_primitives::{Address, U256};
-use rand::seq::SliceRandom;
+use rand::{Rng, RngExt, seq::SliceRandom};
 
 /// A function is always tried while it changes the variable at least once in this many tries. Heuristic.
 const PATIENCE: u32 = 4;
 /// The most places of a blocked call for which enablers are guessed. Heuristic.
 const MAX_PLACES: usize = 3;
 
+#[derive(Debug)]
 pub(super) struct Enabler {
     pub(super) call: Transaction,
     /// The fields that pass the keys of `place`, or the account that it should hold.
@@ -27,29 +28,76 @@ pub(super) fn guess(parts: RunnerParts<'_>, blocked: &Blocked) -> Vec<Enabler> {
     let places = if blocked.places.is_empty() { &blocked.last_reads } else { &blocked.places };
     let mut enablers = Vec::new();
     for place in blocked.stored_accounts.iter().chain(places.iter().take(MAX_PLACES)) {
-        let Some(target) = scope.calls.at(place.slot.address) else { continue };
-        let mut functions = scope.calls.state_changing().to_vec();
-        functions.retain(|function| {
-            function.target == target
-                && *function != blocked.call.call
-                && scope.calls.property(*function).is_none()
-                && scope.calls.function(*function).kind == FunctionKind::Function
-        });
-        functions.shuffle(rng);
-        let score =
-            |function: &CallId| guards.guessed_writers.get(&(*function, place.variable)).copied().unwrap_or_default();
-        functions.retain(|function| score(function).is_worth_trying(PATIENCE, rng));
-        functions.sort_by_key(|function| score(function).cost());
-
-        let word_lists = match scope.calls.instance(target).origin {
-            Origin::StandIn => answers(blocked, place.value_in(state)),
-            _ => words_to_pass(generator, blocked, place, place.value_in(state)),
+        let is_of_stand_in =
+            scope.calls.at(place.slot.address).is_some_and(|id| scope.calls.instance(id).origin == Origin::StandIn);
+        let word_lists = if is_of_stand_in {
+            answers(blocked, place.value_in(state))
+        } else {
+            words_to_pass(generator, blocked, place, place.value_in(state))
         };
-        for function in functions {
-            enablers.extend(word_lists.iter().filter_map(|words| Enabler::passing(generator, function, words, place)));
+        for function in likely_writers(scope.calls, guards, place, rng) {
+            if function == blocked.call.call {
+                continue;
+            }
+            let known = guards.writers.get(&function).filter(|writer| writer.variables.contains(&place.variable));
+            let call =
+                known.map_or_else(|| generator.ordinary_call(function, World::owner()), |writer| writer.call.clone());
+            let count = enablers.len();
+            enablers
+                .extend(word_lists.iter().filter_map(|words| Enabler::passing(generator, call.clone(), words, place)));
+            // It may compute the key itself.
+            if known.is_some() && enablers.len() == count {
+                enablers.push(Enabler { call, pinned: Vec::new(), place: place.clone() });
+            }
         }
     }
     enablers
+}
+
+/// The enablers that pass an account, with or without the other keys of what a blocked call read.
+pub(super) fn naming(parts: RunnerParts<'_>, blocked: &Blocked, account: Address) -> Vec<Enabler> {
+    let RunnerParts { generator, guards, rng, .. } = parts;
+    let word = account.into_word().into();
+    let mut enablers: Vec<Enabler> = Vec::new();
+    for place in blocked.places.iter().take(MAX_PLACES).chain(&blocked.last_reads) {
+        let mut with_keys = place.keys.clone();
+        if !with_keys.contains(&word) {
+            with_keys.push(word);
+        }
+        for function in likely_writers(&generator.calls, guards, place, rng) {
+            for words in [&with_keys[..], &[word]] {
+                let call = generator.ordinary_call(function, World::owner());
+                let enabler = Enabler::passing(generator, call, words, place);
+                enablers.extend(enabler.filter(|new| enablers.iter().all(|known| known.call != new.call)));
+            }
+        }
+    }
+    enablers
+}
+
+/// The functions that have written a place's variable, and then the others of its contract.
+fn likely_writers(calls: &CallTable, guards: &Guards, place: &Place, rng: &mut impl Rng) -> Vec<CallId> {
+    let mut ranked = Vec::new();
+    for &function in calls.state_changing() {
+        if calls.property(function).is_some()
+            || calls.function(function).kind != FunctionKind::Function
+            || guards.excluded.contains(&function)
+        {
+            continue;
+        }
+        let known = guards.writers.get(&function);
+        let has_written = known.is_some_and(|writer| writer.variables.contains(&place.variable));
+        let is_of_contract = calls.instance(function.target).address == place.slot.address;
+        // With other arguments, a known function may write other variables.
+        let may_write = has_written || is_of_contract && (known.is_none() || rng.random_ratio(1, 8));
+        let score = guards.guessed_writers.get(&(function, place.variable)).copied().unwrap_or_default();
+        if may_write && score.is_worth_trying(PATIENCE, rng) {
+            ranked.push((function, (!has_written, score.cost())));
+        }
+    }
+    ranked.shuffle(rng);
+    ranked.sort_by_key(|(_, rank)| *rank);
+    ranked.into_iter().map(|(function, _)| function).collect()
 }
 
 /// A mock may have to return its default, or the word that its answer was compared with.
@@ -83,10 +131,9 @@ fn is_account(generator: &Generator, word: U256) -> bool {
 }
 
 impl Enabler {
-    /// The deployer's call with each word in a parameter of its type. An account that fits none becomes the sender.
-    fn passing(generator: &Generator, function: CallId, words: &[U256], place: &Place) -> Option<Self> {
-        let inputs = &generator.calls.function(function).inputs;
-        let mut call = generator.ordinary_call(function, World::owner());
+    /// The call with each word in a parameter of its type. An account that fits none becomes the sender.
+    fn passing(generator: &Generator, mut call: Transaction, words: &[U256], place: &Place) -> Option<Self> {
+        let inputs = &generator.calls.function(call.call).inputs;
         let mut pinned = Vec::new();
         for word in words.iter().rev().copied() {
             let is_account = is_account(generator, word);

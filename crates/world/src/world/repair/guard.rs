@@ -5,9 +5,10 @@ use super::{
     place::Variable,
     score::Score,
     setup_writes::SetupWrites,
+    step::KnownCall,
     trace::{Comparison, Trace},
 };
-use crate::input::{CallId, Field};
+use crate::input::{CallId, Field, Transaction};
 use alloy_primitives::map::HashMap;
 use bellwether_evm::evm::{Branch, Edge, spread};
 use rand::Rng;
@@ -89,7 +90,18 @@ pub struct Guards {
     dates: HashMap<CallId, BTreeSet<Field>>,
     /// How often a guessed call of a function has changed a variable.
     pub(super) guessed_writers: HashMap<(CallId, Variable), Score>,
+    /// The functions that have had an effect with ordinary arguments.
+    pub(super) writers: HashMap<CallId, Writer>,
+    /// The functions that are never guessed as enablers.
+    pub(crate) excluded: BTreeSet<CallId>,
     pub setup: SetupWrites,
+}
+
+/// A successful call of a function, and the variables that the function is known to write.
+#[derive(Debug, Clone)]
+pub(super) struct Writer {
+    pub(super) call: Transaction,
+    pub(super) variables: BTreeSet<Variable>,
 }
 
 impl GuardId {
@@ -133,6 +145,16 @@ impl Guards {
         score.count_try();
         if has_passed {
             score.count_pass();
+        }
+    }
+
+    /// Remembers what a function writes, so that it is guessed first for those variables, and seldom for others.
+    pub(crate) fn learn_writer(&mut self, step: &KnownCall) {
+        let mut variables = step.writes.iter().chain(&step.idle_writes).map(|place| place.variable).peekable();
+        if variables.peek().is_some() {
+            let writer = self.writers.entry(step.call.call);
+            let writer = writer.or_insert_with(|| Writer { call: step.call.clone(), variables: BTreeSet::new() });
+            writer.variables.extend(variables);
         }
     }
 

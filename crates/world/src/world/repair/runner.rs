@@ -1,6 +1,6 @@
 //! A [`Runner`] runs the variants of a call that repair tries, at the end of a sequence. The fuzzer's shows them to the oracles.
 
-use super::{guard::Guards, step::KnownCall};
+use super::{guard::Guards, renaming::Renaming, step::KnownCall};
 use crate::{
     input::{Generator, Transaction},
     world::action::Scope,
@@ -25,6 +25,9 @@ pub trait Runner {
 
     fn go_to(&mut self, position: Self::Position);
 
+    /// The steps so far, each with the position before it.
+    fn steps(&self) -> Vec<(Self::Position, Arc<KnownCall>)>;
+
     /// Whether ordinary numbers are tried before the bound of a guard. A setup with the highest allowed fee is unrealistic.
     fn prefers_ordinary_numbers(&self) -> bool {
         false
@@ -42,6 +45,11 @@ pub trait Runner {
     fn tries_fixes(&self) -> bool {
         true
     }
+
+    /// Whether several calls may be solved together. Only an ablation says no.
+    fn solves_sequences(&self) -> bool {
+        true
+    }
 }
 
 /// What a [`Runner`] lends to repair.
@@ -51,6 +59,7 @@ pub struct RunnerParts<'a> {
     pub generator: &'a Generator,
     pub rng: &'a mut ChaCha8Rng,
     pub guards: &'a mut Guards,
+    pub renaming: &'a mut Renaming,
     /// The state on which the call runs, and the last step before it.
     pub state: &'a Snapshot,
     pub last_step: Option<&'a Arc<KnownCall>>,

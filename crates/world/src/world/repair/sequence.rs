@@ -1,6 +1,6 @@
 //! Removes or replaces one call of a sequence, and repairs the later ones.
 
-use super::{operation::repair, path::Path, renaming::Renaming, repairer::Repairer, runner::Runner, step::KnownCall};
+use super::{joint::repeat_as, path::Path, repairer::Repairer, runner::Runner, step::KnownCall};
 use crate::input::Transaction;
 use std::sync::Arc;
 
@@ -18,34 +18,29 @@ impl Repairer<'_> {
         let start = self.position();
         let originals: Vec<_> = calls[index..].iter().map(|call| self.make(call)).collect::<Option<_>>()?;
         self.go_to(start);
-        let mut repaired = calls[..index].to_vec();
-        let mut renaming = Renaming::default();
         for (at, (original, path)) in originals.iter().enumerate().skip(usize::from(replacement.is_none())) {
-            let renamed = || renaming.call_of(original, self.state.moment().timestamp, self.generator, &self.guards);
-            let call = replacement.take().unwrap_or_else(renamed);
-            match repair(self, call, path, &[]) {
-                Ok((step, state)) => {
-                    renaming.learn(original, &step, self.generator, &self.guards);
-                    repaired.push(step.call.clone());
-                    self.append((step, state));
-                }
-                Err(_) if at + 1 == originals.len() => return None,
-                Err(_) => {}
+            let now = self.point.state.moment().timestamp;
+            let call = replacement
+                .take()
+                .unwrap_or_else(|| self.renaming.call_of(original, now, self.generator, &self.guards));
+            if !repeat_as(self, original, call, path, &[]) && at + 1 == originals.len() {
+                return None;
             }
         }
-        Some(repaired)
+        Some(self.calls())
     }
 
     /// Makes a call as it is. The path of one that reverts ends at its last branch in the source.
     fn make(&mut self, call: &Transaction) -> Option<(Arc<KnownCall>, Path)> {
-        let (succeeded, (step, state)) = self.run(call)?;
+        let (succeeded, point) = self.run(call)?;
+        let step = point.last_step()?.clone();
         let branches = &self.executor.observation().branches;
         let path = if !succeeded && let Some(end) = branches.iter().rposition(|branch| branch.in_source) {
             Path::up_to(branches, end)
         } else {
             step.path.clone()
         };
-        self.append((step.clone(), state));
+        self.append(point);
         Some((step, path))
     }
 }

@@ -5,7 +5,7 @@ use super::{
     path::Path,
     place::{Place, Variable, slot_hash},
 };
-use crate::input::Transaction;
+use crate::input::{EnvStep, Transaction};
 use alloy_primitives::{Address, U256, map::HashSet};
 use bellwether_evm::evm::{
     CallTarget, Executor, FailureKind, Observation, Outcome, SlotAccess, Snapshot, formula::BALANCE_SLOT,
@@ -82,7 +82,6 @@ impl KnownCall {
         }
         Self {
             call,
-
             previous,
             timestamp: after.moment().timestamp,
             path: Path::of(&observation.branches),
@@ -100,12 +99,19 @@ impl KnownCall {
 
     /// The earlier steps whose writes this one depends on, directly or not, in order.
     pub fn causes(self: &Arc<Self>) -> Vec<Arc<Self>> {
-        causes(self.history().skip(1), self.reads.to_vec())
+        causes(self.history().skip(1), self.reads.to_vec(), |_| false)
     }
 
-    /// The same for a call after this step, which read these slots.
+    /// Its call, after those of the earlier steps that it depends on, that pay ether or that wait.
+    pub fn sequence(self: &Arc<Self>) -> Vec<Transaction> {
+        let is_needed = |step: &Self| !step.call.value.is_zero() || step.call.env != EnvStep::default();
+        let earlier = causes(self.history().skip(1), self.reads.to_vec(), is_needed);
+        earlier.iter().chain([self]).map(|step| step.call.clone()).collect()
+    }
+
+    /// The causes of a call after this step, which read these slots.
     pub fn causes_of(self: &Arc<Self>, reads: &[SlotAccess]) -> Vec<Arc<Self>> {
-        causes(self.history(), reads.iter().take(MAX_READS).map(|read| slot_hash(*read)).collect())
+        causes(self.history(), reads.iter().take(MAX_READS).map(|read| slot_hash(*read)).collect(), |_| false)
     }
 
     /// The words that it returned, logged or used as keys.
@@ -158,10 +164,14 @@ fn has_paid_zero(observation: &Observation, payer: Address) -> bool {
     observation.failures.iter().any(|event| matches!(event.kind, FailureKind::CallOut { account, pays: false, speaks: false, .. } if account == payer))
 }
 
-fn causes<'a>(history: impl Iterator<Item = &'a Arc<KnownCall>>, reads: Vec<u64>) -> Vec<Arc<KnownCall>> {
+fn causes<'a>(
+    history: impl Iterator<Item = &'a Arc<KnownCall>>,
+    reads: Vec<u64>,
+    is_needed: fn(&KnownCall) -> bool,
+) -> Vec<Arc<KnownCall>> {
     let (mut needed, mut causes) = (HashSet::<u64>::from_iter(reads), Vec::new());
     for earlier in history {
-        if earlier.writes.iter().any(|place| needed.contains(&slot_hash(place.slot))) {
+        if is_needed(earlier) || earlier.writes.iter().any(|place| needed.contains(&slot_hash(place.slot))) {
             needed.extend(&earlier.reads);
             causes.push(earlier.clone());
         }

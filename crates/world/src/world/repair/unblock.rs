@@ -1,41 +1,57 @@
-//! To [`unblock`] a call is to repair it, after the enablers that its guards need. An enabler may be blocked in turn.
+//! To [`unblock`] a call is to repair it, after calls that change the storage behind its guards. Those enablers may be
+//! blocked in turn (demand-driven sequences, HARVEY §V).
 
 use super::{
     blocked::Blocked,
-    enablers::{self, Enabler},
+    joint::solve_with_earlier,
     operation::repair,
     path::Path,
     runner::{Runner, RunnerParts},
+    trace::Goal,
 };
-use crate::input::{Choice, Field, Transaction, Type};
-use alloy_primitives::U256;
+use crate::input::{Choice, EnvStep, Field, Transaction, Type};
+use alloy_primitives::{Address, U256};
+use rand::{RngExt, seq::IteratorRandom};
 use std::sync::Arc;
 
 /// The most enablers before one call, apart from those that they need. Heuristic.
 const MAX_ENABLERS: usize = 8;
-/// The calls of one function that may leave a place as it was, before its other arguments are skipped. Heuristic.
-const MAX_MISSES: usize = 2;
+/// The most enablers that are solved together with the call. Heuristic.
+const MAX_SOLVED: usize = 3;
 
-/// Appends a call after its enablers, which are nested at most `depth` deep.
+/// A call that should get through.
+#[derive(Debug, Clone, Copy)]
+pub struct Request<'a> {
+    pub call: &'a Transaction,
+    pub path: &'a Path,
+    /// The fields that repair must keep.
+    pub pinned: &'a [Field],
+    /// How deep enablers may be nested. With zero, the call gets none.
+    pub depth: u32,
+}
+
+/// Where the enablers of one request come from: the fuzzer's corpus, or [`Guesses`](super::Guesses).
+pub trait EnablerSource<R>: Default {
+    /// Appends the next enabler, and returns the call to try after it. `None` if there is none left.
+    fn append_next(&mut self, runner: &mut R, blocked: &Blocked, request: Request<'_>) -> Option<Transaction>;
+
+    /// Learns whether the last enabler has brought the call further.
+    fn record(&mut self, runner: &mut R, has_helped: bool);
+
+    /// Whether the last enabler stays, although the call is blocked `again`.
+    fn keeps(&mut self, runner: &mut R, blocked: &Blocked, again: &Blocked) -> bool;
+}
+
+/// Appends a call after the enablers that it needs.
 ///
 /// # Errors
 ///
 /// If the call stays blocked. The sequence is then as it was.
-pub fn unblock<R: Runner>(
-    runner: &mut R,
-    call: &Transaction,
-    pinned: &[Field],
-    depth: u32,
-) -> Result<(), Box<Blocked>> {
+pub fn unblock<S: EnablerSource<R>, R: Runner>(runner: &mut R, request: Request<'_>) -> Result<(), Box<Blocked>> {
     let start = runner.position();
-    let mut result = append_with_effect(runner, call, &Path::default(), pinned);
-    for _ in 0..MAX_ENABLERS {
-        let Err(blocked) = &mut result else { break };
-        // The wait that it has gained so far may be wrong after an enabler.
-        blocked.call.env = call.env;
-        // Enablers that need no others come first.
-        let Some(further) = (0..depth).find_map(|nesting| pass_guard(runner, blocked, pinned, nesting)) else { break };
-        result = further;
+    let mut result = append_with_effect(runner, request.call, request.path, request.pinned);
+    if request.depth > 0 {
+        result = result.or_else(|blocked| enable::<S, R>(runner, blocked, request));
     }
     if result.is_err() {
         runner.go_to(start);
@@ -43,51 +59,94 @@ pub fn unblock<R: Runner>(
     result
 }
 
-/// Appends an enabler after which the call gets further, and returns the call's new result.
-fn pass_guard<R: Runner>(
+fn enable<S: EnablerSource<R>, R: Runner>(
     runner: &mut R,
-    blocked: &Blocked,
-    pinned: &[Field],
-    depth: u32,
-) -> Option<Result<(), Box<Blocked>>> {
-    let start = runner.position();
-    let mut useless = Vec::new();
-    for enabler in enablers::guess(runner.parts(), blocked) {
-        let writer = (enabler.call.call, enabler.place.slot);
-        if useless.iter().filter(|known| **known == writer).count() == MAX_MISSES {
-            continue;
+    mut blocked: Box<Blocked>,
+    request: Request<'_>,
+) -> Result<(), Box<Blocked>> {
+    let mut source = S::default();
+    let start_length = runner.steps().len();
+    let mut solved_enablers = Vec::new();
+    let mut has_come_nearer = false;
+    let mut kept = 0;
+    while kept < MAX_ENABLERS && !runner.is_spent() {
+        // The wait that it has gained so far may be wrong after an enabler.
+        blocked.call.env = request.call.env;
+        if with_other_sender::<S, R>(runner, &blocked, request) {
+            return Ok(());
         }
-        if changes_place(runner, &enabler, depth)? {
-            match append_with_effect(runner, &blocked.call, &Path::default(), pinned) {
-                Err(again) if again.length <= blocked.length => {}
-                further => return Some(further),
-            }
+
+        let before = runner.position();
+        let next = if has_come_nearer && repeat_last_step::<S, R>(runner, request.depth - 1) {
+            Some(blocked.call.clone())
         } else {
-            useless.push(writer);
+            source.append_next(runner, &blocked, request)
+        };
+        let Some(call) = next else { break };
+        let result = append_with_effect(runner, &call, request.path, request.pinned);
+        source.record(runner, result.as_ref().err().is_none_or(|again| again.is_further_than(&blocked)));
+        let Err(mut again) = result else { return Ok(()) };
+
+        let enabler = runner.parts().last_step.map(|step| step.call.call);
+        if again.guard == blocked.guard && !solved_enablers.contains(&enabler) {
+            solved_enablers.push(enabler);
+            let count = runner.steps().len().saturating_sub(start_length).min(MAX_SOLVED);
+            if let Some(solved) = solve_with_earlier(runner, count, &again.call, Goal::LastCheck) {
+                match append_with_effect(runner, &solved, request.path, request.pinned) {
+                    Ok(()) => return Ok(()),
+                    Err(still) => again = still,
+                }
+            }
         }
-        runner.go_to(start.clone());
+
+        has_come_nearer = false;
+        if source.keeps(runner, &blocked, &again) {
+            has_come_nearer = again.is_much_nearer_than(&blocked);
+            blocked = again;
+            kept += 1;
+        } else {
+            runner.go_to(before);
+        }
     }
-    None
+    Err(blocked)
 }
 
-/// Appends an enabler, and returns whether it has changed its place. `None` once the budget is spent.
-fn changes_place(runner: &mut impl Runner, enabler: &Enabler, depth: u32) -> Option<bool> {
-    if runner.is_spent() {
-        return None;
+/// The sender may have used up its turn, and another one may first need a role or a balance.
+fn with_other_sender<S: EnablerSource<R>, R: Runner>(runner: &mut R, blocked: &Blocked, request: Request<'_>) -> bool {
+    let RunnerParts { state, rng, .. } = runner.parts();
+    let is_used_up = blocked.keys.contains(&Field::Sender)
+        && blocked.places.first().is_some_and(|place| !place.value_in(state).is_zero());
+    if !is_used_up || request.pinned.contains(&Field::Sender) || rng.random() {
+        return false;
     }
-    let before = enabler.place.value_in(runner.parts().state);
-    let succeeded = unblock(runner, &enabler.call, &enabler.pinned, depth).is_ok();
-    let RunnerParts { guards, state, .. } = runner.parts();
-    let has_changed = enabler.place.value_in(state) != before;
-    let score = guards.guessed_writers.entry((enabler.call.call, enabler.place.variable)).or_default();
-    score.count_try();
-    if has_changed {
-        score.count_pass();
-    } else if succeeded {
-        // This says more than a revert.
-        score.count_try();
+    let Some(sender) = other_sender(runner.parts(), &blocked.call) else { return false };
+    let call = &Transaction { sender, ..blocked.call.clone() };
+    let pinned = &[request.pinned, &blocked.keys].concat();
+    unblock::<S, R>(runner, Request { call, path: &Path::default(), pinned, ..request }).is_ok()
+}
+
+/// Repeats the last step with the same arguments, if need be from another account, as a quorum takes.
+fn repeat_last_step<S: EnablerSource<R>, R: Runner>(runner: &mut R, depth: u32) -> bool {
+    let Some(step) = runner.parts().last_step.cloned() else { return false };
+    let call = Transaction { env: EnvStep::default(), ..step.call.clone() };
+    let mut pinned = call.argument_fields(runner.parts().scope.calls);
+    let Err(blocked) = append_with_effect(runner, &call, &step.path, &pinned) else { return true };
+    if !blocked.keys.contains(&Field::Sender) {
+        return false;
     }
-    Some(has_changed)
+    let Some(sender) = other_sender(runner.parts(), &call) else { return false };
+    pinned.push(Field::Sender);
+    let call = &Transaction { sender, ..call };
+    unblock::<S, R>(runner, Request { call, path: &Path::default(), pinned: &pinned, depth }).is_ok()
+}
+
+/// Another sender for a call, if possible one that has not called its function lately.
+fn other_sender(parts: RunnerParts<'_>, call: &Transaction) -> Option<Address> {
+    let RunnerParts { generator, rng, last_step, .. } = parts;
+    let recent = last_step.iter().flat_map(|last| last.history()).take(MAX_ENABLERS);
+    let used = Vec::from_iter(recent.filter(|step| step.call.call == call.call).map(|step| step.call.sender));
+    let others = generator.senders.iter().copied().filter(|sender| *sender != call.sender);
+    others.clone().filter(|sender| !used.contains(sender)).choose(rng).or_else(|| others.choose(rng))
 }
 
 /// Repairs a call and appends it.
@@ -96,7 +155,7 @@ fn changes_place(runner: &mut impl Runner, enabler: &Enabler, depth: u32) -> Opt
 ///
 /// If it is blocked. Repair gets past a missing balance or a full cap with an amount of zero, and then nothing happens.
 /// Such a call counts as blocked at that guard.
-pub fn append_with_effect(
+fn append_with_effect(
     runner: &mut impl Runner,
     call: &Transaction,
     path: &Path,
