@@ -5,11 +5,14 @@ use crate::support::{
     forge::forge_test,
     sandbox::Sandbox,
     search::{assert_rate, search_until},
+    sequences,
 };
-use bellwether_diff::{DiffReport, Version};
+use bellwether_diff::{Diff, DiffReport, DiffSearch, Version};
 use bellwether_finding::{Verified, VerifyError};
 use bellwether_fuzzer::{Event, Options};
 use bellwether_source::compile::Compiler;
+use bellwether_world::input::Generator;
+use std::sync::Arc;
 
 const BANK: &str = "pragma solidity ^0.8.20;
 contract Bank {
@@ -109,6 +112,26 @@ fn a_removed_condition_is_solved_on_the_baseline() {
     let (_, report) = diff_in("", &guarded, &[("require(to * 5 + 1 != 777_776, 'odd');", "")]);
     assert_eq!(report.changes[0].story.calls(", "), "setCap(155555)");
     assert_eq!(report.edits[0].summary, "behaviour changed: `setCap` now succeeds where it reverted with `\"odd\"`");
+}
+
+#[test]
+fn without_a_fuzzer_the_diff_gets_a_call_past_its_guards() {
+    let source = "pragma solidity ^0.8.20; contract A { mapping(address => bool) isListed; uint paid;
+        function list(address account) external { isListed[account] = true; }
+        function pay(address account) external { paid += 1; require(isListed[account]); } }";
+    let mut sandbox = Sandbox::new("//- foundry.toml\n");
+    let [before, after] = [source, &edited(source, &[("+= 1", "+= 2")])].map(|text| {
+        sandbox.write("src/A.sol", text);
+        sandbox.build()
+    });
+    let harness = Arc::new(sequences::harness(&after, "A"));
+    let diff = Arc::new(Diff::new((before, None), after, harness.programs.clone(), Box::new(|| ())));
+    let generator = Generator::new(harness.calls.clone(), harness.senders(), harness.senders());
+    let seeds = vec![sequences::parse(&harness, "pay(bob)")];
+    let mut search = DiffSearch::new(diff, harness.clone(), generator, 1, seeds);
+    search.run(&|| false);
+    let calls = search.found[0].transactions.iter().map(|call| harness.calls.function(call.call).name.as_str());
+    assert!(Vec::from_iter(calls).ends_with(&["list", "pay"]));
 }
 
 #[test]

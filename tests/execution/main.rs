@@ -9,6 +9,7 @@ mod hostile_contracts;
 mod instruments;
 mod mocks;
 mod operands;
+mod permissions;
 mod properties;
 mod refusals;
 mod setups;

@@ -13,7 +13,7 @@ use bellwether_world::{
 use std::{ops::ControlFlow, path::Path, sync::Arc};
 
 /// The contract `C` of a source, with its world.
-fn harness(source: &str) -> Harness {
+pub(crate) fn harness(source: &str) -> Harness {
     harness_in(Sandbox::single(source))
 }
 
@@ -25,7 +25,7 @@ fn harness_in(mut sandbox: Sandbox) -> Harness {
 }
 
 /// The instances of the world of `C`, one line each, itself first.
-fn world(source: &str) -> Vec<String> {
+pub(crate) fn world(source: &str) -> Vec<String> {
     harness(source).members().iter().map(ToString::to_string).collect()
 }
 
@@ -34,7 +34,7 @@ fn strings(items: &[&str]) -> Vec<String> {
 }
 
 /// The calls of its setup.
-fn calls(source: &str) -> Vec<String> {
+pub(crate) fn calls(source: &str) -> Vec<String> {
     told_setup_calls(&harness(source))
 }
 

@@ -8,7 +8,7 @@ mod matching;
 mod naming;
 mod stated;
 
-pub(super) use matching::interface;
+pub(super) use matching::{Choice, interface};
 pub(super) use naming::name;
 
 use super::{
@@ -20,13 +20,9 @@ use super::{
     wanted_type::{ANY_CONTRACT, IMPLEMENTATION, declared, exactly},
 };
 use crate::input::{BlockReads, CallTable, Fitting, Function, FunctionKind, Instance, InstanceId, Interface, Type};
-use alloy_json_abi::JsonAbi;
 use alloy_primitives::{Address, address};
-use bellwether_evm::code::{Kept, Programs, Stage};
-use bellwether_source::{
-    compile::{Build, ContractId, TRANSFERRED_TOKEN},
-    project::WorldConfig,
-};
+use bellwether_evm::code::{Kept, Stage};
+use bellwether_source::compile::{Build, ContractId, TRANSFERRED_TOKEN};
 use matching::{blueprint_of, can_be_given, candidates, counted, fits, interface_of, parameter_of_implementation};
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -38,19 +34,6 @@ use std::{
 const MAX_INSTANCES: usize = 48;
 /// The most contracts that the instances of a world are expected to create. Heuristic.
 const MAX_CREATED_KINDS: usize = 6;
-
-/// The inputs to dependency selection.
-#[derive(Clone, Copy)]
-pub(super) struct Choice<'a> {
-    pub(super) build: &'a Build,
-    pub(super) programs: &'a Arc<Programs>,
-    /// Contracts that could not be deployed.
-    pub(super) refused: &'a BTreeSet<ContractId>,
-    /// The functions called on untyped addresses, if such addresses are to be treated as contracts.
-    pub(super) asked: Option<&'a JsonAbi>,
-    /// The main contract and its world configuration.
-    pub(super) configured: (ContractId, &'a WorldConfig),
-}
 
 /// The most project contracts that are tried for an untyped address. Heuristic.
 const MAX_UNTYPED_CANDIDATES: usize = 2;

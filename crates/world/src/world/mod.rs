@@ -5,7 +5,6 @@ mod action;
 mod actors;
 pub(crate) mod assertions;
 pub mod attacker;
-mod attempts;
 mod blueprint;
 mod candidate_cache;
 mod clones;

@@ -2,7 +2,6 @@
 
 use super::{
     action::Action,
-    attempts::Attempts,
     blueprint::Blueprint,
     draft::Draft,
     environment::World,
@@ -29,11 +28,16 @@ pub(super) struct Permissions {
 
 impl Permissions {
     /// The plan's setup with one more permission that a blocked function lacks.
-    pub(super) fn next_setup(&mut self, plan: &Plan, programs: &Arc<Programs>, attempts: &Attempts) -> Option<Setup> {
+    pub(super) fn next_setup(
+        &mut self,
+        plan: &Plan,
+        programs: &Arc<Programs>,
+        blocked: &[(Transaction, Snapshot)],
+    ) -> Option<Setup> {
         let mut executor = plan.executor(programs);
         executor.set_detailed(true);
         let mut found = Vec::new();
-        for (call, state) in attempts.blocked() {
+        for (call, state) in blocked {
             plan.world.act(&mut executor, &plan.calls, Action::Call(call), state);
             found.extend(denials(executor.observation().calls.nodes(), plan).unwrap_or_default());
         }

@@ -4,7 +4,6 @@
 mod stored;
 
 use super::{
-    attempts::Attempts,
     candidate_cache::CandidateCache,
     configured_values::fixed_arguments,
     dependencies::{
@@ -190,7 +189,7 @@ impl Ranking<'_> {
         let permitted = best.plan.setup.clone();
         let grants = self.move_grants_to_setup(&mut best);
         let Candidate { picks, plan, drafted, mut rehearsal, .. } = best;
-        rehearsal.attempts = Attempts::default();
+        rehearsal.blocked = Vec::new();
         let (calls, creations) = (plan.calls.clone(), plan.world.creations.clone());
         Some((plan, Winner { picks, calls, creations, drafted, permitted, grants, rehearsal }))
     }
@@ -232,7 +231,7 @@ impl Ranking<'_> {
         let is_better = match extension {
             // A rehearsal may miss the way from a dependency's function to those of the main instance.
             Extension::Setters => {
-                let mut opened = after.attempts.effective.difference(&before.attempts.effective);
+                let mut opened = after.effective.difference(&before.effective);
                 let needed_wiring = |call: &CallId| {
                     best.plan.calls.is_used(call.target)
                         && calls.function(*call).inputs.iter().all(|input| input.ty.contract_types().is_empty())
@@ -245,7 +244,7 @@ impl Ranking<'_> {
             // Functions that only the factory may call lower the score, as they should. An instance that was deployed
             // before the main one cannot know its address.
             Extension::Factory(_) => {
-                after.attempts.effective.iter().any(|call| call.target == InstanceId::MAIN)
+                after.effective.iter().any(|call| call.target == InstanceId::MAIN)
                     && !steps.iter().any(|step| step.names(World::address(InstanceId::MAIN), calls))
             }
         };
@@ -259,7 +258,7 @@ impl Ranking<'_> {
         }
         let mut permissions = Permissions::default();
         for _ in 0..MAX_PERMISSIONS {
-            let Some(setup) = permissions.next_setup(plan, self.programs, &rehearsal.attempts) else { break };
+            let Some(setup) = permissions.next_setup(plan, self.programs, &rehearsal.blocked) else { break };
             if !self.is_allowed(plan, &setup) {
                 continue;
             }

@@ -4,16 +4,21 @@
 use super::{
     action::Action,
     actors::ACTORS,
-    attempts::{Attempts, fails_assertion},
     defaults::ORDINARY_AMOUNT,
     environment::World,
     plan::Plan,
-    repair::{Guesses, KnownCall, Point, Repairer, Runner, Work},
+    repair::{Attempts, Guesses, KnownCall, Point, Repairer, Runner, Work, fails_assertion},
 };
 use crate::input::{CallId, EnvStep, FunctionKind, InstanceId, Transaction};
 use alloy_primitives::Address;
-use bellwether_evm::{code::Programs, evm::Status};
-use std::{collections::BTreeMap, sync::Arc};
+use bellwether_evm::{
+    code::Programs,
+    evm::{Snapshot, Status},
+};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 /// The user, and the user's counterparty.
 const USER: Address = ACTORS[1].address;
@@ -59,7 +64,10 @@ pub(super) struct Rehearsal {
     pub(super) score: usize,
     /// The highest possible score.
     pub(super) full_score: usize,
-    pub(super) attempts: Attempts,
+    /// The functions that had an effect, also those of dependencies.
+    pub(super) effective: BTreeSet<CallId>,
+    /// The calls that reverted for good, or until they got enablers, each with its state.
+    pub(super) blocked: Vec<(Transaction, Snapshot)>,
 }
 
 impl Rehearsal {
@@ -75,7 +83,11 @@ impl Rehearsal {
         set_up(&mut repairer, plan);
         survey_dependencies(&mut repairer);
         let mut successes = BTreeMap::<CallId, Arc<KnownCall>>::new();
+        let mut blocked = Vec::new();
         for (index, round) in ROUNDS.iter().enumerate() {
+            if round.depth > 0 && blocked.is_empty() {
+                blocked.extend(repairer.attempts.blocked());
+            }
             for &goal in &goals {
                 // Wiring may have mistaken `deposit(token, …)` for a setter, so wired functions get one attempt.
                 let is_done =
@@ -93,7 +105,8 @@ impl Rehearsal {
         let score = goals.iter().map(|goal| if is_wired(*goal) { 2 } else { attempts.points(*goal) }).sum();
         let asserted = goals.iter().filter_map(|goal| attempts.asserted.get(goal));
         let seeds = asserted.chain(successes.values()).map(KnownCall::sequence).collect();
-        Self { seeds, score, full_score: 2 * goals.len(), attempts }
+        blocked.extend(attempts.blocked());
+        Self { seeds, score, full_score: 2 * goals.len(), effective: attempts.effective, blocked }
     }
 
     /// Whether no seed reverts on a new build. A failing `assert` does not count, so adding one leaves the world as it is.
@@ -190,12 +203,15 @@ fn is_ordinary(point: &Point) -> bool {
         && step.writes.iter().all(|place| !place.value_in(&point.state).is_zero())
 }
 
-/// Sends the user's tokens of each kind to the main instance.
+/// Sends the user's tokens of each kind to the main instance: ten, or else `amount`.
 fn pay_ahead(repairer: &mut Repairer<'_>, amount: u128) {
     let generator = repairer.generator;
     let calls = &generator.calls;
     for &id in calls.state_changing().iter().filter(|id| calls.function(**id).signature == "transfer(address,uint256)")
     {
-        repairer.append_unchanged(&generator.default_call(id, USER, calls.main().address, amount));
+        let transfer = |amount| generator.default_call(id, USER, calls.main().address, amount);
+        if !repairer.append_unchanged(&transfer(ORDINARY_AMOUNT)) {
+            repairer.append_unchanged(&transfer(amount));
+        }
     }
 }

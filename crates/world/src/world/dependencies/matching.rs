@@ -1,6 +1,5 @@
 //! Matches the contracts of a build with the types of parameters, and gives each instance its typed interface.
 
-use super::Choice;
 use crate::{
     input::{Function, Interface, Parameter, Type},
     world::{
@@ -12,8 +11,29 @@ use crate::{
     },
 };
 use alloy_json_abi::JsonAbi;
-use bellwether_source::{compile::ContractId, names};
-use std::collections::BTreeMap;
+use bellwether_evm::code::Programs;
+use bellwether_source::{
+    compile::{Build, ContractId},
+    names,
+    project::WorldConfig,
+};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+
+/// The inputs to dependency selection.
+#[derive(Clone, Copy)]
+pub(in crate::world) struct Choice<'a> {
+    pub(in crate::world) build: &'a Build,
+    pub(in crate::world) programs: &'a Arc<Programs>,
+    /// Contracts that could not be deployed.
+    pub(in crate::world) refused: &'a BTreeSet<ContractId>,
+    /// The functions called on untyped addresses, if such addresses are to be treated as contracts.
+    pub(in crate::world) asked: Option<&'a JsonAbi>,
+    /// The main contract and its world configuration.
+    pub(in crate::world) configured: (ContractId, &'a WorldConfig),
+}
 
 /// The contracts that can implement a type, best first.
 pub(super) fn candidates(name: &str, choice: Choice<'_>) -> Vec<ContractId> {

@@ -4,6 +4,7 @@
 //! change that storage first. The fuzzer has its own [`Runner`]; the planner, the attacks, the diff and the shrinker
 //! use a [`Repairer`].
 
+mod attempts;
 mod blocked;
 mod byte_formats;
 mod distance;
@@ -28,6 +29,7 @@ mod step;
 mod trace;
 mod unblock;
 
+pub(crate) use attempts::{Attempts, fails_assertion};
 pub use blocked::Blocked;
 pub use distance::Distance;
 pub use fix::{copy_keys, with_instance};

@@ -2,6 +2,7 @@
 //! the same results.
 
 use super::{
+    attempts::Attempts,
     guard::Guards,
     guesses::Guesses,
     renaming::Renaming,
@@ -12,7 +13,6 @@ use crate::{
     input::{Field, Generator, Transaction},
     world::{
         action::{Action, Scope},
-        attempts::Attempts,
         environment::World,
     },
 };

@@ -1,6 +1,6 @@
-//! [`Attempts`] record which functions of a world took effect during a rehearsal, and how far the others got.
+//! [`Attempts`] record which functions of a world took effect during repairs, and how far the others got.
 
-use super::repair::KnownCall;
+use super::step::KnownCall;
 use crate::input::{CallId, Transaction};
 use bellwether_evm::evm::{FailureKind, Observation, Snapshot};
 use std::{
@@ -8,19 +8,19 @@ use std::{
     sync::Arc,
 };
 
-/// The results of a rehearsal's calls, by function. Includes the functions of dependencies.
+/// The results of a repairer's runs, by function. Includes the functions of dependencies.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Attempts {
-    pub(super) effective: BTreeSet<CallId>,
+    pub(crate) effective: BTreeSet<CallId>,
     succeeded: BTreeSet<CallId>,
     /// The first call that failed an `assert`.
-    pub(super) asserted: BTreeMap<CallId, Arc<KnownCall>>,
+    pub(crate) asserted: BTreeMap<CallId, Arc<KnownCall>>,
     /// The reads and branches of the deepest reverted call, that call, and the state before it.
     reverted: BTreeMap<CallId, ((usize, u64), Transaction, Snapshot)>,
 }
 
 impl Attempts {
-    pub(super) fn record(&mut self, step: &Arc<KnownCall>, before: &Snapshot, seen: &Observation, succeeded: bool) {
+    pub(crate) fn record(&mut self, step: &Arc<KnownCall>, before: &Snapshot, seen: &Observation, succeeded: bool) {
         let function = step.call.call;
         if succeeded {
             self.succeeded.insert(function);
@@ -39,7 +39,7 @@ impl Attempts {
 
     /// Two points for a function with an effect, and one for any other success. A failing `assert` is a finding, and no
     /// flaw of the world.
-    pub(super) fn points(&self, function: CallId) -> usize {
+    pub(crate) fn points(&self, function: CallId) -> usize {
         if self.effective.contains(&function) || self.asserted.contains_key(&function) {
             2
         } else {
@@ -48,12 +48,12 @@ impl Attempts {
     }
 
     /// The deepest reverted call of each function that never took effect.
-    pub(super) fn blocked(&self) -> impl Iterator<Item = (&Transaction, &Snapshot)> {
-        let calls = self.reverted.values().map(|(_, call, state)| (call, state));
-        calls.filter(|(call, _)| !self.effective.contains(&call.call))
+    pub(crate) fn blocked(&self) -> impl Iterator<Item = (Transaction, Snapshot)> {
+        let blocked = self.reverted.values().filter(|(_, call, _)| !self.effective.contains(&call.call));
+        blocked.map(|(_, call, state)| (call.clone(), state.clone()))
     }
 }
 
-pub(super) fn fails_assertion(seen: &Observation) -> bool {
+pub(crate) fn fails_assertion(seen: &Observation) -> bool {
     seen.failures.iter().any(|failure| matches!(failure.kind, FailureKind::Panic(1) | FailureKind::Invalid))
 }
