@@ -352,6 +352,27 @@ fn share_inflation_is_reported_as_profit() {
 }
 
 #[test]
+fn an_attackers_exit_is_repaired() {
+    let mut sandbox = Sandbox::single(
+        "contract A { mapping(address => uint256) public shares; uint256 public supply;
+            receive() external payable {}
+            function invest() external payable {
+                uint256 bought = supply == 0 ? msg.value : msg.value * supply / (address(this).balance - msg.value);
+                shares[msg.sender] += bought;
+                supply += bought; }
+            function divest(uint256 quote) external {
+                uint256 sold = shares[msg.sender];
+                require(sold > 0 && quote == 3 * supply + 77);
+                uint256 amount = address(this).balance * sold / supply;
+                shares[msg.sender] = 0;
+                supply -= sold;
+                payable(msg.sender).transfer(amount); } }",
+    );
+    let found = told::findings(&mut sandbox);
+    assert!(found.contains("the first depositor can inflate the share price"), "{found}");
+}
+
+#[test]
 fn sale_proceeds_are_no_theft() {
     check(
         "contract A { struct Lot { address seller; uint256 price; } Lot[] lots; mapping(address => uint256) due; mapping(uint256 => address) public holder;

@@ -389,6 +389,43 @@ fn a_victims_wallet_does_not_accept_every_signature() {
 }
 
 #[test]
+fn a_stand_in_wallet_does_not_accept_every_signature() {
+    let build = Sandbox::single(
+        "interface Wallet { function isValidSignature(bytes32, bytes calldata) external view returns (bytes4); }
+        contract A { mapping(address => uint) held;
+            function deposit(address to) external payable { held[to] += msg.value; }
+            function withdraw(address from, uint amount) external {
+                require(Wallet(from).isValidSignature(keccak256(abi.encode(msg.sender)), '') == 0x1626ba7e);
+                held[from] -= amount;
+                payable(msg.sender).transfer(amount); } }",
+    )
+    .build();
+    let calls = "wallet.isValidSignature() returns 0x1626ba7e; deposit{value: 1}(wallet); alice: withdraw(wallet, 1)";
+    assert_eq!(given::verdict(&build, "A", calls), "");
+}
+
+#[test]
+fn a_token_may_burn_what_it_has_queued_outside_of_its_balance() {
+    let burn_of = |holder: &str| {
+        let build = Sandbox::single(&format!(
+            "contract A {{ mapping(address => uint) public balanceOf; mapping(address => mapping(address => uint)) public allowance;
+                uint public totalSupply = 9000; uint queued;
+                event Transfer(address indexed from, address indexed to, uint value);
+                constructor() {{ balanceOf[msg.sender] = 9000; }}
+                function transfer(address, uint) external returns (bool) {{}}
+                function approve(address, uint) external returns (bool) {{}}
+                function transferFrom(address, address, uint) external returns (bool) {{}}
+                function queue(uint n) external {{ balanceOf[msg.sender] -= n; queued += n; emit Transfer(msg.sender, address(this), n); }}
+                function settle() external {{ totalSupply -= queued; emit Transfer({holder}, address(0), queued); queued = 0; }} }}"
+        ))
+        .build();
+        given::explained(&build, "A", "queue(5000); settle()")
+    };
+    assert_eq!(burn_of("address(this)"), "");
+    assert!(burn_of("msg.sender").starts_with("warning[token-standard] `balanceOf(owner)"));
+}
+
+#[test]
 fn a_dependencys_enumeration_rejects_every_index_once_it_is_empty() {
     let verdict = |folder: &str| {
         let build = Sandbox::new(&format!(

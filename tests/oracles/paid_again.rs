@@ -202,5 +202,8 @@ fn a_deposit_of_weth_for_another_account_hands_no_claim_over() {
                 weth.transferFrom(msg.sender, address(this), amount); weth.withdraw(amount); locked[to] += amount; }
             function withdraw() external { uint amount = locked[msg.sender]; locked[msg.sender] = 0; payable(msg.sender).transfer(amount); }
         }";
-    assert_eq!(told::findings(&mut Sandbox::single(source)), "");
+    let mut sandbox = Sandbox::single(source);
+    assert_eq!(told::findings(&mut sandbox), "");
+    let paid_in_stand_in = "receive{value: 1}(); alice: lockFor(1, alice); alice: withdraw()";
+    assert_eq!(crate::given::verdict(&sandbox.build(), "A", paid_in_stand_in), "");
 }

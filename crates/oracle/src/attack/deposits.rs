@@ -175,7 +175,7 @@ impl Replayed {
 }
 
 /// The token and amount, if a call is a successful `transferFrom(payer, …)`.
-fn pulled_from(payer: Address, call: &CallNode) -> Option<(Asset, U256)> {
+pub(crate) fn pulled_from(payer: Address, call: &CallNode) -> Option<(Asset, U256)> {
     if !call.success || call.kind != CallKind::Call || call.selector() != Some(TRANSFER_FROM) {
         return None;
     }

@@ -6,7 +6,7 @@ pub(crate) mod arguments;
 pub mod callbacks;
 pub mod calls;
 mod control;
-mod deposits;
+pub(crate) mod deposits;
 pub mod effects;
 pub(crate) mod exits;
 pub mod flatten;

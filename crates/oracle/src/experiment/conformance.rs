@@ -307,8 +307,17 @@ impl<'a, 'h> Conformance<'a, 'h> {
             Expression::Member(account, name) => (self.account(account)?, name.as_str()),
             _ => (self.token(), callee.name()?),
         };
-        let arguments = arguments.iter().map(|argument| self.term(argument)).collect::<Option<_>>()?;
-        let query = Query::new(contract, self.standard.getter(name)?, arguments);
+        let signature = self.standard.getter(name)?;
+        let mut terms = Vec::new();
+        for (argument, ty) in arguments.iter().zip(signature.split(['(', ',', ')']).skip(1)) {
+            terms.push(match self.term(argument)? {
+                Term::Number(word) if ty == "address" && !word.is_zero() => {
+                    Term::Account(Address::from_word(word.into()))
+                }
+                term => term,
+            });
+        }
+        let query = Query::new(contract, signature, terms);
         Some(if self.is_old { Term::before(query) } else { Term::after(query) })
     }
 

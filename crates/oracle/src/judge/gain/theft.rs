@@ -5,6 +5,7 @@ use super::{control::is_riskless, depositors::shortfalls};
 use crate::{
     attack::{
         Lab, account_storage,
+        deposits::pulled_from,
         effects::{callee, is_paid_for},
         gain::{Gain, Payout},
         payouts::{Attack, RICHER},
@@ -25,7 +26,7 @@ use crate::{
 use alloy_primitives::{Address, U256};
 use bellwether_source::project::Level;
 use bellwether_world::{
-    input::{EnvStep, FunctionKind, Transaction},
+    input::{EnvStep, FunctionKind, Origin, Transaction},
     world::{ACTORS, is_actor, is_deployer},
 };
 
@@ -191,7 +192,23 @@ impl Attack {
                     .entries()
                     .any(|(asset, to, it)| to == payer && asset.token() == Some(callee) && it.is_positive())
             });
-        spends || borrows || skims
+        spends || borrows || skims || self.pays_in_stand_in(lab)
+    }
+
+    /// Whether the attacker pays in a token that the contract chose and that is a stand-in, which has no balances.
+    fn pays_in_stand_in(&self, lab: &mut Lab<'_>) -> bool {
+        let table = &lab.harness.calls;
+        let attacker = self.payout.attacker;
+        let own = Vec::from_iter(self.gain.run.records.iter().filter(|record| record.transaction.sender == attacker));
+        let stand_ins = table.deployed().filter(|(_, instance)| instance.origin == Origin::StandIn);
+        let mut tokens = Vec::from_iter(stand_ins.map(|(_, instance)| instance.address));
+        tokens.retain(|token| own.iter().all(|record| !record.transaction.names(*token, table)));
+        if tokens.is_empty() {
+            return false;
+        }
+        let calls = own.iter().filter_map(|record| lab.success(&record.scenario(), &[])).flat_map(|run| run.calls);
+        let mut transfers = calls.filter(|call| tokens.contains(&call.target));
+        transfers.any(|call| pulled_from(attacker, &call).is_some_and(|(_, amount)| !amount.is_zero()))
     }
 
     /// Whether the attacker takes a large part of the added funds, or more of them by calling again.

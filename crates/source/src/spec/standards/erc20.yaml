@@ -78,7 +78,8 @@ groups:
       to: argument(Transfer(), 1)
       value: argument(Transfer(), 2)
       ordinary: value >= 1000 && value < 2 ** 96
-      burns: ordinary && to == 0 && from != 0
+      # A token may keep what waits to be burnt outside of its own balance.
+      burns: ordinary && to == 0 && from != 0 && (from != this || old(balanceOf(from)) >= value)
       mints: ordinary && from == 0 && to != 0 && old(balanceOf(to)) < 2 ** 96
     properties:
       - msg: a burn does not debit its holder in full
