@@ -66,6 +66,21 @@ fn a_bug_one_call_beyond_a_test_is_found_with_its_sender_value_and_time() {
 }
 
 #[test]
+fn the_calls_of_a_test_that_turns_the_clock_back_are_examples() {
+    let test = "open(address(0xABCDEF));";
+    let mut sandbox = project("vm.warp(9000);", test);
+    let secret = keccak256(keccak256("sesame"));
+    let safe = format!(
+        "pragma solidity ^0.8.0; contract Safe {{ uint visits;
+            function open(bytes32 key) external payable {{
+                require(block.timestamp < 800 && keccak256(abi.encode(key)) == {secret}); assert(++visits < 2); }} }}"
+    );
+    sandbox.write("src/Safe.sol", &safe);
+    let ended = fuzz_contracts(&sandbox.build(), &sandbox.project().config, 1, 300, &["Safe"]);
+    assert!(ended.findings.iter().any(|finding| finding.violation.oracle == "assertion"));
+}
+
+#[test]
 fn the_search_learns_an_account_that_only_a_test_sends_from() {
     let mut sandbox = Sandbox::new(
         "//- foundry.toml\n//- src/Door.sol

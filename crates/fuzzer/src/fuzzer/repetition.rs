@@ -1,7 +1,7 @@
 //! A [`Repetition`] replays a test's recorded calls in a session's world. A test-only step, such as a cheatcode, moves
 //! into the setup with all earlier calls, so that no stage mutates it and no oracle mistakes it for an attack.
 
-use super::{budget::TransactionBudget, context::Context};
+use super::{budget::TransactionBudget, chain::Chain, context::Context};
 use crate::session::recording::{RecordedCall, move_addresses};
 use alloy_primitives::Address;
 use bellwether_evm::evm::{Executor, Snapshot, Status};
@@ -10,6 +10,7 @@ use bellwether_search::{corpus::State, search::KeepState};
 use bellwether_world::{
     harness::Action,
     input::{Setup, SetupStep, Transaction},
+    world::repair::Path,
 };
 use std::{collections::BTreeMap, ops::ControlFlow, sync::Arc};
 
@@ -36,6 +37,21 @@ impl Context {
             self.execute(executor, state, transaction, KeepState::IfNewPath, budget);
         }
     }
+}
+
+/// The state after a test's call is repaired for a state that the test did not have, such as one with other prices.
+pub(super) fn repaired(
+    cx: &mut Context,
+    executor: &mut Executor,
+    state: &Arc<State>,
+    call: Transaction,
+    budget: &mut TransactionBudget<'_>,
+) -> Option<Arc<State>> {
+    if !cx.generator.calls.can_change_state(call.call) {
+        return None;
+    }
+    let mut chain = Chain::new(cx, executor, budget, state.clone());
+    chain.achieve(call, &Path::default(), &[], 0).then_some(chain.state)
 }
 
 /// The progress of a test's replay.
@@ -72,16 +88,26 @@ impl Repetition {
             if budget.is_spent() || !cx.generator.allows(&call) {
                 return ControlFlow::Break(());
             }
-            let next = if recorded.is_cheat {
+            let mut next = if recorded.is_cheat {
                 budget.spend();
-                self.cheat(cx, executor, name, SetupStep::Call(call))
+                self.cheat(cx, executor, name, SetupStep::Call(call.clone()))
             } else {
                 if has_fixed_senders {
                     self.know_sender(cx, call.sender);
                 }
-                self.call(cx, executor, call, budget)
+                self.call(cx, executor, call.clone(), budget)
             };
-            self.is_faithful &= next.is_some() || !recorded.succeeded;
+            if next.is_none() && recorded.succeeded {
+                tracing::debug!(
+                    test = name,
+                    function = harness.calls.function(call.call).name,
+                    "a test's call reverts"
+                );
+                self.is_faithful = false;
+                if !recorded.is_cheat {
+                    next = repaired(cx, executor, &self.state, call, budget);
+                }
+            }
             if let Some(next) = next {
                 self.record_created(&recorded.creates, &next.snapshot);
                 self.state = next;

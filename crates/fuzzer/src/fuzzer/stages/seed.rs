@@ -3,7 +3,11 @@
 
 use super::{rehearsed::Rehearsed, stage::Stage};
 use crate::{
-    fuzzer::{budget::TransactionBudget, context::Context, repetition::Repetition},
+    fuzzer::{
+        budget::TransactionBudget,
+        context::Context,
+        repetition::{Repetition, repaired},
+    },
     session::{Session, seeds::Seeds},
 };
 use bellwether_evm::evm::{Executor, Instruments};
@@ -50,11 +54,16 @@ impl Stage for Seed {
             return;
         }
         let mut state = repetition.state;
-        // The test's calls depend on state that is not replayed, such as the test contract's own storage.
+        // The test's calls depend on state that is not replayed, such as a clock that was turned back.
         if let Some(test) = seed.test.filter(|_| !repetition.is_faithful && !budget.is_spent())
             && let Some(after) = cx.execute(executor, &root, test, KeepState::Yes, budget).next
         {
-            state = after;
+            state = after.clone();
+            // Its calls may work there, and then become examples.
+            let mut end = after;
+            for call in seed.calls.iter().filter(|call| call.succeeded && !call.is_cheat) {
+                end = repaired(cx, executor, &end, call.transaction.clone(), budget).unwrap_or(end);
+            }
         }
         if seed.is_unit_test && !std::sync::Arc::ptr_eq(&state, &root) {
             cx.keep_state(&state);
