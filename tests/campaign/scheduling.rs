@@ -60,6 +60,16 @@ fn the_edited_contract_gets_most_of_the_work_and_has_no_verdict_yet() {
 }
 
 #[test]
+fn a_contract_gets_more_work_than_its_base() {
+    let mut sandbox = Sandbox::new(&format!("//- Jar.sol\n{HEAD}{JAR}\ncontract Urn is Jar {{}}"));
+    let running = Running::start_with(Options { workers: 1, executions: Some(12_000), ..Options::default() });
+    running.rebase(&mut sandbox, 1);
+    running.wait_until_idle(1);
+    let [base, heir] = ["Jar", "Urn"].map(|name| running.progress(name).executions);
+    assert!(base > 0 && heir > 2 * base, "{base} against {heir}");
+}
+
+#[test]
 fn an_edited_assertion_is_counted_once_it_has_had_its_share() {
     let (running, _sandbox) = after_an_edit(Options { quiet_after: 3_000, ..until_quiet(1) });
     running.campaign.set_paused(false);

@@ -1,10 +1,8 @@
 //! [`Outlines`] caches the [`ProgramOutline`]s of the last queried build. They depend only on its code and sources, and
 //! are polled once a second.
 
-use super::variables::CheckedVariables;
 use bellwether_evm::code::{ProgramId, ProgramOutline, Programs};
-use bellwether_source::compile::{Build, ContractId, SourceRange};
-use bellwether_world::harness::Harness;
+use bellwether_source::compile::{Build, SourceRange};
 use parking_lot::{Mutex, MutexGuard};
 use std::{collections::HashMap, sync::Arc};
 
@@ -18,7 +16,6 @@ struct Known {
     of: Option<Arc<Programs>>,
     outlines: HashMap<ProgramId, Arc<ProgramOutline>>,
     selectors: HashMap<SourceRange, Option<[u8; 4]>>,
-    variables: HashMap<ContractId, Arc<CheckedVariables>>,
 }
 
 impl Outlines {
@@ -32,12 +29,6 @@ impl Outlines {
     pub(crate) fn of(&self, build: &Build, programs: &Arc<Programs>, id: ProgramId) -> Arc<ProgramOutline> {
         let outline = || Arc::new(ProgramOutline::of(build, programs, id));
         self.known(programs).outlines.entry(id).or_insert_with(outline).clone()
-    }
-
-    /// The variables that the annotations of a contract name.
-    pub(super) fn variables(&self, harness: &Harness) -> Arc<CheckedVariables> {
-        let find = || Arc::new(CheckedVariables::of(harness));
-        self.known(&harness.programs).variables.entry(harness.contract).or_insert_with(find).clone()
     }
 
     fn known(&self, programs: &Arc<Programs>) -> MutexGuard<'_, Known> {

@@ -6,7 +6,7 @@ use super::{
     assertions,
     never_succeeded::NeverSucceeded,
     outlines::Outlines,
-    variables::{IdleWrites, Unchanged},
+    variables::{CheckedVariables, IdleWrites, Unchanged},
 };
 use crate::{
     session::{
@@ -422,7 +422,7 @@ impl Worlds<'_> {
             // Its address has other code, so more calls would not help.
             untried.clear();
         }
-        let variables = outlines.variables(harness);
+        let variables = CheckedVariables::of(harness);
         let state_of = |block: BlockId| programs[&runtime].blocks[block.0 as usize];
         let is_unreached = |assertion: &SourceRange| {
             let blocks = assertions::blocks(harness.programs.get(runtime), &programs[&runtime].outline, *assertion);

@@ -22,7 +22,7 @@ use bellwether_search::{
     search::TargetDistance,
 };
 use bellwether_world::{
-    input::{CallId, InstanceId, PropertyKind, Transaction},
+    input::{CallId, PropertyKind, Transaction},
     world::repair::{Distance, Goal, Path, Place, Variable},
 };
 use rand::{Rng, RngExt, seq::IndexedRandom};
@@ -210,7 +210,7 @@ impl Frontier {
     /// Aims at the writes that the last step before a state left idle, unless its function has changed those variables.
     pub(super) fn add_idle_writes(&mut self, session: &Session, examples: &Examples, after: &State) {
         let Some((before, step)) = after.own_step() else { return };
-        if step.call.call.target != InstanceId::MAIN || after.is_impossible {
+        if !session.harness.is_fuzzed_instance(step.call.call.target) || after.is_impossible {
             return;
         }
         for place in &step.idle_writes {
@@ -305,7 +305,7 @@ impl Frontier {
         Some((front.aim, other.unwrap_or(nearest).clone()))
     }
 
-    /// Charges work that came no nearer. It weighs less near an edit, and more in a dependency.
+    /// Charges work that came no nearer. It weighs less near an edit, and more in a dependency or a library.
     pub(super) fn charge(&mut self, session: &Session, aim: Aim, part: u64, transactions: u64) {
         let Some(front) = self.front(aim) else { return };
         let factor = match aim {
@@ -313,11 +313,7 @@ impl Frontier {
             Aim::Edge(edge) => match distance_to_target(session, Objective::Edge(edge)) {
                 TargetDistance::Zero => 1,
                 TargetDistance::Blocks(blocks) if blocks < u32::MAX => 2,
-                _ if front.is_check
-                    || session.harness.programs.get(edge.program).contract == session.harness.contract =>
-                {
-                    4
-                }
+                _ if front.is_check || is_in_own_code(session, edge) => 4,
                 _ => 16,
             },
         };
@@ -356,6 +352,14 @@ impl Frontier {
             self.indices = self.fronts.iter().map(|front| front.aim).zip(0..).collect();
         }
     }
+}
+
+/// Whether a branch is of the fuzzed contract, and not inherited from a package.
+fn is_in_own_code(session: &Session, edge: Edge) -> bool {
+    let harness = &session.harness;
+    let program = harness.programs.get(edge.program);
+    program.contract == harness.contract
+        && program.range(edge.pc).is_none_or(|(source, _)| !harness.build.source(source).foreign)
 }
 
 impl Front {

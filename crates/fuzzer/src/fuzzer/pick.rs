@@ -3,7 +3,7 @@
 use super::{budget::TransactionBudget, context::Context, examples::Example};
 use bellwether_evm::evm::Executor;
 use bellwether_search::corpus::{Entry, State};
-use bellwether_world::input::{CallbackAction, InstanceId, Transaction};
+use bellwether_world::input::{CallbackAction, Transaction};
 use rand::{RngExt, seq::IndexedRandom};
 use std::sync::Arc;
 
@@ -56,13 +56,15 @@ impl Context {
         self.generator.state_changing_transaction(&mut self.rng)
     }
 
-    /// An example, mostly of the main instance. The lines of one edit tend to depend on each other's writes, so functions
+    /// An example, mostly of the fuzzed contract. The lines of one edit tend to depend on each other's writes, so functions
     /// that run targets come first.
     pub(super) fn any_example(&mut self) -> Option<Example> {
         let rng = &mut self.rng;
         let preferred = match self.guidance.calls.function(rng).filter(|_| rng.random()) {
             Some(function) => self.examples.of(function, rng),
-            None if rng.random_ratio(2, 3) => self.examples.any(|function| function.target == InstanceId::MAIN, rng),
+            None if rng.random_ratio(2, 3) => {
+                self.examples.any(|function| self.session.harness.is_fuzzed_instance(function.target), rng)
+            }
             None => None,
         };
         preferred.or_else(|| self.examples.any(|_| true, rng))

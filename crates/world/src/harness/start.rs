@@ -10,6 +10,11 @@ use alloy_primitives::Address;
 use bellwether_evm::evm::{CHEATCODE_ADDRESS, TEST_ADDRESS};
 
 impl Harness {
+    /// Whether an instance runs the fuzzed contract. A test's world may have several, of which the main one is only a template.
+    pub fn is_fuzzed_instance(&self, id: InstanceId) -> bool {
+        id == InstanceId::MAIN || self.has_fixed_setup() && self.contract_of(id) == Some(self.contract)
+    }
+
     /// The instance that stands for the cheatcodes, in a world that a test contract makes.
     pub fn cheatcodes(&self) -> Option<InstanceId> {
         let last = InstanceId(self.calls.instances().len() as u16 - 1);

@@ -36,6 +36,25 @@ fn a_write_that_only_ran_idle_is_named() {
 }
 
 #[test]
+fn an_idle_write_behind_another_contracts_getter_is_named() {
+    let rentals = RENTALS
+        .replace("contract A", "contract Rentals")
+        .replace("CHECK", "function total() external view returns (uint) { return held; }");
+    for check in [
+        "function check() external { calls++; assert(rentals.total() < 1 << 128); }",
+        "/** #if_succeeds rentals.total() < 2 ** 128; */ function check() external { calls++; }",
+    ] {
+        let source = format!(
+            "{rentals}\ncontract A {{ uint calls; Rentals rentals; constructor(Rentals given) {{ rentals = given; }} {check} }}"
+        );
+        let names_write =
+            |guard| report(&source.replace("GUARD", guard)).contains("the write in `settle` at src/A.sol:6");
+        assert!(names_write(SECRET), "{check}");
+        assert!(!names_write("bytes(code).length > 0"), "{check}");
+    }
+}
+
+#[test]
 fn an_assertion_that_no_call_evaluates_is_named() {
     let with = |condition: &str| {
         report(&format!(

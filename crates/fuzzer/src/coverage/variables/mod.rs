@@ -2,6 +2,7 @@
 //! that saw only one value of such a variable is inconclusive.
 
 mod asserted;
+mod dependency_writes;
 mod named;
 mod path;
 mod targets;
@@ -23,19 +24,21 @@ use bellwether_source::{
     spec::AnnotationId,
 };
 use bellwether_world::{
-    harness::Harness,
+    harness::{Harness, HarnessKind},
     input::{CallId, FunctionKind},
 };
+use dependency_writes::{DependencyWrites, dependencies};
 use named::Named;
 use path::{INDEX, Path};
 use std::{
     cell::LazyCell,
     collections::{BTreeMap, BTreeSet},
+    sync::Arc,
 };
 use writers::{Entry, Writers};
 use writes::CompiledWrites;
 
-/// The variables of each annotation and assertion of a contract. They depend only on the build.
+/// The variables of each annotation and assertion of a contract.
 #[derive(Debug, Default)]
 pub(crate) struct CheckedVariables {
     of_annotations: BTreeMap<AnnotationId, Variables>,
@@ -47,12 +50,19 @@ pub(crate) struct CheckedVariables {
     of_assertions: BTreeMap<SourceRange, Writes>,
     /// The code of the writes for both kinds of checks.
     compiled: CompiledWrites,
+    in_dependencies: DependencyWrites,
     /// The entry points that may evaluate a check, or write what it reads.
     entries: BTreeSet<Entry>,
 }
 
-/// Writes, each with an entry point that may run it.
-type Writes = Vec<(Entry, SourceRange)>;
+/// The writes of what a check reads.
+#[derive(Debug)]
+struct Writes {
+    /// Those of the contract, each with an entry point that may run it.
+    own: Vec<(Entry, SourceRange)>,
+    /// The names through which it may read other contracts.
+    getters: BTreeSet<String>,
+}
 
 /// For each check, the first write of what it reads that has had no effect.
 #[derive(Debug, Clone, Default)]
@@ -105,13 +115,18 @@ pub fn annotation_targets(harness: &Harness) -> Vec<Vec<At>> {
 
 /// The functions of a contract that may evaluate one of its checks, or write what one reads.
 pub(crate) fn checked_functions(harness: &Harness) -> Vec<CallId> {
-    let entries = CheckedVariables::of(harness).entries;
-    let functions = harness.interface().functions.iter().filter(|function| entries.contains(&function.selector));
-    functions.map(|function| CallId::main(function.id)).collect()
+    let entries = &CheckedVariables::of(harness).entries;
+    let own = harness.calls.calls().iter().copied().filter(|call| harness.is_fuzzed_instance(call.target));
+    own.filter(|call| entries.contains(&harness.calls.function(*call).selector)).collect()
 }
 
 impl CheckedVariables {
-    pub(super) fn of(harness: &Harness) -> Self {
+    pub(super) fn of(harness: &Harness) -> Arc<Self> {
+        let key = ("checked variables", harness.contract, harness.kind() == HarnessKind::Test, dependencies(harness));
+        harness.build.derived(key, || Arc::new(Self::find(harness)))
+    }
+
+    fn find(harness: &Harness) -> Self {
         let (build, annotations) = (&*harness.build, harness.programs.annotations());
         let assertions = asserted::assertions(harness);
         if annotations.all.is_empty() && assertions.is_empty() {
@@ -125,8 +140,9 @@ impl CheckedVariables {
         let own = annotations.all.iter().filter(|(_, it)| lineage.contracts.iter().any(|(of, _)| *of == it.source));
         let mut writes = BTreeSet::new();
         let variables = own.filter_map(|(id, annotation)| {
-            let Named { paths, reads_more, .. } = Named::of(build, annotations, &layout, &writers, annotation)?;
-            let own_writes = writers.of_paths(&layout, &paths);
+            let Named { paths, reads_more, members, .. } =
+                Named::of(build, annotations, &layout, &writers, annotation)?;
+            let own_writes = Writes { own: writers.of_paths(&layout, &paths), getters: members };
             let paths = Vec::from_iter(paths.into_iter().map(|(variable, path)| {
                 let (entries, ranges): (_, Vec<_>) = writers.of_path(&layout, variable, &path).into_iter().unzip();
                 writes.extend(ranges.into_iter().flatten());
@@ -141,20 +157,25 @@ impl CheckedVariables {
             BTreeSet::from_iter(of_annotations.values().flat_map(|variables| &variables.callers).copied());
         let mut of_assertions = BTreeMap::new();
         for assertion in assertions {
-            let paths = writers.read_in(&layout, asserted::operands(build.semantics().at(assertion)));
+            let operands = asserted::operands(build.semantics().at(assertion));
+            let own = writers.of_paths(&layout, &writers.read_in(&layout, operands.clone()));
             entries.extend(writers.callers(assertion));
-            of_assertions.insert(assertion, writers.of_paths(&layout, &paths));
+            of_assertions.insert(assertion, Writes { own, getters: writers.members_in(operands) });
         }
         let all_writes = of_annotations.values().map(|variables| &variables.writes).chain(of_assertions.values());
-        entries.extend(all_writes.flatten().map(|(entry, _)| *entry));
-        let asserted_writes = of_assertions.values().flatten().map(|(_, write)| *write);
-        let compiled = CompiledWrites::of(harness, &writes.iter().copied().chain(asserted_writes).collect());
+        let getters = all_writes.clone().flat_map(|writes| &writes.getters).collect();
+        let in_dependencies = DependencyWrites::of(harness, &getters);
+        entries.extend(all_writes.flat_map(|writes| &writes.own).map(|(entry, _)| *entry));
+        let asserted_writes = of_assertions.values().flat_map(|writes| &writes.own).map(|(_, write)| *write);
+        let compiled =
+            CompiledWrites::of(harness, harness.contract, &writes.iter().copied().chain(asserted_writes).collect());
         Self {
             of_annotations,
             transient: transient.iter().map(|it| it.declaration).collect(),
             writes,
             of_assertions,
             compiled,
+            in_dependencies,
             entries,
         }
     }
@@ -173,7 +194,9 @@ impl CheckedVariables {
     ) -> IdleWrites {
         let idle = self.compiled.idle(harness, effects, is_unreachable);
         let first_idle = |writes: &Writes| {
-            writes.iter().filter(|(entry, _)| !set_up.contains(entry)).find_map(|(_, write)| idle.get(write).copied())
+            let mut own = writes.own.iter().filter(|(entry, _)| !set_up.contains(entry));
+            own.find_map(|(_, write)| idle.get(write).copied())
+                .or_else(|| self.in_dependencies.first_idle(harness, effects, &writes.getters))
         };
         IdleWrites {
             of_annotations: self

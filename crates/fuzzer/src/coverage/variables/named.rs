@@ -9,6 +9,7 @@ use bellwether_source::{
     compile::{Annotations, Build, CompiledAnnotation, Span},
     spec::{Expression, Kind},
 };
+use std::collections::BTreeSet;
 
 pub(super) struct Named<'a, 'b> {
     build: &'a Build,
@@ -21,6 +22,8 @@ pub(super) struct Named<'a, 'b> {
     pub(super) paths: Vec<(&'a StorageField, Path)>,
     /// Whether it may read other state, through a call or a balance.
     pub(super) reads_more: bool,
+    /// The names of the members that it uses, among them the getters of other contracts.
+    pub(super) members: BTreeSet<String>,
 }
 
 impl<'a, 'b> Named<'a, 'b> {
@@ -56,6 +59,7 @@ impl<'a, 'b> Named<'a, 'b> {
             definitions: definitions.map(|definition| &definition.written.kind).collect(),
             paths: Vec::new(),
             reads_more: false,
+            members: BTreeSet::new(),
         };
         let function = build.semantics().around((annotation.source, subject)).enclosing_function();
         let mut bound = Vec::from_iter(
@@ -86,6 +90,7 @@ impl<'a, 'b> Named<'a, 'b> {
             }
             Expression::Member(base, member) => {
                 self.reads_more |= member == "balance";
+                self.members.insert(member.clone());
                 if let Expression::Call(..) = **base {
                     let layout = self.layout;
                     for variable in layout.namespaces.values().flatten().filter(|it| it.name == *member) {
@@ -127,6 +132,7 @@ impl<'a, 'b> Named<'a, 'b> {
         } else if let Some(variable) = self.visible.iter().copied().rfind(|it| it.name == name) {
             self.push(variable, Path::of(self.layout, variable, steps));
         } else {
+            self.members.extend(self.functions.members_in(self.functions.named(name)));
             for (variable, path) in self.functions.read_by(self.layout, name) {
                 self.push(variable, path);
             }

@@ -6,7 +6,11 @@ use alloy_primitives::U512;
 use bellwether_evm::code::{Layout, StorageField, StorageType};
 use bellwether_source::compile::{Access, Build, Contract, ContractView, SlotExpression, SourceRange};
 use bellwether_syntax::{Syntax, Tree};
-use std::{cell::RefCell, collections::HashMap, rc::Rc};
+use std::{
+    cell::RefCell,
+    collections::{BTreeSet, HashMap},
+    rc::Rc,
+};
 
 /// The selector of an external function; `None` for `receive` and `fallback`.
 pub(super) type Entry = Option<[u8; 4]>;
@@ -78,7 +82,23 @@ impl<'a> Writers<'a> {
 
     /// The variables that a call of the contract's own function may read.
     pub(super) fn read_by<'l>(&self, layout: &'l Layout, function: &str) -> Vec<(&'l StorageField, Path)> {
-        self.read_in(layout, self.view.members().filter(|member| member.name() == function).collect())
+        self.read_in(layout, self.named(function))
+    }
+
+    /// The contract's own functions with a name.
+    pub(super) fn named(&self, function: &str) -> Vec<Tree<'a>> {
+        self.view.members().filter(|member| member.name() == function).collect()
+    }
+
+    /// The names of the members that some code uses, also through the functions that it calls.
+    pub(super) fn members_in(&self, code: Vec<Tree<'a>>) -> BTreeSet<String> {
+        let mut names = BTreeSet::new();
+        for node in self.view.reachable(code).into_iter().flat_map(Tree::descendants) {
+            if let Syntax::Member { name, .. } = node.syntax() {
+                names.insert(name.to_owned());
+            }
+        }
+        names
     }
 
     /// The variables that some code may read, also through the functions that it calls.

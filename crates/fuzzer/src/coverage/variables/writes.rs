@@ -1,14 +1,18 @@
 //! [`CompiledWrites`] maps the writes of a check's variables to a contract's code, and finds those without an effect.
 
 use crate::session::tallies::write_effects::WriteEffects;
-use bellwether_evm::code::{BlockId, Stage};
-use bellwether_source::compile::{Build, SourceRange};
+use bellwether_evm::code::{BlockId, ProgramId, Stage};
+use bellwether_source::compile::{Build, ContractId, SourceRange};
 use bellwether_world::harness::Harness;
 use revm::bytecode::opcode;
 use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Debug, Default)]
-pub(super) struct CompiledWrites(BTreeMap<SourceRange, Code>);
+pub(super) struct CompiledWrites {
+    /// `None` if there are no writes.
+    program: Option<ProgramId>,
+    writes: BTreeMap<SourceRange, Code>,
+}
 
 #[derive(Debug, Default)]
 struct Code {
@@ -25,8 +29,9 @@ pub(crate) struct IdleWrite {
 }
 
 impl CompiledWrites {
-    pub(super) fn of(harness: &Harness, writes: &BTreeSet<SourceRange>) -> Self {
-        let program = harness.programs.get(harness.programs.id(harness.contract, Stage::Runtime));
+    pub(super) fn of(harness: &Harness, contract: ContractId, writes: &BTreeSet<SourceRange>) -> Self {
+        let id = harness.programs.id(contract, Stage::Runtime);
+        let program = harness.programs.get(id);
         let mut compiled = BTreeMap::<SourceRange, Code>::new();
         for block in program.code_blocks() {
             for instruction in program.instructions_of(program.block(block)) {
@@ -38,7 +43,7 @@ impl CompiledWrites {
                 code.has_store |= instruction.opcode == opcode::SSTORE;
             }
         }
-        Self(compiled)
+        Self { program: (!compiled.is_empty()).then_some(id), writes: compiled }
     }
 
     /// The writes without an effect, apart from those that are proved unreachable.
@@ -48,19 +53,16 @@ impl CompiledWrites {
         effects: &WriteEffects,
         is_unreachable: impl Fn(BlockId) -> bool,
     ) -> BTreeMap<SourceRange, IdleWrite> {
-        if self.0.is_empty() {
-            return BTreeMap::new();
-        }
-        let own = harness.programs.id(harness.contract, Stage::Runtime);
+        let Some(own) = self.program else { return BTreeMap::new() };
         // Contracts with the same code are recorded as either.
         let programs = [own, harness.programs.first_like(own)];
         // An heir runs the same write, and the same checks on it.
         let stores = effects.effective.iter().filter_map(|(program, pc)| {
             harness.programs.find(if programs.contains(program) { own } else { *program })?.range(*pc)
         });
-        let effective = BTreeSet::from_iter(stores.filter(|range| self.0.contains_key(range)));
+        let effective = BTreeSet::from_iter(stores.filter(|range| self.writes.contains_key(range)));
         let mut idle = BTreeMap::new();
-        for (range, Code { blocks, has_store }) in &self.0 {
+        for (range, Code { blocks, has_store }) in &self.writes {
             let ran_with_change = |program: &_| blocks.iter().copied().any(effects.ran_with_change.of(*program));
             let has_effect = effective.contains(range) || !has_store && programs.iter().any(ran_with_change);
             let has_run = programs.iter().any(|program| blocks.iter().copied().any(effects.ran.of(*program)));

@@ -6,7 +6,7 @@ use crate::fuzzer::{
     context::Context,
     evaluations::Evaluation,
 };
-use alloy_primitives::U256;
+use alloy_primitives::{Address, U256};
 use bellwether_world::{
     input::{CallId, EnvStep},
     world::repair::{Goal, Path},
@@ -58,15 +58,26 @@ pub(super) fn explore(chain: &mut Chain<'_, '_>, evaluation: &Evaluation) {
 }
 
 fn call_writer(chain: &mut Chain<'_, '_>, evaluation: &Evaluation) -> bool {
+    let Context { examples, frontier, generator, rng, .. } = &mut *chain.cx;
+    // Most functions read the owner and the addresses of dependencies, and few checks depend on those.
+    let mut reads = Vec::from_iter(&evaluation.reads);
+    if rng.random_ratio(7, 8) {
+        reads.retain(|place| {
+            let account = Address::from_word(place.value_in(&evaluation.state.snapshot).into());
+            let is_wiring =
+                place.keys.is_empty() && (account == evaluation.call.sender || generator.calls.at(account).is_some());
+            !is_wiring
+                || examples.writers(place.variable).iter().any(|writer| frontier.checked_functions.contains(writer))
+        });
+    }
     // The function is drawn first, so that it does not matter how many of the variables it writes.
-    let Context { examples, frontier, rng, .. } = &mut *chain.cx;
-    let functions = BTreeSet::from_iter(evaluation.reads.iter().flat_map(|place| examples.writers(place.variable)));
+    let functions = BTreeSet::from_iter(reads.iter().flat_map(|place| examples.writers(place.variable)));
     let weight = |function: &&CallId| {
         examples.reliability(**function)
             * if frontier.checked_functions.contains(function) { CHECKED_WEIGHT } else { 1 }
     };
     let Ok(&&function) = Vec::from_iter(functions).choose_weighted(rng, weight) else { return false };
-    let written = evaluation.reads.iter().filter(|place| examples.writers(place.variable).contains(&function));
+    let written = reads.into_iter().filter(|place| examples.writers(place.variable).contains(&function));
     let Some(place) = written.choose(rng) else { return false };
     let Some(writer) = examples.write_of(function, place.variable, rng) else { return false };
     let distance = place.value_in(&chain.state.snapshot).max(U256::ONE);
