@@ -44,6 +44,23 @@ struct Runs<'a> {
 #[derive(Deserialize)]
 struct Report {
     findings: Vec<Finding>,
+    contracts: Vec<Contract>,
+}
+
+#[derive(Deserialize)]
+struct Contract {
+    #[serde(default)]
+    annotations: Vec<Verdict>,
+    #[serde(default)]
+    functions: Vec<Verdict>,
+}
+
+#[derive(Deserialize)]
+struct Verdict {
+    file: String,
+    line: usize,
+    #[serde(alias = "status")]
+    state: String,
 }
 
 #[derive(Deserialize)]
@@ -53,6 +70,7 @@ struct Finding {
     severity: String,
     file: String,
     line: usize,
+    elapsed_ms: u64,
 }
 
 fn main() -> ExitCode {
@@ -74,7 +92,7 @@ fn run() -> Result<(), Box<dyn Error>> {
     let options =
         Options { executable: std::path::absolute(executable)?, has_rules, has_tests, is_fixed, is_together, seconds };
 
-    line("| Project | Bug | Seed | Reported | Other errors and warnings |\n|---|---|---:|---|---:|");
+    line("| Project | Bug | Seed | Reported | Other errors and warnings |\n|---|---|---:|---|---|");
     let mut results = Vec::new();
     for (name, project) in projects()?.into_iter().filter(|(_, project)| project.held_out == held_out) {
         let variant = format!("{name}-{}{}{}", u8::from(has_rules), u8::from(has_tests), u8::from(is_fixed));
@@ -82,18 +100,25 @@ fn run() -> Result<(), Box<dyn Error>> {
         let runs = Runs { options: &options, project: &project, original: folder.join(&name), copy };
         for bugs in runs.groups() {
             for seed in seeds.clone() {
-                let findings = runs.fuzz(&bugs, seed)?;
-                let others = findings
+                let report = runs.fuzz(&bugs, seed)?;
+                let others = report
+                    .findings
                     .iter()
-                    .filter(|finding| !project.bugs.iter().any(|bug| runs.is_of_rule(finding, bug)))
-                    .count();
+                    .filter(|finding| !project.bugs.iter().any(|bug| runs.is_of_rule(finding, bug)));
+                let others = Vec::from_iter(
+                    others.map(|Finding { oracle, file, line, .. }| format!("{oracle} at {file}:{line}")),
+                )
+                .join(", ");
                 for bug in &bugs {
-                    let is_reported = runs.is_reported(bug, &findings)?;
-                    line(&format!(
-                        "| {name} | {} | {seed} | {} | {others} |",
-                        bug.id,
-                        if is_reported { "yes" } else { "no" }
-                    ));
+                    let is_reported = runs.is_reported(bug, &report.findings)?;
+                    let result = if is_reported {
+                        "yes"
+                    } else if runs.is_held(bug, &report) {
+                        "no, with ✓"
+                    } else {
+                        "no"
+                    };
+                    line(&format!("| {name} | {} | {seed} | {result} | {others} |", bug.id));
                     results.push(is_reported);
                 }
             }
@@ -129,8 +154,8 @@ impl Runs<'_> {
         contracts.into_iter().map(|contract| bugs.iter().filter(|bug| bug.contract == *contract).collect()).collect()
     }
 
-    /// The errors and warnings of one run.
-    fn fuzz(&self, bugs: &[&Bug], seed: u64) -> Result<Vec<Finding>, Box<dyn Error>> {
+    /// One run. For a single rule, it stops as soon as that is broken.
+    fn fuzz(&self, bugs: &[&Bug], seed: u64) -> Result<Report, Box<dyn Error>> {
         let Options { has_rules, is_fixed, is_together, seconds, .. } = *self.options;
         let mut edits = Vec::new();
         for bug in if is_together { self.project.bugs.iter().collect() } else { bugs.to_vec() } {
@@ -145,14 +170,42 @@ impl Runs<'_> {
         let contract = &bugs[0].contract;
         let fuzz =
             format!("fuzz --trust --format json --workers 1 --contract {contract} --seed {seed} --seconds {seconds}");
-        let output = self.command(&fuzz).output()?;
-        let Ok(Report { mut findings }) = serde_json::from_slice(&output.stdout) else {
+        if has_rules && !is_fixed && !is_together {
+            let report = self.report(&format!("{fuzz} --fail-fast"))?;
+            if report.findings.is_empty() || self.is_reported(bugs[0], &report.findings)? {
+                return Ok(report);
+            }
+        }
+        self.report(&fuzz)
+    }
+
+    /// The report of a command, with the errors and warnings that were found in time. A run goes on while via-IR compiles.
+    fn report(&self, command: &str) -> Result<Report, Box<dyn Error>> {
+        let output = self.command(command).output()?;
+        let Ok(mut report) = serde_json::from_slice::<Report>(&output.stdout) else {
             return Err(
                 format!("{}: no report\n{}", self.copy.display(), String::from_utf8_lossy(&output.stderr)).into()
             );
         };
-        findings.retain(|finding| matches!(finding.severity.as_str(), "error" | "warning"));
-        Ok(findings)
+        report.findings.retain(|finding| {
+            matches!(finding.severity.as_str(), "error" | "warning")
+                && finding.elapsed_ms <= 1_000 * self.options.seconds
+        });
+        Ok(report)
+    }
+
+    /// Whether the rule has ✓: an annotation itself, or the function of an `assert`.
+    fn is_held(&self, bug: &Bug, report: &Report) -> bool {
+        let text = fs::read_to_string(self.copy.join(&bug.rule.file)).unwrap_or_default();
+        let rule = bug.rule.insert.as_deref().unwrap_or_default();
+        let Some(index) = text.lines().position(|line| line == rule) else { return false };
+        let is_annotation = rule.trim_start().starts_with("///");
+        let verdicts = report
+            .contracts
+            .iter()
+            .flat_map(|contract| if is_annotation { &contract.annotations } else { &contract.functions });
+        let above = verdicts.filter(|verdict| verdict.file == bug.rule.file && verdict.line <= index + 1);
+        above.max_by_key(|verdict| verdict.line).is_some_and(|verdict| verdict.state == "held")
     }
 
     /// Without rules, a finding shows a bug if that bug's fix makes its replay pass.
