@@ -121,7 +121,11 @@ fn contract(node: Tree<'_>, bases: Vec<String>) -> ContractDeclaration {
 
 /// Whether this contract or member carries a mark of upgradeability.
 fn is_mark(node: Tree<'_>) -> bool {
-    node.documentation().contains("@custom:oz-upgrades")
+    // OpenZeppelin's plain contracts allow immutables and `delegatecall` too, among them the base of `ERC20Permit`.
+    let is_marking = |line: &str| {
+        line.contains("@custom:oz-upgrades") && (!line.contains("-unsafe-allow") || line.contains("constructor"))
+    };
+    node.documentation().lines().any(is_marking)
         || namespace(node).is_some()
         || matches!(node.syntax(), Syntax::Function(it) if it.modifiers().any(|name| INITIALIZERS.contains(&name)))
 }
@@ -200,6 +204,7 @@ mod tests {
             (initializer("initializer"), true),
             (initializer("onlyOwner"), false),
             (documented("@custom:oz-upgrades-unsafe-allow constructor"), true),
+            (documented("@custom:oz-upgrades-unsafe-allow state-variable-immutable"), false),
             (documented("@custom:storage-location erc7201:vault.main"), true),
             (documented("Is upgraded by nobody."), false),
         ] {
