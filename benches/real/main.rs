@@ -205,7 +205,9 @@ impl Runs<'_> {
             .iter()
             .flat_map(|contract| if is_annotation { &contract.annotations } else { &contract.functions });
         let above = verdicts.filter(|verdict| verdict.file == bug.rule.file && verdict.line <= index + 1);
-        above.max_by_key(|verdict| verdict.line).is_some_and(|verdict| verdict.state == "held")
+        above
+            .max_by_key(|verdict| verdict.line)
+            .is_some_and(|verdict| matches!(verdict.state.as_str(), "holds" | "held"))
     }
 
     /// Without rules, a finding shows a bug if that bug's fix makes its replay pass.
