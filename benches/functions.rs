@@ -21,12 +21,9 @@ const SEED: u64 = 101;
 
 fn main() -> ExitCode {
     let arguments = Vec::from_iter(std::env::args().skip(1).filter(|word| word != "--bench"));
-    let transactions = arguments.first().and_then(|number| number.parse().ok());
+    let Some(transactions) = arguments.first().and_then(|number| number.parse().ok()) else { return usage() };
     let subjects: Option<Vec<_>> = arguments.iter().skip(1).map(|subject| subject.rsplit_once(':')).collect();
-    let (Some(transactions), Some(subjects)) = (transactions, subjects) else {
-        say("usage: cargo bench --bench functions -- TRANSACTIONS FOLDER:CONTRACT...");
-        return ExitCode::FAILURE;
-    };
+    let Some(subjects) = subjects else { return usage() };
     line("| Contract | With an effect | Without |\n|---|---:|---|");
     let mut total = 0;
     let mut total_missed = 0;
@@ -48,6 +45,11 @@ fn main() -> ExitCode {
     }
     line(&format!("| All | {} of {total} | |", total - total_missed));
     ExitCode::SUCCESS
+}
+
+fn usage() -> ExitCode {
+    say("usage: cargo bench --bench functions -- TRANSACTIONS FOLDER:CONTRACT...");
+    ExitCode::FAILURE
 }
 
 /// Fuzzes a contract, and replays its corpus.
