@@ -20,7 +20,7 @@ use support::{
 };
 
 const USAGE: &str = "usage: cargo bench --bench real -- EXECUTABLE FOLDER [--held-out] [--no-rule] [--tests] [--fixed] \
-                     [--together] [--seeds N] [--seconds N]";
+                     [--together] [--only PROJECT[:BUG],...] [--seeds N] [--seconds N]";
 
 struct Options {
     executable: PathBuf,
@@ -86,6 +86,7 @@ fn run() -> Result<(), Box<dyn Error>> {
     let has_tests = arguments.flag("--tests");
     let is_fixed = arguments.flag("--fixed");
     let is_together = arguments.flag("--together");
+    let only = arguments.list("--only")?;
     let seeds = arguments.seeds()?;
     let seconds = arguments.number("--seconds", 60)?;
     let [executable, folder] = arguments.paths()?;
@@ -94,7 +95,7 @@ fn run() -> Result<(), Box<dyn Error>> {
 
     line("| Project | Bug | Seed | Reported | Other errors and warnings |\n|---|---|---:|---|---|");
     let mut results = Vec::new();
-    for (name, project) in projects()?.into_iter().filter(|(_, project)| project.held_out == held_out) {
+    for (name, project) in chosen_projects(held_out, &only)? {
         let variant = format!("{name}-{}{}{}", u8::from(has_rules), u8::from(has_tests), u8::from(is_fixed));
         let copy = Path::new(env!("CARGO_TARGET_TMPDIR")).join("real").join(variant);
         let runs = Runs { options: &options, project: &project, original: folder.join(&name), copy };
@@ -130,6 +131,22 @@ fn run() -> Result<(), Box<dyn Error>> {
         results.len()
     ));
     Ok(())
+}
+
+/// The projects of one half, with the bugs that `only` names, or with all if it is empty.
+fn chosen_projects(held_out: bool, only: &[String]) -> Result<BTreeMap<String, Project>, Box<dyn Error>> {
+    let mut projects = projects()?;
+    projects.retain(|_, project| project.held_out == held_out);
+    let selects = |word: &str, name: &str, bug: &Bug| word == name || word == format!("{name}:{}", bug.id);
+    for word in only {
+        if !projects.iter().any(|(name, project)| project.bugs.iter().any(|bug| selects(word, name, bug))) {
+            return Err(format!("{word} is no project or bug of this half; check the name and --held-out").into());
+        }
+    }
+    for (name, project) in &mut projects {
+        project.bugs.retain(|bug| only.is_empty() || only.iter().any(|word| selects(word, name, bug)));
+    }
+    Ok(projects)
 }
 
 fn projects() -> Result<BTreeMap<String, Project>, Box<dyn Error>> {

@@ -21,6 +21,15 @@ impl Arguments {
         Ok(number)
     }
 
+    /// The comma-separated words that follow an option. Empty if it is not given.
+    pub fn list(&mut self, name: &str) -> Result<Vec<String>, String> {
+        let Some(at) = self.0.iter().position(|word| word == name) else { return Ok(Vec::new()) };
+        let words = self.0.get(at + 1).ok_or_else(|| format!("{name} needs a comma-separated list"))?;
+        let words = words.split(',').map(str::to_owned).collect();
+        self.0.drain(at..at + 2);
+        Ok(words)
+    }
+
     /// The absolute path that follows an option, if that is given.
     pub fn path(&mut self, name: &str) -> Result<Option<PathBuf>, String> {
         let Some(at) = self.0.iter().position(|word| word == name) else { return Ok(None) };
