@@ -42,10 +42,13 @@ impl Permissions {
             found.extend(denials(executor.observation().calls.nodes(), plan).unwrap_or_default());
         }
         executor.set_detailed(false);
+        if found.is_empty() {
+            return None;
+        }
 
         let generator = plan.generator();
         let mut repairer = Repairer::new(&plan.world, &generator, &mut executor, plan.world.genesis.clone());
-        if found.is_empty() || !plan.setup.as_calls().iter().all(|step| repairer.append_unchanged(step)) {
+        if !plan.setup.as_calls().iter().all(|step| repairer.append_unchanged(step)) {
             return None;
         }
         repairer.allow(WORK);
@@ -56,7 +59,7 @@ impl Permissions {
         // The denied function is the grantee's job now. Tokens that the deployer minted with it would be unbacked.
         let mut steps = repairer.calls();
         if denial.call.sender == denial.grantee {
-            steps.retain(|step| step.call != denial.call.call || step.names(denial.grantee, &plan.calls));
+            steps.retain(|step| !is_taken_over(step, denial, &plan.calls));
         }
         repairer.go_to(Point::start(plan.world.genesis.clone()));
         repairer.allow(WORK);
@@ -110,6 +113,11 @@ pub(super) fn is_grant(call: &Transaction, calls: &CallTable) -> bool {
         && function.kind == FunctionKind::Function
         && !function.takes_amount()
         && call.names(calls.main().address, calls)
+}
+
+/// Whether the deployer calls the denied function, other than for the grantee.
+fn is_taken_over(step: &Transaction, denial: &Denial, calls: &CallTable) -> bool {
+    step.sender == World::owner() && step.call == denial.call.call && !step.names(denial.grantee, calls)
 }
 
 /// The denials that may explain a revert. Of the call in which it began, the caller may lack a permission. So may the

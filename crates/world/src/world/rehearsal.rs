@@ -105,7 +105,11 @@ impl Rehearsal {
         let score = goals.iter().map(|goal| if is_wired(*goal) { 2 } else { attempts.points(*goal) }).sum();
         let asserted = goals.iter().filter_map(|goal| attempts.asserted.get(goal));
         let seeds = asserted.chain(successes.values()).map(KnownCall::sequence).collect();
-        blocked.extend(attempts.blocked());
+        for (call, state) in attempts.blocked() {
+            if !blocked.iter().any(|(known, before)| *known == call && before.changes(&state).is_empty()) {
+                blocked.push((call, state));
+            }
+        }
         Self { seeds, score, full_score: 2 * goals.len(), effective: attempts.effective, blocked }
     }
 
