@@ -181,7 +181,7 @@ impl DiffSearch {
         let step = self.compare(lockstep, &sequence)?;
         let last = sequence.transactions.pop()?;
         let is_blocked = step.sides.iter().all(|side| side.outcome.status == Status::Revert);
-        let is_test = self.harness.kind() == HarnessKind::Test || self.harness.is_test_call(last.call);
+        let is_test = calls_test(&self.harness, &last);
         if !is_blocked || is_test || self.repaired_paths.len() == MAX_POOL || !self.repaired_paths.insert(step.path) {
             return None;
         }
@@ -330,8 +330,7 @@ impl DiffSearch {
     fn mutate(&mut self, mut sequence: Sequence) -> Option<Sequence> {
         let (rng, calls) = (&mut self.rng, &mut sequence.transactions);
         let (last, at) = (calls.last()?.clone(), rng.random_range(0..calls.len()));
-        let is_test =
-            |call: &Transaction| self.harness.kind() == HarnessKind::Test || self.harness.is_test_call(call.call);
+        let is_test = |call: &Transaction| calls_test(&self.harness, call);
         let start = self.starts.choose(rng)?;
         match rng.random_range(0..if is_test(&last) { 1 } else { 13 }) {
             0..=3 => {
@@ -438,4 +437,8 @@ fn keep(pool: &mut Vec<Sequence>, sequence: Sequence, rng: &mut ChaCha8Rng) {
         pool.swap_remove(rng.random_range(0..pool.len()));
     }
     pool.push(sequence);
+}
+
+fn calls_test(harness: &Harness, call: &Transaction) -> bool {
+    harness.kind() == HarnessKind::Test || harness.is_test_call(call.call)
 }

@@ -14,7 +14,7 @@ use bellwether_source::{names::is_called_initializer, project::Products};
 use bellwether_world::{
     harness::{Action, Harness, WorldSource},
     input::{
-        CallId, Function, FunctionId, Origin, Sequence, Transaction, Type, Value,
+        CallId, Function, FunctionId, Sequence, Transaction, Type, Value,
         packed::{has_part, holds},
     },
     world::{is_deployer, replace_codeless},
@@ -181,10 +181,6 @@ fn passes_sender_check(harness: &Harness, step: &Executed) -> bool {
 pub(super) fn stand_in_sender(case: &Case, _: &mut OracleSet) -> Option<Suspicion> {
     let Finding { harness, sequence, violation, .. } = &case.finding;
     let is_suspect =
-        |at: &usize| !is_stated(violation.oracle) && is_sent_by_stand_in(harness, &sequence.transactions[*at]);
+        |at: &usize| !is_stated(violation.oracle) && harness.calls.is_stand_in(sequence.transactions[*at].sender);
     case.suspect(&Vec::from_iter((0..sequence.transactions.len()).filter(is_suspect)), Assumption::UnknownContract)
-}
-
-pub(super) fn is_sent_by_stand_in(Harness { calls, .. }: &Harness, call: &Transaction) -> bool {
-    calls.at(call.sender).is_some_and(|id| calls.instance(id).origin == Origin::StandIn)
 }

@@ -1,9 +1,6 @@
 //! What a finding needs of the planner's guesses and of the fuzzer's variations.
 
-use super::{
-    case::{Case, Suspicion},
-    roles::is_sent_by_stand_in,
-};
+use super::case::{Case, Suspicion};
 use crate::model::Finding;
 use bellwether_oracle::{
     oracle::{OracleSet, UserCheck, is_harness, traits},
@@ -61,7 +58,7 @@ pub(super) fn plausible(finding: &Finding, mut shows: impl FnMut(&Sequence) -> b
     let mut silent = sequence.clone();
     silent.transactions.retain(|transaction| {
         harness.calls.function(transaction.call).kind != FunctionKind::Answer
-            && !is_sent_by_stand_in(harness, transaction)
+            && !harness.calls.is_stand_in(transaction.sender)
     });
     if silent != *sequence && !shows(&silent) {
         needed.push(Assumption::StandIn);

@@ -15,7 +15,6 @@ const IS_VALID_SIGNATURE: [u8; 4] = [0x16, 0x26, 0xba, 0x7e];
 pub(super) fn careless(case: &Case, _: &mut OracleSet) -> Option<Suspicion> {
     let finding = &case.finding;
     let calls = &finding.harness.calls;
-    let is_stand_in = |address| calls.at(address).is_some_and(|id| calls.instance(id).origin == Origin::StandIn);
     let has_wallet = finding.sequence.transactions.iter().any(|call| call.callback.is_some())
         || calls.deployed().any(|(_, instance)| instance.origin == Origin::StandIn);
     // A user's check must also hold for a call that the wallet's owner did sign.
@@ -28,8 +27,8 @@ pub(super) fn careless(case: &Case, _: &mut OracleSet) -> Option<Suspicion> {
         let mut approvals = step.nodes.iter().filter(|node| {
             node.selector() == Some(IS_VALID_SIGNATURE) && node.success && step.after.has_code(node.target)
         });
-        let Some(approval) =
-            approvals.find(|node| (is_actor(node.target) || is_stand_in(node.target)) && node.target != call.sender)
+        let Some(approval) = approvals
+            .find(|node| (is_actor(node.target) || calls.is_stand_in(node.target)) && node.target != call.sender)
         else {
             continue;
         };

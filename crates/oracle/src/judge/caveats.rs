@@ -102,9 +102,7 @@ pub(super) fn is_division(violation: &Violation) -> bool {
 /// Whether a call reaches a stub or an account without code, either of which may be a token that the ledger cannot read.
 pub(super) fn has_unseen_payment(lab: &mut Lab<'_>, record: &Record) -> bool {
     let table = &lab.harness.calls;
-    let is_made_up = |it: Address| {
-        !record.after.has_code(it) || table.at(it).is_some_and(|it| table.instance(it).origin == Origin::StandIn)
-    };
+    let is_made_up = |it: Address| !record.after.has_code(it) || table.is_stand_in(it);
     lab.runner.run(&record.scenario()).is_none_or(|run| {
         run.calls.iter().any(|call| call.kind == CallKind::Call && !call.input.is_empty() && is_made_up(call.target))
     })

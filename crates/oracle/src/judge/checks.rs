@@ -14,7 +14,7 @@ use bellwether_evm::{
 use bellwether_source::compile::{Node, Semantics, SourceRange};
 use bellwether_syntax::{Syntax, Tree};
 use bellwether_world::{
-    input::{Field, Origin, PropertyKind, Transaction, ValuePart},
+    input::{Field, PropertyKind, Transaction, ValuePart},
     world::is_actor,
 };
 use std::collections::BTreeSet;
@@ -209,7 +209,7 @@ pub(crate) fn has_made_up_operand(lab: &mut Lab<'_>) -> Option<bool> {
     let run = lab.runner.run(&last)?;
     let check = failing_branch(lab.runner.executor.observation())?;
     let answer = run.calls.iter().rfind(|call| call.success)?;
-    let is_stub = table.at(answer.target).is_some_and(|id| table.instance(id).origin == Origin::StandIn);
+    let is_stub = table.is_stand_in(answer.target);
     let is_returned =
         answer.output.chunks_exact(32).any(|word| U256::from_be_slice(word) == check.left.min(check.right));
     Some((is_actor(answer.target) || is_stub) && is_returned)

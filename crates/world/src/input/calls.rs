@@ -310,6 +310,12 @@ impl CallTable {
         there.or_else(|| self.unused.iter().copied().find(|id| self.instance(*id).address == address))
     }
 
+    /// Whether the instance at an address is a stand-in.
+    #[doc(hidden)]
+    pub fn is_stand_in(&self, address: Address) -> bool {
+        self.at(address).is_some_and(|id| self.instance(id).origin == Origin::StandIn)
+    }
+
     /// The calls to the main instance. `calls` must be one of this table's sorted lists.
     #[must_use]
     pub fn of_main<'a>(&self, calls: &'a [CallId]) -> &'a [CallId] {

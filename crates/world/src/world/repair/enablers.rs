@@ -3,7 +3,7 @@
 
 use super::{blocked::Blocked, guard::Guards, place::Place, runner::RunnerParts};
 use crate::{
-    input::{CallId, CallTable, Field, FunctionKind, Generator, Origin, Position, Transaction, Type},
+    input::{CallId, CallTable, Field, FunctionKind, Generator, Position, Transaction, Type},
     world::environment::World,
 };
 use alloy_primitives::{Address, U256};
@@ -28,9 +28,7 @@ pub(super) fn guess(parts: RunnerParts<'_>, blocked: &Blocked) -> Vec<Enabler> {
     let places = if blocked.places.is_empty() { &blocked.last_reads } else { &blocked.places };
     let mut enablers = Vec::new();
     for place in blocked.stored_accounts.iter().chain(places.iter().take(MAX_PLACES)) {
-        let is_of_stand_in =
-            scope.calls.at(place.slot.address).is_some_and(|id| scope.calls.instance(id).origin == Origin::StandIn);
-        let word_lists = if is_of_stand_in {
+        let word_lists = if scope.calls.is_stand_in(place.slot.address) {
             answers(blocked, place.value_in(state))
         } else {
             words_to_pass(generator, blocked, place, place.value_in(state))
