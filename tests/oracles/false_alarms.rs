@@ -6,6 +6,7 @@ use crate::{
     support::{exploits::signed, sandbox::Sandbox, sequences, told},
 };
 use alloy_primitives::U256;
+use bellwether_source::project::Level;
 use bellwether_world::{
     input::{Callback, CallbackAction, Transaction},
     world::ACTORS,
@@ -386,6 +387,47 @@ fn a_victims_wallet_does_not_accept_every_signature() {
     let check = "require(Wallet(from).isValidSignature(keccak256(abi.encode(msg.sender)), '') == 0x1626ba7e);";
     assert_eq!(withdrawal(check), [""; 0]);
     assert!(withdrawal("").contains(&"ether-theft"));
+}
+
+#[test]
+fn an_appointed_owner_who_sets_their_own_hook_is_no_attacker() {
+    let has_alarm = |guard: &str| {
+        let build = Sandbox::single(&format!(
+            "interface Hook {{ function notify() external; }}
+            contract A {{ address owner = msg.sender; Hook hook; mapping(address => uint) held;
+                constructor(Hook first) {{ hook = first; }}
+                function appoint(address next) external {{ require(msg.sender == owner); owner = next; }}
+                function setHook(Hook next) external {{ {guard} hook = next; }}
+                function put() external payable {{ held[msg.sender] += msg.value; }}
+                function take() external {{
+                    uint amount = held[msg.sender]; hook.notify(); held[msg.sender] = 0; payable(msg.sender).transfer(amount); }} }}"
+        ))
+        .build();
+        let alice = ACTORS[1].address;
+        let reentry = Box::new(Callback::new(alice, CallbackAction::Repeat));
+        let calls = "owner: appoint(alice); bob: put{value: 900}(); alice: put{value: 500}(); alice: setHook(alice); alice: take()";
+        let findings = given::findings_after(&build, "A", calls, |call| {
+            let is_take = call.arguments.is_empty() && call.value.is_zero();
+            Transaction { callback: is_take.then(|| reentry.clone()), ..call }
+        });
+        findings.iter().any(|finding| finding.violation.oracle == "reentrancy" && finding.level <= Level::Warning)
+    };
+    assert!(!has_alarm("require(msg.sender == owner);"));
+    assert!(has_alarm(""));
+}
+
+#[test]
+fn a_payment_to_another_contract_is_no_stake() {
+    let source = "pragma solidity ^0.8.0; contract Shop { function buy() external payable {} }
+        contract A { address owner = msg.sender; mapping(address => bool) mayDraw; Shop shop;
+            constructor(Shop shop_) { shop = shop_; }
+            function appoint(address who) external payable { require(msg.sender == owner); mayDraw[who] = true; }
+            function join() external payable { require(msg.value == 1 ether); mayDraw[msg.sender] = true; }
+            function draw() external { require(mayDraw[msg.sender]); payable(msg.sender).transfer(500); } }";
+    let is_repeated_claim =
+        |calls: &str| reported(source, &format!("{calls}; alice: draw()")).contains("a claim can be repeated");
+    assert!(!is_repeated_claim("owner: appoint{value: 5000}(alice); alice: shop.buy{value: 500}()"));
+    assert!(is_repeated_claim("owner: appoint{value: 5000}(bob); alice: join{value: 1000000000000000000}()"));
 }
 
 #[test]

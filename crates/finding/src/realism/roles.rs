@@ -17,7 +17,7 @@ use bellwether_world::{
         CallId, Function, FunctionId, Sequence, Transaction, Type, Value,
         packed::{has_part, holds},
     },
-    world::{is_deployer, replace_codeless},
+    world::{World, is_deployer, replace_codeless},
 };
 
 /// The account that takes over a role in a control.
@@ -35,7 +35,7 @@ pub(super) fn trusted_contract(case: &Case, _: &mut OracleSet) -> Option<Suspici
         ([sequence.setup.as_calls(), sequence.transactions.clone()].concat(), planned.as_calls());
     let (start, mut suspects, mut has_contract) = (sequence.setup.steps().len(), Vec::new(), false);
     let first = if harness.has_fixed_setup() { start } else { 0 };
-    for (at, call) in calls.iter().enumerate().take(calls.len().saturating_sub(1)).skip(first) {
+    for (at, call) in calls.iter().enumerate().skip(first) {
         for (field, word) in call.words(table) {
             let Some(Type::Contract { name, .. }) = field.leaf(table.function(call.call)) else { continue };
             let account = Address::from_word(word.into());
@@ -47,9 +47,14 @@ pub(super) fn trusted_contract(case: &Case, _: &mut OracleSet) -> Option<Suspici
                 continue;
             }
             let (step, later) = case.steps().get(at..)?.split_first()?;
-            let is_trusted =
-                at < start && step.succeeded || at >= start && is_deployer(call.sender) && step.is_restricted(harness);
-            if is_trusted && later.iter().any(|it| acts_as_contract(harness, it, account)) {
+            let is_appointed = at >= start && is_by_appointee(case, at);
+            let is_trusted = if at < start {
+                step.succeeded
+            } else {
+                is_appointed || is_deployer(call.sender) && step.is_restricted(harness)
+            };
+            let acts_at_once = is_appointed && is_called(step, account);
+            if is_trusted && (acts_at_once || later.iter().any(|it| acts_as_contract(harness, it, account))) {
                 has_contract |= table.has_real_instance_of(name);
                 suspects.push(at);
             }
@@ -71,8 +76,31 @@ pub(super) fn trusted_contract(case: &Case, _: &mut OracleSet) -> Option<Suspici
 
 /// Whether a function is called on an account, or the account passes a check of its address.
 fn acts_as_contract(harness: &Harness, step: &Executed, account: Address) -> bool {
+    is_called(step, account) || step.call.sender == account && passes_sender_check(harness, step)
+}
+
+fn is_called(step: &Executed, account: Address) -> bool {
     step.nodes.iter().any(|node| node.depth > 0 && node.target == account && node.selector().is_some())
-        || step.call.sender == account && passes_sender_check(harness, step)
+}
+
+/// Whether a step needs a role that the deployer has in the planned world, and has given to the step's sender.
+fn is_by_appointee(case: &Case, index: usize) -> bool {
+    let Finding { harness, sequence, .. } = &case.finding;
+    let step = &case.steps()[index];
+    let sender = step.call.sender;
+    let appoints = |earlier: &Executed| {
+        earlier.succeeded && is_deployer(earlier.call.sender) && earlier.call.names(sender, &harness.calls)
+    };
+    if is_deployer(sender)
+        || !case.steps()[..index].iter().any(appoints)
+        || !step.is_restricted(harness)
+        || !passes_sender_check(harness, step)
+    {
+        return false;
+    }
+    let Some(set_up) = Executed::planned(harness, &sequence.setup).pop() else { return false };
+    let call = Transaction { sender: World::owner(), ..step.call.clone() };
+    is_admitted(harness, &Executed { call, before: set_up.after.clone(), ..set_up })
 }
 
 /// The account that deployed a contract in place of its factory uses the factory's role. Its first call stands for the

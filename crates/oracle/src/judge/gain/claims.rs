@@ -79,8 +79,9 @@ pub(crate) fn endless_claim(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement
         let stakes = Vec::from_iter((0..at).filter(|at| {
             scenario.calls[*at].sender == recipient && lab.runner.ledger(&run.records[*at]).has_loss(&[recipient])
         }));
+        let has_paid_in = stakes.iter().any(|at| scenario.calls[*at].call.target == lab.subject.id);
         let has_stake = !stakes.is_empty()
-            && (is_user(recipient) || {
+            && (is_user(recipient) && has_paid_in || {
                 let funds = Intervention::Override(0, Override::Fund(asset, contract, due.saturating_add(due)));
                 let unstaked = lab.runner.run(&lab.vary(scenario, &[Drop(Select::At(stakes)), funds]))?;
                 unstaked.records.iter().all(|record| credited(lab.runner.ledger(record), recipient).is_none())
