@@ -91,6 +91,26 @@ fn vault(from: &str, to: &str) -> String {
     VAULT.replace(from, to)
 }
 
+#[test]
+fn a_call_of_an_attached_function_is_unchanged_when_that_moves() {
+    let source = |line: &str| {
+        format!(
+            "library Math {{ function half(uint256 x) internal pure returns (uint256) {{ return x / 2; }} }}
+            contract A {{
+                using Math for uint256;
+                uint256 total;
+                uint256 public other;
+                function halve(uint256 x) external {{ total = x.half(); }}
+                function add(uint256 x) external {{ //~?
+                    {line}
+                }} //~?
+                function spare(uint256 x) external {{ other = x; }}
+            }}"
+        )
+    };
+    check(false, &source("total = x ^ 5;"), &source("total = x ^ 5 ^ other ^ 0x1234567890; //~"));
+}
+
 fn lines_and_comments_at_the_top_change_nothing(via_ir: bool) {
     check_same_in(
         pipelines(via_ir),

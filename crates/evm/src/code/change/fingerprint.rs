@@ -185,7 +185,7 @@ impl<'a> ProgramReader<'a> {
                         self.copies.extend(length.filter(|_| !is_word).map(|length| (length, false)));
                     }
                 }
-                step(instruction, index, &mut stack, |_, _| {});
+                step(self.program, instruction, index, &mut stack, |_, _| {});
             }
             if !matches!(block.exit, Exit::Fall | Exit::Branch) {
                 stack.clear();
@@ -198,7 +198,7 @@ impl<'a> ProgramReader<'a> {
         let mut uses: BTreeMap<usize, Use> = BTreeMap::new();
         let mut stack = Vec::new();
         for (index, instruction) in self.instructions(block).iter().enumerate() {
-            step(instruction, index, &mut stack, |push, jumps| {
+            step(self.program, instruction, index, &mut stack, |push, jumps| {
                 let used = uses.entry(push).or_default();
                 used.jumps |= jumps;
                 used.counts |= !jumps;
@@ -345,7 +345,7 @@ impl<'a> ProgramReader<'a> {
                 if matches!(instruction.opcode, opcode::JUMP | opcode::JUMPI) {
                     target = stack.last().copied().flatten();
                 }
-                step(instruction, index, &mut stack, |of, jumps| {
+                step(self.program, instruction, index, &mut stack, |of, jumps| {
                     if of == wanted {
                         verdict = verdict.or(Some(jumps));
                     }
@@ -382,9 +382,21 @@ fn forget_copy(tokens: &mut Vec<Token>) {
     }
 }
 
+/// Whether an AND only cleans the target of a jump, as in the call of a function that `using for` attaches.
+fn masks_jump_target(program: &Program, and: &Instruction) -> bool {
+    const MASKED_JUMP: [u8; 7] = [opcode::PUSH4, 0xff, 0xff, 0xff, 0xff, opcode::AND, opcode::JUMP];
+    program.code.get(..and.pc as usize + 2).is_some_and(|code| code.ends_with(&MASKED_JUMP))
+}
+
 /// Applies an instruction to a stack of PUSH indices. Calls `used` with the index of each consumed word, and whether it
 /// is a jump target.
-fn step(instruction: &Instruction, index: usize, stack: &mut Vec<Option<usize>>, mut used: impl FnMut(usize, bool)) {
+fn step(
+    program: &Program,
+    instruction: &Instruction,
+    index: usize,
+    stack: &mut Vec<Option<usize>>,
+    mut used: impl FnMut(usize, bool),
+) {
     match instruction.opcode {
         opcode::DUP1..=opcode::DUP16 => {
             let depth = usize::from(instruction.opcode - opcode::DUP1) + 1;
@@ -399,6 +411,7 @@ fn step(instruction: &Instruction, index: usize, stack: &mut Vec<Option<usize>>,
             stack.swap(top, top + 1 - depth);
         }
         opcode::POP => drop(stack.pop()),
+        opcode::AND if masks_jump_target(program, instruction) => drop(stack.pop()),
         opcode::PUSH0..=opcode::PUSH32 => stack.push(Some(index)),
         other => {
             for input in 0..instruction.inputs() {
