@@ -18,6 +18,7 @@ use tracing::{
 };
 use tracing_subscriber::{
     EnvFilter, Layer,
+    filter::Targets,
     layer::{Context, SubscriberExt},
     util::SubscriberInitExt,
 };
@@ -45,10 +46,11 @@ pub(crate) fn start(level: &str, outbox: Outbox) -> anyhow::Result<Log> {
         .with_writer(move || LineWriter { lines: lines.clone() })
         .with_ansi(false)
         .log_internal_errors(false);
+    // A layer without a filter would enable every event, and the fuzzer would describe each of its transactions.
     tracing_subscriber::registry()
         .with(stderr.with_filter(filter))
-        .with(ToClient { outbox })
-        .with(ToClocks)
+        .with(ToClient { outbox }.with_filter(Targets::new().with_target("bellwether", Level::INFO)))
+        .with(ToClocks.with_filter(Targets::new().with_target("phase", Level::TRACE)))
         .try_init()?;
     Ok(log)
 }
@@ -106,7 +108,8 @@ fn write(waiting: &Receiver<LogEntry>) {
     }
 }
 
-/// Forwards Bellwether's own warnings and errors to the client.
+/// Forwards Bellwether's own warnings and errors to the client. The LSP library's are filtered out, since it may log
+/// while it sends one.
 struct ToClient {
     outbox: Outbox,
 }
@@ -115,8 +118,6 @@ impl<S: Subscriber> Layer<S> for ToClient {
     fn on_event(&self, event: &Event<'_>, _: Context<'_, S>) {
         let metadata = event.metadata();
         let kind = match *metadata.level() {
-            // The LSP library may log while sending this very message.
-            _ if !metadata.target().starts_with("bellwether") => return,
             Level::ERROR => MessageType::ERROR,
             Level::WARN => MessageType::WARNING,
             _ if metadata.target() == CLIENT_LOG => MessageType::INFO,
