@@ -42,8 +42,10 @@ impl<'a> Lines<'a> {
     /// The lines on which the block's source ranges start, in order. Includes function headers, but not contract
     /// headers.
     pub fn of_block(&self, program: ProgramId, block: BlockId) -> Vec<Line> {
-        let ranges = self.ranges(program, block).filter(|range| self.width(*range) != Some(Width::Contract));
-        let mut lines: Vec<Line> = ranges.map(|range| self.start(range)).collect();
+        let mut ranges = Vec::from_iter(self.ranges(program, block));
+        ranges.dedup();
+        ranges.retain(|range| self.width(*range) != Some(Width::Contract));
+        let mut lines: Vec<Line> = ranges.into_iter().map(|range| self.start(range)).collect();
         lines.sort_unstable();
         lines.dedup();
         lines

@@ -27,7 +27,6 @@ use bellwether_world::{
     harness::{Harness, HarnessKind},
     input::{CallId, FunctionKind},
 };
-use dependency_writes::{DependencyWrites, dependencies};
 use named::Named;
 use path::{INDEX, Path};
 use std::{
@@ -50,7 +49,6 @@ pub(crate) struct CheckedVariables {
     of_assertions: BTreeMap<SourceRange, Writes>,
     /// The code of the writes for both kinds of checks.
     compiled: CompiledWrites,
-    in_dependencies: DependencyWrites,
     /// The entry points that may evaluate a check, or write what it reads.
     entries: BTreeSet<Entry>,
 }
@@ -122,7 +120,7 @@ pub(crate) fn checked_functions(harness: &Harness) -> Vec<CallId> {
 
 impl CheckedVariables {
     pub(super) fn of(harness: &Harness) -> Arc<Self> {
-        let key = ("checked variables", harness.contract, harness.kind() == HarnessKind::Test, dependencies(harness));
+        let key = ("checked variables", harness.contract, harness.kind() == HarnessKind::Test);
         harness.build.derived(key, || Arc::new(Self::find(harness)))
     }
 
@@ -163,8 +161,6 @@ impl CheckedVariables {
             of_assertions.insert(assertion, Writes { own, getters: writers.members_in(operands) });
         }
         let all_writes = of_annotations.values().map(|variables| &variables.writes).chain(of_assertions.values());
-        let getters = all_writes.clone().flat_map(|writes| &writes.getters).collect();
-        let in_dependencies = DependencyWrites::of(harness, &getters);
         entries.extend(all_writes.flat_map(|writes| &writes.own).map(|(entry, _)| *entry));
         let asserted_writes = of_assertions.values().flat_map(|writes| &writes.own).map(|(_, write)| *write);
         let compiled =
@@ -175,7 +171,6 @@ impl CheckedVariables {
             writes,
             of_assertions,
             compiled,
-            in_dependencies,
             entries,
         }
     }
@@ -196,7 +191,7 @@ impl CheckedVariables {
         let first_idle = |writes: &Writes| {
             let mut own = writes.own.iter().filter(|(entry, _)| !set_up.contains(entry));
             own.find_map(|(_, write)| idle.get(write).copied())
-                .or_else(|| self.in_dependencies.first_idle(harness, effects, &writes.getters))
+                .or_else(|| dependency_writes::first_idle(harness, effects, &writes.getters))
         };
         IdleWrites {
             of_annotations: self

@@ -38,8 +38,10 @@ impl<'a> Writers<'a> {
         let selectors = contract.abi.functions().map(|function| function.selector().0);
         let external = selectors
             .filter_map(|selector| Some((Some(selector), view.semantics.at(*view.selected(selector).first()?))));
-        let mut entries =
-            Vec::from_iter(special.chain(external).map(|(entry, function)| (entry, view.reachable([function]))));
+        let mut callees = HashMap::new();
+        let mut entries = Vec::from_iter(
+            special.chain(external).map(|(entry, function)| (entry, view.reachable_with([function], &mut callees))),
+        );
         entries.sort_by_key(|(entry, _)| *entry);
         Self { build, view, entries, accesses: RefCell::default() }
     }

@@ -3,7 +3,7 @@
 use super::model::Semantics;
 use crate::compile::build::{Contract, SourceRange};
 use bellwether_syntax::{NodeKind, Syntax, Tree};
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 
 #[derive(Debug, Clone)]
 pub struct ContractView<'a> {
@@ -65,11 +65,21 @@ impl<'a> ContractView<'a> {
 
     /// `roots`, followed by the functions and modifiers that they call or take a pointer to, directly or not.
     pub fn reachable(&self, roots: impl IntoIterator<Item = Tree<'a>>) -> Vec<Tree<'a>> {
+        self.reachable_with(roots, &mut HashMap::new())
+    }
+
+    /// Like `reachable`, with a cache of each function's callees.
+    pub fn reachable_with(
+        &self,
+        roots: impl IntoIterator<Item = Tree<'a>>,
+        callees: &mut HashMap<Tree<'a>, Vec<Tree<'a>>>,
+    ) -> Vec<Tree<'a>> {
         let mut seen = HashSet::new();
         let mut reached = Vec::from_iter(roots.into_iter().filter(|root| seen.insert(*root)));
         let mut next = 0;
         while let Some(code) = reached.get(next).copied() {
-            reached.extend(self.callees(code).filter(|callee| seen.insert(*callee)));
+            let called = callees.entry(code).or_insert_with(|| self.callees(code).collect());
+            reached.extend(called.iter().copied().filter(|callee| seen.insert(*callee)));
             next += 1;
         }
         reached
