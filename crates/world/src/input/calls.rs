@@ -366,6 +366,14 @@ impl CallTable {
             && self.instances.iter().zip(&other.instances).all(|(a, b)| same(a, b))
     }
 
+    /// Gives the main instance another address.
+    pub(crate) fn move_main_to(&mut self, address: Address) {
+        let old = std::mem::replace(&mut self.instances[0].address, address);
+        for fitting in self.fitting.values_mut().flatten().filter(|fitting| **fitting == old) {
+            *fitting = address;
+        }
+    }
+
     /// The instances, to update what does not affect their calls.
     pub(crate) fn instances_mut(&mut self) -> &mut [Instance] {
         &mut self.instances

@@ -1,8 +1,9 @@
 //! A [`KeptPlan`] is an inferred plan that moves from build to build while the ABIs of its instances stay the same.
 //! [`Edits`] tell whether the planner might choose differently on the new build.
 
-use super::{blueprint::Blueprint, environment::World, foundry::is_suite, plan::Plan};
-use bellwether_evm::code::{Programs, named_layout};
+use super::{action::Action, blueprint::Blueprint, environment::World, foundry::is_suite, plan::Plan};
+use alloy_primitives::Address;
+use bellwether_evm::code::{Programs, Stage, named_layout};
 use bellwether_source::{
     compile::{Build, Contract, ContractId, Source, SourceId},
     project::WorldConfig,
@@ -82,7 +83,13 @@ impl KeptPlan {
             }
         }
         let is_same = world.creations == old.creations && world.genesis == old.genesis;
-        (is_same || !self.worked || self.plan.sets_up(programs)).then_some(self)
+        if is_same || !self.worked {
+            return Some(self);
+        }
+        if let Some(address) = address_from_factory(&self.plan, programs) {
+            move_main(&mut self.plan, address);
+        }
+        self.plan.sets_up(programs).then_some(self)
     }
 }
 
@@ -110,6 +117,38 @@ impl<'a> Edits<'a> {
         let has_new_types = build.contract_ids().any(|id| !known.contains(&id) && !is_suite(build, id));
         Self { build, ids, affected, imported, has_new_types }
     }
+}
+
+/// The new address of a main instance that a factory creates, if it has moved. With CREATE2, the address depends on the code.
+fn address_from_factory(plan: &Plan, programs: &Arc<Programs>) -> Option<Address> {
+    let Blueprint::Created(main) = plan.blueprints[0] else { return None };
+    let runtime = programs.id(main, Stage::Runtime);
+    let mut executor = plan.world.executor(programs);
+    let mut state = plan.world.genesis.clone();
+    for step in plan.setup.steps() {
+        let (_, after) = plan.world.act(&mut executor, &plan.calls, Action::of(step), &state);
+        if after.has_code(plan.calls.main().address) {
+            return None;
+        }
+        state = after;
+    }
+    let unknown = state.created().filter(|address| plan.calls.at(*address).is_none());
+    let mut instances =
+        unknown.filter(|address| programs.recognise(&state.code(*address), Stage::Runtime).contains(&runtime));
+    let address = instances.next()?;
+    instances.next().is_none().then_some(address)
+}
+
+fn move_main(plan: &mut Plan, address: Address) {
+    let old = plan.calls.main().address;
+    let mut steps = plan.setup.as_calls();
+    let mut seeds = plan.world.seeds.to_vec();
+    for call in steps.iter_mut().chain(seeds.iter_mut().flatten()) {
+        call.put_in_place(old, address, &plan.calls);
+    }
+    plan.setup = plan.setup.with_words_of(&steps);
+    plan.world.seeds = seeds.into();
+    plan.calls.move_main_to(address);
 }
 
 fn reachable<'a>(mut open: Vec<SourceId>, next: impl Fn(SourceId) -> &'a [SourceId]) -> BTreeSet<SourceId> {
