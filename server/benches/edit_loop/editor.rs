@@ -19,8 +19,6 @@ use std::{
 const LIMIT: Duration = Duration::from_secs(10);
 /// How long a change of behaviour is waited for after the build.
 const DIFF_LIMIT: Duration = Duration::from_secs(10);
-/// Fuzzing before the first edit.
-const WARM_UP: Duration = Duration::from_secs(20);
 /// Between two readings of the server's CPU time.
 const POLL: Duration = Duration::from_millis(100);
 /// Between two edits. The status is sent once a second.
@@ -50,7 +48,7 @@ impl<'a> Editor<'a> {
         let client = Client::start_command(command).initialized(&copy.root, options);
         let mut editor = Self { client, copy };
         editor.wait_for_compilers();
-        std::thread::sleep(WARM_UP);
+        std::thread::sleep(Duration::from_secs(arguments.warm_up));
         editor
     }
 

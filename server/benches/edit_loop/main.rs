@@ -42,6 +42,9 @@ struct Arguments {
     /// Chooses the edits, and seeds the server.
     #[arg(long, default_value_t = 1)]
     seed: u64,
+    /// The seconds of fuzzing before the first edit.
+    #[arg(long, default_value_t = 20)]
+    warm_up: u64,
     /// With `--assertions`: the most assertions to save.
     #[arg(long, default_value_t = 10)]
     plants: usize,
