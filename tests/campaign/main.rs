@@ -18,6 +18,7 @@ mod hints;
 mod incremental;
 mod inheritance;
 mod inputs;
+mod kept_states;
 mod lookahead;
 mod pool;
 mod rebase;

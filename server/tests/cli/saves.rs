@@ -78,9 +78,17 @@ fn the_log_has_a_timeline_that_sets_solc_apart() {
     }
     let shares = log.rsplit_once("timeline shares ").expect(&log).1.lines().next().unwrap();
     let shares = Vec::from_iter(shares.split(' ').map(|field| field.trim_end_matches('%').split_once('=').unwrap()));
-    assert!(shares.iter().map(|(name, _)| name).eq(&["first", "edit", "diff", "tests", "experiments", "other"]));
+    assert!(shares.iter().map(|(name, _)| name).eq(&[
+        "first",
+        "edit",
+        "diff",
+        "tests",
+        "experiments",
+        "replay",
+        "other"
+    ]));
     let sum: u64 = shares.iter().map(|(_, percent)| percent.parse::<u64>().unwrap()).sum();
-    assert!((97..=103).contains(&sum), "{shares:?}");
+    assert!((96..=104).contains(&sum), "{shares:?}");
 }
 
 #[test]

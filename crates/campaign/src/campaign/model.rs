@@ -61,6 +61,7 @@ pub struct Campaign {
     /// Whether this campaign created the pool.
     owns_pool: bool,
     pub(super) reports_improvements: bool,
+    pub(super) keeps_states: bool,
 }
 
 impl std::fmt::Debug for Campaign {
@@ -120,6 +121,7 @@ impl Campaign {
             pool: pool.clone(),
             owns_pool: false,
             reports_improvements: false,
+            keeps_states: false,
         };
         campaign.pool.ask_for_workers(campaign.queue.id(), workers)?;
         Ok(campaign)
@@ -130,6 +132,20 @@ impl Campaign {
     pub fn reporting_improvements(mut self) -> Self {
         self.reports_improvements = true;
         self
+    }
+
+    /// Makes each rebase keep the states of edited contracts, and search a new check before other work. Call
+    /// [`replan`](Self::replan) once there are no [unconfirmed states](Self::has_unconfirmed_states).
+    #[must_use]
+    pub fn keeping_states(mut self) -> Self {
+        self.keeps_states = true;
+        self
+    }
+
+    /// Whether states from before an edit have yet to be confirmed on the new code.
+    pub fn has_unconfirmed_states(&self) -> bool {
+        let sessions = self.sessions().clone();
+        sessions.values().any(|session| session.may_find_wrong_state())
     }
 
     /// The current options.

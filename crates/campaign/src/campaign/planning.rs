@@ -60,9 +60,9 @@ impl Campaign {
     }
 
     /// Plans the worlds that were carried over afresh, until `stop` holds. Returns whether one turned out differently,
-    /// which takes effect with the next rebase.
+    /// or a kept state was wrong. Either takes effect with the next rebase.
     pub fn replan(&self, stop: Arc<dyn Fn() -> bool + Send + Sync>) -> bool {
-        let mut differs = false;
+        let mut differs = self.sessions().values().any(|session| session.has_wrong_state());
         for harness in self.harnesses().iter().take_while(|_| !stop()) {
             let replan = || self.plans.replan(&harness.build, &harness.programs, harness.contract);
             differs |= Budget::until(stop.clone()).run(replan) == Ok(true);

@@ -308,6 +308,8 @@ impl State {
     fn phase(&self) -> Phase {
         if self.members.values().all(|member| member.waiting.only_compares) {
             Phase::Comparing
+        } else if self.members.values().any(|member| member.waiting.has_new_check()) {
+            Phase::NewCheck
         } else if self.is_searching_edit() {
             Phase::AfterEdit
         } else {

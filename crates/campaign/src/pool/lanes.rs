@@ -32,6 +32,8 @@ pub(super) type PerLane<T> = [T; Lane::ALL.len()];
 /// What the user waits for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Phase {
+    /// The verdict on an assertion or annotation that was just written.
+    NewCheck,
     /// The verdict on an edit.
     AfterEdit,
     /// Nothing in particular.
@@ -46,15 +48,16 @@ impl Lane {
 
     /// Its share in each phase. The last three lanes divide one share. Heuristics.
     fn share(self, phase: Phase) -> u64 {
-        let [after_edit, later, comparing] = match self {
-            Self::First => [3_000, 3_000, 30],
-            Self::Edit => [72, 72, 25],
-            Self::Diff => [15, 60, 70],
-            Self::Tests => [8, 40, 5],
-            Self::Findings => [2, 40, 2],
-            Self::OpenFile | Self::Changed | Self::Rest => [3, 40, 25],
+        let [new_check, after_edit, later, comparing] = match self {
+            Self::First => [90, 3_000, 3_000, 30],
+            Self::Edit => [90, 72, 72, 25],
+            Self::Diff => [3, 15, 60, 70],
+            Self::Tests => [5, 8, 40, 5],
+            Self::Findings => [1, 2, 40, 2],
+            Self::OpenFile | Self::Changed | Self::Rest => [1, 3, 40, 25],
         };
         match phase {
+            Phase::NewCheck => new_check,
             Phase::AfterEdit => after_edit,
             Phase::Later => later,
             Phase::Comparing => comparing,

@@ -23,6 +23,15 @@ pub(crate) struct Queue {
     dispatcher: Arc<Dispatcher>,
 }
 
+/// Keeps the tasks of a queue from starting a slice, until it is dropped.
+pub(crate) struct Hold<'a>(&'a Queue);
+
+impl Drop for Hold<'_> {
+    fn drop(&mut self) {
+        self.0.change(|waiting| waiting.is_held = false);
+    }
+}
+
 impl Queue {
     /// Registers a campaign with the dispatcher of a pool.
     pub(crate) fn join(
@@ -45,6 +54,11 @@ impl Queue {
         let changed = self.dispatcher.lock().waiting(self.membership.id).map(change).unwrap_or_default();
         self.dispatcher.notify();
         changed
+    }
+
+    pub(crate) fn hold(&self) -> Hold<'_> {
+        self.change(|waiting| waiting.is_held = true);
+        Hold(self)
     }
 
     /// Starts a new generation: tasks of older ones stop at their next transaction. None runs until the queue is

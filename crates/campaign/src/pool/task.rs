@@ -56,9 +56,10 @@ pub(crate) struct Spent {
     pub(crate) transactions: u64,
     /// Gas for shrinking.
     pub(super) gas: u64,
-    /// All its work, and the part of that which went to the oracles' experiments.
+    /// All its work, and the parts of that which went to the oracles' experiments and to replays.
     pub(super) work: u64,
     pub(super) experiments: u64,
+    pub(super) replay: u64,
     /// The work that its lane is charged.
     pub(super) charge: u64,
     /// The time that it took, with any time in which other threads or slices ran instead.
@@ -129,7 +130,9 @@ impl Task {
             (Work::Diff(_), _) => (Lane::Diff, unranked),
             (_, Priority::UnitTests | Priority::FuzzTests) => (Lane::First, (self.priority, rank)),
             (_, Priority::Corpus | Priority::Search) if self.session().is_due_for_edit() => {
-                let is_near = self.priority == Priority::Corpus && self.session().has_own_edit();
+                let is_near = self.priority == Priority::Corpus
+                    && self.session().has_own_edit()
+                    && !self.session().has_open_check();
                 (Lane::Edit, (if is_near { Priority::Corpus } else { Priority::Search }, Rank::Rest))
             }
             (_, Priority::Corpus) => (Lane::First, (self.priority, rank)),
@@ -171,10 +174,11 @@ impl Task {
                     _ => (SLICE_GAS / (fuzzer.gas() / fuzzer.transactions().max(1)).max(1)).clamp(1, SLICE),
                 };
                 let (work, experiments) = fuzzer.work();
+                let replay = fuzzer.replay_work();
                 let transactions = fuzzer.run(executor, slice.min(most), most, stop);
                 self.priority = fuzzer.priority();
                 let (work, experiments) = (fuzzer.work().0 - work, fuzzer.work().1 - experiments);
-                Spent { transactions, work, experiments, ..Spent::default() }
+                Spent { transactions, work, experiments, replay: fuzzer.replay_work() - replay, ..Spent::default() }
             }
             Work::Diff(differ) => {
                 let (runs, gas) = differ.run(stop);

@@ -8,14 +8,16 @@ use super::{
 /// How a campaign's work was divided.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Usage {
-    /// Without the experiments.
+    /// Without the experiments and replays.
     lanes: PerLane<u64>,
     experiments: u64,
+    replay: u64,
 }
 
 impl Usage {
     pub(super) fn add(&mut self, lane: Lane, spent: &Spent) {
-        self.lanes[lane as usize] += spent.work.saturating_sub(spent.experiments);
+        self.lanes[lane as usize] += spent.work.saturating_sub(spent.experiments + spent.replay);
+        self.replay += spent.replay;
         self.experiments += spent.experiments;
     }
 
@@ -33,9 +35,10 @@ impl Usage {
             ("diff", of(&[Lane::Diff])),
             ("tests", of(&[Lane::Tests])),
             ("experiments", self.experiments),
+            ("replay", self.replay),
             ("other", of(&[Lane::Findings, Lane::OpenFile, Lane::Changed, Lane::Rest])),
         ];
-        let total = of(&Lane::ALL) + self.experiments;
+        let total = of(&Lane::ALL) + self.experiments + self.replay;
         kinds
             .into_iter()
             .filter_map(|(name, work)| Some((name, (100 * work + total / 2).checked_div(total)?)))

@@ -34,6 +34,8 @@ pub(crate) struct Waiting {
     /// Gas that shrinking may still take once fuzzing is over.
     last_gas: u64,
     pub(crate) paused: bool,
+    /// Whether tasks wait for the planning of a new build.
+    pub(super) is_held: bool,
     pub(super) quiet: bool,
     effort: Effort,
     /// `None` if the search always runs at full speed.
@@ -122,8 +124,13 @@ impl Waiting {
         self.next_that(lane, |task| matches!(task.work, Work::Fuzz(_))).is_some()
     }
 
+    /// Whether a task waits whose search of a new check comes first.
+    pub(super) fn has_new_check(&self) -> bool {
+        self.next_that(Lane::Edit, |task| task.session().has_open_check()).is_some()
+    }
+
     fn next_that(&self, lane: Lane, fits: impl Fn(&Task) -> bool) -> Option<Turn> {
-        if self.paused {
+        if self.paused || self.is_held {
             return None;
         }
         let is_resting = self.pace.as_ref().is_some_and(Pace::is_resting);

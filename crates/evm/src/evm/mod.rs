@@ -43,6 +43,7 @@ pub mod signatures;
 mod snapshot;
 mod switch;
 mod test_result;
+mod unchanged_code;
 mod wrap;
 
 pub use account_code::AccountCode;
@@ -80,8 +81,8 @@ pub use recorder::spread;
 pub use scripted::Scripted;
 pub use shadow::Shadow;
 pub use shadow_frame::Message;
-pub use snapshot::Snapshot;
-pub use snapshot::block_hash;
+pub use snapshot::{CodeSwap, Snapshot, block_hash};
 pub use switch::Switch;
 pub use test_result::TestResult;
+pub use unchanged_code::UnchangedCode;
 pub use wrap::{Exact, Wrap};

@@ -89,7 +89,7 @@ impl<K: Eq + Hash + Clone, V: Clone> SharedMap<K, V> {
         }
     }
 
-    fn len(&self) -> usize {
+    pub(super) fn len(&self) -> usize {
         match &self.entries {
             Entries::Table(table) => table.len(),
             Entries::Trie(trie) => trie.size(),

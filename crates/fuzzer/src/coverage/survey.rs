@@ -93,6 +93,8 @@ pub struct ContractSurvey {
     /// The `assert`s that no call has evaluated, unless that is proved impossible.
     pub(crate) unreached_assertions: Vec<SourceRange>,
     pub(crate) idle_writes: IdleWrites,
+    /// Whether some evidence may come from a state that the new code does not reach.
+    pub(crate) has_unconfirmed_states: bool,
     /// The edited lines that have not had their share of the search.
     pub(crate) searched_lines: BTreeSet<(SourceId, u32)>,
     /// The functions on which a token standard held. Empty if the contract violates one.
@@ -448,6 +450,10 @@ impl Worlds<'_> {
             unjudged: self.sessions().iter().flat_map(|session| session.unjudged()).collect(),
             skipped_oracles: self.sessions().iter().find_map(|session| session.skipped_oracles()),
             held_assertions,
+            has_unconfirmed_states: self
+                .sessions()
+                .iter()
+                .any(|session| !session.shared.kept_states().unconfirmed.is_empty()),
             searched_lines: assertions::searched_lines(self),
             held_standard: self.held_standard(),
             unchanged: variables.unchanged(harness, &tallies.variables, &successes.in_set_up),

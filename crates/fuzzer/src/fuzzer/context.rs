@@ -70,6 +70,8 @@ pub(super) struct Context {
     pub(super) experiments: Experiments,
     /// Whether a fuzz test has not had its first inputs. Until then, slow unit tests wait and other fuzz tests have a gas cap.
     pub(super) has_untried_tests: bool,
+    /// Whether other work waits for the search of a new check in this slice.
+    pub(super) puts_check_first: bool,
     /// The stages and techniques that a benchmark switched off.
     pub(super) without: Vec<String>,
     pub(super) invariants: Invariants,
@@ -106,6 +108,7 @@ impl Context {
             cost: Cost::of(harness.kind()),
             credit: Credit::default(),
             sampling: Sampling::default(),
+            puts_check_first: false,
             without: overrides::without(),
             tuning,
             oracles: session.oracles(),

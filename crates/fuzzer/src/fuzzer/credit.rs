@@ -4,7 +4,7 @@ use crate::session::{Session, tallies::Tallies, visits::Visits};
 use alloy_primitives::map::HashSet;
 use bellwether_evm::{
     code::Stage,
-    evm::{Executor, Outcome, Status},
+    evm::{Executor, Observation, Outcome, Status, spread},
 };
 use bellwether_search::corpus::PrefixHash;
 use bellwether_world::{
@@ -21,6 +21,8 @@ pub(super) struct Credit {
     copied: HashSet<u64>,
     /// The sets of edges that were credited.
     known: HashSet<u64>,
+    /// The functions and sets of edges whose code was recorded.
+    recorded_code: HashSet<u64>,
     /// The edges of the last call that was copied from a test.
     last_copy: Option<u64>,
     /// The results of annotations that the session has not received yet.
@@ -44,6 +46,15 @@ impl Credit {
     pub(super) fn add_changes(&mut self, harness: &Harness, setup: &Setup, call: CallId, executor: &Executor) {
         if !harness.programs.annotations().all.is_empty() {
             self.tallies.variables.add(harness, setup, call, executor);
+        }
+    }
+
+    /// Records the code that a call of a function ran. The function need not run again after an edit of other code.
+    pub(super) fn add_code(&mut self, session: &Session, function: CallId, observation: &Observation) {
+        let key = observation.edges ^ spread(u64::from(function.target.0) << 32 | u64::from(function.function.0));
+        if session.keeps_states && !self.recorded_code.contains(&key) {
+            insert(&mut self.recorded_code, key);
+            session.shared.kept_states().function_code.entry(function).or_default().add(&observation.blocks);
         }
     }
 

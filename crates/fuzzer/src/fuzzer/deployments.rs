@@ -256,7 +256,9 @@ impl Context {
         let ended = session.harness.set_up_from(executor, setup, &mut first, |step| {
             let observation = step.executor.observation();
             let path = observation.path;
+            let function = setup.steps()[setup.steps().len() - 1 - step.left].call_id();
             session.cover(observation);
+            self.credit.add_code(&session, function, observation);
             if session.harness.observed_in().is_none() && session.harness.kind() != HarnessKind::Test {
                 self.credit.add(&session, step.executor, None, step.outcome);
             } else if step.outcome.status == Status::Success {
@@ -264,7 +266,7 @@ impl Context {
             }
             if is_first && step.outcome.status == Status::Success {
                 learn_keys(&mut self.generator, step);
-                self.guards.setup.add(setup.steps()[setup.steps().len() - 1 - step.left].call_id(), observation);
+                self.guards.setup.add(function, observation);
             }
             self.setups.steps += 1;
             self.cost.total += gas_of(step.outcome, observation);

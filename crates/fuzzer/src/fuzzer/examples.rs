@@ -108,6 +108,11 @@ impl Examples {
         new
     }
 
+    /// The state after each example.
+    pub(super) fn states(&self) -> impl Iterator<Item = &Arc<State>> {
+        self.by_function.values().flatten().map(|example| &example.after)
+    }
+
     pub(super) fn is_empty(&self) -> bool {
         self.by_function.is_empty()
     }

@@ -114,6 +114,9 @@ impl Context {
         }
         self.evaluations.observe(facts, &self.frontier.passed_checks);
         self.stale = if facts.novelty.covers_more { 0 } else { self.stale + 1 };
+        if facts.novelty.has_written && !self.puts_check_first {
+            facts.session.sample_accounting(facts.state, facts.transaction, facts.novelty.new_path);
+        }
         publish(facts);
     }
 
@@ -147,9 +150,6 @@ impl Context {
 /// Updates the records that all fuzzers of the session share.
 fn publish(facts: &Facts<'_>) {
     let Facts { session, state, transaction, novelty, .. } = *facts;
-    if novelty.has_written {
-        session.sample_accounting(state, transaction, novelty.new_path);
-    }
     if novelty.covers_more {
         let (harness, observation) = (&session.harness, facts.observation());
         session.shared.reach().add(harness, observation, facts.succeeded(), state.sequence_with(transaction));

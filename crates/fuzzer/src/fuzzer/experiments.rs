@@ -46,6 +46,8 @@ pub(super) struct Experiments {
     spent_in_full: u64,
     fruitless: PerAccount<u64>,
     is_during_edit: bool,
+    /// Whether all experiments wait for the search of a new check.
+    is_suspended: bool,
     rejected_earlier: HashMap<Subject, Rejected>,
     /// The calls whose candidates wait for room, each with the state before it.
     backlog: VecDeque<(Arc<State>, Transaction)>,
@@ -60,7 +62,8 @@ impl Experiments {
         (self.rejected_earlier, self.fruitless) = (rejections.before(session.generation), rejections.fruitless);
     }
 
-    pub(super) fn begin_slice(&mut self, session: &Session) {
+    pub(super) fn begin_slice(&mut self, session: &Session, is_suspended: bool) {
+        self.is_suspended = is_suspended;
         self.is_during_edit = session.is_due_for_edit() && !session.is_nearly_quiet();
     }
 
@@ -74,11 +77,18 @@ impl Experiments {
     }
 
     /// The work of all experiments.
-    pub(super) fn spent(&self) -> u64 {
+    fn spent(&self) -> u64 {
         self.spent.iter().sum()
     }
 
+    pub(super) fn spent_with_short_attacks(&self) -> u64 {
+        self.spent() + self.spent_in_full
+    }
+
     fn allowed(&self) -> u64 {
+        if self.is_suspended {
+            return 0;
+        }
         self.all_work / SHARE + if self.is_during_edit { ADVANCE_DURING_EDIT } else { ADVANCE }
     }
 

@@ -85,6 +85,8 @@ pub(super) struct Front {
     /// Whether reaching the aim breaks an assertion, a property or an annotation, or sets a flag that another aim needs.
     is_check: bool,
     is_assertion: bool,
+    /// Whether it is a check that the last edit has added or changed, or a flag.
+    is_new_check: bool,
     nearest: Vec<Nearest>,
     /// Misses with other values in `places`, and those that were once the nearest.
     others: Vec<Miss>,
@@ -127,6 +129,15 @@ impl Aim {
         let Self::Edge(edge) = self else { return false };
         behind(session, Objective::Edge(edge))
             .is_some_and(|(program, block)| asserting(session.harness.programs.get(program)).contains(&block))
+    }
+
+    fn is_in_new_check(self, session: &Session) -> bool {
+        let Some(edit) = &session.edit else { return false };
+        let Self::Edge(edge) = self else { return matches!(self, Self::Flag(_)) };
+        // With via-IR, the assertions share a branch in generated code.
+        let program = session.harness.programs.get(edge.program);
+        !program.is_in_source(edge.pc)
+            || program.range(edge.pc).is_some_and(|range| edit.has_check_at(&session.harness.build, range))
     }
 
     pub(super) fn is_check(self, session: &Session) -> bool {
@@ -262,6 +273,7 @@ impl Frontier {
             aim,
             is_check,
             is_assertion: is_check && aim.is_assertion(session),
+            is_new_check: is_check && aim.is_in_new_check(session),
             nearest,
             others,
             places,
@@ -282,14 +294,25 @@ impl Frontier {
         self.fronts.iter().any(|front| front.is_check)
     }
 
+    /// Whether a call has evaluated a new check, and its search is not hopeless.
+    pub(super) fn has_way_to_new_check(&self) -> bool {
+        self.fronts.iter().any(|front| front.is_new_check && front.spent < HOPELESS && !front.nearest.is_empty())
+    }
+
     /// An open aim and a miss to start from. The more work was spent on one since it came nearer, the less likely it is.
-    pub(super) fn pick(&mut self, session: &Session, examples: &Examples, rng: &mut impl Rng) -> Option<(Aim, Miss)> {
+    pub(super) fn pick(
+        &mut self,
+        session: &Session,
+        examples: &Examples,
+        only_new_checks: bool,
+        rng: &mut impl Rng,
+    ) -> Option<(Aim, Miss)> {
         self.drop_reached(session, examples);
         let weight = |spent: u64| (1 << 36) / (FRESH + spent);
         let wants_check =
             rng.random::<bool>() && self.fronts.iter().any(|front| front.is_check && front.spent < HOPELESS);
         let share = |front: &Front| {
-            if front.nearest.is_empty() || wants_check && !front.is_check {
+            if front.nearest.is_empty() || wants_check && !front.is_check || only_new_checks && !front.is_new_check {
                 0
             } else if front.is_check {
                 CHECK_WEIGHT

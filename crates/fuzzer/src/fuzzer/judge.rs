@@ -51,6 +51,7 @@ impl Context {
             session.shared.count_success();
             self.credit.add_changes(&session.harness, &state.setup, transaction.call, executor);
         }
+        self.credit.add_code(&session, transaction.call, executor.observation());
         self.credit.add(&session, executor, Some(transaction), &outcome);
         self.judge(&session, executor, state, transaction, &outcome);
         outcome

@@ -44,7 +44,8 @@ impl std::fmt::Debug for Fuzzer {
 impl Fuzzer {
     /// The fuzzer `index` of a session.
     pub fn new(session: Arc<Session>, index: usize) -> Self {
-        let cx = Context::new(session, index);
+        let mut cx = Context::new(session, index);
+        cx.resume_experience();
         Self { stages: Stages::new(&cx), cx, cursor: 0, is_assigned_elsewhere: false }
     }
 
@@ -54,7 +55,8 @@ impl Fuzzer {
         self.cx.poll_shared(&mut self.cursor);
         self.is_assigned_elsewhere =
             self.cx.session.exchange.as_ref().is_some_and(|handle| handle.is_assigned_elsewhere());
-        self.cx.experiments.begin_slice(&self.cx.session);
+        self.cx.puts_check_first = self.cx.session.puts_check_first();
+        self.cx.experiments.begin_slice(&self.cx.session, self.cx.puts_check_first);
         self.cx.receive();
         executor.set_instruments(self.cx.oracles.instruments());
         let hard = hard.max(soft);
@@ -82,7 +84,7 @@ impl Fuzzer {
         self.cx.credit.flush(&self.cx.session);
         // Nothing runs now, and the last call would keep the states that led to it alive.
         self.cx.in_flight = InFlight::Nothing;
-        self.cx.follow_evictions();
+        self.follow_evictions();
         hard - budget.left()
     }
 
@@ -121,7 +123,12 @@ impl Fuzzer {
 
     /// All work so far, and the part of it that went to experiments.
     pub fn work(&self) -> (u64, u64) {
-        (self.cx.experiments.all_work(), self.cx.experiments.spent())
+        (self.cx.experiments.all_work(), self.cx.experiments.spent_with_short_attacks())
+    }
+
+    /// The part of its work that repeated the work of earlier builds.
+    pub fn replay_work(&self) -> u64 {
+        self.stages.replay_work
     }
 
     /// Whether a recorded test has yet to be repeated.
@@ -167,5 +174,6 @@ impl Fuzzer {
     /// Drops entries and states that the session has evicted.
     pub fn follow_evictions(&mut self) {
         self.cx.follow_evictions();
+        self.cx.record_experience();
     }
 }

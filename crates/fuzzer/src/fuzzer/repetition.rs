@@ -181,6 +181,7 @@ impl Repetition {
         let mut snapshot = state.snapshot.clone();
         for step in mark.iter().chain([&step]) {
             let (outcome, after) = harness.world.act(executor, &harness.calls, Action::of(step), &snapshot);
+            cx.credit.add_code(&cx.session, step.call_id(), executor.observation());
             cx.cost.total += outcome.gas.min(super::cost::gas_of(&outcome, executor.observation()));
             snapshot = (outcome.status == Status::Success).then_some(after)?;
         }

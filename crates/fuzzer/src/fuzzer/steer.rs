@@ -26,6 +26,9 @@ impl Context {
     /// open targets.
     pub(super) fn sync_targets(&mut self) {
         let session = self.session.clone();
+        if self.puts_check_first && session.defers_analysis() {
+            return;
+        }
         let targets = &session.targets;
         let looks = session.techniques.lookahead != Configuration::A;
         if looks && targets.guide() && targets.begin_proofs() {
@@ -80,6 +83,9 @@ impl Context {
         let version = session.targets.version();
         let is_test = session.harness.kind() == HarnessKind::Test && entry.transaction.call.target == InstanceId::MAIN;
         if !self.guidance.schedule.looks_ahead() || is_test || !self.guidance.has_visits_left(self.cost.total) {
+            return;
+        }
+        if self.puts_check_first && session.defers_analysis() {
             return;
         }
         // After targets were reached there may be a shorter prefix, but the known one remains valid.

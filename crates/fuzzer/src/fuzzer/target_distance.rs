@@ -10,12 +10,18 @@ use bellwether_search::{corpus::Objective, search::TargetDistance};
 
 /// The distance from an objective to the closest open target.
 pub(super) fn distance_to_target(session: &Session, objective: Objective) -> TargetDistance {
-    if !session.techniques.orders_objectives() || !session.targets.guide() || !session.is_steering() {
+    if !session.techniques.orders_objectives() || !session.targets.guide() {
+        return TargetDistance::Unguided;
+    }
+    if !session.is_steering() && !session.has_open_check() {
         return TargetDistance::Unguided;
     }
     let Some((program, block)) = behind(session, objective) else { return TargetDistance::Blocks(u32::MAX) };
     if session.targets.is_open_at((program, block)) {
         return TargetDistance::Zero;
+    }
+    if !session.is_steering() {
+        return TargetDistance::Blocks(u32::MAX);
     }
     let is_own = session.harness.programs.get(program).contract == session.harness.contract;
     // The graph of a dependency without targets gives no distances.

@@ -79,6 +79,15 @@ impl Session {
         (!is_stopped).then_some(unreachable)
     }
 
+    /// Whether the search of a new check goes on without graphs. Those of a large contract take as long as a thousand
+    /// transactions, and lead only to code that has not been reached.
+    pub(crate) fn defers_analysis(&self) -> bool {
+        let Some(edit) = &self.edit else { return false };
+        self.is_large(self.harness.programs.id(self.harness.contract, Stage::Runtime))
+            && self.puts_check_first()
+            && (edit.is_reached() || edit.seconds() == 0)
+    }
+
     /// Lets the analysis order objectives. Until then it does not run, so that tests and the corpus do not wait for it.
     pub(crate) fn start_steering(&self) {
         self.is_steering.store(true, Ordering::Relaxed);

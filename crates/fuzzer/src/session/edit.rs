@@ -1,8 +1,14 @@
 //! An [`Edit`] is a change of code, or the lines that the user named, as the scheduler sees it. The sessions that have this code
 //! get most of the work until the edit has had its share.
 
+use super::new_checks::NewCheck;
 use crate::work::SECOND;
-use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+use bellwether_source::compile::{Build, SourceRange};
+use parking_lot::Mutex;
+use std::{
+    collections::BTreeMap,
+    sync::atomic::{AtomicU64, AtomicUsize, Ordering},
+};
 
 /// An edit has had its share after this much work or this many transactions, in all its sessions together. Heuristics.
 const SHARE: u64 = 10 * SECOND;
@@ -15,9 +21,35 @@ pub struct Edit {
     transactions: AtomicU64,
     /// The most targets that one session has reached.
     most_reached: AtomicUsize,
+    /// The most branches of each contract that one world covered before the edit.
+    most_branches: Mutex<BTreeMap<String, u32>>,
+    /// Each with whether it has yet to fail.
+    checks: Mutex<BTreeMap<NewCheck, bool>>,
 }
 
 impl Edit {
+    pub fn add_checks(&self, checks: impl IntoIterator<Item = NewCheck>) {
+        for check in checks {
+            self.checks.lock().entry(check).or_insert(true);
+        }
+    }
+
+    pub(super) fn has_open_check(&self) -> bool {
+        self.checks.lock().values().any(|is_open| *is_open)
+    }
+
+    /// Whether some code belongs to one of its checks.
+    pub(crate) fn has_check_at(&self, build: &Build, range: SourceRange) -> bool {
+        self.checks.lock().keys().any(|check| check.contains(build, range))
+    }
+
+    /// Records that the check at a range has failed.
+    pub(super) fn close_check(&self, build: &Build, range: SourceRange) {
+        for (check, is_open) in self.checks.lock().iter_mut() {
+            *is_open &= !check.contains(build, range);
+        }
+    }
+
     pub fn charge(&self, work: u64, transactions: u64) {
         self.work.fetch_add(work, Ordering::Relaxed);
         self.transactions.fetch_add(transactions, Ordering::Relaxed);
@@ -30,6 +62,18 @@ impl Edit {
     /// Its work so far, in whole seconds.
     pub(super) fn seconds(&self) -> u64 {
         self.work.load(Ordering::Relaxed) / SECOND
+    }
+
+    pub(super) fn is_reached(&self) -> bool {
+        self.most_reached.load(Ordering::Relaxed) > 0
+    }
+
+    /// Records how many branches of the edited contract a world covered before the edit. Returns the most that any did.
+    pub(super) fn record_branches(&self, contract: &str, branches: u32) -> u32 {
+        let mut all = self.most_branches.lock();
+        let most = all.entry(contract.to_owned()).or_default();
+        *most = branches.max(*most);
+        *most
     }
 
     /// Records how many targets a session has reached. Returns the most that any has.

@@ -1,7 +1,9 @@
 //! A session's part in the search of an [`Edit`](super::edit::Edit). The world that is nearest to the edit gets most of it.
 
-use super::model::Session;
-use bellwether_world::harness::HarnessKind;
+use super::{kept_states::Handover, model::Session};
+use bellwether_evm::code::CodeChange;
+use bellwether_world::harness::{Harness, HarnessKind};
+use std::sync::Arc;
 
 /// How many times less a world gets if another one has reached more of the edit, if the edit is in another contract than its
 /// own, if its contract is a mock, and if it is inferred beside one of the project's own. Heuristics.
@@ -9,6 +11,8 @@ const BEHIND: u64 = 8;
 const INDIRECT: u64 = 32;
 const MOCK: u64 = 8;
 const INFERRED: u64 = 2;
+/// The same if another world has covered clearly more of its contract.
+const SHALLOW: u64 = 4;
 
 impl Session {
     /// Whether its search counts for an edit that has not had its share. A test without call sequences only needs its runs.
@@ -20,6 +24,65 @@ impl Session {
     /// Whether it is due for an edit, and still has something to try.
     pub fn is_searching_edit(&self) -> bool {
         self.is_due_for_edit() && !self.is_quiet() && !self.is_abandoned()
+    }
+
+    /// Whether other work waits for the search of a new check.
+    pub fn puts_check_first(&self) -> bool {
+        self.is_due_for_edit() && self.has_open_check() && !self.is_nearly_quiet()
+    }
+
+    /// Whether its edit has added or changed a check that has not failed yet.
+    pub fn has_open_check(&self) -> bool {
+        self.edit.as_ref().is_some_and(|edit| edit.has_open_check())
+    }
+
+    /// Starts from the states of the session before an edit, if this world is near the edit. `change_since` compares the new
+    /// build with that of a harness.
+    pub fn keep_states_of(&self, before: &Self, change_since: impl FnOnce(&Harness) -> Arc<CodeChange>) {
+        let is_near = !before.harness.runs_code_of(self.harness.contract, &self.harness.programs)
+            || self.harness.kind() != HarnessKind::Contract
+            || before.edit.is_some() && before.has_own_edit();
+        if !is_near || self.harness.calls.state_changing().is_empty() {
+            return;
+        }
+        let Some(handover) = before.handover() else { return };
+        let change = change_since(&handover.harness);
+        let branches = self.branches().covered;
+        if let Some(edit) = &self.edit {
+            edit.record_branches(&self.harness.compiled().name, branches);
+        }
+        let mut kept = self.shared.kept_states();
+        kept.handover = Some(handover);
+        kept.change = Some(change);
+        kept.branches = Some(branches);
+    }
+
+    /// Whether a state from before an edit may still turn out to be wrong.
+    pub fn may_find_wrong_state(&self) -> bool {
+        let has_handover = self.shared.kept_states().handover.is_some();
+        self.has_unconfirmed_states() || has_handover && !self.is_quiet() && !self.is_abandoned()
+    }
+
+    /// Whether a fuzzer has begun to take over the states from before an edit, and has not finished.
+    pub fn is_migrating(&self) -> bool {
+        let kept = self.shared.kept_states();
+        kept.handover.is_some() && kept.change.is_none()
+    }
+
+    /// Its work, or that of an earlier session if saves came faster than it could take that over.
+    fn handover(&self) -> Option<Arc<Handover>> {
+        // The corpus is read first, so that the functions' code includes what a running fuzzer has just added to it.
+        let corpus = self.shared.shared();
+        let kept = self.shared.kept_states();
+        if kept.has_wrong_state {
+            return None;
+        }
+        if kept.handover.is_some() {
+            return kept.handover.clone();
+        }
+        let experience = kept.experience.clone()?;
+        let function_code = kept.function_code.clone();
+        Some(Arc::new(Handover { harness: self.harness.clone(), experience, function_code, corpus }))
     }
 
     /// Whether the edit is in the code of its own contract, and not only in a dependency.
@@ -34,7 +97,11 @@ impl Session {
         let is_behind = reached < edit.record_reached(reached);
         // An invariant test is there to check its dependencies.
         let is_subject = self.has_own_edit() || self.harness.kind() != HarnessKind::Contract;
+        let branches = self.shared.kept_states().branches;
+        let is_shallow =
+            branches.is_some_and(|own| 10 * own < 9 * edit.record_branches(&self.harness.compiled().name, own));
         let drawbacks = [
+            (is_shallow, SHALLOW),
             (is_behind, BEHIND),
             (!is_subject, INDIRECT),
             (self.is_support(), MOCK),

@@ -18,7 +18,7 @@ use bellwether_evm::{
     evm::Observation,
 };
 use bellwether_finding::Finding;
-use bellwether_oracle::oracle::{self, OracleSet, UserCheck, Violation, traits};
+use bellwether_oracle::oracle::{self, OracleSet, UserCheck, Violation, is_stated, traits};
 use bellwether_search::{
     corpus::{Coverage, InheritedCorpus, MemoryAccount, ReplayQueue, Share, Shared, exchange::GoalPart},
     tuning::{SearchParameters, Tuning},
@@ -95,6 +95,8 @@ pub struct Session {
     pub edit: Option<Arc<Edit>>,
     /// Whether a finding is reported again while its shrinking goes on.
     pub reports_improvements: bool,
+    /// Whether it records what the session after an edit needs in order to keep its states.
+    pub keeps_states: bool,
     listener: EventSink,
     /// The handle to the corpus store.
     pub(crate) part: Option<StoreHandle>,
@@ -144,6 +146,7 @@ impl Session {
             relevance: Relevance::default(),
             edit: None,
             reports_improvements: false,
+            keeps_states: false,
             listener,
             part: None,
             exchange: None,
@@ -192,6 +195,7 @@ impl Session {
             relevance: self.relevance.clone(),
             edit: self.edit.clone(),
             reports_improvements: self.reports_improvements,
+            keeps_states: self.keeps_states,
             listener: self.listener.clone(),
         }
     }
@@ -373,7 +377,19 @@ impl Session {
     /// Whether coverage has plateaued, or the contract cannot be deployed. At full branch coverage, a tenth of the
     /// usual transactions is enough.
     pub fn is_quiet(&self) -> bool {
-        self.has_plateau(|length| self.shared.is_quiet(length)) && !self.has_runs_due()
+        self.has_plateau(|length| self.shared.is_quiet(length))
+            && !self.has_runs_due()
+            && !self.has_unconfirmed_states()
+    }
+
+    /// Whether states from before the edit have yet to be confirmed.
+    pub fn has_unconfirmed_states(&self) -> bool {
+        !self.is_over() && !self.is_abandoned() && !self.shared.kept_states().unconfirmed.is_empty()
+    }
+
+    /// Whether it has searched from a state that the new code does not reach, and so has to start again.
+    pub fn has_wrong_state(&self) -> bool {
+        self.shared.kept_states().has_wrong_state
     }
 
     /// Whether half of the plateau has passed. Work that was put off has to start now, or the session idles without it.
@@ -529,6 +545,13 @@ impl Session {
 
     /// Sends an event.
     pub(crate) fn emit(&self, event: Event) {
+        if let (Event::Found { finding, .. }, Some(edit)) = (&event, &self.edit)
+            && is_stated(finding.violation.oracle)
+            && finding.most <= Level::Warning
+        {
+            let place = finding.violation.place;
+            edit.close_check(&finding.harness.build, (place.source, place.span));
+        }
         (self.listener)(event);
     }
 

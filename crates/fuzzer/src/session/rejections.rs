@@ -3,8 +3,8 @@
 
 use alloy_primitives::map::HashMap;
 use bellwether_evm::{
-    code::{BlockId, CodeChange, ProgramId, Stage},
-    evm::BlockSet,
+    code::{CodeChange, ProgramId, Stage},
+    evm::{BlockSet, UnchangedCode},
 };
 use bellwether_oracle::{
     oracle::{SAMPLED, sample_index},
@@ -67,19 +67,17 @@ impl Rejections {
     }
 
     /// The rejections whose code is the same in the changed world of `now`. A changed constructor may affect them all.
-    pub fn rebased(&self, now: &Harness, change: &CodeChange, adaptation: &Adaptation) -> Self {
+    pub fn rebased(&self, before: &Harness, now: &Harness, change: &CodeChange, adaptation: &Adaptation) -> Self {
         let mut rebased = Self { known: HashMap::default(), fruitless: self.fruitless };
         let is_changed_constructor =
             |id: &ProgramId| now.programs.get(*id).stage == Stage::Creation && !change.changed_in(*id).is_empty();
         if self.known.is_empty() || now.code().iter().any(is_changed_constructor) {
             return rebased;
         }
-        let blocks = now.code().iter().flat_map(|id| now.programs.get(*id).block_ids().map(|block| (*id, block)));
-        let successors: HashMap<(ProgramId, BlockId), (ProgramId, BlockId)> =
-            blocks.filter_map(|(id, block)| Some((change.old(id, block)?, (id, block)))).collect();
+        let unchanged =
+            UnchangedCode::of(now.code().iter().copied(), change, before.programs.clone(), now.programs.clone());
         for (subject, Rejection { since, result, code }) in &self.known {
-            let code: Option<BlockSet> = code.iter().map(|block| successors.get(&block).copied()).collect();
-            if let (Some(call), Some(code)) = (adaptation.call(subject.call), code) {
+            if let (Some(call), Some(code)) = (adaptation.call(subject.call), unchanged.blocks(code)) {
                 let rejection = Rejection { since: *since, result: result.clone(), code };
                 rebased.known.insert(Subject { call, ..*subject }, rejection);
             }

@@ -3,8 +3,8 @@
 //! all builds share it.
 
 use super::{
-    bookkeeping::Bookkeeping, call_records::CallRecords, reach_index::ReachIndex, rejections::Rejections,
-    successes::Successes, tallies::Tallies, visits::Visits,
+    bookkeeping::Bookkeeping, call_records::CallRecords, kept_states::KeptStates, reach_index::ReachIndex,
+    rejections::Rejections, successes::Successes, tallies::Tallies, visits::Visits,
 };
 use alloy_primitives::map::HashSet;
 use bellwether_evm::{
@@ -39,6 +39,7 @@ pub struct SessionShared {
     paths: DashMap<u64, ()>,
     corpus: RwLock<SharedCorpus>,
     reach: Mutex<ReachIndex>,
+    kept_states: Mutex<KeptStates>,
     /// The number of times that entries or states were evicted from the shared corpus.
     evictions: AtomicU64,
     /// Sequences from the corpus of other code that are still to be replayed.
@@ -79,6 +80,7 @@ impl SessionShared {
             paths: DashMap::new(),
             corpus: RwLock::default(),
             reach: Mutex::default(),
+            kept_states: Mutex::default(),
             evictions: AtomicU64::new(0),
             replays,
             executions: AtomicU64::new(0),
@@ -104,6 +106,10 @@ impl SessionShared {
     /// The sequences that reach each line.
     pub fn reach(&self) -> MutexGuard<'_, ReachIndex> {
         self.reach.lock()
+    }
+
+    pub(crate) fn kept_states(&self) -> MutexGuard<'_, KeptStates> {
+        self.kept_states.lock()
     }
 
     /// The code that ran in successful calls.

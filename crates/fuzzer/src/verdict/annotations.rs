@@ -42,6 +42,23 @@ impl ContractSurvey {
     /// The annotations of the contract, of its bases, and of the library and free functions in its code, in source order.
     /// Definitions and hints for the fuzzer are listed only if they have an error.
     pub fn annotations(&self) -> Vec<AnnotationVerdict> {
+        let annotations = self.annotations_so_far().into_iter();
+        annotations
+            .map(|annotation| AnnotationVerdict { verdict: self.once_confirmed(annotation.verdict), ..annotation })
+            .collect()
+    }
+
+    /// Withholds a ✓ until the states from before an edit are confirmed.
+    pub(super) fn once_confirmed(&self, verdict: Verdict) -> Verdict {
+        if !self.has_unconfirmed_states || !verdict.is_held() {
+            return verdict;
+        }
+        let reason = "the states from before the edit are still being checked on the new code".into();
+        Verdict::Skipped(Skip { reason, ..Skip::searching() })
+    }
+
+    /// The annotations, with the evidence from unconfirmed states.
+    pub(super) fn annotations_so_far(&self) -> Vec<AnnotationVerdict> {
         let (build, all) = (&self.harness.build, &self.harness.programs.annotations().all);
         if all.is_empty() {
             return Vec::new();

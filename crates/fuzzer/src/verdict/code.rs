@@ -43,7 +43,7 @@ impl ContractSurvey {
     /// The verdict on the contract, which has this number of findings at level warning or above.
     pub fn verdict(&self, findings: usize, tests: &Tests) -> Verdict {
         let functions = self.functions.iter().map(|function| function.definition).collect();
-        let annotations = LazyCell::new(|| self.annotations());
+        let annotations = LazyCell::new(|| self.annotations_so_far());
         let blame = Blame { contract: self, tests, functions };
         let failed = blame.violation(findings).or_else(|| self.gap(tests)).or_else(|| blame.doubt());
         // A test can fail with a finding that is suppressed or known.
@@ -53,7 +53,7 @@ impl ContractSurvey {
             .or_else(|| self.unchecked_annotation(&annotations, |_| true))
             .or_else(|| self.unchecked_assertion(|_| true))
             .or_else(|| self.skipped_oracles.clone().map(Verdict::Skipped))
-            .unwrap_or_else(|| self.checks(tests, &annotations).verdict())
+            .unwrap_or_else(|| self.once_confirmed(self.checks(tests, &annotations).verdict()))
     }
 
     /// Whether a call of the contract fails in the way of a finding, which may be reported for another contract with that code.
@@ -74,7 +74,7 @@ impl ContractSurvey {
 
     /// The verdict on one of the contract's functions.
     pub fn function_verdict(&self, function: &FunctionSurvey, findings: usize, tests: &Tests) -> Verdict {
-        let annotations = LazyCell::new(|| self.annotations());
+        let annotations = LazyCell::new(|| self.annotations_so_far());
         let blame = Blame { contract: self, tests, functions: BTreeSet::from([function.definition]) };
         let (source, span) = function.definition;
         blame
@@ -84,7 +84,9 @@ impl ContractSurvey {
             .or_else(|| self.unchecked_annotation(&annotations, |it| it.range.0 == source && span.contains(it.subject)))
             .or_else(|| self.unchecked_assertion(|(file, inner)| file == source && span.contains(inner)))
             .or_else(|| self.skipped_oracles.clone().map(Verdict::Skipped))
-            .unwrap_or_else(|| self.function_checks(function.definition, tests, &annotations).verdict())
+            .unwrap_or_else(|| {
+                self.once_confirmed(self.function_checks(function.definition, tests, &annotations).verdict())
+            })
     }
 
     /// The functions that were not checked to the end, each with its name and the reason.

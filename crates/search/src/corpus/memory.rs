@@ -92,7 +92,8 @@ pub struct MemoryCharge {
 }
 
 impl MemoryCharge {
-    pub(crate) fn bytes(&self) -> u64 {
+    #[doc(hidden)]
+    pub fn bytes(&self) -> u64 {
         self.bytes
     }
 }

@@ -86,6 +86,12 @@ impl ReplayQueue {
         self.transactions() >= FIRST
     }
 
+    /// Whether the next sequence is one of those that go before the corpus of the last build.
+    pub fn is_before_inherited(&self) -> bool {
+        let parts = self.lock();
+        parts.inherited.is_some() && !parts.left.is_empty()
+    }
+
     /// The next sequence, if there is one.
     pub fn next(&self) -> Option<Sequence> {
         if self.is_empty() {

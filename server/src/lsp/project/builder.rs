@@ -232,7 +232,10 @@ impl BuildLoop {
     /// rebase if one turns out differently.
     fn replan(&mut self) {
         let Some((_, campaign)) = &self.campaign else { return };
-        let Some(due) = self.replans_at.take_if(|due| *due <= Instant::now() && !campaign.is_searching_edit()) else {
+        if campaign.is_searching_edit() || campaign.has_unconfirmed_states() {
+            return;
+        }
+        let Some(due) = self.replans_at.take_if(|due| *due <= Instant::now()) else {
             return;
         };
         let is_needed = self.is_needed.clone();
@@ -499,7 +502,7 @@ impl BuildLoop {
         };
         match Campaign::start_in(&self.pool, options, Arc::new(notice)) {
             Ok(campaign) => {
-                let campaign = Arc::new(campaign.reporting_improvements());
+                let campaign = Arc::new(campaign.reporting_improvements().keeping_states());
                 campaign.set_paused(paused || run == Run::Manual);
                 self.campaign = Some((seed, campaign.clone()));
                 self.last = None;

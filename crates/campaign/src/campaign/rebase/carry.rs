@@ -6,7 +6,7 @@ use bellwether_evm::code::CodeChange;
 use bellwether_fuzzer::{
     Options, Session, Targets,
     coverage::variables::annotation_targets,
-    session::{findings::Earlier, priority::Relevance},
+    session::{findings::Earlier, new_checks::NewCheck, priority::Relevance},
     target::edited_assertions,
 };
 use bellwether_search::corpus::ReplayQueue;
@@ -92,12 +92,20 @@ impl Rebase<'_> {
         };
         let mut session = self.fresh(harness).with_earlier(before, &change).with_replays(replays).with_part_of(before);
         *session.shared.reach() = reach;
-        *session.shared.rejections() = before.shared.rejections().rebased(&session.harness, &change, &adaptation);
+        *session.shared.rejections() =
+            before.shared.rejections().rebased(&before.harness, &session.harness, &change, &adaptation);
         if !targets.is_empty() {
             session.edit = if is_edited { Some(self.edit()) } else { before.edit.clone().filter(|_| goes_on) };
         }
         let targets = self.with_annotations(targets, &session.harness);
-        session.with_targets(targets).with_relevance(relevance)
+        let session = session.with_targets(targets).with_relevance(relevance);
+        if session.keeps_states && Arc::ptr_eq(&session.harness.build, self.build) {
+            if let Some(edit) = &session.edit {
+                edit.add_checks(NewCheck::all(&session.harness, &change));
+            }
+            session.keep_states_of(before, |earlier| self.change(earlier));
+        }
+        session
     }
 
     /// Seeds a session with the tests of each test contract that deploys the session's contract.
@@ -129,7 +137,10 @@ impl Rebase<'_> {
         }
         let targets = self.edited_in(&session.harness).unwrap_or_else(|| self.options.targets_of(&session.harness));
         let is_beside_targets = !self.options.targets.is_empty() && targets.is_empty();
-        session.edit = (targets.are_named() && !targets.is_empty()).then(|| self.edit());
+        if targets.are_named() && !targets.is_empty() {
+            let with_new_check = self.edited.iter().find(|edited| edited.puts_check_first());
+            session.edit = with_new_check.and_then(|edited| edited.edit.clone()).or_else(|| Some(self.edit()));
+        }
         let relevance = if is_beside_targets { Relevance::none(&session.harness) } else { Relevance::default() };
         let targets = self.with_annotations(targets, &session.harness);
         session.with_corpus(kept.sequences).with_targets(targets).with_relevance(relevance)
@@ -157,6 +168,7 @@ impl Rebase<'_> {
         let listener = self.campaign.listener.clone();
         let mut session = Session::new(harness, self.config.clone(), self.options.seed, self.generation, listener);
         session.reports_improvements = self.campaign.reports_improvements;
+        session.keeps_states = self.campaign.keeps_states;
         let session = session.with_techniques(self.options.techniques).with_quiet_after(self.options.quiet_after);
         session.with_replays_only(self.options.replays_only)
     }

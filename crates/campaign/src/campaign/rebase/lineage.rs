@@ -127,6 +127,7 @@ impl Rebase<'_> {
             session.seed == self.options.seed
                 && session.techniques == self.options.techniques
                 && !session.is_abandoned()
+                && !session.has_wrong_state()
                 && session.fork_gaps().is_empty()
                 && !Campaign::switches_on(&session.config(), self.config)
                 && harness.runs_the_same(&session.harness)
@@ -134,7 +135,9 @@ impl Rebase<'_> {
         if let Some(before) = before.as_ref().filter(is_same) {
             return Lineage::Same(before.clone());
         }
-        match (self.retired.get(key).filter(is_same), before) {
+        // The fuzzer that was taking over earlier states is gone.
+        let restorable = self.retired.get(key).filter(is_same).filter(|retired| !retired.is_migrating());
+        match (restorable, before) {
             (Some(restored), before) => Lineage::Restored(restored.clone(), before),
             (None, Some(before)) => Lineage::Changed(before),
             // Keep a world's corpus even if its `setUp()` failed for one build.

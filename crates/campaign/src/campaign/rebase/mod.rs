@@ -100,9 +100,12 @@ impl Campaign {
             turn.first_build(ids);
             return true;
         }
-        // The fuzzers go on with the old build meanwhile.
+        // Work on the old build would compete with the planning. The search of an edit goes on, since this build may only
+        // add files from the background.
+        let hold = (self.keeps_states && !self.is_searching_edit()).then(|| self.queue.hold());
         let planning = &turn.planning;
         let (planned, recordings) = rayon::join(|| planning.all(&ids), || Recordings::plan(planning, &ids));
+        drop(hold);
         let has_session = |id: ContractId| {
             self.sessions().keys().any(|key| (key.file.as_str(), key.name.as_str()) == build.qualified_name(id))
         };

@@ -5,6 +5,7 @@ mod answer;
 mod attack;
 mod backlog;
 mod call_from_state;
+mod confirm_states;
 mod constructor;
 mod counters;
 mod deploy;
@@ -12,6 +13,7 @@ mod first_runs;
 mod indirect;
 mod invert;
 mod low_gas;
+mod migrate;
 mod mutate_last;
 mod pay_in;
 mod reach;
@@ -34,7 +36,10 @@ mod walk;
 mod withdraw;
 
 use super::{budget::TransactionBudget, context::Context};
-use crate::session::{Session, priority::Priority};
+use crate::{
+    session::{Session, priority::Priority},
+    work::{Meter, SECOND},
+};
 use bellwether_evm::evm::Executor;
 use bellwether_world::harness::HarnessKind;
 use rand::RngExt;
@@ -52,6 +57,10 @@ const DRAWN_SHARE: u64 = 6;
 const MAX_WAIT: u64 = 256;
 /// The units of a lead for one transaction. Every share divides it.
 const LEAD_UNITS: u64 = 60;
+/// The steps for a new check get this many times the work of all others. Heuristic.
+const NEW_CHECK_SHARE: i64 = 6;
+/// The most work that they get in a row. Heuristic.
+const MAX_CREDIT: i64 = SECOND as i64 / 2;
 
 /// The stages of one fuzzer.
 pub(super) struct Stages {
@@ -61,15 +70,21 @@ pub(super) struct Stages {
     waited: u64,
     /// For each stage that can wait, its transactions divided by its share, beyond those of the stage that is furthest behind.
     leads: BTreeMap<&'static str, u64>,
+    /// The work that is left for a new check until the other steps have their turn.
+    new_check_credit: i64,
+    /// The work of the stages that replay, without their experiments.
+    pub(super) replay_work: u64,
 }
 
 impl Stages {
     pub(super) fn new(cx: &Context) -> Self {
         let calls = &cx.session.harness.calls;
         let table: Vec<(_, Box<dyn Stage>)> = vec![
+            ("migrate", Box::new(migrate::Migrate::default())),
             (FROM_RECORDING, Box::new(recorded::FromRecording::default())),
             ("replay", Box::new(replay::Replay::default())),
             (DEPLOY, Box::new(deploy::Deploy::default())),
+            ("confirm-states", Box::new(confirm_states::ConfirmStates::default())),
             (UNIT_TESTS, Box::new(unit_tests::UnitTests::of(&cx.session))),
             ("first-runs", Box::new(first_runs::FirstRuns::of(calls))),
             ("seed", Box::new(seed::Seed::default())),
@@ -87,7 +102,8 @@ impl Stages {
             ("mutate-last", Box::new(mutate_last::MutateLast)),
             ("walk", Box::new(walk::Walk::of(calls))),
         ];
-        let mut stages = Self { table, waited: 0, leads: BTreeMap::new() };
+        let mut stages =
+            Self { table, waited: 0, leads: BTreeMap::new(), new_check_credit: MAX_CREDIT, replay_work: 0 };
         stages.table.retain(|(name, _)| cx.uses(name));
         stages.join(&cx.session);
         stages
@@ -105,8 +121,12 @@ impl Stages {
 
     /// Chooses a stage, and runs it.
     pub(super) fn step(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
-        let due = self.for_tests(cx).or_else(|| self.due(cx));
+        let for_tests = self.for_tests(cx);
+        let for_new_check = if for_tests.is_none() { self.for_new_check(cx) } else { None };
+        let due = for_tests.or(for_new_check).or_else(|| self.due(cx));
+        let meter = Meter::start();
         let left = budget.left();
+        let experiments = cx.experiments.spent_with_short_attacks();
         match due.or_else(|| self.draw(cx)) {
             Some(at) => {
                 let (name, stage) = &mut self.table[at];
@@ -116,7 +136,30 @@ impl Stages {
             // Only a walk needs no corpus, so it runs even if it is switched off.
             None => walk::Walk::default().run(cx, executor, budget),
         }
+
         let spent = left - budget.left();
+        if due.is_some_and(|at| self.table[at].1.is_replay()) {
+            self.replay_work +=
+                meter.read(spent).saturating_sub(cx.experiments.spent_with_short_attacks() - experiments);
+        }
+        let work = meter.read(spent.max(1)) as i64;
+        if for_new_check.is_some() {
+            self.new_check_credit -= work;
+        } else {
+            self.new_check_credit = (self.new_check_credit + NEW_CHECK_SHARE * work).min(MAX_CREDIT);
+            self.charge(due, spent);
+        }
+    }
+
+    fn for_new_check(&mut self, cx: &mut Context) -> Option<usize> {
+        if !cx.puts_check_first || self.new_check_credit <= 0 {
+            return None;
+        }
+        self.table.iter_mut().position(|(_, stage)| stage.serves_new_check(cx))
+    }
+
+    /// Charges the transactions of a step to the stage that was due, or else to the drawn stages.
+    fn charge(&mut self, due: Option<usize>, spent: u64) {
         if let Some((name, stage)) = due.map(|at| &self.table[at])
             && let Some(share) = stage.share()
         {

@@ -38,6 +38,8 @@ pub(super) struct Reach {
     /// Its share that is left, in hundredths of a transaction.
     credit: i64,
     has_check: bool,
+    /// Whether the next step is for a new check, which has a share of its own.
+    is_for_new_check: bool,
 }
 
 impl Stage for Reach {
@@ -50,6 +52,15 @@ impl Stage for Reach {
             && (!cx.examples.is_empty() || cx.session.harness.calls.state_changing().is_empty())
     }
 
+    fn serves_new_check(&mut self, cx: &mut Context) -> bool {
+        let techniques = cx.session.techniques;
+        self.is_for_new_check = techniques.just_missed
+            && techniques.demand_driven
+            && !cx.examples.is_empty()
+            && cx.frontier.has_way_to_new_check();
+        self.is_for_new_check
+    }
+
     fn share(&self) -> Option<u64> {
         Some(if self.has_check { 6 } else { 3 })
     }
@@ -57,13 +68,14 @@ impl Stage for Reach {
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
         let left = budget.left();
         let gas_before = cx.cost.total;
+        let is_for_new_check = std::mem::take(&mut self.is_for_new_check);
         let mut cost = LEAST;
         if is_turn_of_slice(cx)
             && let Some(evaluation) = cx.evaluations.pick(&mut cx.rng)
         {
             explore(&mut Chain::new(cx, executor, budget, evaluation.state.clone()), &evaluation);
             cost = (left - budget.left()).max(1);
-        } else if let Some((aim, miss)) = cx.frontier.pick(&cx.session, &cx.examples, &mut cx.rng) {
+        } else if let Some((aim, miss)) = cx.frontier.pick(&cx.session, &cx.examples, is_for_new_check, &mut cx.rng) {
             let (part, gains) = (miss.part, gains(cx, aim));
             let chain = Chain::new(cx, executor, budget, miss.state.clone());
             let mut approach = Approach { chain, aim, miss, penalty: 1, compares_arguments: false };
@@ -74,7 +86,9 @@ impl Stage for Reach {
                 cx.frontier.charge(&cx.session, aim, part, if has_tried { penalty * work } else { FUTILE });
             }
         }
-        self.credit -= 100 * cost as i64;
+        if !is_for_new_check {
+            self.credit -= 100 * cost as i64;
+        }
         self.has_check = cx.frontier.has_check() || !cx.evaluations.is_empty();
     }
 

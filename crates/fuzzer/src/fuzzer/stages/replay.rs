@@ -35,13 +35,23 @@ impl Stage for Replay {
         self.next.is_some() || only
     }
 
+    /// The first sequences are those that reached the lines around the edit.
+    fn serves_new_check(&mut self, cx: &mut Context) -> bool {
+        cx.session.shared.replays.is_before_inherited() && self.is_due(cx)
+    }
+
     /// The corpus of a test contract has no priority of its own, since its entries are runs of its tests.
     fn priority(&self, cx: &Context) -> Priority {
         let (session, replays) = (&cx.session, &cx.session.shared.replays);
         let is_minor = session.relevance.is_corpus_unaffected
+            || cx.puts_check_first && !replays.is_before_inherited()
             || session.is_support()
             || session.harness.kind() == HarnessKind::Test;
         if is_minor || replays.is_empty() || replays.may_wait() { Priority::Search } else { Priority::Corpus }
+    }
+
+    fn is_replay(&self) -> bool {
+        true
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {

@@ -45,6 +45,10 @@ impl Stage for JustMissed {
         cx.session.techniques.just_missed && queue.has_due(cx.clock) && has_edge_in_context()
     }
 
+    fn serves_new_check(&mut self, cx: &mut Context) -> bool {
+        !cx.roots.is_empty() && self.is_due(cx) && cx.search.queue.is_near_target()
+    }
+
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
         let session = cx.session.clone();
         if are_proofs_due(cx) {
@@ -88,6 +92,7 @@ fn are_proofs_due(Context { session, .. }: &Context) -> bool {
     session.techniques.lookahead != Configuration::A
         && session.shared.unreachable().is_none()
         && session.are_proofs_due()
+        && !session.defers_analysis()
 }
 
 /// Runs the transactions of the search on a fuzzer.

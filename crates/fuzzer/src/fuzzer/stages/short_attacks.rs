@@ -14,7 +14,8 @@ pub(super) struct ShortAttacks;
 
 impl Stage for ShortAttacks {
     fn is_due(&mut self, cx: &mut Context) -> bool {
-        cx.sampling.next_untried().is_some_and(|next| next.is_edited || cx.experiments.has_room_in_full())
+        !cx.puts_check_first
+            && cx.sampling.next_untried().is_some_and(|next| next.is_edited || cx.experiments.has_room_in_full())
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {

@@ -14,6 +14,11 @@ pub(super) trait Stage: Send + Sync {
         false
     }
 
+    /// Whether it has a step that is aimed at a new check. While such a check is open, this is asked before `is_due`.
+    fn serves_new_check(&mut self, _: &mut Context) -> bool {
+        false
+    }
+
     /// Its weight among the stages that are due and can wait; `None` if it cannot. Such stages also let the drawn ones go
     /// first, once those have fallen behind their share.
     fn share(&self) -> Option<u64> {
@@ -28,6 +33,11 @@ pub(super) trait Stage: Send + Sync {
     /// How urgent its next step is.
     fn priority(&self, _: &Context) -> Priority {
         Priority::Search
+    }
+
+    /// Whether it repeats the work of an earlier build.
+    fn is_replay(&self) -> bool {
+        false
     }
 
     /// Whether it holds tests that have not run yet.

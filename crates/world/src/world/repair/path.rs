@@ -1,6 +1,6 @@
 //! A [`Path`] is the way through the code that a repaired call should take.
 
-use bellwether_evm::evm::{Branch, Edge, Observation};
+use bellwether_evm::evm::{Branch, Edge, Observation, UnchangedCode};
 
 /// The default path asks only that the call succeeds.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
@@ -24,6 +24,13 @@ impl Path {
     /// The path to the branch with this index, on either of whose sides it may go on.
     pub fn up_to(branches: &[Branch], index: usize) -> Self {
         Self { end: Some(Edge::of(&branches[index])), ..Self::of(&branches[..index]) }
+    }
+
+    /// The part of the path that an edit has left unchanged, on the new build.
+    pub(super) fn rebased(&self, unchanged: &UnchangedCode) -> Self {
+        let mut edges = Vec::from_iter(self.edges.iter().filter_map(|edge| unchanged.edge(*edge)));
+        edges.sort_unstable_by_key(|edge| edge.number());
+        Self { edges: edges.into(), end: self.end.and_then(|edge| unchanged.edge(edge)) }
     }
 
     /// Whether a run got to the end of the path, in any way.

@@ -8,7 +8,7 @@ use super::{
 use crate::input::{EnvStep, Transaction};
 use alloy_primitives::{Address, U256, map::HashSet};
 use bellwether_evm::evm::{
-    CallTarget, Executor, FailureKind, Observation, Outcome, SlotAccess, Snapshot, formula::BALANCE_SLOT,
+    CallTarget, Executor, FailureKind, Observation, Outcome, SlotAccess, Snapshot, UnchangedCode, formula::BALANCE_SLOT,
 };
 use std::sync::Arc;
 
@@ -89,6 +89,20 @@ impl KnownCall {
             idle_writes,
             reads: observation.reads.iter().take(MAX_READS).map(|read| slot_hash(*read)).collect(),
             results: results.into(),
+        }
+    }
+
+    /// The same step on a new build, where it is `call` and follows `previous`.
+    pub fn rebased(&self, call: Transaction, previous: Option<Arc<Self>>, unchanged: &UnchangedCode) -> Self {
+        Self {
+            call,
+            previous,
+            timestamp: self.timestamp,
+            path: self.path.rebased(unchanged),
+            writes: self.writes.clone(),
+            idle_writes: self.idle_writes.clone(),
+            reads: self.reads.clone(),
+            results: self.results.clone(),
         }
     }
 

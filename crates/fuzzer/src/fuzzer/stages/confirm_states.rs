@@ -1,0 +1,75 @@
+//! Runs the call behind each state that only had its code swapped. Unchanged code can still have another effect, if it
+//! depends on a code hash or on gas.
+
+use super::stage::Stage;
+use crate::{
+    fuzzer::{budget::TransactionBudget, context::Context},
+    session::priority::Priority,
+};
+use bellwether_evm::evm::Executor;
+use bellwether_search::corpus::State;
+use bellwether_world::harness::Action;
+use std::sync::Arc;
+
+/// The states of one step. Heuristic.
+const BATCH: usize = 16;
+
+#[derive(Default)]
+pub(super) struct ConfirmStates {
+    had_turn: bool,
+}
+
+impl Stage for ConfirmStates {
+    fn is_due(&mut self, cx: &mut Context) -> bool {
+        self.had_turn = cx.session.keeps_states
+            && !self.had_turn
+            && !cx.puts_check_first
+            && !cx.roots.is_empty()
+            && cx.session.has_unconfirmed_states();
+        self.had_turn
+    }
+
+    fn priority(&self, cx: &Context) -> Priority {
+        let is_overdue = !cx.session.is_due_for_edit() && cx.session.has_unconfirmed_states();
+        if is_overdue { Priority::FuzzRuns } else { Priority::Search }
+    }
+
+    fn is_replay(&self) -> bool {
+        true
+    }
+
+    fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
+        let _phase = tracing::trace_span!(target: "phase", "replay").entered();
+        let session = cx.session.clone();
+        for _ in 0..BATCH {
+            // The state stays in the list while its call runs, which may be interrupted.
+            let Some(state) = session.shared.kept_states().unconfirmed.last().cloned() else { return };
+            if budget.is_spent() {
+                return;
+            }
+            budget.spend();
+            session.count();
+            if !is_reached(cx, executor, &state) {
+                tracing::info!(
+                    "{}: a kept state differs on the new code, so the search starts again",
+                    session.harness.told_world()
+                );
+                session.shared.kept_states().has_wrong_state = true;
+                return session.finish();
+            }
+            session.shared.kept_states().unconfirmed.pop_if(|last| Arc::ptr_eq(last, &state));
+        }
+    }
+}
+
+/// Whether its call leads to a state from the state before, or its setup from a fresh deployment.
+fn is_reached(cx: &mut Context, executor: &mut Executor, state: &State) -> bool {
+    let harness = &cx.session.harness;
+    let reached = match &state.from {
+        Some((before, call)) => {
+            Some(harness.world.act(executor, &harness.calls, Action::Call(call), &before.snapshot).1)
+        }
+        None => cx.set_up(executor, &state.setup).1,
+    };
+    reached.is_some_and(|reached| reached.has_same_contents(&state.snapshot))
+}

@@ -1,0 +1,187 @@
+//! An editor's campaign keeps its states across a save, and searches a new check first.
+
+use crate::support::{
+    running::{Running, until_quiet},
+    sandbox::Sandbox,
+};
+use bellwether_fuzzer::{Options, verdict::summary};
+use rand::{SeedableRng, seq::SliceRandom};
+use rand_chacha::ChaCha8Rng;
+use std::{collections::BTreeMap, sync::Arc};
+
+/// A campaign on one file, which waits for the end of the search after each save.
+struct Editor {
+    running: Running,
+    sandbox: Sandbox,
+    generation: u64,
+}
+
+impl Editor {
+    fn open(source: &str) -> Self {
+        let options = Options { quiet_after: 1_500, contracts: vec!["A".to_owned()], ..until_quiet(1) };
+        let Running { campaign, events } = Running::start_with(options);
+        let running = Running { campaign: campaign.keeping_states(), events };
+        let mut editor = Self { running, sandbox: Sandbox::new("//- A.sol\n"), generation: 0 };
+        editor.running.campaign.keep_plans_in(&editor.sandbox.cache());
+        editor.save(source);
+        editor
+    }
+
+    fn save(&mut self, source: &str) {
+        self.sandbox.write("A.sol", &format!("pragma solidity ^0.8.20;\n{source}"));
+        self.generation += 1;
+        self.running.rebase(&mut self.sandbox, self.generation);
+        self.running.wait_until_idle(self.generation);
+    }
+
+    fn needs_restart(&self) -> bool {
+        self.running.campaign.replan(Arc::new(|| true))
+    }
+
+    /// The verdict on each function, in source order.
+    fn verdicts(&self) -> Vec<String> {
+        let campaign = &self.running.campaign;
+        let contract = campaign.survey().contracts.remove(0);
+        let mut verdicts = Vec::new();
+        for function in &contract.functions {
+            let findings = campaign.findings();
+            let own = findings.iter().filter(|finding| function.definition.1.contains(finding.span));
+            verdicts.push(summary(&contract.function_verdict(function, own.count(), &campaign.tests())));
+        }
+        verdicts
+    }
+}
+
+/// `open` succeeds after eight other calls.
+fn lock(annotation: &str, assertion: &str) -> String {
+    let turn = |at: u32| format!("function turn{at}() external {{ require(stage == {at}); stage = {}; }}\n", at + 1);
+    let turns = String::from_iter((0..8).map(turn));
+    format!(
+        "contract A {{ uint stage; uint opened; uint mode;
+            {turns}
+            function setMode(uint8 to) external {{ mode = to; }}
+            {annotation}
+            function open() external {{
+                require(stage == 8);
+                {assertion}
+                opened = 1;
+            }}
+        }}"
+    )
+}
+
+#[test]
+fn a_new_assertion_is_evaluated_without_the_calls_that_lead_there() {
+    let mut editor = Editor::open(&lock("", ""));
+    editor.save(&lock("", "assert(opened == 7);"));
+    let finding = editor.running.campaign.findings().remove(0);
+    assert_eq!(finding.sequence.transactions.len(), 9);
+    assert!(finding.discovery.executions < 9, "{:?}", finding.discovery);
+    assert!(!editor.needs_restart());
+}
+
+#[test]
+fn a_new_check_is_searched_before_the_corpus_is_replayed() {
+    for edited in [lock("", "assert(mode != 77);"), lock("/// #if_succeeds mode != 77;", "")] {
+        let mut editor = Editor::open(&lock("", ""));
+        editor.save(&edited);
+        let finding = editor.running.campaign.findings().remove(0);
+        assert!(finding.discovery.executions < 200, "{:?} in {edited}", finding.discovery);
+    }
+}
+
+#[test]
+fn attacks_follow_the_search_of_an_assertion_that_holds() {
+    let safe = |body: &str| {
+        format!(
+            "contract A {{ address owner = msg.sender; uint count;
+                function put() external payable {{ count = 1; }}
+                function take() external {{ {body} payable(msg.sender).transfer(address(this).balance); }} }}"
+        )
+    };
+    let mut editor = Editor::open(&safe("require(msg.sender == owner);"));
+    assert_eq!(editor.running.findings(), []);
+    editor.save(&safe("assert(count < 2);"));
+    let findings = editor.running.campaign.findings();
+    assert!(findings.iter().any(|finding| finding.violation.oracle == "ether-theft"), "{findings:?}");
+    let shares = BTreeMap::from_iter(editor.running.campaign.usage().shares());
+    assert!(shares["replay"] > 0 && shares["edit"] > shares["replay"], "{shares:?}");
+}
+
+#[test]
+fn a_state_that_depends_on_the_old_code_gives_no_finding_and_no_tick() {
+    let source = |number: u8| {
+        format!(
+            "contract A {{ bytes32 seen; uint other;
+                function look() external {{ seen = address(this).codehash; }}
+                function check() external view {{ assert(seen == 0 || seen == address(this).codehash); }}
+                function edited() external {{ other = {number}; assert(other > 0); }} }}"
+        )
+    };
+    let mut editor = Editor::open(&source(1));
+    let before = editor.verdicts();
+    assert_eq!(before, ["no findings", "1 assertion", "1 assertion"]);
+
+    editor.save(&source(2));
+    assert_eq!(editor.running.findings(), []);
+    assert_eq!(editor.verdicts()[2], "searching");
+    assert!(editor.needs_restart());
+
+    editor.save(&source(2));
+    assert_eq!(editor.verdicts(), before);
+    assert!(!editor.needs_restart());
+}
+
+/// Each of the first five switches breaks one assertion from another part of the code. The last one moves the variables.
+fn switchboard(switches: [bool; 6]) -> String {
+    let [constructor, immutable, library, child, body, padding] = switches.map(|is_on| 1 + u8::from(is_on));
+    let values = ["start", "STEP", "Fees.fee()", "new Child().size()", &body.to_string()];
+    let parts = String::from_iter(values.iter().enumerate().map(|(at, value)| {
+        format!(
+            "uint value{at};
+            function set{at}() external {{ value{at} = {value}; }}
+            function check{at}() external view {{ assert(value{at} != 2); }}\n"
+        )
+    }));
+    format!(
+        "library Fees {{ function fee() public pure returns (uint) {{ return {library}; }} }}
+        contract Child {{ function size() external pure returns (uint) {{ return {child}; }} }}
+        contract A {{ uint[{padding}] padding; uint start; uint immutable STEP;
+            constructor() {{ start = {constructor}; STEP = {immutable}; }}
+            {parts} }}"
+    )
+}
+
+#[test]
+fn seeded_edits_end_with_the_verdicts_of_a_new_campaign() {
+    let mut rng = ChaCha8Rng::seed_from_u64(1);
+    let mut switches = [false; 6];
+    let mut editor = Editor::open(&switchboard(switches));
+    let mut edits = Vec::from_iter((0..6).chain(0..6));
+    edits.shuffle(&mut rng);
+    for edit in edits {
+        switches[edit] ^= true;
+        editor.save(&switchboard(switches));
+        assert!(!editor.needs_restart(), "{switches:?}");
+        let broken = switches[..5].iter().filter(|is_on| **is_on).count();
+        assert_eq!(editor.running.findings().len(), broken, "{switches:?}");
+        assert_eq!(editor.verdicts(), Editor::open(&switchboard(switches)).verdicts(), "{switches:?}");
+    }
+}
+
+#[test]
+fn a_plan_follows_its_contract_to_a_new_create2_address() {
+    let source = |number: u8| {
+        format!(
+            "contract Factory {{ uint public fee = 1; function create() external returns (A) {{ return new A{{salt: 0}}(); }} }}
+            contract A {{ uint total = Factory(msg.sender).fee();
+                function add() external {{ total += {number}; assert(total != 1 + 2 * 200); }} }}"
+        )
+    };
+    let mut editor = Editor::open(&source(3));
+    let before = editor.running.progress("A").harness.calls.main().address;
+    editor.save(&source(200));
+    assert_ne!(editor.running.progress("A").harness.calls.main().address, before);
+    assert_eq!(editor.running.findings().len(), 1);
+    assert!(!editor.running.campaign.replan(Arc::new(|| false)), "the planner finds the same world");
+}
