@@ -17,7 +17,7 @@ use bellwether_world::{
         CallId, Function, FunctionId, Sequence, Transaction, Type, Value,
         packed::{has_part, holds},
     },
-    world::{World, is_deployer, replace_codeless},
+    world::{World, is_deployer, is_initializer, replace_codeless},
 };
 
 /// The account that takes over a role in a control.
@@ -89,7 +89,7 @@ fn is_by_appointee(case: &Case, index: usize) -> bool {
     let step = &case.steps()[index];
     let sender = step.call.sender;
     let appoints = |earlier: &Executed| {
-        earlier.succeeded && is_deployer(earlier.call.sender) && earlier.call.names(sender, &harness.calls)
+        earlier.succeeded && earlier.call.names(sender, &harness.calls) && may_appoint(&case.finding, &earlier.call)
     };
     if is_deployer(sender)
         || !case.steps()[..index].iter().any(appoints)
@@ -101,6 +101,16 @@ fn is_by_appointee(case: &Case, index: usize) -> bool {
     let Some(set_up) = Executed::planned(harness, &sequence.setup).pop() else { return false };
     let call = Transaction { sender: World::owner(), ..step.call.clone() };
     is_admitted(harness, &Executed { call, before: set_up.after.clone(), ..set_up })
+}
+
+/// An initializer counts as a part of the deployment whoever sends it, unless the oracle looks for such a takeover.
+fn may_appoint(finding: &Finding, call: &Transaction) -> bool {
+    let Finding { harness, violation, .. } = finding;
+    let traits = traits(violation.oracle);
+    let is_attack = traits.is_unauthorised || traits.is_sampled;
+    is_deployer(call.sender)
+        || !is_attack
+            && is_initializer(&harness.build, harness.contract_of(call.call.target), harness.calls.function(call.call))
 }
 
 /// The account that deployed a contract in place of its factory uses the factory's role. Its first call stands for the
