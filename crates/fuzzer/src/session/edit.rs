@@ -60,7 +60,7 @@ impl Edit {
     }
 
     /// Its work so far, in whole seconds.
-    pub(super) fn seconds(&self) -> u64 {
+    pub(crate) fn seconds(&self) -> u64 {
         self.work.load(Ordering::Relaxed) / SECOND
     }
 

@@ -13,6 +13,8 @@ use std::sync::Arc;
 
 /// The states of one step. Heuristic.
 const BATCH: usize = 16;
+/// The seconds of an edit's search during which this stage takes turns with the others. Heuristic.
+const HEAD_START: u64 = 2;
 
 #[derive(Default)]
 pub(super) struct ConfirmStates {
@@ -21,17 +23,12 @@ pub(super) struct ConfirmStates {
 
 impl Stage for ConfirmStates {
     fn is_due(&mut self, cx: &mut Context) -> bool {
-        self.had_turn = cx.session.keeps_states
-            && !self.had_turn
-            && !cx.puts_check_first
-            && !cx.roots.is_empty()
-            && cx.session.has_unconfirmed_states();
+        self.had_turn = may_run(cx) && (!self.had_turn || is_overdue(cx));
         self.had_turn
     }
 
     fn priority(&self, cx: &Context) -> Priority {
-        let is_overdue = !cx.session.is_due_for_edit() && cx.session.has_unconfirmed_states();
-        if is_overdue { Priority::FuzzRuns } else { Priority::Search }
+        if may_run(cx) && is_overdue(cx) { Priority::Corpus } else { Priority::Search }
     }
 
     fn is_replay(&self) -> bool {
@@ -60,6 +57,15 @@ impl Stage for ConfirmStates {
             session.shared.kept_states().unconfirmed.pop_if(|last| Arc::ptr_eq(last, &state));
         }
     }
+}
+
+fn may_run(cx: &Context) -> bool {
+    cx.session.keeps_states && !cx.puts_check_first && !cx.roots.is_empty() && cx.session.has_unconfirmed_states()
+}
+
+/// A contract's ✓ waits for all its worlds, also for those that get little of the search.
+fn is_overdue(cx: &Context) -> bool {
+    !cx.session.is_due_for_edit() || cx.session.edit.as_ref().is_some_and(|edit| edit.seconds() >= HEAD_START)
 }
 
 /// Whether its call leads to a state from the state before, or its setup from a fresh deployment.
