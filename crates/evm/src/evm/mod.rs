@@ -81,7 +81,7 @@ pub use recorder::spread;
 pub use scripted::Scripted;
 pub use shadow::Shadow;
 pub use shadow_frame::Message;
-pub use snapshot::{CodeSwap, Snapshot, block_hash};
+pub use snapshot::{Snapshot, block_hash, code_swap::CodeSwap};
 pub use switch::Switch;
 pub use test_result::TestResult;
 pub use unchanged_code::UnchangedCode;

@@ -1,10 +1,8 @@
 //! A [`Snapshot`] is the state of a chain at one moment. It is cheap to copy: accounts are shared until one of the copies
 //! changes them.
 
-mod code_swap;
+pub(super) mod code_swap;
 mod forked;
-
-pub use code_swap::CodeSwap;
 
 use super::{
     account_state::AccountState,
