@@ -55,7 +55,9 @@ impl Migration {
 
         let mut unaffected = BTreeSet::new();
         for (function, code) in &handover.function_code {
-            if let (Some(successor), Some(code)) = (adaptation.call(*function), unchanged.blocks(code)) {
+            if let Some(successor) = adaptation.call(*function)
+                && let Some(code) = unchanged.blocks(code)
+            {
                 session.shared.kept_states().function_code.entry(successor).or_default().merge(&code);
                 unaffected.insert(*function);
             }

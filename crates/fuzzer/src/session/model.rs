@@ -545,7 +545,8 @@ impl Session {
 
     /// Sends an event.
     pub(crate) fn emit(&self, event: Event) {
-        if let (Event::Found { finding, .. }, Some(edit)) = (&event, &self.edit)
+        if let Event::Found { finding, .. } = &event
+            && let Some(edit) = &self.edit
             && is_stated(finding.violation.oracle)
             && finding.most <= Level::Warning
         {

@@ -77,7 +77,9 @@ impl Rejections {
         let unchanged =
             UnchangedCode::of(now.code().iter().copied(), change, before.programs.clone(), now.programs.clone());
         for (subject, Rejection { since, result, code }) in &self.known {
-            if let (Some(call), Some(code)) = (adaptation.call(subject.call), unchanged.blocks(code)) {
+            if let Some(call) = adaptation.call(subject.call)
+                && let Some(code) = unchanged.blocks(code)
+            {
                 let rejection = Rejection { since: *since, result: result.clone(), code };
                 rebased.known.insert(Subject { call, ..*subject }, rejection);
             }
