@@ -26,7 +26,7 @@ pub(super) fn left_out(case: &Case, oracles: &mut OracleSet) -> Option<Suspicion
     if harness.has_fixed_setup() || sequence.setup == *planned {
         return None;
     }
-    let is_attack = traits(violation.oracle).is_unauthorised || traits(violation.oracle).is_sampled;
+    let is_attack = traits(violation.oracle).is_attack();
     let (mut restored, mut assumptions) = (sequence.setup.steps().to_vec(), Vec::new());
     for (at, initializer) in planned_initializers(harness, planned) {
         let address = harness.calls.instance(initializer.target).address;

@@ -107,9 +107,8 @@ fn is_by_appointee(case: &Case, index: usize) -> bool {
 fn may_appoint(finding: &Finding, call: &Transaction) -> bool {
     let Finding { harness, violation, .. } = finding;
     let traits = traits(violation.oracle);
-    let is_attack = traits.is_unauthorised || traits.is_sampled;
     is_deployer(call.sender)
-        || !is_attack
+        || !traits.is_attack()
             && is_initializer(&harness.build, harness.contract_of(call.call.target), harness.calls.function(call.call))
 }
 

@@ -50,6 +50,11 @@ pub struct Traits {
 }
 
 impl Traits {
+    /// Whether its findings need an attacker.
+    pub fn is_attack(&self) -> bool {
+        self.is_unauthorised || self.is_sampled
+    }
+
     /// Whether a finding also fails the test under forge.
     pub fn fails_tests(&self) -> bool {
         matches!(self.user_check, Some(UserCheck::Assertion | UserCheck::Test))
