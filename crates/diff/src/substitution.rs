@@ -97,7 +97,9 @@ impl Substitution {
             let unshared_selectors = added.into_keys().chain(removed.into_keys()).collect();
             contracts.insert(id, Replaced { old_id, old, new: new.clone(), storage, layouts, unshared_selectors });
         }
-        Self { programs: Arc::new(Programs::of(&before)), build: before, contracts, refused, notes, switch: None }
+        // A baseline lasts for many saves.
+        let programs = before.derived(("baseline programs", before.id.clone()), || Arc::new(Programs::of(&before)));
+        Self { programs, build: before, contracts, refused, notes, switch: None }
     }
 
     /// Whether a program of the baseline is one that replaces current code.

@@ -50,6 +50,7 @@ pub struct ProgramArithmetic {
 
 impl ProgramArithmetic {
     /// The site at a byte offset.
+    #[inline]
     pub fn site(&self, pc: usize) -> Option<&ArithmeticSite> {
         self.sites.get(*self.at.get(pc)? as usize)
     }
@@ -134,7 +135,7 @@ impl Arithmetic {
                 places.extend(operations.iter().map(|(place, operation)| (*place, *operation)));
                 places
             };
-            let sites = match (is_ir, is_optimized) {
+            let find = || match (is_ir, is_optimized) {
                 (false, _) => {
                     let mut found = helper_truncations(program, &sides);
                     found.extend(direct_sites(program, [operations, &cut]));
@@ -144,8 +145,9 @@ impl Arithmetic {
                 (true, false) => helper_sites(program, &all_places()),
                 (true, true) => unlocated_sites(program, &all_places(), build),
             };
-            if !sites.is_empty() {
-                found.insert(id, Arc::new(table(program, sites)));
+            let sites = program.analysis(|| table(program, find()));
+            if !sites.sites.is_empty() {
+                found.insert(id, sites);
             }
         }
         Self { programs: found }
@@ -166,6 +168,9 @@ impl Arithmetic {
 type Found = BTreeMap<usize, ArithmeticSite>;
 
 fn table(program: &Program, found: Found) -> ProgramArithmetic {
+    if found.is_empty() {
+        return ProgramArithmetic::default();
+    }
     let mut table = ProgramArithmetic { at: vec![NONE; program.read_length()], sites: Vec::new() };
     for (index, site) in found {
         table.at[program.instructions[index].pc as usize] = table.sites.len() as u32;

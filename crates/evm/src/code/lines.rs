@@ -6,12 +6,9 @@ use super::{
     program::{Program, ProgramId},
     programs::Programs,
 };
+use alloy_primitives::map::HashMap;
 use bellwether_source::compile::{Build, NodeKind, SourceId, Span};
-use std::{
-    cell::RefCell,
-    cmp::Reverse,
-    collections::{BTreeMap, HashMap},
-};
+use std::{cell::RefCell, cmp::Reverse, collections::BTreeMap};
 
 /// A source and a 1-based line number.
 pub type Line = (SourceId, u32);

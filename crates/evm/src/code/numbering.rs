@@ -1,12 +1,12 @@
 //! A [`Numbering`] keeps contract numbers, and thus program ids, stable across builds, so that data keyed by id stays
-//! valid when other contracts are added or removed. Unchanged contracts keep their decoded programs.
+//! valid when other contracts are added or removed. Unchanged contracts keep their decoded programs, with their analyses.
 
 use super::{
     program::{Program, Stage},
     programs::Programs,
 };
 use alloy_primitives::{B256, keccak256};
-use bellwether_source::compile::{Build, Contract, ContractId};
+use bellwether_source::compile::{Build, Contract, ContractId, Source, SourceId};
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
     sync::Arc,
@@ -21,6 +21,7 @@ pub struct Numbering {
     given: BTreeMap<QualifiedName, Given>,
     /// The contracts of the last build, by id.
     last: Vec<Decoded>,
+    sources: Vec<Arc<Source>>,
 }
 
 #[derive(Debug)]
@@ -43,6 +44,8 @@ impl Numbering {
     /// Numbers the programs of the next build. Contracts in files that currently fail to compile keep their numbers. A
     /// new contract with exactly the code of a removed contract counts as renamed or moved, and inherits its number.
     pub fn programs(&mut self, build: &Build) -> Programs {
+        let unchanged = self.unchanged_sources(build);
+        self.sources.clone_from(&build.sources);
         let last = std::mem::take(&mut self.last);
         let known = |id: ContractId| last.get(id.0 as usize).filter(|it| Arc::ptr_eq(&it.contract, build.contract(id)));
         let contracts: Vec<(QualifiedName, B256)> = build
@@ -76,7 +79,10 @@ impl Numbering {
             let fresh = |free: &mut dyn Iterator<Item = u32>| free.next().unwrap_or(u32::MAX);
             self.given.entry(key).or_insert_with(|| Given { number: fresh(&mut free), code }).number
         });
-        let decoded = |id, stage: Stage| Some(known(id)?.programs[stage as usize].clone());
+        let decoded = |id, stage: Stage| {
+            let program = &known(id)?.programs[stage as usize];
+            program.sources().is_subset(&unchanged).then(|| program.clone())
+        };
         let programs = Programs::numbered(build, numbers.collect(), &decoded);
         self.last.extend(build.contract_ids().zip(contracts).map(|(id, (_, code))| Decoded {
             contract: build.contract(id).clone(),
@@ -85,12 +91,17 @@ impl Numbering {
         }));
         programs
     }
+
+    fn unchanged_sources(&self, build: &Build) -> BTreeSet<SourceId> {
+        let pairs = (0..).map(SourceId).zip(self.sources.iter().zip(&build.sources));
+        pairs.filter(|(_, (old, new))| old.foreign == new.foreign && old.text == new.text).map(|(id, _)| id).collect()
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use bellwether_source::compile::{Bytecode, ContractKind, LineIndex, Source, SourceId, Span};
+    use bellwether_source::compile::{Bytecode, ContractKind, Jump, LineIndex, SourceElement, Span};
 
     /// A build in which each contract has its own file and one byte of code.
     fn build(contracts: &[(&str, u8)], failed: &[&str]) -> Build {
@@ -135,6 +146,28 @@ mod tests {
         let mut numbering = Numbering::default();
         let [old, new] = [old, new].map(|it| numbering.programs(&it));
         assert!(new.iter().map(|(id, it)| Arc::ptr_eq(it, old.get(id))).eq([true, true, false, false]));
+    }
+
+    fn edit(edited: &mut Build, source: usize) {
+        edited.sources[source] = build(&[(&edited.sources[source].name, 0)], &[]).sources.remove(0);
+        Arc::get_mut(&mut edited.sources[source]).unwrap().text = " ".into();
+    }
+
+    #[test]
+    fn an_analysis_is_kept_until_a_source_of_its_program_changes() {
+        let mut build = build(&[("A", 1), ("B", 2)], &[]);
+        let element = SourceElement { source: Some(SourceId(0)), span: Span::default(), jump: Jump::Regular };
+        Arc::get_mut(&mut build.contracts[0]).unwrap().runtime.map.push(element);
+        let mut numbering = Numbering::default();
+        let mut analysis = |build: &Build, result: u8| {
+            let programs = numbering.programs(build);
+            *programs.get(programs.id(ContractId(0), Stage::Runtime)).analysis(|| result)
+        };
+        assert_eq!(analysis(&build, 1), 1);
+        edit(&mut build, 1);
+        assert_eq!(analysis(&build, 2), 1);
+        edit(&mut build, 0);
+        assert_eq!(analysis(&build, 3), 3);
     }
 
     #[test]

@@ -7,8 +7,10 @@ use super::{
     program::{Program, ProgramId},
     programs::Programs,
 };
+use alloy_primitives::map::HashMap;
 use bellwether_source::compile::{Build, NodeKind, SourceId, SourceRange, Span};
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use revm::bytecode::opcode;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The lines and functions of a program.
 #[derive(Debug, Default)]
@@ -66,7 +68,7 @@ impl ProgramOutline {
 }
 
 fn functions(build: &Build, program: &Program) -> Vec<FunctionOutline> {
-    let mut definitions: HashMap<SourceId, Vec<Span>> = HashMap::new();
+    let mut definitions: HashMap<SourceId, Vec<Span>> = HashMap::default();
     let mut function_at = |(source, span): SourceRange| {
         let spans = definitions.entry(source).or_insert_with(|| definitions_in(build, source));
         // Function spans do not overlap.
@@ -79,7 +81,8 @@ fn functions(build: &Build, program: &Program) -> Vec<FunctionOutline> {
             let Some(function) = program.range(instruction.pc).and_then(&mut function_at) else { continue };
             let (blocks, branches) = found.entry(function).or_default();
             blocks.insert(block);
-            if program.source_jumps(build).binary_search(&instruction.pc).is_ok() {
+            if instruction.opcode == opcode::JUMPI && program.source_jumps(build).binary_search(&instruction.pc).is_ok()
+            {
                 branches.push(instruction.pc);
             }
         }

@@ -8,11 +8,12 @@ use super::{
     memo::Memo,
 };
 use alloy_primitives::{Bytes, U256, keccak256};
-use bellwether_source::compile::{Bytecode, ContractId, Jump, Link, SourceElement};
+use bellwether_source::compile::{Bytecode, ContractId, Jump, Link, SourceElement, SourceId};
 use revm::bytecode::opcode;
 use std::{
+    any::{Any, TypeId},
     collections::{BTreeMap, BTreeSet},
-    sync::OnceLock,
+    sync::{Arc, OnceLock},
 };
 
 /// Sentinel for a missing index.
@@ -57,6 +58,7 @@ pub struct Program {
     instruction_at: Vec<u32>,
     block_at: Vec<u32>,
     constants: OnceLock<BTreeSet<U256>>,
+    sources: OnceLock<BTreeSet<SourceId>>,
     hash: OnceLock<u64>,
     opcodes: OnceLock<U256>,
     failing_functions: Memo<[u8; 4], bool>,
@@ -65,6 +67,7 @@ pub struct Program {
     /// The JUMPIs of each source branch, by the first of them, each with the side that a true condition takes.
     pub(super) branch_copies: OnceLock<BTreeMap<u32, Vec<(u32, bool)>>>,
     function_entries: OnceLock<BTreeSet<BlockId>>,
+    analyses: Memo<TypeId, Arc<dyn Any + Send + Sync>>,
 }
 
 impl Program {
@@ -100,6 +103,7 @@ impl Program {
             instruction_at,
             block_at,
             constants: OnceLock::new(),
+            sources: OnceLock::new(),
             hash: OnceLock::new(),
             opcodes: OnceLock::new(),
             failing_functions: Memo::default(),
@@ -107,7 +111,23 @@ impl Program {
             source_jumps: OnceLock::new(),
             branch_copies: OnceLock::new(),
             function_entries: OnceLock::new(),
+            analyses: Memo::default(),
         }
+    }
+
+    /// The analysis of this type, computed once for all builds that share the program. It may read only the program's
+    /// contract and the sources that the program maps to.
+    #[doc(hidden)]
+    pub fn analysis<T: Any + Send + Sync>(&self, compute: impl FnOnce() -> T) -> Arc<T> {
+        let kept = self.analyses.get(TypeId::of::<T>(), |_| Arc::new(compute()));
+        kept.downcast().expect("an analysis is kept under its own type")
+    }
+
+    /// The sources that its instructions map to.
+    pub(super) fn sources(&self) -> &BTreeSet<SourceId> {
+        self.sources.get_or_init(|| {
+            self.elements.chunk_by(|one, next| one.source == next.source).filter_map(|run| run[0].source).collect()
+        })
     }
 
     /// The number of bytes that were read as instructions.
@@ -172,14 +192,19 @@ impl Program {
         self.jump_target(push.pushed(&self.code)?)
     }
 
+    /// Whether a block ends with the call of an internal function.
+    pub(crate) fn calls_function(&self, block: &Block) -> bool {
+        block.exit == Exit::Jump && self.element(block.last).is_some_and(|element| element.jump == Jump::In)
+    }
+
     /// The blocks at which internal functions begin.
     pub(super) fn function_entries(&self) -> &BTreeSet<BlockId> {
         self.function_entries.get_or_init(|| {
-            let is_call = |block: &&Block| {
-                let last = self.instructions_of(block).last().and_then(|last| self.element(last.pc));
-                last.is_some_and(|element| element.jump == Jump::In)
-            };
-            self.blocks.iter().filter(is_call).filter_map(|block| self.jumps_to(block)).collect()
+            self.blocks
+                .iter()
+                .filter(|block| self.calls_function(block))
+                .filter_map(|block| self.jumps_to(block))
+                .collect()
         })
     }
 

@@ -7,8 +7,8 @@ use super::{
     program::ProgramId,
     program::{Program, Stage},
 };
-use alloy_primitives::Bytes;
-use std::{collections::BTreeMap, collections::HashMap, sync::Arc};
+use alloy_primitives::{Bytes, map::HashMap};
+use std::{collections::BTreeMap, sync::Arc};
 
 /// Byte ranges `(start, length)` that may differ.
 type Loose = Vec<(usize, usize)>;

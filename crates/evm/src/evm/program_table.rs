@@ -5,11 +5,9 @@ use super::{
     offset_index::OffsetIndex,
 };
 use crate::code::{Exit, Program, WordOrigin};
+use parking_lot::Mutex;
 use revm::bytecode::opcode;
-use std::{
-    cell::RefCell,
-    sync::{Arc, Weak},
-};
+use std::sync::{Arc, Weak};
 
 /// Sentinel for a missing index.
 pub(super) const NONE: u32 = u32::MAX;
@@ -43,20 +41,17 @@ pub(super) struct BranchSite {
 }
 
 impl Table {
-    /// The table of a program. The executors of a thread share it, since each experiment has an executor of its own.
+    /// The table of a program, which all executors and all builds with that program share.
     pub(super) fn of(program: &Arc<Program>) -> Arc<Self> {
-        thread_local! {
-            static TABLES: RefCell<Vec<(Weak<Program>, Weak<Table>)>> = RefCell::default();
+        static TABLES: Mutex<Vec<(Weak<Program>, Arc<Table>)>> = Mutex::new(Vec::new());
+        if let Some((_, table)) = TABLES.lock().iter().find(|(known, _)| known.as_ptr() == Arc::as_ptr(program)) {
+            return table.clone();
         }
-        TABLES.with_borrow_mut(|tables| {
-            tables.retain(|(_, table)| table.strong_count() > 0);
-            let known = tables.iter().find(|(known, _)| known.as_ptr() == Arc::as_ptr(program));
-            known.and_then(|(_, table)| table.upgrade()).unwrap_or_else(|| {
-                let table = Arc::new(Self::new(program));
-                tables.push((Arc::downgrade(program), Arc::downgrade(&table)));
-                table
-            })
-        })
+        let table = Arc::new(Self::new(program));
+        let mut tables = TABLES.lock();
+        tables.retain(|(known, _)| known.strong_count() > 0);
+        tables.push((Arc::downgrade(program), table.clone()));
+        table
     }
 
     fn new(program: &Program) -> Self {

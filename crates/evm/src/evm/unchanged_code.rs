@@ -2,7 +2,6 @@
 
 use super::{block_set::BlockSet, edge::Edge};
 use crate::code::{BlockId, CodeChange, Exit, Program, ProgramId, Programs};
-use bellwether_source::compile::Jump;
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
@@ -63,8 +62,7 @@ fn neighbours(program: &Program, changed: &[BlockId]) -> BTreeSet<BlockId> {
     let is_changed = |id: BlockId| changed.binary_search(&id).is_ok();
     for id in program.code_blocks() {
         let block = program.block(id);
-        let is_call =
-            block.exit == Exit::Jump && program.element(block.last).is_some_and(|element| element.jump == Jump::In);
+        let is_call = program.calls_function(block);
         let next =
             if is_call || matches!(block.exit, Exit::Fall | Exit::Branch) { program.block_behind(id) } else { None };
         let target = if matches!(block.exit, Exit::Jump | Exit::Branch) { program.jumps_to(block) } else { None };

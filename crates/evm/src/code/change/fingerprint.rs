@@ -15,7 +15,7 @@ use crate::code::{
     programs::Programs,
 };
 use alloy_primitives::U256;
-use bellwether_source::compile::{Build, Contract, Jump};
+use bellwether_source::compile::{Build, Contract};
 use revm::bytecode::opcode;
 use std::{
     collections::{BTreeMap, BTreeSet, HashSet},
@@ -229,8 +229,7 @@ impl<'a> ProgramReader<'a> {
         let mut semantics = BlockSemantics::default();
         let mut names = Vec::new();
         let mut next = matches!(exit, Exit::Fall | Exit::Branch).then_some(block as u32 + 1);
-        let called = exit == Exit::Jump
-            && self.program.element(self.program.blocks[block].last).is_some_and(|element| element.jump == Jump::In);
+        let called = self.program.calls_function(&self.program.blocks[block]);
         for (index, instruction) in instructions.iter().enumerate() {
             // Incoming jumps are part of the predecessors' fingerprints.
             if instruction.opcode == opcode::JUMPDEST {
@@ -433,7 +432,8 @@ mod tests {
 
     /// The block fingerprints of runtime code without trailing data.
     fn contents(code: &[u8]) -> Vec<u64> {
-        let element = SourceElement { source: None, span: Span::default(), jump: Jump::Regular };
+        let element =
+            SourceElement { source: None, span: Span::default(), jump: bellwether_source::compile::Jump::Regular };
         let runtime = Bytecode { code: code.to_vec().into(), links: Vec::new(), map: vec![element; code.len()] };
         let contract = Contract {
             name: "A".to_owned(),

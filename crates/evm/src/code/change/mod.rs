@@ -14,15 +14,17 @@ mod semantics;
 
 use super::{
     block::BlockId,
-    program::ProgramId,
-    program::{Program, Stage},
+    program::{Program, ProgramId, Stage},
     programs::Programs,
 };
 use align::Alignment;
 use bellwether_source::compile::{Build, Contract, ContractId, Stub};
 use fingerprint::{ProgramFingerprint, immutables};
 use functions::Functions;
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::{
+    collections::{BTreeMap, BTreeSet, HashMap},
+    sync::Arc,
+};
 
 /// A renamed contract shares at least this percentage of its blocks with the old one. Heuristic.
 const SIMILAR: usize = 50;
@@ -182,8 +184,9 @@ impl<'a> BuildSide<'a> {
         Self { build, programs, functions: Functions::of(build) }
     }
 
-    fn shape(&self, id: ProgramId) -> ProgramFingerprint {
-        ProgramFingerprint::of(self.build, &self.functions, self.programs, self.programs.get(id))
+    fn shape(&self, id: ProgramId) -> Arc<ProgramFingerprint> {
+        let program = self.programs.get(id);
+        program.analysis(|| ProgramFingerprint::of(self.build, &self.functions, self.programs, program))
     }
 }
 
