@@ -17,7 +17,7 @@ use proptest::prelude::*;
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     sync::{Arc, LazyLock},
 };
 
@@ -53,7 +53,7 @@ fn harness(build: &Arc<Build>, contract: &str) -> Harness {
 fn executors(harness: &Harness) -> Vec<Executor> {
     let bare = Executor::bare(harness.programs.clone(), harness.compiled().evm_version);
     let arithmetic = Some(harness.programs.arithmetic(&harness.build).clone());
-    let mut executors: Vec<Executor> = (0..6).map(|_| harness.executor()).collect();
+    let mut executors: Vec<Executor> = (0..7).map(|_| harness.executor()).collect();
     executors[0] = bare;
     executors[2].set_instruments(&Instruments::ALL);
     executors[3].set_detailed(true);
@@ -61,6 +61,7 @@ fn executors(harness: &Harness) -> Vec<Executor> {
     executors[4].set_instruments(&Instruments { arithmetic, contests, ..Instruments::ALL });
     // The contracts call no cheatcode.
     executors[5].set_cheatcodes(true);
+    executors[6].set_light(true);
     executors
 }
 
@@ -81,7 +82,15 @@ fn ends(executors: &mut [Executor], state: &Snapshot, call: &Call) -> Vec<(Outco
         assert!(executor.commit() == after, "it is the same for who commits at once");
         (outcome, after)
     };
-    executors.iter_mut().map(end).collect()
+    let ends = executors.iter_mut().map(end).collect();
+    let [full, light] = [1, 6].map(|at| {
+        let seen = executors[at].observation();
+        let edges = BTreeSet::from_iter(seen.branches.iter().map(|branch| (branch.program, branch.pc, branch.taken)));
+        ((seen.path, seen.edges, &seen.blocks, &seen.failures), edges)
+    });
+    assert_eq!(full.0, light.0, "a light run has the same coverage");
+    assert!(full.1.is_subset(&light.1));
+    ends
 }
 
 proptest! {

@@ -33,7 +33,8 @@ pub(super) struct DecidingComparison {
 
 impl DecidingComparison {
     /// The comparison implied by testing a sum directly: `x + n` is zero if `x` is `-n`.
-    fn of_sum(word: U256, addend: U256) -> Self {
+    #[inline]
+    pub(super) fn of_sum(word: U256, addend: U256) -> Self {
         let (left, right) = (word.wrapping_sub(addend), U256::ZERO.wrapping_sub(addend));
         Self { operator: Operator::Differ, left, right, negated: false, boolean: false }
     }

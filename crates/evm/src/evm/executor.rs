@@ -103,6 +103,8 @@ pub struct Executor {
     after: OnceCell<Snapshot>,
     /// Whether the last call succeeded.
     succeeded: bool,
+    /// Whether calls run lightly, unless they are traced.
+    is_light: bool,
     /// The gas limit of calls.
     call_gas: u64,
     /// The gas limit of a creation, excluding its code cost, while constructor arguments are being fuzzed.
@@ -183,6 +185,7 @@ impl Executor {
             released_call: OnceCell::new(),
             after: OnceCell::new(),
             succeeded: false,
+            is_light: false,
             call_gas: CALL_GAS,
             constructor_gas: None,
             spec,
@@ -221,7 +224,7 @@ impl Executor {
         let is_default = gas == CALL_GAS && state.chain().is_none() && matches!(call.target, CallTarget::Account(..));
         // A runaway loop has more branches than legitimate work of this cost, which is mostly storage.
         let is_work =
-            (1..MAX_BRANCHES).contains(&self.observation().branches.len()) && !self.observation().writes.is_empty();
+            (1..MAX_BRANCHES as u64).contains(&self.observation().length) && !self.observation().writes.is_empty();
         let is_plain = call.gas_limit.is_none() && call.scripted.is_none();
         if is_default && is_work && is_plain && !self.succeeded && self.lacks_gas(&outcome, gas) {
             return self.run_with_gas(state, call, RETRY_GAS);
@@ -338,6 +341,7 @@ impl Executor {
         let _ = ctx.journaled_state.finalize();
         ctx.chain.recorder.scripted = scripted.map(|scripted| scripted.account);
         ctx.chain.replaced = None;
+        ctx.chain.recorder.is_light = self.is_light && !ctx.chain.recorder.detailed && self.evm.shadow.is_none();
         ctx.chain.recorder.begin();
         ctx.chain.checker.iter_mut().for_each(|checker| checker.begin());
         self.call = Some(call.clone());

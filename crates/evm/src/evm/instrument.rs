@@ -162,7 +162,9 @@ fn block_value<const OPCODE: u8>(at: At<'_>) -> InstructionExecResult {
 macro_rules! comparisons {
     ($($name:ident => $original:path),* $(,)?) => {$(
         fn $name(at: At<'_>) -> InstructionExecResult {
-            if let (Some(left), Some(right)) = (peek(&at, 0), peek(&at, 1)) {
+            if !at.host.chain.recorder.is_light
+                && let [.., right, left] = &at.interpreter.stack.data()[..]
+            {
                 let pc = pc(&at);
                 at.host.chain.recorder.compare(pc, left, right);
             }
@@ -184,7 +186,7 @@ comparisons! {
 macro_rules! with_results {
     ($($name:ident: $opcode:ident => $original:path),* $(,)?) => {$(
         fn $name(at: At<'_>) -> InstructionExecResult {
-            if at.host.chain.recorder.detects_overflow() {
+            if at.host.chain.recorder.may_overflow_at(pc(&at)) {
                 return compute(at, opcode::$opcode, |at| $original(at));
             }
             $original(at)
@@ -203,6 +205,7 @@ with_results! {
 }
 
 /// Runs an arithmetic instruction, and records an overflow.
+#[inline(never)]
 fn compute(at: At<'_>, opcode: u8, original: impl FnOnce(At<'_>) -> InstructionExecResult) -> InstructionExecResult {
     let pc = pc(&at);
     let wrap = match (peek(&at, 0), peek(&at, 1)) {
@@ -225,26 +228,37 @@ fn compute(at: At<'_>, opcode: u8, original: impl FnOnce(At<'_>) -> InstructionE
 }
 
 fn iszero(at: At<'_>) -> InstructionExecResult {
-    if let Some(word) = peek(&at, 0) {
+    if !at.host.chain.recorder.is_light
+        && let Some(word) = at.interpreter.stack.data().last()
+    {
         let pc = pc(&at);
-        at.host.chain.recorder.compare(pc, word, U256::ZERO);
+        at.host.chain.recorder.compare(pc, word, &U256::ZERO);
     }
     bitwise::iszero(at)
 }
 
 fn jump(at: At<'_>) -> InstructionExecResult {
+    match at.interpreter.stack.data().last() {
+        Some(to) if !at.interpreter.bytecode.is_valid_legacy_jump(to.saturating_to()) => wild_jump(at),
+        _ => control::jump(at),
+    }
+}
+
+#[cold]
+#[inline(never)]
+fn wild_jump(at: At<'_>) -> InstructionExecResult {
     if at.host.chain.recorder.keeps_jumps()
         && let Some(to) = peek(&at, 0)
-        && !at.interpreter.bytecode.is_valid_legacy_jump(to.saturating_to())
     {
-        let (pc, selector) = (pc(&at), selector(&at));
+        let pc = pc(&at);
+        let selector = selector(&at);
         at.host.chain.recorder.fail(FailureKind::WildJump { to }, pc, selector);
     }
     control::jump(at)
 }
 
 fn jumpi(at: At<'_>) -> InstructionExecResult {
-    if let Some(condition) = peek(&at, 1) {
+    if let [.., condition, _] = &at.interpreter.stack.data()[..] {
         let pc = pc(&at);
         at.host.chain.recorder.branch(pc, condition);
     }
@@ -253,15 +267,22 @@ fn jumpi(at: At<'_>) -> InstructionExecResult {
 
 fn jumpdest(at: At<'_>) -> InstructionExecResult {
     if at.host.chain.credit == 0 {
-        if bellwether_fork::budget::spend(u64::from(CREDIT)) || bellwether_fork::fork::reads::is_void() {
-            return Err(InstructionResult::OutOfGas);
-        }
-        at.host.chain.credit = CREDIT;
+        return jumpdest_without_credit(at);
     }
     at.host.chain.credit -= 1;
     let pc = pc(&at);
     at.host.chain.recorder.arrive(pc);
     Ok(())
+}
+
+#[cold]
+#[inline(never)]
+fn jumpdest_without_credit(at: At<'_>) -> InstructionExecResult {
+    if bellwether_fork::budget::spend(u64::from(CREDIT)) || bellwether_fork::fork::reads::is_void() {
+        return Err(InstructionResult::OutOfGas);
+    }
+    at.host.chain.credit = CREDIT;
+    jumpdest(at)
 }
 
 fn sload(at: At<'_>) -> InstructionExecResult {

@@ -31,6 +31,8 @@ use std::convert::Infallible;
 
 /// The price of `ecrecover`.
 const ECRECOVER_GAS: u64 = 3_000;
+/// The bytes of a created contract that take as long to hash and scan as a basic block takes to run. Heuristic.
+const CODE_BYTES_PER_BLOCK: u64 = 8;
 
 type Inner = Evm<Machine, (), EthInstructions<EthInterpreter, Machine>, EthPrecompiles, EthFrame<EthInterpreter>>;
 
@@ -227,6 +229,11 @@ impl EvmTr for Observed {
             && let Some(code) = self.inner.ctx.chain.recorder.programs.expand_stub(create.init_code())
         {
             create.set_init_code(code);
+        }
+        if let FrameInput::Create(create) = &init.frame_input
+            && init.depth > 0
+        {
+            self.inner.ctx.chain.draw(create.init_code().len() as u64 / CODE_BYTES_PER_BLOCK);
         }
         let cheats = self.inner.ctx.chain.cheats.is_some();
         cheatcodes::log_console(&mut self.inner.ctx, &init.frame_input);

@@ -33,16 +33,25 @@ const MAX_HISTORIES: usize = 16;
 /// needs a bound.
 const MAX_KNOWN: usize = 1024;
 
-/// A program's table and its coverage stamps.
+/// A program's table, and where its stamps begin.
 #[derive(Debug)]
 struct Stamped {
     table: Arc<Table>,
-    /// For each block, the last run that entered it.
-    visited: Vec<u32>,
+    first: FirstStamps,
+}
+
+#[derive(Debug, Clone, Copy, Default)]
+struct FirstStamps {
+    block: usize,
+    edge: usize,
+}
+
+#[derive(Debug, Clone, Copy, Default)]
+struct BlockStamp {
+    /// The last run that entered the block.
+    visited: u32,
     /// Like `visited`, but reset when the entry is rolled back.
-    kept: Vec<u32>,
-    /// For each side of each branch, the last run that took it.
-    crossed: Vec<u32>,
+    kept: u32,
 }
 
 /// One frame of the running transaction.
@@ -97,6 +106,8 @@ pub(crate) struct Recorder {
     pub(super) observation: Observation,
     /// Whether this is a detailed run, which records preimages, the trace and the full call tree.
     pub(super) detailed: bool,
+    /// Whether this is a light run, which records each edge once and without operands.
+    pub(super) is_light: bool,
     /// Whether hashes are kept in a run that is not detailed.
     pub(super) keeps_preimages: bool,
     /// Whether an `AssertionFailed` event outlasts a revert.
@@ -109,6 +120,9 @@ pub(crate) struct Recorder {
     pub(super) programs: Arc<Programs>,
     /// The programs that have run, in order of first use. In a large build most never run.
     seen_programs: Vec<Stamped>,
+    /// The stamps of their blocks, and for each side of their branches the last run that took it.
+    block_stamps: Vec<BlockStamp>,
+    edge_stamps: Vec<u32>,
     /// The index of a program in `seen_programs`.
     places: HashMap<u32, u32>,
     known: HashMap<B256, Vec<ProgramId>>,
@@ -117,9 +131,9 @@ pub(crate) struct Recorder {
     /// The EOA that has code in this transaction.
     pub(super) scripted: Option<Address>,
     frames: Vec<FrameRecord>,
-    /// The program of the running frame, or [`NONE`], and its index in `seen_programs`.
+    /// The program of the running frame, or [`NONE`].
     program: u32,
-    place: usize,
+    first: FirstStamps,
     table: Option<Arc<Table>>,
     base: usize,
     clock: u64,
@@ -146,6 +160,7 @@ impl Recorder {
         Self {
             observation: Observation::default(),
             detailed: false,
+            is_light: false,
             keeps_preimages: false,
             kept: Kept::default(),
             watched_comparisons: None,
@@ -153,13 +168,15 @@ impl Recorder {
             instruments: Instruments::default(),
             programs,
             seen_programs: Vec::new(),
+            block_stamps: Vec::new(),
+            edge_stamps: Vec::new(),
             places: HashMap::default(),
             known: HashMap::default(),
             preferred: None,
             scripted: None,
             frames: Vec::new(),
             program: NONE,
-            place: 0,
+            first: FirstStamps::default(),
             table: None,
             base: 0,
             clock: 0,
@@ -197,9 +214,8 @@ impl Recorder {
         self.epoch = self.epoch.wrapping_add(1);
         if self.epoch == 0 {
             // The run counter wraps after 2^32 runs, and old stamps would look new.
-            let stamps =
-                self.seen_programs.iter_mut().flat_map(|seen| [&mut seen.visited, &mut seen.kept, &mut seen.crossed]);
-            stamps.for_each(|stamps| stamps.fill(0));
+            self.block_stamps.fill(BlockStamp::default());
+            self.edge_stamps.fill(0);
             self.epoch = 1;
         }
     }
@@ -280,8 +296,10 @@ impl Recorder {
         // After the outermost frame, no block is entered again.
         if !self.frames.is_empty() {
             for run in self.kept.blocks_since(checkpoint).chunk_by(|one, next| one.program == next.program) {
-                let stamps = &mut self.seen_programs[self.places[&run[0].program.0] as usize].kept;
-                run.iter().for_each(|visit| stamps[visit.block.0 as usize] = 0);
+                let first = self.seen_programs[self.places[&run[0].program.0] as usize].first.block;
+                for visit in run {
+                    self.block_stamps[first + visit.block.0 as usize].kept = 0;
+                }
             }
         }
         self.kept.truncate(checkpoint);
@@ -380,12 +398,10 @@ impl Recorder {
         let place = *self.places.entry(program).or_insert(next);
         if place == next {
             let code = self.programs.get(ProgramId(program));
-            self.seen_programs.push(Stamped {
-                table: Table::of(code),
-                visited: vec![0; code.blocks.len()],
-                kept: vec![0; code.blocks.len()],
-                crossed: vec![0; code.conditions.branches.len() * 2],
-            });
+            let first = FirstStamps { block: self.block_stamps.len(), edge: self.edge_stamps.len() };
+            self.block_stamps.resize(first.block + code.blocks.len(), BlockStamp::default());
+            self.edge_stamps.resize(first.edge + 2 * code.conditions.branches.len(), 0);
+            self.seen_programs.push(Stamped { table: Table::of(code), first });
         }
         place as usize
     }
@@ -393,8 +409,12 @@ impl Recorder {
     /// Makes the innermost frame the running one.
     fn switch(&mut self) {
         let (program, base) = self.frames.last().map_or((NONE, 0), |frame| (frame.program, frame.base));
-        self.place = if program == NONE { 0 } else { self.place_of(program) };
-        self.table = (program != NONE).then(|| self.seen_programs[self.place].table.clone());
+        self.table = None;
+        if program != NONE {
+            let place = self.place_of(program);
+            self.table = Some(self.seen_programs[place].table.clone());
+            self.first = self.seen_programs[place].first;
+        }
         (self.program, self.base) = (program, base);
         let arithmetic = self.instruments.arithmetic.as_ref();
         self.arithmetic = arithmetic.and_then(|sites| sites.of_program(ProgramId(program))).cloned();
@@ -456,11 +476,11 @@ mod tests {
         let mut recorder = recorder(TWO);
         for _ in 0..2 * MAX_FAILURES {
             enter(&mut recorder, B256::ZERO, TWO);
-            recorder.visit(0);
+            recorder.arrive(0);
             recorder.fail(FailureKind::Invalid, 1, None);
             recorder.leave(FrameEnd::Revert, &Bytes::new(), None);
         }
-        recorder.visit(2);
+        recorder.arrive(2);
         recorder.fail(FailureKind::Panic(1), 3, None);
         let failures_seen: Vec<_> =
             recorder.observation.failures.iter().map(|failure| (failure.kind, failure.pc)).collect();
@@ -471,11 +491,11 @@ mod tests {
     fn a_reverted_event_can_be_recorded_again() {
         let mut recorder = recorder(TWO);
         enter(&mut recorder, B256::ZERO, TWO);
-        recorder.visit(0);
+        recorder.arrive(0);
         recorder.fail(FailureKind::Event, 1, None);
         recorder.leave(FrameEnd::Revert, &Bytes::new(), None);
         assert_eq!(recorder.observation.failures, []);
-        recorder.visit(0);
+        recorder.arrive(0);
         recorder.fail(FailureKind::Event, 1, None);
         assert_eq!(recorder.observation.failures.len(), 1);
     }
@@ -489,7 +509,7 @@ mod tests {
             for step in steps {
                 match step {
                     0..4 => {
-                        recorder.visit(2 * step);
+                        recorder.arrive(2 * step);
                         frames.last_mut().unwrap().insert(step as u32);
                     }
                     4 | 5 if frames.len() > 1 => {

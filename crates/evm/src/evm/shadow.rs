@@ -115,10 +115,18 @@ impl Shadow {
             frame.memory.extend(moved(&self.returned, 0, usize::MAX, frame.output_at));
         }
         loop {
-            frame.stack.resize(evm.stack.len(), None);
-            let branch = machine.chain.recorder.is_ours().then_some(machine.chain.recorder.observation.branches.len());
-            let opaque = if self.tracks_state && !self.is_full() { self.opaque_result(&frame, evm) } else { None };
-            let result = if self.is_full() { None } else { self.step(&mut frame, evm, branch) };
+            if frame.stack.len() != evm.stack.len() {
+                frame.stack.resize(evm.stack.len(), None);
+            }
+            let mut opaque = None;
+            let mut result = None;
+            if !frame.shuffle_stack(evm.bytecode.opcode()) && !self.is_full() {
+                let recorder = &machine.chain.recorder;
+                if self.tracks_state {
+                    opaque = self.opaque_result(&frame, evm);
+                }
+                result = self.step(&mut frame, evm, recorder.is_ours().then_some(recorder.observation.branches.len()));
+            }
             if let Err(end) = evm.step(instructions.instruction_table(), instructions.gas_table(), machine) {
                 if evm.bytecode.action().is_none() {
                     evm.halt(end);
@@ -190,17 +198,10 @@ impl Shadow {
     }
 
     /// Applies the next instruction to the shadow stack, and returns the node that it may push.
+    #[inline(never)]
     fn step(&mut self, frame: &mut Frame, evm: &Interpreter, branch: Option<usize>) -> Option<NodeId> {
         let (opcode, account) = (evm.bytecode.opcode(), evm.input.target_address);
         let rest = frame.stack.len().checked_sub(OpCode::new(opcode)?.inputs().into())?;
-        match opcode {
-            op::DUP1..=op::DUP16 => return frame.stack[rest],
-            op::SWAP1..=op::SWAP16 => {
-                frame.stack.swap(rest, evm.stack.len() - 1);
-                return None;
-            }
-            _ => {}
-        }
         let nodes = [0, 1, 2].map(|at| frame.stack[rest..].iter().nth_back(at).copied().flatten());
         frame.stack.truncate(rest);
         let word = |at| evm.stack.peek(at).unwrap_or_default();

@@ -228,16 +228,24 @@ impl Snapshot {
             if here.is_some_and(|here| Arc::ptr_eq(here, there)) {
                 continue;
             }
-            let slots = there.storage.iter().chain(here.iter().flat_map(|here| here.storage.iter()));
-            for (slot, _) in slots {
-                let (before, after) = (self.slot(*address, *slot), other.slot(*address, *slot));
-                if before != after {
-                    changes.push((*address, *slot, before, after));
+            let mut common = 0;
+            for (slot, after) in there.storage.iter() {
+                let known = here.and_then(|here| here.storage.get(slot)).copied();
+                common += usize::from(known.is_some());
+                let before = known.unwrap_or_else(|| self.slot(*address, *slot));
+                if before != *after {
+                    changes.push((*address, *slot, before, *after));
+                }
+            }
+            let Some(with_cleared) = here.filter(|here| here.storage.len() > common) else { continue };
+            for (slot, before) in with_cleared.storage.iter().filter(|(slot, _)| there.storage.get(slot).is_none()) {
+                let after = other.slot(*address, *slot);
+                if *before != after {
+                    changes.push((*address, *slot, *before, after));
                 }
             }
         }
         changes.sort_unstable();
-        changes.dedup();
         changes
     }
 

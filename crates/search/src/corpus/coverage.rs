@@ -5,7 +5,7 @@
 use super::memory::MemoryAccount;
 use bellwether_evm::{
     code::{BlockId, CodeChange, Program, ProgramId, Programs, Stage},
-    evm::{BlockVisit, Branch, Edge, Observation, spread},
+    evm::{BlockVisit, Branch, Edge, MAX_BRANCHES, Observation, spread},
 };
 use bellwether_oracle::oracle::arbitrary_write;
 use bellwether_source::compile::ContractId;
@@ -182,6 +182,8 @@ impl Coverage {
     #[doc(hidden)]
     pub fn add(&self, observation: &Observation) -> bool {
         let mut is_new = false;
+        // A light run leaves out the edges that it takes again.
+        let has_every_branch = observation.branches.len() as u64 >= observation.length.min(MAX_BRANCHES as u64);
         let mut before = None;
         let mut last: Option<(ProgramId, &Reached)> = None;
         // Consecutive branches and blocks are mostly of one program.
@@ -196,7 +198,7 @@ impl Coverage {
             if let Some(before) = before {
                 self.edge_pairs.set(edge_pair(before, side));
             }
-            if branch.in_source {
+            if branch.in_source && has_every_branch {
                 before = Some(side);
             }
         }

@@ -15,27 +15,43 @@ type Journal = JournalInner<JournalEntry>;
 #[derive(Debug)]
 pub(in crate::evm) struct Isolated {
     transient: TransientStorage,
-    warm_accounts: Vec<Address>,
-    /// Each loaded slot with its original value, and whether it was cold.
-    slots: Vec<(Address, U256, U256, bool)>,
+    accounts: Vec<HiddenAccount>,
     intrinsic: InitialAndFloorGas,
+}
+
+#[derive(Debug)]
+struct HiddenAccount {
+    address: Address,
+    was_warm: bool,
+    /// The slots that were warm or changed.
+    slots: Vec<HiddenSlot>,
+}
+
+#[derive(Debug)]
+struct HiddenSlot {
+    key: U256,
+    original: U256,
+    was_cold: bool,
 }
 
 impl Isolated {
     /// Starts the call.
     pub(in crate::evm) fn begin(journal: &mut Journal, intrinsic: InitialAndFloorGas) -> Self {
-        let (mut warm_accounts, mut slots) = (Vec::new(), Vec::new());
+        let mut accounts = Vec::with_capacity(journal.state.len());
         for (address, account) in &mut journal.state {
-            if !account.status.contains(AccountStatus::Cold) {
-                warm_accounts.push(*address);
-            }
-            for (key, slot) in &mut account.storage {
-                slots.push((*address, *key, slot.original_value, slot.is_cold));
+            let mut slots = Vec::with_capacity(account.storage.len());
+            for (key, slot) in account.storage.iter_mut().filter(|(_, slot)| !slot.is_cold || slot.is_changed()) {
+                slots.push(HiddenSlot { key: *key, original: slot.original_value, was_cold: slot.is_cold });
                 slot.original_value = slot.present_value;
             }
+            accounts.push(HiddenAccount {
+                address: *address,
+                was_warm: !account.status.contains(AccountStatus::Cold),
+                slots,
+            });
         }
         Self::cool(journal);
-        Self { transient: std::mem::take(&mut journal.transient_storage), warm_accounts, slots, intrinsic }
+        Self { transient: std::mem::take(&mut journal.transient_storage), accounts, intrinsic }
     }
 
     /// Marks all accounts and slots cold, except the accounts that are pre-warmed in every transaction.
@@ -51,13 +67,16 @@ impl Isolated {
     /// Ends the call, and charges its gas as for a whole transaction.
     pub(in crate::evm) fn end(self, journal: &mut Journal, gas: &mut Gas, succeeded: bool) {
         journal.transient_storage = self.transient;
-        for address in self.warm_accounts {
-            journal.state.entry(address).and_modify(|account| account.status -= AccountStatus::Cold);
-        }
-        for (address, key, original, was_cold) in self.slots {
-            if let Some(slot) = journal.state.get_mut(&address).and_then(|account| account.storage.get_mut(&key)) {
-                slot.original_value = original;
-                slot.is_cold &= was_cold;
+        for HiddenAccount { address, was_warm, slots } in self.accounts {
+            let Some(account) = journal.state.get_mut(&address) else { continue };
+            if was_warm {
+                account.status -= AccountStatus::Cold;
+            }
+            for hidden in slots {
+                if let Some(slot) = account.storage.get_mut(&hidden.key) {
+                    slot.original_value = hidden.original;
+                    slot.is_cold &= hidden.was_cold;
+                }
             }
         }
         let spent = gas.total_gas_spent().saturating_add(self.intrinsic.initial_total_gas());

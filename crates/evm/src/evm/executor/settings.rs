@@ -136,6 +136,18 @@ impl Executor {
         recorder.observation.calls.keep_events(detailed);
     }
 
+    /// Enables or disables light runs. Their observation lists each edge once, and compares its condition with zero.
+    #[doc(hidden)]
+    pub fn set_light(&mut self, is_light: bool) {
+        self.is_light = is_light;
+    }
+
+    /// Whether the last call was a light run.
+    #[doc(hidden)]
+    pub fn was_light(&self) -> bool {
+        self.evm.inner.ctx.chain.recorder.is_light
+    }
+
     /// Records the comparisons at these sorted instructions in every run, and no others.
     #[doc(hidden)]
     pub fn watch_comparisons(&mut self, instructions: Arc<[(ProgramId, u32)]>) {

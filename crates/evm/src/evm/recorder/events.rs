@@ -47,10 +47,10 @@ impl Recorder {
         self.detailed || self.keeps_preimages || self.watch.is_some() || !self.instruments.delegated_writes.is_empty()
     }
 
-    /// Whether overflow detection is active in the running frame.
+    /// Whether the instruction at `pc` is a site of unchecked arithmetic.
     #[inline]
-    pub(in crate::evm) fn detects_overflow(&self) -> bool {
-        self.arithmetic.is_some()
+    pub(in crate::evm) fn may_overflow_at(&self, pc: usize) -> bool {
+        self.arithmetic.as_ref().is_some_and(|sites| sites.site(pc).is_some())
     }
 
     /// The overflow of the instruction at `pc` on these operands, if any.

@@ -60,6 +60,7 @@ pub(in crate::world) fn plan(
     let is_script = is_script(build, main);
     let setup = setup(&test.interface, is_script);
     let mut executor = world.executor(programs);
+    executor.set_light(true);
     let mut result = set_up(&mut executor, &world, &table, &setup, build, programs);
     if result.is_err() && uses_svm && has_called_svm(&executor) {
         let plan = Plan { world, calls: table, setup, configured_calls: 1, blueprints };
