@@ -4,10 +4,17 @@ use crate::support::{
     running::{Running, until_quiet},
     sandbox::Sandbox,
 };
+use alloy_primitives::{U256, keccak256};
 use bellwether_fuzzer::{Options, verdict::summary};
+use bellwether_search::corpus::store::CorpusStore;
+use bellwether_source::project::Config;
 use rand::{SeedableRng, seq::SliceRandom};
 use rand_chacha::ChaCha8Rng;
-use std::{collections::BTreeMap, sync::Arc};
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, Mutex, mpsc},
+    thread,
+};
 
 /// A campaign on one file, which waits for the end of the search after each save.
 struct Editor {
@@ -18,20 +25,28 @@ struct Editor {
 
 impl Editor {
     fn open(source: &str) -> Self {
-        let options = Options { quiet_after: 1_500, contracts: vec!["A".to_owned()], ..until_quiet(1) };
-        let Running { campaign, events } = Running::start_with(options);
-        let running = Running { campaign: campaign.keeping_states(), events };
-        let mut editor = Self { running, sandbox: Sandbox::new("//- A.sol\n"), generation: 0 };
-        editor.running.campaign.keep_plans_in(&editor.sandbox.cache());
+        let mut editor = Self::start(Options { quiet_after: 1_500, contracts: vec!["A".to_owned()], ..until_quiet(1) });
         editor.save(source);
         editor
     }
 
+    fn start(options: Options) -> Self {
+        let Running { campaign, events } = Running::start_with(options);
+        let running = Running { campaign: campaign.keeping_states(), events };
+        let editor = Self { running, sandbox: Sandbox::new("//- A.sol\n"), generation: 0 };
+        editor.running.campaign.keep_plans_in(&editor.sandbox.cache());
+        editor
+    }
+
     fn save(&mut self, source: &str) {
+        self.rebase(source);
+        self.running.wait_until_idle(self.generation);
+    }
+
+    fn rebase(&mut self, source: &str) {
         self.sandbox.write("A.sol", &format!("pragma solidity ^0.8.20;\n{source}"));
         self.generation += 1;
         self.running.rebase(&mut self.sandbox, self.generation);
-        self.running.wait_until_idle(self.generation);
     }
 
     fn needs_restart(&self) -> bool {
@@ -105,7 +120,7 @@ fn attacks_follow_the_search_of_an_assertion_that_holds() {
     let findings = editor.running.campaign.findings();
     assert!(findings.iter().any(|finding| finding.violation.oracle == "ether-theft"), "{findings:?}");
     let shares = BTreeMap::from_iter(editor.running.campaign.usage().shares());
-    assert!(shares["replay"] > 0 && shares["edit"] > shares["replay"], "{shares:?}");
+    assert!(shares["edit"] > 70, "{shares:?}");
 }
 
 #[test]
@@ -184,4 +199,87 @@ fn a_plan_follows_its_contract_to_a_new_create2_address() {
     assert_ne!(editor.running.progress("A").harness.calls.main().address, before);
     assert_eq!(editor.running.findings().len(), 1);
     assert!(!editor.running.campaign.replan(Arc::new(|| false)), "the planner finds the same world");
+}
+
+#[test]
+fn an_edit_is_searched_while_worlds_are_planned_and_its_finding_outlasts_an_interruption() {
+    for is_interrupted in [false, true] {
+        let mut editor = Editor::open(&lock("", ""));
+        let edited = lock("", "assert(opened == 7);");
+        editor.sandbox.write("A.sol", &format!("pragma solidity ^0.8.20;\n{edited}"));
+        editor.generation += 1;
+        let build = editor.sandbox.build();
+        let campaign = &editor.running.campaign;
+        let (has_found, gate) = mpsc::channel::<()>();
+        let gate = Mutex::new(gate);
+        thread::scope(|scope| {
+            let rebase = scope.spawn(move || {
+                // The planner's threads wait for the finding.
+                let own = thread::current().id();
+                let stop =
+                    move || thread::current().id() != own && gate.lock().unwrap().recv().is_err() && is_interrupted;
+                campaign.rebase_until(&build, &Config::default(), 2, Arc::new(stop))
+            });
+            assert_eq!(editor.running.found().sequence.transactions.len(), 9);
+            drop(has_found);
+            assert_eq!(rebase.join().unwrap(), !is_interrupted);
+        });
+        assert_eq!(editor.running.findings().len(), 1);
+        editor.save(&edited);
+        assert_eq!(editor.running.findings().len(), 1);
+    }
+}
+
+#[test]
+fn a_stored_corpus_is_loaded_when_its_world_first_runs() {
+    let folder = tempfile::tempdir().unwrap();
+    let start = || {
+        let store = CorpusStore::in_folder(folder.path(), ".", Box::new(|warning| panic!("{warning}"))).unwrap();
+        Editor::start(Options { quiet_after: 1_500, archive: Some(Arc::new(store)), ..until_quiet(1) })
+    };
+    start().save(&lock("", ""));
+
+    let mut editor = start();
+    editor.running.campaign.set_paused(true);
+    editor.rebase(&lock("", ""));
+    assert_eq!(editor.running.progress("A").awaiting_rerun, 0);
+    // An edit before the corpus is loaded must not lose it.
+    editor.rebase(&lock("", "assert(opened == 7);"));
+    editor.running.campaign.set_paused(false);
+    editor.running.wait_until_idle(editor.generation);
+    assert!(editor.running.progress("A").rerun >= 9);
+    assert_eq!(editor.running.findings().len(), 1);
+}
+
+#[test]
+fn an_edit_gets_the_world_of_the_tests_that_run_it() {
+    let source = |assertion: &str| {
+        format!(
+            "contract A {{ bool isOn; uint paid;
+                constructor(uint key) {{ isOn = keccak256(abi.encode(key)) == {}; }}
+                function pay(uint8 amount) external {{ require(isOn); paid = amount; {assertion} }} }}",
+            keccak256(U256::from(123_456_789).to_be_bytes::<32>())
+        )
+    };
+    let mut editor = Editor::start(Options { quiet_after: 1_500, ..until_quiet(1) });
+    editor.sandbox.write("foundry.toml", "[profile.default]\nsrc = '.'");
+    editor.sandbox.write(
+        "test/A.t.sol",
+        "pragma solidity ^0.8.20; import '../A.sol';
+        contract ATest { A a; function setUp() public { a = new A(0); } function test_nothing() public {} }
+        contract PayTest { A a; function setUp() public { a = new A(123456789); } function test_pay() public { a.pay(1); } }",
+    );
+    let has_world = |editor: &Editor| {
+        editor
+            .running
+            .campaign
+            .harnesses()
+            .iter()
+            .any(|world| world.suite().is_some_and(|suite| suite.name == "PayTest"))
+    };
+    editor.save(&source(""));
+    assert!(!has_world(&editor));
+    editor.save(&source("assert(paid != 77);"));
+    assert!(has_world(&editor));
+    assert_eq!(editor.running.findings().len(), 1);
 }

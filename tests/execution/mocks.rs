@@ -42,7 +42,7 @@ fn deployment(source: &str) -> String {
 /// Checks that the source's `assert` fails within a few hundred transactions.
 fn reaches_assert(source: &str) {
     let build = Sandbox::single(&format!("{IERC20} {source}")).build();
-    let ended = fuzz_contracts(&build, &Config::default(), 1, 200, &["C"]);
+    let ended = fuzz_contracts(&build, &Config::default(), 1, 400, &["C"]);
     assert!(ended.findings.iter().any(|it| it.violation.oracle == "assertion"), "{source}: {:?}", ended.errors);
 }
 

@@ -2,7 +2,7 @@
 //! [`verdict`] says what it has checked. Nothing here starts a thread.
 //!
 //! A [`Fuzzer`] is one worker's part of a session. In each step it replays a sequence of an earlier build (`fuzzer/stages/replay.rs`),
-//! tries deployments (`stages/deploy.rs`), runs the search within its share (`stages/search.rs`, `share.rs`), or draws another
+//! tries deployments (`stages/deploy.rs`), runs the search within its share (`stages/search.rs`, `stages/shares.rs`), or draws another
 //! stage by weight. `execute.rs` is the one place from which a transaction is kept. While targets of the user or of a
 //! change are open, entries are picked by the schedule of the lookahead paper (`schedule.rs`, `steer.rs`).
 //!
@@ -15,6 +15,7 @@ mod options;
 mod progress;
 mod schedule;
 pub mod session;
+pub mod stride;
 pub mod target;
 mod techniques;
 pub mod verdict;

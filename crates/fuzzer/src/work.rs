@@ -5,7 +5,7 @@ use bellwether_fork::budget;
 use std::time::Duration;
 
 /// What a fuzzed transaction costs beyond its code, for generating its input and judging its result. Heuristic.
-const TRANSACTION: u64 = 512;
+pub(crate) const TRANSACTION: u64 = 512;
 /// About the work of one CPU second. Heuristic.
 pub const SECOND: u64 = 8_000_000;
 /// The work of a typical slice.

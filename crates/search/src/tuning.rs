@@ -96,7 +96,7 @@ tuning! {
 
     // The directed search's share of all transactions.
 
-    /// The search's maximum share of transactions, per mille.
+    /// The search's maximum share of the work, per mille.
     most_search_share: u64 = 700;
     /// The search's initial share, per mille.
     first_search_share: u64 = 400;
@@ -106,7 +106,7 @@ tuning! {
     search_share_gain: u64 = 40;
     /// A failed attempt reduces the share by `share / search_share_loss`.
     search_share_loss: u64 = 40;
-    /// The window over which the share is measured, in transactions. Both counts are halved when it is full.
+    /// The transactions for which the search saves up its share while it has nothing to do.
     search_share_window: u64 = 20_000;
     /// Transactions without new coverage before the search starts.
     stale_after: u64 = 12;

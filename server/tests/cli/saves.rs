@@ -76,16 +76,21 @@ fn the_log_has_a_timeline_that_sets_solc_apart() {
         assert!(times["solc"] > 0 && times["total"] - times["solc"] - times["own"] <= 1, "{times:?}");
         assert!(times["compile"] + times["link"] + times["plan"] <= times["own"], "{times:?}");
     }
-    let shares = log.rsplit_once("timeline shares ").expect(&log).1.lines().next().unwrap();
-    let shares = Vec::from_iter(shares.split(' ').map(|field| field.trim_end_matches('%').split_once('=').unwrap()));
+    let shares = log.rsplit_once("timeline shares cpu=").expect(&log).1.lines().next().unwrap();
+    let shares =
+        Vec::from_iter(shares.split(' ').skip(1).map(|field| field.trim_end_matches('%').split_once('=').unwrap()));
     assert!(shares.iter().map(|(name, _)| name).eq(&[
-        "first",
         "edit",
         "diff",
         "tests",
         "experiments",
         "replay",
-        "other"
+        "findings",
+        "plan",
+        "analysis",
+        "compile",
+        "other",
+        "server"
     ]));
     let sum: u64 = shares.iter().map(|(_, percent)| percent.parse::<u64>().unwrap()).sum();
     assert!((96..=104).contains(&sum), "{shares:?}");

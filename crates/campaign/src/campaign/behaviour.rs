@@ -15,6 +15,7 @@ impl Campaign {
             let _rebasing = self.lock_rebase();
             (self.queue.generation(), self.sessions().clone())
         };
+        let _phase = tracing::trace_span!(target: "phase", "diff").entered();
         // The sessions have the same build, with its code already analysed.
         let current = sessions.values().map(|session| &session.harness).find(|harness| harness.build.id == build.id);
         let (build, programs) = match current {

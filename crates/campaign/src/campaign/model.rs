@@ -10,10 +10,9 @@ use crate::pool::{Pool, Usage, focus::Focus, queue::Queue, task};
 use bellwether_diff::Diff;
 use bellwether_evm::code::Numbering;
 use bellwether_finding::{Finding, distinct};
-use bellwether_fork::budget::{self, Budget};
+use bellwether_fork::budget::{self, Budget, Stop};
 use bellwether_fuzzer::{
     Event, EventSink, Options, Progress, Remark, Session, Survey, TargetReport,
-    coverage::outlines::Outlines,
     session::{
         sessions::{Sessions, rank_support},
         shrinks::Shrinks,
@@ -55,13 +54,14 @@ pub struct Campaign {
     /// The last behaviour diff, and a token whose drop cancels its tasks.
     pub(super) diff: Mutex<Option<(Arc<Diff>, Arc<()>)>>,
     pub(super) queue: Queue,
-    outlines: Outlines,
     history: Mutex<History>,
     pub(super) pool: Pool,
     /// Whether this campaign created the pool.
     owns_pool: bool,
     pub(super) reports_improvements: bool,
     pub(super) keeps_states: bool,
+    /// Whether a newer build waits for the rebase.
+    pub(super) is_hurried: Stop,
 }
 
 impl std::fmt::Debug for Campaign {
@@ -116,12 +116,12 @@ impl Campaign {
             baseline: Mutex::default(),
             diff: Mutex::default(),
             queue,
-            outlines: Outlines::default(),
             history: Mutex::default(),
             pool: pool.clone(),
             owns_pool: false,
             reports_improvements: false,
             keeps_states: false,
+            is_hurried: Arc::new(|| false),
         };
         campaign.pool.ask_for_workers(campaign.queue.id(), workers)?;
         Ok(campaign)
@@ -139,6 +139,13 @@ impl Campaign {
     #[must_use]
     pub fn keeping_states(mut self) -> Self {
         self.keeps_states = true;
+        self
+    }
+
+    /// Sets the condition under which a rebase no longer leaves most of the work to the search of an edit.
+    #[must_use]
+    pub fn hurried_when(mut self, is_hurried: Stop) -> Self {
+        self.is_hurried = is_hurried;
         self
     }
 
@@ -290,7 +297,7 @@ impl Campaign {
     /// The coverage summary of the contracts of [`Campaign::progress`].
     pub fn survey(&self) -> Survey {
         let sessions = self.sessions().clone();
-        let mut survey = Survey::of(&Worlds::of(&sessions), &self.outlines);
+        let mut survey = Survey::of(&Worlds::of(&sessions));
         self.unreplayed().iter().for_each(|finding| finding.mark(&mut survey));
         for finding in sessions.values().flat_map(|session| session.findings()) {
             if let Some(skip) = finding.pending() {
@@ -331,7 +338,7 @@ impl Campaign {
     pub fn tests(&self) -> Tests {
         let sessions = self.sessions().clone();
         let sessions = sessions.into_iter().filter(|(key, _)| key.suite.is_none()).map(|(_, session)| session);
-        judge_tests(&Vec::from_iter(sessions), &self.findings(), &mut self.history(), &self.outlines)
+        judge_tests(&Vec::from_iter(sessions), &self.findings(), &mut self.history())
     }
 
     pub(super) fn history(&self) -> MutexGuard<'_, History> {

@@ -1,6 +1,7 @@
 //! Plans the worlds of a build's contracts on all cores, and hands them over as they become ready.
 
 use super::model::Campaign;
+use crate::pool::turns::Turns;
 use bellwether_evm::code::Programs;
 use bellwether_fork::budget::{Budget, Interrupted, Stop};
 use bellwether_fuzzer::Remark;
@@ -62,10 +63,12 @@ impl Campaign {
     /// Plans the worlds that were carried over afresh, until `stop` holds. Returns whether one turned out differently,
     /// or a kept state was wrong. Either takes effect with the next rebase.
     pub fn replan(&self, stop: Arc<dyn Fn() -> bool + Send + Sync>) -> bool {
+        let _phase = tracing::trace_span!(target: "phase", "plan").entered();
+        let turns = self.queue.turns(stop.clone());
         let mut differs = self.sessions().values().any(|session| session.has_wrong_state());
         for harness in self.harnesses().iter().take_while(|_| !stop()) {
             let replan = || self.plans.replan(&harness.build, &harness.programs, harness.contract);
-            differs |= Budget::until(stop.clone()).run(replan) == Ok(true);
+            differs |= turns.run(Budget::until(stop.clone()), replan) == Ok(true);
         }
         differs
     }
@@ -79,6 +82,8 @@ pub(super) struct Planning<'a> {
     pub(super) programs: Arc<Programs>,
     pub(super) config: &'a Config,
     pub(super) stop: Stop,
+    /// Set while an edit is searched beside the planning.
+    pub(super) turns: Option<Turns>,
 }
 
 impl Planning<'_> {
@@ -124,6 +129,18 @@ impl Planning<'_> {
             return (id, Err(Interrupted));
         }
         let plan = || Harness::planned_by(self.plans, self.build.clone(), self.programs.clone(), id, self.config);
-        (id, Budget::until(self.stop.clone()).run(plan))
+        let _phase = tracing::trace_span!(target: "phase", "plan").entered();
+        (id, self.in_turn(Budget::until(self.stop.clone()), plan))
+    }
+
+    pub(super) fn in_turn<T>(&self, budget: Budget, work: impl FnOnce() -> T) -> Result<T, Interrupted> {
+        match &self.turns {
+            Some(turns) => turns.run(budget, work),
+            None => budget.run(work),
+        }
+    }
+
+    pub(super) fn world_of(&self, id: ContractId) -> Option<Harness> {
+        self.one(id).1.ok()?.ok()
     }
 }

@@ -59,9 +59,11 @@ impl Recordings {
         selected: &[ContractId],
         (root, whole): (&Path, &Remark),
     ) -> Result<(), String> {
-        let (Planning { plans, build, programs, config, stop }, file) = (planning, &whole.file);
+        let Planning { plans, build, programs, config, stop, .. } = planning;
+        let file = &whole.file;
         let recording = plans.replays().read(&whole.path)?;
-        let history = Budget::until(stop.clone()).run(|| plans.replays().replay(build, programs, file, &recording));
+        let history =
+            planning.in_turn(Budget::until(stop.clone()), || plans.replays().replay(build, programs, file, &recording));
         self.is_interrupted |= history.is_err();
         let history =
             history.map_err(|_| "the run ended while the recording was being replayed; allow more `--seconds`")?;

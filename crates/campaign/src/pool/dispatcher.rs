@@ -39,6 +39,8 @@ pub(crate) struct State {
     floor: PerLane<u64>,
     /// The fuzzers that run in each lane, with the twins that they will bring back.
     fuzzers: PerLane<usize>,
+    /// The running slices that search for a new check.
+    slices_for_new_checks: usize,
     /// The number of threads, without the retired ones.
     pub(super) threads: usize,
     foreground: Foreground,
@@ -71,6 +73,7 @@ pub(super) struct Ticket {
     /// The maximum number of fuzzing transactions.
     pub(super) most: u64,
     is_of_fuzzer: bool,
+    is_for_new_check: bool,
     /// Whether the worker is to bring back a second fuzzer of the session, for a thread that would have none.
     pub(super) wants_twin: bool,
 }
@@ -305,10 +308,21 @@ impl State {
         self.fuzzers[Lane::Edit as usize] > 0 || self.waits(Lane::Edit, true)
     }
 
+    /// Whether planning has had its share, and the campaign has other work.
+    pub(super) fn holds_back_planning(&self, id: MemberId) -> bool {
+        let Some(Member { waiting, .. }) = self.members.get(&id) else { return false };
+        let has_work = waiting.running > 0 || Lane::ALL.into_iter().any(|lane| waiting.next(lane, true).is_some());
+        has_work && self.scheduler.is_ahead(Lane::Planning, self.phase())
+    }
+
+    pub(super) fn charge_planning(&mut self, work: u64) {
+        self.scheduler.charge(Grant::of(Lane::Planning, self.phase()), work);
+    }
+
     fn phase(&self) -> Phase {
         if self.members.values().all(|member| member.waiting.only_compares) {
             Phase::Comparing
-        } else if self.members.values().any(|member| member.waiting.has_new_check()) {
+        } else if self.slices_for_new_checks > 0 || self.members.values().any(|member| member.waiting.has_new_check()) {
             Phase::NewCheck
         } else if self.is_searching_edit() {
             Phase::AfterEdit
@@ -331,7 +345,9 @@ impl State {
 
         let is_of_fuzzer = matches!(task.work, Work::Fuzz(_));
         let wants_twin = is_free && task.may_have_twin() && self.lacks_fuzzer(lane);
-        let ticket = Ticket { grant, most, is_of_fuzzer, wants_twin };
+        let is_for_new_check = lane == Lane::Edit && task.session().has_open_check();
+        self.slices_for_new_checks += usize::from(is_for_new_check);
+        let ticket = Ticket { grant, most, is_of_fuzzer, is_for_new_check, wants_twin };
         self.fuzzers[lane as usize] += ticket.fuzzers();
         Some(Slice { membership, task, ticket })
     }
@@ -348,6 +364,7 @@ impl State {
     fn settle(&mut self, id: MemberId, ticket: Ticket, spent: &Spent) {
         let lane = ticket.grant.lane;
         self.fuzzers[lane as usize] -= ticket.fuzzers();
+        self.slices_for_new_checks -= usize::from(ticket.is_for_new_check);
         self.scheduler.charge(ticket.grant, spent.charge);
         let Some(Member { waiting, spent: charged, .. }) = self.members.get_mut(&id) else { return };
         charged[lane as usize] += spent.charge;

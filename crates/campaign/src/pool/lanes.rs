@@ -2,7 +2,10 @@
 //! that is furthest behind its share. A lane without a waiting task leaves its share to the others. No share is zero, so no
 //! kind of work starves.
 
-use bellwether_fuzzer::work::TYPICAL_SLICE;
+use bellwether_fuzzer::{
+    stride::{Bid, Stride},
+    work::TYPICAL_SLICE,
+};
 
 /// The kinds of work.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -24,6 +27,8 @@ pub(super) enum Lane {
     Changed,
     /// The search in all other contracts.
     Rest,
+    /// The planning of worlds and the replay of findings after a build. It has no tasks, and takes [turns](super::turns).
+    Planning,
 }
 
 /// One value for each lane, in the order of [`Lane::ALL`].
@@ -43,16 +48,26 @@ pub(super) enum Phase {
 }
 
 impl Lane {
-    pub(super) const ALL: [Self; 8] =
-        [Self::First, Self::Edit, Self::Diff, Self::Tests, Self::Findings, Self::OpenFile, Self::Changed, Self::Rest];
+    pub(super) const ALL: [Self; 9] = [
+        Self::First,
+        Self::Edit,
+        Self::Diff,
+        Self::Tests,
+        Self::Findings,
+        Self::OpenFile,
+        Self::Changed,
+        Self::Rest,
+        Self::Planning,
+    ];
 
-    /// Its share in each phase. The last three lanes divide one share. Heuristics.
+    /// Its share in each phase. The three lanes of the other search divide one share. Heuristics.
     fn share(self, phase: Phase) -> u64 {
         let [new_check, after_edit, later, comparing] = match self {
-            Self::First => [90, 3_000, 3_000, 30],
+            Self::First => [30, 3_000, 3_000, 30],
+            Self::Planning => [90, 600, 40, 30],
             Self::Edit => [90, 72, 72, 25],
             Self::Diff => [3, 15, 60, 70],
-            Self::Tests => [5, 8, 40, 5],
+            Self::Tests => [3, 8, 40, 5],
             Self::Findings => [1, 2, 40, 2],
             Self::OpenFile | Self::Changed | Self::Rest => [1, 3, 40, 25],
         };
@@ -75,13 +90,8 @@ impl Lane {
     }
 }
 
-/// A stride scheduler (Waldspurger and Weihl, 1995): a lane's clock advances by its work divided by its share.
-#[derive(Debug, Default)]
-pub(super) struct Scheduler {
-    clocks: PerLane<f64>,
-    /// The latest clock with which a lane was picked.
-    now: f64,
-}
+#[derive(Debug)]
+pub(super) struct Scheduler(Stride);
 
 /// A lane that was picked, with its share at that time.
 #[derive(Debug, Clone, Copy)]
@@ -90,33 +100,46 @@ pub(super) struct Grant {
     share: f64,
 }
 
+impl Grant {
+    pub(super) fn of(lane: Lane, phase: Phase) -> Self {
+        Self { lane, share: lane.share(phase) as f64 }
+    }
+}
+
+impl Default for Scheduler {
+    fn default() -> Self {
+        Self(Stride::new(Lane::ALL.len(), TYPICAL_SLICE))
+    }
+}
+
 impl Scheduler {
-    /// Picks among the lanes in which a task `waits`: the one whose clock would be earliest after a typical slice.
+    /// Picks among the lanes in which a task `waits`.
     pub(super) fn next(&mut self, phase: Phase, waits: PerLane<bool>) -> Option<Grant> {
-        for (clock, _) in self.clocks.iter_mut().zip(waits).filter(|(_, waits)| !waits) {
-            // Idle time earns no credit.
-            *clock = clock.max(self.now);
+        for idle in (0..waits.len()).filter(|lane| !waits[*lane]) {
+            self.0.rest(idle, 0.0);
         }
         let waiting = || Lane::ALL.into_iter().filter(|lane| waits[*lane as usize]);
         let parts: u64 = waiting().map(Lane::part_of_search).sum();
-        let grants = waiting().map(|lane| {
+        let bid = self.0.pick(waiting().map(|lane| {
             let fraction = if lane.part_of_search() == 0 { 1.0 } else { lane.part_of_search() as f64 / parts as f64 };
-            Grant { lane, share: lane.share(phase) as f64 * fraction }
-        });
-        let finish = |grant: &Grant| self.clocks[grant.lane as usize] + TYPICAL_SLICE as f64 / grant.share;
-        let grant = grants.min_by(|one, other| finish(one).total_cmp(&finish(other)))?;
-        self.now = self.now.max(self.clocks[grant.lane as usize]);
-        Some(grant)
+            Bid { client: lane as usize, share: lane.share(phase) as f64 * fraction }
+        }))?;
+        Some(Grant { lane: Lane::ALL[bid.client], share: bid.share })
     }
 
     pub(super) fn charge(&mut self, grant: Grant, work: u64) {
-        self.clocks[grant.lane as usize] += work as f64 / grant.share;
+        self.0.charge(Bid { client: grant.lane as usize, share: grant.share }, work);
+    }
+
+    /// Whether a lane has had more than its share, by more than a slice of the search makes up for.
+    pub(super) fn is_ahead(&self, lane: Lane, phase: Phase) -> bool {
+        self.0.lead(lane as usize) > TYPICAL_SLICE as f64 / Lane::Edit.share(phase) as f64
     }
 
     /// Forgets the work by which lanes are ahead, for a new build. A lane that is behind stays so, however often builds come.
     pub(super) fn forgive(&mut self) {
-        for clock in &mut self.clocks {
-            *clock = clock.min(self.now);
+        for lane in Lane::ALL {
+            self.0.forgive(lane as usize);
         }
     }
 }
@@ -175,7 +198,7 @@ mod tests {
             let done = simulate(&mut scheduler, Phase::AfterEdit, only(&Lane::ALL), 5 * SLICE);
             has_run = std::array::from_fn(|lane| has_run[lane] || done[lane] > 0);
         }
-        assert_eq!(has_run, [true; 8]);
+        assert_eq!(has_run, [true; Lane::ALL.len()]);
     }
 
     proptest! {
@@ -184,7 +207,7 @@ mod tests {
         #[test]
         fn shares_do_not_depend_on_the_cost_of_slices(costs in prop::array::uniform5(SLICE / 8..20 * SLICE)) {
             let [edit, diff, tests, findings, rest] = costs.map(Some);
-            let costs = [None, edit, diff, tests, findings, None, None, rest];
+            let costs = [None, edit, diff, tests, findings, None, None, rest, None];
             let done = simulate(&mut Scheduler::default(), Phase::AfterEdit, costs, 10_000 * SLICE);
             for lane in [Lane::Edit, Lane::Diff, Lane::Tests, Lane::Findings, Lane::Rest] {
                 let percent = done[lane as usize] as f64 / (100 * SLICE) as f64;

@@ -18,6 +18,8 @@ pub(crate) struct Membership {
     pub(crate) paused: AtomicBool,
     pub(crate) ended: AtomicBool,
     pub(super) stopped: AtomicBool,
+    /// Set while a rebase keeps all tasks from running.
+    pub(super) is_held: AtomicBool,
     pub(crate) until_quiet: bool,
     listener: EventSink,
 }
@@ -30,6 +32,7 @@ impl Membership {
             paused: AtomicBool::new(false),
             ended: AtomicBool::new(false),
             stopped: AtomicBool::new(false),
+            is_held: AtomicBool::new(false),
             until_quiet,
             listener,
         }
@@ -53,6 +56,7 @@ impl Membership {
     /// Whether a task of this generation has to stop now.
     pub(super) fn halts(&self, generation: u64, fuzzes: bool) -> bool {
         self.stopped.load(Ordering::Relaxed)
+            || self.is_held.load(Ordering::Relaxed)
             || self.paused.load(Ordering::Relaxed)
             || (fuzzes && self.ended.load(Ordering::Relaxed))
             || self.generation.load(Ordering::Relaxed) != generation

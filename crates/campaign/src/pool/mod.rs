@@ -12,6 +12,7 @@ mod model;
 mod pace;
 pub(super) mod queue;
 pub(super) mod task;
+pub(super) mod turns;
 mod usage;
 mod waiting;
 mod worker;

@@ -1,4 +1,4 @@
-//! A [`Queue`] holds the tasks of one campaign in a [`Pool`](crate::Pool). None of them runs during a rebase:
+//! A [`Queue`] holds the tasks of one campaign in a [`Pool`](crate::Pool). Those of the old build stop for a rebase:
 //! tasks that come back are parked until it is known in which session they continue, if any.
 
 use super::{
@@ -7,15 +7,20 @@ use super::{
     membership::{MemberId, Membership},
     pace::Pace,
     task::Task,
+    turns::Turns,
     usage::Usage,
     waiting::Waiting,
 };
-use bellwether_fuzzer::{EventSink, Session};
+use bellwether_fork::budget::Stop;
+use bellwether_fuzzer::{EventSink, Session, work::TYPICAL_SLICE};
 use std::{
     path::PathBuf,
     sync::{Arc, Weak, atomic::Ordering},
     time::Duration,
 };
+
+/// The work that planning is charged in advance, so that it waits for an early task's first slices. Heuristic.
+const HEAD_START: u64 = 4 * TYPICAL_SLICE;
 
 /// A campaign's handle to its pool.
 pub(crate) struct Queue {
@@ -23,12 +28,12 @@ pub(crate) struct Queue {
     dispatcher: Arc<Dispatcher>,
 }
 
-/// Keeps the tasks of a queue from starting a slice, until it is dropped.
+/// Stops the tasks of a queue at their next transaction, until it is dropped.
 pub(crate) struct Hold<'a>(&'a Queue);
 
 impl Drop for Hold<'_> {
     fn drop(&mut self) {
-        self.0.change(|waiting| waiting.is_held = false);
+        self.0.set_held(false);
     }
 }
 
@@ -57,8 +62,13 @@ impl Queue {
     }
 
     pub(crate) fn hold(&self) -> Hold<'_> {
-        self.change(|waiting| waiting.is_held = true);
+        self.set_held(true);
         Hold(self)
+    }
+
+    fn set_held(&self, is_held: bool) {
+        self.membership.is_held.store(is_held, Ordering::SeqCst);
+        self.change(|waiting| waiting.is_held = is_held);
     }
 
     /// Starts a new generation: tasks of older ones stop at their next transaction. None runs until the queue is
@@ -70,6 +80,26 @@ impl Queue {
             let tasks = waiting.drain();
             waiting.parked.extend(tasks);
         });
+    }
+
+    /// Lets one task of the new generation run during the rebase.
+    pub(crate) fn start_early(&self, task: Task) {
+        self.change(|waiting| {
+            waiting.restart();
+            waiting.push(task);
+        });
+        self.dispatcher.lock().charge_planning(HEAD_START);
+    }
+
+    /// Stops the tasks that have started early, and parks them.
+    pub(crate) fn recall(&self) {
+        let _hold = self.hold();
+        self.wait_until_idle();
+        self.begin(self.generation());
+    }
+
+    pub(crate) fn turns(&self, is_hurried: Stop) -> Turns {
+        Turns { dispatcher: self.dispatcher.clone(), member: self.id(), is_hurried }
     }
 
     /// Migrates the parked tasks of older generations to the new one and returns them.

@@ -56,10 +56,9 @@ pub(crate) struct Spent {
     pub(crate) transactions: u64,
     /// Gas for shrinking.
     pub(super) gas: u64,
-    /// All its work, and the parts of that which went to the oracles' experiments and to replays.
+    /// All its work, and the part of that which went to the oracles' experiments.
     pub(super) work: u64,
     pub(super) experiments: u64,
-    pub(super) replay: u64,
     /// The work that its lane is charged.
     pub(super) charge: u64,
     /// The time that it took, with any time in which other threads or slices ran instead.
@@ -164,6 +163,7 @@ impl Task {
 
     /// Runs one slice in a lane, with at most `most` fuzzing transactions.
     pub(super) fn run(&mut self, executor: &mut Executor, lane: Lane, most: u64, stop: &dyn Fn() -> bool) -> Spent {
+        let _phase = self.span(lane).entered();
         let (meter, mut back_off) = (Meter::start(), 1);
         let spent = match &mut self.work {
             Work::Fuzz(fuzzer) => {
@@ -174,11 +174,10 @@ impl Task {
                     _ => (SLICE_GAS / (fuzzer.gas() / fuzzer.transactions().max(1)).max(1)).clamp(1, SLICE),
                 };
                 let (work, experiments) = fuzzer.work();
-                let replay = fuzzer.replay_work();
                 let transactions = fuzzer.run(executor, slice.min(most), most, stop);
                 self.priority = fuzzer.priority();
                 let (work, experiments) = (fuzzer.work().0 - work, fuzzer.work().1 - experiments);
-                Spent { transactions, work, experiments, replay: fuzzer.replay_work() - replay, ..Spent::default() }
+                Spent { transactions, work, experiments, ..Spent::default() }
             }
             Work::Diff(differ) => {
                 let (runs, gas) = differ.run(stop);
@@ -195,6 +194,19 @@ impl Task {
             edit.charge(self.last_work, spent.transactions);
         }
         Spent { charge: back_off * self.last_work, ..spent }
+    }
+
+    /// The kind of work that the log's timeline counts a slice for.
+    fn span(&self, lane: Lane) -> tracing::Span {
+        match (&self.work, lane) {
+            (Work::Shrink(_), _) => tracing::trace_span!(target: "phase", "findings"),
+            (Work::Diff(_), _) => tracing::trace_span!(target: "phase", "diff"),
+            (_, Lane::Edit) => tracing::trace_span!(target: "phase", "edit"),
+            _ if matches!(self.priority, Priority::Corpus | Priority::Search) => {
+                tracing::trace_span!(target: "phase", "other")
+            }
+            _ => tracing::trace_span!(target: "phase", "tests"),
+        }
     }
 
     /// Drops entries and states that its session has evicted.

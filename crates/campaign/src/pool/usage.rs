@@ -8,16 +8,14 @@ use super::{
 /// How a campaign's work was divided.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Usage {
-    /// Without the experiments and replays.
+    /// Without the experiments.
     lanes: PerLane<u64>,
     experiments: u64,
-    replay: u64,
 }
 
 impl Usage {
     pub(super) fn add(&mut self, lane: Lane, spent: &Spent) {
-        self.lanes[lane as usize] += spent.work.saturating_sub(spent.experiments + spent.replay);
-        self.replay += spent.replay;
+        self.lanes[lane as usize] += spent.work.saturating_sub(spent.experiments);
         self.experiments += spent.experiments;
     }
 
@@ -35,10 +33,9 @@ impl Usage {
             ("diff", of(&[Lane::Diff])),
             ("tests", of(&[Lane::Tests])),
             ("experiments", self.experiments),
-            ("replay", self.replay),
             ("other", of(&[Lane::Findings, Lane::OpenFile, Lane::Changed, Lane::Rest])),
         ];
-        let total = of(&Lane::ALL) + self.experiments + self.replay;
+        let total = of(&Lane::ALL) + self.experiments;
         kinds
             .into_iter()
             .filter_map(|(name, work)| Some((name, (100 * work + total / 2).checked_div(total)?)))

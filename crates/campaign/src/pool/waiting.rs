@@ -126,7 +126,7 @@ impl Waiting {
 
     /// Whether a task waits whose search of a new check comes first.
     pub(super) fn has_new_check(&self) -> bool {
-        self.next_that(Lane::Edit, |task| task.session().has_open_check()).is_some()
+        !self.paused && self.left(Lane::Edit, |task| task.session().has_open_check()).is_some()
     }
 
     fn next_that(&self, lane: Lane, fits: impl Fn(&Task) -> bool) -> Option<Turn> {

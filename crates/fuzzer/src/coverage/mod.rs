@@ -4,7 +4,7 @@ mod assertions;
 pub(super) mod explored;
 pub(super) mod never_succeeded;
 mod obstacles;
-pub mod outlines;
+pub(crate) mod outlines;
 pub mod survey;
 mod unreached;
 pub mod variables;

@@ -1,41 +1,28 @@
-//! [`Outlines`] caches the [`ProgramOutline`]s of the last queried build. They depend only on its code and sources, and
-//! are polled once a second.
+//! The [`ProgramOutline`]s of a world's code. They are polled once a second, and kept for as long as their program is unchanged.
 
-use bellwether_evm::code::{ProgramId, ProgramOutline, Programs};
-use bellwether_source::compile::{Build, SourceRange};
-use parking_lot::{Mutex, MutexGuard};
-use std::{collections::HashMap, sync::Arc};
+use bellwether_evm::code::{ProgramId, ProgramOutline};
+use bellwether_source::compile::SourceRange;
+use bellwether_world::harness::Harness;
+use std::{collections::BTreeMap, sync::Arc};
 
-/// Outlines by program.
-#[derive(Debug, Default)]
-pub struct Outlines(Mutex<Known>);
+/// The selectors of a program's external functions, by their definitions.
+struct Selectors(BTreeMap<SourceRange, [u8; 4]>);
 
-#[derive(Debug, Default)]
-struct Known {
-    /// The programs of the build.
-    of: Option<Arc<Programs>>,
-    outlines: HashMap<ProgramId, Arc<ProgramOutline>>,
-    selectors: HashMap<SourceRange, Option<[u8; 4]>>,
+pub(crate) fn outline(harness: &Harness, id: ProgramId) -> Arc<ProgramOutline> {
+    harness.programs.get(id).analysis(|| ProgramOutline::of(&harness.build, &harness.programs, id))
 }
 
-impl Outlines {
-    /// The selector of a function in an outline of the current build, if it is external.
-    pub(crate) fn selector(&self, build: &Build, (source, span): SourceRange) -> Option<[u8; 4]> {
-        let find = || build.source(source).ast.function_at(span)?.selector;
-        *self.0.lock().selectors.entry((source, span)).or_insert_with(find)
-    }
-
-    /// The outline of one of a build's programs.
-    pub(crate) fn of(&self, build: &Build, programs: &Arc<Programs>, id: ProgramId) -> Arc<ProgramOutline> {
-        let outline = || Arc::new(ProgramOutline::of(build, programs, id));
-        self.known(programs).outlines.entry(id).or_insert_with(outline).clone()
-    }
-
-    fn known(&self, programs: &Arc<Programs>) -> MutexGuard<'_, Known> {
-        let mut known = self.0.lock();
-        if known.of.as_ref().is_none_or(|of| !Arc::ptr_eq(of, programs)) {
-            *known = Known { of: Some(programs.clone()), ..Known::default() };
+/// The selector of a function in a program's outline, if it is external.
+pub(crate) fn selector(harness: &Harness, id: ProgramId, definition: SourceRange) -> Option<[u8; 4]> {
+    let selectors = harness.programs.get(id).analysis(|| {
+        let mut selectors = BTreeMap::new();
+        for function in &outline(harness, id).functions {
+            let (source, span) = function.definition;
+            if let Some(selector) = harness.build.source(source).ast.function_at(span).and_then(|node| node.selector) {
+                selectors.insert(function.definition, selector);
+            }
         }
-        known
-    }
+        Selectors(selectors)
+    });
+    selectors.0.get(&definition).copied()
 }

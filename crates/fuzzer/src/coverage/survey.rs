@@ -5,7 +5,7 @@
 use super::{
     assertions,
     never_succeeded::NeverSucceeded,
-    outlines::Outlines,
+    outlines,
     variables::{CheckedVariables, IdleWrites, Unchanged},
 };
 use crate::{
@@ -188,7 +188,7 @@ impl Survey {
     }
 
     /// The survey of these contracts. During a rebase, only sessions on the newest build count.
-    pub fn of(contracts: &[Worlds<'_>], outlines: &Outlines) -> Self {
+    pub fn of(contracts: &[Worlds<'_>]) -> Self {
         let all = || contracts.iter().flat_map(Worlds::sessions);
         let Some(newest) = all().max_by_key(|session| (session.generation, !session.is_outdated)) else {
             return Self::default();
@@ -201,7 +201,7 @@ impl Survey {
             successes.merge(&session.shared.successes());
             tallies.merge(&session.shared.tallies());
             for id in session.harness.code() {
-                survey.add(session, *id, outlines);
+                survey.add(session, *id);
                 runners.entry(*id).or_default().push((session.harness.contract, session.coverage.alone()));
             }
         }
@@ -209,22 +209,16 @@ impl Survey {
         let findings = all().filter(|session| is_newest(session)).flat_map(|session| session.findings());
         let violations = Vec::from_iter(findings.map(|finding| finding.violation));
         for worlds in contracts.iter().filter(|worlds| is_newest(worlds.first())) {
-            survey.contracts.push(worlds.survey(
-                &survey.programs,
-                &runners,
-                (&successes, &tallies),
-                &violations,
-                outlines,
-            ));
+            survey.contracts.push(worlds.survey(&survey.programs, &runners, (&successes, &tallies), &violations));
         }
         survey
     }
 
-    fn add(&mut self, session: &Session, id: ProgramId, outlines: &Outlines) {
+    fn add(&mut self, session: &Session, id: ProgramId) {
         let harness = &session.harness;
         let program = self.programs.entry(id).or_insert_with(|| ProgramSurvey {
             build: harness.build.clone(),
-            outline: outlines.of(&harness.build, &harness.programs, id),
+            outline: outlines::outline(harness, id),
             blocks: vec![BlockState::Open; harness.programs.get(id).blocks.len()],
         });
         let (blocks, reached) = (program.blocks.iter_mut().zip((0..).map(BlockId)), session.coverage.alone());
@@ -368,7 +362,6 @@ impl Worlds<'_> {
         runners: &Runners<'_>,
         (successes, tallies): (&Successes, &Arc<Tallies>),
         violations: &[Violation],
-        outlines: &Outlines,
     ) -> ContractSurvey {
         let harness = &self.first().harness;
         let ran = self.sessions().iter().filter(|session| session.executions() > 0);
@@ -394,7 +387,7 @@ impl Worlds<'_> {
             let ProgramSurvey { outline, blocks, .. } = &programs[&id];
             let state = |block: &BlockId| blocks[block.0 as usize];
             for function in &outline.functions {
-                let selector = outlines.selector(&harness.build, function.definition);
+                let selector = outlines::selector(harness, id, function.definition);
                 let is_in = |ran: &Ran| {
                     selector.is_some_and(|selector| ran.selectors.contains(&(id, selector)))
                         || function.ran(harness.programs.get(id), ran.blocks.of(id))

@@ -4,7 +4,7 @@
 use super::{
     cost::Cost, credit::Credit, dictionary::dictionary, enablers::Enablers, evaluations::Evaluations,
     examples::Examples, experiments::Experiments, frontier::Frontier, guidance::Guidance, invariants::Invariants,
-    keys::KnownKeys, leads::Leads, sampling::Sampling, setups::Setups, successes::Successes,
+    keys::KnownKeys, leads::Leads, light_runs::LightRuns, sampling::Sampling, setups::Setups, successes::Successes,
 };
 use crate::session::{Session, call_records::CallRecords};
 use alloy_primitives::{Address, U256, map::HashSet};
@@ -78,6 +78,7 @@ pub(super) struct Context {
     /// The call outcomes since the last slice.
     pub(super) records: CallRecords,
     pub(super) leads: Leads,
+    pub(super) light_runs: LightRuns,
     /// The setup or call that is being run, reported if it panics.
     pub(super) in_flight: InFlight,
 }
@@ -139,6 +140,7 @@ impl Context {
             invariants: Invariants::default(),
             records: CallRecords::default(),
             leads: Leads::default(),
+            light_runs: LightRuns::default(),
             in_flight: InFlight::Nothing,
             session,
             index,
@@ -159,6 +161,7 @@ impl Context {
         *executor = self.session.harness.executor();
         executor.set_instruments(self.oracles.instruments());
         (self.cost.is_uncapped, self.sampling.takes_all, self.oracles.may_search) = (false, false, true);
+        self.light_runs.are_allowed = false;
     }
 
     /// Adds the entries and states that other fuzzers of the session shared since `cursor`, and advances that.

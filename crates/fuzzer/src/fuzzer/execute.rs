@@ -105,6 +105,21 @@ impl Context {
         Executed { succeeded, is_observed, is_capped: false, next: self.next_state(executor, state, ran, keep) }
     }
 
+    /// Like `execute`, for a caller that reads no operands from the observation.
+    pub(super) fn execute_cheaply(
+        &mut self,
+        executor: &mut Executor,
+        state: &Arc<State>,
+        transaction: Transaction,
+        keep: KeepState,
+        budget: &mut TransactionBudget<'_>,
+    ) -> Executed {
+        self.light_runs.are_allowed = self.uses("light-runs");
+        let executed = self.execute(executor, state, transaction, keep, budget);
+        self.light_runs.are_allowed = false;
+        executed
+    }
+
     /// Shows a transaction to each feedback, and to the session.
     fn show(&mut self, facts: &Facts<'_>) {
         let feedbacks: [&mut dyn Feedback; _] =
@@ -123,7 +138,9 @@ impl Context {
     /// Whether a transaction came closer to an open branch than all before it.
     fn comes_nearer(&mut self, facts: &Facts<'_>) -> bool {
         let (approach, coverage) = (&mut self.search.approach, &facts.session.coverage);
-        let is_nearer = facts.session.techniques.just_missed && approach.comes_nearer(facts.observation(), coverage);
+        let is_nearer = facts.session.techniques.just_missed
+            && !facts.executor.was_light()
+            && approach.comes_nearer(facts.observation(), coverage);
         if facts.novelty.covers_more {
             approach.forget_taken(coverage);
         }

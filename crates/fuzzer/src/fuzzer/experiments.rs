@@ -23,8 +23,6 @@ const SHARE: u64 = 10;
 /// The work that they get in advance, and the part of it that is available while an edit is searched.
 const ADVANCE: u64 = SECOND;
 const ADVANCE_DURING_EDIT: u64 = SECOND / 10;
-/// The attacks that are tried in full get at most one part in this many, until none is left.
-const SHARE_IN_FULL: u64 = 3;
 /// An oracle's repetitions are charged once more for each second that it has spent without a finding, up to this factor.
 const MAX_SURCHARGE: u64 = 16;
 
@@ -77,7 +75,7 @@ impl Experiments {
     }
 
     /// The work of all experiments.
-    fn spent(&self) -> u64 {
+    pub(super) fn spent(&self) -> u64 {
         self.spent.iter().sum()
     }
 
@@ -98,9 +96,8 @@ impl Experiments {
         self.is_during_edit && self.spent() >= self.allowed()
     }
 
-    /// Whether the short attacks on a function that was not edited can be tried now.
-    pub(super) fn has_room_in_full(&self) -> bool {
-        !self.is_during_edit && self.spent_in_full <= self.all_work / SHARE_IN_FULL
+    pub(super) fn is_during_edit(&self) -> bool {
+        self.is_during_edit
     }
 
     pub(super) fn charge_in_full(&mut self, work: u64) {

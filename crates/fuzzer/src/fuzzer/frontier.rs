@@ -152,6 +152,7 @@ impl Feedback for Frontier {
         self.passed_checks.clear();
         let property = session.harness.calls.property(transaction.call);
         if state.is_impossible
+            || facts.executor.was_light()
             || state.depth > facts.max_depth
             || !property.is_none_or(PropertyKind::holds_in_all_states)
         {

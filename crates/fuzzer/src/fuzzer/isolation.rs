@@ -21,6 +21,7 @@ impl Context {
         }
         // The fuzzer's own executor still holds the observation of the first run.
         let mut executor = harness.executor();
+        executor.set_light(true);
         let mut oracles = OracleSet::of(harness, oracle::find("property").into_iter());
         let (isolated, call) = (state.clone().with_isolation(), harness.call(Action::Call(test), state.moment()));
         let Ok(repeated) = reads::all_ran(|| executor.execute(&isolated, &call)) else { return };

@@ -43,8 +43,11 @@ impl Context {
     ) -> Outcome {
         let session = self.session.clone();
         session.count();
+        if let Some(edit) = &session.edit {
+            edit.log_first_transaction();
+        }
         self.in_flight = InFlight::Call(state.clone(), transaction.clone());
-        let Some(outcome) = self.run_capped(executor, &state.snapshot, transaction) else {
+        let Some(outcome) = self.run_cheaply(executor, &state.snapshot, transaction) else {
             return Outcome::failed(Status::Refused, Bytes::new(), 1);
         };
         if outcome.status == Status::Success {
@@ -149,6 +152,12 @@ impl Context {
         let fingerprint = || fingerprint(state, transaction, executor.observation().path, &session.harness.calls);
         let mut has_run = false;
         let confirm = || {
+            let _phase = if is_stated(violation.oracle) {
+                tracing::trace_span!(target: "phase", "findings")
+            } else {
+                tracing::trace_span!(target: "phase", "experiments")
+            }
+            .entered();
             has_run = true;
             // Discard what an earlier violation has left.
             (_, _) = (self.oracles.take_triage(), self.oracles.take_entered());

@@ -31,7 +31,8 @@ impl Context {
         let Facts { session, executor, state, transaction, outcome, novelty, .. } = *facts;
         let Novelty { path, edges, covers_more, has_written, .. } = novelty;
         let can_vary = self.can_vary(transaction);
-        let missed = if can_vary { self.missed_objectives(executor, outcome) } else { Vec::new() };
+        let missed =
+            if can_vary && !executor.was_light() { self.missed_objectives(executor, outcome) } else { Vec::new() };
         let taken = PathInfo { path, edges, length: facts.observation().length, covers_more, missed };
         let entry = Arc::new(Entry::new(state.clone(), transaction.clone(), taken, &session.meter));
         if comes_nearer {

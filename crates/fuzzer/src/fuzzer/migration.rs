@@ -11,7 +11,7 @@ use bellwether_evm::{
 };
 use bellwether_search::{corpus::State, search::KeepState};
 use bellwether_world::{
-    input::{Adaptation, CallId, Setup, Transaction},
+    input::{Adaptation, CallId, Transaction},
     world::repair::KnownCall,
 };
 use std::{collections::BTreeSet, sync::Arc};
@@ -74,7 +74,7 @@ impl Migration {
             states: HashMap::default(),
             steps: HashMap::default(),
         };
-        if migration.setup_of(session, &old_root) == *root.setup {
+        if migration.handover.setup_of(&old_root, &session.harness) == *root.setup {
             let migrated = migration.compare(&old_root, root.clone());
             migration.states.insert(key(&old_root), migrated);
         }
@@ -185,7 +185,7 @@ impl Migration {
         }
         budget.spend();
         cx.session.count();
-        let setup = self.setup_of(&cx.session, old);
+        let setup = self.handover.setup_of(old, &cx.session.harness);
         let (_, Some(snapshot)) = cx.set_up(executor, &setup) else { return Ok(Migrated::Lost) };
         let root = self.root_like(cx, old, snapshot);
         Ok(self.compare(old, root))
@@ -194,17 +194,13 @@ impl Migration {
     fn root_like(&mut self, cx: &Context, old: &State, snapshot: Snapshot) -> Arc<State> {
         Arc::new(State {
             snapshot,
-            setup: Arc::new(self.setup_of(&cx.session, old)),
+            setup: Arc::new(self.handover.setup_of(old, &cx.session.harness)),
             from: None,
             keys: old.keys.clone(),
             last_step: self.steps_in_setup(old),
             charge: cx.session.meter.charge(old.charge.bytes()),
             ..*old
         })
-    }
-
-    fn setup_of(&self, session: &Session, root: &State) -> Setup {
-        session.harness.conform(self.adaptation.sequence(&root.sequence())).setup
     }
 
     /// The last of a test's calls that have moved into the setup of a root.

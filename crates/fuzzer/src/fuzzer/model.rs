@@ -69,7 +69,6 @@ impl Fuzzer {
                 self.cx.check_properties(executor, &mut budget);
             });
             let spent = before - budget.left();
-            self.stages.count(spent);
             self.cx.clock += spent;
             self.cx.experiments.count_work(meter.read(spent));
             if stepped.is_err() {
@@ -81,6 +80,11 @@ impl Fuzzer {
             }
         }
         self.cx.session.shared.merge_from(&mut self.cx.records);
+        if self.cx.puts_check_first {
+            self.cx
+                .session
+                .record_search_of_check(self.cx.experiments.all_work(), self.cx.frontier.has_way_to_new_check());
+        }
         self.cx.credit.flush(&self.cx.session);
         // Nothing runs now, and the last call would keep the states that led to it alive.
         self.cx.in_flight = InFlight::Nothing;
@@ -124,11 +128,6 @@ impl Fuzzer {
     /// All work so far, and the part of it that went to experiments.
     pub fn work(&self) -> (u64, u64) {
         (self.cx.experiments.all_work(), self.cx.experiments.spent_with_short_attacks())
-    }
-
-    /// The part of its work that repeated the work of earlier builds.
-    pub fn replay_work(&self) -> u64 {
-        self.stages.replay_work
     }
 
     /// Whether a recorded test has yet to be repeated.

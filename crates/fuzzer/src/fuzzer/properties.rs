@@ -133,7 +133,7 @@ impl Context {
             }
             return;
         }
-        self.execute(executor, state, transaction, KeepState::IfNewPath, budget);
+        self.execute_cheaply(executor, state, transaction, KeepState::IfNewPath, budget);
     }
 }
 

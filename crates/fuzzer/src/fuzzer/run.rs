@@ -1,7 +1,7 @@
 //! Runs a transaction within its gas cap, and counts its cost. No oracle or feedback sees it here.
 
 use super::{budget::TransactionBudget, context::Context};
-use bellwether_evm::evm::{Executor, Outcome, Snapshot};
+use bellwether_evm::evm::{Executor, Outcome, Snapshot, Status};
 use bellwether_fork::fork::reads::{self, OnMiss};
 use bellwether_world::{
     harness::{Action, HarnessKind},
@@ -57,5 +57,49 @@ impl Context {
         let outcome = self.run_capped(executor, snapshot, transaction);
         executor.set_detailed(false);
         outcome
+    }
+
+    /// Like `run_capped`, with a light run where that is enough.
+    pub(super) fn run_cheaply(
+        &mut self,
+        executor: &mut Executor,
+        state: &Snapshot,
+        transaction: &Transaction,
+    ) -> Option<Outcome> {
+        let is_invariant =
+            self.session.harness.calls.property(transaction.call).is_some_and(|kind| kind.holds_in_all_states());
+        if !self.light_runs.are_allowed || is_invariant {
+            return self.run_capped(executor, state, transaction);
+        }
+        let is_light = !self.can_vary(transaction) || self.light_runs.is_next_light(transaction.call);
+        executor.set_light(is_light);
+        let outcome = self.run_capped(executor, state, transaction);
+        executor.set_light(false);
+
+        if self.needs_operands(executor, transaction, outcome.as_ref()?) {
+            self.light_runs.count_news(transaction.call);
+            if is_light {
+                return self.run_capped(executor, state, transaction);
+            }
+        } else {
+            self.light_runs.count_usual(transaction.call, executor.observation().length);
+        }
+        outcome
+    }
+
+    /// Whether an oracle, a report or the search may read the operands of the executor's last run.
+    fn needs_operands(&self, executor: &Executor, transaction: &Transaction, outcome: &Outcome) -> bool {
+        let observation = executor.observation();
+        let is_test = self.session.harness.calls.property(transaction.call).is_some();
+        let is_usual_revert = self.successes.has(transaction.call) && (!is_test || outcome.is_given_up());
+        if !observation.failures.is_empty() || outcome.status != Status::Success && !is_usual_revert {
+            return true;
+        }
+        if is_test {
+            // Most inputs of a long test take a path of their own.
+            return self.can_vary(transaction) && self.session.coverage.would_grow(observation);
+        }
+        !self.session.shared.knows_path(observation.path)
+            && self.corpus.wants(observation.edges, observation.length, false)
     }
 }

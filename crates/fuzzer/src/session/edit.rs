@@ -7,7 +7,10 @@ use bellwether_source::compile::{Build, SourceRange};
 use parking_lot::Mutex;
 use std::{
     collections::BTreeMap,
-    sync::atomic::{AtomicU64, AtomicUsize, Ordering},
+    sync::{
+        OnceLock,
+        atomic::{AtomicU64, AtomicUsize, Ordering},
+    },
 };
 
 /// An edit has had its share after this much work or this many transactions, in all its sessions together. Heuristics.
@@ -17,6 +20,7 @@ const SHARE_OF_TRANSACTIONS: u64 = 100_000;
 /// The search that one edit has had.
 #[derive(Debug, Default)]
 pub struct Edit {
+    first_transaction: OnceLock<()>,
     work: AtomicU64,
     transactions: AtomicU64,
     /// The most targets that one session has reached.
@@ -48,6 +52,12 @@ impl Edit {
         for (check, is_open) in self.checks.lock().iter_mut() {
             *is_open &= !check.contains(build, range);
         }
+    }
+
+    /// Logs the CPU time of the process at the first transaction on the edited code.
+    pub(crate) fn log_first_transaction(&self) {
+        self.first_transaction
+            .get_or_init(|| tracing::info!(cpu = ?cpu_time::ProcessTime::now().as_duration(), "first transaction"));
     }
 
     pub fn charge(&self, work: u64, transactions: u64) {

@@ -1,6 +1,10 @@
 //! A session's part in the search of an [`Edit`](super::edit::Edit). The world that is nearest to the edit gets most of it.
 
-use super::{kept_states::Handover, model::Session};
+use super::{
+    kept_states::{Handover, KeptStates},
+    model::Session,
+};
+use crate::work::SECOND;
 use bellwether_evm::code::CodeChange;
 use bellwether_world::harness::{Harness, HarnessKind};
 use std::sync::Arc;
@@ -13,6 +17,8 @@ const MOCK: u64 = 8;
 const INFERRED: u64 = 2;
 /// The same if another world has covered clearly more of its contract.
 const SHALLOW: u64 = 4;
+/// The work in which a world has to evaluate a new check, or else is behind. Heuristic.
+const TRIAL: u64 = SECOND / 8;
 
 impl Session {
     /// Whether its search counts for an edit that has not had its share. A test without call sequences only needs its runs.
@@ -90,14 +96,23 @@ impl Session {
         self.targets.are_in(|program| self.harness.programs.get(program).contract == self.harness.contract)
     }
 
+    pub(crate) fn record_search_of_check(&self, work: u64, has_evaluated: bool) {
+        let mut kept = self.shared.kept_states();
+        kept.work = work;
+        kept.has_evaluated_new_check = has_evaluated;
+    }
+
     /// How many times less it gets than a world that is nearest to the latest edit.
     pub fn rounds_for_edit(&self) -> u64 {
         let Some(edit) = &self.edit else { return 1 };
         let reached = self.targets.reached();
-        let is_behind = reached < edit.record_reached(reached);
+        let most_reached = edit.record_reached(reached);
+        let KeptStates { branches, has_evaluated_new_check, work, .. } = *self.shared.kept_states();
+        // A target also counts as reached after a step of a test that no transaction can make.
+        let is_behind =
+            if edit.has_open_check() { work > TRIAL && !has_evaluated_new_check } else { reached < most_reached };
         // An invariant test is there to check its dependencies.
         let is_subject = self.has_own_edit() || self.harness.kind() != HarnessKind::Contract;
-        let branches = self.shared.kept_states().branches;
         let is_shallow =
             branches.is_some_and(|own| 10 * own < 9 * edit.record_branches(&self.harness.compiled().name, own));
         let drawbacks = [
@@ -108,6 +123,7 @@ impl Session {
             (self.has_other_world(), INFERRED),
         ];
         let factor: u64 = drawbacks.into_iter().filter(|(applies, _)| *applies).map(|(_, factor)| factor).product();
-        factor * (1 + edit.seconds())
+        // The longer a world has not broken a new check, the likelier another one does.
+        factor * (1 + edit.seconds()) * (1 + 2 * work / SECOND)
     }
 }

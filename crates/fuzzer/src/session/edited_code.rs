@@ -54,6 +54,11 @@ impl EditedCode {
         tests.filter(|test| signatures.contains(&now.calls.function(*test).signature)).collect()
     }
 
+    /// The number of a session's tests that ran edited code.
+    pub fn affected_tests(&mut self, before: &Session) -> usize {
+        before.call_records().0.values().filter(|record| self.meets(&record.entered_blocks)).count()
+    }
+
     /// Whether a range of the earlier build lies in an edited function.
     pub fn contains(&self, (source, span): SourceRange) -> bool {
         self.functions.iter().any(|(of, function)| *of == source && function.contains(span))

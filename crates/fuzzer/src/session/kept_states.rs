@@ -22,6 +22,10 @@ pub(crate) struct KeptStates {
     pub(crate) change: Option<Arc<CodeChange>>,
     /// The branches of its contract that the world covered before the edit.
     pub(crate) branches: Option<u32>,
+    /// Whether a call has evaluated a new check in a state that can occur on a chain.
+    pub(crate) has_evaluated_new_check: bool,
+    /// Its work since the edit.
+    pub(crate) work: u64,
     pub(crate) unconfirmed: Vec<Arc<State>>,
     /// Whether a call led to another state than the swapped one. The session's evidence is void then.
     pub(crate) has_wrong_state: bool,
@@ -48,9 +52,9 @@ pub(crate) struct Handover {
 }
 
 impl Handover {
-    /// The first setup of the old session, for the new build.
-    pub(crate) fn first_setup(&self, new: &Harness) -> Setup {
+    /// The setup of an old root, for the new build.
+    pub(crate) fn setup_of(&self, root: &State, new: &Harness) -> Setup {
         let adaptation = Adaptation::between(&self.harness.calls, &new.calls);
-        new.conform(adaptation.sequence(&self.experience.root.sequence())).setup
+        new.conform(adaptation.sequence(&root.sequence())).setup
     }
 }

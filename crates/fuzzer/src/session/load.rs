@@ -54,6 +54,30 @@ impl Session {
         self.part.as_ref().map(load).unwrap_or_default()
     }
 
+    /// Loads the saved findings. The corpus is left to [`load_entries`](Self::load_entries).
+    pub fn load_findings(&self) -> Kept {
+        let Some(part) = &self.part else { return Kept::default() };
+        part.has_unloaded_entries.store(true, Ordering::SeqCst);
+        part.archive.load_findings(&part.key, &self.harness.calls)
+    }
+
+    pub(crate) fn has_unloaded_entries(&self) -> bool {
+        self.part.as_ref().is_some_and(|part| part.has_unloaded_entries.load(Ordering::SeqCst))
+    }
+
+    /// Queues the saved corpus for its replay, unless it is loaded already.
+    pub fn load_entries(&self) {
+        if let Some(part) = &self.part
+            && part.has_unloaded_entries.swap(false, Ordering::SeqCst)
+        {
+            self.shared.replays.add(Vec::new(), part.archive.load_entries(&part.key, &self.harness.calls));
+            part.prunes.store(true, Ordering::SeqCst);
+            if self.shared.replays.is_empty() {
+                self.prune_unconfirmed(true);
+            }
+        }
+    }
+
     /// Replays saved findings. Returns the sequences of those that stay undecided, for the fuzzers to start from.
     pub fn replay_kept(&self, kept: &[KeptFinding]) -> Vec<Sequence> {
         self.replay_earlier(&Vec::from_iter(kept.iter().map(|old| Earlier::stored(old.saved.clone()))));

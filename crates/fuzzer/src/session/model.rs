@@ -516,7 +516,7 @@ impl Session {
     }
 
     /// Whether the contract is also fuzzed in a world of the project's own.
-    pub(crate) fn has_other_world(&self) -> bool {
+    pub fn has_other_world(&self) -> bool {
         self.has_other_world.load(Ordering::Relaxed)
     }
 

@@ -11,10 +11,6 @@ use bellwether_world::{
 use rand::Rng;
 use std::{collections::BTreeMap, sync::Arc};
 
-/// The number of initial passes over the tests, which get every second fuzzer step. Heuristic.
-const EAGER_PASSES: usize = 3;
-/// After the initial passes, one step in this many runs a fuzz test. Heuristic.
-const INTERVAL: u64 = 24;
 /// Handler calls in the seed of an invariant. Heuristic.
 const HANDLER_CALLS: usize = 8;
 
@@ -35,7 +31,6 @@ pub(crate) struct Seed {
 #[derive(Default)]
 pub(crate) struct Seeds {
     suites: BTreeMap<Key, Suite>,
-    steps: u64,
 }
 
 struct Suite {
@@ -68,11 +63,9 @@ impl Seeds {
         }
     }
 
-    /// Counts a fuzzer step, and returns whether that step should run a seed.
-    pub(crate) fn is_due(&mut self) -> bool {
-        self.steps += 1;
-        let passes = self.suites.values().filter(|suite| !suite.left.is_empty()).map(|suite| suite.passes).min();
-        passes.is_some_and(|passes| self.steps.is_multiple_of(if passes < EAGER_PASSES { 2 } else { INTERVAL }))
+    /// The passes that all tests have had. `None` if no test is left to run.
+    pub(crate) fn passes(&self) -> Option<usize> {
+        self.suites.values().filter(|suite| !suite.left.is_empty()).map(|suite| suite.passes).min()
     }
 
     /// Runs the next test, on an executor that keeps call trees, and records its calls for `to`.

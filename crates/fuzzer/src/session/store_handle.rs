@@ -12,16 +12,21 @@ pub(crate) struct StoreHandle {
     /// Whether loaded files that are not saved again are deleted once all of them were replayed. Shared by all sessions on the
     /// same code.
     pub(super) prunes: Arc<AtomicBool>,
+    pub(super) has_unloaded_entries: Arc<AtomicBool>,
 }
 
 impl StoreHandle {
     pub(crate) fn new(archive: Arc<CorpusStore>, harness: &Harness) -> Self {
-        Self { archive, key: harness.key(), prunes: Arc::default() }
+        Self { archive, key: harness.key(), prunes: Arc::default(), has_unloaded_entries: Arc::default() }
     }
 
     /// The handle for the same contract on a new build, where it may have another name or file.
     pub(crate) fn migrate_to(&self, harness: &Harness) -> Self {
-        let next = Self { prunes: self.prunes.clone(), ..Self::new(self.archive.clone(), harness) };
+        let next = Self {
+            prunes: self.prunes.clone(),
+            has_unloaded_entries: self.has_unloaded_entries.clone(),
+            ..Self::new(self.archive.clone(), harness)
+        };
         next.take_files_of(self);
         next
     }

@@ -7,7 +7,7 @@ use super::{
     test_list::{CheckedCode, Test, Tests},
 };
 use crate::{
-    coverage::outlines::Outlines,
+    coverage::outlines,
     session::{
         Session,
         verdicts::{TestRun, TestVerdict, verdicts},
@@ -25,19 +25,14 @@ use std::{
 type Functions = BTreeSet<SourceRange>;
 
 /// The test results of these sessions and of contracts without a session. Records passing tests in the history.
-pub fn judge_tests(
-    sessions: &[Arc<Session>],
-    reported: &[Arc<Finding>],
-    history: &mut History,
-    outlines: &Outlines,
-) -> Tests {
+pub fn judge_tests(sessions: &[Arc<Session>], reported: &[Arc<Finding>], history: &mut History) -> Tests {
     let Some(build) = history.build.clone() else { return Tests::default() };
     let (mut list, mut runs) = (Vec::new(), Vec::new());
     for session in sessions {
         let harness = &session.harness;
         let of_sequences = LazyCell::new(|| {
             let blocks = session.shared.successes().own.blocks.clone();
-            checked_code(session, &blocks, outlines)
+            checked_code(session, &blocks)
         });
         for run in verdicts(session, reported) {
             let definition = harness.definition(run.call);
@@ -50,8 +45,7 @@ pub fn judge_tests(
             if test.has_passed() {
                 test.checked = match test.is_invariant {
                     true => Arc::clone(&of_sequences),
-                    false => history
-                        .checked_code(test.id(), test.verdict.runs, || checked_code(session, &run.blocks, outlines)),
+                    false => history.checked_code(test.id(), test.verdict.runs, || checked_code(session, &run.blocks)),
                 };
             }
             list.push(test);
@@ -72,13 +66,13 @@ pub fn judge_tests(
             if test.failing.is_some() && !test.is_stale {
                 history.record_failure(&test.id(), &build);
             }
-            suspect(test, run.as_ref(), history, outlines);
+            suspect(test, run.as_ref(), history);
         }
     }
     if list.iter().any(|test| !test.suspects.run.is_empty()) {
         let passing = runs.iter().zip(&list).filter(|(_, it)| it.has_passed());
         let passing = passing.filter_map(|(run, _)| run.as_ref());
-        let passing = Vec::from_iter(passing.map(|(session, run)| with_set_up(session, run, outlines)));
+        let passing = Vec::from_iter(passing.map(|(session, run)| with_set_up(session, run)));
         rank(&mut list, &passing);
     }
     Tests { list, build: Some(build) }
@@ -109,7 +103,7 @@ fn own_function(build: &Build, contract: ContractId, name: &str) -> Option<Sourc
 }
 
 /// Sets the suspects of a test that does not pass on the newest build.
-fn suspect(test: &mut Test, run: Option<&(&Session, TestRun)>, history: &mut History, outlines: &Outlines) {
+fn suspect(test: &mut Test, run: Option<&(&Session, TestRun)>, history: &mut History) {
     let edited = history.edited_since_pass(&test.id()).unwrap_or_default();
     let failing = run.filter(|(_, run)| run.finding.is_some() && !test.is_stale);
     let Some((session, run)) = failing else {
@@ -120,33 +114,33 @@ fn suspect(test: &mut Test, run: Option<&(&Session, TestRun)>, history: &mut His
         return;
     }
     if !edited.is_empty() {
-        let all = with_set_up(session, run, outlines);
+        let all = with_set_up(session, run);
         // The optimizer may leave no trace of an edited function.
         test.suspects.edited = if edited.is_disjoint(&all) { (*edited).clone() } else { &*edited & &all };
     } else {
-        test.suspects.run = functions(session, &run.blocks, outlines);
+        test.suspects.run = functions(session, &run.blocks);
     }
 }
 
 /// The production functions that ran in a test or in its `setUp()`.
-fn with_set_up(session: &Session, run: &TestRun, outlines: &Outlines) -> Functions {
+fn with_set_up(session: &Session, run: &TestRun) -> Functions {
     let mut blocks = session.shared.successes().in_set_up.blocks.clone();
     blocks.merge(&run.blocks);
-    functions(session, &blocks, outlines)
+    functions(session, &blocks)
 }
 
-fn checked_code(session: &Session, blocks: &BlockSet, outlines: &Outlines) -> Arc<CheckedCode> {
+fn checked_code(session: &Session, blocks: &BlockSet) -> Arc<CheckedCode> {
     let programs = blocks.programs().filter(|id| session.harness.code().contains(id));
     let programs = programs.map(|id| session.harness.programs.first_like(id)).collect();
-    Arc::new(CheckedCode { programs, functions: functions(session, blocks, outlines) })
+    Arc::new(CheckedCode { programs, functions: functions(session, blocks) })
 }
 
 /// The production functions that ran in these blocks.
-fn functions(session: &Session, blocks: &BlockSet, outlines: &Outlines) -> Functions {
+fn functions(session: &Session, blocks: &BlockSet) -> Functions {
     let (build, programs) = (&session.harness.build, &session.harness.programs);
     let mut found = Functions::new();
     for id in blocks.programs().filter(|id| session.harness.code().contains(id)) {
-        let outline = outlines.of(build, programs, id);
+        let outline = outlines::outline(&session.harness, id);
         let production = outline.functions.iter().filter(|function| is_production(build.source(function.definition.0)));
         found.extend(production.filter(|it| it.ran(programs.get(id), blocks.of(id))).map(|it| it.definition));
     }

@@ -4,7 +4,7 @@ use super::{Harness, HarnessKind, block_reads, checks_signatures, code_of, reads
 use crate::{
     input::InstanceId,
     world::{
-        Plan,
+        Blueprint, Plan,
         foundry::{SetUpWorld, may_cheat},
     },
 };
@@ -46,6 +46,15 @@ impl Harness {
                 .extend(named.filter(|id| build.contract(*id).is_deployable()).min_by_key(|id| !suite.can_create(*id)));
         }
         kinds.sort_by_key(|id| build.qualified_name(*id));
+        Self::made_with_kinds(suite, contract, &kinds)
+    }
+
+    /// Like `made_by_tests`, with the contracts that were callable in the same world of an earlier build.
+    #[doc(hidden)]
+    pub fn made_like(suite: &Self, contract: ContractId, earlier: &Self) -> Option<Self> {
+        let created = earlier.blueprints.iter().filter(|blueprint| matches!(blueprint, Blueprint::Created(_)));
+        let names = created.filter_map(Blueprint::contract).map(|id| earlier.build.qualified_name(id));
+        let kinds = Vec::from_iter(names.filter_map(|(file, name)| suite.build.find_contract(file, name)));
         Self::made_with_kinds(suite, contract, &kinds)
     }
 

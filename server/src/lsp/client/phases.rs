@@ -1,6 +1,7 @@
 //! A [`Clock`] adds up the time that threads spend in each [`Phase`] of a save. Any crate marks a phase with
 //! `trace_span!(target: "phase", "link")`. The time in a nested span counts only for that span.
 
+use super::cpu_shares;
 use parking_lot::Mutex;
 use std::{
     cell::RefCell,
@@ -69,21 +70,20 @@ pub(super) struct ToClocks;
 
 impl<S: Subscriber + for<'a> LookupSpan<'a>> Layer<S> for ToClocks {
     fn on_enter(&self, id: &Id, context: Context<'_, S>) {
-        if let Some(phase) = phase_of(id, &context) {
+        let Some(span) = context.metadata(id) else { return };
+        cpu_shares::enter(span.name());
+        if let Some(phase) = PHASES.iter().position(|name| *name == span.name()) {
             change_phases(|entered| entered.push(phase));
         }
     }
 
     fn on_exit(&self, id: &Id, context: Context<'_, S>) {
-        if phase_of(id, &context).is_some() {
+        let Some(span) = context.metadata(id) else { return };
+        cpu_shares::exit(span.name());
+        if PHASES.contains(&span.name()) {
             change_phases(Vec::pop);
         }
     }
-}
-
-fn phase_of<S: Subscriber + for<'a> LookupSpan<'a>>(id: &Id, context: &Context<'_, S>) -> Option<Phase> {
-    let span = context.metadata(id).filter(|it| it.target() == "phase")?;
-    PHASES.iter().position(|name| *name == span.name())
 }
 
 fn change_phases<T>(change: impl FnOnce(&mut Vec<Phase>) -> T) {

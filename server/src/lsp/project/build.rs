@@ -74,6 +74,8 @@ pub(crate) struct Built {
     pub(crate) outcome: Result<Success, BuildFailure>,
     /// The duration of the build.
     pub(crate) took: Duration,
+    /// The CPU time of the process when the build was done.
+    pub(crate) cpu: Duration,
 }
 
 /// A build, and its campaign.

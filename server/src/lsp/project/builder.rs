@@ -273,7 +273,8 @@ impl BuildLoop {
                     accept: order.accept,
                 })
             });
-            let built = Built { generation, outcome, took: started.elapsed() };
+            let built =
+                Built { generation, outcome, took: started.elapsed(), cpu: cpu_time::ProcessTime::now().as_duration() };
             self.events.emit(ProjectEvent::Built(Box::new(built)));
             if let Some((campaign, build, project)) = rebase {
                 // `Built` was sent above, so it precedes all campaign events of this generation.
@@ -502,6 +503,8 @@ impl BuildLoop {
         };
         match Campaign::start_in(&self.pool, options, Arc::new(notice)) {
             Ok(campaign) => {
+                let stale = self.stale.clone();
+                let campaign = campaign.hurried_when(Arc::new(move || stale.load(Ordering::SeqCst)));
                 let campaign = Arc::new(campaign.reporting_improvements().keeping_states());
                 campaign.set_paused(paused || run == Run::Manual);
                 self.campaign = Some((seed, campaign.clone()));

@@ -72,7 +72,7 @@ impl FuzzedProject {
             Ok(success) => {
                 let (contracts, generation) = (success.compiled.build.contracts.len(), built.generation);
                 let later = success.compiled.build.later.len();
-                tracing::info!(project = %place, generation, contracts, later, changed = success.rebases, took = ?built.took, "compiled");
+                tracing::info!(project = %place, generation, contracts, later, changed = success.rebases, cpu = ?built.cpu, took = ?built.took, "compiled");
                 self.succeeded(success, generation, now);
             }
             Err(failure) => {
@@ -91,7 +91,7 @@ impl FuzzedProject {
     fn succeeded(&mut self, success: Success, generation: u64, now: Instant) {
         let Success { compiled, campaign, rebases, in_background } = success;
         self.in_background = in_background;
-        self.timeline.built(&compiled.build, campaign.as_ref(), rebases);
+        self.timeline.built(&compiled.build, rebases);
         let results = Arc::make_mut(&mut self.results);
         log_notes(self.extent.path().display(), results.compiled.as_deref(), &compiled);
         if campaign.is_none() {

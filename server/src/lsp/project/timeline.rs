@@ -1,13 +1,15 @@
-//! A [`Timeline`] logs where the time went between a save and each of its answers: the build, the first new finding,
-//! the last test, and the end of the edit's search. A second line has the share that each kind of work has had since the build.
+//! A [`Timeline`] logs where the time went between a save and each of its answers: the build, the first new finding
+//! and failing test, the last test, and the end of the edit's search. A second line divides the CPU time since the build.
 
-use crate::lsp::client::phases::{Clock, FIRST_OF_WORKERS, PHASES, Times};
-use bellwether_campaign::Campaign;
+use crate::lsp::client::{
+    cpu_shares::CpuTimes,
+    phases::{Clock, FIRST_OF_WORKERS, PHASES, Times},
+};
 use bellwether_finding::Finding;
 use bellwether_source::compile::Build;
+use bellwether_world::harness::HarnessKind;
 use std::{
     collections::{BTreeMap, BTreeSet},
-    sync::{Arc, Weak},
     time::{Duration, Instant},
 };
 
@@ -15,7 +17,8 @@ use std::{
 #[derive(Debug)]
 pub(super) struct Timeline {
     clock: Clock,
-    campaign: Weak<Campaign>,
+    /// The times when the fuzzed save was built.
+    at_build: CpuTimes,
     /// The save that waits for the builder, the one that is being compiled, and the one that is fuzzed.
     queued: Option<Save>,
     compiling: Option<Save>,
@@ -27,6 +30,7 @@ pub(super) enum Answer {
     /// The sessions run on the new build.
     Build,
     Finding,
+    FailingTest,
     /// No test is pending.
     Tests,
     /// The edit has had its share of the search.
@@ -47,7 +51,7 @@ struct Save {
 
 impl Timeline {
     pub(super) fn new(clock: Clock) -> Self {
-        Self { clock, campaign: Weak::new(), queued: None, compiling: None, fuzzed: None }
+        Self { clock, at_build: CpuTimes::now(), queued: None, compiling: None, fuzzed: None }
     }
 
     /// Saves that share a build are timed from the first.
@@ -68,14 +72,16 @@ impl Timeline {
     }
 
     /// A build that changes nothing leaves the earlier save to be answered.
-    pub(super) fn built(&mut self, build: &Build, campaign: Option<&Arc<Campaign>>, rebases: bool) {
-        self.campaign = campaign.map(Arc::downgrade).unwrap_or_default();
+    pub(super) fn built(&mut self, build: &Build, rebases: bool) {
         if let Some(save) = &mut self.compiling {
             // The workers have been on the last build.
             save.before[FIRST_OF_WORKERS..].copy_from_slice(&self.clock.read()[FIRST_OF_WORKERS..]);
         }
         match self.compiling.take() {
-            Some(save) if rebases => self.fuzzed = Some(save),
+            Some(save) if rebases => {
+                self.fuzzed = Some(save);
+                self.at_build = CpuTimes::now();
+            }
             Some(save) => save.log(Answer::Build, &self.clock, Duration::ZERO),
             None => {}
         }
@@ -90,6 +96,9 @@ impl Timeline {
         let key = finding.harness.key();
         let file = key.suite.filter(|_| finding.harness.proxied().is_none()).map_or(key.file, |(file, _)| file);
         self.answered(Answer::Finding, |it| it == file);
+        if finding.harness.kind() == HarnessKind::Test {
+            self.answered(Answer::FailingTest, |it| it == file);
+        }
     }
 
     /// Logs the first answer of its kind. The wait for the files that it `needs` counts as solc's time.
@@ -101,16 +110,8 @@ impl Timeline {
             let wait = save.waits.iter().filter(|(file, _)| needs(file)).map(|(_, wait)| *wait).max();
             save.log(answer, &self.clock, wait.unwrap_or_default());
             if answer != Answer::Build {
-                self.log_shares();
+                tracing::info!("timeline shares {}", CpuTimes::now().shares_since(&self.at_build));
             }
-        }
-    }
-
-    fn log_shares(&self) {
-        let shares = self.campaign.upgrade().map(|campaign| campaign.usage().shares()).unwrap_or_default();
-        if !shares.is_empty() {
-            let fields = Vec::from_iter(shares.into_iter().map(|(name, percent)| format!("{name}={percent}%")));
-            tracing::info!("timeline shares {}", fields.join(" "));
         }
     }
 }
@@ -126,6 +127,7 @@ impl Save {
         let until = match answer {
             Answer::Build => "build",
             Answer::Finding => "finding",
+            Answer::FailingTest => "failing-test",
             Answer::Tests => "tests",
             Answer::Search => "search",
         };

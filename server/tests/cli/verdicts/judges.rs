@@ -61,7 +61,7 @@ fn an_initializer_that_the_factory_calls_shuts_nothing_down() {
         let files = [("foundry.toml", ""), ("src/Pool.sol", &[pool, factory].concat()), ("test/Pool.t.sol", test)];
         let project = crate::client::project::Project::files(&files);
         let mut command = crate::support::executable();
-        command.args(["fuzz", "--workers=1", "--seed=1", "--executions=4000", "--contract=Pool", "--format=json"]);
+        command.args(["fuzz", "--workers=1", "--seed=1", "--executions=12000", "--contract=Pool", "--format=json"]);
         let report = serde_json::from_slice(&command.current_dir(project.root()).output().unwrap().stdout).unwrap();
         assert_eq!(levels(&report, "blocked-exit").len(), count, "{report:#}");
     }

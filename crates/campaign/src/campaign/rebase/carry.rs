@@ -23,7 +23,7 @@ impl Rebase<'_> {
         let (session, before, findings) = match lineage {
             Lineage::Same(before) => {
                 let session = before.migrate_to(harness, self.config.clone(), self.generation);
-                let findings = before.with_undecided(&before.take_findings());
+                let findings = [before.with_undecided(&before.take_findings()), self.take_postponed(&before)].concat();
                 (session, Some(before), findings)
             }
             Lineage::Restored(restored, before) => {
@@ -44,8 +44,9 @@ impl Rebase<'_> {
             }
             Lineage::Changed(before) => {
                 let session = self.replacing(&before, harness);
-                let findings = before.with_undecided(&before.findings());
-                self.ended.insert(before.harness.key(), before);
+                let findings = [before.with_undecided(&before.findings()), self.take_postponed(&before)].concat();
+                // An early session must not take the place of the one that an undo restores.
+                self.ended.entry(before.harness.key()).or_insert(before);
                 (session, None, findings)
             }
             Lineage::Seeded(corpus, findings) => {
@@ -129,7 +130,7 @@ impl Rebase<'_> {
     fn loading(&mut self, harness: Arc<Harness>, corpus: Vec<Sequence>) -> Session {
         let session = self.fresh(harness).with_archive(self.options.archive.as_ref());
         let mut session = session.with_exchange(self.options.exchange.as_ref());
-        let mut kept = session.load_corpus();
+        let mut kept = if session.keeps_states { session.load_findings() } else { session.load_corpus() };
         kept.sequences.extend(corpus);
         kept.sequences.splice(..0, session.replay_kept(&kept.findings));
         if kept.sequences.is_empty() {

@@ -123,6 +123,10 @@ impl Rebase<'_> {
 
     /// The lineage of a contract of the new build.
     pub(super) fn lineage(&self, key: &Key, before: Option<Arc<Session>>, harness: &Harness) -> Lineage {
+        // Only loaded files move with a renamed contract.
+        if let Some(renamed) = before.as_ref().filter(|before| before.harness.key() != *key) {
+            renamed.load_entries();
+        }
         let is_same = |session: &&Arc<Session>| {
             session.seed == self.options.seed
                 && session.techniques == self.options.techniques

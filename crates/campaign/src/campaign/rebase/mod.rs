@@ -5,12 +5,15 @@
 //!
 //! Sessions that the last change ended are kept as retired sessions: if the next change undoes it, they continue.
 //!
-//! The findings that the edit may affect are replayed and reported before any fuzzer runs, and the others right after the
+//! In an editor, one world gets a head start (`head_start.rs`).
+//!
+//! The findings that the edit may affect are replayed and reported before their fuzzer runs, and the others right after the
 //! fuzzers have started (`postponed.rs`). Slow replays and duplicates are left to the workers: if several worlds found
 //! the same bug, only one of the findings is replayed at once.
 
 mod carry;
 mod flips;
+mod head_start;
 mod lineage;
 mod postponed;
 mod proxies;
@@ -54,7 +57,7 @@ impl Campaign {
     }
 
     /// Like `rebase`, but stops planning worlds once `stop` returns true. New contracts left unplanned get no world. If
-    /// a contract with a session is left unplanned, the campaign stays on its old build and this returns false.
+    /// a contract with a session is left unplanned, this returns false, and the caller has to rebase again.
     pub fn rebase_until(
         &self,
         build: &Arc<Build>,
@@ -76,7 +79,7 @@ impl Campaign {
             options,
             config,
             build,
-            planning: Planning { plans: &self.plans, build, programs: programs.clone(), config, stop },
+            planning: Planning { plans: &self.plans, build, programs: programs.clone(), config, stop, turns: None },
             programs,
             generation,
             changes: Vec::new(),
@@ -100,26 +103,54 @@ impl Campaign {
             turn.first_build(ids);
             return true;
         }
-        // Work on the old build would compete with the planning. The search of an edit goes on, since this build may only
-        // add files from the background.
-        let hold = (self.keeps_states && !self.is_searching_edit()).then(|| self.queue.hold());
-        let planning = &turn.planning;
-        let (planned, recordings) = rayon::join(|| planning.all(&ids), || Recordings::plan(planning, &ids));
-        drop(hold);
-        let has_session = |id: ContractId| {
-            self.sessions().keys().any(|key| (key.file.as_str(), key.name.as_str()) == build.qualified_name(id))
-        };
-        let is_interrupted = planned.iter().any(|(id, planned)| planned.is_err() && has_session(*id))
-            || recordings.is_interrupted
-                && self.sessions().values().any(|session| session.harness.recorded().is_some());
-        if !is_interrupted {
-            turn.later_build(planned, recordings);
-        }
-        !is_interrupted
+        turn.next_build(&ids)
     }
 }
 
 impl Rebase<'_> {
+    /// Plans the worlds, and moves the sessions there. Returns false if the planning of a session's world was interrupted.
+    fn next_build(&mut self, ids: &[ContractId]) -> bool {
+        let campaign = self.campaign;
+        let recomputed = campaign.recomputed_findings();
+        let mut hold = None;
+        let mut early = None;
+        if campaign.keeps_states && self.options.executions.is_none() {
+            // Work on the old build would compete with the planning.
+            let held = campaign.queue.hold();
+            early = self.head_start();
+            // The search of the last edit goes on, since this build may only add files from the background.
+            if early.is_none() && !campaign.is_searching_edit() {
+                hold = Some(held);
+            }
+            self.planning.turns = Some(campaign.queue.turns(campaign.is_hurried.clone()));
+        }
+        let planning = &self.planning;
+        let (planned, recordings) = rayon::join(|| planning.all(ids), || Recordings::plan(planning, ids));
+        drop(hold);
+
+        // Records the tests that pass on the old build.
+        campaign.tests();
+        if let Some(session) = early {
+            self.end_head_start(session);
+        }
+        if self.lacks_plan_of_session(&planned, &recordings) {
+            self.replay_postponed(&Sessions::new());
+            return false;
+        }
+        self.later_build(planned, recordings);
+        self.report_fixed((&recomputed - &campaign.recomputed_findings()).into_iter().collect());
+        true
+    }
+
+    fn lacks_plan_of_session(&self, planned: &[Planned], recordings: &Recordings) -> bool {
+        let sessions = self.campaign.sessions();
+        let has_session = |id: ContractId| {
+            sessions.keys().any(|key| (key.file.as_str(), key.name.as_str()) == self.build.qualified_name(id))
+        };
+        planned.iter().any(|(id, planned)| planned.is_err() && has_session(*id))
+            || recordings.is_interrupted && sessions.values().any(|session| session.harness.recorded().is_some())
+    }
+
     /// Opens a session for each contract as soon as its world is planned: the open file first, then tests, then
     /// production contracts.
     fn first_build(&mut self, mut ids: Vec<ContractId>) {
@@ -165,10 +196,7 @@ impl Rebase<'_> {
     fn later_build(&mut self, planned: Vec<Planned>, recordings: Recordings) {
         let campaign = self.campaign;
         campaign.queue.begin(self.generation);
-        // Records the tests that pass on the old build.
-        campaign.tests();
         campaign.history().set_build(self.build);
-        let recomputed = campaign.recomputed_findings();
         let (mut old, mut sessions) = (campaign.sessions().clone(), Sessions::new());
         let mut contracts = self.contracts(planned, &mut old);
         self.add_set_up_worlds(&sessions, recordings, &mut contracts, &mut old);
@@ -183,6 +211,8 @@ impl Rebase<'_> {
                 campaign.compare_layout(&session, self.config);
                 sessions.insert(key, session);
             } else {
+                let postponed = self.take_postponed(&session);
+                self.report_fixed(session.replay_earlier(&postponed));
                 self.orphans.add(&session, self.build);
                 self.ended.insert(key, session);
             }
@@ -194,7 +224,6 @@ impl Rebase<'_> {
         }
         campaign.queue.expect_more(false);
         self.start(&sessions, &sessions);
-        self.report_fixed((&recomputed - &campaign.recomputed_findings()).into_iter().collect());
     }
 
     /// Replays the findings that waited for one of these sessions, and keeps the others.

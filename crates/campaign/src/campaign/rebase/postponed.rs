@@ -3,6 +3,7 @@
 
 use super::turn::{Postponed, Rebase};
 use bellwether_finding::Finding;
+use bellwether_fork::budget::Budget;
 use bellwether_fuzzer::{
     Session,
     session::{
@@ -34,6 +35,14 @@ impl Rebase<'_> {
         }
     }
 
+    /// The findings that an early session has yet to replay, for its successor.
+    pub(super) fn take_postponed(&mut self, early: &Arc<Session>) -> Vec<Arc<Earlier>> {
+        self.postponed
+            .extract_if(.., |postponed| Arc::ptr_eq(&postponed.session, early))
+            .flat_map(|postponed| postponed.findings)
+            .collect()
+    }
+
     pub(super) fn replay_postponed(&mut self, sessions: &Sessions) {
         let _phase = tracing::trace_span!(target: "phase", "replay").entered();
         let mut later = Vec::new();
@@ -41,7 +50,8 @@ impl Rebase<'_> {
             let is_duplicate =
                 |old: &Arc<Earlier>| old.finding.as_ref().is_some_and(|finding| self.is_duplicate(finding));
             let (duplicates, others): (Vec<_>, Vec<_>) = findings.into_iter().partition(is_duplicate);
-            self.report_fixed(session.replay_earlier(&others));
+            let fixed = self.planning.in_turn(Budget::default(), || session.replay_earlier(&others));
+            self.report_fixed(fixed.unwrap_or_default());
             later.push((session, duplicates));
         }
         for (session, duplicates) in later {

@@ -74,23 +74,50 @@ impl Rebase<'_> {
         }
     }
 
-    /// The test contracts in whose worlds a contract is fuzzed: the best ones, and earlier ones that have findings.
+    /// The test contracts in whose worlds a contract is fuzzed: the best ones, one for an edit, and earlier ones that are
+    /// still needed.
     fn worlds_for<'s>(
-        &self,
+        &mut self,
         id: ContractId,
         suites: &'s [Arc<Harness>],
         old: &Sessions,
     ) -> impl Iterator<Item = &'s Harness> + use<'s> {
-        let has_findings = |suite: &Harness| {
+        let mut best = suite_choice::best(suites, id);
+        best.extend(self.suite_for_edit(id, suites, &best));
+        let is_needed = |suite: &Harness| {
             let ((file, name), suite) = (self.build.qualified_name(id), suite.key());
             let key = Key { file: file.to_owned(), name: name.to_owned(), suite: Some((suite.file, suite.name)) };
             self.orphans.awaits(&key)
-                || old.get(&key).is_some_and(|it| !it.findings().is_empty() || !it.findings.undecided().is_empty())
+                || old.get(&key).is_some_and(|session| {
+                    let is_searching = self.campaign.keeps_states && session.is_searching_edit();
+                    is_searching || !session.findings().is_empty() || !session.findings.undecided().is_empty()
+                })
         };
-        let best = suite_choice::best(suites, id);
-        let chosen =
-            suites.iter().map(Arc::as_ref).filter(|suite| best.contains(&suite.contract) || has_findings(suite));
+        let chosen = suites.iter().map(Arc::as_ref).filter(|suite| best.contains(&suite.contract) || is_needed(suite));
         chosen.collect::<Vec<_>>().into_iter()
+    }
+
+    /// In an editor, the suite with the most tests of a contract's edit, if the `best` suites have none. Its `setUp()` may switch
+    /// the edited code on.
+    fn suite_for_edit(&mut self, id: ContractId, suites: &[Arc<Harness>], best: &[ContractId]) -> Option<ContractId> {
+        if !self.campaign.keeps_states {
+            return None;
+        }
+        let mut affected = Vec::new();
+        for suite in suites.iter().filter(|suite| suite.members_made_by_setup().any(|made| made == id)) {
+            let Some(before) = self.campaign.sessions().get(&suite.key()).cloned() else { continue };
+            if before.harness.programs.agree_on(&self.programs, self.programs.id(id, Stage::Runtime)) {
+                continue;
+            }
+            let tests = self.edited_code(&before.harness).affected_tests(&before);
+            if tests > 0 {
+                affected.push((tests, suite.contract));
+            }
+        }
+        if affected.iter().any(|(_, suite)| best.contains(suite)) {
+            return None;
+        }
+        affected.into_iter().max().map(|(_, suite)| suite)
     }
 
     /// The test contracts that provide worlds but are not fuzzed themselves. Either the options select only other

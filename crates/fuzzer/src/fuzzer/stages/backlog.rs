@@ -1,14 +1,14 @@
 //! Shows the oracles a call that they could not afford when it ran. A rare payout may not come again.
 
-use super::stage::Stage;
+use super::{shares::Claim, stage::Stage};
 use crate::fuzzer::{budget::TransactionBudget, context::Context};
 use bellwether_evm::evm::Executor;
 
 pub(super) struct Backlog;
 
 impl Stage for Backlog {
-    fn is_due(&mut self, cx: &mut Context) -> bool {
-        cx.experiments.has_due()
+    fn claim(&mut self, cx: &mut Context) -> Claim {
+        Claim::Next.when(cx.experiments.has_due())
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {

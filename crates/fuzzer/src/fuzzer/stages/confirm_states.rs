@@ -1,7 +1,10 @@
 //! Runs the call behind each state that only had its code swapped. Unchanged code can still have another effect, if it
 //! depends on a code hash or on gas.
 
-use super::stage::Stage;
+use super::{
+    shares::{self, Claim},
+    stage::Stage,
+};
 use crate::{
     fuzzer::{budget::TransactionBudget, context::Context},
     session::priority::Priority,
@@ -16,23 +19,16 @@ const BATCH: usize = 16;
 /// The seconds of an edit's search during which this stage takes turns with the others. Heuristic.
 const HEAD_START: u64 = 2;
 
-#[derive(Default)]
-pub(super) struct ConfirmStates {
-    had_turn: bool,
-}
+pub(super) struct ConfirmStates;
 
 impl Stage for ConfirmStates {
-    fn is_due(&mut self, cx: &mut Context) -> bool {
-        self.had_turn = may_run(cx) && (!self.had_turn || is_overdue(cx));
-        self.had_turn
+    fn claim(&mut self, cx: &mut Context) -> Claim {
+        let claim = if is_overdue(cx) { Claim::Next } else { Claim::Share(shares::REPLAY) };
+        claim.when(may_run(cx))
     }
 
     fn priority(&self, cx: &Context) -> Priority {
         if may_run(cx) && is_overdue(cx) { Priority::Corpus } else { Priority::Search }
-    }
-
-    fn is_replay(&self) -> bool {
-        true
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
@@ -73,7 +69,10 @@ fn is_reached(cx: &mut Context, executor: &mut Executor, state: &State) -> bool 
     let harness = &cx.session.harness;
     let reached = match &state.from {
         Some((before, call)) => {
-            Some(harness.world.act(executor, &harness.calls, Action::Call(call), &before.snapshot).1)
+            executor.set_light(true);
+            let (_, after) = harness.world.act(executor, &harness.calls, Action::Call(call), &before.snapshot);
+            executor.set_light(false);
+            Some(after)
         }
         None => cx.set_up(executor, &state.setup).1,
     };

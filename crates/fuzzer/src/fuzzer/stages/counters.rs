@@ -5,7 +5,10 @@
 mod drive;
 mod limits;
 
-use super::stage::Stage;
+use super::{
+    shares::{self, Claim},
+    stage::Stage,
+};
 use crate::fuzzer::{budget::TransactionBudget, context::Context};
 use alloy_primitives::map::HashMap;
 use bellwether_evm::evm::Executor;
@@ -19,11 +22,8 @@ use std::sync::Arc;
 
 /// The transactions before the first attempt, in which functions get their first successes. Heuristic.
 const START: u64 = 1_000;
-/// The stage gets one transaction in 64, and more of the first `EARLY`: a quarter with annotations, or else a
-/// sixteenth. Heuristic.
+/// The transactions during which the stage has a larger share. Heuristic.
 const EARLY: u64 = 16_000;
-/// The minimum cost of an attempt, in transactions.
-const LEAST: u64 = 8;
 /// The most loops that aim at one limit. Heuristic: a loop may end early, or reach it in an unsuitable state.
 const MAX_DRIVES: u8 = 3;
 /// The most functions that are called between rounds. Heuristic.
@@ -34,8 +34,6 @@ const PAUSES: [u64; 4] = [7_200, 172_800, 1_209_600, 5_184_000];
 #[derive(Default)]
 pub(super) struct Counters {
     is_on: bool,
-    /// The transactions that this stage has spent.
-    spent: u64,
     /// The number of loops that have aimed at each limit.
     drives: HashMap<Limit, u8>,
     current: Option<Drive>,
@@ -64,16 +62,19 @@ impl Counters {
 }
 
 impl Stage for Counters {
-    fn is_due(&mut self, cx: &mut Context) -> bool {
-        let early_weight = if cx.session.harness.programs.annotations().all.is_empty() { 3 } else { 15 };
-        self.is_on
-            && cx.max_depth > 0
-            && cx.clock >= START
-            && self.spent < (cx.clock + early_weight * cx.clock.min(EARLY)) / 64
+    fn claim(&mut self, cx: &mut Context) -> Claim {
+        if !self.is_on || cx.max_depth == 0 {
+            return Claim::None;
+        }
+        match cx.clock {
+            ..START => Claim::Saving(START),
+            EARLY.. => Claim::Share(shares::LATER_COUNTERS),
+            _ if cx.session.harness.programs.annotations().all.is_empty() => Claim::Share(shares::EARLY_COUNTERS),
+            _ => Claim::Share(shares::COUNTERS_WITH_ANNOTATIONS),
+        }
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
-        let (left, gas) = (budget.left(), cx.cost.total);
         match &mut self.current {
             None => self.current = self.plan(cx, executor, budget),
             Some(drive) => {
@@ -82,9 +83,6 @@ impl Stage for Counters {
                 }
             }
         }
-        // A call over a list that the loop has grown costs as much as many others.
-        let by_gas = (cx.cost.total - gas) / (4 * gas / cx.clock).max(1);
-        self.spent += (left - budget.left()).max(by_gas).max(LEAST);
     }
 }
 

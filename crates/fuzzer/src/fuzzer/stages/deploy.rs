@@ -1,6 +1,6 @@
 //! Deploys the world: first until a setup works, then now and then with other arguments.
 
-use super::{constructor::solve_constructor, stage::Stage};
+use super::{constructor::solve_constructor, shares::Claim, stage::Stage};
 use crate::fuzzer::{budget::TransactionBudget, context::Context};
 use bellwether_evm::evm::Executor;
 use bellwether_search::corpus::State;
@@ -13,10 +13,12 @@ pub(super) struct Deploy {
 }
 
 impl Stage for Deploy {
-    fn is_due(&mut self, cx: &mut Context) -> bool {
-        cx.roots.is_empty()
-            || !self.has_tried_plan
-            || cx.rng.random_range(0..cx.tuning.redeploy_interval) == 0 && cx.has_choice()
+    fn claim(&mut self, cx: &mut Context) -> Claim {
+        if cx.roots.is_empty() {
+            return Claim::First;
+        }
+        Claim::Next
+            .when(!self.has_tried_plan || cx.rng.random_range(0..cx.tuning.redeploy_interval) == 0 && cx.has_choice())
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {

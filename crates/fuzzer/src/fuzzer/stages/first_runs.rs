@@ -1,6 +1,10 @@
 //! Runs the fuzz tests round-robin until each has run on all its fixture values and has had the project's number of runs.
 
-use super::{invert::invert, stage::Stage};
+use super::{
+    invert::invert,
+    shares::{self, Claim},
+    stage::Stage,
+};
 use crate::{
     fuzzer::{budget::TransactionBudget, context::Context},
     session::{fuzz_runs::MAX_REJECTS, priority::Priority},
@@ -8,7 +12,6 @@ use crate::{
 use bellwether_evm::evm::Executor;
 use bellwether_search::search::KeepState;
 use bellwether_world::input::{CallId, CallTable};
-use rand::RngExt;
 use std::collections::VecDeque;
 
 /// The inputs that each fuzz test gets before another test of its contract may run long. Heuristic.
@@ -19,7 +22,7 @@ const RUNS: u32 = 8;
 const MAX_SYMBOLIC_REJECTS: u32 = 256;
 /// A test loses its priority once it has this many rejected or capped inputs for each accepted one. Heuristic.
 const MAX_WASTED: u32 = 8;
-/// The transactions without new coverage after which tests get their remaining runs beyond their share. Heuristic.
+/// The transactions without new coverage after which tests get a larger share for their remaining runs. Heuristic.
 const PLATEAU: u64 = 128;
 /// Calls in one step, about as many as another stage makes.
 const BATCH: usize = 8;
@@ -31,8 +34,6 @@ pub(super) struct FirstRuns {
     due: VecDeque<Inputs>,
     /// The tests that lack only the project's number of runs. The runs of the search count too.
     later: Vec<Inputs>,
-    /// The transactions that this stage has spent. It gets half of all while a test lacks runs.
-    spent: u64,
 }
 
 /// The inputs that a fuzz test has had.
@@ -67,20 +68,24 @@ impl FirstRuns {
         Self {
             due: tests.map(|it| Inputs { test: it.call, accepted: 0, rejected: 0, capped: 0 }).collect(),
             later: Vec::new(),
-            spent: 0,
         }
     }
 }
 
 impl Stage for FirstRuns {
-    fn is_due(&mut self, cx: &mut Context) -> bool {
-        let is_behind = 2 * self.spent < cx.clock;
+    fn claim(&mut self, cx: &mut Context) -> Claim {
         // A test that rejects most inputs must not hold up the others.
-        if (is_behind || cx.stale >= PLATEAU) && self.due.iter().all(|it| it.rejected > it.accepted) {
-            self.due.extend(self.later.drain(..).filter(|it| cx.session.lacks_runs(it.test)));
+        if self.due.iter().all(|inputs| inputs.rejected > inputs.accepted) {
+            self.due.extend(self.later.drain(..).filter(|inputs| cx.session.lacks_runs(inputs.test)));
         }
-        is_behind && self.due.iter().any(Inputs::advances)
-            || self.due.front().is_some_and(|inputs| inputs.count() == 0 || cx.rng.random())
+        match self.due.front() {
+            None => Claim::None,
+            Some(inputs) if inputs.count() == 0 => Claim::Next,
+            Some(_) if cx.stale >= PLATEAU && self.due.iter().any(Inputs::advances) => {
+                Claim::Share(shares::FUZZ_RUNS_ON_PLATEAU)
+            }
+            Some(_) => Claim::Share(shares::FUZZ_RUNS),
+        }
     }
 
     fn priority(&self, cx: &Context) -> Priority {
@@ -105,7 +110,6 @@ impl Stage for FirstRuns {
             // An input that is interrupted counts as capped, and its test goes to the back.
             let before = *inputs;
             inputs.capped += 1;
-            self.spent += 1;
             self.due.rotate_left(1);
             let (after, is_due) = run_next(cx, executor, before, budget);
             self.due.pop_back();
@@ -137,7 +141,7 @@ fn run_next(
     let rejected = cx.records.rejected(test);
     // The test's author chose the fixture values, so they run without a gas cap.
     cx.cost.is_uncapped = row < rows && !cx.has_untried_tests;
-    let executed = cx.execute(executor, &root, transaction.clone(), KeepState::IfNewPath, budget);
+    let executed = cx.execute_cheaply(executor, &root, transaction.clone(), KeepState::IfNewPath, budget);
     cx.cost.is_uncapped = false;
     let is_symbolic = calls.is_symbolic_test(test);
     let is_rejected = if cx.records.rejected(test) > rejected {

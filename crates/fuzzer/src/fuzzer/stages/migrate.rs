@@ -1,7 +1,10 @@
 //! Takes over the states of the session before an edit. Those that need no call come at once. Then the calls that ran the
 //! edited code run again, each from its state.
 
-use super::stage::Stage;
+use super::{
+    shares::{self, Claim},
+    stage::Stage,
+};
 use crate::{
     fuzzer::{
         budget::TransactionBudget,
@@ -29,7 +32,6 @@ pub(super) struct Migrate {
     migration: Option<Migration>,
     left: VecDeque<Item>,
     work: u64,
-    had_turn: bool,
 }
 
 /// A part of the old session.
@@ -41,21 +43,16 @@ enum Item {
 }
 
 impl Stage for Migrate {
-    fn is_due(&mut self, cx: &mut Context) -> bool {
-        self.had_turn = self.is_urgent(cx) || !self.had_turn && !self.left.is_empty();
-        self.had_turn
-    }
-
-    fn serves_new_check(&mut self, cx: &mut Context) -> bool {
-        self.is_due(cx)
+    fn claim(&mut self, cx: &mut Context) -> Claim {
+        if self.is_urgent(cx) {
+            return Claim::First;
+        }
+        let share = if cx.puts_check_first { shares::REPLAY_FOR_NEW_CHECK } else { shares::REPLAY };
+        Claim::Share(share).when(self.migration.is_some())
     }
 
     fn priority(&self, cx: &Context) -> Priority {
         if self.is_urgent(cx) && cx.session.is_due_for_edit() { Priority::Corpus } else { Priority::Search }
-    }
-
-    fn is_replay(&self) -> bool {
-        true
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
@@ -87,7 +84,7 @@ impl Migrate {
     fn start(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
         let session = cx.session.clone();
         let Some(handover) = session.shared.kept_states().handover.clone() else { return };
-        let old_setup = handover.first_setup(&session.harness);
+        let old_setup = handover.setup_of(&handover.experience.root, &session.harness);
         if cx.roots.is_empty()
             && let (_, Some(snapshot)) = cx.set_up(executor, &old_setup)
         {

@@ -1,4 +1,4 @@
-//! The [`Stages`] of the fuzzing loop, in one table. Each step goes to a stage that is due, or else to one drawn by weight.
+//! The [`Stages`] of the fuzzing loop, in one table. Each step goes to a stage that claims it, or else to one drawn by weight.
 //! In a test contract, tests that have not run yet go before the table.
 
 mod answer;
@@ -23,6 +23,7 @@ mod repay;
 mod replay;
 mod search;
 mod seed;
+mod shares;
 mod short_attacks;
 mod sign;
 mod slice;
@@ -38,42 +39,23 @@ mod withdraw;
 use super::{budget::TransactionBudget, context::Context};
 use crate::{
     session::{Session, priority::Priority},
-    work::{Meter, SECOND},
+    work::Meter,
 };
 use bellwether_evm::evm::Executor;
 use bellwether_world::harness::HarnessKind;
 use rand::RngExt;
+use shares::{Claim, Scheduler, Turn};
 use stage::Stage;
-use std::collections::BTreeMap;
 
 const DEPLOY: &str = "deploy";
 pub(super) const FROM_RECORDING: &str = "from-recording";
 pub(super) const UNIT_TESTS: &str = "unit-tests";
 
-/// The drawn stages get at least one in this many transactions, at the cost of those that can wait. The shares of the
-/// stages that fall due can add up to all. Heuristic.
-const DRAWN_SHARE: u64 = 6;
-/// The transactions after which the drawn stages get their share. Heuristic.
-const MAX_WAIT: u64 = 256;
-/// The units of a lead for one transaction. Every share divides it.
-const LEAD_UNITS: u64 = 60;
-/// The steps for a new check get this many times the work of all others. Heuristic.
-const NEW_CHECK_SHARE: i64 = 6;
-/// The most work that they get in a row. Heuristic.
-const MAX_CREDIT: i64 = SECOND as i64 / 2;
-
 /// The stages of one fuzzer.
 pub(super) struct Stages {
     /// Each with the name that switches it off.
     table: Vec<(&'static str, Box<dyn Stage>)>,
-    /// The transactions of which the drawn stages have not had their share.
-    waited: u64,
-    /// For each stage that can wait, its transactions divided by its share, beyond those of the stage that is furthest behind.
-    leads: BTreeMap<&'static str, u64>,
-    /// The work that is left for a new check until the other steps have their turn.
-    new_check_credit: i64,
-    /// The work of the stages that replay, without their experiments.
-    pub(super) replay_work: u64,
+    scheduler: Scheduler,
 }
 
 impl Stages {
@@ -82,9 +64,9 @@ impl Stages {
         let table: Vec<(_, Box<dyn Stage>)> = vec![
             ("migrate", Box::new(migrate::Migrate::default())),
             (FROM_RECORDING, Box::new(recorded::FromRecording::default())),
-            ("replay", Box::new(replay::Replay::default())),
+            ("replay", Box::new(replay::Replay)),
             (DEPLOY, Box::new(deploy::Deploy::default())),
-            ("confirm-states", Box::new(confirm_states::ConfirmStates::default())),
+            ("confirm-states", Box::new(confirm_states::ConfirmStates)),
             (UNIT_TESTS, Box::new(unit_tests::UnitTests::of(&cx.session))),
             ("first-runs", Box::new(first_runs::FirstRuns::of(calls))),
             ("seed", Box::new(seed::Seed::default())),
@@ -96,14 +78,13 @@ impl Stages {
             ("backlog", Box::new(backlog::Backlog)),
             ("counters", Box::new(counters::Counters::of(cx))),
             ("unblock", Box::new(unblock::Unblock::of(cx))),
-            ("search", Box::new(search::JustMissed::new(cx.session.tuning.clone()))),
+            ("search", Box::new(search::JustMissed::new(&cx.session.tuning))),
             ("reach", Box::new(reach::Reach::default())),
             ("splice", Box::new(splice::Splice)),
             ("mutate-last", Box::new(mutate_last::MutateLast)),
             ("walk", Box::new(walk::Walk::of(calls))),
         ];
-        let mut stages =
-            Self { table, waited: 0, leads: BTreeMap::new(), new_check_credit: MAX_CREDIT, replay_work: 0 };
+        let mut stages = Self { scheduler: Scheduler::new(table.len()), table };
         stages.table.retain(|(name, _)| cx.uses(name));
         stages.join(&cx.session);
         stages
@@ -121,13 +102,11 @@ impl Stages {
 
     /// Chooses a stage, and runs it.
     pub(super) fn step(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
-        let for_tests = self.for_tests(cx);
-        let for_new_check = if for_tests.is_none() { self.for_new_check(cx) } else { None };
-        let due = for_tests.or(for_new_check).or_else(|| self.due(cx));
+        let turn = self.next_turn(cx);
         let meter = Meter::start();
         let left = budget.left();
-        let experiments = cx.experiments.spent_with_short_attacks();
-        match due.or_else(|| self.draw(cx)) {
+        let experiments = cx.experiments.spent();
+        match turn.stage.or_else(|| self.draw(cx)) {
             Some(at) => {
                 let (name, stage) = &mut self.table[at];
                 tracing::trace!(stage = name);
@@ -137,59 +116,17 @@ impl Stages {
             None => walk::Walk::default().run(cx, executor, budget),
         }
 
-        let spent = left - budget.left();
-        if due.is_some_and(|at| self.table[at].1.is_replay()) {
-            self.replay_work +=
-                meter.read(spent).saturating_sub(cx.experiments.spent_with_short_attacks() - experiments);
-        }
-        let work = meter.read(spent.max(1)) as i64;
-        if for_new_check.is_some() {
-            self.new_check_credit -= work;
-        } else {
-            self.new_check_credit = (self.new_check_credit + NEW_CHECK_SHARE * work).min(MAX_CREDIT);
-            self.charge(due, spent);
-        }
+        // The experiments have a share of their own.
+        let work = meter.read(left - budget.left()).saturating_sub(cx.experiments.spent() - experiments);
+        self.scheduler.charge(turn, work);
     }
 
-    fn for_new_check(&mut self, cx: &mut Context) -> Option<usize> {
-        if !cx.puts_check_first || self.new_check_credit <= 0 {
-            return None;
+    fn next_turn(&mut self, cx: &mut Context) -> Turn {
+        if let Some(stage) = self.for_tests(cx) {
+            return Turn::outside_shares(stage);
         }
-        self.table.iter_mut().position(|(_, stage)| stage.serves_new_check(cx))
-    }
-
-    /// Charges the transactions of a step to the stage that was due, or else to the drawn stages.
-    fn charge(&mut self, due: Option<usize>, spent: u64) {
-        if let Some((name, stage)) = due.map(|at| &self.table[at])
-            && let Some(share) = stage.share()
-        {
-            let least = *self.leads.entry(name).or_default();
-            for (other, lead) in &mut self.leads {
-                *lead = if other == name { LEAD_UNITS * spent.max(1) / share } else { lead.saturating_sub(least) };
-            }
-        }
-        self.waited = match due {
-            Some(_) => (self.waited + spent).min(2 * MAX_WAIT),
-            None => self.waited.saturating_sub((DRAWN_SHARE - 1) * spent),
-        };
-    }
-
-    /// The first stage that is due and cannot wait, or else the due one that is furthest behind its share.
-    fn due(&mut self, cx: &mut Context) -> Option<usize> {
-        let mut waiting = Vec::new();
-        for (at, (name, stage)) in self.table.iter_mut().enumerate() {
-            if !stage.is_due(cx) {
-                continue;
-            }
-            if stage.share().is_none() {
-                return Some(at);
-            }
-            waiting.push((self.leads.get(name).copied().unwrap_or_default(), at));
-        }
-        if self.waited >= MAX_WAIT {
-            return None;
-        }
-        waiting.into_iter().min().map(|(_, at)| at)
+        let puts_check_first = cx.puts_check_first;
+        self.scheduler.next(self.table.iter_mut().map(|(_, stage)| stage.claim(cx)), puts_check_first)
     }
 
     /// The priority of the most urgent stage. Code of an earlier build has none.
@@ -203,9 +140,9 @@ impl Stages {
         let has_tests =
             cx.session.harness.kind() == HarnessKind::Test && (cx.has_untried_tests || self.has_unrun(UNIT_TESTS));
         let priority = has_tests.then(|| self.priority(cx)).filter(|priority| *priority <= Priority::OtherTests)?;
-        self.table
-            .iter_mut()
-            .position(|(name, stage)| *name == DEPLOY && stage.is_due(cx) || stage.priority(cx) == priority)
+        self.table.iter_mut().position(|(name, stage)| {
+            *name == DEPLOY && stage.claim(cx) != Claim::None || stage.priority(cx) == priority
+        })
     }
 
     /// The index of a stage, drawn by weight. `None` if all weights are zero.
@@ -216,11 +153,6 @@ impl Stages {
             sum += stage.weight(cx);
             drawn < sum
         })
-    }
-
-    /// Passes a step's transaction count to all stages.
-    pub(super) fn count(&mut self, transactions: u64) {
-        self.table.iter_mut().for_each(|(_, stage)| stage.count(transactions));
     }
 
     /// Passes the current session to all stages.

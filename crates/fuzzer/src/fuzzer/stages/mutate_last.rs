@@ -33,7 +33,7 @@ impl Stage for MutateLast {
             let is_plain = cx.session.harness.kind() == HarnessKind::Contract;
             if is_plain && cx.successes.includes(&entry) && cx.rng.random_ratio(3, 4) {
                 let field = cx.successes.mutations.mutate(&cx.generator, &mut cx.rng, &mut transaction);
-                let executed = cx.execute(executor, &entry.state, transaction, KeepState::IfNewPath, budget);
+                let executed = cx.execute_cheaply(executor, &entry.state, transaction, KeepState::IfNewPath, budget);
                 field
                     .into_iter()
                     .for_each(|field| cx.successes.mutations.count(entry.transaction.call, field, executed.succeeded));
@@ -42,7 +42,7 @@ impl Stage for MutateLast {
             for _ in 0..=cx.rng.random_range(0..4_u32) / 3 {
                 cx.generator.mutate_transaction(&mut cx.rng, &mut transaction);
             }
-            cx.execute(executor, &entry.state, transaction, KeepState::IfNewPath, budget);
+            cx.execute_cheaply(executor, &entry.state, transaction, KeepState::IfNewPath, budget);
         }
     }
 }

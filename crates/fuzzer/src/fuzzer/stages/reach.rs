@@ -1,7 +1,11 @@
 //! Extends the states that came nearest to an assertion, a property, an annotation or any other uncovered branch. A step
 //! takes such a state from the frontier, changes what the condition reads, and measures again.
 
-use super::{slice::explore, stage::Stage};
+use super::{
+    shares::{self, Claim},
+    slice::explore,
+    stage::Stage,
+};
 use crate::fuzzer::{
     budget::TransactionBudget,
     chain::{Chain, Demand, MAX_SOLVED},
@@ -19,15 +23,10 @@ use rand::RngExt;
 
 /// The transactions that other stages get first, in which functions have their first successes. Heuristic.
 const START: u64 = 256;
-/// The stage's share of all transactions in percent, while a check is open and otherwise. Heuristics.
-const CHECK_SHARE: i64 = 60;
-const BRANCH_SHARE: i64 = 40;
 /// The nesting of writers that enable each other. Heuristic.
 const DEPTH: u32 = 2;
 /// What an aim is charged if no known call changes its condition, in transactions. Heuristic.
 const FUTILE: u64 = 1 << 18;
-/// What the stage is charged for a step that finds nothing to do, in transactions. Heuristic.
-const LEAST: u64 = 8;
 /// The most comparisons of a property that are aimed at. Heuristic.
 const MAX_VERDICTS: usize = 8;
 /// Once a check has been charged this much without coming nearer, half of the steps ignore distances. Heuristic.
@@ -35,66 +34,56 @@ const STALLED: u64 = 16_000;
 
 #[derive(Default)]
 pub(super) struct Reach {
-    /// Its share that is left, in hundredths of a transaction.
-    credit: i64,
     has_check: bool,
-    /// Whether the next step is for a new check, which has a share of its own.
-    is_for_new_check: bool,
 }
 
 impl Stage for Reach {
-    fn is_due(&mut self, cx: &mut Context) -> bool {
+    fn claim(&mut self, cx: &mut Context) -> Claim {
         let techniques = cx.session.techniques;
-        techniques.just_missed
-            && techniques.demand_driven
-            && self.credit > 0
-            && cx.clock >= START
-            && (!cx.examples.is_empty() || cx.session.harness.calls.state_changing().is_empty())
-    }
-
-    fn serves_new_check(&mut self, cx: &mut Context) -> bool {
-        let techniques = cx.session.techniques;
-        self.is_for_new_check = techniques.just_missed
-            && techniques.demand_driven
-            && !cx.examples.is_empty()
-            && cx.frontier.has_way_to_new_check();
-        self.is_for_new_check
-    }
-
-    fn share(&self) -> Option<u64> {
-        Some(if self.has_check { 6 } else { 3 })
+        if !techniques.just_missed || !techniques.demand_driven {
+            return Claim::None;
+        }
+        if aims_at_new_check(cx) {
+            return Claim::Share(shares::NEW_CHECK);
+        }
+        let has_calls = !cx.examples.is_empty() || cx.session.harness.calls.state_changing().is_empty();
+        let share = if self.has_check { shares::REACH_CHECK } else { shares::REACH_BRANCH };
+        Claim::Share(share).when(cx.clock >= START && has_calls)
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
-        let left = budget.left();
-        let gas_before = cx.cost.total;
-        let is_for_new_check = std::mem::take(&mut self.is_for_new_check);
-        let mut cost = LEAST;
         if is_turn_of_slice(cx)
             && let Some(evaluation) = cx.evaluations.pick(&mut cx.rng)
         {
             explore(&mut Chain::new(cx, executor, budget, evaluation.state.clone()), &evaluation);
-            cost = (left - budget.left()).max(1);
-        } else if let Some((aim, miss)) = cx.frontier.pick(&cx.session, &cx.examples, is_for_new_check, &mut cx.rng) {
-            let (part, gains) = (miss.part, gains(cx, aim));
-            let chain = Chain::new(cx, executor, budget, miss.state.clone());
-            let mut approach = Approach { chain, aim, miss, penalty: 1, compares_arguments: false };
-            let (has_tried, penalty) = (approach.run().is_some(), approach.penalty);
-            cost = (left - budget.left()).max(if has_tried { 1 } else { LEAST });
-            if self::gains(cx, aim) == gains && (has_tried || !budget.is_spent()) {
-                let work = cost.max((cx.cost.total - gas_before) / USUAL_GAS);
-                cx.frontier.charge(&cx.session, aim, part, if has_tried { penalty * work } else { FUTILE });
-            }
-        }
-        if !is_for_new_check {
-            self.credit -= 100 * cost as i64;
+        } else {
+            approach_next_aim(cx, executor, budget);
         }
         self.has_check = cx.frontier.has_check() || !cx.evaluations.is_empty();
     }
+}
 
-    fn count(&mut self, transactions: u64) {
-        let share = if self.has_check { CHECK_SHARE } else { BRANCH_SHARE };
-        self.credit = (self.credit + share * transactions as i64).min(100 * START as i64);
+fn aims_at_new_check(cx: &Context) -> bool {
+    cx.puts_check_first && !cx.examples.is_empty() && cx.frontier.has_way_to_new_check()
+}
+
+/// Makes one attempt at an aim, which is charged if it comes no nearer.
+fn approach_next_aim(cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
+    // Other branches may lead to writers that the check needs.
+    let only_new_check = aims_at_new_check(cx) && cx.rng.random_ratio(15, 16);
+    let Some((aim, miss)) = cx.frontier.pick(&cx.session, &cx.examples, only_new_check, &mut cx.rng) else { return };
+    let left = budget.left();
+    let gas_before = cx.cost.total;
+    let gains_before = gains(cx, aim);
+    let part = miss.part;
+
+    let chain = Chain::new(cx, executor, budget, miss.state.clone());
+    let mut approach = Approach { chain, aim, miss, penalty: 1, compares_arguments: false };
+    let has_tried = approach.run().is_some();
+    let penalty = approach.penalty;
+    if gains(cx, aim) == gains_before && (has_tried || !budget.is_spent()) {
+        let work = (left - budget.left()).max((cx.cost.total - gas_before) / USUAL_GAS).max(1);
+        cx.frontier.charge(&cx.session, aim, part, if has_tried { penalty * work } else { FUTILE });
     }
 }
 

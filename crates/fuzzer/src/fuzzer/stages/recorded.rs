@@ -1,6 +1,6 @@
 //! Repeats the tests of a recording, each from its own fixture, and fuzzes onward from the states along them.
 
-use super::stage::Stage;
+use super::{shares::Claim, stage::Stage};
 use crate::fuzzer::{budget::TransactionBudget, context::Context, repetition::Repetition};
 use bellwether_evm::evm::Executor;
 use bellwether_search::corpus::State;
@@ -14,21 +14,22 @@ use std::{collections::BTreeSet, ops::ControlFlow, sync::Arc};
 pub(super) struct FromRecording {
     /// The number of seeds run so far.
     done: usize,
-    had_turn: bool,
     has_unrun_tests: bool,
     /// The state after the current seed's fixture, and after each of its steps. Seeds often share a prefix.
     states: Vec<Arc<State>>,
 }
 
 impl Stage for FromRecording {
-    /// Seeds come first, in turns with the replay of an earlier corpus.
-    fn is_due(&mut self, cx: &mut Context) -> bool {
+    /// Seeds come right after the start of an earlier corpus.
+    fn claim(&mut self, cx: &mut Context) -> Claim {
         let session = &cx.session;
-        let Some(recorded) = session.harness.recorded() else { return false };
-        let may_run = !cx.roots.is_empty() && (!self.had_turn || session.shared.replays.is_empty());
+        let Some(recorded) = session.harness.recorded() else { return Claim::None };
         self.has_unrun_tests = !session.replays_only && self.done < session.harness.recorded_seeds().len();
-        self.had_turn = recorded.is_broken || may_run && self.has_unrun_tests;
-        self.had_turn
+        if recorded.is_broken {
+            return Claim::First;
+        }
+        let replays = &session.shared.replays;
+        Claim::Next.when(self.has_unrun_tests && !cx.roots.is_empty() && (replays.is_empty() || replays.may_wait()))
     }
 
     fn has_unrun_tests(&self) -> bool {

@@ -1,6 +1,9 @@
 //! Replays the corpus of an earlier build or process on this build.
 
-use super::stage::Stage;
+use super::{
+    shares::{self, Claim},
+    stage::Stage,
+};
 use crate::{
     fuzzer::{budget::TransactionBudget, chain::Chain, context::Context},
     session::priority::Priority,
@@ -19,25 +22,25 @@ use bellwether_world::{
 };
 use std::sync::Arc;
 
-#[derive(Default)]
-pub(super) struct Replay {
-    /// Whether this stage had the last turn.
-    had_turn: bool,
-    next: Option<Sequence>,
-}
+pub(super) struct Replay;
 
 impl Stage for Replay {
-    /// After an initial batch, replayed sequences alternate with the other stages.
-    fn is_due(&mut self, cx: &mut Context) -> bool {
-        let (replays, only) = (&cx.session.shared.replays, cx.session.replays_only);
-        self.had_turn = only || !self.had_turn || !replays.may_wait() || cx.roots.is_empty();
-        self.next = if self.had_turn { replays.next() } else { None };
-        self.next.is_some() || only
-    }
-
-    /// The first sequences are those that reached the lines around the edit.
-    fn serves_new_check(&mut self, cx: &mut Context) -> bool {
-        cx.session.shared.replays.is_before_inherited() && self.is_due(cx)
+    /// The first sequences are those that reached the lines around an edit. They go before the other stages.
+    fn claim(&mut self, cx: &mut Context) -> Claim {
+        let replays = &cx.session.shared.replays;
+        if cx.session.replays_only {
+            Claim::First
+        } else if replays.is_empty() && !cx.session.has_unloaded_entries() {
+            Claim::None
+        } else if cx.roots.is_empty() {
+            Claim::First
+        } else if cx.puts_check_first && replays.is_before_inherited() {
+            Claim::Share(shares::REPLAY_FOR_NEW_CHECK)
+        } else if replays.may_wait() && !cx.puts_check_first {
+            Claim::Share(shares::REPLAY)
+        } else {
+            Claim::Next
+        }
     }
 
     /// The corpus of a test contract has no priority of its own, since its entries are runs of its tests.
@@ -47,16 +50,19 @@ impl Stage for Replay {
             || cx.puts_check_first && !replays.is_before_inherited()
             || session.is_support()
             || session.harness.kind() == HarnessKind::Test;
-        if is_minor || replays.is_empty() || replays.may_wait() { Priority::Search } else { Priority::Corpus }
-    }
-
-    fn is_replay(&self) -> bool {
-        true
+        let is_done = replays.is_empty() && !session.has_unloaded_entries();
+        if is_minor || is_done || replays.may_wait() { Priority::Search } else { Priority::Corpus }
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
-        let Some(sequence) = self.next.take() else { return cx.session.finish() };
         let _phase = tracing::trace_span!(target: "phase", "replay").entered();
+        cx.session.load_entries();
+        let Some(sequence) = cx.session.shared.replays.next() else {
+            if cx.session.replays_only {
+                cx.session.finish();
+            }
+            return;
+        };
         cx.cost.is_uncapped = true;
         match catch(|| reads::all_ran(|| replay(cx, executor, sequence.clone(), budget))) {
             Ok(Ok(())) => {}
@@ -117,7 +123,7 @@ fn replay(cx: &mut Context, executor: &mut Executor, sequence: Sequence, budget:
             return rerun.put_back(sequence);
         }
         rerun.count();
-        let executed = cx.execute(executor, &state, transaction.clone(), KeepState::Yes, budget);
+        let executed = cx.execute_cheaply(executor, &state, transaction.clone(), KeepState::Yes, budget);
         // Every call but the last one succeeded before the edit.
         let is_broken = !executed.succeeded && at + 1 < sequence.transactions.len();
         if let Some(next) = executed.next {

@@ -1,9 +1,13 @@
 //! The search stage: one attempt at an objective that was just missed. Once most reachable code has run, it tries
 //! to prove the rest unreachable.
 
-use super::{invert::invert, stage::Stage};
+use super::{
+    invert::invert,
+    shares::{self, Claim},
+    stage::Stage,
+};
 use crate::{
-    fuzzer::{budget::TransactionBudget, chain::Chain, context::Context, cost::gas_of, share::SearchShare},
+    fuzzer::{budget::TransactionBudget, chain::Chain, context::Context, cost::gas_of},
     schedule::Configuration,
 };
 use alloy_primitives::U256;
@@ -24,29 +28,41 @@ use std::sync::Arc;
 const EAGER_INVERSIONS: u32 = 6;
 
 pub(super) struct JustMissed {
-    share: SearchShare,
+    /// It grows while objectives are reached, and shrinks otherwise.
+    share: u64,
 }
 
 impl JustMissed {
-    pub(super) fn new(tuning: Arc<SearchParameters>) -> Self {
-        Self { share: SearchShare::new(tuning) }
+    pub(super) fn new(tuning: &SearchParameters) -> Self {
+        Self { share: tuning.first_search_share }
+    }
+
+    fn grow(&mut self, tuning: &SearchParameters) {
+        self.share = (self.share + tuning.search_share_gain).min(tuning.most_search_share);
+    }
+
+    fn shrink(&mut self, tuning: &SearchParameters) {
+        self.share = (self.share - self.share / tuning.search_share_loss).max(tuning.least_search_share);
     }
 }
 
 impl Stage for JustMissed {
-    fn is_due(&mut self, cx: &mut Context) -> bool {
+    fn claim(&mut self, cx: &mut Context) -> Claim {
         cx.sync_targets();
         if are_proofs_due(cx) {
-            return true;
+            return Claim::Next;
         }
         let queue = &cx.search.queue;
-        let has_edge_in_context =
-            || (cx.stale >= cx.tuning.stale_after && self.share.is_left()) || queue.is_near_target();
-        cx.session.techniques.just_missed && queue.has_due(cx.clock) && has_edge_in_context()
-    }
-
-    fn serves_new_check(&mut self, cx: &mut Context) -> bool {
-        !cx.roots.is_empty() && self.is_due(cx) && cx.search.queue.is_near_target()
+        let has_objective = cx.session.techniques.just_missed && queue.has_due(cx.clock);
+        if has_objective && queue.is_near_target() {
+            Claim::Share(if cx.puts_check_first { shares::NEW_CHECK } else { shares::NEAR_TARGET })
+        } else if has_objective && cx.stale >= cx.tuning.stale_after {
+            Claim::Share(self.share)
+        } else if cx.puts_check_first {
+            Claim::None
+        } else {
+            Claim::Saving(cx.tuning.search_share_window)
+        }
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
@@ -65,26 +81,20 @@ impl Stage for JustMissed {
             let state = candidate.state.as_ref().unwrap_or(&candidate.entry.state);
             invert(cx, executor, (state, &candidate.entry.transaction), (Some(edge), candidate.attempt), budget);
             if !objective.is_open(&session.coverage) {
-                self.share.grow();
-                return self.share.count_search(before - budget.left());
+                return self.grow(&session.tuning);
             }
         }
         let reached = search::attempt(&mut Running { cx, executor, budget }, candidate);
         match reached {
             // The share grows with new code, not with a new context of known code.
             Reached::Yes if matches!(objective, Objective::EdgeInContext { .. }) => {}
-            Reached::Yes => self.share.grow(),
-            Reached::No { .. } => self.share.shrink(),
+            Reached::Yes => self.grow(&session.tuning),
+            Reached::No { .. } => self.shrink(&session.tuning),
         }
         let cost = before - budget.left();
-        self.share.count_search(cost);
         if !matches!(reached, Reached::Yes) {
             cx.search.queue.record_cost(objective, cost);
         }
-    }
-
-    fn count(&mut self, transactions: u64) {
-        self.share.count(transactions);
     }
 }
 

@@ -1,7 +1,11 @@
 //! Runs sequences that are known to work, and fuzzes onward from the states along them: first those of the planner, and
 //! then the project's tests.
 
-use super::{rehearsed::Rehearsed, stage::Stage};
+use super::{
+    rehearsed::Rehearsed,
+    shares::{self, Claim},
+    stage::Stage,
+};
 use crate::{
     fuzzer::{
         budget::TransactionBudget,
@@ -15,6 +19,9 @@ use bellwether_search::search::KeepState;
 use bellwether_world::harness::Key;
 use std::collections::BTreeMap;
 
+/// The passes over the tests that get a large share. Heuristic.
+const EAGER_PASSES: usize = 3;
+
 #[derive(Default)]
 pub(super) struct Seed {
     rehearsed: Rehearsed,
@@ -24,8 +31,17 @@ pub(super) struct Seed {
 }
 
 impl Stage for Seed {
-    fn is_due(&mut self, cx: &mut Context) -> bool {
-        self.rehearsed.has_next(cx) || self.seeds.is_due()
+    fn claim(&mut self, cx: &mut Context) -> Claim {
+        if self.rehearsed.has_next(cx) {
+            return Claim::Next;
+        }
+        match self.seeds.passes() {
+            None => Claim::None,
+            // The kept states have the seeds of the last build.
+            Some(_) if cx.puts_check_first && cx.frontier.has_way_to_new_check() => Claim::Share(shares::LATER_SEEDS),
+            Some(..EAGER_PASSES) => Claim::Share(shares::FIRST_SEEDS),
+            Some(_) => Claim::Share(shares::LATER_SEEDS),
+        }
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
@@ -36,7 +52,9 @@ impl Stage for Seed {
         budget.spend();
         cx.session.count();
         executor.set_instruments(&Instruments { calls: true, ..Instruments::default() });
+        executor.set_light(true);
         let seed = self.seeds.next(&harness, executor, &mut cx.rng);
+        executor.set_light(false);
         harness.world.prepare(executor);
         executor.set_instruments(cx.oracles.instruments());
         let Some(seed) = seed.filter(|seed| !seed.calls.is_empty()) else { return };

@@ -2,7 +2,10 @@
 //! accounts replaced by another wallet or a victim, and each of those twice. All other calls are only
 //! [sampled](crate::fuzzer::sampling), so without this stage the seed would decide whether an open setter is reported.
 
-use super::stage::Stage;
+use super::{
+    shares::{self, Claim},
+    stage::Stage,
+};
 use crate::fuzzer::{budget::TransactionBudget, context::Context, sampling::FirstSuccess};
 use bellwether_evm::evm::Executor;
 use bellwether_oracle::attack::calls::short_attacks;
@@ -13,9 +16,13 @@ use std::sync::Arc;
 pub(super) struct ShortAttacks;
 
 impl Stage for ShortAttacks {
-    fn is_due(&mut self, cx: &mut Context) -> bool {
-        !cx.puts_check_first
-            && cx.sampling.next_untried().is_some_and(|next| next.is_edited || cx.experiments.has_room_in_full())
+    fn claim(&mut self, cx: &mut Context) -> Claim {
+        match cx.sampling.next_untried() {
+            None => Claim::None,
+            Some(_) if cx.puts_check_first => Claim::None,
+            Some(next) if next.is_edited => Claim::Share(shares::NEAR_TARGET),
+            Some(_) => Claim::Share(shares::SHORT_ATTACKS).when(!cx.experiments.is_during_edit()),
+        }
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {

@@ -3,7 +3,7 @@
 //! funds than the contract has, so it is retried with each integer argument zeroed in turn. The oracle then attacks the
 //! call with real amounts.
 
-use super::stage::Stage;
+use super::{shares::Claim, stage::Stage};
 use crate::fuzzer::{budget::TransactionBudget, context::Context};
 use alloy_primitives::U256;
 use bellwether_evm::evm::Executor;
@@ -40,8 +40,8 @@ impl Sign {
 }
 
 impl Stage for Sign {
-    fn is_due(&mut self, _: &mut Context) -> bool {
-        !self.left.is_empty()
+    fn claim(&mut self, _: &mut Context) -> Claim {
+        Claim::Next.when(!self.left.is_empty())
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {

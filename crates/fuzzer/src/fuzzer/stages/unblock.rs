@@ -1,7 +1,11 @@
 //! Searches for the first successful call of each function. Those that a check needs come first, and each gets less and
 //! less while its calls get no further.
 
-use super::{indirect::routed, stage::Stage};
+use super::{
+    indirect::routed,
+    shares::{self, Claim},
+    stage::Stage,
+};
 use crate::fuzzer::{budget::TransactionBudget, chain::Chain, context::Context, literal_senders::is_outsider};
 use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::Executor;
@@ -19,16 +23,12 @@ const GUESSED_DEPTH: u32 = 1;
 const TURN: u64 = 8;
 /// The fruitless transactions after which a function gets half its share. Heuristic.
 const PATIENCE: u64 = 256;
-/// The largest share of all transactions, per mille. Heuristic.
-const MAX_SHARE: u64 = 400;
-/// The transactions that other stages get first, and the most that the stage saves up. Heuristic.
+/// The transactions that other stages get first. Heuristic.
 const START: u64 = 64;
 
 pub(super) struct Unblock {
     /// The main instance's functions that have not succeeded with an effect. Dependencies have their own sessions.
     blocked: Vec<BlockedFunction>,
-    /// Its share that is left, in thousandths of a transaction.
-    credit: i64,
 }
 
 struct BlockedFunction {
@@ -56,12 +56,12 @@ impl Unblock {
             };
             blocked.push(BlockedFunction { call, importance, spent: 0 });
         }
-        Self { blocked, credit: 0 }
+        Self { blocked }
     }
 }
 
 impl Stage for Unblock {
-    fn is_due(&mut self, cx: &mut Context) -> bool {
+    fn claim(&mut self, cx: &mut Context) -> Claim {
         let count = self.blocked.len();
         self.blocked.retain(|function| is_blocked(cx, function.call));
         if self.blocked.len() < count {
@@ -70,11 +70,10 @@ impl Stage for Unblock {
                 function.spent = function.spent.min(PATIENCE);
             }
         }
-        !self.blocked.is_empty() && self.credit > 0 && cx.clock >= START
-    }
-
-    fn share(&self) -> Option<u64> {
-        Some(4)
+        let share = self.blocked.iter().map(BlockedFunction::weight).sum::<u64>().min(shares::UNBLOCK);
+        // The project's tests show how most functions succeed.
+        let has_tests = cx.session.harness.has_fixed_setup() || cx.session.has_other_world();
+        Claim::Share(if has_tests { share / 4 } else { share }).when(!self.blocked.is_empty() && cx.clock >= START)
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
@@ -94,20 +93,11 @@ impl Stage for Unblock {
         if cx.successes.progress(function.call) > progress {
             function.spent /= 4;
         }
-        // The project's tests show how most functions succeed.
-        let has_tests = cx.session.harness.has_fixed_setup() || cx.session.has_other_world();
-        let price = if has_tests { 4_000 } else { 1_000 };
-        self.credit -= price * (left - budget.left()) as i64;
-    }
-
-    fn count(&mut self, transactions: u64) {
-        let share = self.blocked.iter().map(BlockedFunction::weight).sum::<u64>().min(MAX_SHARE);
-        self.credit = (self.credit + (share * transactions) as i64).min(1_000 * START as i64);
     }
 }
 
 impl BlockedFunction {
-    /// Its share of all transactions, per mille.
+    /// Its share, in thousandths.
     fn weight(&self) -> u64 {
         1 + 32 * self.importance * PATIENCE / (PATIENCE + self.spent)
     }

@@ -1,7 +1,7 @@
 //! Front-runs the planned setup's initializer: an attacker calls the initializer, and then each state-changing
 //! function.
 
-use super::stage::Stage;
+use super::{shares::Claim, stage::Stage};
 use crate::fuzzer::{budget::TransactionBudget, context::Context};
 use alloy_primitives::U256;
 use bellwether_evm::evm::Executor;
@@ -20,14 +20,12 @@ pub(super) struct Uninitialized {
 }
 
 impl Stage for Uninitialized {
-    fn is_due(&mut self, cx: &mut Context) -> bool {
-        !std::mem::replace(&mut self.was_tried, true)
-            && cx.index == 0
-            && cx.max_depth > 0
-            && cx.session.harness.proxied().is_none()
+    fn claim(&mut self, cx: &mut Context) -> Claim {
+        Claim::Next.when(!self.was_tried && cx.index == 0 && cx.max_depth > 0 && cx.session.harness.proxied().is_none())
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
+        self.was_tried = true;
         take_over_uninitialized(cx, executor, budget);
     }
 }

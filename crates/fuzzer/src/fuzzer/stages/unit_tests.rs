@@ -1,6 +1,6 @@
 //! Runs each unit test, table row and invariant once, right after the setup. Tests of edited code come first, and slow ones last.
 
-use super::stage::Stage;
+use super::{shares::Claim, stage::Stage};
 use crate::{
     fuzzer::{budget::TransactionBudget, context::Context},
     session::{Session, priority::Priority},
@@ -42,8 +42,8 @@ impl UnitTests {
 }
 
 impl Stage for UnitTests {
-    fn is_due(&mut self, cx: &mut Context) -> bool {
-        self.has_unrun_tests() || !self.slow.is_empty() && !cx.has_untried_tests
+    fn claim(&mut self, cx: &mut Context) -> Claim {
+        Claim::Next.when(self.has_unrun_tests() || !self.slow.is_empty() && !cx.has_untried_tests)
     }
 
     fn has_unrun_tests(&self) -> bool {

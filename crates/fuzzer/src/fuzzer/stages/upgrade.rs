@@ -2,7 +2,10 @@
 //! a sequence that the search found on the new code, sent to the old. The stage compares results across the upgrade, and the
 //! other stages go on from the upgraded state.
 
-use super::stage::Stage;
+use super::{
+    shares::{self, Claim},
+    stage::Stage,
+};
 use crate::fuzzer::{budget::TransactionBudget, context::Context};
 use alloy_primitives::U256;
 use bellwether_evm::evm::Executor;
@@ -19,8 +22,6 @@ use bellwether_world::{
 use rand::{RngExt, seq::IndexedRandom};
 use std::sync::Arc;
 
-/// The stage gets at most one in this many transactions. Heuristic.
-const SHARE: u64 = 3;
 /// The most calls on the old version. Heuristic.
 const MAX_HISTORY: usize = 16;
 /// One in this many histories ends with a call of a function that only the old version has. Heuristic.
@@ -31,23 +32,24 @@ const FOLLOWING_CALLS: usize = 8;
 #[derive(Default)]
 pub(super) struct Upgrade {
     has_started: bool,
-    spent: u64,
 }
 
 impl Stage for Upgrade {
-    fn is_due(&mut self, cx: &mut Context) -> bool {
-        cx.session.harness.proxied().is_some()
-            && (!self.has_started || self.spent * SHARE < cx.clock && cx.session.harness.upgraded_from().is_some())
+    fn claim(&mut self, cx: &mut Context) -> Claim {
+        let harness = &cx.session.harness;
+        if self.has_started {
+            Claim::Share(shares::UPGRADES).when(harness.upgraded_from().is_some())
+        } else {
+            Claim::Next.when(harness.proxied().is_some())
+        }
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
-        let left = budget.left();
         if std::mem::replace(&mut self.has_started, true) {
             upgrade_later(cx, executor, budget);
         } else if cx.index == 0 {
             start(cx, executor, budget);
         }
-        self.spent += (left - budget.left()).max(1);
     }
 }
 

@@ -1,7 +1,7 @@
 //! A random walk: several state-changing calls in a row, then any call. A call that commits to a known hash is followed
 //! by the call that looks it up. A function that chance has left out is called early on, so that a short run tries them all.
 
-use super::{call_from_state::call_from_state, stage::Stage};
+use super::{call_from_state::call_from_state, shares::Claim, stage::Stage};
 use crate::fuzzer::{budget::TransactionBudget, context::Context};
 use bellwether_evm::evm::Executor;
 use bellwether_search::{corpus::State, search::KeepState};
@@ -40,8 +40,8 @@ impl Walk {
 
 impl Stage for Walk {
     /// A session with no function to call ends here.
-    fn is_due(&mut self, cx: &mut Context) -> bool {
-        cx.session.harness.calls.calls().is_empty() || self.has_overdue(cx)
+    fn claim(&mut self, cx: &mut Context) -> Claim {
+        Claim::Next.when(cx.session.harness.calls.calls().is_empty() || self.has_overdue(cx))
     }
 
     fn weight(&self, cx: &Context) -> u32 {
@@ -69,7 +69,7 @@ impl Stage for Walk {
             let Some(transaction) = looked_for.take().or_else(|| related(cx, &state, Context::state_changing)) else {
                 break;
             };
-            if let Some(next) = cx.execute(executor, &state, transaction, KeepState::Yes, budget).next {
+            if let Some(next) = cx.execute_cheaply(executor, &state, transaction, KeepState::Yes, budget).next {
                 let (_, entered) = next.from.as_ref().expect("a transaction led here");
                 looked_for = cx.keys.looked_for(entered, &cx.session.harness.calls).cloned();
                 state = next;
@@ -78,7 +78,7 @@ impl Stage for Walk {
         if !budget.is_spent()
             && let Some(transaction) = looked_for.or_else(|| related(cx, &state, last_transaction))
         {
-            cx.execute(executor, &state, transaction, KeepState::IfNewPath, budget);
+            cx.execute_cheaply(executor, &state, transaction, KeepState::IfNewPath, budget);
         }
     }
 }

@@ -99,13 +99,28 @@ impl CorpusStore {
 
     /// The saved data of a contract. Damaged, foreign or newer files are skipped with a warning, and left as they are.
     pub fn load(&self, key: &Key, calls: &CallTable) -> Kept {
+        self.load_kinds(key, calls, &Kind::ALL)
+    }
+
+    #[doc(hidden)]
+    pub fn load_findings(&self, key: &Key, calls: &CallTable) -> Kept {
+        self.load_kinds(key, calls, &[Kind::Finding])
+    }
+
+    #[doc(hidden)]
+    pub fn load_entries(&self, key: &Key, calls: &CallTable) -> Vec<Sequence> {
+        self.load_kinds(key, calls, &[Kind::Entry]).sequences
+    }
+
+    fn load_kinds(&self, key: &Key, calls: &CallTable, kinds: &[Kind]) -> Kept {
         let folder = folder::folder_of(&self.folder.lock(), key);
         let mut skipped = SkippedFiles::default();
         let mut files = Vec::new();
         let mut kept = Kept::default();
+        let list = |kind| if kinds.contains(&kind) { folder::list(&folder, kind) } else { Vec::new() };
 
         let mut entries = Vec::new();
-        for file in folder::list(&folder, Kind::Entry) {
+        for file in list(Kind::Entry) {
             let Some(text) = skipped.read(&file) else { continue };
             match record::read_sequence(&text, Kind::Entry, calls) {
                 Ok(Decoded::Whole(sequence)) => {
@@ -128,7 +143,7 @@ impl CorpusStore {
         }
 
         let mut findings = Vec::new();
-        for file in folder::list(&folder, Kind::Finding) {
+        for file in list(Kind::Finding) {
             let Some(text) = skipped.read(&file) else { continue };
             match record::read_finding(&text, calls) {
                 Ok(finding) => findings.push((file, finding)),

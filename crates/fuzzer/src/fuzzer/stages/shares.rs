@@ -1,0 +1,157 @@
+//! Divides a fuzzer's work among its stages. Each stage makes a [`Claim`] before a step, and the [`Scheduler`] picks the one that
+//! is furthest behind its share. The drawn stages get what is not claimed.
+//!
+//! Shares are in thousandths of all work, and are scaled down if they add up to more. All are heuristics.
+
+use crate::{
+    stride::{Bid, Stride},
+    work::TRANSACTION,
+};
+
+const ALL: u64 = 1_000;
+/// The least that the drawn stages get.
+const DRAWN: u64 = 200;
+/// What is left of [`Claim::Next`] while a new check comes first.
+const BESIDE_NEW_CHECK: u64 = 100;
+
+/// Steps that aim at a new check.
+pub(super) const NEW_CHECK: u64 = 8_000;
+/// Steps that aim at an edit or another target.
+pub(super) const NEAR_TARGET: u64 = 4_000;
+/// Calls of an earlier build that ran the lines of a new check.
+pub(super) const REPLAY_FOR_NEW_CHECK: u64 = 1_000;
+pub(super) const REPLAY: u64 = 300;
+/// The first passes over the project's tests as seeds, and the later ones.
+pub(super) const FIRST_SEEDS: u64 = 1_500;
+pub(super) const LATER_SEEDS: u64 = 100;
+/// The runs that fuzz tests need in order to pass, while the search finds new code and after that.
+pub(super) const FUZZ_RUNS: u64 = 600;
+pub(super) const FUZZ_RUNS_ON_PLATEAU: u64 = 2_000;
+pub(super) const UPGRADES: u64 = 450;
+pub(super) const SHORT_ATTACKS: u64 = 700;
+pub(super) const REACH_CHECK: u64 = 1_000;
+pub(super) const REACH_BRANCH: u64 = 450;
+/// The most for functions that have not succeeded.
+pub(super) const UNBLOCK: u64 = 400;
+/// Loops that drive a counter: early in a run with annotations, early without, and later.
+pub(super) const COUNTERS_WITH_ANNOTATIONS: u64 = 350;
+pub(super) const EARLY_COUNTERS: u64 = 80;
+pub(super) const LATER_COUNTERS: u64 = 16;
+
+/// The work of a short step. One that runs nothing is charged this much.
+const SHORT_STEP: u64 = 8 * TRANSACTION;
+
+/// What a stage asks for before a step.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Claim {
+    /// It has nothing to do.
+    None,
+    /// It has nothing to do yet, and saves up its share of about this many transactions.
+    Saving(u64),
+    Share(u64),
+    /// It goes next, unless a new check comes first.
+    Next,
+    /// No later stage of the table runs before it.
+    First,
+}
+
+impl Claim {
+    /// This claim if the stage is due, and otherwise none.
+    pub(super) fn when(self, is_due: bool) -> Self {
+        if is_due { self } else { Self::None }
+    }
+}
+
+/// Whose step it is.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Turn {
+    /// An index into the table; `None` for a drawn stage.
+    pub(super) stage: Option<usize>,
+    /// `None` if the step counts for no share.
+    bid: Option<Bid>,
+}
+
+impl Turn {
+    pub(super) fn outside_shares(stage: usize) -> Self {
+        Self { stage: Some(stage), bid: None }
+    }
+}
+
+pub(super) struct Scheduler {
+    stride: Stride,
+    /// The client that stands for all drawn stages.
+    drawn: usize,
+}
+
+impl Scheduler {
+    pub(super) fn new(stages: usize) -> Self {
+        Self { stride: Stride::new(stages + 1, SHORT_STEP), drawn: stages }
+    }
+
+    /// Reads the claims in the order of the table, up to the first that cannot wait.
+    pub(super) fn next(&mut self, claims: impl Iterator<Item = Claim>, puts_check_first: bool) -> Turn {
+        let mut shares = Vec::new();
+        for (stage, claim) in claims.enumerate() {
+            match claim {
+                Claim::None => self.stride.rest(stage, 0.0),
+                Claim::Saving(transactions) => self.stride.rest(stage, (transactions * TRANSACTION / ALL) as f64),
+                Claim::Share(share) => shares.push((stage, share.max(1))),
+                Claim::Next if puts_check_first => shares.push((stage, BESIDE_NEW_CHECK)),
+                Claim::Next | Claim::First => return Turn::outside_shares(stage),
+            }
+        }
+        let claimed: u64 = shares.iter().map(|(_, share)| share).sum();
+        shares.push((self.drawn, ALL.saturating_sub(claimed).max(DRAWN)));
+        let bid = self.stride.pick(shares.into_iter().map(|(client, share)| Bid { client, share: share as f64 }));
+        Turn { stage: bid.map(|bid| bid.client).filter(|client| *client != self.drawn), bid }
+    }
+
+    pub(super) fn charge(&mut self, turn: Turn, work: u64) {
+        if let Some(bid) = turn.bid {
+            self.stride.charge(bid, if work == 0 { SHORT_STEP } else { work });
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use proptest::prelude::*;
+
+    /// The percentages of two stages and of the drawn ones, whose steps have these costs in transactions.
+    fn percents(scheduler: &mut Scheduler, claims: [Claim; 2], costs: [u64; 3], puts_check_first: bool) -> [u64; 3] {
+        let mut done = [0; 3];
+        while done.iter().sum::<u64>() < 100_000 {
+            let turn = scheduler.next(claims.into_iter(), puts_check_first);
+            let stage = turn.stage.unwrap_or(2);
+            scheduler.charge(turn, costs[stage] * TRANSACTION);
+            done[stage] += costs[stage];
+        }
+        done.map(|transactions| (transactions + 500) / 1_000)
+    }
+
+    proptest! {
+        #![proptest_config(ProptestConfig::with_cases(16))]
+
+        #[test]
+        fn shares_do_not_depend_on_the_cost_of_steps(costs in prop::array::uniform3(4..200_u64)) {
+            let of = |shares: [u64; 2]| percents(&mut Scheduler::new(2), shares.map(Claim::Share), costs, false);
+            prop_assert_eq!(of([400, 100]), [40, 10, 50]);
+            prop_assert_eq!(of([1_200, 600]), [60, 30, 10]);
+        }
+    }
+
+    #[test]
+    fn a_new_check_goes_before_a_stage_that_is_next() {
+        let claims = [Claim::Next, Claim::Share(NEW_CHECK)];
+        assert_eq!(percents(&mut Scheduler::new(2), claims, [8; 3], false), [100, 0, 0]);
+        assert_eq!(percents(&mut Scheduler::new(2), claims, [8; 3], true), [1, 96, 2]);
+    }
+
+    #[test]
+    fn only_a_stage_that_saves_catches_up() {
+        let mut scheduler = Scheduler::new(2);
+        percents(&mut scheduler, [Claim::None, Claim::Saving(50_000)], [8; 3], false);
+        assert_eq!(percents(&mut scheduler, [Claim::Share(200); 2], [8; 3], false), [18, 28, 54]);
+    }
+}
