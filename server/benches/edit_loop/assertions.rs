@@ -1,11 +1,14 @@
 //! `--assertions LIST`: the CPU time from the build to the squiggle, for each assertion of a list in `benches/plants/projects`.
+//! Then some of their lines revert instead, which breaks tests, and at last the server is restarted.
 
-use crate::{Arguments, copy::ProjectCopy, editor::Editor};
+use crate::{Arguments, copy::ProjectCopy, editor::Editor, log::AfterBuild};
 use serde::Deserialize;
 use std::{fs, io::Write, path::Path, time::Duration};
 
 /// The limits for which the underlined assertions are counted. A later squiggle is a miss.
 const LIMITS: [Duration; 2] = [Duration::from_secs(2), Duration::from_secs(10)];
+/// The lines that are made to revert.
+const BROKEN_LINES: usize = 3;
 
 #[derive(Deserialize)]
 struct List {
@@ -21,10 +24,14 @@ pub(crate) struct Assertion {
 }
 
 impl Assertion {
-    /// Puts it at the start of its line, so that no line moves.
     pub(crate) fn insert_into(&self, text: &str) -> String {
+        self.with_statement(text, &format!("assert({}); ", self.condition))
+    }
+
+    /// Puts a statement at the start of its line, so that no line moves.
+    pub(crate) fn with_statement(&self, text: &str, statement: &str) -> String {
         let mut lines = Vec::from_iter(text.split_inclusive('\n').map(str::to_owned));
-        lines[self.line - 1].insert_str(0, &format!("assert({}); ", self.condition));
+        lines[self.line - 1].insert_str(0, statement);
         lines.concat()
     }
 }
@@ -44,7 +51,28 @@ pub(crate) fn run(arguments: &Arguments, copy: &ProjectCopy, work: &Path, list: 
         let count = times.iter().flatten().filter(|time| **time <= limit).count();
         print(format!("underlined within {limit:?} of CPU time: {count} of {}", times.len()));
     }
+    for assertion in plants.iter().take(BROKEN_LINES) {
+        editor.break_line(assertion);
+    }
     let (memory, log) = editor.close();
     print(format!("server's peak memory: {:.0} MiB", memory.most));
-    fs::write(work.join("server.log"), log).unwrap();
+    fs::write(work.join("server.log"), &log).unwrap();
+
+    // Every second save restores the original text.
+    let saves = Vec::from_iter(AfterBuild::of_saves(&log).step_by(2));
+    let (with_assertion, with_revert) = saves.split_at(times.len());
+    print(format!("first transaction: {}", sorted(with_assertion.iter().map(AfterBuild::first_transaction))));
+    print(format!("failing test: {}", sorted(with_revert.iter().map(AfterBuild::failing_test))));
+    let mut restarted = Editor::start(copy, arguments);
+    print(format!("after a restart: {}", restarted.test_verdicts(&LIMITS)));
+    restarted.close();
+}
+
+/// CPU times after the build, the shortest first.
+fn sorted(times: impl Iterator<Item = Option<Duration>>) -> String {
+    let mut times = Vec::from_iter(times);
+    times.sort_by_key(|time| time.unwrap_or(Duration::MAX));
+    let seconds =
+        times.iter().map(|time| time.map_or("none".to_owned(), |time| format!("{:.2} s", time.as_secs_f64())));
+    Vec::from_iter(seconds).join(", ")
 }

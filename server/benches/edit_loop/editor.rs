@@ -20,7 +20,7 @@ const LIMIT: Duration = Duration::from_secs(10);
 /// How long a change of behaviour is waited for after the build.
 const DIFF_LIMIT: Duration = Duration::from_secs(10);
 /// Between two readings of the server's CPU time.
-const POLL: Duration = Duration::from_millis(100);
+const POLL: Duration = Duration::from_millis(50);
 /// Between two edits. The status is sent once a second.
 const PAUSE: Duration = Duration::from_millis(1_200);
 
@@ -39,6 +39,13 @@ pub(crate) struct Editor<'a> {
 
 impl<'a> Editor<'a> {
     pub(crate) fn open(copy: &'a ProjectCopy, arguments: &Arguments) -> Self {
+        let mut editor = Self::start(copy, arguments);
+        editor.wait_for_compilers();
+        std::thread::sleep(Duration::from_secs(arguments.warm_up));
+        editor
+    }
+
+    pub(crate) fn start(copy: &'a ProjectCopy, arguments: &Arguments) -> Self {
         let mut options = json!({ "workers": 1, "seed": arguments.seed, "diff.enabled": !arguments.without_diff });
         if arguments.trust {
             options["trusted"] = json!(true);
@@ -46,10 +53,36 @@ impl<'a> Editor<'a> {
         // Solc's time is part of the measurement, so its outputs must not come from the tests' store.
         let command = std::process::Command::new(&arguments.executable);
         let client = Client::start_command(command).initialized(&copy.root, options);
-        let mut editor = Self { client, copy };
-        editor.wait_for_compilers();
-        std::thread::sleep(Duration::from_secs(arguments.warm_up));
-        editor
+        Self { client, copy }
+    }
+
+    /// How many tests have a verdict once a new server has used each of these CPU times.
+    pub(crate) fn test_verdicts(&mut self, times: &[Duration]) -> String {
+        let started = Instant::now();
+        let mut counts = Vec::new();
+        for &time in times {
+            // An idle server uses no more time.
+            while own_time(self.client.id()) < time && started.elapsed() < 3 * time {
+                std::thread::sleep(POLL);
+            }
+            let answer = self.client.request("bellwether/tests", json!({}));
+            let tests = answer["tests"].as_array().unwrap();
+            let decided = tests.iter().filter(|test| test["state"] != "pending").count();
+            counts.push(format!("{decided} of {} tests have a verdict after {time:?}", tests.len()));
+        }
+        counts.join(", ")
+    }
+
+    /// Saves a revert on the line of an assertion, then the original text.
+    pub(crate) fn break_line(&mut self, assertion: &Assertion) {
+        let path = self.copy.root.join(&assertion.file);
+        let original = self.client.open(&path);
+        for text in [assertion.with_statement(&original, "require(msg.data.length == 1); "), original] {
+            self.client.skip_builds();
+            save(&mut self.client, &path, &text);
+            self.client.next_build();
+            self.wait_for_compilers();
+        }
     }
 
     fn wait_for_compilers(&mut self) {

@@ -20,6 +20,30 @@ impl<'a> Timeline<'a> {
     }
 }
 
+/// The log from the build of one save to the next save.
+pub(crate) struct AfterBuild<'a>(&'a str);
+
+impl<'a> AfterBuild<'a> {
+    pub(crate) fn of_saves(log: &'a str) -> impl Iterator<Item = Self> {
+        log.split(": saved ").skip(1).map(|save| Self(save.split_once(": compiled project").unwrap_or_default().1))
+    }
+
+    /// The CPU time until the first transaction on the edited code.
+    pub(crate) fn first_transaction(&self) -> Option<Duration> {
+        cpu_time(self.0.split_once("first transaction")?.1)?.checked_sub(cpu_time(self.0)?)
+    }
+
+    /// The CPU time until a test fails that did not before.
+    pub(crate) fn failing_test(&self) -> Option<Duration> {
+        cpu_time(self.0.split_once("until=failing-test")?.1.split_once("timeline shares")?.1)
+    }
+}
+
+/// The first `cpu` field.
+fn cpu_time(log: &str) -> Option<Duration> {
+    duration(log.split_once(" cpu=")?.1.split_whitespace().next()?)
+}
+
 /// Parses the `Debug` format of a duration.
 fn duration(text: &str) -> Option<Duration> {
     let text = text.trim();

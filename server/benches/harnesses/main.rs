@@ -50,7 +50,7 @@ struct Arguments {
     /// The executable of Recon's fuzzer.
     #[arg(long, default_value = "recon")]
     recon: PathBuf,
-    /// Compares only the speed of fuzz tests and handler calls with forge's, in CPU time.
+    /// Compares only the speed of tests and handler calls with forge's, in CPU time.
     #[arg(long)]
     speed: bool,
     /// With `--speed`: forge's runs of each fuzz test, and its handler calls for each invariant.

@@ -1,4 +1,4 @@
-//! Compares the speed of fuzz tests and handler calls, in CPU time without start-up and solc. Needs Linux.
+//! Compares the speed of tests and handler calls, in CPU time without start-up and solc. Needs Linux.
 //!
 //! Bellwether runs some tests more often than others, and tests differ in cost. So forge's time is what it would need for the
 //! same number of runs of each test. forge checks one invariant in a campaign, and Bellwether all of them.
@@ -19,7 +19,7 @@ use std::{
 };
 
 pub(crate) const HEADER: &str =
-    "| contract | fuzz runs | handler calls | per CPU second: ours | forge's | ratio |\n|---|---:|---:|---:|---:|---:|";
+    "| contract | test runs | handler calls | per CPU second: ours | forge's | ratio |\n|---|---:|---:|---:|---:|---:|";
 /// The length of forge's sequences. Its default of 500 would leave few of them.
 const DEPTH: u64 = 100;
 
@@ -35,7 +35,7 @@ pub(crate) struct Comparison<'a> {
 /// forge's CPU seconds for a unit of work, in the tests that pass.
 #[derive(Default)]
 struct Prices {
-    /// By the signature of the fuzz test.
+    /// By the signature of the test.
     run: BTreeMap<String, f64>,
     /// `None` without invariants.
     handler_call: Option<f64>,
@@ -47,7 +47,7 @@ impl Comparison<'_> {
         self.copy.forge_with(&["build"]).output().unwrap();
         // The first run of each tool compiles, so the shortest counts.
         let our_start = (0..3).map(|_| self.bellwether(0, "--executions=1").1).fold(f64::MAX, f64::min);
-        let their_start = (0..2).map(|_| self.forge(0, 1).1).fold(f64::MAX, f64::min);
+        let their_start = (0..2).map(|_| self.forge_start()).fold(f64::MAX, f64::min);
         let (mut runs, mut calls, mut ours, mut theirs) = (0.0, 0.0, 0.0, 0.0);
         for seed in seeds {
             let prices = self.prices(seed, their_start);
@@ -66,24 +66,30 @@ impl Comparison<'_> {
                 (calls, theirs) = (calls + others, theirs + others * price);
             }
         }
-        assert!(runs + calls > 0.0, "{} has no fuzz test or invariant that passes", self.contract);
+        assert!(runs + calls > 0.0, "{} has no test or invariant that passes", self.contract);
         assert!(
             ours > 0.0 && theirs > 0.0,
             "{ours} and {theirs} CPU seconds beyond start-up; raise --seconds and --forge-runs"
         );
         let [our_rate, their_rate] = [ours, theirs].map(|seconds| (runs + calls) / seconds);
-        format!("| {} | {runs} | {calls} | {our_rate:.0} | {their_rate:.0} | {:.1} |", self.contract, theirs / ours)
+        format!("| {} | {runs} | {calls} | {our_rate:.0} | {their_rate:.0} | {:.2} |", self.contract, theirs / ours)
+    }
+
+    /// forge's CPU seconds outside its tests.
+    fn forge_start(&self) -> f64 {
+        let (tests, seconds) = self.forge(0, 1);
+        (seconds - tests.values().map(duration).sum::<f64>()).max(0.0)
     }
 
     /// Divides forge's CPU time among its tests, by their durations.
     fn prices(&self, seed: u64, start: f64) -> Prices {
-        let (mut tests, seconds) = self.forge(seed, self.forge_runs);
-        tests.retain(|_, test| test["kind"]["Unit"].is_null());
+        let (tests, seconds) = self.forge(seed, self.forge_runs);
         let scale = (seconds - start) / tests.values().map(duration).sum::<f64>();
         let (mut prices, mut calls, mut in_calls) = (Prices::default(), 0.0, 0.0);
         for (name, test) in tests.iter().filter(|(_, test)| test["status"] == "Success") {
             let seconds = scale * duration(test);
-            if let Some(runs) = test["kind"]["Fuzz"]["runs"].as_f64() {
+            let runs = if test["kind"]["Unit"].is_null() { test["kind"]["Fuzz"]["runs"].as_f64() } else { Some(1.0) };
+            if let Some(runs) = runs {
                 prices.run.insert(name.rsplit("::").next().unwrap().to_owned(), seconds / runs);
             } else if let Some(count) = test["kind"]["Invariant"]["calls"].as_f64() {
                 (calls, in_calls) = (calls + count, in_calls + seconds);
