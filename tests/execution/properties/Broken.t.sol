@@ -7,9 +7,9 @@ import {Token} from "../src/Token.sol";
 /// @notice `setUp` fails, so that nothing can be said about the rest.
 contract SetUpReverts is Base {
     Token internal token;
-
+    uint256 internal turns;
     function setUp() public {
-        token = new Token();
+        for (token = new Token(); turns < 5000; turns++) {} // Longer than a trace.
         token.mint(address(this), 100);
         require(token.totalSupply() <= 99, "SetUpReverts: the cap is below the supply");
     }

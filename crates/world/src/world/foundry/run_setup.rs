@@ -9,7 +9,7 @@ use crate::{
 };
 use bellwether_evm::{
     code::Programs,
-    evm::{Executor, Instruments, Outcome, Snapshot, Status, TraceStep},
+    evm::{Executor, Instruments, MAX_TRACE, Outcome, Snapshot, Status, TraceStep},
 };
 use bellwether_source::compile::Build;
 use bellwether_source::compile::SourceRange;
@@ -87,6 +87,10 @@ pub(in crate::world) fn failing_place(executor: &Executor, build: &Build, progra
             TraceStep::Leave(_) => drop(frames.pop()),
             TraceStep::CallWithoutFrame(_) => {}
         }
+    }
+    if end == MAX_TRACE {
+        // The trace ends before the failure. The code that reverts is mostly the last to be entered for the first time.
+        visits = executor.observation().blocks.iter().map(|visit| (visit.program, visit.block)).collect();
     }
     visits.into_iter().rev().find_map(|(program, block)| {
         let program = programs.get(program);
